@@ -127,15 +127,15 @@ private:
     void begin_to_listen() {
       try {
         visitor.subject = peer_of(connection.get());
+        box = std::make_unique<letterbox>(
+          std::make_unique<tls_stream>(std::exchange(handle, -1),
+                                       std::move(connection)),
+          request_bytes_max);
       } catch (const error& e) {
         end(e.what());
         return;
       }
       visitor.address = where;
-      box = std::make_unique<letterbox>(
-        std::make_unique<tls_stream>(std::exchange(handle, -1),
-                                     std::move(connection)),
-        request_bytes_max);
       listen();
     }
 

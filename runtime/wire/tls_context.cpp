@@ -1,6 +1,7 @@
 #include "runtime/wire/tls_context.hpp"
 
 #include "models/errors.hpp"
+#include "runtime/wire/traffic_secret.hpp"
 
 #include <openssl/err.h>
 
@@ -20,12 +21,14 @@ openssl_ptr<SSL_CTX> blank_context() {
   if (x == nullptr || SSL_CTX_set_min_proto_version(x, TLS1_3_VERSION) != 1
       || SSL_CTX_set_ciphersuites(x, ciphers) != 1)
     throw_openssl("cannot set up TLS 1.3");
-  // Nobody resumes a session.
+  // Nobody resumes a session. And a ticket would be a record that `tls_stream`
+  // has not counted: it would use that number again.
   SSL_CTX_set_session_cache_mode(x, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(x, 0);
-  SSL_CTX_set_mode(x, SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER
-                        | SSL_MODE_ENABLE_PARTIAL_WRITE
-                        | SSL_MODE_RELEASE_BUFFERS);
+  SSL_CTX_set_mode(x, SSL_MODE_RELEASE_BUFFERS);
+  // Nor may the kernel get the keys, whatever the system's settings say.
+  SSL_CTX_clear_options(x, SSL_OP_ENABLE_KTLS);
+  traffic_secret::keep_in(x);
   return result;
 }
 

@@ -4,19 +4,12 @@
 
 #include "messages/actors.hpp"
 #include "models/errors.hpp"
-#include "runtime/identity/identity.hpp"
-#include "runtime/wire/internet.hpp"
-#include "runtime/wire/tls_context.hpp"
-#include "runtime/wire/tls_stream.hpp"
+#include "tests/cluster/support/tls_pair.hpp"
 #include "tests/messages/support.hpp"
 #include "tests/runtime/wire/link_end.hpp"
-#include "tests/support/files.hpp"
 
 #include <array>
-#include <csignal>
 #include <thread>
-
-#include <sys/socket.h>
 
 namespace tls_link_test {
 
@@ -29,22 +22,8 @@ namespace {
 using stream_pair = std::array<std::unique_ptr<byte_stream>, 2>;
 
 stream_pair connected_streams() {
-  std::signal(SIGPIPE, SIG_IGN);
-  temporary_folder folder;
-  make_cluster(folder / "head", "head");
-  tls_context tls{load_identity(folder / "head")};
-  int sockets[2];
-  REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0,
-                       sockets)
-          == 0);
-  auto a = tls.connect_at(sockets[0]);
-  auto b = tls.accept_at(sockets[1]);
-  for (int done = 0; done != 2;) {
-    done = SSL_connect(a.get()) == 1 ? 1 : 0;
-    done += SSL_accept(b.get()) == 1 ? 1 : 0;
-  }
-  return {std::make_unique<tls_stream>(sockets[0], std::move(a)),
-          std::make_unique<tls_stream>(sockets[1], std::move(b))};
+  tls_pair both;
+  return {both.stream(0), both.stream(1)};
 }
 
 parameters parameters_of(int64_t step, size_t numel) {

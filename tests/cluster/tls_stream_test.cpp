@@ -1,0 +1,207 @@
+// Our records against OpenSSL's own, and against somebody on the cable.
+
+#include "tests/support/catch.hpp"
+
+#include "tests/cluster/support/tls_pair.hpp"
+
+#include <algorithm>
+#include <random>
+#include <string>
+#include <vector>
+
+namespace tls_stream_test {
+
+using namespace caps;
+using namespace caps::test;
+
+namespace {
+
+std::string noise(size_t bytes) {
+  std::minstd_rand random;
+  std::string result(bytes, '\0');
+  // Many zeros, which padding is made of as well.
+  for (auto& x : result)
+    x = random() % 2 == 0 ? '\0' : static_cast<char>(random());
+  return result;
+}
+
+/// Some parts of `all` from `at` on, with sizes around those that matter.
+std::vector<iovec> parts_of(std::string& all, size_t at,
+                            std::minstd_rand& random) {
+  constexpr std::array<size_t, 10> sizes{0,    1,     32,    4095,  4095,
+                                         4096, 16383, 16384, 16385, 300'000};
+  std::vector<iovec> result(1 + random() % 8);
+  for (auto& x : result) {
+    x = {all.data() + at,
+         std::min(all.size() - at, sizes[random() % sizes.size()])};
+    at += x.iov_len;
+  }
+  return result;
+}
+
+/// Our end, and one of OpenSSL whose records do not go out by themselves.
+struct tapped_cable {
+  tapped_cable() { SSL_set0_wbio(theirs, BIO_new(BIO_s_mem())); }
+
+  /// All that OpenSSL has written, up to this text.
+  std::string records_of(const std::string& text) const {
+    SSL_write(theirs, text.data(), static_cast<int>(text.size()));
+    std::string result(BIO_ctrl_pending(SSL_get_wbio(theirs)), '\0');
+    BIO_read(SSL_get_wbio(theirs), result.data(),
+             static_cast<int>(result.size()));
+    return result;
+  }
+
+  /// What our end reads once these bytes have come.
+  std::string read_after(const std::string& bytes, size_t room = 100) const {
+    REQUIRE(::send(pair.sockets[0], bytes.data(), bytes.size(), 0)
+            == std::ssize(bytes));
+    std::string result(room, '\0');
+    iovec part{result.data(), room};
+    auto count = ours->read({&part, 1});
+    return count ? result.substr(0, *count) : "gone";
+  }
+
+  tls_pair pair;
+  SSL* theirs = pair.ends[0].get();
+  std::unique_ptr<byte_stream> ours = pair.stream(1);
+};
+
+/// Counts the new keys that OpenSSL's end is told of.
+void count_keys(SSL* at, int& count) {
+  SSL_set_msg_callback(at, [](int writes, int, int type, const void* message,
+                              size_t, SSL*, void* result) {
+    if (writes == 0 && type == SSL3_RT_HANDSHAKE
+        && *static_cast<const uint8_t*>(message) == SSL3_MT_KEY_UPDATE)
+      ++*static_cast<int*>(result);
+  });
+  SSL_set_msg_callback_arg(at, &count);
+}
+
+} // namespace
+
+TEST_CASE("OpenSSL and a stream understand each other", "[tls_stream]") {
+  auto cipher
+    = GENERATE(as<const char*>{}, "TLS_AES_128_GCM_SHA256",
+               "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
+  auto own = GENERATE(size_t{0}, size_t{1});
+  CAPTURE(cipher, own);
+  int keys = 0;
+  tls_pair pair{cipher};
+  auto ours = pair.stream(own, 10);
+  auto theirs = pair.ends[1 - own].get();
+  count_keys(theirs, keys);
+  auto text = noise(3'000'000);
+  std::string got(text.size(), 'x');
+  std::minstd_rand random;
+  size_t sent = 0, received = 0, count = 0;
+  SECTION("when it writes, with ever new keys, and takes its leave") {
+    while (received < text.size()) {
+      sent += ours->write(parts_of(text, sent, random)).value();
+      auto result
+        = SSL_read_ex(theirs, &got[received], got.size() - received, &count);
+      if (result == 1)
+        received += count;
+      else
+        REQUIRE(SSL_get_error(theirs, result) == SSL_ERROR_WANT_READ);
+    }
+    CHECK(keys >= 18);
+    ours.reset();
+    CHECK(SSL_get_error(theirs, SSL_read(theirs, &count, 1))
+          == SSL_ERROR_ZERO_RETURN);
+  }
+  SECTION("when it reads, padded records and new keys as well") {
+    while (sent < text.size()) {
+      SSL_set_block_padding(theirs, random() % 2 * 512);
+      if (random() % 8 == 0)
+        REQUIRE(SSL_key_update(theirs, SSL_KEY_UPDATE_NOT_REQUESTED) == 1);
+      auto bytes = std::min<size_t>(text.size() - sent, 1 + random() % 50'000);
+      REQUIRE(SSL_write_ex(theirs, &text[sent], bytes, &count) == 1);
+      for (sent += count; received < sent;)
+        received += ours->read(parts_of(got, received, random)).value();
+    }
+    SSL_shutdown(theirs);
+    iovec more{&count, 1};
+    CHECK_FALSE(ours->read({&more, 1}));
+  }
+  CHECK((got == text));
+}
+
+TEST_CASE_METHOD(tapped_cable, "who asks for a new key gets one",
+                 "[tls_stream]") {
+  int keys = 0;
+  count_keys(theirs, keys);
+  REQUIRE(SSL_key_update(theirs, SSL_KEY_UPDATE_REQUESTED) == 1);
+  CHECK(read_after(records_of("one")) == "one");
+  for (char x : {'a', 'b'}) {
+    iovec part{&x, 1};
+    REQUIRE(ours->write({&part, 1}) == 1);
+    char got = 0;
+    REQUIRE(SSL_read(theirs, &got, 1) == 1);
+    CHECK(got == x);
+    CHECK(keys == 1);
+  }
+}
+
+TEST_CASE_METHOD(tapped_cable, "records may come in any pieces",
+                 "[tls_stream]") {
+  auto [bytes, piece]
+    = GENERATE(table<size_t, size_t>({{9, 1}, {900'000, 9973}}));
+  auto text = noise(bytes);
+  auto records = records_of(text);
+  std::string got;
+  for (size_t at = 0; at < records.size(); at += piece)
+    got += read_after(records.substr(at, piece), 40'000);
+  CHECK((got == text));
+}
+
+TEST_CASE("nothing is read of a record that was changed, nor after it",
+          "[tls_stream]") {
+  // Deciphered where it lies, and to where it goes.
+  auto room = GENERATE(size_t{2}, size_t{100});
+  for (size_t i = 0; i < 3 + tls_records::overhead; ++i) {
+    CAPTURE(room, i);
+    tapped_cable x;
+    auto record = x.records_of("one");
+    auto changed = record + x.records_of(noise(1000));
+    changed.at(i) ^= 1;
+    CHECK(x.read_after(changed, room) == "gone");
+    CHECK(x.read_after(record + x.records_of("two"), room) == "gone");
+  }
+}
+
+TEST_CASE_METHOD(tapped_cable, "what is not the next record ends a stream",
+                 "[tls_stream]") {
+  auto first = records_of("one");
+  REQUIRE(read_after(first) == "one");
+  std::string next;
+  SECTION("the same again") {
+    next = first;
+  }
+  SECTION("the one after it") {
+    records_of("two");
+    next = records_of("three");
+  }
+  SECTION("one of another connection") {
+    tapped_cable other;
+    other.records_of("one");
+    next = other.records_of("two");
+  }
+  SECTION("one that is too long") {
+    next = "\x17\x03\x03\x40\x12";
+  }
+  SECTION("one that is too short") {
+    next = std::string{"\x17\x03\x03\x00\x10", 5};
+  }
+  SECTION("ever new keys for next to no data") {
+    for (int i = 0; i < 40; ++i) {
+      REQUIRE(SSL_key_update(theirs, SSL_KEY_UPDATE_NOT_REQUESTED) == 1);
+      next += records_of("x");
+    }
+    CHECK(read_after(next) == std::string(32, 'x'));
+    next = records_of("two");
+  }
+  CHECK(read_after(next) == "gone");
+}
+
+} // namespace tls_stream_test
