@@ -137,13 +137,14 @@ std::vector<wire_limits> limits_of(const run_plan& plan, const placement& where,
   for (auto edges : edges_of(plan, where, process)) {
     result.push_back(limits_for(largest_payload(plan), edges, newest_suffices));
     result.back().devices = devices;
+    result.back().nodes = e.nodes;
   }
   return result;
 }
 
 run_identity identity_of(const run_plan& plan) {
   run_identity result;
-  result.version = version_text();
+  result.version = fmt::format("{}, wire {}", version_text(), wire_version);
   result.layout = plan.model->layout().digest();
   result.data = digest_of(plan.data);
   for (const auto& file : plan.content.plugins)

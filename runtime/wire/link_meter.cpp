@@ -10,16 +10,22 @@ bool is_edge(node_id from, node_id to) {
 
 } // namespace
 
-void link_meter::take(node_id from, node_id to, size_t bytes) {
+void link_meter::take(node_id from, node_id to) {
   if (!is_edge(from, to))
     return;
   std::lock_guard lock{mutex_};
   auto& x = sent_[{from, to}];
   x.from = from;
   x.to = to;
-  x.bytes += bytes;
   ++x.messages;
   ++x.waiting;
+}
+
+void link_meter::begin(node_id from, node_id to, size_t bytes) {
+  if (!is_edge(from, to))
+    return;
+  std::lock_guard lock{mutex_};
+  sent_[{from, to}].bytes += bytes;
 }
 
 void link_meter::leave(node_id from, node_id to) {
@@ -29,12 +35,11 @@ void link_meter::leave(node_id from, node_id to) {
   --sent_[{from, to}].waiting;
 }
 
-void link_meter::replace(node_id from, node_id to, size_t bytes) {
+void link_meter::replace(node_id from, node_id to) {
   if (!is_edge(from, to))
     return;
   std::lock_guard lock{mutex_};
   auto& x = sent_[{from, to}];
-  x.bytes -= bytes;
   --x.messages;
   --x.waiting;
   ++x.replaced;

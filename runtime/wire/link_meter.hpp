@@ -14,13 +14,16 @@ namespace caps {
 class link_meter {
 public:
   /// A message was handed to the link.
-  void take(node_id from, node_id to, size_t bytes);
+  void take(node_id from, node_id to);
+
+  /// It begins to go, with so many bytes: without those that are there already.
+  void begin(node_id from, node_id to, size_t bytes);
 
   /// It waits no more: it has gone as a whole, or never will.
   void leave(node_id from, node_id to);
 
   /// A newer one has taken its place.
-  void replace(node_id from, node_id to, size_t bytes);
+  void replace(node_id from, node_id to);
 
   /// A message has come, so long after it was handed to the link.
   void receive(node_id from, node_id to, int64_t nanoseconds);

@@ -64,7 +64,7 @@ void wire_frame::add_entry(const payload_segment& x) {
     }
   entries_.push_back(entry);
   if (entry.slot == wire_entry::no_slot) {
-    loose_.push_back(in_host_memory(x));
+    loose_.push_back({entries_.size() - 1, x, in_host_memory(x)});
     bytes_ += x.bytes;
   }
 }
@@ -83,6 +83,17 @@ void wire_frame::finish_head(size_t message_bytes, node_id from, node_id to) {
   bytes_ += text_.size();
 }
 
+void wire_frame::leave_out(repeated_payloads& known, node_id from) {
+  auto table = text_.size() - entries_.size() * sizeof(wire_entry);
+  for (const auto& x : loose_) {
+    auto& entry = entries_[x.entry];
+    entry.reuse = known.next({from, x.entry}, x.own);
+    if (entry.reuse == payload_reuse::kept)
+      bytes_ -= entry.bytes;
+    std::memcpy(&text_[table + x.entry * sizeof entry], &entry, sizeof entry);
+  }
+}
+
 void wire_frame::add_rest(std::vector<iovec>& result) const {
   auto skip = sent_;
   auto add = [&](const void* data, size_t size) {
@@ -94,7 +105,8 @@ void wire_frame::add_rest(std::vector<iovec>& result) const {
   };
   add(text_.data(), text_.size());
   for (const auto& x : loose_)
-    add(x.storage->host_data(), x.bytes);
+    if (entries_[x.entry].reuse != payload_reuse::kept)
+      add(x.in_host.storage->host_data(), x.in_host.bytes);
 }
 
 void wire_frame::advance(size_t bytes) noexcept {

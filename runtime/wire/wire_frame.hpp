@@ -2,6 +2,7 @@
 
 #include "messages/payloads_apart.hpp"
 #include "messages/types.hpp"
+#include "runtime/wire/repeated_payloads.hpp"
 #include "runtime/wire/shared_slots.hpp"
 
 #include <caf/binary_serializer.hpp>
@@ -21,11 +22,14 @@ namespace caps {
 // A message on its way to another process:
 //
 //     head | message, without the bytes of its payloads | one entry a payload |
-//     bytes of the payloads that lie in no slot
+//     bytes of the payloads that lie in no slot and were not kept
 //
 // Both ends are the same version of this program, so numbers are as in memory;
 // that of a little-endian machine.
 static_assert(std::endian::native == std::endian::little);
+
+/// Grows when frames change. Processes that differ in it are refused.
+constexpr int wire_version = 2;
 
 struct wire_head {
   static constexpr uint32_t sign = 0x63617073;
@@ -56,7 +60,9 @@ struct wire_entry {
   uint64_t bytes = 0;
   uint32_t slot = no_slot;
   /// Whether they are on a device, and the slot says where.
-  uint32_t on_device = 0;
+  uint16_t on_device = 0;
+  /// Of those in no slot.
+  payload_reuse reuse = payload_reuse::none;
 };
 
 /// More payloads than any message has.
@@ -91,7 +97,9 @@ public:
   /// Bytes that were not sent yet.
   size_t rest() const noexcept { return bytes_ - sent_; }
 
-  bool begun() const noexcept { return sent_ > 0; }
+  /// Leaves out the payloads of `from` that the other end has. After that it
+  /// must be sent, as the next one: others may refer to its own.
+  void leave_out(repeated_payloads& known, node_id from);
 
   /// What is to be sent next, appended to `result`.
   void add_rest(std::vector<iovec>& result) const;
@@ -100,12 +108,20 @@ public:
   void advance(size_t bytes) noexcept;
 
 private:
+  /// A payload that goes through the socket.
+  struct loose_payload {
+    size_t entry;
+    /// As the message has it, and in host memory.
+    payload_segment own;
+    payload_segment in_host;
+  };
+
   void add_entry(const payload_segment& x);
   void finish_head(size_t message_bytes, node_id from, node_id to);
 
   std::shared_ptr<slot_writer> writer_;
   caf::binary_serializer::container_type text_;
-  std::vector<payload_segment> loose_;
+  std::vector<loose_payload> loose_;
   std::vector<wire_entry> entries_;
   size_t bytes_ = 0;
   size_t slot_bytes_ = 0;

@@ -21,8 +21,10 @@ namespace asio = boost::asio;
 
 using descriptor = asio::posix::stream_descriptor;
 
-/// Parts of messages that go with one call.
+/// Parts of messages that go with one call, and the bytes after which no
+/// further message does.
 constexpr size_t parts_max = 64;
+constexpr size_t call_bytes = size_t{64} << 10;
 
 /// Payloads that have been received and that somebody holds, of an edge; so
 /// many pieces of memory are kept for more.
@@ -109,7 +111,7 @@ void wire_link::send_probe(const wire_probe& x, int64_t now) {
 }
 
 void wire_link::push(node_id from, node_id to, wire_frame frame) {
-  meter_->take(from, to, frame.all_bytes());
+  meter_->take(from, to);
   queued_bytes_ += frame.bytes();
   queue_.push_back({from, to, std::move(frame)});
   if (writing_)
@@ -130,12 +132,12 @@ bool wire_link::has_room(size_t bytes) const {
 void wire_link::make_room(node_id from, node_id to, size_t bytes) {
   while (!has_room(bytes)) {
     auto i = std::ranges::find_if(queue_, [&](const waiting_frame& x) {
-      return x.from == from && x.to == to && !x.frame.begun();
+      return x.from == from && x.to == to && !x.begun;
     });
     if (i == queue_.end())
       return;
     queued_bytes_ -= i->frame.bytes();
-    meter_->replace(from, to, i->frame.all_bytes());
+    meter_->replace(from, to);
     queue_.erase(i);
     std::pair edge{from, to};
     if (std::ranges::find(replaced_, edge) == replaced_.end()) {
@@ -158,13 +160,26 @@ bool wire_link::has_more() const {
   return !closed_ && (!queue_.empty() || stream_->unsent());
 }
 
+void wire_link::begin(waiting_frame& x) {
+  x.begun = true;
+  auto whole = x.frame.bytes();
+  if (limits_.has_node(x.from))
+    x.frame.leave_out(repeated_, x.from);
+  queued_bytes_ -= whole - x.frame.bytes();
+  meter_->begin(x.from, x.to, x.frame.all_bytes());
+}
+
 void wire_link::write() {
   while (has_more()) {
     parts_.clear();
-    for (const auto& x : queue_) {
-      if (parts_.size() + 4 > parts_max)
+    size_t bytes = 0;
+    for (auto& x : queue_) {
+      if (parts_.size() + 4 > parts_max || bytes >= call_bytes)
         break;
+      if (!x.begun)
+        begin(x);
       x.frame.add_rest(parts_);
+      bytes += x.frame.rest();
     }
     auto sent = stream_->write(parts_);
     if (!sent)

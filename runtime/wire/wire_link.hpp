@@ -17,6 +17,7 @@
 #include <condition_variable>
 #include <functional>
 #include <list>
+#include <map>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -36,6 +37,10 @@ struct wire_limits {
   /// Whether a node needs only the newest message of another one: then older
   /// ones make room, and nobody waits.
   bool newest_suffices = false;
+  /// Of the run: for so many senders payloads may be kept that they repeat.
+  node_id nodes = 0;
+
+  bool has_node(node_id x) const noexcept { return x > no_node && x < nodes; }
 };
 
 /// Who is told what comes over a link; called by its io thread.
@@ -99,6 +104,8 @@ private:
     node_id from;
     node_id to;
     wire_frame frame;
+    /// Whether it is its turn: no other one takes its place any more.
+    bool begun = false;
   };
 
   // -- sending; under the mutex -----------------------------------------------
@@ -110,6 +117,7 @@ private:
   void make_room(node_id from, node_id to, size_t bytes);
   /// Whether something waits until the stream takes more.
   bool has_more() const;
+  void begin(waiting_frame& x);
   /// Sends what the stream takes.
   void write();
   /// Sends nothing any more, and lets go of what waits.
@@ -131,6 +139,7 @@ private:
   bool read_head();
   bool take_head();
   bool take_text();
+  bool take_loose(const wire_entry& x);
   bool take_payloads();
   bool take_probe();
   bool fail(const std::string& why);
@@ -159,6 +168,7 @@ private:
   bool closed_ = false;
   std::vector<std::pair<node_id, node_id>> replaced_;
   std::vector<iovec> parts_;
+  repeated_payloads repeated_;
   std::shared_ptr<link_meter> meter_;
 
   /// When something has come the last time.
@@ -173,6 +183,7 @@ private:
   int64_t asked_at_ = 0;
   std::vector<char> text_;
   std::vector<payload_segment> payloads_;
+  std::map<payload_place, payload_segment> kept_;
 };
 
 } // namespace caps

@@ -185,9 +185,8 @@ bool wire_link::take_text() {
       return fail(fmt::format("a payload of {} bytes, at most {} are expected",
                               x.bytes, limits_.payload_bytes));
     if (x.slot == wire_entry::no_slot) {
-      auto place = pool_->take(x.bytes);
-      wanted_.push_back({place.data, x.bytes});
-      payloads_.push_back({std::move(place.storage), x.bytes});
+      if (!take_loose(x))
+        return false;
       continue;
     }
     std::shared_ptr<const payload_storage> storage;
@@ -202,6 +201,26 @@ bool wire_link::take_text() {
         fmt::format("a payload in slot {}, which there is not", x.slot));
     payloads_.push_back({std::move(storage), x.bytes});
   }
+  return true;
+}
+
+bool wire_link::take_loose(const wire_entry& x) {
+  payload_place place{head_.from, payloads_.size()};
+  if (x.reuse == payload_reuse::kept) {
+    auto i = kept_.find(place);
+    if (i == kept_.end() || i->second.bytes != x.bytes)
+      return fail("a payload that is said to have come before, and has not");
+    payloads_.push_back(i->second);
+    return true;
+  }
+  auto keeps = x.reuse == payload_reuse::keep && limits_.has_node(head_.from);
+  if (!keeps && x.reuse != payload_reuse::none)
+    return fail("a payload that cannot be kept");
+  auto memory = pool_->take(x.bytes);
+  wanted_.push_back({memory.data, x.bytes});
+  payloads_.push_back({std::move(memory.storage), x.bytes});
+  if (keeps)
+    kept_[place] = payloads_.back();
   return true;
 }
 
@@ -274,6 +293,7 @@ void wire_link::close() {
   }
   ::shutdown(stream_->handle(), SHUT_RDWR);
   payloads_.clear();
+  kept_.clear();
   if (next_question_)
     next_question_->cancel();
   if (events_.closed)

@@ -70,9 +70,10 @@ void read_frames(std::unique_ptr<input_stream> stream) {
     caps::test::require(why.find('\n') == why.npos, "why is one line");
   };
   events.closed = [&] { over = true; };
-  auto link = std::make_shared<caps::wire_link>(
-    io, std::move(stream), here.system,
-    caps::wire_limits{payload_bytes, {}, 4 * payload_bytes}, events);
+  caps::wire_limits limits{payload_bytes, {}, 4 * payload_bytes};
+  limits.nodes = 4;
+  auto link = std::make_shared<caps::wire_link>(io, std::move(stream),
+                                                here.system, limits, events);
   link->start();
   io.run();
   caps::test::require(over, "a link ends");

@@ -48,6 +48,7 @@ caps_test(PROGRAM tests_runtime FILE succession/chronicle_test.cpp)
 caps_test(PROGRAM tests_runtime FILE succession/unheard_mail_test.cpp)
 caps_test(PROGRAM tests_runtime FILE topology/topology_test.cpp)
 caps_test(PROGRAM tests_runtime FILE wire/link_meter_test.cpp)
+caps_test(PROGRAM tests_runtime FILE wire/repeated_payloads_test.cpp)
 caps_test(PROGRAM tests_runtime FILE wire/wire_link_test.cpp)
 caps_test(PROGRAM tests_runtime FILE monitor/metrics_test.cpp)
 

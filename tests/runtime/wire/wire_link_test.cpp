@@ -197,7 +197,7 @@ TEST_CASE_METHOD(system_fixture, "what is no message breaks a link",
   wire_entry entry;
   std::string expected;
   auto bad = GENERATE("text", "magic", "payloads", "length", "memory", "slot",
-                      "payload", "nested", "type");
+                      "payload", "nested", "type", "kept", "keep");
   std::string text;
   std::string what = bad;
   if (what == "memory") {
@@ -230,6 +230,14 @@ TEST_CASE_METHOD(system_fixture, "what is no message breaks a link",
     head.payloads = 1;
     entry = {16, 2, 0};
     expected = "slot 2";
+  } else if (what == "kept") {
+    head.payloads = 1;
+    entry.reuse = payload_reuse::kept;
+    expected = "said to have come before";
+  } else if (what == "keep") { // for somebody who is no node
+    head.payloads = 1;
+    entry.reuse = payload_reuse::keep;
+    expected = "cannot be kept";
   } else if (what == "payload") {
     head.payloads = 1;
     entry.bytes = uint64_t{1} << 30;
