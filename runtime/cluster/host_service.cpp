@@ -221,7 +221,7 @@ private:
     auto last_moment = clock::time_point::max();
     bool was_there = false;
     try {
-      while (!interrupted(settings_) && (part || !leaves_)) {
+      while (!interrupted(settings_) && (part || recording || !leaves_)) {
         wait_at(talk.handle(), !talk.flush(), clock::now() + visit_interval);
         while (auto letter = talk.take()) {
           if (recording)
@@ -242,7 +242,7 @@ private:
         }
         if (part && clock::now() > last_moment)
           part->kill();
-        if (standby && standby->ended())
+        if (standby && (leaves_ || standby->ended()))
           standby.reset();
         if (part)
           if (auto how = part->ended()) {
@@ -287,14 +287,19 @@ private:
   }
 
   /// A letter of the head about what was recorded here.
-  static void hand_over(std::optional<part_offer>& recording,
-                        const nlohmann::json& letter, host_talk& talk) {
+  void hand_over(std::optional<part_offer>& recording,
+                 const nlohmann::json& letter, host_talk& talk) const {
     if (auto piece = recording->answer(letter))
       talk.post(*piece);
-    if (letter.contains("part taken")) {
-      recording->taken();
-      recording.reset();
-    }
+    if (!letter.contains("part taken"))
+      return;
+    if (leaves_)
+      say(fmt::format("host {}: the head has its part of the recording; {} is "
+                      "only needed to take part in this run again",
+                      own_.subject.name, recording->file().string()));
+    else
+      remove_part(recording->file());
+    recording.reset();
   }
 
   void begin(const nlohmann::json& order, std::optional<run_part>& part,

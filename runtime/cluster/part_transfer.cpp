@@ -60,6 +60,26 @@ std::string from_base64(const std::string& text) {
 
 } // namespace
 
+void remove_part(const fs::path& file) {
+  std::error_code ignored;
+  for (size_t i = 0; i < endings.size(); ++i)
+    fs::remove(with_ending(file, i), ignored);
+  fs::remove(file.string() + "-shm", ignored);
+}
+
+void move_part(const fs::path& from, const fs::path& to) {
+  if (std::error_code unknown; !fs::exists(from, unknown))
+    return;
+  remove_part(to);
+  for (size_t i = 0; i < endings.size(); ++i) {
+    std::error_code problem;
+    fs::rename(with_ending(from, i), with_ending(to, i), problem);
+    if (problem && problem != std::errc::no_such_file_or_directory)
+      throw error(
+        fmt::format("cannot write {}: {}", to.string(), problem.message()));
+  }
+}
+
 part_offer::part_offer(fs::path file) : file_(std::move(file)) {}
 
 nlohmann::json part_offer::description() const {
@@ -88,36 +108,34 @@ part_offer::answer(const nlohmann::json& letter) const {
     {"piece of", number}, {"from", from}, {"bytes", to_base64(bytes)}};
 }
 
-void part_offer::taken() {
-  for (size_t i = 0; i < endings.size(); ++i) {
-    std::error_code ignored;
-    fs::remove(with_ending(file_, i), ignored);
-  }
-  std::error_code ignored;
-  fs::remove(file_.string() + "-shm", ignored);
-}
-
-part_fetch::part_fetch(const nlohmann::json& offer, fs::path to) {
+part_fetch::part_fetch(const nlohmann::json& offer, fs::path to)
+  : to_(std::move(to)), coming_(to_.string() + ".coming") {
+  remove_part(coming_); // of a head that was killed
   try {
     place_ = offer.at("file").get<std::string>();
     for (size_t i = 0; i < endings.size(); ++i)
       files_.push_back(
-        {with_ending(to, i), offer.at("bytes").at(i).get<uint64_t>()});
+        {with_ending(coming_, i), offer.at("bytes").at(i).get<uint64_t>()});
   } catch (const nlohmann::json::exception&) {
     throw error("offers its part of the recording in a way that cannot be "
                 "understood");
   }
 }
 
+part_fetch::~part_fetch() {
+  remove_part(coming_);
+}
+
 bool part_fetch::step(host_talk& talk) {
-  for (;;) {
+  // Other hosts wait for signs of life meanwhile.
+  for (auto rest = window_bytes / piece_bytes; rest > 0; --rest) {
     while (current_ < files_.size()
            && files_[current_].taken == files_[current_].bytes) {
       out_.close();
       ++current_;
     }
     if (current_ == files_.size()) {
-      talk.post({{"part taken", true}});
+      finish(talk);
       return true;
     }
     ask(talk);
@@ -131,6 +149,15 @@ bool part_fetch::step(host_talk& talk) {
     throw error(
       fmt::format("has sent nothing of it for {} s", piece_patience.count()));
   return false;
+}
+
+void part_fetch::finish(host_talk& talk) {
+  move_part(coming_, to_);
+  try {
+    talk.post({{"part taken", true}});
+  } catch (const error&) {
+    // Then it is here and there.
+  }
 }
 
 void part_fetch::ask(host_talk& talk) {

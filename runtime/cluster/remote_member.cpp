@@ -22,9 +22,26 @@ using clock = std::chrono::steady_clock;
 /// comes; in milliseconds.
 constexpr int collect_interval = 50;
 
+/// Where the part of a host that has left and come back is until all of it is
+/// here.
+std::filesystem::path earlier(const std::filesystem::path& part) {
+  return part.string() + ".earlier";
+}
+
 } // namespace
 
+remote_member::remote_member(std::string host, std::shared_ptr<host_talk> talk,
+                             std::filesystem::path recording)
+  : host_(std::move(host)), talk_(std::move(talk)),
+    recording_(std::move(recording)) {
+  // What a host left here when it went is not all of it, now that it is back.
+  if (!recording_.empty())
+    move_part(recording_, earlier(recording_));
+}
+
 std::optional<std::string> remote_member::loss() {
+  if (fetch_) // what comes now is for that
+    return loss_;
   try {
     while (auto letter = talk_->take())
       if (letter->contains("ended")) {
@@ -36,6 +53,11 @@ std::optional<std::string> remote_member::loss() {
     loss_ = e.what();
   }
   return loss_;
+}
+
+void remote_member::wind_up() {
+  if (leaves_)
+    collect();
 }
 
 void remote_member::finish(std::chrono::milliseconds grace) {
@@ -50,7 +72,7 @@ void remote_member::finish(std::chrono::milliseconds grace) {
 }
 
 void remote_member::dismiss() {
-  there_ = false;
+  leaves_ = true;
   try {
     talk_->post({{"leave", true}});
   } catch (const error&) {
@@ -69,10 +91,15 @@ bool remote_member::collect() {
     if (!fetch_)
       fetch_.emplace(offer_, recording_);
     collected_ = fetch_->step(*talk_);
+    if (collected_)
+      remove_part(earlier(recording_));
   } catch (const error& e) {
     collected_ = true;
     auto place
       = fetch_ ? fmt::format("; it stays there in {}", fetch_->place()) : "";
+    if (std::error_code unknown; exists(earlier(recording_), unknown))
+      place += fmt::format("; what it had when it left is in {}",
+                           earlier(recording_).string());
     std::fputs(fmt::format("warning: host {}: its part of the recording does "
                            "not come: {}{}\n",
                            host_, e.what(), place)

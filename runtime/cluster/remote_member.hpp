@@ -20,9 +20,7 @@ public:
   /// @param recording where its part of a recording is to be in the end; empty
   /// for none
   remote_member(std::string host, std::shared_ptr<host_talk> talk,
-                std::filesystem::path recording)
-    : host_(std::move(host)), talk_(std::move(talk)),
-      recording_(std::move(recording)) {}
+                std::filesystem::path recording);
 
   std::string name() const override { return "host " + host_; }
 
@@ -32,13 +30,18 @@ public:
     return talk_->silent_for();
   }
 
+  /// Of a host that leaves, gets its part of the recording.
+  void wind_up() override;
+
   void finish(std::chrono::milliseconds grace) override;
 
   /// The host itself, if it is there; its process may not be.
-  std::shared_ptr<host_talk> host() const { return there_ ? talk_ : nullptr; }
+  std::shared_ptr<host_talk> host() const {
+    return there_ && !leaves_ ? talk_ : nullptr;
+  }
 
-  /// Lets the host go once its process has ended: it takes part no more until
-  /// it joins again.
+  /// Lets the host go once its process has ended and what that recorded is
+  /// here: it takes part no more until it joins again.
   void dismiss();
 
   /// To wait at for what the host says.
@@ -53,6 +56,7 @@ private:
   std::string host_;
   std::shared_ptr<host_talk> talk_;
   bool there_ = true;
+  bool leaves_ = false;
   std::optional<std::string> loss_;
   std::filesystem::path recording_;
   nlohmann::json offer_;

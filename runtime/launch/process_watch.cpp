@@ -34,8 +34,10 @@ void process_watch::look(bool revives) {
         lose(i, *why);
       else
         x.seen = clock::now();
-    } else if (revives && all_.revive && clock::now() >= x.again) {
-      revive(i);
+    } else {
+      all_.members[i]->wind_up();
+      if (revives && all_.revive && clock::now() >= x.again)
+        revive(i);
     }
   }
   if (all_.next_arrival)

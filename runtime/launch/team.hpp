@@ -31,6 +31,9 @@ public:
   /// How long it had given no sign of life when it was lost, if that is why.
   virtual std::chrono::nanoseconds silent_for() const { return {}; }
 
+  /// Does some of what is left to do with one that is lost; waits for nothing.
+  virtual void wind_up() {}
+
   /// Waits for it to end; ends it when it does not in time.
   virtual void finish(std::chrono::milliseconds grace) = 0;
 };

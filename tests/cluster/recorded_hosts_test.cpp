@@ -161,6 +161,37 @@ TEST_CASE("a run on hosts goes on after all of it was killed",
   CHECK_THAT(got.out, contains("in one process (there were 3)"));
 }
 
+TEST_CASE("a host that leaves hands over its part first", "[recorded_hosts]") {
+  auto comes_back = GENERATE(false, true);
+  CAPTURE(comes_back);
+  host_cluster hosts;
+  hosts.add("b");
+  hosts.add("c");
+  auto run = hosts.start(
+    {"--set", "training.epochs=1000000", "--set", "evaluation.every=1000",
+     "--set", "membership.views=true", "--set", "compute.delay=5ms"});
+  REQUIRE(log_says(hosts / "out", "all nodes start"));
+  auto head = "127.0.0.1:" + std::to_string(hosts.port());
+  REQUIRE(command(hosts, {"leave", head, "--identity", "b"}).code == 0);
+  REQUIRE(wait_until([&] { return !hosts.is_there("b"); }, 30s));
+  CHECK_THAT(hosts.said("b"), contains("the head has its part"));
+  if (comes_back) {
+    hosts.join("b");
+    CHECK(log_says(hosts / "out", "node 1 begins in view"));
+    CHECK(fs::exists(hosts / "out" / "part-1.caps.earlier"));
+  }
+  run->send_signal(SIGINT);
+  auto got = run->wait();
+  INFO(got.err << hosts.said("b"));
+  CHECK(got.code == 130);
+  CHECK(parts_in(hosts / "out").empty());
+  CHECK_FALSE(fs::exists(hosts / "out" / "part-1.caps.earlier"));
+  auto again = command(hosts, {"replay", "out/run.caps", "--verify"});
+  INFO(again.out << again.err);
+  CHECK(again.code == 0);
+  CHECK_THAT(again.out, contains("all as recorded"));
+}
+
 TEST_CASE("the part of a host that is lost can be merged later",
           "[recorded_hosts]") {
   host_cluster hosts;
