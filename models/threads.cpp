@@ -18,12 +18,14 @@ void pin_math_to_one_thread() {
     at::set_num_threads(1);
   }
   // OpenBLAS reads its environment when it is loaded, long before main; the
-  // function is looked up because another BLAS may be installed.
-  using setter = void (*)(int);
-  static auto set_blas_threads
-    = reinterpret_cast<setter>(dlsym(RTLD_DEFAULT, "openblas_set_num_threads"));
-  if (set_blas_threads != nullptr)
-    set_blas_threads(1);
+  // function is looked up because another BLAS may be installed. It is told
+  // once: in a process that was forked it would start a thread for every core,
+  // and each looks for work for a tenth of a second.
+  static std::once_flag told;
+  std::call_once(told, [] {
+    if (auto set = dlsym(RTLD_DEFAULT, "openblas_set_num_threads"))
+      reinterpret_cast<void (*)(int)>(set)(1);
+  });
 }
 
 void compute_in_long_turns() {
