@@ -12,6 +12,9 @@ target_compile_options(caps_options INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wundef -Werror=switch
   -ffp-contract=off
   $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>) # GCC 12 sees overlaps in std::string
+# No library takes the place of a function of ours. Unless it is told so, GCC
+# inlines none that has a name outside its file into position-independent code.
+target_compile_options(caps_options INTERFACE -fno-semantic-interposition)
 if(CAPS_WERROR)
   target_compile_options(caps_options INTERFACE -Werror -Wno-error=deprecated-declarations)
 endif()

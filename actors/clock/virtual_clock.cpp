@@ -5,6 +5,7 @@
 #include <caf/system_messages.hpp>
 
 #include <algorithm>
+#include <functional>
 #include <stdexcept>
 #include <tuple>
 #include <utility>
@@ -30,10 +31,6 @@ delivery timeout_of(virtual_clock::time_point due, uint64_t number,
 
 } // namespace
 
-bool virtual_clock::is_later(const turn& x, const turn& y) {
-  return x.due != y.due ? x.due > y.due : x.number > y.number;
-}
-
 bool virtual_clock::go_on() {
   if (turns_.empty() && timeouts_.empty())
     return false;
@@ -52,7 +49,7 @@ virtual_clock::delivery virtual_clock::take_first() {
     timeouts_.erase(timeout);
     return result;
   }
-  std::ranges::pop_heap(turns_, is_later);
+  std::ranges::pop_heap(turns_, std::greater{});
   auto place = turns_.back().place;
   turns_.pop_back();
   free_places_.push_back(place);
@@ -81,7 +78,7 @@ void virtual_clock::schedule(time_point due, caf::strong_actor_ptr to,
   free_places_.pop_back();
   deliveries_[place] = {due, ++asked_, std::move(to), std::move(content)};
   turns_.push_back({due, asked_, place});
-  std::ranges::push_heap(turns_, is_later);
+  std::ranges::push_heap(turns_, std::greater{});
 }
 
 void virtual_clock::schedule_message(time_point, caf::group,

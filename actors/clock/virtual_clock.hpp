@@ -71,9 +71,11 @@ private:
     time_point due;
     uint64_t number;
     size_t place;
-  };
 
-  static bool is_later(const turn& x, const turn& y);
+    friend bool operator>(const turn& x, const turn& y) noexcept {
+      return x.due != y.due ? x.due > y.due : x.number > y.number;
+    }
+  };
 
   /// Takes out what is due next.
   delivery take_first();

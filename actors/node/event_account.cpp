@@ -14,8 +14,7 @@ namespace caps {
 
 void event_account::watch(const event_origin& origin,
                           const caf::message& content, int64_t step) {
-  event_.emplace();
-  event_->ticket = sink_->begin({id_, origin, content, time_.count(), step});
+  event_.emplace(sink_->begin({id_, origin, content, time_.count(), step}));
   event_->staleness = staleness_of(origin, step);
   time_ = duration{event_->ticket.time};
   digest_.forget(origin.pieces);

@@ -126,6 +126,8 @@ public:
 private:
   /// What will be told of the event at hand.
   struct open_event {
+    explicit open_event(const event_ticket& x) : ticket(x) {}
+
     event_ticket ticket;
     std::optional<int64_t> staleness;
     std::optional<double> loss;

@@ -8,10 +8,6 @@
 
 namespace caps {
 
-void message_digest::forget(std::vector<known_digest> known) {
-  known_ = std::move(known);
-}
-
 template <class F>
 uint64_t message_digest::find(const void* data, size_t size, F take) {
   for (const auto& x : known_)

@@ -28,7 +28,7 @@ public:
 
   /// Forgets everything but `known`. Whoever calls keeps the memory of all
   /// digests taken since alive and unchanged until the next call.
-  void forget(std::vector<known_digest> known = {});
+  void forget(const std::vector<known_digest>& known = {}) { known_ = known; }
 
   /// The digest of a vector's bytes, wherever they are.
   uint64_t of_vector(const at::Tensor& x);

@@ -57,12 +57,23 @@ unsigned char* put_varint(unsigned char* to, uint64_t x) {
 /// The columns of a row: their types, then their values.
 class packed_row {
 public:
+  /// Lies apart, so that writing a byte cannot change where the next one goes:
+  /// that stays in a register.
+  struct room {
+    static constexpr size_t columns_max = 32;
+
+    std::array<unsigned char, columns_max> types;
+    std::array<unsigned char, columns_max * sizeof(int64_t) + text_max> values;
+  };
+
+  explicit packed_row(room& in) : room_(in) {}
+
   void add(node_id x) { add(int64_t{x}); }
 
   void add(int64_t x) {
     // By the bytes that the value needs: those it gets, and its type.
-    constexpr std::array<unsigned char, 9> bytes{0, 1, 2, 3, 4, 6, 6, 8, 8};
-    constexpr std::array<unsigned char, 9> types{0, 1, 2, 3, 4, 5, 5, 6, 6};
+    static constexpr std::array<uint8_t, 9> bytes{0, 1, 2, 3, 4, 6, 6, 8, 8};
+    static constexpr std::array<uint8_t, 9> types{0, 1, 2, 3, 4, 5, 5, 6, 6};
     constexpr unsigned char zero = 8; // and after it, one
     if (x == 0 || x == 1) {
       *type_++ = static_cast<unsigned char>(zero + x);
@@ -110,18 +121,18 @@ public:
 
   void copy_to(unsigned char* to) const {
     *to++ = static_cast<unsigned char>(head_size());
-    to = std::copy_n(types_.data(), head_size() - 1, to);
-    std::copy_n(values_.data(), values_size(), to);
+    to = std::copy_n(room_.types.data(), head_size() - 1, to);
+    std::copy_n(room_.values.data(), values_size(), to);
   }
 
 private:
   /// With the byte that tells it.
   size_t head_size() const {
-    return 1 + static_cast<size_t>(type_ - types_.data());
+    return 1 + static_cast<size_t>(type_ - room_.types.data());
   }
 
   size_t values_size() const {
-    return static_cast<size_t>(value_ - values_.data());
+    return static_cast<size_t>(value_ - room_.values.data());
   }
 
   void put_high(uint64_t x) {
@@ -129,12 +140,9 @@ private:
     std::memcpy(value_, &value, sizeof value);
   }
 
-  static constexpr size_t columns_max = 32;
-
-  std::array<unsigned char, columns_max> types_;
-  std::array<unsigned char, columns_max * sizeof(int64_t) + text_max> values_;
-  unsigned char* type_ = types_.data();
-  unsigned char* value_ = values_.data();
+  room& room_;
+  unsigned char* type_ = room_.types.data();
+  unsigned char* value_ = room_.values.data();
 };
 
 /// What makes a column the number of its row, and not a value in it.
@@ -194,8 +202,9 @@ event_page::event_page(SQLite::Database& to)
   forget_key(to_);
 }
 
-void event_page::add(const event_row& x, uint64_t chain) {
-  packed_row row;
+[[gnu::flatten]] void event_page::add(const event_row& x, uint64_t chain) {
+  packed_row::room room;
+  packed_row row{room};
   with_columns(x, [&](int64_t, const auto&... column) {
     row.add_null(); // the sequence is the key
     (row.add(column), ...);

@@ -15,7 +15,10 @@ public:
   void emplace_back(Xs&&... xs) {
     if (blocks_.empty() || blocks_.back().size() == rows_in_block)
       blocks_.emplace_back().reserve(rows_in_block);
-    blocks_.back().emplace_back(std::forward<Xs>(xs)...);
+    auto& block = blocks_.back();
+    block.emplace_back(std::forward<Xs>(xs)...);
+    if (block.size() + 1 < rows_in_block)
+      fetch(block.data() + block.size() + 1);
   }
 
   bool empty() const noexcept { return blocks_.empty(); }
@@ -32,6 +35,13 @@ public:
 
 private:
   static constexpr size_t rows_in_block = 256;
+
+  /// The place of a row that is soon to come is in no cache of this core.
+  static void fetch(const Row* place) noexcept {
+    constexpr size_t line_bytes = 64;
+    for (size_t i = 0; i < sizeof(Row); i += line_bytes)
+      __builtin_prefetch(reinterpret_cast<const char*>(place) + i, 1);
+  }
 
   std::vector<std::vector<Row>> blocks_;
 };

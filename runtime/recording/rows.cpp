@@ -6,11 +6,10 @@ namespace caps {
 
 uint64_t chain(const event_row& x, uint64_t before) {
   row_digest digest{before};
-  digest.add(x.sequence).add(x.time).add(std::string_view{x.kind});
-  digest.add(int64_t{x.source}).add(int64_t{x.destination});
-  digest.add(x.message).add(x.step).add(x.version).add(x.staleness);
-  digest.add(x.bytes).add(x.digest).add(x.state).add(x.node_step);
-  digest.add(x.loss).add(x.norm).add(x.cause).add(x.sent);
+  digest.add(x.sequence, x.time, x.kind, int64_t{x.source},
+             int64_t{x.destination}, x.message, x.step, x.version, x.staleness,
+             x.bytes, x.digest, x.state, x.node_step, x.loss, x.norm, x.cause,
+             x.sent);
   return digest.result();
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cmath>
 #include <cstddef>
@@ -9,58 +10,77 @@
 #include <optional>
 #include <span>
 #include <string_view>
+#include <type_traits>
 
 namespace caps {
 
 /// Chains the columns of a row of a recording to the rows before it.
 class row_digest {
 public:
-  explicit row_digest(uint64_t before) { append(before); }
+  explicit row_digest(uint64_t before) { end_ = put_words(end_, before); }
 
   row_digest(const row_digest&) = delete;
   row_digest& operator=(const row_digest&) = delete;
 
-  row_digest& add(int64_t x) { return append('i', x); }
-
-  row_digest& add(double x) {
-    return append('r', x == 0 ? 0 : x); // SQLite keeps no sign of zero
-  }
-
-  row_digest& add(std::string_view x) {
-    return add(std::as_bytes(std::span{x}));
-  }
-
-  row_digest& add(std::span<const std::byte> x) {
-    append('b', static_cast<uint64_t>(x.size()));
-    need(x.size());
-    if (!x.empty())
-      std::memcpy(end_, x.data(), x.size());
-    end_ += x.size();
+  /// Takes the next columns: `int64_t` and `double`, which may be optional,
+  /// `std::string_view`, or a span of bytes. Many at once cost less.
+  template <class... Columns>
+  [[gnu::flatten]] row_digest& add(const Columns&... xs) {
+    auto bytes = (size_max(xs) + ...);
+    if (bytes > static_cast<size_t>(limit_ - end_))
+      grow(bytes);
+    auto to = end_;
+    ((to = put(to, xs)), ...);
+    end_ = to;
     return *this;
-  }
-
-  row_digest& add(const std::optional<int64_t>& x) {
-    return x ? add(*x) : append('n');
-  }
-
-  /// What is no number is NULL in a recording.
-  row_digest& add(const std::optional<double>& x) {
-    return x && !std::isnan(*x) ? add(*x) : append('n');
   }
 
   uint64_t result() const;
 
 private:
-  template <class... Words>
-  row_digest& append(const Words&... xs) {
-    need((sizeof xs + ...));
-    ((std::memcpy(end_, &xs, sizeof xs), end_ += sizeof xs), ...);
-    return *this;
+  template <class Column>
+  static size_t size_max(const Column& x) {
+    constexpr size_t letter_and_word = 1 + sizeof(uint64_t);
+    if constexpr (requires { x.size(); })
+      return letter_and_word + x.size();
+    else {
+      static_assert(!std::is_convertible_v<Column, std::string_view>);
+      return letter_and_word;
+    }
   }
 
-  void need(size_t bytes) {
-    if (bytes > static_cast<size_t>(limit_ - end_))
-      grow(bytes);
+  // Each of these returns where the next column goes.
+
+  template <class... Words>
+  static std::byte* put_words(std::byte* to, Words... xs) {
+    ((std::memcpy(to, &xs, sizeof xs), to += sizeof xs), ...);
+    return to;
+  }
+
+  static std::byte* put(std::byte* to, int64_t x) {
+    return put_words(to, 'i', x);
+  }
+
+  static std::byte* put(std::byte* to, double x) {
+    return put_words(to, 'r', x == 0 ? 0 : x); // SQLite keeps no sign of zero
+  }
+
+  static std::byte* put(std::byte* to, std::span<const std::byte> x) {
+    return std::copy(x.begin(), x.end(),
+                     put_words(to, 'b', static_cast<uint64_t>(x.size())));
+  }
+
+  static std::byte* put(std::byte* to, std::string_view x) {
+    return put(to, std::as_bytes(std::span{x}));
+  }
+
+  static std::byte* put(std::byte* to, const std::optional<int64_t>& x) {
+    return x ? put(to, *x) : put_words(to, 'n');
+  }
+
+  /// What is no number is NULL in a recording.
+  static std::byte* put(std::byte* to, const std::optional<double>& x) {
+    return x && !std::isnan(*x) ? put(to, *x) : put_words(to, 'n');
   }
 
   void grow(size_t bytes);
