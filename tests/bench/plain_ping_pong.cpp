@@ -76,8 +76,10 @@ void encipher(std::span<const std::byte> from, std::byte* to) {
     auto in = reinterpret_cast<const unsigned char*>(from.data() + at);
     auto n = static_cast<int>(std::min(record, from.size() - at));
     int size = 0;
-    if (EVP_EncryptInit_ex(state.get(), EVP_aes_128_gcm(), nullptr, key.data(),
-                           key.data())
+    // A connection keeps its key; a record has its number.
+    auto is_new = EVP_CIPHER_CTX_get0_cipher(state.get()) == nullptr;
+    if (EVP_EncryptInit_ex(state.get(), is_new ? EVP_aes_128_gcm() : nullptr,
+                           nullptr, is_new ? key.data() : nullptr, key.data())
           != 1
         || EVP_EncryptUpdate(state.get(), out, &size, in, n) != 1
         || EVP_EncryptFinal_ex(state.get(), tag.data(), &size) != 1
@@ -134,6 +136,12 @@ void plain_ping_pong::operator()() {
     receive_all(sockets_[0], data_);
   else
     done_.acquire();
+}
+
+void encipher_in_cache(size_t bytes) {
+  std::array<std::byte, SSL3_RT_MAX_PLAIN_LENGTH> record{};
+  for (size_t at = 0; at < bytes; at += record.size())
+    encipher(record, record.data());
 }
 
 enciphered_ping::enciphered_ping(size_t bytes)

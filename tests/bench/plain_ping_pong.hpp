@@ -37,6 +37,10 @@ private:
   std::thread thread_;
 };
 
+/// AES-GCM over so many bytes as `openssl speed` measures it: one record again
+/// and again, which stays in the nearest cache.
+void encipher_in_cache(size_t bytes);
+
 /// What TLS cannot do without: TCP, and at each end AES-GCM goes over all bytes
 /// once, in pieces as long as a record.
 class enciphered_ping {

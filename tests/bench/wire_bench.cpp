@@ -192,11 +192,17 @@ std::vector<ratio> wire_ratios() {
     result.push_back(against_socket("wire: 46 MB to " + where, what, large,
                                     false,
                                     what == between::processes ? 1 : 0.9));
-    if (what == between::hosts)
+    if (what == between::hosts) {
+      result.push_back(against("AES-GCM alone", "wire: 46 MB to " + where, 0.9,
+                               large, wire(what, large, false), [] {
+                                 return std::make_shared<std::function<void()>>(
+                                   [] { encipher_in_cache(large); });
+                               }));
       result.push_back(
         against("TCP, AES-GCM", "wire: 46 MB to " + where, 0.9, large,
                 wire(what, large, false),
                 [] { return std::make_shared<enciphered_ping>(large); }));
+    }
     result.push_back(against_socket("wire: 250 KB to " + where + " and back",
                                     what, 250'000, true, 0));
     result.push_back(against_socket("wire: 8 bytes to " + where + " and back",

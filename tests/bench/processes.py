@@ -1,0 +1,72 @@
+#!/usr/bin/env python3
+"""Measures what it costs to spread a run over the processes of one machine.
+
+    tests/bench/processes.py PROGRAM [PAIRS [CASE ...]]
+
+Runs each case in one process and in several, in turn, PAIRS times (9). Prints the
+medians of steps a second, and the median and range of their ratio in a pair.
+"""
+
+import json
+import pathlib
+import statistics
+import subprocess
+import sys
+import tempfile
+
+SCENARIOS = pathlib.Path(__file__).resolve().parents[2] / "scenarios"
+FIVE = ["nodes.count=5", "training.epochs=2", "evaluation.every=2"]
+
+# Scenario, processes, settings.
+CASES = {
+    "ring3": ("ring3.toml", 3, []),
+    "server": ("seeds/ps/base.toml", 6, FIVE),
+    # Next to no messages: what processes cost by taking turns at the cores.
+    "silent": ("ring3.toml", 5,
+               FIVE + ["protocol.name=local_sgd", "protocol.local_steps=300"]),
+    # Next to nothing but messages: 15 million parameters, one sample a step.
+    "large": ("ring3.toml", 2,
+              ["nodes.count=2", "model.name=mlp", "model.hidden=[4096,2860]",
+               "training.batch=1", "training.epochs=1", "data.train_length=100",
+               "evaluation.test_length=10", "optimizer.lr=0.0001"]),
+}
+
+
+def steps_per_second(program, scenario, processes, settings):
+    with tempfile.TemporaryDirectory() as out:
+        command = [program, "--scenario", SCENARIOS / scenario, "--out", out,
+                   "--clock", "real", "--record", "off"]
+        command += [f"--set={x}" for x in settings]
+        command += ["--processes", str(processes)] if processes > 1 else []
+        run = subprocess.run(command, capture_output=True, text=True, timeout=600)
+        if run.returncode != 0:
+            sys.exit(run.stderr)
+        summary = json.loads(pathlib.Path(out, "summary.json").read_text())
+        return summary["steps_per_second"]
+
+
+def measure(program, pairs, name):
+    scenario, processes, settings = CASES[name]
+    one, several = [], []
+    sides = [(one, 1), (several, processes)]
+    for _ in range(pairs):
+        for rates, count in sides:
+            rates.append(steps_per_second(program, scenario, count, settings))
+        sides.reverse()  # a machine that gets slower favours neither
+    ratios = [y / x for x, y in zip(one, several)]
+    print(f"{name:7} one process {statistics.median(one):6.1f} steps/s, "
+          f"{processes} processes {statistics.median(several):6.1f}: "
+          f"{statistics.median(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f})",
+          flush=True)
+
+
+def main(program="--help", pairs="9", *names):
+    if (program.startswith("-") or not pairs.isdigit() or int(pairs) == 0
+            or set(names) - set(CASES)):
+        sys.exit(f"{__doc__}Cases: {', '.join(CASES)}.")
+    for name in names or CASES:
+        measure(program, int(pairs), name)
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
