@@ -34,8 +34,10 @@ constexpr bool is_long(int64_t numel, element_range range) {
 constexpr int64_t page_numel = 1024;
 constexpr int64_t pages_at_once = 2;
 
-/// Elements whose results are gathered and written together: whole lines.
-constexpr int64_t gathered_numel = 64;
+/// Elements whose results are gathered and written together: whole lines. With
+/// half as many, rules with three outputs were measured to take twice as long
+/// (AMD EPYC) where all vectors begin at the same place of a page.
+constexpr int64_t gathered_numel = 128;
 constexpr int64_t line_bytes = 64;
 
 /// Writes one line past the caches. Both start at one.

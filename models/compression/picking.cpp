@@ -69,7 +69,8 @@ __m256i* lanes_at(void* first) {
 }
 
 /// Eight elements at a time: those picked move to the front of a register,
-/// which is written as a whole.
+/// which is written as a whole. Which ones these are is found for a block
+/// before any is written, which was measured to save a tenth.
 template <bool HasIndices>
 [[gnu::target("avx2,popcnt")]] picking<float> pick_lanes(picking<float> x) {
   auto magnitude = _mm256_set1_epi32(0x7fff'ffff);
@@ -78,28 +79,35 @@ template <bool HasIndices>
   auto low = _mm256_set1_epi32(static_cast<int32_t>(x.keys.low + least));
   auto end = _mm256_set1_epi32(
     static_cast<int32_t>(x.keys.high - x.keys.low + 1 + least));
-  auto places = _mm256_setr_epi32(0, 1, 2, 3, 4, 5, 6, 7);
+  auto place = _mm256_setzero_si256();
   // What is written might change `x`, as far as a compiler knows.
   auto [indices, values, n, keys, room, to_indices, to_values, next, count] = x;
-  while (next + wide_lanes <= n && count <= room) {
-    read_ahead(values, next, next + wide_lanes);
+  std::array<uint32_t, 4> sets;
+  constexpr auto block = static_cast<int64_t>(sets.size()) * lanes;
+  while (next + block <= n && count <= room) {
+    read_ahead(values, next, next + block);
     if constexpr (HasIndices)
-      read_ahead(indices, next, next + wide_lanes);
-    for (int half = 0; half < 2; ++half, next += lanes) {
-      auto value = _mm256_loadu_si256(lanes_at(values + next));
-      auto key = _mm256_and_si256(value, magnitude);
+      read_ahead(indices, next, next + block);
+    auto from = values + next;
+    for (auto& set : sets) {
+      auto key
+        = _mm256_and_si256(_mm256_loadu_si256(lanes_at(from)), magnitude);
       auto inside = _mm256_cmpgt_epi32(end, _mm256_sub_epi32(key, low));
-      auto set = static_cast<uint32_t>(
+      set = static_cast<uint32_t>(
         _mm256_movemask_ps(_mm256_castsi256_ps(inside)));
-      auto order = _mm256_loadu_si256(lanes_at(lane_rows[set].data()));
-      auto index
-        = HasIndices ? _mm256_loadu_si256(lanes_at(indices + next)) : places;
-      _mm256_storeu_si256(lanes_at(to_indices + count),
-                          _mm256_permutevar8x32_epi32(index, order));
+      from += lanes;
+    }
+    for (size_t i = 0; i < sets.size() && count <= room; ++i, next += lanes) {
+      auto order = _mm256_loadu_si256(lanes_at(lane_rows[sets[i]].data()));
+      auto value = _mm256_loadu_si256(lanes_at(values + next));
+      auto index = HasIndices ? _mm256_permutevar8x32_epi32(
+                     _mm256_loadu_si256(lanes_at(indices + next)), order)
+                              : _mm256_add_epi32(place, order);
+      _mm256_storeu_si256(lanes_at(to_indices + count), index);
       _mm256_storeu_si256(lanes_at(to_values + count),
                           _mm256_permutevar8x32_epi32(value, order));
-      count += static_cast<size_t>(_mm_popcnt_u32(set));
-      places = _mm256_add_epi32(places, _mm256_set1_epi32(lanes));
+      count += static_cast<size_t>(_mm_popcnt_u32(sets[i]));
+      place = _mm256_add_epi32(place, _mm256_set1_epi32(lanes));
     }
   }
   x.next = next;
