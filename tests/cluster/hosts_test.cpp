@@ -400,10 +400,12 @@ TEST_CASE("a host that wants to go is let go, and may come back", "[hosts]") {
   host_cluster hosts;
   hosts.add("b");
   hosts.add("c");
-  // Whoever waited for it would wait for good.
+  // Whoever waited for it would wait for good. Who is stopped below, while two
+  // programs start, is not to be taken for gone.
   auto run = hosts.start(
     {"--set", "training.epochs=1000000", "--set", "membership.views=true",
-     "--set", "swaps.timeout=1000s", "--set", "evaluation.mean_model=false"});
+     "--set", "swaps.timeout=1000s", "--set", "evaluation.mean_model=false",
+     "--set", "membership.deadline=30s"});
   REQUIRE(all_start(hosts));
   workshop here;
   auto leave = [&](const std::string& identity) {

@@ -167,9 +167,10 @@ TEST_CASE("a host that leaves hands over its part first", "[recorded_hosts]") {
   host_cluster hosts;
   hosts.add("b");
   hosts.add("c");
-  auto run = hosts.start(
-    {"--set", "training.epochs=1000000", "--set", "evaluation.every=1000",
-     "--set", "membership.views=true", "--set", "compute.delay=5ms"});
+  auto run = hosts.start({"--set", "training.epochs=1000000", "--set",
+                          "evaluation.every=1000", "--set",
+                          "membership.views=true", "--set", "compute.delay=5ms",
+                          "--set", "membership.deadline=30s"});
   REQUIRE(log_says(hosts / "out", "all nodes start"));
   auto head = "127.0.0.1:" + std::to_string(hosts.port());
   REQUIRE(command(hosts, {"leave", head, "--identity", "b"}).code == 0);
