@@ -64,7 +64,8 @@ struct run_over {
 struct sent_on_edge {
   node_id from = no_node;
   node_id to = no_node;
-  /// Of messages with all that goes with them.
+  /// Of messages that have begun to go, with all that goes with them; without
+  /// payloads that were there already.
   uint64_t bytes = 0;
   uint64_t messages = 0;
   /// Of these, those that have not gone yet.
