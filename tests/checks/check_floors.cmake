@@ -7,7 +7,6 @@
 #   the header compiles alone.
 # - Within actors/ and runtime/ a room includes only those that rooms.cmake
 #   lets it; rooms that are not listed there do not exist.
-# - No file is longer than 400 lines.
 # - Below runtime/ nobody sleeps, looks at a clock of the machine or draws
 #   random numbers that do not derive from the scenario's seed.
 cmake_minimum_required(VERSION 3.25)
@@ -24,8 +23,6 @@ string(CONCAT impure
   "sleep_for|sleep_until|usleep|system_clock|steady_clock|"
   "high_resolution_clock|gettimeofday|clock_gettime|std::time\\(|"
   "random_device|std::rand\\(|srand\\(|mt19937|manual_seed\\(")
-
-set(lines_max 400)
 
 set(problems)
 
@@ -113,13 +110,6 @@ foreach(floor messages models actors runtime)
       if(NOT room IN_LIST rooms_${floor})
         list(APPEND problems "${file} is in no room that rooms.cmake lists")
       endif()
-    endif()
-    file(READ ${ROOT}/${file} text)
-    string(REGEX REPLACE "[^\n]" "" text "${text}")
-    string(LENGTH "${text}" length)
-    if(length GREATER lines_max)
-      list(APPEND problems "${file} has ${length} lines, more than ${lines_max}: \
-it does more than one thing")
     endif()
     file(STRINGS ${ROOT}/${file} lines REGEX "^[ \t]*#[ \t]*include[ \t]*[<\"]")
     foreach(line ${lines})

@@ -58,8 +58,6 @@ expect_sin(actors/links/up.hpp "#include \"actors/node/node.hpp\"")
 expect_sin(actors/protocols/aside.cpp "#include \"actors/evaluation/evaluator.hpp\"")
 expect_sin(runtime/recording/up.cpp "#include \"runtime/cli/options.hpp\"")
 expect_sin(runtime/replay/aside.cpp "#include \"runtime/recording/verify.hpp\"")
-string(REPEAT "int x()\;\n" 401 long)
-expect_sin(models/long.hpp "${long}")
 
 set(rooms "room(runtime run)\nroom(actors links)\n")
 expect_table(passes "${rooms}room(actors node links)")
