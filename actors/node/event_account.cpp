@@ -42,7 +42,7 @@ std::optional<snapshot_rhythm> event_account::snapshots() const {
 
 void event_account::add_gradient(double loss, const at::Tensor& values) {
   event_->loss = loss;
-  event_->norm = norm(values, {0, values.numel()});
+  event_->norm = caps::norm(values, {0, values.numel()});
   if (role_ == node_role::peer) {
     // It sends something else, and computes the next one in the same memory.
     event_->digest = checksum_of(values);
