@@ -65,7 +65,7 @@ trained_parameters::trained_parameters(
 
 bool trained_parameters::are_finite() const {
   const auto& weights = vectors_.weights().read();
-  return std::isfinite(norm(weights, {0, weights.numel()}));
+  return std::isfinite(caps::norm(weights, {0, weights.numel()}));
 }
 
 void trained_parameters::count_step() {
