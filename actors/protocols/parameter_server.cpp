@@ -85,7 +85,7 @@ std::vector<metric_value> parameter_server::metrics() {
   if (last_gradient_.defined()) {
     flat_view gradient{last_gradient_};
     result.push_back(
-      {"gradient_norm", "", 0, norm(gradient, {0, gradient.numel()})});
+      {"gradient_norm", "", 0, caps::norm(gradient, {0, gradient.numel()})});
   }
   for (const auto& x : clients_)
     if (x.lost)
