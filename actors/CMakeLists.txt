@@ -48,6 +48,7 @@ caps_floor(actors
     protocols/ad_psgd.cpp
     protocols/async_diloco.cpp
     protocols/async_sgd.cpp
+    protocols/bias_correction.cpp
     protocols/built_in_protocols.cpp
     protocols/c_admm.cpp
     protocols/choco.cpp
@@ -72,9 +73,11 @@ caps_floor(actors
     protocols/pdmm_sgd.cpp
     protocols/push_sum.cpp
     protocols/reduction_metrics.cpp
+    protocols/replica_sync.cpp
     protocols/round_server.cpp
     protocols/round_worker.cpp
     protocols/serving_options.cpp
+    protocols/silence_detector.cpp
     protocols/slowmo.cpp
     protocols/sparta.cpp
     protocols/streaming_diloco.cpp

@@ -4,6 +4,7 @@
 #include "actors/protocols/deadline.hpp"
 #include "actors/protocols/patience.hpp"
 #include "messages/pairing.hpp"
+#include "models/checkpoint/state_archive.hpp"
 #include "models/consensus/averaging.hpp"
 #include "models/optim/update.hpp"
 #include "models/state_values.hpp"
@@ -90,6 +91,8 @@ public:
       x.worth.visit_state(visitor);
       visit_value(visitor, "is_asked", x.is_asked);
       visit_value(visitor, "finished", x.finished);
+      visit_added(visitor, "liveness",
+                  [&] { visit_value(visitor, "given_up", x.given_up); });
       visit_value(visitor, "waits", x.waits);
       context_.visit_as_sent(visitor, "request", x.request);
       context_.visit_as_sent(visitor, "answer", x.answer);
@@ -99,6 +102,9 @@ public:
   }
 
 private:
+  /// Number of a request without parameters, which only asks for an answer.
+  static constexpr uint64_t probe_number = 0;
+
   struct peer {
     peer(node_id x, const swap_plan& swaps) : id(x), worth(swaps) {}
 
@@ -109,6 +115,8 @@ private:
     bool is_asked = false;
     /// It answers no more.
     bool finished = false;
+    /// It timed out, and is only probed until it answers again.
+    bool given_up = false;
     /// Its request waits until this node need not wait any more.
     bool waits = false;
     /// The request that waits.
@@ -137,6 +145,11 @@ private:
   void begin_step() {
     tries_ = 0;
     context_.compute();
+    pair_request probe;
+    probe.number = probe_number;
+    for (const auto& x : peers_)
+      if (x.given_up && !x.finished)
+        context_.send(x.id, probe);
     ask();
   }
 
@@ -144,7 +157,7 @@ private:
   void ask() {
     std::vector<peer*> known;
     for (auto& x : peers_)
-      if (!x.finished)
+      if (!x.finished && !x.given_up)
         known.push_back(&x);
     if (known.empty())
       return;
@@ -174,6 +187,9 @@ private:
       return;
     if (x.outcome == pair_outcome::finished)
       from->finished = true;
+    else if (std::exchange(from->given_up, false))
+      context_.note(fmt::format("node {} hears from node {} again",
+                                context_.id(), from->id));
     auto is_due
       = asked_ == from->id
         && (x.number == number_ || x.outcome == pair_outcome::finished);
@@ -236,19 +252,26 @@ private:
                               "answered for {:.3f} s",
                               context_.id(), asked_,
                               to_seconds(context_.now() - since_)));
-    stop_waiting_for(asked_);
+    find(asked_)->given_up = true;
+    end_request();
   }
 
   // -- answering --------------------------------------------------------------
 
   void receive(const pair_request& x) {
     auto from = sender_of(x.stamp);
+    if (from != nullptr && x.number == probe_number) {
+      pair_answer alive;
+      alive.outcome = pair_outcome::busy;
+      context_.send(from->id, std::move(alive));
+      return;
+    }
     if (from == nullptr || x.number < from->answer.number
         || (from->waits && x.number <= from->request.number))
       return;
     // Who asks is there.
     from->finished = false;
-    if (x.number == from->answer.number && x.number > 0) {
+    if (x.number == from->answer.number) {
       context_.send(from->id, from->answer);
     } else if (asked_ == no_node) {
       average_with(*from, x);

@@ -1,6 +1,6 @@
 #include "actors/protocols/c_admm.hpp"
 
-#include "actors/protocols/swapping.hpp"
+#include "actors/protocols/bias_correction.hpp"
 #include "models/consensus/c_admm.hpp"
 #include "models/state_values.hpp"
 
@@ -10,17 +10,18 @@ namespace caps {
 
 namespace {
 
-class c_admm_protocol final : public swapping {
+class c_admm_protocol final : public bias_correction {
 public:
   c_admm_protocol(node_context& node, const c_admm_options& options)
-    : swapping(node, swap_order::update_then_swap), options_(options) {}
+    : bias_correction(node, swap_order::update_then_swap), options_(options) {}
 
   caf::behavior behavior() override {
-    return handlers_for_parameters(received_);
+    return handlers_with_repair<parameters>(
+      [this](const parameters& x) { store_parameters(x, received_); });
   }
 
   bool visit_state(state_visitor& visitor) override {
-    swapping::visit_state(visitor);
+    bias_correction::visit_state(visitor);
     visit_value(visitor, "received", received_);
     visit_value(visitor, "multiplier", multiplier_);
     return true;
@@ -33,7 +34,7 @@ private:
     multiplier_ = at::zeros_like(start);
   }
 
-  void send_to(size_t index) override {
+  void send_regular(size_t index) override {
     send(index, parameters{{}, context().lend_weights()});
   }
 
@@ -46,11 +47,17 @@ private:
     return true;
   }
 
-  void update() override {
+  void shift_correction(const at::Tensor& change) override {
+    multiplier_.add_(change);
+  }
+
+  void apply_rule() override {
     auto& weights = context().parameters().weights();
+    record_flows(weights.read(), received_,
+                 std::vector(received_.size(), -options_.rho));
     weights.renew([&](const at::Tensor& next) {
       c_admm(options_, weights.read(), context().parameters().gradient().read(),
-             received_, multiplier_, next);
+             active_of(received_), multiplier_, next);
     });
   }
 

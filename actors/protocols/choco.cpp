@@ -2,6 +2,7 @@
 
 #include "actors/node/payload_tensor.hpp"
 #include "actors/protocols/compressed_payload.hpp"
+#include "actors/protocols/replica_sync.hpp"
 #include "actors/protocols/swapping.hpp"
 #include "models/compression/compressor.hpp"
 #include "models/consensus/choco.hpp"
@@ -28,7 +29,8 @@ class choco_protocol final : public swapping {
 public:
   choco_protocol(node_context& node, const choco_options& options)
     : swapping(node, swap_order::swap_within_update),
-      step_size_(options.step_size), compressor_(options.recipe->make()) {}
+      step_size_(options.step_size), compressor_(options.recipe->make()),
+      sync_(node) {}
 
   caf::behavior behavior() override {
     return handlers_for<compressed_difference, parameters>(
@@ -41,7 +43,7 @@ public:
     visit_value(visitor, "public_copy", public_copy_);
     visit_value(visitor, "copies", copies_);
     visit_value(visitor, "difference", difference_);
-    visit_value(visitor, "sends_whole", sends_whole_);
+    sync_.visit_state(visitor);
     context().visit_as_sent(visitor, "change", change_);
     return true;
   }
@@ -56,32 +58,37 @@ private:
     for (size_t i = 0; i < mixing().size(); ++i)
       copies_.push_back(copy());
     difference_ = at::empty_like(start);
-    // Who begins among others is known to nobody.
-    sends_whole_.assign(context().out_neighbours().size(),
-                        begins_among_others());
+    sync_.begin(0, begins_among_others());
   }
 
   bool edges_changed(const edge_changes& x) override {
     edge_changes::carry(copies_, x.in,
                         [&](size_t) { return at::zeros_like(public_copy_); });
-    // One who was to get the whole copy may not have got it yet.
-    edge_changes::carry(sends_whole_, x.out, [](size_t) { return true; });
+    sync_.edges_changed(x);
     return true;
   }
+
+  bool is_usable(size_t index) const override { return sync_.is_valid(index); }
 
   bool needs_every_message() const override { return true; }
 
   void take(const compressed_difference& x) {
+    auto i = index_of(x.stamp.source);
+    if (!sync_.receive(i, x.stamp.step, replica_sync::content::delta))
+      return;
     auto content = to_compressed(x.content, difference_.numel(),
                                  difference_.scalar_type());
-    add_decompressed(content, 1, copies_[index_of(x.stamp.source)]);
+    add_decompressed(content, 1, copies_[i]);
   }
 
-  /// The whole public copy of a neighbour with whom this node begins anew.
+  /// A neighbor's full public copy, or its request for this node's.
   void take(const parameters& x) {
+    auto i = index_of(x.stamp.source);
+    if (!sync_.receive(i, x))
+      return;
     auto copy = context().accept(x.stamp, x.weights);
     if (copy.defined())
-      copies_[index_of(x.stamp.source)] = copy.clone();
+      copies_[i] = copy.clone();
   }
 
   /// The local update, and what it changes in the public copy.
@@ -99,18 +106,24 @@ private:
   }
 
   void send_to(size_t index) override {
-    if (sends_whole_[index])
-      send(index, parameters{{}, to_payload(public_copy_.clone())});
-    else
-      send(index, compressed_difference{{}, change_});
-    sends_whole_[index] = false;
+    switch (sync_.next_message(index)) {
+      case replica_sync::content::delta:
+        send(index, compressed_difference{{}, change_});
+        break;
+      case replica_sync::content::full_copy:
+        send(index, parameters{{}, to_payload(public_copy_.clone())});
+        break;
+      case replica_sync::content::request:
+        send(index, parameters{});
+        break;
+    }
   }
 
   void update() override {
     auto& weights = context().parameters().weights();
     weights.renew([&](const at::Tensor& next) {
-      choco_average(weights.read(), public_copy_, copies_, mixing(), step_size_,
-                    next);
+      choco_average(weights.read(), public_copy_, active_of(copies_),
+                    active_of(mixing()), step_size_, next);
     });
   }
 
@@ -122,8 +135,7 @@ private:
   std::vector<at::Tensor> copies_;
   at::Tensor difference_;
   compressed_payload change_;
-  /// Whether an out-neighbour is sent the whole copy next.
-  std::vector<bool> sends_whole_;
+  replica_sync sync_;
 };
 
 class choco_recipe final : public protocol_recipe {

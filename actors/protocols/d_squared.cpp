@@ -1,6 +1,6 @@
 #include "actors/protocols/d_squared.hpp"
 
-#include "actors/protocols/swapping.hpp"
+#include "actors/protocols/bias_correction.hpp"
 #include "models/consensus/averaging.hpp"
 #include "models/consensus/d_squared.hpp"
 #include "models/state_values.hpp"
@@ -11,18 +11,19 @@ namespace caps {
 
 namespace {
 
-class d_squared_protocol final : public swapping {
+class d_squared_protocol final : public bias_correction {
 public:
   /// @param kept share of its own that a node keeps before it averages the rest
   d_squared_protocol(node_context& node, double kept)
-    : swapping(node, swap_order::swap_within_update), kept_(kept) {}
+    : bias_correction(node, swap_order::swap_within_update), kept_(kept) {}
 
   caf::behavior behavior() override {
-    return handlers_for_parameters(received_);
+    return handlers_with_repair<parameters>(
+      [this](const parameters& x) { store_parameters(x, received_); });
   }
 
   bool visit_state(state_visitor& visitor) override {
-    swapping::visit_state(visitor);
+    bias_correction::visit_state(visitor);
     visit_value(visitor, "received", received_);
     visit_value(visitor, "memory", memory_);
     visit_value(visitor, "local", local_);
@@ -47,7 +48,7 @@ private:
     });
   }
 
-  void send_to(size_t index) override {
+  void send_regular(size_t index) override {
     send(index, parameters{{}, context().lend_weights()});
   }
 
@@ -60,14 +61,20 @@ private:
     return true;
   }
 
-  void update() override {
+  /// The correction is the parameters minus `memory_`.
+  void shift_correction(const at::Tensor& change) override {
+    memory_.sub_(change);
+  }
+
+  void apply_rule() override {
     auto& weights = context().parameters().weights();
     auto shares = mixing();
     for (auto& x : shares)
       x *= 1 - kept_;
+    record_flows(weights.read(), received_, shares);
     weights.renew([&](const at::Tensor& next) {
-      average(weights.read(), kept_ + (1 - kept_) * context().self_weight(),
-              received_, shares, next);
+      average(weights.read(), kept_ + (1 - kept_) * active_self_weight(),
+              active_of(received_), active_of(shares), next);
     });
   }
 

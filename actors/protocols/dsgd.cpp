@@ -4,11 +4,11 @@
 #include "actors/protocols/compressed_payload.hpp"
 #include "actors/protocols/heard_average.hpp"
 #include "actors/protocols/reduction_metrics.hpp"
+#include "actors/protocols/replica_sync.hpp"
 #include "actors/protocols/swapping.hpp"
 #include "messages/compressed.hpp"
 #include "models/compression/patchwork.hpp"
 #include "models/compression/reducer.hpp"
-#include "models/consensus/averaging.hpp"
 #include "models/gradient.hpp"
 #include "models/optim/update.hpp"
 #include "models/state_values.hpp"
@@ -37,7 +37,8 @@ public:
   dsgd_protocol(node_context& node, const dsgd_options& options)
     : swapping(node, options.order()), order_(options.order()),
       reduction_(options.reduction.recipe().make(node.parameters().layout(),
-                                                 node.stream())) {}
+                                                 node.stream())),
+      sync_(node) {}
 
   caf::behavior behavior() override {
     return handlers_for<parameters, partial_parameters>(
@@ -59,7 +60,7 @@ public:
     if (has_update)
       update_ = std::move(update);
     visit_value(visitor, "last_sent", last_sent_);
-    visit_value(visitor, "sends_whole", sends_whole_);
+    sync_.visit_state(visitor);
     const patchwork none{context().parameters().weights().read()};
     visit_list(visitor, "copies", copies_, none,
                [&](const std::string& index, patchwork& x) {
@@ -88,9 +89,8 @@ private:
     reduction_->start(start);
     for (auto& x : received_)
       x = copies_.emplace_back(start).whole();
-    // Who begins among others is known to nobody.
-    sends_whole_.assign(context().out_neighbours().size(),
-                        begins_among_others());
+    sync_.begin(order_ == swap_order::update_then_swap ? 1 : 0,
+                begins_among_others());
   }
 
   bool edges_changed(const edge_changes& x) override {
@@ -102,18 +102,23 @@ private:
     edge_changes::carry(copies_, x.in, [&](size_t) { return patchwork{own}; });
     for (size_t i = 0; i < copies_.size(); ++i)
       received_[i] = copies_[i].whole();
-    // One who was to get the whole copy may not have got it yet.
-    edge_changes::carry(sends_whole_, x.out, [](size_t) { return true; });
+    sync_.edges_changed(x);
     return true;
+  }
+
+  bool is_usable(size_t index) const override {
+    return !reduction_ || sync_.is_valid(index);
   }
 
   bool needs_every_message() const override { return reduction_ != nullptr; }
 
   void take(const parameters& x) {
+    auto i = index_of(x.stamp.source);
+    if (reduction_ && !sync_.receive(i, x))
+      return;
     auto weights = context().accept(x.stamp, x.weights);
     if (!weights.defined())
       return;
-    auto i = index_of(x.stamp.source);
     if (reduction_) { // all of what comes in parts from here on
       copies_[i] = patchwork{weights};
       weights = copies_[i].whole();
@@ -124,6 +129,8 @@ private:
 
   void take(const partial_parameters& x) {
     auto i = index_of(x.stamp.source);
+    if (!sync_.receive(i, x.stamp.step, replica_sync::content::delta))
+      return;
     const auto& weights = received_[i];
     copies_.at(i).apply(x.stamp.step, to_compressed(x.content, weights.numel(),
                                                     weights.scalar_type()));
@@ -144,11 +151,17 @@ private:
           context().parameters().weights().read(), context().stream()))};
       last_sent_ = static_cast<uint64_t>(context().step());
     }
-    if (sends_whole_[index])
-      send(index, parameters{{}, to_payload(reduction_->copy().clone())});
-    else
-      send(index, *update_);
-    sends_whole_[index] = false;
+    switch (sync_.next_message(index)) {
+      case replica_sync::content::delta:
+        send(index, *update_);
+        break;
+      case replica_sync::content::full_copy:
+        send(index, parameters{{}, to_payload(reduction_->copy().clone())});
+        break;
+      case replica_sync::content::request:
+        send(index, parameters{});
+        break;
+    }
   }
 
   void observe(const gradient_ready& x) override {
@@ -182,7 +195,7 @@ private:
   void mix(const at::Tensor& own, const std::vector<at::Tensor>& received,
            const std::vector<bool>& fresh, const at::Tensor& next) {
     if (!context().swaps().schedule->in_groups()) {
-      average(own, context().self_weight(), received, mixing(), next);
+      average_active(own, received, next);
       return;
     }
     average_heard(context(), heard_step(), own, received, fresh, next);
@@ -201,8 +214,7 @@ private:
   std::deque<patchwork> copies_;
   /// Whether it came since the last update.
   std::vector<bool> fresh_;
-  /// Whether an out-neighbour is sent all parameters next, with a compressor.
-  std::vector<bool> sends_whole_;
+  replica_sync sync_;
 };
 
 class dsgd_recipe final : public protocol_recipe {

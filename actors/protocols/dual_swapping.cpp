@@ -86,9 +86,22 @@ void dual_swapping::send_to(size_t index) {
   send(index, std::move(content));
 }
 
+/// Replaces a dropped neighbor's dual by z = a w, whose multiplier is zero. The
+/// dual prepared from it is neutral too, so the edge restarts smoothly.
+/// Removing the edge instead would change the node's degree, by which the rules
+/// weight its loss.
+void dual_swapping::neutralize(dual_edge& edge) {
+  edge.parameters = context().parameters().weights().read();
+  edge.received = edge.parameters.mul(edge.sign);
+  edge.average.copy_(edge.received);
+}
+
 void dual_swapping::update() {
-  for (size_t i = 0; i < edges_.size(); ++i)
+  for (size_t i = 0; i < edges_.size(); ++i) {
+    if (!is_active(i))
+      neutralize(edges_[i]);
     edges_[i].prepared = prepared_[i].target();
+  }
   auto& weights = context().parameters().weights();
   weights.renew([&](const at::Tensor& next) {
     apply_rule(weights.read(), rule_gradient(), edges_, next);

@@ -39,6 +39,7 @@ private:
   void update() override;
   bool edges_changed(const edge_changes& x) override;
   dual_edge new_edge(node_id other);
+  void neutralize(dual_edge& edge);
   void take(const dual& x);
 
   /// The gradient the rule works with: the optimizer's view of the node's.

@@ -89,14 +89,16 @@ private:
     mix(own, heard.last, buffers_sent_, next);
   }
 
-  static void mix(const at::Tensor& own,
-                  const std::vector<at::Tensor>& received,
-                  std::vector<flat_buffer>& sent, const at::Tensor& next) {
+  void mix(const at::Tensor& own, const std::vector<at::Tensor>& received,
+           std::vector<flat_buffer>& sent, const at::Tensor& next) {
     std::vector<at::Tensor> targets(sent.size());
     std::ranges::transform(sent, targets.begin(), &flat_buffer::target);
-    gossip(own, received, targets, next);
-    for (size_t i = 0; i < sent.size(); ++i)
+    gossip(own, active_of(received), active_of(targets), next);
+    for (size_t i = 0; i < sent.size(); ++i) {
+      if (!is_active(i))
+        targets[i].copy_(next);
       sent[i].commit(std::move(targets[i]));
+    }
   }
 
   /// What each neighbour sent last.

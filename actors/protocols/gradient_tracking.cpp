@@ -1,8 +1,7 @@
 #include "actors/protocols/gradient_tracking.hpp"
 
 #include "actors/node/payload_tensor.hpp"
-#include "actors/protocols/swapping.hpp"
-#include "models/consensus/averaging.hpp"
+#include "actors/protocols/bias_correction.hpp"
 #include "models/consensus/gradient_tracking.hpp"
 #include "models/optim/update.hpp"
 #include "models/state_values.hpp"
@@ -13,20 +12,20 @@ namespace caps {
 
 namespace {
 
-class gradient_tracking_protocol final : public swapping {
+class gradient_tracking_protocol final : public bias_correction {
 public:
   explicit gradient_tracking_protocol(node_context& node)
-    : swapping(node, swap_order::swap_within_update),
+    : bias_correction(node, swap_order::swap_within_update),
       tracker_(node.parameters().weights().read().numel(),
                node.parameters().weights().read().options()) {}
 
   caf::behavior behavior() override {
-    return handlers_for<tracked_parameters>(
+    return handlers_with_repair<tracked_parameters>(
       [this](const tracked_parameters& x) { take(x); });
   }
 
   bool visit_state(state_visitor& visitor) override {
-    swapping::visit_state(visitor);
+    bias_correction::visit_state(visitor);
     visit_value(visitor, "tracker", tracker_);
     visit_value(visitor, "previous", previous_);
     visit_value(visitor, "weights_received", weights_received_);
@@ -62,7 +61,7 @@ private:
                  tracker_.read());
   }
 
-  void send_to(size_t index) override {
+  void send_regular(size_t index) override {
     send(index, tracked_parameters{
                   {}, context().lend_weights(), to_payload(tracker_.read())});
   }
@@ -78,14 +77,20 @@ private:
     return true;
   }
 
-  void update() override {
+  /// The correction is the tracker minus the last gradient.
+  void shift_correction(const at::Tensor& change) override {
+    tracker_.writable().add_(change);
+  }
+
+  void apply_rule() override {
     mix(context().parameters().weights(), weights_received_);
+    record_flows(tracker_.read(), trackers_received_, mixing());
     mix(tracker_, trackers_received_);
   }
 
   void mix(flat_buffer& own, const std::vector<at::Tensor>& received) {
     own.renew([&](const at::Tensor& next) {
-      average(own.read(), context().self_weight(), received, mixing(), next);
+      average_active(own.read(), received, next);
     });
   }
 

@@ -305,7 +305,8 @@ bool parameter_server::update(const at::Tensor& gradient, double rate_factor,
   // the mean of the workers' newest.
   std::vector<at::Tensor> newest;
   for (const auto& x : clients_)
-    newest.push_back(x.buffers);
+    if (!x.lost)
+      newest.push_back(x.buffers);
   average_known(std::move(newest), own.buffers());
   for (int64_t i = 0; i < steps; ++i)
     if (!context_.finish_step()) {

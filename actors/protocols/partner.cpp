@@ -24,7 +24,11 @@ bool partner::answered() noexcept {
 
 bool partner::missed(int64_t missed_max) noexcept {
   ++missed_in_a_row_;
-  return missed_in_a_row_ == missed_max && !std::exchange(down_, true);
+  return missed_in_a_row_ == missed_max && give_up();
+}
+
+bool partner::give_up() noexcept {
+  return !std::exchange(down_, true);
 }
 
 void partner::visit_state(state_visitor& visitor) {

@@ -27,6 +27,9 @@ public:
   /// A message did not come. Returns whether the partner is given up with it.
   bool missed(int64_t missed_max) noexcept;
 
+  /// Gives the partner up. Returns false if it had been given up already.
+  bool give_up() noexcept;
+
   /// Nobody waits for this partner.
   bool down() const noexcept { return down_; }
 

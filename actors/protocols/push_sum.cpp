@@ -2,6 +2,7 @@
 
 #include "actors/node/payload_tensor.hpp"
 #include "actors/protocols/swapping.hpp"
+#include "models/checkpoint/state_archive.hpp"
 #include "models/consensus/averaging.hpp"
 #include "models/consensus/push_sum.hpp"
 #include "models/state_values.hpp"
@@ -30,7 +31,8 @@ public:
       steps_on_ratio_(options.step_on == "ratio"),
       sum_(node.parameters().weights().read().numel(),
            node.parameters().weights().read().options()),
-      part_(sum_), weights_of_(node.in_neighbours().size()) {}
+      part_(sum_), weights_of_(node.in_neighbours().size()),
+      substitutes_(weights_of_.size()) {}
 
   caf::behavior behavior() override {
     return handlers_for<weighted_parameters>(
@@ -47,16 +49,38 @@ public:
     visit_value(visitor, "weight", weight_);
     visit_mass("kept", kept_);
     visit_list(visitor, "received", received_, {}, visit_mass);
+    visit_added(visitor, "substitutes", [&] {
+      visit_value(visitor, "weights", weights_of_);
+      for (size_t i = 0; i < substitutes_.size(); ++i) {
+        visit_value(visitor, fmt::format("{} step", i),
+                    substitutes_[i].last_step);
+        visit_value(visitor, fmt::format("{} debt", i), substitutes_[i].debt);
+      }
+    });
     return true;
   }
 
 private:
+  /// The mass sent to a dropped neighbor is lost, and on a directed graph its
+  /// senders cannot know. So its receivers substitute their own parameters for
+  /// its messages, with its last weight, which keeps the sum of weights from
+  /// decaying.
+  struct substitute {
+    /// Step of the neighbor's newest message.
+    int64_t last_step = -1;
+    /// Weight substituted for messages that may still arrive.
+    double debt = 0;
+  };
+
   void begin() override { count_as_one(); }
 
   /// Those who are gone took something with them, and those who begin bring
   /// more: everybody who lives counts as one again, with what it is at.
   bool edges_changed(const edge_changes& x) override {
     edge_changes::carry_or(weights_of_, x.in, 0.);
+    edge_changes::carry_or(substitutes_, x.in, substitute{});
+    for (auto& kept : substitutes_)
+      kept.debt = 0;
     count_as_one();
     return true;
   }
@@ -80,7 +104,43 @@ private:
       return;
     }
     received_.push_back({std::move(part), x.weight});
-    weights_of_[index_of(x.stamp.source)] = x.weight;
+    auto i = index_of(x.stamp.source);
+    auto& from = substitutes_[i];
+    // The substitutes for lost messages stay.
+    for (auto k = from.last_step + 1;
+         from.debt > 0 && k < std::min(x.stamp.step, context().steps_total());
+         ++k)
+      if (sends_in(k, i))
+        from.debt = std::max(0., from.debt - substitute_weight(i));
+    from.last_step = std::max(from.last_step, x.stamp.step);
+    weights_of_[i] = x.weight;
+  }
+
+  bool sends_in(int64_t step, size_t index) {
+    return context().swaps().schedule->due(
+      step, context().in_neighbours()[index].id, context().id());
+  }
+
+  double substitute_weight(size_t index) const {
+    return weights_of_[index] > 0 ? weights_of_[index]
+                                  : push_sum_fraction(weights_of_.size());
+  }
+
+  /// Adds weight for dropped neighbors, and gradually removes it again for
+  /// those whose messages were only delayed.
+  void substitute_dropped() {
+    auto weight = kept_.y;
+    for (size_t i = 0; i < substitutes_.size(); ++i) {
+      auto change = 0.;
+      if (is_active(i))
+        change = -std::min(substitutes_[i].debt, weight / 2);
+      else if (sends_in(context().step(), i))
+        change = substitute_weight(i);
+      substitutes_[i].debt += change;
+      weight += change;
+    }
+    if (weight != kept_.y)
+      kept_ = {kept_.x.mul(weight / kept_.y), weight};
   }
 
   /// The local update, and the division of the sums.
@@ -112,6 +172,7 @@ private:
   }
 
   void update() override {
+    substitute_dropped();
     auto& weights = context().parameters().weights();
     auto sum = sum_.target();
     auto quotient = weights.target();
@@ -138,6 +199,7 @@ private:
   std::vector<push_sum_mass> received_;
   /// The weight in the last message of each in-neighbour.
   std::vector<double> weights_of_;
+  std::vector<substitute> substitutes_;
 };
 
 class push_sum_recipe final : public protocol_recipe {

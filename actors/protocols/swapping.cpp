@@ -1,6 +1,7 @@
 #include "actors/protocols/swapping.hpp"
 
 #include "actors/node/payload_tensor.hpp"
+#include "models/checkpoint/state_archive.hpp"
 #include "models/consensus/averaging.hpp"
 #include "models/state_values.hpp"
 
@@ -66,6 +67,10 @@ bool swapping::visit_state(state_visitor& visitor) {
     visit_value(visitor, "newest", x.newest);
     visit_value(visitor, "gone", x.gone);
     x.worth.visit_state(visitor);
+    visit_added(visitor, "liveness", [&] {
+      x.silence.visit_state(visitor);
+      visit_value(visitor, "dropped", x.dropped);
+    });
     visit_list(visitor, "arrivals", x.arrivals, {},
                [&](const std::string& index, arrival& y) {
                  context_.visit_as_sent(visitor, index + " stamp", y.stamp);
@@ -126,11 +131,30 @@ caf::behavior swapping::handlers() {
 
 caf::behavior
 swapping::handlers_for_parameters(std::vector<at::Tensor>& received) {
-  return handlers_for<parameters>([this, &received](const parameters& x) {
-    auto weights = context_.accept(x.stamp, x.weights);
-    if (weights.defined())
-      received.at(index_of(x.stamp.source)) = std::move(weights);
-  });
+  return handlers_for<parameters>(
+    [this, &received](const parameters& x) { store_parameters(x, received); });
+}
+
+void swapping::store_parameters(const parameters& x,
+                                std::vector<at::Tensor>& received) {
+  auto weights = context_.accept(x.stamp, x.weights);
+  if (weights.defined())
+    received.at(index_of(x.stamp.source)) = std::move(weights);
+}
+
+double swapping::active_self_weight() const {
+  auto result = context_.self_weight();
+  for (size_t i = 0; i < mixing_.size(); ++i)
+    if (!is_active(i))
+      result += mixing_[i];
+  return result;
+}
+
+void swapping::average_active(const at::Tensor& own,
+                              const std::vector<at::Tensor>& received,
+                              const at::Tensor& next) const {
+  average(own, active_self_weight(), active_of(received), active_of(mixing_),
+          next);
 }
 
 size_t swapping::index_of(node_id in_neighbour) const {
@@ -157,6 +181,7 @@ void swapping::receive(const message_stamp& stamp, caf::message&& content,
     context_.note(fmt::format("node {} hears from node {} again", context_.id(),
                               stamp.source));
   learn(x, stamp.step);
+  x.silence.heard();
   auto& kept = x.arrivals.emplace_back();
   kept.stamp = stamp;
   kept.content = std::move(content);
@@ -244,8 +269,12 @@ void swapping::finish() {
   swapping_ = false;
   if (context_.averages_buffers())
     heard_.fresh.assign(inboxes_.size(), false);
-  for (auto& x : inboxes_)
+  for (auto& x : inboxes_) {
     apply_arrivals(x);
+    if (!context_.swaps().wait)
+      detect_silence(x);
+    x.dropped = x.dropped || x.from.down();
+  }
   if (context_.averages_buffers())
     mix_buffers();
   auto step = context_.step();
@@ -292,6 +321,7 @@ void swapping::apply_arrivals(inbox& x) {
     if (i->stamp.step < x.newest && !needs_every_message())
       continue; // overtaken on its way
     x.newest = i->stamp.step;
+    x.dropped = false;
     if (auto kind = find_type(i->content))
       kind->apply(i->content);
     if (!i->buffers.empty())
@@ -355,6 +385,28 @@ void swapping::give_up_waiting() {
                                 context_.id(), x.from.id(), plan.missed_max));
   }
   finish();
+}
+
+void swapping::detect_silence(inbox& x) {
+  // A neighbor that was heard in its last rounds has finished normally, even if
+  // its very last messages were lost. Its final state stays in use.
+  constexpr int64_t last_rounds = 8;
+  const auto& plan = context_.swaps();
+  auto finished
+    = x.newest + last_rounds * plan.schedule->round() >= context_.steps_total();
+  if (finished || x.gone || !due(x))
+    return;
+  auto verdict = x.silence.exchange_due(context_.now(), plan.timeout);
+  if (verdict == silence_detector::verdict::alive)
+    return;
+  if (!std::exchange(x.dropped, true))
+    context_.note(
+      fmt::format("node {} excludes silent node {} from its updates",
+                  context_.id(), x.from.id()));
+  if (verdict == silence_detector::verdict::failed && x.from.give_up())
+    context_.note(
+      fmt::format("node {} gives up node {}: no message for more than {}",
+                  context_.id(), x.from.id(), to_text(plan.timeout)));
 }
 
 // -- before a run -------------------------------------------------------------

@@ -4,6 +4,7 @@
 #include "actors/protocols/deadline.hpp"
 #include "actors/protocols/partner.hpp"
 #include "actors/protocols/patience.hpp"
+#include "actors/protocols/silence_detector.hpp"
 #include "messages/with_buffers.hpp"
 
 #include <caf/message.hpp>
@@ -54,6 +55,10 @@ struct heard_buffers {
 /// partner that misses several in a row is not waited for until it answers
 /// again. An asynchronous plan never waits.
 ///
+/// A neighbor that was given up, or that a `silence_detector` suspects, is
+/// dropped until its next message is applied. An update must use only active
+/// neighbors: see `is_active` and `average_active`.
+///
 /// Where nodes average their buffers, `send` adds them to a message, and they
 /// are averaged just before `update`.
 class swapping : public protocol {
@@ -98,6 +103,40 @@ protected:
 
   /// The weights of the in-neighbours' parameters in averages, in their order.
   const std::vector<double>& mixing() const noexcept { return mixing_; }
+
+  /// Stores the weights of `x` in its sender's element of `received`.
+  void store_parameters(const parameters& x, std::vector<at::Tensor>& received);
+
+  /// Whether in-neighbor number `index` has been dropped for its silence.
+  bool is_dropped(size_t index) const { return inboxes_[index].dropped; }
+
+  /// Whether in-neighbor number `index` takes part in the current update.
+  bool is_active(size_t index) const {
+    return !is_dropped(index) && is_usable(index);
+  }
+
+  /// Selects the active in-neighbors' elements from one element per
+  /// in-neighbor.
+  template <class T>
+  std::vector<T> active_of(const std::vector<T>& all) const {
+    std::vector<T> result;
+    result.reserve(all.size());
+    for (size_t i = 0; i < all.size(); ++i)
+      if (is_active(i))
+        result.push_back(all[i]);
+    return result;
+  }
+
+  /// The node's own mixing weight plus those of its inactive in-neighbors,
+  /// which keeps a symmetric mixing matrix doubly stochastic.
+  double active_self_weight() const;
+
+  /// Writes the weighted average of `own` and the active in-neighbors' vectors
+  /// to `next`, which may be `own`.
+  /// @param received one vector of the shape of `own` per in-neighbor
+  void average_active(const at::Tensor& own,
+                      const std::vector<at::Tensor>& received,
+                      const at::Tensor& next) const;
 
   /// Sends a message to out-neighbour number `index`.
   template <class Message>
@@ -156,6 +195,10 @@ protected:
   /// cannot.
   virtual bool edges_changed(const edge_changes&) { return false; }
 
+  /// Whether the state received from an in-neighbor, given by its index, is fit
+  /// for the current update.
+  virtual bool is_usable(size_t) const { return true; }
+
   /// Whether a message that is older than one already applied still counts.
   virtual bool needs_every_message() const { return false; }
 
@@ -177,6 +220,9 @@ private:
     /// It says nothing any more.
     bool gone = false;
     patience worth;
+    silence_detector silence{};
+    /// Its last message is too old to be used.
+    bool dropped = false;
   };
 
   /// A type of message that neighbours send.
@@ -229,6 +275,7 @@ private:
   void mix_buffers();
   void send_due(int64_t step);
   void give_up_waiting();
+  void detect_silence(inbox& x);
 
   node_context& context_;
   swap_order order_;

@@ -133,6 +133,12 @@ void state_reader::integers(std::string_view name,
   value.assign(first, first + x.numel());
 }
 
+bool state_reader::holds_component(std::string_view name) const {
+  auto prefix = full(name) + '.';
+  auto i = tensors_.lower_bound(prefix);
+  return i != tensors_.end() && i->first.starts_with(prefix);
+}
+
 void state_reader::finish() const {
   if (!tensors_.empty())
     throw input_error(fmt::format(

@@ -73,6 +73,9 @@ public:
   /// Throws `input_error` if the archive holds something nobody asked for.
   void finish() const;
 
+  /// Whether the archive holds unread state of the nested component `name`.
+  bool holds_component(std::string_view name) const;
+
 private:
   /// Takes out the tensor of that name, which must have this type and number
   /// of dimensions.
@@ -84,5 +87,17 @@ private:
   std::string origin_;
   c10::Device device_;
 };
+
+/// Calls `visit` under the prefix `name`, for state that archives of earlier
+/// versions lack. Restoring from such an archive leaves that state unchanged.
+template <class F>
+void visit_added(state_visitor& visitor, std::string_view name, F visit) {
+  auto reader = dynamic_cast<const state_reader*>(&visitor);
+  if (reader != nullptr && !reader->holds_component(name))
+    return;
+  visitor.enter(name);
+  visit();
+  visitor.leave();
+}
 
 } // namespace caps

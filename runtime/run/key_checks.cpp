@@ -126,8 +126,8 @@ std::vector<std::string> find_idle_keys(const run_plan& plan,
   };
   auto peers = plan.environment->servers.empty();
   auto nobody_waits = peers && x.stepping == "async_step";
-  for (auto key : {"swaps.timeout", "swaps.timeout_max", "swaps.max_missed"})
-    idle(key, nobody_waits, "nobody waits with step = \"async_step\"");
+  idle("swaps.max_missed", nobody_waits,
+       "nobody waits with step = \"async_step\"");
   int64_t largest = 0;
   for (const auto& shard : plan.shard_of_node)
     largest = std::max(largest, static_cast<int64_t>(shard.size()));

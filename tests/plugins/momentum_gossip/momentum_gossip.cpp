@@ -1,5 +1,4 @@
 #include "actors/protocols/swapping.hpp"
-#include "models/consensus/averaging.hpp"
 #include "runtime/plugin/plugin.hpp"
 namespace momentum_gossip { struct state; }
 CAF_BEGIN_TYPE_ID_BLOCK(momentum_gossip, caf::id_block::caps_messages::end)
@@ -54,9 +53,9 @@ struct node final : swapping { // averages its momentum too (Yu et al. 2019)
     weights().adopt(averaged(weights().read(), weights_of_));
     momentum_ = averaged(momentum_, momentum_of_);
   }
-  at::Tensor averaged(const at::Tensor& x, std::span<const at::Tensor> others) {
+  at::Tensor averaged(const at::Tensor& x, const std::vector<at::Tensor>& all) {
     auto result = x.new_empty(x.sizes()); // messages share the memory of x
-    average(x, context().self_weight(), others, mixing(), result);
+    average_active(x, all, result); // without neighbors that were dropped
     return result;
   }
   flat_buffer& weights() { return context().parameters().weights(); }

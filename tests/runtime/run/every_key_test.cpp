@@ -379,7 +379,11 @@ TEST_CASE("every key of a run between peers counts", "[every_key]") {
                {"edge", "from = 0, to = 1, drop = 0.5"},
                {"fault", "node = 3, at = \"35ms\""}}});
   check_keys({{"recording.level=payloads"}, {"recording"}});
-  check_keys({{"swaps.step=async_step"}, {"swaps"}});
+  // Without waits, the timeout applies to a neighbor that was never heard.
+  check_keys(
+    {{"swaps.step=async_step", "training.epochs=12", "swaps.timeout=200ms"},
+     {"swaps"},
+     {{"fault", "node = 3, at = \"1ms\""}}});
   check_keys({{"swaps.timeout=adaptive"}, {"swaps"}});
 }
 
@@ -456,11 +460,11 @@ TEST_CASE("every key of every component counts", "[every_key]") {
                "model.name=least_squares", "partition.kind=contiguous"},
               {"data"}});
   for (auto model : {"mlp", "alexnet", "vgg11", "resnet10_gn"})
-    check_keys({{fmt::format("model.name={}", model), "data.height=32",
-                 "data.width=32", "training.epochs=1", "training.batch=4",
-                 "data.train=4", "data.test=4", "nodes.count=1",
-                 "recording.level=off"}, // the parameters alone say it
-                {"model"}});
+    check_keys(
+      {{fmt::format("model.name={}", model), "data.height=32", "data.width=32",
+        "training.epochs=1", "training.batch=4", "data.train=4", "data.test=4",
+        "nodes.count=1", "recording.level=off"}, // the parameters alone say it
+       {"model"}});
 }
 
 TEST_CASE("every key of every compressor counts", "[every_key]") {

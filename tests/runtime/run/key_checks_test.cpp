@@ -58,8 +58,8 @@ TEST_CASE("keys that make no difference are told", "[key_checks]") {
   CHECK_THAT(told({"schedule.warmup=1"}), contains("warmup"));
   CHECK(told({"schedule.warmup=2"}) == "nothing");
   CHECK_THAT(told({"schedule.unit=step"}), contains("rate stays"));
-  CHECK_THAT(told({"swaps.timeout=1s", "swaps.step=async_step"}),
-             contains("swaps.timeout: changes nothing: nobody waits"));
+  CHECK_THAT(told({"swaps.max_missed=1", "swaps.step=async_step"}),
+             contains("swaps.max_missed: changes nothing: nobody waits"));
   CHECK_THAT(told({"data.train_length=100000"}), contains("largest shard"));
   CHECK_THAT(told({"protocol.name=push_sum",
                    "topology={kind='exponential', one_way=true}",

@@ -1,0 +1,49 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+
+namespace caps {
+
+class state_visitor;
+
+/// Failure detector for a neighbor that the node does not wait for.
+///
+/// Silence is counted in the node's own exchanges and compared with the longest
+/// earlier silence of that neighbor. A slow neighbor, a slow link or a pause of
+/// the node itself therefore raises no suspicion.
+class silence_detector {
+public:
+  using duration = std::chrono::nanoseconds;
+
+  enum class verdict : uint8_t {
+    alive,
+    /// Silent for `tolerance` times as long as ever before.
+    suspected,
+    /// Also silent for longer than the timeout. A neighbor whose pace is still
+    /// unknown counts as alive until then.
+    failed,
+  };
+
+  static constexpr int64_t tolerance = 16;
+
+  /// Records a message from the neighbor.
+  void heard() noexcept;
+
+  /// Records an exchange that was due at time `now`.
+  verdict exchange_due(duration now, duration timeout) noexcept;
+
+  void visit_state(state_visitor& visitor);
+
+private:
+  bool knows_pace() const noexcept { return messages_ >= 2; }
+  bool overdue() const noexcept { return silence_ > tolerance * longest_; }
+
+  int64_t messages_ = 0;
+  /// Exchanges since the last message, and the time of the first of them.
+  int64_t silence_ = 0;
+  duration since_{0};
+  int64_t longest_ = 1;
+};
+
+} // namespace caps
