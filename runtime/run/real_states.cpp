@@ -126,7 +126,7 @@ void real_states::open(int64_t number, int64_t position) {
   // Of one that was given up, what was measured is not said again.
   auto observed
     = state_ ? std::move(state_->observed) : decltype(open_state::observed){};
-  auto& x = state_.emplace();
+  auto& x = state_.emplace(open_state{});
   x.observed = std::move(observed);
   x.number = number;
   x.position = position;
