@@ -1,6 +1,5 @@
 caps_floor(actors
   SOURCES
-    clock/direct_actor.cpp
     clock/virtual_clock.cpp
     clock/virtual_scheduler.cpp
     compute/compute_model.cpp

@@ -1,5 +1,6 @@
 #include "actors/clock/virtual_clock.hpp"
 
+#include <caf/abstract_actor.hpp>
 #include <caf/group.hpp>
 #include <caf/sec.hpp>
 #include <caf/system_messages.hpp>
@@ -26,7 +27,7 @@ delivery timeout_of(virtual_clock::time_point due, uint64_t number,
                     caf::abstract_actor* self, caf::message_id id, T content) {
   caf::strong_actor_ptr to{self->ctrl()};
   return {due, number, to,
-          letter{caf::make_mailbox_element(to, id, {}, std::move(content))}};
+          caf::make_mailbox_element(to, id, {}, std::move(content))};
 }
 
 } // namespace
@@ -36,7 +37,7 @@ bool virtual_clock::go_on() {
     return false;
   auto next = take_first();
   now_ = std::max(now_, next.due);
-  next.content.send_to(*next.to->get());
+  next.to->enqueue(std::move(next.element), nullptr);
   return true;
 }
 
@@ -68,8 +69,8 @@ std::vector<const delivery*> virtual_clock::schedule() const {
   return result;
 }
 
-void virtual_clock::schedule(time_point due, caf::strong_actor_ptr to,
-                             letter content) {
+void virtual_clock::schedule_message(time_point due, caf::strong_actor_ptr to,
+                                     caf::mailbox_element_ptr content) {
   if (free_places_.empty()) {
     free_places_.push_back(deliveries_.size());
     deliveries_.emplace_back();
@@ -109,7 +110,7 @@ void virtual_clock::set_request_timeout(time_point due,
 void virtual_clock::cancel_ordinary_timeout(caf::abstract_actor* self,
                                             caf::atom_value type) {
   std::erase_if(timeouts_, [&](const delivery& x) {
-    const auto& content = x.content.content();
+    const auto& content = x.element->content();
     return x.to->get() == self && content.match_elements<caf::timeout_msg>()
            && content.get_as<caf::timeout_msg>(0).type == type;
   });
@@ -118,7 +119,7 @@ void virtual_clock::cancel_ordinary_timeout(caf::abstract_actor* self,
 void virtual_clock::cancel_request_timeout(caf::abstract_actor* self,
                                            caf::message_id id) {
   std::erase_if(timeouts_, [&](const delivery& x) {
-    return x.to->get() == self && x.content.whole()->mid == id;
+    return x.to->get() == self && x.element->mid == id;
   });
 }
 

@@ -1,7 +1,5 @@
 #pragma once
 
-#include "actors/clock/letter.hpp"
-
 #include <caf/actor_clock.hpp>
 #include <caf/actor_control_block.hpp>
 #include <caf/mailbox_element.hpp>
@@ -23,16 +21,13 @@ public:
     /// Puts those of the same time in order.
     uint64_t number = 0;
     caf::strong_actor_ptr to;
-    letter content;
+    caf::mailbox_element_ptr element;
   };
 
   time_point now() const noexcept override { return now_; }
 
   /// Sets the time.
   void now(time_point x) noexcept { now_ = x; }
-
-  /// Has `content` come to an actor at a time.
-  void schedule(time_point due, caf::strong_actor_ptr to, letter content);
 
   /// Delivers what is due next, at its time. Returns false if nothing is.
   bool go_on();
@@ -43,9 +38,7 @@ public:
   // -- implementation of caf::actor_clock -------------------------------------
 
   void schedule_message(time_point due, caf::strong_actor_ptr to,
-                        caf::mailbox_element_ptr content) override {
-    schedule(due, std::move(to), letter{std::move(content)});
-  }
+                        caf::mailbox_element_ptr content) override;
 
   /// Throws `std::logic_error`.
   void schedule_message(time_point due, caf::group to,

@@ -37,7 +37,7 @@ bool waits_for_resume(const caf::type_erased_tuple& content) {
 
 node::node(caf::actor_config& config,
            std::shared_ptr<const node_environment> environment, node_config own)
-  : direct_actor(config), environment_(std::move(environment)),
+  : caf::event_based_actor(config), environment_(std::move(environment)),
     own_(complete(std::move(own), *environment_)), trained_(environment_, own_),
     gradients_(environment_, own_.id, own_.role, std::move(own_.shard)),
     outbox_(*this, own_.id, environment_->seed),
@@ -84,22 +84,6 @@ caf::behavior node::make_behavior() {
     else
       take_gradient();
   }};
-}
-
-bool node::take(letter& x) {
-  const auto& content = x.content();
-  if (phase_ != phase::training || paused_ || content.size() != 1)
-    return false;
-  auto type = content.type(0).second;
-  if (type == protocol_type_ && type != nullptr)
-    handle_of_protocol(x.open());
-  else if (type == &typeid(computed))
-    take_gradient();
-  else if (type == &typeid(observed_message))
-    receive(content.get_as<observed_message>(0));
-  else
-    return false;
-  return true;
 }
 
 void node::on_exit() {

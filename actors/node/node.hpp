@@ -1,6 +1,5 @@
 #pragma once
 
-#include "actors/clock/direct_actor.hpp"
 #include "actors/node/batch_quality.hpp"
 #include "actors/node/event_account.hpp"
 #include "actors/node/gradient_work.hpp"
@@ -13,6 +12,7 @@
 #include "actors/node/view_keeper.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>
+#include <caf/event_based_actor.hpp>
 #include <caf/message_handler.hpp>
 
 #include <functional>
@@ -42,7 +42,7 @@ struct node_visit {
 /// sends (`outbox`), what those who look on are told (`event_account`), who
 /// takes part with it (`view_keeper`), and the protocol that it follows
 /// (`running_protocol`).
-class node final : public direct_actor, public node_context {
+class node final : public caf::event_based_actor, public node_context {
 public:
   node(caf::actor_config& config,
        std::shared_ptr<const node_environment> environment, node_config own);
@@ -138,7 +138,6 @@ public:
   tensor_payload lend_weights() override;
 
 protected:
-  bool take(letter& x) override;
   message_stamp next_stamp() override;
   message_digest* begin_digest() override { return events_.begin_digest(); }
   void route(node_id to, outgoing x) override;

@@ -1,8 +1,8 @@
 #include "runtime/clock/virtual_compute.hpp"
 
-#include "actors/clock/virtual_clock.hpp"
-
+#include <caf/actor_clock.hpp>
 #include <caf/event_based_actor.hpp>
+#include <caf/mailbox_element.hpp>
 
 #include <utility>
 
@@ -10,9 +10,11 @@ namespace caps {
 
 void answer_after(compute_service::duration time,
                   caf::event_based_actor* self) {
-  auto& clock = static_cast<virtual_clock&>(self->clock());
-  clock.schedule(clock.now() + time, caf::strong_actor_ptr{self->ctrl()},
-                 letter{caf::message{computed_message()}});
+  auto& clock = self->clock();
+  clock.schedule_message(
+    clock.now() + time, caf::strong_actor_ptr{self->ctrl()},
+    caf::make_mailbox_element(nullptr, caf::make_message_id(), {},
+                              computed_message()));
 }
 
 compute_pool::ticket virtual_compute::compute(caf::event_based_actor* self,

@@ -96,7 +96,7 @@ kept_run::delivery_of(const virtual_clock::delivery& x) const {
   due_delivery result;
   result.time = x.due.time_since_epoch();
   result.to = to->second;
-  auto& content = x.content.content();
+  const auto& content = x.element->content();
   if (content.match_elements<observed_message>()) {
     result.letter = content.get_as<observed_message>(0);
   } else if (content.match_elements<computed>()) {

@@ -1,14 +1,13 @@
-// Actors in one thread: in which order they and their timers come, and that
-// messages come in the same order on the short way and on CAF's.
+// Order of messages and timers under the virtual scheduler.
 
 #include "tests/support/catch.hpp"
 
-#include "actors/clock/direct_actor.hpp"
 #include "actors/clock/virtual_scheduler.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
 #include <caf/after.hpp>
+#include <caf/event_based_actor.hpp>
 #include <caf/scheduler/test_coordinator.hpp>
 #include <caf/send.hpp>
 
@@ -25,12 +24,11 @@ namespace {
 
 using numbers = std::vector<int>;
 
-/// Handles numbers on the short way and texts on the long one, but none of
-/// either before it was told to begin.
-class reader final : public caps::direct_actor {
+/// Records integers and numeric strings; defers both until it receives `ok`.
+class reader final : public caf::event_based_actor {
 public:
   reader(caf::actor_config& config, numbers& seen)
-    : direct_actor(config), seen_(seen) {}
+    : caf::event_based_actor(config), seen_(seen) {}
 
   caf::behavior make_behavior() override {
     set_default_handler(caf::skip);
@@ -38,15 +36,7 @@ public:
   }
 
 private:
-  bool take(caps::letter& x) override {
-    if (!begun_ || !x.content().match_elements<int>())
-      return false;
-    seen_.push_back(x.open().get_as<int>(0));
-    return true;
-  }
-
   void begin() {
-    begun_ = true;
     become([this](int x) { seen_.push_back(x); },
            [this](const std::string& x) { seen_.push_back(std::stoi(x)); },
            [this](caf::tick_atom) {
@@ -56,7 +46,6 @@ private:
   }
 
   numbers& seen_;
-  bool begun_ = false;
 };
 
 void send_all(const caf::actor& to) {
@@ -113,8 +102,7 @@ private:
 
 } // namespace
 
-TEST_CASE("messages come in the same order on both ways",
-          "[virtual_scheduler]") {
+TEST_CASE("message order matches CAF's test scheduler", "[virtual_scheduler]") {
   numbers usual;
   {
     caf::actor_system_config config;
@@ -176,8 +164,8 @@ TEST_CASE("time goes on to what is due next", "[virtual_scheduler]") {
   caf::delayed_anon_send(one, 10ms, 2);
   auto to_come = clock.schedule();
   REQUIRE(to_come.size() == 4);
-  CHECK(to_come[0]->content.content().get_as<int>(0) == 1);
-  CHECK(to_come[3]->content.content().get_as<int>(0) == 4);
+  CHECK(to_come[0]->element->content().get_as<int>(0) == 1);
+  CHECK(to_come[3]->element->content().get_as<int>(0) == 4);
   x.scheduler().run_ready();
   CHECK(seen.empty());
   x.finish();
