@@ -148,7 +148,6 @@ caps_floor(runtime
     recording/clock_alignment.cpp
     recording/copied_start.cpp
     recording/event_check.cpp
-    recording/event_page.cpp
     recording/events_ahead.cpp
     recording/events_behind.cpp
     recording/fork.cpp

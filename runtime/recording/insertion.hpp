@@ -24,6 +24,7 @@ class insertion {
 public:
   insertion(const SQLite::Database& database, const std::string& sql);
 
+  insertion& operator<<(int32_t x) { return *this << int64_t{x}; }
   insertion& operator<<(int64_t x);
   insertion& operator<<(double x);
   insertion& operator<<(const std::string& x);

@@ -155,7 +155,8 @@ void recording_writer::create_tables() {
 }
 
 void recording_writer::prepare() {
-  events_page_.emplace(*database_);
+  put_event_.emplace(*database_, "INSERT INTO event VALUES(?, ?, ?, ?, ?, ?, "
+                                 "?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)");
   put_metric_.emplace(*database_, "INSERT INTO metric VALUES(NULL, ?, ?, ?, ?, "
                                   "?, ?, ?, ?)");
   put_note_.emplace(*database_,
@@ -189,7 +190,9 @@ void recording_writer::add(const event_row& x) {
   guarded([&] {
     open_transaction();
     event_chain_ = chain(x, event_chain_);
-    events_page_->add(x, event_chain_);
+    with_columns(
+      x, [&](const auto&... column) { (*put_event_ << ... << column); });
+    (*put_event_ << signed_bits(event_chain_)).put();
   });
   walls_ = row_digest{walls_}.add(x.wall).result();
   bytes_ += event_bytes;
@@ -258,7 +261,6 @@ void recording_writer::add_payload(int64_t sequence, node_id node,
 }
 
 void recording_writer::seal() {
-  events_page_->put();
   auto facts = caps::facts_digest(facts_.meta, facts_.nodes);
   row_digest digest{seal_chain_};
   auto number = [&](auto x) {
@@ -296,7 +298,7 @@ void recording_writer::finish(const std::map<std::string, std::string>& meta) {
     facts_.meta.insert(meta.begin(), meta.end());
     seal();
     for (auto statement :
-         {&put_metric_, &put_note_, &put_snapshot_, &put_payload_})
+         {&put_event_, &put_metric_, &put_note_, &put_snapshot_, &put_payload_})
       statement->reset();
     if (has_log_)
       stand_alone();

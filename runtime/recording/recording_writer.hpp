@@ -1,7 +1,6 @@
 #pragma once
 
 #include "messages/fwd.hpp"
-#include "runtime/recording/event_page.hpp"
 #include "runtime/recording/insertion.hpp"
 #include "runtime/recording/rows.hpp"
 #include "runtime/recording/snapshot_packer.hpp"
@@ -116,7 +115,7 @@ private:
   recording_facts facts_;
   bool has_log_;
   std::optional<SQLite::Database> database_;
-  std::optional<event_page> events_page_;
+  std::optional<insertion> put_event_;
   std::optional<insertion> put_metric_;
   std::optional<insertion> put_note_;
   std::optional<insertion> put_snapshot_;

@@ -11,7 +11,7 @@
 
 #include <limits>
 
-namespace event_page_test {
+namespace event_rows_test {
 
 using namespace caps;
 using namespace caps::test;
@@ -61,7 +61,7 @@ event_row row(int64_t sequence) {
   return x;
 }
 
-TEST_CASE("a recording gives back every event as it was", "[event_page]") {
+TEST_CASE("a recording gives back every event as it was", "[event_rows]") {
   constexpr int64_t events = 3000;
   temporary_folder folder;
   auto path = folder / "run.caps";
@@ -88,15 +88,4 @@ TEST_CASE("a recording gives back every event as it was", "[event_page]") {
   CHECK(plain.execAndGet("PRAGMA integrity_check").getString() == "ok");
 }
 
-TEST_CASE("an event with an endless kind is refused", "[event_page]") {
-  temporary_folder folder;
-  recording_writer writer{
-    folder / "run.caps", {{{"schema", std::to_string(recording_version)}}, {}}};
-  auto x = row(1);
-  x.kind = std::string(100'000, 'k');
-  CHECK_THROWS_WITH(
-    writer.add(x),
-    contains("run.caps: the kind of an event is 100000 bytes long"));
-}
-
-} // namespace event_page_test
+} // namespace event_rows_test
