@@ -256,9 +256,7 @@ caps_floor(runtime
     wire/receive_pool.cpp
     wire/shared_slots.cpp
     wire/tls_context.cpp
-    wire/tls_records.cpp
     wire/tls_stream.cpp
-    wire/traffic_secret.cpp
     wire/wire_frame.cpp
     wire/wire_link.cpp
     wire/wire_link_receive.cpp

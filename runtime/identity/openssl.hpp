@@ -12,11 +12,8 @@ namespace caps {
 /// Frees an object of OpenSSL.
 struct openssl_free {
   void operator()(BIO* x) const noexcept { BIO_free(x); }
-  void operator()(EVP_CIPHER_CTX* x) const noexcept { EVP_CIPHER_CTX_free(x); }
   void operator()(EVP_PKEY* x) const noexcept { EVP_PKEY_free(x); }
-  void operator()(EVP_PKEY_CTX* x) const noexcept { EVP_PKEY_CTX_free(x); }
   void operator()(SSL* x) const noexcept { SSL_free(x); }
-  void operator()(SSL_CTX* x) const noexcept { SSL_CTX_free(x); }
   void operator()(X509* x) const noexcept { X509_free(x); }
 };
 

@@ -4,13 +4,9 @@
 #include "runtime/wire/letterbox.hpp"
 #include "runtime/wire/tls_stream.hpp"
 
-#include <openssl/err.h>
-
 #include <fmt/format.h>
 
 #include <utility>
-
-#include <unistd.h>
 
 namespace caps {
 
@@ -21,37 +17,21 @@ using clock = std::chrono::steady_clock;
 /// Whoever answers has shown its certificate by then.
 constexpr size_t reply_bytes_max = size_t{16} << 20;
 
-/// A connection, in the course of its handshake.
-struct shaken {
-  shaken(const endpoint& where, const tls_context& tls,
-         clock::time_point deadline)
-    : socket(connect_to(where, deadline)), connection(tls.connect_at(socket)) {}
+std::unique_ptr<tls_stream> connect_tls(const endpoint& where,
+                                        const tls_context& tls,
+                                        clock::time_point deadline) {
+  return std::make_unique<tls_stream>(connect_to(where, deadline), tls,
+                                      tls_role::client);
+}
 
-  ~shaken() {
-    connection.reset();
-    if (socket >= 0)
-      ::close(socket);
-  }
-
-  shaken(const shaken&) = delete;
-  shaken& operator=(const shaken&) = delete;
-
-  int socket;
-  openssl_ptr<SSL> connection;
-};
-
-void shake_hands(const shaken& x, clock::time_point deadline) {
+void shake_hands(tls_stream& stream, clock::time_point deadline) {
   for (;;) {
-    ERR_clear_error();
-    auto result = SSL_connect(x.connection.get());
-    if (result == 1)
+    auto status = stream.handshake();
+    if (status == handshake_status::complete)
       return;
-    auto why = SSL_get_error(x.connection.get(), result);
-    if (why == SSL_ERROR_SSL)
-      throw error(handshake_problem(x.connection.get()));
-    if (why != SSL_ERROR_WANT_READ && why != SSL_ERROR_WANT_WRITE)
+    if (status == handshake_status::peer_closed)
       throw error("closed the connection; is that a head of a cluster?");
-    if (!wait_at(x.socket, why == SSL_ERROR_WANT_WRITE, deadline))
+    if (!wait_at(stream.handle(), stream.unsent(), deadline))
       throw error("gave no answer in time");
   }
 }
@@ -87,25 +67,19 @@ void check_subject(const certificate_subject& expected,
                             expected.name));
 }
 
-letterbox box_of(shaken& x) {
-  return {std::make_unique<tls_stream>(std::exchange(x.socket, -1),
-                                       std::move(x.connection)),
-          reply_bytes_max};
-}
-
 } // namespace
 
 dialled dial(const endpoint& where, const tls_context& tls,
              const certificate_subject& expected, const nlohmann::json& request,
              clock::time_point deadline) {
-  shaken connection{where, tls, deadline};
+  auto stream = connect_tls(where, tls, deadline);
   try {
-    shake_hands(connection, deadline);
-    auto subject = peer_of(connection.connection.get());
+    shake_hands(*stream, deadline);
+    auto subject = peer_of(stream->native_handle());
     if (!subject)
       throw error("shows no certificate");
     check_subject(expected, *subject);
-    auto box = box_of(connection);
+    letterbox box{std::move(stream), reply_bytes_max};
     auto reply = ask(box, request, deadline);
     return {box.release(), *subject, std::move(reply)};
   } catch (const not_now& e) {
@@ -117,13 +91,13 @@ dialled dial(const endpoint& where, const tls_context& tls,
 
 enrolment enrol(const endpoint& where, const host_token& token, EVP_PKEY* key,
                 clock::time_point deadline) {
-  shaken connection{where, tls_context{}, deadline};
+  auto stream = connect_tls(where, tls_context{}, deadline);
   try {
-    shake_hands(connection, deadline);
+    shake_hands(*stream, deadline);
     enrolment result;
-    result.authority = authority_by_fingerprint(connection.connection.get(),
+    result.authority = authority_by_fingerprint(stream->native_handle(),
                                                 token.authority_fingerprint);
-    auto box = box_of(connection);
+    letterbox box{std::move(stream), reply_bytes_max};
     auto reply = ask(
       box, {{"enrol", token.secret}, {"key", public_to_pem(key)}}, deadline);
     result.certificate = reply.value("certificate", std::string{});

@@ -11,8 +11,6 @@
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/steady_timer.hpp>
 
-#include <openssl/err.h>
-
 #include <fmt/format.h>
 
 #include <list>
@@ -89,7 +87,8 @@ private:
 
     void begin() {
       try {
-        connection = all.settings_.tls->accept_at(handle);
+        connection = std::make_unique<tls_stream>(
+          std::exchange(handle, -1), *all.settings_.tls, tls_role::server);
       } catch (const error& e) {
         end(e.what());
         return;
@@ -108,33 +107,24 @@ private:
     }
 
     void shake_hands() {
-      ERR_clear_error();
-      auto x = connection.get();
-      auto result = SSL_accept(x);
-      if (result == 1) {
-        begin_to_listen();
-        return;
+      try {
+        switch (connection->handshake()) {
+          case handshake_status::pending:
+            return later(connection->unsent(), &visit::shake_hands);
+          case handshake_status::complete:
+            return begin_to_listen();
+          case handshake_status::peer_closed:
+            return end("went away before it said anything");
+        }
+      } catch (const error& e) {
+        end(e.what());
       }
-      auto why = SSL_get_error(x, result);
-      if (why == SSL_ERROR_WANT_READ || why == SSL_ERROR_WANT_WRITE)
-        later(why == SSL_ERROR_WANT_WRITE, &visit::shake_hands);
-      else if (why == SSL_ERROR_SSL)
-        end(handshake_problem(x));
-      else
-        end("went away before it said anything");
     }
 
     void begin_to_listen() {
-      try {
-        visitor.subject = peer_of(connection.get());
-        box = std::make_unique<letterbox>(
-          std::make_unique<tls_stream>(std::exchange(handle, -1),
-                                       std::move(connection)),
-          request_bytes_max);
-      } catch (const error& e) {
-        end(e.what());
-        return;
-      }
+      visitor.subject = peer_of(connection->native_handle());
+      box
+        = std::make_unique<letterbox>(std::move(connection), request_bytes_max);
       visitor.address = where;
       listen();
     }
@@ -217,7 +207,7 @@ private:
     std::string where;
     std::optional<descriptor> waits;
     std::optional<asio::steady_timer> timer;
-    openssl_ptr<SSL> connection;
+    std::unique_ptr<tls_stream> connection;
     std::unique_ptr<letterbox> box;
     door_visitor visitor;
     door_answer answer;

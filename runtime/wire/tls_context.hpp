@@ -2,8 +2,13 @@
 
 #include "runtime/identity/identity.hpp"
 
+#include <memory>
 #include <optional>
 #include <string>
+
+namespace boost::asio::ssl {
+class context;
+} // namespace boost::asio::ssl
 
 namespace caps {
 
@@ -18,14 +23,11 @@ public:
   /// talks to it must find out itself (see `subject_by_fingerprint`).
   tls_context();
 
-  /// A connection over a socket, which is not closed with it. Throws `error`.
-  openssl_ptr<SSL> accept_at(int socket) const;
-  openssl_ptr<SSL> connect_at(int socket) const;
+  /// The configured context. Streams created from it may outlive it.
+  boost::asio::ssl::context& get() const noexcept { return *context_; }
 
 private:
-  openssl_ptr<SSL> connection_at(int socket) const;
-
-  openssl_ptr<SSL_CTX> context_;
+  std::shared_ptr<boost::asio::ssl::context> context_;
 };
 
 /// Whom the other end of a connection proved to be; nothing if it showed no
@@ -35,9 +37,5 @@ std::optional<certificate_subject> peer_of(SSL* x);
 /// The certificate of the authority with this fingerprint, PEM, if the other
 /// end is a head that it has signed; throws `error` if not.
 std::string authority_by_fingerprint(SSL* x, const std::string& fingerprint);
-
-/// Why a handshake failed, in words; for a certificate that was not accepted,
-/// what is wrong with it.
-std::string handshake_problem(SSL* x);
 
 } // namespace caps

@@ -2,214 +2,268 @@
 
 #include "models/errors.hpp"
 
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/ssl/stream.hpp>
+#include <boost/asio/write.hpp>
+#include <boost/beast/core/flat_buffer.hpp>
+
+#include <fmt/format.h>
+
 #include <algorithm>
-#include <array>
-#include <cstring>
+#include <string>
 #include <utility>
+#include <vector>
 
 namespace caps {
 
 namespace {
 
-/// Parts smaller than this go together: a record has its price.
-constexpr size_t small_part = 4096;
+namespace asio = boost::asio;
 
-/// What is read from the socket at once, at most.
-constexpr size_t read_ahead_bytes = size_t{256} << 10;
+/// Upper bound on the bytes encrypted, or received from the socket, per call.
+constexpr size_t tls_batch_bytes = size_t{256} << 10;
 
-/// What is enciphered before it is sent, with one call: seven records, which
-/// with their heads and tags are just under two of TCP's largest packets.
-constexpr size_t write_bytes = 7 * tls_records::content_max;
+/// Key updates are expensive, and unauthenticated clients can send them. A peer
+/// gets a fixed allowance, plus one for each so many bytes of plaintext.
+constexpr uint64_t key_update_allowance = 32;
+constexpr uint64_t bytes_per_extra_key_update = 4096;
 
-/// A record without data, a new key above all, costs as much as so many bytes
-/// of data. Who sends those without these only keeps this end busy.
-constexpr size_t idle_record_bytes = 4096;
-constexpr size_t owed_bytes_max = 32 * idle_record_bytes;
+} // namespace
 
-// RFC 8446, sections 4.6.3 and 6.1.
-constexpr std::array<uint8_t, 5> key_update{24, 0, 0, 1, 0};
-constexpr std::array<uint8_t, 5> key_update_asking_back{24, 0, 0, 1, 1};
-constexpr std::array<uint8_t, 2> close_notify{1, 0};
+/// The layer below `ssl::stream`: a SyncReadStream and SyncWriteStream.
+///
+/// A synchronous `ssl::stream` operation can be retried after its read would
+/// have blocked, but it discards ciphertext if its write would. Writes to this
+/// layer are therefore buffered and always succeed.
+class buffered_socket {
+public:
+  using lowest_layer_type = buffered_socket;
+  using executor_type = asio::io_context::executor_type;
 
-std::span<uint8_t> span_of(const iovec& x) {
-  return {static_cast<uint8_t*>(x.iov_base), x.iov_len};
+  explicit buffered_socket(plain_stream& socket) : socket_(socket) {}
+
+  lowest_layer_type& lowest_layer() noexcept { return *this; }
+
+  /// Required by `ssl::stream`, but only asynchronous operations would use it.
+  static executor_type get_executor() {
+    static asio::io_context unused;
+    return unused.get_executor();
+  }
+
+  template <class Buffers>
+  size_t read_some(const Buffers& to, boost::system::error_code& status) {
+    if (input_.size() == 0 && std::exchange(may_receive_, false))
+      receive();
+    status.clear();
+    if (read_closed_)
+      status = asio::error::eof;
+    else if (input_.size() == 0)
+      status = asio::error::would_block;
+    auto count = status ? 0 : asio::buffer_copy(to, input_.data());
+    input_.consume(count);
+    return count;
+  }
+
+  template <class Buffers>
+  size_t write_some(const Buffers& from, boost::system::error_code& status) {
+    status.clear();
+    auto count
+      = asio::buffer_copy(output_.prepare(asio::buffer_size(from)), from);
+    output_.commit(count);
+    return count;
+  }
+
+  /// Permits one more read from the socket. Without this limit, a peer could
+  /// keep a single TLS operation busy indefinitely with empty records.
+  void allow_receive() noexcept { may_receive_ = true; }
+
+  /// Sends buffered output; returns whether all of it was sent.
+  bool flush() {
+    while (has_output()) {
+      iovec rest{output_.data().data(), output_.size()};
+      auto count = socket_.write({&rest, 1});
+      if (count == 0)
+        return false;
+      write_closed_ = !count;
+      output_.consume(count.value_or(0));
+    }
+    return !write_closed_;
+  }
+
+  /// Sends a pending alert if possible, then stops all I/O.
+  void close() {
+    flush();
+    read_closed_ = write_closed_ = true;
+  }
+
+  bool has_output() const noexcept {
+    return !write_closed_ && output_.size() > 0;
+  }
+  bool read_closed() const noexcept { return read_closed_; }
+  bool write_closed() const noexcept { return write_closed_; }
+
+private:
+  void receive() {
+    iovec space{input_.prepare(tls_batch_bytes).data(), tls_batch_bytes};
+    if (auto count = socket_.read({&space, 1}))
+      input_.commit(*count);
+    else
+      read_closed_ = true;
+  }
+
+  plain_stream& socket_;
+  boost::beast::flat_buffer input_;
+  boost::beast::flat_buffer output_;
+  bool may_receive_ = false;
+  bool read_closed_ = false;
+  bool write_closed_ = false;
+};
+
+namespace {
+
+/// The first `tls_batch_bytes` of `parts`.
+std::vector<asio::const_buffer> first_batch(std::span<const iovec> parts) {
+  std::vector<asio::const_buffer> result;
+  auto remaining = tls_batch_bytes;
+  for (const auto& part : parts)
+    if (auto size = std::min(part.iov_len, remaining); size > 0) {
+      result.emplace_back(part.iov_base, size);
+      remaining -= size;
+    }
+  return result;
 }
 
-/// Takes the first of `parts` away; if it is small, together with those after
-/// it that fit into `room`.
-std::span<const uint8_t> take_together(std::span<const iovec>& parts,
-                                       std::span<uint8_t> room) {
-  auto take
-    = [&] { return span_of(std::exchange(parts, parts.subspan(1))[0]); };
-  if (parts[0].iov_len >= small_part)
-    return take();
-  auto end = room.begin();
-  while (!parts.empty() && parts[0].iov_len < small_part
-         && std::cmp_less_equal(parts[0].iov_len, room.end() - end))
-    end = std::ranges::copy(take(), end).out;
-  return {room.begin(), end};
+std::string handshake_problem(SSL* x, const boost::system::error_code& status) {
+  auto verdict = SSL_get_verify_result(x);
+  if (verdict == X509_V_OK)
+    return status.message();
+  openssl_ptr<X509> certificate{SSL_get1_peer_certificate(x)};
+  auto result = fmt::format("the certificate of the other end: {}",
+                            X509_verify_cert_error_string(verdict));
+  if (certificate != nullptr)
+    result
+      += fmt::format(" (it is good from {})", validity_of(certificate.get()));
+  return result;
 }
 
 } // namespace
 
-tls_stream::half::half(const traffic_secret& secret, tls_records::direction way,
-                       size_t room)
-  : records(secret, way),
-    bytes(std::make_unique_for_overwrite<uint8_t[]>(room)) {}
+struct tls_stream::session {
+  session(plain_stream& socket, const tls_context& context)
+    : ssl(socket, context.get()) {
+    SSL_set_msg_callback(ssl.native_handle(), limit_key_updates);
+    SSL_set_msg_callback_arg(ssl.native_handle(), this);
+  }
 
-tls_stream::tls_stream(int socket, openssl_ptr<SSL> connection,
-                       uint64_t records_a_key)
-  : socket_(socket),
-    // Beyond what is sent at once: the last data, and a new key before it.
-    out_(traffic_secret::own(connection.get()), tls_records::direction::out,
-         write_bytes + 2 * tls_records::record_max),
-    records_a_key_(records_a_key),
-    in_(traffic_secret::of_peer(connection.get()), tls_records::direction::in,
-        read_ahead_bytes) {
-  if (SSL_has_pending(connection.get()) == 1)
-    throw error("more than the handshake was read of a connection");
+  static void limit_key_updates(int outgoing, int, int type,
+                                const void* message, size_t size, SSL*,
+                                void* argument) {
+    if (outgoing != 0 || type != SSL3_RT_HANDSHAKE || size == 0
+        || *static_cast<const uint8_t*>(message) != SSL3_MT_KEY_UPDATE)
+      return;
+    auto& self = *static_cast<session*>(argument);
+    if (++self.peer_key_updates
+        > key_update_allowance + self.bytes_read / bytes_per_extra_key_update)
+      self.ssl.next_layer().close();
+  }
+
+  asio::ssl::stream<buffered_socket> ssl;
+  uint64_t bytes_since_key_update = 0;
+  uint64_t bytes_read = 0;
+  uint64_t peer_key_updates = 0;
+};
+
+tls_stream::tls_stream(int socket, const tls_context& context, tls_role role,
+                       uint64_t bytes_per_key)
+  : socket_(socket), role_(role), bytes_per_key_(bytes_per_key) {
+  try {
+    session_ = std::make_unique<session>(socket_, context);
+  } catch (const boost::system::system_error& e) {
+    throw error(fmt::format("cannot set up a TLS connection: {}", e.what()));
+  }
 }
 
 tls_stream::~tls_stream() {
-  if (!send())
+  auto& transport = session_->ssl.next_layer();
+  if (!transport.flush())
     return;
-  seal(record_type::alert, close_notify);
-  send();
+  boost::system::error_code ignored;
+  session_->ssl.shutdown(ignored);
+  transport.flush();
 }
 
-// -- writing ------------------------------------------------------------------
-
-void tls_stream::seal(record_type type, std::span<const uint8_t> plain) {
-  if (!out_.gone && out_.records.seal(type, plain, out_.after()))
-    out_.end += plain.size() + tls_records::overhead;
-  else
-    out_.gone = true;
+handshake_status tls_stream::handshake() {
+  using asio::ssl::stream_base;
+  std::lock_guard lock{mutex_};
+  auto& transport = session_->ssl.next_layer();
+  transport.allow_receive();
+  boost::system::error_code status;
+  session_->ssl.handshake(role_ == tls_role::client ? stream_base::client
+                                                    : stream_base::server,
+                          status);
+  transport.flush();
+  if (!status)
+    return handshake_status::complete;
+  if (status == asio::error::would_block)
+    return handshake_status::pending;
+  transport.close();
+  if (status.category() == asio::error::get_ssl_category())
+    throw error(handshake_problem(native_handle(), status));
+  return handshake_status::peer_closed;
 }
 
-bool tls_stream::put(std::span<const uint8_t> plain) {
-  if (owes_key_.exchange(false) || out_.records.count() >= records_a_key_) {
-    seal(record_type::handshake, key_update);
-    out_.gone = out_.gone || !out_.records.renew_key();
-  }
-  seal(record_type::data, plain);
-  return !out_.gone && (out_.end < write_bytes || send());
+SSL* tls_stream::native_handle() noexcept {
+  return session_->ssl.native_handle();
 }
 
-bool tls_stream::send() {
-  while (!out_.gone && out_.size() > 0) {
-    iovec rest{out_.first(), out_.size()};
-    auto count = socket_.write({&rest, 1});
-    if (count == 0)
-      return false;
-    out_.gone = !count;
-    out_.begin += count.value_or(0);
-  }
-  out_.begin = out_.end = 0;
-  return !out_.gone;
+bool tls_stream::unsent() const noexcept {
+  std::lock_guard lock{mutex_};
+  return session_->ssl.next_layer().has_output();
 }
 
 std::optional<size_t> tls_stream::write(std::span<const iovec> parts) {
-  std::array<uint8_t, tls_records::content_max> gathered;
-  size_t taken = 0;
-  auto has_room = send();
-  while (has_room && !parts.empty()) {
-    auto rest = take_together(parts, gathered);
-    while (has_room && !rest.empty()) {
-      auto bytes = std::min(rest.size(), tls_records::content_max);
-      has_room = put(rest.first(bytes));
-      rest = rest.subspan(bytes);
-      taken += bytes;
-    }
+  std::lock_guard lock{mutex_};
+  auto& transport = session_->ssl.next_layer();
+  size_t count = 0;
+  // Back pressure: at most one batch of ciphertext is buffered.
+  if (auto batch = first_batch(parts); transport.flush() && !batch.empty()) {
+    if (session_->bytes_since_key_update >= bytes_per_key_
+        && SSL_key_update(native_handle(), SSL_KEY_UPDATE_NOT_REQUESTED) == 1)
+      session_->bytes_since_key_update = 0;
+    boost::system::error_code status;
+    count = asio::write(session_->ssl, batch, status);
+    session_->bytes_since_key_update += count;
+    if (status)
+      transport.close();
+    else
+      transport.flush();
   }
-  if (has_room)
-    send();
-  return out_.gone ? std::nullopt : std::optional{taken};
-}
-
-// -- reading ------------------------------------------------------------------
-
-bool tls_stream::receive() {
-  // The record that has begun must fit.
-  if (in_.size() == 0
-      || in_.begin + tls_records::record_max > read_ahead_bytes) {
-    std::memmove(in_.bytes.get(), in_.first(), in_.size());
-    in_.end -= std::exchange(in_.begin, 0);
-  }
-  iovec room{in_.after(), read_ahead_bytes - in_.end};
-  auto count = socket_.read({&room, 1});
-  in_.gone = !count;
-  in_.end += count.value_or(0);
-  return count > 0;
-}
-
-std::span<uint8_t> tls_stream::next_record() {
-  auto has = [this](size_t bytes) {
-    while (in_.size() < bytes)
-      if (!receive())
-        return false;
-    return true;
-  };
-  if (in_.gone || !has(tls_records::head_bytes))
-    return {};
-  auto size = tls_records::size_of(in_.first());
-  in_.gone = !size;
-  if (!size || !has(*size))
-    return {};
-  std::span result{in_.first(), *size};
-  in_.begin += *size;
-  return result;
-}
-
-size_t tls_stream::open(std::span<const uint8_t> record, uint8_t* to) {
-  auto found = in_.records.open(record, to);
-  auto is_data = found && found->type == record_type::data;
-  if (is_data && found->bytes > 0) {
-    owed_bytes_ -= std::min(owed_bytes_, found->bytes);
-    return found->bytes;
-  }
-  auto is = [&](std::span<const uint8_t> message) {
-    return found && found->type == record_type::handshake
-           && std::ranges::equal(std::span{to, found->bytes}, message);
-  };
-  auto asks_back = is(key_update_asking_back);
-  if (asks_back)
-    owes_key_ = true;
-  auto goes_on
-    = asks_back || is(key_update) ? in_.records.renew_key() : is_data;
-  owed_bytes_ += idle_record_bytes;
-  in_.gone = !goes_on || owed_bytes_ > owed_bytes_max;
-  return 0;
-}
-
-size_t tls_stream::fill(std::span<uint8_t> room) {
-  while (plain_.empty()) {
-    auto record = next_record();
-    if (record.empty())
-      return 0;
-    if (record.size() - tls_records::overhead > room.size()) {
-      auto in_place = record.data() + tls_records::head_bytes;
-      plain_ = {in_place, open(record, in_place)};
-    } else if (auto bytes = open(record, room.data())) {
-      return bytes;
-    }
-  }
-  auto bytes = std::min(plain_.size(), room.size());
-  std::memcpy(room.data(), plain_.data(), bytes);
-  plain_ = plain_.subspan(bytes);
-  return bytes;
+  return transport.write_closed() ? std::nullopt : std::optional{count};
 }
 
 std::optional<size_t> tls_stream::read(std::span<const iovec> parts) {
-  size_t taken = 0;
+  std::lock_guard lock{mutex_};
+  auto& transport = session_->ssl.next_layer();
+  if (transport.read_closed())
+    return std::nullopt;
+  transport.allow_receive();
+  size_t total = 0;
   for (const auto& part : parts)
-    for (auto room = span_of(part); !room.empty();) {
-      auto bytes = fill(room);
-      if (bytes == 0)
-        return in_.gone && taken == 0 ? std::nullopt : std::optional{taken};
-      room = room.subspan(bytes);
-      taken += bytes;
+    for (auto space = asio::buffer(part.iov_base, part.iov_len);
+         space.size() > 0;) {
+      boost::system::error_code status;
+      auto count = session_->ssl.read_some(space, status);
+      if (status == asio::error::would_block)
+        return total;
+      if (status || transport.read_closed()) {
+        transport.close();
+        return total > 0 ? std::optional{total} : std::nullopt;
+      }
+      session_->bytes_read += count;
+      space += count;
+      total += count;
     }
-  return taken;
+  return total;
 }
 
 } // namespace caps

@@ -1,90 +1,67 @@
 #pragma once
 
-#include "runtime/identity/openssl.hpp"
 #include "runtime/wire/byte_stream.hpp"
-#include "runtime/wire/tls_records.hpp"
+#include "runtime/wire/tls_context.hpp"
 
-#include <atomic>
+#include <cstdint>
 #include <memory>
+#include <mutex>
 
 namespace caps {
 
-/// A connection with TLS 1.3 between two hosts, after its handshake. Bytes are
-/// enciphered from where they lie and deciphered to where they go; only parts
-/// that share a record are copied. The thread that reads and the one that
-/// writes never wait for each other.
+enum class tls_role : uint8_t { client, server };
+
+enum class handshake_status : uint8_t { pending, complete, peer_closed };
+
+/// A non-blocking TLS 1.3 connection, built on `boost::asio::ssl::stream`.
+/// Any TLS error closes it permanently.
 ///
-/// Whatever is not the next record of the other end, with data or a new key,
-/// ends it for good. `read` may write to all the room that it is given: only
-/// the bytes that it counts are the other end's.
+/// One thread may read while another writes. An `ssl::stream` is not
+/// thread-safe, so a mutex serializes all calls; each call does a bounded
+/// amount of work and never waits for the peer.
 class tls_stream final : public byte_stream {
 public:
-  /// A key of AES-GCM is good for five times as many (RFC 8446, section 5.5).
-  static constexpr uint64_t records_a_key_default = uint64_t{1} << 22;
+  /// A fifth of the AES-GCM limit (RFC 8446, section 5.5), which OpenSSL leaves
+  /// to the application to enforce.
+  static constexpr uint64_t default_bytes_per_key = uint64_t{64} << 30;
 
-  /// Takes over `socket`, which does not block, also if it throws `error`.
-  ///
-  /// @param connection of a `tls_context`; nothing was read from it or written
-  /// to it since its handshake
-  /// @param records_a_key after so many, another key is used for what is sent
-  tls_stream(int socket, openssl_ptr<SSL> connection,
-             uint64_t records_a_key = records_a_key_default);
+  /// @param socket connected; owned by the stream, and closed if this throws
+  /// @param bytes_per_key plaintext bytes sent between two key updates
+  /// @throws error if memory or file descriptors are exhausted
+  tls_stream(int socket, const tls_context& context, tls_role role,
+             uint64_t bytes_per_key = default_bytes_per_key);
+
+  /// Sends `close_notify` if that is possible without blocking.
   ~tls_stream() override;
 
   tls_stream(const tls_stream&) = delete;
   tls_stream& operator=(const tls_stream&) = delete;
 
+  /// Advances the handshake, which must complete before `read` and `write`.
+  /// After `pending`, call again once the socket is writable (if `unsent()`) or
+  /// readable (otherwise).
+  /// @throws error on a protocol error or a rejected certificate
+  handshake_status handshake();
+
+  /// For inspecting the peer's certificates. Not synchronized: use it before
+  /// sharing the stream between threads.
+  SSL* native_handle() noexcept;
+
   int handle() const noexcept override { return socket_.handle(); }
 
-  bool unsent() const noexcept override { return out_.size() > 0; }
+  bool unsent() const noexcept override;
   std::optional<size_t> write(std::span<const iovec> parts) override;
   std::optional<size_t> read(std::span<const iovec> parts) override;
 
 private:
-  /// One direction, with the records between cipher and socket.
-  struct half {
-    half(const traffic_secret& secret, tls_records::direction way, size_t room);
-
-    uint8_t* first() const noexcept { return bytes.get() + begin; }
-    uint8_t* after() const noexcept { return bytes.get() + end; }
-    size_t size() const noexcept { return end - begin; }
-
-    tls_records records;
-    std::unique_ptr<uint8_t[]> bytes;
-    size_t begin = 0;
-    size_t end = 0;
-    bool gone = false;
-  };
-
-  // -- of the thread that writes ----------------------------------------------
-
-  void seal(record_type type, std::span<const uint8_t> plain);
-  /// Takes data for one record. Returns whether there is room for another one.
-  bool put(std::span<const uint8_t> plain);
-  /// Returns whether all has gone.
-  bool send();
-
-  // -- of the thread that reads -----------------------------------------------
-
-  /// The next record; empty if it has not all come.
-  std::span<uint8_t> next_record();
-  /// Returns whether something has come.
-  bool receive();
-  /// Returns how many bytes of data the record has put at `to`.
-  size_t open(std::span<const uint8_t> record, uint8_t* to);
-  /// Returns how many bytes it has filled; 0 if none have come.
-  size_t fill(std::span<uint8_t> room);
+  struct session;
 
   plain_stream socket_;
-  half out_;
-  uint64_t records_a_key_;
-  /// Whether the other end has asked for another key.
-  std::atomic<bool> owes_key_{false};
-  half in_;
-  /// What was deciphered within `in_` and not read yet.
-  std::span<const uint8_t> plain_;
-  /// Data that would make up for the records that had none.
-  size_t owed_bytes_ = 0;
+  tls_role role_;
+  uint64_t bytes_per_key_;
+  mutable std::mutex mutex_;
+  /// Guarded by `mutex_`.
+  std::unique_ptr<session> session_;
 };
 
 } // namespace caps

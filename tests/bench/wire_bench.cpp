@@ -49,12 +49,11 @@ stream_pair streams_between(between what) {
   make_cluster(cluster, "head");
   tls_context tls{load_identity(cluster)};
   auto sockets = tcp_pair();
-  auto a = tls.connect_at(sockets[0]);
-  auto b = tls.accept_at(sockets[1]);
-  for (int done = 0; done != 2;)
-    done = (SSL_connect(a.get()) == 1) + (SSL_accept(b.get()) == 1);
-  return {std::make_unique<tls_stream>(sockets[0], std::move(a)),
-          std::make_unique<tls_stream>(sockets[1], std::move(b))};
+  auto client = std::make_unique<tls_stream>(sockets[0], tls, tls_role::client);
+  auto server = std::make_unique<tls_stream>(sockets[1], tls, tls_role::server);
+  while (server->handshake() == handshake_status::pending)
+    client->handshake();
+  return {std::move(client), std::move(server)};
 }
 
 /// Two ends of a link; one sends a message, the other sends it back or not.

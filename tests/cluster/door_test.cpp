@@ -7,6 +7,7 @@
 #include "runtime/wire/dial.hpp"
 #include "runtime/wire/door.hpp"
 #include "runtime/wire/letterbox.hpp"
+#include "runtime/wire/tls_stream.hpp"
 #include "tests/support/files.hpp"
 
 #include <atomic>
@@ -208,15 +209,13 @@ TEST_CASE_METHOD(cluster_fixture, "what is no TLS is sent away", "[door]") {
 TEST_CASE_METHOD(cluster_fixture, "a letter of 1 GiB is not waited for",
                  "[door]") {
   tls_context b{load_identity(folder / "b")};
-  auto socket = connect();
-  auto connection = b.connect_at(socket);
-  while (SSL_connect(connection.get()) != 1)
-    REQUIRE(wait_at(socket, false, in(5s)));
+  tls_stream stream{connect(), b, tls_role::client};
+  while (stream.handshake() == handshake_status::pending)
+    REQUIRE(wait_at(stream.handle(), stream.unsent(), in(5s)));
   uint32_t length = 1u << 30;
-  size_t count = 0;
-  REQUIRE(SSL_write_ex(connection.get(), &length, sizeof length, &count) == 1);
-  CHECK(closes(socket, 3s));
-  ::close(socket);
+  iovec part{&length, sizeof length};
+  REQUIRE(stream.write({&part, 1}) == sizeof length);
+  CHECK(closes(stream.handle(), 3s));
   CHECK(logged("announced 1073741824 bytes"));
   CHECK(decided == 0);
 }

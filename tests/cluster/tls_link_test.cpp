@@ -19,13 +19,6 @@ using namespace std::chrono_literals;
 
 namespace {
 
-using stream_pair = std::array<std::unique_ptr<byte_stream>, 2>;
-
-stream_pair connected_streams() {
-  tls_pair both;
-  return {both.stream(0), both.stream(1)};
-}
-
 parameters parameters_of(int64_t step, size_t numel) {
   parameters result;
   result.stamp = {0, step, static_cast<uint64_t>(step), 7};

@@ -1,10 +1,13 @@
-// Our records against OpenSSL's own, and against somebody on the cable.
+// tls_stream against a plain OpenSSL peer, and against tampered records.
 
 #include "tests/support/catch.hpp"
 
 #include "tests/cluster/support/tls_pair.hpp"
 
+#include <boost/asio/ssl/context.hpp>
+
 #include <algorithm>
+#include <csignal>
 #include <random>
 #include <string>
 #include <vector>
@@ -39,6 +42,31 @@ std::vector<iovec> parts_of(std::string& all, size_t at,
   return result;
 }
 
+/// A `tls_stream` connected to a peer that uses OpenSSL directly.
+struct openssl_pair {
+  /// @param cipher the only suite that the peer accepts; null for all
+  explicit openssl_pair(tls_role role = tls_role::server,
+                        const char* cipher = nullptr,
+                        uint64_t bytes_per_key
+                        = tls_stream::default_bytes_per_key)
+    : ours(std::make_unique<tls_stream>(sockets[1], test_tls_context(), role,
+                                        bytes_per_key)) {
+    std::signal(SIGPIPE, SIG_IGN);
+    SSL_set_fd(theirs.get(), peer_socket.handle());
+    if (cipher != nullptr)
+      REQUIRE(SSL_set_ciphersuites(theirs.get(), cipher) == 1);
+    auto peer_handshake = role == tls_role::server ? SSL_connect : SSL_accept;
+    while (ours->handshake() == handshake_status::pending)
+      peer_handshake(theirs.get());
+    REQUIRE(peer_handshake(theirs.get()) == 1);
+  }
+
+  std::array<int, 2> sockets = nonblocking_socket_pair();
+  plain_stream peer_socket{sockets[0]};
+  openssl_ptr<SSL> theirs{SSL_new(test_tls_context().get().native_handle())};
+  std::unique_ptr<tls_stream> ours;
+};
+
 /// Our end, and one of OpenSSL whose records do not go out by themselves.
 struct tapped_cable {
   tapped_cable() { SSL_set0_wbio(theirs, BIO_new(BIO_s_mem())); }
@@ -62,9 +90,9 @@ struct tapped_cable {
     return count ? result.substr(0, *count) : "gone";
   }
 
-  tls_pair pair;
-  SSL* theirs = pair.ends[0].get();
-  std::unique_ptr<byte_stream> ours = pair.stream(1);
+  openssl_pair pair;
+  SSL* theirs = pair.theirs.get();
+  byte_stream* ours = pair.ours.get();
 };
 
 /// Counts the new keys that OpenSSL's end is told of.
@@ -84,14 +112,14 @@ TEST_CASE("OpenSSL and a stream understand each other", "[tls_stream]") {
   auto cipher
     = GENERATE(as<const char*>{}, "TLS_AES_128_GCM_SHA256",
                "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
-  auto own = GENERATE(size_t{0}, size_t{1});
+  auto own = GENERATE(tls_role::client, tls_role::server);
   CAPTURE(cipher, own);
   int keys = 0;
-  tls_pair pair{cipher};
-  auto ours = pair.stream(own, 10);
-  auto theirs = pair.ends[1 - own].get();
+  openssl_pair pair{own, cipher, 10'000};
+  auto& ours = pair.ours;
+  auto theirs = pair.theirs.get();
   count_keys(theirs, keys);
-  auto text = noise(3'000'000);
+  auto text = noise(5'500'000);
   std::string got(text.size(), 'x');
   std::minstd_rand random;
   size_t sent = 0, received = 0, count = 0;
@@ -157,9 +185,9 @@ TEST_CASE_METHOD(tapped_cable, "records may come in any pieces",
 
 TEST_CASE("nothing is read of a record that was changed, nor after it",
           "[tls_stream]") {
-  // Deciphered where it lies, and to where it goes.
+  constexpr size_t record_overhead = 22; // header, content type, tag
   auto room = GENERATE(size_t{2}, size_t{100});
-  for (size_t i = 0; i < 3 + tls_records::overhead; ++i) {
+  for (size_t i = 0; i < 3 + record_overhead; ++i) {
     CAPTURE(room, i);
     tapped_cable x;
     auto record = x.records_of("one");
@@ -188,10 +216,10 @@ TEST_CASE_METHOD(tapped_cable, "what is not the next record ends a stream",
     next = other.records_of("two");
   }
   SECTION("one that is too long") {
-    next = "\x17\x03\x03\x40\x12";
+    next = "\x17\x03\x03\x41\x01";
   }
   SECTION("one that is too short") {
-    next = std::string{"\x17\x03\x03\x00\x10", 5};
+    next = std::string{"\x17\x03\x03\x00\x10", 5} + noise(16);
   }
   SECTION("ever new keys for next to no data") {
     for (int i = 0; i < 40; ++i) {
@@ -202,6 +230,39 @@ TEST_CASE_METHOD(tapped_cable, "what is not the next record ends a stream",
     next = records_of("two");
   }
   CHECK(read_after(next) == "gone");
+}
+
+TEST_CASE("a stalled reader causes back pressure, not data loss",
+          "[tls_stream]") {
+  auto [writer, reader] = connected_streams();
+  auto text = noise(4'000'000);
+  size_t sent = 0;
+  for (int i = 0; i < 100; ++i) {
+    iovec rest{text.data() + sent, text.size() - sent};
+    sent += writer->write({&rest, 1}).value();
+  }
+  REQUIRE(sent < text.size());
+  REQUIRE(writer->unsent());
+  std::string got(sent, 'x');
+  for (size_t received = 0; received < sent;) {
+    writer->write({});
+    iovec rest{got.data() + received, sent - received};
+    received += reader->read({&rest, 1}).value();
+  }
+  CHECK((got == text.substr(0, sent)));
+}
+
+TEST_CASE("received data stays readable after a failed write", "[tls_stream]") {
+  auto [client, server] = connected_streams();
+  char byte = 'a';
+  iovec part{&byte, 1};
+  REQUIRE(server->write({&part, 1}) == 1);
+  server.reset();
+  byte = 'b';
+  CHECK_FALSE(client->write({&part, 1}));
+  CHECK(client->read({&part, 1}) == 1);
+  CHECK(byte == 'a');
+  CHECK_FALSE(client->read({&part, 1}));
 }
 
 } // namespace tls_stream_test
