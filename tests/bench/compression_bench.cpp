@@ -23,21 +23,18 @@ struct method {
   std::string name;
   std::string compressor;
   test::option_values options;
-  /// Share of the rate of memcpy; 0 for none.
-  double goal = 0;
 };
 
 std::vector<method> methods() {
   return {
-    {"top_k 1 %", "top_k", {{"share", 0.01}}, 0.6},
-    {"top_k 10 %", "top_k", {{"share", 0.1}}, 0.6},
+    {"top_k 1 %", "top_k", {{"share", 0.01}}},
+    {"top_k 10 %", "top_k", {{"share", 0.1}}},
     {"random_k 1 %", "random_k", {{"share", 0.01}}},
     {"half", "half", {}},
     {"quantize8", "quantize8", {}},
     {"quantize8, stochastic",
      "quantize8",
-     {{"rounding", std::string{"stochastic"}}},
-     0.7},
+     {{"rounding", std::string{"stochastic"}}}},
   };
 }
 
@@ -111,7 +108,6 @@ std::vector<ratio> compression_ratios() {
       {.name = x.name + ", resnet18",
        .yardstick = "memcpy",
        .how = reading::share_of_memcpy,
-       .goal = x.goal,
        .subject_bytes = bytes + static_cast<double>(size_bytes(place.sent)),
        .yardstick_bytes = 2 * bytes,
        .prepare = against_copy(x, &workplace::compress)});

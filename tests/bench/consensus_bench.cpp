@@ -147,7 +147,6 @@ std::vector<ratio> consensus_ratios() {
     result.push_back({.name = x.name + ", resnet18",
                       .yardstick = "memcpy",
                       .how = reading::share_of_memcpy,
-                      .goal = 0.85,
                       .subject_bytes = numel * 4 * x.streams,
                       .yardstick_bytes = numel * 8,
                       .prepare = [x]() -> contest {

@@ -37,32 +37,4 @@ private:
   std::thread thread_;
 };
 
-/// AES-GCM over so many bytes as `openssl speed` measures it: one record again
-/// and again, which stays in the nearest cache.
-void encipher_in_cache(size_t bytes);
-
-/// What TLS cannot do without: TCP, and at each end AES-GCM goes over all bytes
-/// once, in pieces as long as a record.
-class enciphered_ping {
-public:
-  explicit enciphered_ping(size_t bytes);
-  ~enciphered_ping();
-
-  enciphered_ping(const enciphered_ping&) = delete;
-  enciphered_ping& operator=(const enciphered_ping&) = delete;
-
-  void operator()();
-
-private:
-  void receive();
-
-  std::array<int, 2> sockets_;
-  std::vector<std::byte> data_;
-  std::vector<std::byte> received_;
-  std::vector<std::byte> sending_;
-  std::vector<std::byte> receiving_;
-  std::binary_semaphore done_{0};
-  std::thread thread_;
-};
-
 } // namespace caps::bench

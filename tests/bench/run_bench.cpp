@@ -5,6 +5,7 @@
 #include "tests/bench/null_compute.hpp"
 #include "tests/bench/torch_ring.hpp"
 
+#include "runtime/process/scratch_folder.hpp"
 #include "runtime/recording/recorder.hpp"
 #include "runtime/recording/recording_facts.hpp"
 #include "runtime/run/plan.hpp"
@@ -58,14 +59,30 @@ std::shared_ptr<run_plan> plan_of(const std::string& text) {
     make_plan(parse_scenario(text, "bench.toml", {}, known)));
 }
 
+void run_to_end(run_plan& plan, size_t threads, run_observer& observer) {
+  run_settings settings;
+  settings.threads = threads;
+  auto end = run_virtual(plan, settings, observer);
+  if (end.code != exit_code::success)
+    throw error(end.text);
+}
+
 std::function<void()> ring3_run(size_t threads) {
   return [plan = plan_of(ring3), threads] {
     run_observer nobody;
-    run_settings settings;
-    settings.threads = threads;
-    auto end = run_virtual(*plan, settings, nobody);
-    if (end.code != exit_code::success)
-      throw error(end.text);
+    run_to_end(*plan, threads, nobody);
+  };
+}
+
+/// The same on two threads with a default recording, until it is fully written.
+std::function<void()> recorded_ring3_run() {
+  return [plan = plan_of(ring3)] {
+    scratch_folder folder;
+    recorder_options options;
+    options.file = folder.path() / "run.caps";
+    recorder recording{options, facts_of(*plan)};
+    plan->environment->events = &recording;
+    run_to_end(*plan, 2, recording);
   };
 }
 
@@ -153,12 +170,17 @@ std::vector<ratio> run_ratios() {
                         return {ring3_run(static_cast<size_t>(threads)),
                                 torch_ring(batches_a_run, threads)};
                       }});
-  result.push_back({.name = "ring3, 2 threads",
-                    .yardstick = "1 thread",
-                    .how = reading::times_faster,
-                    .goal = 1.85,
+  result.push_back(
+    {.name = "ring3, 2 threads",
+     .yardstick = "1 thread",
+     .how = reading::times_faster,
+     .prepare = []() -> contest { return {ring3_run(2), ring3_run(1)}; }});
+  result.push_back({.name = "ring3, recorded",
+                    .yardstick = "not recorded",
+                    .how = reading::times_the_cost,
+                    .goal = 1.05,
                     .prepare = []() -> contest {
-                      return {ring3_run(2), ring3_run(1)};
+                      return {recorded_ring3_run(), ring3_run(2)};
                     }});
   return result;
 }

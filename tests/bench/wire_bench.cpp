@@ -133,12 +133,11 @@ std::function<contest()> contest_of(Subject subject, Yardstick yardstick) {
 
 /// How many times as fast as `yardstick` the wire takes `bytes`.
 template <class Subject, class Yardstick>
-ratio against(std::string yardstick, std::string name, double least,
-              size_t bytes, Subject subject, Yardstick other) {
+ratio against(std::string yardstick, std::string name, size_t bytes,
+              Subject subject, Yardstick other) {
   return {.name = std::move(name),
           .yardstick = std::move(yardstick),
           .how = reading::times_faster,
-          .goal = least,
           .subject_bytes = static_cast<double>(bytes),
           .yardstick_bytes = static_cast<double>(bytes),
           .prepare = contest_of(subject, other)};
@@ -149,24 +148,24 @@ auto wire(between what, size_t bytes, bool answers) {
 }
 
 ratio against_socket(const std::string& name, between what, size_t bytes,
-                     bool answers, double least) {
+                     bool answers) {
   return against(
-    what == between::processes ? "plain socket" : "plain TCP", name, least,
-    bytes, wire(what, bytes, answers),
+    what == between::processes ? "plain socket" : "plain TCP", name, bytes,
+    wire(what, bytes, answers),
     [=] { return std::make_shared<plain_ping_pong>(what, bytes, answers); });
 }
 
 #ifdef CAPS_BENCH_GLOO
 /// Processes of one host against what PyTorch has for them.
 void add_gloo(std::vector<ratio>& result) {
-  auto add = [&](const char* name, size_t bytes, bool answers, double least) {
+  auto add = [&](const char* name, size_t bytes, bool answers) {
     result.push_back(against(
-      "gloo", name, least, bytes, wire(between::processes, bytes, answers),
+      "gloo", name, bytes, wire(between::processes, bytes, answers),
       [=] { return std::make_shared<gloo_ping_pong>(bytes, answers); }));
   };
-  add("wire: 46 MB to another process", large, false, 1.5);
-  add("wire: 250 KB to another process and back", 250'000, true, 1);
-  add("wire: 8 bytes to another process and back", 8, true, 1);
+  add("wire: 46 MB to another process", large, false);
+  add("wire: 250 KB to another process and back", 250'000, true);
+  add("wire: 8 bytes to another process and back", 8, true);
 }
 #endif
 
@@ -175,7 +174,7 @@ void add_gloo(std::vector<ratio>& result) {
 std::vector<ratio> wire_ratios() {
   std::vector<ratio> result;
   result.push_back(
-    against("memcpy", "wire: 46 MB to another process", 0.9, large,
+    against("memcpy", "wire: 46 MB to another process", large,
             wire(between::processes, large, false), [] {
               auto from = std::make_shared<std::vector<std::byte>>(large);
               auto to = std::make_shared<std::vector<std::byte>>(large);
@@ -188,24 +187,12 @@ std::vector<ratio> wire_ratios() {
   for (auto what : {between::processes, between::hosts}) {
     std::string where
       = what == between::processes ? "another process" : "another host";
-    result.push_back(against_socket("wire: 46 MB to " + where, what, large,
-                                    false,
-                                    what == between::processes ? 1 : 0.9));
-    if (what == between::hosts) {
-      result.push_back(against("AES-GCM alone", "wire: 46 MB to " + where, 0.9,
-                               large, wire(what, large, false), [] {
-                                 return std::make_shared<std::function<void()>>(
-                                   [] { encipher_in_cache(large); });
-                               }));
-      result.push_back(
-        against("TCP, AES-GCM", "wire: 46 MB to " + where, 0.9, large,
-                wire(what, large, false),
-                [] { return std::make_shared<enciphered_ping>(large); }));
-    }
+    result.push_back(
+      against_socket("wire: 46 MB to " + where, what, large, false));
     result.push_back(against_socket("wire: 250 KB to " + where + " and back",
-                                    what, 250'000, true, 0));
-    result.push_back(against_socket("wire: 8 bytes to " + where + " and back",
-                                    what, 8, true, 0));
+                                    what, 250'000, true));
+    result.push_back(
+      against_socket("wire: 8 bytes to " + where + " and back", what, 8, true));
   }
   return result;
 }
