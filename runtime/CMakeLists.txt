@@ -212,6 +212,7 @@ caps_floor(runtime
     run/virtual_run.cpp
     run/wait_notice.cpp
     scenario/documentation.cpp
+    scenario/overrides.cpp
     scenario/reader.cpp
     scenario/scenario.cpp
     scenario/toml_file.cpp

@@ -2,6 +2,8 @@
 
 #include <CLI/CLI.hpp>
 
+#include <sstream>
+
 namespace caps {
 
 namespace {
@@ -12,7 +14,11 @@ std::vector<std::string> choices_in(const std::string& type) {
   auto close = type.rfind('}');
   if (open == std::string::npos || close == std::string::npos)
     return {};
-  return CLI::detail::split(type.substr(open + 1, close - open - 1), ',');
+  std::vector<std::string> result;
+  std::istringstream choices{type.substr(open + 1, close - open - 1)};
+  for (std::string choice; std::getline(choices, choice, ',');)
+    result.push_back(choice);
+  return result;
 }
 
 described_option describe(const CLI::Option& x) {

@@ -9,6 +9,7 @@
 #include "runtime/report/output_folder.hpp"
 #include "runtime/report/sample.hpp"
 #include "runtime/report/stopwatch.hpp"
+#include "runtime/run/key_checks.hpp"
 #include "runtime/run/plan.hpp"
 #include "runtime/scenario/reader.hpp"
 
@@ -101,6 +102,7 @@ exit_code compare_command(const cli_options& options, const components& known) {
   // A wrong scenario is told of before the first run, not after hours.
   setup_phase setup{{&interrupted, !options.quiet}};
   std::optional<std::string> arithmetic;
+  std::set<std::string> warnings;
   for (const auto& file : options.scenarios) {
     setup.begin("reading the scenarios");
     auto loaded = load_scenario(file, options.all_settings(), known);
@@ -114,9 +116,13 @@ exit_code compare_command(const cli_options& options, const components& known) {
                                     *arithmetic));
     arithmetic = loaded.content.arithmetic;
     use_arithmetic_of(loaded.content);
-    make_plan(std::move(loaded), &setup);
+    reject_overridden_keys(loaded);
+    auto plan = make_plan(std::move(loaded), &setup);
+    warnings.insert(plan.warnings.begin(), plan.warnings.end());
   }
   setup.end();
+  for (const auto& x : warnings)
+    std::fputs(fmt::format("warning: {}\n", x).c_str(), stderr);
   auto out
     = options.out.empty() ? default_output_folder("compare") : options.out;
   output_folder results{out, options.force};

@@ -5,6 +5,7 @@
 #include "runtime/process/standard_streams.hpp"
 #include "runtime/report/output_folder.hpp"
 #include "runtime/report/stopwatch.hpp"
+#include "runtime/scenario/overrides.hpp"
 
 #include <fmt/format.h>
 
@@ -51,6 +52,7 @@ exit_code run_quietly(const checked_run& x) {
 } // namespace
 
 exit_code conform_command(const cli_options& options, const components& known) {
+  reject_settings(options.settings, {"protocol.name"}, "use --protocol");
   conformance_options wanted;
   wanted.protocol = options.protocol;
   wanted.settings = options.settings;

@@ -95,6 +95,9 @@ yardstick make_yardstick(const fs::path& scenario, const cli_options& options,
   loaded.content.compute_on_cpu();
   yardstick result{make_plan(std::move(loaded), &setup), {}};
   const auto& plan = result.plan;
+  if (options.top > 1 && plan.data.train->shape().classes == 0)
+    throw input_error(fmt::format(
+      "--top: {} is a regression task; remove the option", scenario.string()));
   if (options.evaluated == "test") {
     result.samples = test_samples(plan);
   } else {

@@ -13,6 +13,7 @@
 #include "runtime/cli/topology_command.hpp"
 #include "runtime/cli/view_command.hpp"
 #include "runtime/process/version.hpp"
+#include "runtime/scenario/overrides.hpp"
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
@@ -87,6 +88,27 @@ void add_override_options(CLI::App& to, cli_options& result) {
   add_hosts_options(to, result);
   add_job_options(to, result);
   add_threads_option(to, result);
+}
+
+/// Options before a subcommand are those of a plain run; the subcommand would
+/// ignore or overwrite them.
+void reject_options_before_subcommand(const CLI::App& app) {
+  for (const auto* subcommand : app.get_subcommands())
+    for (const auto* option : app.get_options())
+      if (option->count() > 0)
+        throw CLI::ValidationError(
+          option->get_name(),
+          fmt::format("options must follow the command '{}'",
+                      subcommand->get_name()));
+}
+
+void reject_conflicting_shorthands(const cli_options& x) {
+  if (x.seed)
+    reject_settings(x.settings, {"seed"}, "conflicts with --seed");
+  if (!x.clock.empty())
+    reject_settings(x.settings, {"clock.kind"}, "conflicts with --clock");
+  if (!x.record.empty())
+    reject_settings(x.settings, {"recording.level"}, "conflicts with --record");
 }
 
 } // namespace
@@ -217,7 +239,8 @@ void describe_command_line(CLI::App& app, cli_options& result) {
   conform->add_option("--protocol", result.protocol, "the protocol to check")
     ->required();
   add_settings_option(*conform, result,
-                      "key=value for the scenarios of all checks; repeatable");
+                      "key=value for all checks, except those that set the key "
+                      "themselves; repeatable");
   conform
     ->add_option("--out", result.out,
                  "folder for scenarios and results "
@@ -279,6 +302,8 @@ parsed_command_line parse_command_line(int argc, char** argv) {
   describe_command_line(app, result);
   try {
     app.parse(argc, argv);
+    reject_options_before_subcommand(app);
+    reject_conflicting_shorthands(result);
     for (const auto& [name, what] : commands)
       if (app.got_subcommand(name))
         result.what = what;
@@ -291,6 +316,9 @@ parsed_command_line parse_command_line(int argc, char** argv) {
     return {{}, app.exit(e)};
   } catch (const CLI::ParseError& e) {
     std::cerr << "error: " << e.what() << "; see caps_runtime --help\n";
+    return {{}, static_cast<int>(exit_code::bad_input)};
+  } catch (const input_error& e) {
+    std::cerr << "error: " << e.what() << '\n';
     return {{}, static_cast<int>(exit_code::bad_input)};
   }
   return {result, 0};

@@ -42,7 +42,9 @@ void add_replay_command(CLI::App& app, cli_options& to) {
     = replay
         ->add_flag("--verify", to.verify,
                    "run it again and compare every event with the record")
-        ->excludes(commands);
+        ->excludes(commands)
+        ->excludes("--json")
+        ->excludes("--time-limit");
   replay
     ->add_option("--resume-at", to.resume_at,
                  "after this event, go on with new nodes that are given the "

@@ -2,6 +2,7 @@
 
 #include "models/errors.hpp"
 #include "runtime/cli/arithmetic_choice.hpp"
+#include "runtime/run/key_checks.hpp"
 
 #include <fmt/format.h>
 
@@ -10,20 +11,27 @@ namespace caps {
 loaded_scenario load_run(const cli_options& options, const components& known) {
   auto result = load_scenario(options.scenario, options.all_settings(), known);
   auto& x = result.content;
+  reject_overridden_keys(result);
   use_arithmetic_of(x);
-  auto how = options.on_hosts() ? "--hosts" : "--processes";
   if (options.processes == 1 && !options.on_hosts())
     return result;
-  if (options.clock == "virtual")
-    throw input_error(
-      fmt::format("{0}: the virtual clock lives in one process; "
-                  "leave out --clock virtual or {0}",
-                  how));
+  if (x.clock == "virtual" && result.places.knows("clock.kind"))
+    throw input_error(fmt::format("{}: the virtual clock cannot run on several "
+                                  "{}; use --clock real, or run in one process",
+                                  options.clock.empty()
+                                    ? result.places.where("clock.kind")
+                                    : "--clock virtual",
+                                  options.on_hosts() ? "hosts" : "processes"));
   auto nodes = x.nodes + x.protocol.recipe()->servers().servers;
   if (static_cast<int64_t>(options.processes) > nodes)
     throw input_error(fmt::format("--processes {}: the scenario has only {} "
                                   "nodes",
                                   options.processes, nodes));
+  if (options.join_file < 0 && options.threads > 0
+      && options.threads < options.processes)
+    result.places.warn(
+      "--threads",
+      fmt::format("is raised to {}, one per process", options.processes));
   x.clock = "real";
   return result;
 }

@@ -15,7 +15,9 @@
 #include "runtime/report/console.hpp"
 #include "runtime/report/output_folder.hpp"
 #include "runtime/report/stopwatch.hpp"
+#include "runtime/run/key_checks.hpp"
 #include "runtime/run/settled_graph.hpp"
+#include "runtime/scenario/overrides.hpp"
 #include "runtime/scenario/reader.hpp"
 #include "runtime/scenario/writer.hpp"
 #include "runtime/study/study.hpp"
@@ -82,18 +84,13 @@ public:
       jobs_(std::max<size_t>(1, options.jobs)) {
     setup_phase setup{{&interrupted_, true}};
     setup.begin("reading the scenarios");
+    check_options();
     own_.emplace(out_);
     auto& seeds = study_.seeds;
-    if (options.seeds > 0 && options.seeds < std::ssize(seeds))
+    if (options.seeds > 0)
       seeds.resize(static_cast<size_t>(options.seeds));
     for (const auto& table : study_.tables)
       add(table);
-    if (std::ranges::none_of(runs_,
-                             [&](const auto& x) { return wanted(*x.cell); }))
-      throw input_error(fmt::format("--only {}: no cell of {} has that in its "
-                                    "name",
-                                    join(options.only, ", "),
-                                    options.scenario.string()));
   }
 
   exit_code execute() {
@@ -140,6 +137,52 @@ private:
            || std::ranges::any_of(options_.only, [&](const std::string& x) {
                 return cell.is_called(x);
               });
+  }
+
+  /// Rejects options that the study would ignore or that would falsify it.
+  void check_options() const {
+    reject_settings(options_.settings, {"seed"},
+                    "a study sets the seed of each run; edit its 'seeds' list");
+    if (options_.seeds > std::ssize(study_.seeds))
+      throw input_error(fmt::format(
+        "--seeds {}: {} lists only {}; extend its 'seeds' list", options_.seeds,
+        options_.scenario.string(), study_.seeds.size()));
+    auto unmatched = options_.only;
+    for (const auto& table : study_.tables) {
+      check_overrides(table);
+      for (const auto& cell : table.cells)
+        std::erase_if(unmatched,
+                      [&](const auto& x) { return cell.is_called(x); });
+    }
+    if (!unmatched.empty())
+      throw input_error(
+        fmt::format("--only {}: no cell of {} has that in its name",
+                    join(unmatched, ", "), options_.scenario.string()));
+  }
+
+  void check_overrides(const study_table& table) const {
+    auto overrides = assigned_values(options_.settings);
+    std::map<decltype(overrides), const study_cell*> cell_by_values;
+    for (const auto& cell : table.cells) {
+      if (!wanted(cell))
+        continue;
+      if (table.folds > 0)
+        reject_settings(options_.settings, {"data.fold", "data.folds"},
+                        "the study sets the folds; edit its 'folds' key");
+      auto own = assigned_values(cell.settings);
+      if (own.contains("seed"))
+        throw input_error(fmt::format(
+          "{}: a cell cannot set the seed; use the study's 'seeds' list",
+          cell.name));
+      auto effective = overrides;
+      effective.insert(own.begin(), own.end());
+      auto first = cell_by_values.emplace(effective, &cell).first->second;
+      if (assigned_values(first->settings) != own)
+        throw input_error(
+          fmt::format("--set overrides the keys that distinguish {} from {}; "
+                      "remove it, or select one cell with --only",
+                      first->name, cell.name));
+    }
   }
 
   // -- the runs ---------------------------------------------------------------
@@ -194,6 +237,7 @@ private:
     run.out = out_ / cell.name / name;
     auto settings = maker_.settings_of(run);
     auto loaded = load(cell, settings.all_settings());
+    reject_overridden_keys(loaded);
     settle(loaded);
     auto& content = loaded.content;
     // One program computes in one way.

@@ -6,6 +6,7 @@
 #include "runtime/cli/json_output.hpp"
 #include "runtime/process/standard_streams.hpp"
 #include "runtime/report/output_folder.hpp"
+#include "runtime/scenario/overrides.hpp"
 #include "runtime/scenario/reader.hpp"
 #include "runtime/topology/degrees.hpp"
 
@@ -140,6 +141,19 @@ void draw(const examined_graph& x, const std::filesystem::path& folder) {
   write_file(folder / (x.kind + ".svg"), picture.svg(picture_use::file));
 }
 
+void check_graph_settings(const std::vector<std::string>& settings) {
+  reject_settings(settings, {"nodes"}, "use --nodes");
+  reject_settings(settings, {"topology.kind"},
+                  "pass the topology as an argument");
+  reject_settings(settings, {"topology.mixing", "topology.lazy"},
+                  "this command compares fixed weightings; use 'check' for "
+                  "those of a scenario");
+  for (const auto& [key, value] : assigned_values(settings))
+    if (key != "seed" && !key.starts_with("topology."))
+      throw input_error(
+        fmt::format("--set {}: does not affect the graph; remove it", key));
+}
+
 /// All that can be drawn without further words.
 std::vector<std::string> kinds_of(const cli_options& options,
                                   const components& known) {
@@ -179,6 +193,7 @@ void add_topology_command(CLI::App& app, cli_options& to) {
 
 exit_code topology_command(const cli_options& options,
                            const components& known) {
+  check_graph_settings(options.settings);
   auto graphs = json_object::array();
   if (!options.json)
     print("{:16} {:>8} {:>10} {:>10} {:>8} {:>10} {:>8}\n"

@@ -332,7 +332,7 @@ private:
 
   void check_processes() const {
     const std::string check = "across processes";
-    auto x = run("processes", {"training.epochs=1"}, 1, 2);
+    auto x = run("processes", {"training.epochs=1", "clock.kind=real"}, 1, 2);
     if (succeeded(check, x))
       pass(check, "2 processes understand each other");
   }
@@ -348,9 +348,9 @@ private:
     auto events = recording_file{path}.last();
     options_.claim({"resume-check.stderr"});
     for (auto at : {events / 4, events / 2, 3 * events / 4}) {
-      auto end = run_isolated([&] { return resume(path, at); },
-                              options_.folder / "resume-check.stderr",
-                              options_.limit);
+      auto end
+        = run_isolated([&] { return resume(path, at); },
+                       options_.folder / "resume-check.stderr", options_.limit);
       if (end.by_itself && end.code == exit_code::bad_input) {
         tell_({check, verdict::not_checked, end.text, ""});
         return;

@@ -22,7 +22,38 @@ void refuse(const scenario& x, const std::string& key,
   }
 }
 
+/// A default value counts as explicit only on the command line, because the
+/// resolved scenario files that runs write list every key.
+bool set_on_command_line(const source_map& places, const std::string& key) {
+  return places.knows(key) && places.where(key).starts_with("--set");
+}
+
 } // namespace
+
+void reject_overridden_keys(const loaded_scenario& loaded) {
+  const auto& x = loaded.content;
+  const auto& places = loaded.places;
+  auto reject = [&](const std::string& key, std::string_view reason) {
+    if (places.changes(key) || set_on_command_line(places, key))
+      throw input_error(
+        fmt::format("{}: {}: {}", places.where(key), key, reason));
+  };
+  for (size_t i = 0; i < x.faults.size(); ++i) {
+    const auto& entry = x.faults[i];
+    auto key = fmt::format("fault[{}].node", i);
+    if (!entry.nodes.empty() || !entry.link.empty() || entry.kind == "heal")
+      reject(
+        key,
+        "cannot be combined with nodes, link or kind = \"heal\"; remove it");
+    if (!entry.rate.empty())
+      reject(key,
+             fmt::format("cannot be combined with rate; write nodes = [{}]",
+                         entry.node));
+  }
+  if (!x.views && x.has_views())
+    reject("membership.views",
+           "cannot be false: a [[fault]] or membership.standby requires views");
+}
 
 void settle_unused(scenario& x, const used_settings& used,
                    const source_map& places) {
@@ -114,6 +145,51 @@ void find_goals_beyond(const run_plan& plan, source_map& places) {
                               x.position, name, units));
 }
 
+/// Warns of values that the run limits or rounds.
+void find_clamped_keys(const run_plan& plan, int64_t largest_shard,
+                       source_map& places) {
+  const auto& x = plan.content;
+  auto warn = [&](const std::string& key, bool clamped,
+                  const std::string& text) {
+    if (clamped && (places.changes(key) || set_on_command_line(places, key)))
+      places.warn(key, text);
+  };
+  auto samples = x.train_length > 0 ? std::min(x.train_length, largest_shard)
+                                    : largest_shard;
+  warn("training.batch", x.batch > samples,
+       fmt::format("is reduced: no node has more than {} samples", samples));
+  warn("checkpoint.every", x.checkpoint_every > x.epochs,
+       fmt::format("is never reached: training.epochs is {}", x.epochs));
+  warn("checkpoint.every", x.checkpoint_every % x.evaluation_every != 0,
+       fmt::format("checkpoints are delayed until the next evaluation; use a "
+                   "multiple of evaluation.every ({})",
+                   x.evaluation_every));
+  auto classes = plan.data.train->shape().classes;
+  warn(
+    "evaluation.top", classes > 0 && x.evaluation_top >= classes,
+    fmt::format("every prediction counts as correct: the data has {} classes",
+                classes));
+  auto min_workers = x.protocol.recipe()->servers().min_workers;
+  warn("membership.min_nodes", x.min_nodes < min_workers,
+       fmt::format("is raised to protocol.min_workers ({})", min_workers));
+}
+
+/// Warns of unused keys that the command line sets to their default value.
+/// `settle_unused` accepts these, since they can reset a file's value.
+void find_unused_defaults(const run_plan& plan, source_map& places) {
+  const auto& chosen = plan.content.protocol;
+  auto used = chosen.recipe()->uses(plan.environment->swaps);
+  auto warn = [&](const std::string& key, bool is_used) {
+    if (!is_used && set_on_command_line(places, key))
+      places.warn(key, fmt::format("is not used by {}", chosen.name()));
+  };
+  warn("topology.kind", used.topology);
+  warn("topology.mixing", used.mixing);
+  warn("optimizer.name", used.optimizer);
+  warn("optimizer.lr", used.optimizer);
+  warn("training.buffers", used.buffers);
+}
+
 } // namespace
 
 std::vector<std::string> find_idle_keys(const run_plan& plan,
@@ -172,6 +248,8 @@ std::vector<std::string> find_idle_keys(const run_plan& plan,
                 fmt::format("no round comes to its end, and nodes never "
                             "average: the run has {} steps",
                             steps));
+  find_clamped_keys(plan, largest, places);
+  find_unused_defaults(plan, places);
   return places.warnings();
 }
 

@@ -30,4 +30,8 @@ int64_t schedule_units(const run_plan& plan);
 std::vector<std::string> find_idle_keys(const run_plan& plan,
                                         source_map places);
 
+/// Throws `input_error` for an explicit key that other keys would override.
+/// Applies to new runs only, so that existing recordings still load.
+void reject_overridden_keys(const loaded_scenario& loaded);
+
 } // namespace caps

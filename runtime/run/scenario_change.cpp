@@ -130,7 +130,10 @@ change_schedule::change_schedule(const std::string& scenario_text,
     auto protocol = changed_protocol(original.content, plan, settings);
     changes_[x.after] = {plan.environment->optimizer, plan.environment->rates,
                          std::move(protocol), changed_nodes(plan)};
+    warnings_ = std::move(plan.warnings);
   }
+  std::erase_if(warnings_,
+                [](const std::string& x) { return !x.starts_with("--set"); });
 }
 
 void change_schedule::up_to(int64_t sequence,

@@ -44,6 +44,11 @@ public:
   /// Makes all changes up to an event, for a run that goes on from there.
   void up_to(int64_t sequence, node_environment& environment) const;
 
+  /// Warnings about settings that have no effect once all changes are applied.
+  const std::vector<std::string>& warnings() const noexcept {
+    return warnings_;
+  }
+
 private:
   struct ready_change {
     std::shared_ptr<const optimizer_recipe> optimizer;
@@ -54,6 +59,7 @@ private:
   };
 
   std::map<int64_t, ready_change> changes_;
+  std::vector<std::string> warnings_;
 };
 
 } // namespace caps

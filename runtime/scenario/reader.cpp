@@ -1,6 +1,7 @@
 #include "runtime/scenario/reader.hpp"
 
 #include "runtime/plugin/loader.hpp"
+#include "runtime/scenario/overrides.hpp"
 #include "runtime/scenario/table_reader.hpp"
 #include "runtime/scenario/toml_file.hpp"
 
@@ -128,33 +129,6 @@ toml::table with_includes(toml::table content,
   content.erase("include");
   merge(result, std::move(content));
   return result;
-}
-
-/// "a.b=value" as a table; a value that is no TOML is taken as a string, so
-/// that `--set protocol.name=dsgd` needs no quotes.
-toml::table parse_setting(const std::string& setting) {
-  auto equals = setting.find('=');
-  if (equals == std::string::npos || equals == 0)
-    throw input_error(fmt::format(
-      "--set {}: expected key=value, such as --set optimizer.lr=0.1", setting));
-  // Messages name the setting, but not a page of it.
-  constexpr size_t shown_max = 200;
-  auto origin = "--set " + setting.substr(0, shown_max)
-                + (setting.size() > shown_max ? "..." : "");
-  auto key = setting.substr(0, equals);
-  auto value = setting.substr(equals + 1);
-  try {
-    return parse_toml(key + " = " + value, origin);
-  } catch (const input_error&) {
-    if (value.find_first_of("\"'\n\\") == std::string::npos) {
-      try {
-        return parse_toml(key + " = \"" + value + "\"", origin);
-      } catch (const input_error&) {
-        // The key is wrong as well: report the setting as it was written.
-      }
-    }
-    throw;
-  }
 }
 
 /// The components of the plug-ins that a scenario loads, besides those known.

@@ -2,6 +2,7 @@
 
 #include "runtime/process/jobs.hpp"
 #include "runtime/run/settled_graph.hpp"
+#include "runtime/scenario/overrides.hpp"
 #include "runtime/scenario/writer.hpp"
 #include "runtime/storm/fault_draw.hpp"
 
@@ -52,11 +53,23 @@ length = {}
 /// missed is missed soon: some faults are over by then, others are not.
 constexpr int64_t patience = 5, deadlines = 12;
 
+/// Tables of the user's scenario that the test problem replaces.
+const std::vector<std::string> replaced_tables{
+  "data",  "partition",  "model",     "training", "clock",
+  "fault", "evaluation", "recording", "schedule"};
+
+void reject_replaced_settings(const std::vector<std::string>& settings) {
+  auto reason = "storm uses its own test problem and faults, and writes no "
+                "results; remove this setting";
+  reject_settings(settings, replaced_tables, reason);
+  reject_settings(settings, {"optimizer.lr", "checkpoint", "report"}, reason);
+  reject_settings(settings, {"seed"}, "use --first-seed");
+}
+
 /// The scenario as text, with another problem.
 std::string stormy_text(scenario& x, const used_settings& used) {
   auto all = toml::parse(to_toml(x));
-  for (auto key : {"data", "partition", "model", "training", "clock", "fault",
-                   "evaluation", "recording", "schedule"})
+  for (const auto& key : replaced_tables)
     all.erase(key);
   if (auto optimizer = all["optimizer"].as_table())
     optimizer->insert_or_assign("lr", 0.05);
@@ -76,6 +89,7 @@ public:
   storm_runner(const storm_options& options, const components& known,
                const std::function<void(const storm_account&)>& tell)
     : options_(options), known_(known), tell_(tell) {
+    reject_replaced_settings(options.settings);
     auto loaded = load_scenario(options.scenario, options.settings, known);
     settle(loaded);
     auto& x = loaded.content;
@@ -93,6 +107,11 @@ public:
         fmt::format("{}: without faults: {}", options.scenario.string(),
                     result.broken.empty() ? "it gives up" : result.broken));
     ground_.duration = result.duration;
+    auto drawn = std::ssize(draw_faults(ground_, options.first_seed));
+    for (auto number : options.faults)
+      if (number > drawn)
+        throw input_error(fmt::format("--faults {}: seed {} has faults 1 to {}",
+                                      number, options.first_seed, drawn));
     limits_ = {patience * result.duration, result.farthest};
     if (x.silence_max == "adaptive")
       deadline_ = to_text(result.duration / deadlines);

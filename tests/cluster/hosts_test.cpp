@@ -391,7 +391,8 @@ TEST_CASE("hosts and processes do not go together", "[hosts]") {
         CHECK_THAT(got.err, contains(what));
       };
   check({"--processes", "2"}, "leave out --processes or --hosts");
-  check({"--clock", "virtual"}, "the virtual clock lives in one process");
+  check({"--clock", "virtual"},
+        "the virtual clock cannot run on several hosts");
   workshop shop;
   CHECK_THAT(shop.train({"--head-only"}).err, contains("--hosts as well"));
 }

@@ -257,10 +257,10 @@ TEST_CASE_METHOD(study_fixture, "a study goes on where it was", "[study]") {
   CHECK(run() == exit_code::success);
   CHECK_THAT(read_text(folder / "out/study.md"),
              contains("| small | 14.0 (10.5) * | 16.0 (NC) * |"));
-  options.settings = {"training.epochs=3"};
+  options.settings = {"training.batch=5"};
   CHECK(run() == exit_code::success);
   CHECK_THAT(read_text(folder / "out/study.md"),
-             contains("| small | 24.0 (10.5) * | 24.0 (NC) * |"));
+             contains("| small | 16.0 (10.5) * | 32.0 (NC) * |"));
 }
 
 TEST_CASE_METHOD(study_fixture, "a folder is for one study at a time",

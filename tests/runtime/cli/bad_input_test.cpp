@@ -290,6 +290,6 @@ TEST_CASE("a wrong command line is refused", "[bad_input]") {
   check_refused(shop, shop.train({"--processes", "4"}),
                 "--processes 4: the scenario has only 3 nodes");
   check_refused(shop, shop.train({"--processes", "2", "--clock", "virtual"}),
-                "--processes: the virtual clock lives in one process; leave "
-                "out --clock virtual or --processes");
+                "--clock virtual: the virtual clock cannot run on several "
+                "processes; use --clock real, or run in one process");
 }

@@ -65,8 +65,9 @@ TEST_CASE("a net and data of one's own are found beside the scenario",
   REQUIRE(again.code == 0);
   auto weights = read_text(shop / "out" / "0.safetensors");
   CHECK(read_text(shop / "again" / "0.safetensors") == weights);
-  auto processes = shop.caps({"--scenario", "out/scenario.toml", "--out",
-                              "real", "--processes", "3", "--quiet"});
+  auto processes
+    = shop.caps({"--scenario", "out/scenario.toml", "--out", "real", "--clock",
+                 "real", "--processes", "3", "--quiet"});
   INFO(processes.err);
   REQUIRE(processes.code == 0);
   CHECK(read_text(shop / "real" / "0.safetensors") == weights);

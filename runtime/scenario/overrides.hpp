@@ -1,0 +1,30 @@
+#pragma once
+
+#include <toml++/toml.h>
+
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace caps {
+
+/// Parses a `--set` argument, "a.b=value". A value that is not valid TOML is
+/// read as a string, so `protocol.name=dsgd` needs no quotes.
+/// @throws input_error if the argument is malformed
+toml::table parse_setting(const std::string& setting);
+
+/// Maps each dotted key that `settings` assign to its last value, as TOML text.
+/// Inline tables are flattened: "a={b=1}" assigns "a.b".
+/// @throws input_error if a setting is malformed
+std::map<std::string, std::string>
+assigned_values(const std::vector<std::string>& settings);
+
+/// Rejects settings that a command would overwrite or ignore.
+/// @param keys dotted keys, or names of whole tables
+/// @throws input_error with `reason` if `settings` assign one of `keys`
+void reject_settings(const std::vector<std::string>& settings,
+                     const std::vector<std::string>& keys,
+                     std::string_view reason);
+
+} // namespace caps
