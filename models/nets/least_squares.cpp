@@ -14,10 +14,15 @@ namespace {
 
 class least_squares_net final : public net {
 public:
-  using net::net;
+  least_squares_net(std::shared_ptr<const parameter_layout> layout,
+                    bool intercept)
+    : net(std::move(layout)), intercept_(intercept) {}
 
   at::Tensor forward(const forward_pass& pass,
                      const at::Tensor& input) const override {
+    if (intercept_)
+      return at::mv(input, pass.parameters[0].reshape(-1))
+        .add(pass.parameters[1]);
     std::vector<at::Tensor> pieces;
     pieces.reserve(pass.parameters.size());
     for (const auto& parameter : pass.parameters)
@@ -32,30 +37,43 @@ public:
 
   bool sums_loss() const override { return true; }
 
-  int64_t multiply_adds() const override { return layout().numel(); }
+  int64_t multiply_adds() const override {
+    return layout().numel() - (intercept_ ? 1 : 0);
+  }
+
+private:
+  bool intercept_;
 };
+
+void expect_regression_rows(const data_shape& data, int64_t features) {
+  if (data.classes != 0)
+    throw input_error(fmt::format("model 'least_squares' fits real targets; "
+                                  "the data has {} classes",
+                                  data.classes));
+  if (data.sample.size() != 1 || data.sample[0] != features)
+    throw input_error(fmt::format(
+      "model 'least_squares' has {} unknowns and takes rows [{}]; a sample of "
+      "the data is {}",
+      features, features, shape_text(data.sample)));
+}
 
 } // namespace
 
 std::shared_ptr<const net>
 make_least_squares(const data_shape& data,
                    std::shared_ptr<const parameter_layout> layout) {
-  if (data.classes != 0)
-    throw input_error(fmt::format("model 'least_squares' fits real targets; "
-                                  "the data has {} classes",
-                                  data.classes));
-  if (data.sample.size() != 1 || data.sample[0] != layout->numel())
-    throw input_error(fmt::format(
-      "model 'least_squares' has {} unknowns and takes rows [{}]; a sample of "
-      "the data is {}",
-      layout->numel(), layout->numel(), shape_text(data.sample)));
-  return std::make_shared<least_squares_net>(std::move(layout));
+  expect_regression_rows(data, layout->numel());
+  return std::make_shared<least_squares_net>(std::move(layout), false);
 }
 
 void least_squares_options::describe(option_visitor& visitor) {
   visitor.integers("weight", weight, at_least(1),
                    "shape of fc.weight, to which fc.bias of its first "
-                   "dimension is added; [] for one row and no bias");
+                   "dimension is added; [] for one row");
+  visitor.boolean("intercept", intercept, "add fc.bias to the prediction");
+  if (!weight.empty())
+    visitor.idle("intercept",
+                 "with model.weight, every parameter multiplies a feature");
 }
 
 std::shared_ptr<const net>
@@ -68,7 +86,11 @@ make_least_squares(const data_shape& data,
   } else if (data.sample.size() == 1) {
     layout->add("fc.weight", {1, data.sample[0]}, parameter_kind::weight);
   }
-  return make_least_squares(data, std::move(layout));
+  expect_regression_rows(data, layout->numel());
+  auto intercept = options.intercept && options.weight.empty();
+  if (intercept)
+    layout->add("fc.bias", {1}, parameter_kind::bias);
+  return std::make_shared<least_squares_net>(std::move(layout), intercept);
 }
 
 } // namespace caps

@@ -22,14 +22,17 @@ make_least_squares(const data_shape& data,
                    std::shared_ptr<const parameter_layout> layout);
 
 struct least_squares_options {
-  /// Shape of fc.weight; empty for one row of all features, without a bias.
+  /// Shape of fc.weight; empty for one row of all features.
   std::vector<int64_t> weight;
+  /// Whether fc.bias is added to the prediction. Ignored if `weight` is set.
+  bool intercept = true;
 
   void describe(option_visitor& visitor);
 };
 
-/// Cuts x into fc.weight of the given shape and, where a shape is given,
-/// fc.bias of its first dimension.
+/// Makes the linear model a · fc.weight + fc.bias. With `options.weight`, there
+/// is no intercept: x is split into fc.weight of that shape and fc.bias of its
+/// first dimension.
 std::shared_ptr<const net>
 make_least_squares(const data_shape& data,
                    const least_squares_options& options);

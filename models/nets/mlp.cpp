@@ -2,9 +2,39 @@
 
 #include "models/nets/net_builder.hpp"
 
+#include <ATen/ops/mse_loss.h>
+
 #include <fmt/format.h>
 
+#include <utility>
+
 namespace caps {
+
+namespace {
+
+/// Trains a model with a single output on the mean squared error.
+class regression_net final : public net {
+public:
+  explicit regression_net(std::shared_ptr<const net> model)
+    : net(model->layout_ptr()), model_(std::move(model)) {}
+
+  at::Tensor forward(const forward_pass& pass,
+                     const at::Tensor& input) const override {
+    return model_->forward(pass, input).squeeze(1);
+  }
+
+  at::Tensor loss(const at::Tensor& output,
+                  const at::Tensor& target) const override {
+    return at::mse_loss(output, target);
+  }
+
+  int64_t multiply_adds() const override { return model_->multiply_adds(); }
+
+private:
+  std::shared_ptr<const net> model_;
+};
+
+} // namespace
 
 void mlp_options::describe(option_visitor& visitor) {
   visitor.integers("hidden", hidden, at_least(1),
@@ -21,7 +51,7 @@ void mlp_options::describe(option_visitor& visitor) {
 
 std::shared_ptr<const net> make_mlp(const data_shape& data,
                                     const mlp_options& options) {
-  net_builder b{"mlp", data};
+  net_builder b{"mlp", data, /*supports_regression=*/true};
   b.flatten();
   auto number = 1;
   for (auto units : options.hidden) {
@@ -31,7 +61,10 @@ std::shared_ptr<const net> make_mlp(const data_shape& data,
     b.relu().dropout(options.dropout);
     ++number;
   }
-  b.linear(fmt::format("fc{}", number), data.classes);
+  auto regression = data.classes == 0;
+  b.linear(fmt::format("fc{}", number), regression ? 1 : data.classes);
+  if (regression)
+    return std::make_shared<regression_net>(b.finish());
   return b.finish();
 }
 

@@ -21,6 +21,8 @@ struct mlp_options {
 
 /// A multi-layer perceptron on the flattened sample with ReLU between its
 /// layers, which are named fc1, fc2, ..., and bn1, bn2, ... between them.
+/// On regression data, the output has shape [n] and the loss is the mean
+/// squared error.
 std::shared_ptr<const net> make_mlp(const data_shape& data,
                                     const mlp_options& options);
 

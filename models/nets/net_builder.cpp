@@ -38,10 +38,16 @@ private:
   int64_t multiply_adds_;
 };
 
-net_builder::net_builder(std::string model, const data_shape& data)
+net_builder::net_builder(std::string model, const data_shape& data,
+                         bool supports_regression)
   : model_(std::move(model)), layout_(std::make_shared<parameter_layout>()),
     shape_(data.sample), classes_(data.classes), sample_(data.sample) {
-  if (classes_ < 2)
+  if (classes_ == 0 && !supports_regression)
+    throw input_error(
+      fmt::format("model '{}' is a classifier, but the data has regression "
+                  "targets; use 'mlp' or 'least_squares'",
+                  model_));
+  if (classes_ == 1)
     throw input_error(fmt::format(
       "model '{}' tells classes apart and needs at least 2 of them; the data "
       "has {}",
@@ -120,11 +126,9 @@ net_builder& net_builder::max_pool(const window& how) {
 
 net_builder& net_builder::global_average() {
   shape_ = {in().channels};
-  return append(
-    [](const forward_pass&, const at::Tensor& x) {
-      return at::mean(x, {2, 3});
-    },
-    true, other_step{});
+  return append([](const forward_pass&,
+                   const at::Tensor& x) { return at::mean(x, {2, 3}); },
+                true, other_step{});
 }
 
 net_builder& net_builder::flatten() {

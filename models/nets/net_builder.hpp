@@ -22,8 +22,10 @@ public:
   using branch = std::function<void(net_builder&)>;
 
   /// Starts from samples as the data has them. `model` names the net in
-  /// messages. Throws `input_error` for data without classes.
-  net_builder(std::string model, const data_shape& data);
+  /// messages. Throws `input_error` for data without classes, unless the model
+  /// `supports_regression`.
+  net_builder(std::string model, const data_shape& data,
+              bool supports_regression = false);
 
   /// Refuses samples that are not pictures of at least `side_min` pixels in
   /// both directions; @pre nothing was appended yet.

@@ -25,6 +25,7 @@ spread = 0.2
 kind = "contiguous"
 [model]
 name = "least_squares"
+intercept = false
 dtype = "float64"
 [training]
 epochs = 6

@@ -49,6 +49,18 @@ void check_files(const std::string& scenario, const std::string& path,
   }
 }
 
+/// Overrides that preserve the meaning of a scenario written by an older
+/// version. Recorded scenarios list every key, so a missing key is a newer one.
+std::vector<std::string> legacy_settings(const std::string& scenario,
+                                         const std::string& origin) {
+  const auto table = parse_toml(scenario, origin);
+  auto model = table["model"];
+  if (model["name"] == "least_squares" && model["weight"] && !model["weight"][0]
+      && !model["intercept"])
+    return {"model.intercept=false"};
+  return {};
+}
+
 } // namespace
 
 std::vector<scenario_change> changes_of(recording_file& file) {
@@ -69,7 +81,9 @@ loaded_scenario load_recorded(const std::string& scenario,
                               const std::string& path, const components& known,
                               const plugin_consent& may_load) {
   check_files(scenario, path, known, may_load);
-  return parse_scenario(scenario, path + " (scenario)", {}, known);
+  auto origin = path + " (scenario)";
+  return parse_scenario(scenario, origin, legacy_settings(scenario, origin),
+                        known);
 }
 
 run_plan plan_of(recording_file& file, const components& known,

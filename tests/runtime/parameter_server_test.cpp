@@ -35,6 +35,7 @@ data.groups = 4
 data.spread = 1
 partition.kind = "contiguous"
 model.name = "least_squares"
+model.intercept = false
 model.dtype = "float64"
 training.batch = 0
 training.epochs = 25

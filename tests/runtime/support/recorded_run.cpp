@@ -32,6 +32,7 @@ data.groups = 3
 data.spread = 1
 partition.kind = "contiguous"
 model.name = "least_squares"
+model.intercept = false
 model.dtype = "float64"
 training.batch = 4
 training.epochs = 4
