@@ -1,5 +1,6 @@
 #pragma once
 
+#include "models/nets/net.hpp"
 #include "models/parameter_layout.hpp"
 
 #include <ATen/core/Tensor.h>
@@ -13,5 +14,9 @@ namespace caps {
 /// within it and its value. One pass over memory if all is well.
 void check_finite(const parameter_layout& layout, const at::Tensor& flat,
                   std::string_view what);
+
+/// Whether the flat `buffers` of `model` are free of NaN and infinity.
+/// Infinities that ship with the model, as in an attention mask, are allowed.
+bool buffers_are_finite(const net& model, const at::Tensor& buffers);
 
 } // namespace caps

@@ -89,9 +89,9 @@ void gradient_work::begin(walk x) {
   samples.insert(samples.end(), more.begin(), more.end());
   random_stream stream{environment_->seed, id_,
                        fmt::format("shuffle from view {}", x.view)};
-  sampler_.emplace(std::move(samples),
-                   sampler_options{environment_->sampling.batch_size, 0},
-                   stream);
+  auto options = environment_->sampling;
+  options.train_length = 0; // already applied to the shared samples
+  sampler_.emplace(std::move(samples), options, stream);
   walk_ = std::move(x);
 }
 

@@ -28,7 +28,15 @@ sampler::sampler(std::vector<int64_t> shard, const sampler_options& options,
   batch_size_ = options.batch_size == 0
                   ? samples_per_epoch()
                   : std::min(options.batch_size, samples_per_epoch());
-  steps_per_epoch_ = (samples_per_epoch() + batch_size_ - 1) / batch_size_;
+  steps_per_epoch_ = samples_per_epoch() / batch_size_;
+  last_batch_size_ = batch_size_;
+  auto remainder = options.drop_last ? 0 : samples_per_epoch() % batch_size_;
+  if (remainder == 1 && options.merge_single_sample) {
+    ++last_batch_size_;
+  } else if (remainder > 0) {
+    last_batch_size_ = remainder;
+    ++steps_per_epoch_;
+  }
   epoch_stream_ = stream_.save();
   shuffle();
 }
@@ -41,7 +49,7 @@ std::span<const int64_t> sampler::next() {
   }
   ++steps_;
   auto first = step * batch_size_;
-  auto count = std::min(batch_size_, samples_per_epoch() - first);
+  auto count = step + 1 == steps_per_epoch_ ? last_batch_size_ : batch_size_;
   return std::span{order_}.subspan(static_cast<size_t>(first),
                                    static_cast<size_t>(count));
 }
@@ -70,7 +78,7 @@ void sampler::visit_state(state_visitor& visitor) {
 void sampler::shuffle() {
   stream_.restore(epoch_stream_);
   order_ = samples_;
-  if (steps_per_epoch() > 1)
+  if (batch_size_ < samples_per_epoch())
     stream_.shuffle(std::span{order_});
 }
 

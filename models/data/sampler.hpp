@@ -17,6 +17,12 @@ struct sampler_options {
   /// holds are drawn from it once, before the first epoch, and stay the same
   /// ones ever after, as in the published peer-to-peer programs.
   int64_t train_length = 0;
+  /// Skips the incomplete last batch of each epoch. A shard that is smaller
+  /// than `batch_size` still forms one batch.
+  bool drop_last = false;
+  /// Appends a last batch of one sample to the previous batch, because batch
+  /// normalization needs two samples.
+  bool merge_single_sample = false;
 };
 
 /// What a node's walk over its shard draws from.
@@ -36,6 +42,9 @@ public:
   std::span<const int64_t> next();
 
   int64_t steps_per_epoch() const noexcept { return steps_per_epoch_; }
+
+  /// Samples in every batch but the last of an epoch.
+  int64_t batch_size() const noexcept { return batch_size_; }
 
   /// What an epoch visits, in the order of the shard.
   std::span<const int64_t> samples() const noexcept { return samples_; }
@@ -63,6 +72,7 @@ private:
   std::vector<int64_t> samples_; // in the order of the shard
   std::vector<int64_t> order_;   // of the current epoch
   int64_t batch_size_;
+  int64_t last_batch_size_;
   int64_t steps_per_epoch_;
   random_stream stream_;              // after the shuffle of this epoch
   random_stream::state epoch_stream_; // before it

@@ -218,6 +218,7 @@ std::vector<std::string> find_idle_keys(const run_plan& plan,
     idle(key, has_start, "all nodes start from the parameters of a file");
   idle("evaluation.top", plan.data.train->shape().classes == 0,
        "the data has no classes");
+  idle("training.drop_last", x.batch <= 1, "every batch is complete");
   idle("training.buffers", plan.model->layout().buffer_numel() == 0,
        "the model has none");
   auto level = fmt::format("level is \"{}\"", x.recording);

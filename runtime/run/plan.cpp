@@ -3,6 +3,7 @@
 #include "actors/node/first_values.hpp"
 #include "models/consensus/fastest_mixing.hpp"
 #include "models/device/device.hpp"
+#include "models/finite.hpp"
 #include "runtime/process/arithmetic.hpp"
 #include "runtime/process/setup_phase.hpp"
 #include "runtime/run/devices.hpp"
@@ -11,9 +12,12 @@
 #include "runtime/run/settled_graph.hpp"
 #include "runtime/run/start_weights.hpp"
 
+#include <ATen/CPUGeneratorImpl.h>
+
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <exception>
 #include <map>
 #include <tuple>
 #include <utility>
@@ -290,7 +294,11 @@ std::shared_ptr<node_environment> make_environment(const run_plan& plan,
   result->train = plan.data.train;
   result->change = {x.crop_padding, x.flip};
   result->epochs = x.epochs;
-  result->sampling = {x.batch, x.train_length};
+  result->sampling
+    = {.batch_size = x.batch,
+       .train_length = x.train_length,
+       .drop_last = x.drop_last,
+       .merge_single_sample = plan.model->layout().buffer_numel() > 0};
   result->steps_per_epoch
     = steps_per_epoch(plan.shard_of_node, result->sampling);
   result->snapshot_every = x.evaluation_every;
@@ -298,6 +306,47 @@ std::shared_ptr<node_environment> make_environment(const run_plan& plan,
   result->optimizer = x.optimizer.recipe();
   result->protocol = x.protocol.recipe();
   return result;
+}
+
+/// Tries a training-mode forward pass on one sample. Batch normalization over a
+/// single value throws, or in a traced model makes the running variance NaN.
+bool trains_on_single_sample(node_environment environment, int64_t sample) {
+  environment.options = environment.options.device(at::kCPU);
+  const auto& model = *environment.model;
+  auto start = first_values{}.of(environment, 0);
+  auto weights = parameter_views(model.layout(), start.weights);
+  auto buffers = buffer_views(model.layout(), start.buffers);
+  auto data
+    = environment.train->gather({&sample, 1}, start.weights.scalar_type());
+  try {
+    model.forward({weights, buffers, true, at::detail::createCPUGenerator()},
+                  data.input);
+  } catch (const std::exception&) {
+    return false;
+  }
+  return buffers_are_finite(model, start.buffers);
+}
+
+/// Refuses batches of one sample that the sampler cannot merge and the model
+/// cannot train on.
+void check_batch_size(const run_plan& plan, const source_map& places) {
+  const auto& sampling = plan.environment->sampling;
+  if (!sampling.merge_single_sample)
+    return;
+  const auto& all = plan.shard_of_node;
+  auto single = std::ranges::find_if(all, [&](const auto& shard) {
+    return sampler{shard, sampling, random_stream{0}}.batch_size() == 1;
+  });
+  if (single == all.end()
+      || trains_on_single_sample(*plan.environment, single->front()))
+    return;
+  throw input_error(fmt::format(
+    "{}: node {} would train on batches of one sample, but batch normalization "
+    "needs at least two; {}",
+    places.where(sampling.batch_size == 1 ? "training.batch" : "model"),
+    single - all.begin(),
+    sampling.batch_size == 1 ? "increase training.batch"
+                             : "give every node at least two samples"));
 }
 
 /// Refuses a promise that this process cannot keep.
@@ -342,9 +391,8 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   auto seed = static_cast<uint64_t>(x.seed);
   check_arithmetic(x, places);
   begin("reading the data");
-  result.data = places.locate("data", [&] {
-    return x.data.recipe()->make({x.data_path, seed});
-  });
+  result.data = places.locate(
+    "data", [&] { return x.data.recipe()->make({x.data_path, seed}); });
   result.model = places.locate("model", [&] {
     auto shape = result.data.train->shape();
     return with_loss(x.model.recipe()->make(shape), x.loss, shape);
@@ -384,6 +432,7 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   result.nodes = make_nodes(result, places);
   place_nodes(result, places);
   plan_membership(result, places);
+  check_batch_size(result, places);
   check_protocol(result, places);
   result.warnings = find_idle_keys(result, places);
   return result;

@@ -121,6 +121,9 @@ void scenario::visit(scenario_visitor& visitor) {
       v.integer("epochs", epochs, at_least(1), "passes over the largest shard");
       v.integer("batch", batch, at_least(0),
                 "samples per gradient; 0 for all of a shard");
+      v.boolean("drop_last", drop_last,
+                "skip the incomplete last batch of each pass over a shard; a "
+                "shard smaller than a batch still forms one batch");
       v.boolean("same_start", same_start,
                 "all nodes start from the same parameters");
       v.file(
@@ -152,9 +155,7 @@ void scenario::visit(scenario_visitor& visitor) {
   visitor.tables(
     "node", "What differs at single nodes from [compute] and model.device.",
     node_overrides.size(),
-    [this](size_t n) {
-      node_overrides.assign(n, {0, {}, compute});
-    },
+    [this](size_t n) { node_overrides.assign(n, {0, {}, compute}); },
     [this](size_t i, option_visitor& v) {
       v.integer("id", node_overrides[i].id, at_least(0), "the node");
       v.text("device", node_overrides[i].device,
@@ -165,9 +166,7 @@ void scenario::visit(scenario_visitor& visitor) {
                 [this](option_visitor& v) { link.describe(v); });
   visitor.tables(
     "edge", "What differs on single edges from [link].", link_overrides.size(),
-    [this](size_t n) {
-      link_overrides.assign(n, {0, 0, true, -1, link});
-    },
+    [this](size_t n) { link_overrides.assign(n, {0, 0, true, -1, link}); },
     [this](size_t i, option_visitor& v) {
       auto& x = link_overrides[i];
       v.integer("from", x.from, at_least(0), "the sending node");

@@ -109,6 +109,7 @@ struct scenario {
 
   int64_t epochs = 1;
   int64_t batch = 32;
+  bool drop_last = false;
   bool same_start = true;
   std::string start_file;
   file_digest start_digest;
