@@ -137,6 +137,8 @@ struct node_snapshot {
   std::vector<edge_record> edges;
   tensor_payload weights;
   tensor_payload buffers;
+  /// Number of samples that `train_loss` and `train_accuracy` average over.
+  int64_t train_samples = 0;
 };
 
 /// The parameters of a node at the end of a round.
@@ -318,7 +320,8 @@ typename Inspector::result_type inspect(Inspector& f, node_snapshot& x) {
   return f(caf::meta::type_name("node_snapshot"), x.stamp, x.epoch, x.final,
            x.crashed, x.time, double_bits{x.train_loss},
            double_bits{x.train_accuracy}, double_bits{x.learning_rate},
-           x.bytes_sent, x.messages_sent, x.edges, x.weights, x.buffers);
+           x.bytes_sent, x.messages_sent, x.edges, x.weights, x.buffers,
+           x.train_samples);
 }
 
 template <class Inspector>

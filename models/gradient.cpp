@@ -41,6 +41,8 @@ gradient_summary by_autograd(const net& model, const gradient_tensors& tensors,
   gradient_summary result;
   result.loss = loss.item().toDouble();
   result.samples = data.target.size(0);
+  if (model.sums_loss())
+    result.loss /= static_cast<double>(result.samples);
   if (data.target.scalar_type() == at::kLong)
     result.correct
       = output.detach().argmax(1).eq(data.target).sum().item().toLong();

@@ -35,6 +35,7 @@ metrics_row row_of(const node_snapshot& x) {
   row.time = seconds(x.time);
   row.train.loss = unless_nan(x.train_loss);
   row.train.accuracy = unless_nan(x.train_accuracy);
+  row.train_samples = x.train_samples;
   row.learning_rate = unless_nan(x.learning_rate);
   row.bytes_sent = x.bytes_sent;
   row.messages_sent = x.messages_sent;
@@ -46,7 +47,7 @@ metrics_row row_of(const node_snapshot& x) {
 /// in host memory.
 template <class Record>
 std::vector<at::Tensor> tensors(const std::map<node_id, Record>& nodes,
-                                tensor_payload Record::*which,
+                                tensor_payload Record::* which,
                                 c10::Device device) {
   std::vector<at::Tensor> result;
   result.reserve(nodes.size());

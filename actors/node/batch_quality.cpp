@@ -11,7 +11,8 @@ void batch_quality::move_to(node_snapshot& x, int64_t classes) {
   auto share = [](double part, int64_t whole) {
     return whole > 0 ? part / static_cast<double>(whole) : unknown;
   };
-  x.train_loss = share(loss_, steps_);
+  x.train_samples = samples_;
+  x.train_loss = share(loss_, samples_);
   x.train_accuracy
     = classes == 0 ? unknown : share(static_cast<double>(correct_), samples_);
   *this = {};
@@ -20,7 +21,6 @@ void batch_quality::move_to(node_snapshot& x, int64_t classes) {
 void batch_quality::visit_state(state_visitor& visitor) {
   visitor.enter("epoch");
   visit_value(visitor, "loss", loss_);
-  visit_value(visitor, "steps", steps_);
   visit_value(visitor, "correct", correct_);
   visit_value(visitor, "samples", samples_);
   visitor.leave();

@@ -16,10 +16,9 @@ public:
   /// @param loss mean over its samples
   /// @param correct samples whose class was predicted right
   void add(double loss, int64_t correct, int64_t samples) {
-    loss_ += loss;
+    loss_ += loss * static_cast<double>(samples);
     correct_ += correct;
     samples_ += samples;
-    ++steps_;
   }
 
   /// Fills in loss and accuracy of a snapshot, NaN where there is none, and
@@ -32,7 +31,6 @@ public:
 
 private:
   double loss_ = 0;
-  int64_t steps_ = 0;
   int64_t correct_ = 0;
   int64_t samples_ = 0;
 };

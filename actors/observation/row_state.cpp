@@ -44,7 +44,8 @@ void visit_value(state_visitor& visitor, std::string_view name,
                  metrics_row& value) {
   numbers x{{value.node, value.epoch, value.step,
              static_cast<int64_t>(value.bytes_sent),
-             static_cast<int64_t>(value.messages_sent), value.crashed},
+             static_cast<int64_t>(value.messages_sent), value.crashed,
+             value.train_samples},
             {value.time}};
   for (auto number : measured(value)) {
     x.integers.push_back(number->has_value());
@@ -58,6 +59,7 @@ void visit_value(state_visitor& visitor, std::string_view name,
   value.bytes_sent = static_cast<uint64_t>(*integer++);
   value.messages_sent = static_cast<uint64_t>(*integer++);
   value.crashed = *integer++ != 0;
+  value.train_samples = *integer++;
   auto real = x.reals.begin();
   value.time = *real++;
   for (auto number : measured(value)) {

@@ -43,6 +43,9 @@ struct metrics_row {
   uint64_t messages_sent = 0;
   /// Whether the node crashed here: its parameters are gone.
   bool crashed = false;
+  /// Number of samples that `train` averages over; 0 in results of versions
+  /// that did not record it.
+  int64_t train_samples = 0;
 };
 
 /// One edge in one direction at the end of one epoch: a line of edges.csv.

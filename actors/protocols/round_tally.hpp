@@ -11,7 +11,7 @@ namespace caps {
 class round_tally {
 public:
   void add(const gradient_ready& x) {
-    sum_.loss += x.loss;
+    sum_.loss += x.loss * static_cast<double>(x.samples);
     sum_.correct += x.correct;
     sum_.samples += x.samples;
     ++updates_;
@@ -23,7 +23,8 @@ public:
   /// The mean loss, and all samples; the next round begins. @pre updates() > 0
   gradient_ready take() {
     auto result = std::exchange(sum_, {});
-    result.loss /= static_cast<double>(std::exchange(updates_, 0));
+    result.loss /= static_cast<double>(result.samples);
+    updates_ = 0;
     return result;
   }
 

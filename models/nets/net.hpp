@@ -45,7 +45,7 @@ struct start_values {
 
 /// What one gradient computation found out besides the gradient.
 struct gradient_summary {
-  /// The training loss of the batch.
+  /// Mean loss per sample, even if the gradient is that of the sum.
   double loss = 0;
   /// Samples whose class was predicted right; 0 for regression.
   int64_t correct = 0;
@@ -70,7 +70,8 @@ public:
 
   /// Maps a batch [n, sample...] to scores [n, classes] (regression: [n]).
   virtual at::Tensor forward(const forward_pass& pass,
-                             const at::Tensor& input) const = 0;
+                             const at::Tensor& input) const
+    = 0;
 
   /// The training loss, a scalar: by default the mean cross entropy of the
   /// scores against class indices.

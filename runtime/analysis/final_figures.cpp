@@ -1,5 +1,7 @@
 #include "runtime/analysis/final_figures.hpp"
 
+#include "runtime/report/weighted_mean.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -7,34 +9,9 @@
 
 namespace caps {
 
-namespace {
-
-/// A mean of numbers that may not exist.
-class running_mean {
-public:
-  void add(const std::optional<double>& x) {
-    if (!x)
-      return;
-    sum_ += *x;
-    ++count_;
-  }
-
-  std::optional<double> value() const {
-    if (count_ == 0)
-      return std::nullopt;
-    return sum_ / static_cast<double>(count_);
-  }
-
-private:
-  double sum_ = 0;
-  size_t count_ = 0;
-};
-
-} // namespace
-
 final_figures figures_of(const finished_run& run) {
   final_figures result;
-  running_mean accuracy, test_loss, train_loss;
+  weighted_mean accuracy, test_loss, train_loss;
   for (const auto& x : last_rows(run)) {
     accuracy.add(x.test.accuracy);
     test_loss.add(x.test.loss);
@@ -45,7 +22,7 @@ final_figures figures_of(const finished_run& run) {
         = std::min(*x.test.accuracy, result.worst_test_accuracy.value_or(1));
     if (run.is_server(x.node))
       continue;
-    train_loss.add(x.train.loss);
+    train_loss.add(x.train.loss, train_weight(x));
     result.steps += x.step;
   }
   result.mean_test_accuracy = accuracy.value();

@@ -41,6 +41,7 @@ void read_rows(const fs::path& file, finished_run& to) {
     x.step = in.integer("step");
     x.time = in.real("virtual_time").value_or(0);
     x.train = {in.real("train_loss"), in.real("train_acc")};
+    x.train_samples = in.integer("train_samples");
     x.validation = {in.real("val_loss"), in.real("val_acc")};
     x.test = {in.real("test_loss"), in.real("test_acc")};
     x.consensus_distance = in.real("consensus_distance");

@@ -81,7 +81,7 @@ private:
   bool take_row(const recorded_metric& x) {
     metrics_row unused;
     auto known = field(unused, x.name) != nullptr || x.name == "bytes_sent"
-                 || x.name == "messages_sent";
+                 || x.name == "messages_sent" || x.name == "train_samples";
     if (!known)
       return false;
     auto [place, is_new]
@@ -99,6 +99,8 @@ private:
       row.bytes_sent = whole_number(x.value);
     else if (x.name == "messages_sent")
       row.messages_sent = whole_number(x.value);
+    else if (x.name == "train_samples")
+      row.train_samples = static_cast<int64_t>(whole_number(x.value));
     else
       *field(row, x.name) = x.value;
     return true;

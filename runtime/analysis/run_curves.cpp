@@ -3,6 +3,7 @@
 #include "runtime/analysis/final_figures.hpp"
 #include "runtime/analysis/node_lines.hpp"
 #include "runtime/analysis/protocol_curves.hpp"
+#include "runtime/report/weighted_mean.hpp"
 
 #include <algorithm>
 #include <array>
@@ -21,6 +22,8 @@ struct curve_kind {
   const char* label;
   axis_scale scale;
   std::optional<double> (*value)(const metrics_row&);
+  /// Whether the value is a mean over training samples.
+  bool of_training = false;
 };
 
 constexpr std::array curve_kinds{
@@ -29,10 +32,10 @@ constexpr std::array curve_kinds{
   curve_kind{"test_loss", "Test loss", "loss", axis_scale::linear,
              [](const metrics_row& x) { return x.test.loss; }},
   curve_kind{"train_loss", "Training loss", "loss", axis_scale::linear,
-             [](const metrics_row& x) { return x.train.loss; }},
+             [](const metrics_row& x) { return x.train.loss; }, true},
   curve_kind{"train_accuracy", "Training accuracy", "accuracy",
              axis_scale::percent,
-             [](const metrics_row& x) { return x.train.accuracy; }},
+             [](const metrics_row& x) { return x.train.accuracy; }, true},
   curve_kind{"val_accuracy", "Validation accuracy", "accuracy",
              axis_scale::percent,
              [](const metrics_row& x) { return x.validation.accuracy; }},
@@ -69,26 +72,27 @@ chart_line mean_line(const finished_run& run, const curve_kind& kind,
                      const place_of_row& place) {
   struct sums {
     double x = 0;
-    double y = 0;
+    weighted_mean y;
     double count = 0;
     chart_range range;
   };
   std::map<int64_t, sums> epochs;
   for (const auto& row : run.rows) {
     auto y = kind.value(row);
-    if (!y)
+    // A server reports the samples of its workers again.
+    if (!y || (kind.of_training && run.is_server(row.node)))
       continue;
     auto& to = epochs[row.epoch];
     to.range.low = to.count == 0 ? *y : std::min(*y, to.range.low);
     to.range.high = to.count == 0 ? *y : std::max(*y, to.range.high);
     to.x += place(row);
-    to.y += *y;
+    to.y.add(y, kind.of_training ? train_weight(row) : 1);
     ++to.count;
   }
   chart_line result;
   for (auto& [epoch, x] : epochs) {
     x.range.x = x.x / x.count;
-    result.points.push_back({x.range.x, x.y / x.count});
+    result.points.push_back({x.range.x, *x.y.value()});
     result.range.push_back(x.range);
   }
   return result;

@@ -53,18 +53,10 @@ void add(sample& to, const nlohmann::json& x) {
     to.add(x.get<double>());
 }
 
-/// Over the nodes whose parameters were measured: no workers.
-nlohmann::json mean_test_loss(const nlohmann::json& summary) {
-  sample losses;
-  for (const auto& node : summary.at("nodes"))
-    add(losses, node.at("test_loss"));
-  return losses.empty() ? nlohmann::json{} : nlohmann::json(losses.mean());
-}
-
 void add_run(line& to, const nlohmann::json& summary) {
   add(to.mean_accuracy, summary.at("mean_test_acc"));
   add(to.worst_accuracy, summary.at("worst_test_acc"));
-  add(to.test_loss, mean_test_loss(summary));
+  add(to.test_loss, summary.at("mean_test_loss"));
   add(to.distance, summary.at("consensus_distance"));
   add(to.bytes, summary.at("bytes_sent"));
   add(to.virtual_seconds, summary.at("virtual_seconds"));

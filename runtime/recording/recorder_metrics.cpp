@@ -51,6 +51,7 @@ void recorder::on_row(const metrics_row& x) {
   };
   add("train_loss", x.train.loss);
   add("train_acc", x.train.accuracy);
+  add("train_samples", static_cast<double>(x.train_samples));
   add("val_loss", x.validation.loss);
   add("val_acc", x.validation.accuracy);
   add("test_loss", x.test.loss);

@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include <array>
+#include <string_view>
 
 namespace caps {
 
@@ -20,8 +21,19 @@ constexpr std::array curves{"train_loss",        "train_acc", "val_loss",
 
 std::map<int64_t, double> curve_of(recording_file& file, const char* name) {
   std::map<int64_t, double> result;
-  query rows{file, "SELECT epoch, avg(value) FROM metric WHERE name = ? AND "
-                   "epoch IS NOT NULL AND value IS NOT NULL GROUP BY epoch"};
+  // Training metrics are weighted by samples, where those were recorded. A
+  // server reports the samples of its workers again, so it is left out.
+  constexpr auto weighted
+    = "SELECT epoch, sum(x * n) / sum(n) FROM (SELECT epoch, max(CASE WHEN "
+      "name = ? THEN value END) AS x, max(CASE WHEN name = 'train_samples' "
+      "THEN value ELSE 1 END) AS n FROM metric WHERE epoch IS NOT NULL AND "
+      "node IN (SELECT id FROM node WHERE role IN ('peer', 'worker')) GROUP BY "
+      "epoch, node) WHERE x IS NOT NULL GROUP BY epoch";
+  constexpr auto uniform
+    = "SELECT epoch, avg(value) FROM metric WHERE name = ? AND epoch IS NOT "
+      "NULL AND value IS NOT NULL GROUP BY epoch";
+  query rows{file,
+             std::string_view{name}.starts_with("train_") ? weighted : uniform};
   rows.bind(std::string{name});
   while (rows.next())
     if (auto value = rows.real(1))

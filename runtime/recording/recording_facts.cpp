@@ -2,6 +2,7 @@
 
 #include "runtime/process/arithmetic.hpp"
 #include "runtime/process/version.hpp"
+#include "runtime/recording/stored_state.hpp"
 #include "runtime/run_file/schema.hpp"
 #include "runtime/scenario/writer.hpp"
 
@@ -51,6 +52,7 @@ recording_facts facts_of(run_plan& plan) {
   auto& meta = result.meta;
   const auto& x = plan.content;
   meta["schema"] = std::to_string(recording_version);
+  meta["state_format"] = run_state_format;
   meta["version"] = version_text();
   meta["arithmetic"] = this_arithmetic().json();
   meta["scenario"] = to_toml(plan.content);

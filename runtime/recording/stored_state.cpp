@@ -22,6 +22,8 @@ void write_state(recording_writer& to, const run_state& x, int64_t left_out) {
 
 std::optional<run_state> state_before(recording_file& file, int64_t event,
                                       int64_t after) {
+  if (file.meta("state_format") != run_state_format)
+    return std::nullopt;
   // The last of its rows is that of the last node: a recording may end amid a
   // state.
   query newest{file, "SELECT sequence FROM snapshot WHERE kind = ? AND node = "

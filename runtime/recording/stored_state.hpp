@@ -9,6 +9,11 @@
 
 namespace caps {
 
+/// Version of the serialized run states, stored as `state_format` in `meta`.
+/// States of another version are ignored: the run is re-executed from its
+/// start.
+inline constexpr auto run_state_format = "2";
+
 /// Kinds of the rows of the table `snapshot` that make up a `run_state`, and
 /// their encoding.
 namespace run_state_kind {

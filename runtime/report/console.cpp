@@ -1,5 +1,7 @@
 #include "runtime/report/console.hpp"
 
+#include "runtime/report/weighted_mean.hpp"
+
 #include <fmt/format.h>
 
 #include <unistd.h>
@@ -120,9 +122,10 @@ void console::draw_bar() {
                           0.0, 1.0);
   auto filled = static_cast<int>(std::lround(share * bar_width));
   auto rate = now > 0 ? static_cast<double>(steps_done_) / now : 0;
-  auto left = rate > 0 ? human_seconds(
-                static_cast<double>(run_.steps_total - steps_done_) / rate)
-                       : "?";
+  auto left = rate > 0
+                ? human_seconds(
+                    static_cast<double>(run_.steps_total - steps_done_) / rate)
+                : "?";
   print(
     fmt::format("\r\x1b[K[{:#<{}}{:.<{}}] {:3.0f} %  {:.0f} steps/s  {} left",
                 "", filled, "", bar_width - filled, 100 * share, rate, left));
@@ -137,33 +140,23 @@ void console::clear_bar() {
 
 void console::print_epoch(const std::vector<metrics_row>& rows) {
   clear_bar();
-  auto mean = [&](auto field) -> std::optional<double> {
-    double sum = 0;
-    for (const auto& row : rows) {
-      std::optional<double> x = field(row);
-      if (!x)
-        return std::nullopt;
-      sum += *x;
-    }
-    return sum / static_cast<double>(rows.size());
-  };
+  weighted_mean train_loss, test_loss, test_accuracy;
+  for (const auto& row : rows) {
+    train_loss.add(row.train.loss, train_weight(row));
+    test_loss.add(row.test.loss);
+    test_accuracy.add(row.test.accuracy);
+  }
   const auto& first = rows.front();
   auto text = fmt::format("epoch {}/{}  {:.1f} s ({} s on the run's clock)",
                           first.epoch, run_.epochs, watch_.seconds(),
                           fmt::format("{:.2f}", first.time));
   if (!run_.served && rows.size() < static_cast<size_t>(run_.nodes))
     text += fmt::format("  {} of {} nodes", rows.size(), run_.nodes);
-  text += fmt::format("  train loss {}", decimal(mean([](const metrics_row& x) {
-                        return x.train.loss;
-                      })));
+  text += fmt::format("  train loss {}", decimal(train_loss.value()));
   if (first.test.loss)
-    text += fmt::format(
-      "  test loss {}",
-      decimal(mean([](const metrics_row& x) { return x.test.loss; })));
+    text += fmt::format("  test loss {}", decimal(test_loss.value()));
   if (first.test.accuracy)
-    text += fmt::format(
-      "  test accuracy {} %",
-      percent(mean([](const metrics_row& x) { return x.test.accuracy; })));
+    text += fmt::format("  test accuracy {} %", percent(test_accuracy.value()));
   if (!run_.served && first.consensus_distance)
     text
       += fmt::format("  consensus distance {:.4g}", *first.consensus_distance);

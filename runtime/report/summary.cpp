@@ -4,6 +4,7 @@
 #include "runtime/process/arithmetic.hpp"
 #include "runtime/process/version.hpp"
 #include "runtime/report/output_folder.hpp"
+#include "runtime/report/weighted_mean.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -35,6 +36,7 @@ json_object to_json(const metrics_row& x) {
           {"lr", to_json(x.learning_rate)},
           {"train_loss", to_json(x.train.loss)},
           {"train_acc", to_json(x.train.accuracy)},
+          {"train_samples", x.train_samples},
           {"val_loss", to_json(x.validation.loss)},
           {"val_acc", to_json(x.validation.accuracy)},
           {"test_loss", to_json(x.test.loss)},
@@ -149,6 +151,7 @@ void summary::on_end(const run_end& end) {
   double accuracy_sum = 0, accuracy_min = 1, virtual_seconds = 0;
   double validation_sum = 0;
   size_t measured = 0, validated = 0;
+  weighted_mean train_loss, test_loss;
   uint64_t bytes = 0, messages = 0;
   auto nodes = json_object::array();
   for (const auto& [node, row] : last_) {
@@ -156,6 +159,9 @@ void summary::on_end(const run_end& end) {
     virtual_seconds = std::max(virtual_seconds, row.time);
     bytes += row.bytes_sent;
     messages += row.messages_sent;
+    if (node < facts_.training_nodes)
+      train_loss.add(row.train.loss, train_weight(row));
+    test_loss.add(row.test.loss);
     if (row.validation.accuracy) {
       ++validated;
       validation_sum += *row.validation.accuracy;
@@ -201,6 +207,8 @@ void summary::on_end(const run_end& end) {
     = validated > 0
         ? json_object(validation_sum / static_cast<double>(validated))
         : json_object(nullptr);
+  out["mean_train_loss"] = to_json(train_loss.value());
+  out["mean_test_loss"] = to_json(test_loss.value());
   out["nodes"] = nodes;
   auto& lost = out["lost_nodes"] = json_object::array();
   for (const auto& x : lost_)

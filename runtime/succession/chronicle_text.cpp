@@ -52,7 +52,7 @@ void fields(F& f, T& x) {
   f(x.node, x.epoch, x.step, x.time, x.train.loss, x.train.accuracy,
     x.validation.loss, x.validation.accuracy, x.test.loss, x.test.accuracy,
     x.consensus_distance, x.mean_model_accuracy, x.learning_rate, x.bytes_sent,
-    x.messages_sent, x.crashed);
+    x.messages_sent, x.crashed, x.train_samples);
 }
 
 template <class F, is<edge_row> T>

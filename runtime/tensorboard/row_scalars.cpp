@@ -36,9 +36,10 @@ void row_mean::add(const metrics_row& x, double seconds, bool trains) {
     when_.step = x.step;
   trains_ = trains_ || trains;
   for (const auto& y : scalars_of(x)) {
-    auto& to = sums_[y.tag];
-    to.value += y.value;
-    ++to.count;
+    if (!y.tag.ends_with("/train"))
+      means_[y.tag].add(y.value);
+    else if (trains) // a server reports the samples of its workers again
+      means_[y.tag].add(y.value, train_weight(x));
   }
   if (x.consensus_distance)
     consensus_distance_ = x.consensus_distance;
@@ -48,8 +49,8 @@ void row_mean::add(const metrics_row& x, double seconds, bool trains) {
 
 std::vector<tagged_scalar> row_mean::scalars() const {
   std::vector<tagged_scalar> result;
-  for (const auto& [tag, x] : sums_)
-    result.push_back({tag, x.value / x.count});
+  for (const auto& [tag, x] : means_)
+    result.push_back({tag, *x.value()});
   add_if_there("consensus_distance", consensus_distance_, result);
   add_if_there("accuracy/test_of_mean_model", mean_model_accuracy_, result);
   return result;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/observation/run_observer.hpp"
+#include "runtime/report/weighted_mean.hpp"
 #include "runtime/tensorboard/event_file.hpp"
 
 #include <array>
@@ -46,15 +47,10 @@ public:
   std::vector<tagged_scalar> scalars() const;
 
 private:
-  struct sum {
-    double value = 0;
-    double count = 0;
-  };
-
   event_time when_;
   bool trains_ = false;
   /// By tags.
-  std::map<std::string, sum> sums_;
+  std::map<std::string, weighted_mean> means_;
   std::optional<double> consensus_distance_;
   std::optional<double> mean_model_accuracy_;
 };

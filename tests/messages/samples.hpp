@@ -35,8 +35,7 @@ void for_each_message_type(F f) {
   using ids = caf::id_block::caps_messages;
   [&]<size_t... Is>(std::index_sequence<Is...>) {
     (f(of<typename caf::type_by_id<ids::begin + Is>::type>{}), ...);
-  }
-  (std::make_index_sequence<ids::end - ids::begin>{});
+  }(std::make_index_sequence<ids::end - ids::begin>{});
 }
 
 inline metric_value sample(of<metric_value>, const sample_actors&) {
@@ -327,18 +326,19 @@ inline node_snapshot sample(of<node_snapshot>, const sample_actors& actors) {
           99,
           {sample(of<edge_record>{}, actors)},
           sample(of<tensor_payload>{}, actors),
-          make_payload<float>(element_type::float32, {1}, {2.5f})};
+          make_payload<float>(element_type::float32, {1}, {2.5f}),
+          33};
 }
 
 inline auto fields(const node_snapshot& x) {
   const auto& [stamp, epoch, final, crashed, time, train_loss, train_accuracy,
                learning_rate, bytes_sent, messages_sent, edges, weights,
-               buffers]
+               buffers, train_samples]
     = x;
-  return std::tuple{fields(stamp), epoch,         final,          crashed,
-                    time,          train_loss,    train_accuracy, learning_rate,
-                    bytes_sent,    messages_sent, fields(edges),  weights,
-                    buffers};
+  return std::tuple{fields(stamp), train_samples, epoch,         final,
+                    crashed,       time,          train_loss,    train_accuracy,
+                    learning_rate, bytes_sent,    messages_sent, fields(edges),
+                    weights,       buffers};
 }
 
 inline node_finished sample(of<node_finished>, const sample_actors& actors) {
