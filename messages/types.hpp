@@ -149,12 +149,23 @@ struct node_report {
   tensor_payload weights;
 };
 
+/// How an event affects the summary of a run.
+enum class event_severity : uint8_t {
+  /// Only logged.
+  info,
+  /// Listed among the run's warnings.
+  warning,
+  /// A warning that also marks the run as degraded.
+  degraded,
+};
+
 /// Something for the log of the run.
 struct node_event {
   message_stamp stamp;
   /// Nanoseconds on the run's clock since training started.
   int64_t time = 0;
   std::string text;
+  event_severity severity = event_severity::info;
 };
 
 /// One number a protocol measured, such as how many gradients of worker 2 were
@@ -312,7 +323,8 @@ typename Inspector::result_type inspect(Inspector& f, node_report& x) {
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, node_event& x) {
-  return f(caf::meta::type_name("node_event"), x.stamp, x.time, x.text);
+  return f(caf::meta::type_name("node_event"), x.stamp, x.time, x.text,
+           x.severity);
 }
 
 template <class Inspector>

@@ -191,6 +191,7 @@ caps_floor(runtime
     report/rounds_csv.cpp
     report/run_log.cpp
     report/sample.cpp
+    report/status_tracker.cpp
     report/summary.cpp
     report/views_csv.cpp
     report/weights_files.cpp

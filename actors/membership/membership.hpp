@@ -176,6 +176,8 @@ struct membership_state {
   /// Something has changed, so long ago: all are asked how far they may get
   /// without a view.
   void change(const std::string& cause, duration ago = {});
+  /// Like `change`, for a cause that degrades the run.
+  void change_after_failure(const std::string& cause, duration ago = {});
   void propose();
   std::set<node_id> speaking() const;
   void remember_senders();
@@ -251,6 +253,8 @@ struct membership_state {
   std::vector<std::string> causes;
   duration caused{0};
   duration happened{0};
+  /// Whether a failure is among `causes`.
+  bool after_failure = false;
   /// What the edges were in the view before.
   std::vector<node_edges> edges_before;
   /// Whether nodes are still telling what the membership before knew.

@@ -96,7 +96,7 @@ void membership_state::lose(node_id id, standing to, const std::string& why,
     return;
   it = to;
   if (has_enough())
-    change(why, silent);
+    change_after_failure(why, silent);
 }
 
 void membership_state::let_return(node_id id) {
@@ -146,9 +146,10 @@ void membership_state::lose(const process_gone& x) {
     it = it == standing::leaving ? standing::gone : standing::away;
   }
   if (!lost.empty() && has_enough())
-    change(fmt::format("{}: node{} {} gone", x.text, lost.size() > 1 ? "s" : "",
-                       fmt::join(lost, ", ")),
-           duration{x.silent});
+    change_after_failure(fmt::format("{}: node{} {} gone", x.text,
+                                     lost.size() > 1 ? "s" : "",
+                                     fmt::join(lost, ", ")),
+                         duration{x.silent});
   give_up_on_all();
 }
 

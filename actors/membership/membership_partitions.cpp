@@ -69,7 +69,8 @@ void membership_state::part(const fault& x) {
     if (i == partitions.end())
       return;
     i->second.noticed = true;
-    change(tell(i->second, "hear nothing of"), config.rules->deadline);
+    change_after_failure(tell(i->second, "hear nothing of"),
+                         config.rules->deadline);
   });
   if (x.lasts)
     later(*x.lasts, [this, id] { join_parts(id); });
@@ -109,7 +110,7 @@ void membership_state::forget_lost(const partition& ended) {
   if (!std::ranges::any_of(senders, lost_some))
     return;
   unnoticed.push_back(ended);
-  change(tell(ended, "have heard nothing of"));
+  change_after_failure(tell(ended, "have heard nothing of"));
 }
 
 std::optional<node_id> membership_state::lone_server() const {

@@ -28,6 +28,12 @@ void membership_state::change(const std::string& cause, duration ago) {
     propose();
 }
 
+void membership_state::change_after_failure(const std::string& cause,
+                                            duration ago) {
+  after_failure = true;
+  change(cause, ago);
+}
+
 void membership_state::remember_senders() {
   for (size_t i = 0; i < edges.size(); ++i)
     for (const auto& peer : edges[i].in)
@@ -269,6 +275,7 @@ void membership_state::report_view(const std::vector<node_id>& members) {
                        [this](node_id id) { return begins(id); });
   x.donors = donors;
   x.happened = happened;
+  x.after_failure = std::exchange(after_failure, false);
   config.observer->on_view(x);
 }
 

@@ -294,8 +294,11 @@ bool node::finish_step() {
     return false;
   }
   auto measured = trained_.ends_epoch(environment_->snapshot_every);
-  if (measured)
+  if (measured) {
+    if (!ensure_finite(fmt::format("after step {}", step())))
+      return false;
     send_snapshot(moment::end_of_epoch);
+  }
   keep_state_if_due();
   if (environment_->states && trained_.ends_epoch(1))
     keep_own_state();

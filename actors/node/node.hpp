@@ -125,11 +125,12 @@ public:
   void recover(int64_t step, const at::Tensor& weights) override;
   void compute() override;
   bool finish_step() override;
-  void finish() override { conclude(); }
+  void finish() override { end_training(); }
   void count_gradient(const gradient& x) override;
   duration now() const override { return events_.time() - started_; }
   void count_missed(node_id from) override { outbox_.count_missed(from); }
   void note(const std::string& text) override;
+  void degrade(const std::string& text) override;
   void fail(error_code code, const std::string& text) override;
   at::Tensor accept(const message_stamp& from,
                     const tensor_payload& x) override;
@@ -164,6 +165,8 @@ private:
   /// Ends training here; it is reported with the event at hand, since what
   /// the protocol still sends belongs to the account.
   void conclude();
+  /// Returns whether weights and buffers are finite; fails the node otherwise.
+  bool ensure_finite(const std::string& when);
   /// Fails, as `how` shows: "training loss is nan".
   void diverge(const std::string& how);
   void report_end();
@@ -246,6 +249,7 @@ private:
   bool updates() const;
   void send_snapshot(moment when);
   void send_metrics();
+  void report_event(event_severity severity, const std::string& text);
   /// Shows the parameters after every so many rounds.
   void report_round();
   /// Has the recording keep the vectors as they are after this event.

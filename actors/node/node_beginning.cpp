@@ -156,9 +156,10 @@ void node::begin(const std::string& origin,
   if (take && !take(view))
     return;
   stalls_.begins(now());
-  note(fmt::format("node {} begins in view {} at step {}{}{}", id(),
-                   view.number, step(), origin.empty() ? "" : " with ",
-                   origin));
+  report_event(event_severity::info,
+               fmt::format("node {} begins in view {} at step {}{}{}", id(),
+                           view.number, step(), origin.empty() ? "" : " with ",
+                           origin));
   caf::anon_send(membership_, node_begun{next_stamp(), view.number});
   caf::anon_send(evaluator_, node_back{next_stamp(), trained_.epoch()});
   auto content = caf::make_message(start_training{now().count()});

@@ -186,8 +186,12 @@ public:
   /// Counts a message of a neighbour that did not come in time.
   virtual void count_missed(node_id from) = 0;
 
-  /// Tells the run's log of something that is no error. `text` is one line.
+  /// Adds a warning to the run's log and summary. `text` is one line.
   virtual void note(const std::string& text) = 0;
+
+  /// Like `note`, and marks the run as degraded. Call it when the protocol
+  /// gives up a neighbor, worker or server.
+  virtual void degrade(const std::string& text) = 0;
 
   /// Ends the run with an error of this node. `text` is one line.
   virtual void fail(error_code code, const std::string& text) = 0;

@@ -3,6 +3,7 @@
 #include "actors/node/node.hpp"
 
 #include "actors/node/node_events.hpp"
+#include "models/finite.hpp"
 #include "models/options.hpp"
 
 #include <caf/send.hpp>
@@ -24,10 +25,22 @@ void node::stop() {
 
 void node::end_training() {
   // No loss will tell what the last updates did.
-  if (trained_.are_finite())
+  if (ensure_finite("after its last step"))
     conclude();
-  else
-    diverge("parameters are not finite after its last step");
+}
+
+bool node::ensure_finite(const std::string& when) {
+  if (!trained_.are_finite()) {
+    diverge("parameters are not finite " + when);
+    return false;
+  }
+  // The training loss does not depend on running statistics.
+  if (!buffers_are_finite(*environment_->model,
+                          parameters().buffers().read())) {
+    diverge("buffers are not finite " + when);
+    return false;
+  }
+  return true;
 }
 
 void node::fail(error_code code, const std::string& text) {

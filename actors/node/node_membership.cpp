@@ -46,9 +46,9 @@ caf::message_handler node::membership_messages() {
                                    id()));
       else if (phase_ == phase::training && !servers().empty())
         handle({.kind = event_kind::stop}, {}, [&] {
-          note(fmt::format("node {} ends after {} steps: its server has "
-                           "finished, and could not tell it",
-                           id(), step()));
+          degrade(fmt::format("node {} ends after {} steps: its server has "
+                              "finished, and could not tell it",
+                              id(), step()));
           conclude();
         });
     },
@@ -139,7 +139,7 @@ void node::enter_views() {
 void node::enter(const node_view& x) {
   if (x.ends) {
     caf::anon_send(evaluator_, node_away{next_stamp()});
-    conclude();
+    end_training();
     return;
   }
   auto changes = take_up(x);
@@ -163,9 +163,11 @@ edge_changes node::take_up(const node_view& x) {
   sequence_ = std::max(sequence_, static_cast<uint64_t>(x.number)
                                     * view_keeper::numbers_per_view);
   if (auto samples = gradients_.inherit(x.number, x.living))
-    note(fmt::format("node {} trains on {} samples of others from its next "
-                     "pass on",
-                     id(), *samples));
+    report_event(
+      event_severity::info,
+      fmt::format("node {} trains on {} samples of others from its next "
+                  "pass on",
+                  id(), *samples));
   return views_.enter(x, own_);
 }
 
@@ -207,7 +209,7 @@ void node::go_away(const std::string& text) {
   views_.clear();
   kept_.clear();
   if (!text.empty())
-    note(text);
+    degrade(text);
   caf::anon_send(evaluator_, node_away{next_stamp()});
 }
 

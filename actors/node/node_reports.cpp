@@ -108,9 +108,18 @@ void node::take_leave() {
 }
 
 void node::note(const std::string& text) {
+  report_event(event_severity::warning, text);
+}
+
+void node::degrade(const std::string& text) {
+  report_event(event_severity::degraded, text);
+}
+
+void node::report_event(event_severity severity, const std::string& text) {
   if (events_.is_watched())
     events_.note(false, text);
-  caf::anon_send(coordinator_, node_event{next_stamp(), now().count(), text});
+  caf::anon_send(coordinator_,
+                 node_event{next_stamp(), now().count(), text, severity});
 }
 
 } // namespace caps

@@ -89,6 +89,8 @@ struct view_row {
   /// When that first one happened, as far as it is known: what is gone was
   /// there until then.
   std::chrono::nanoseconds happened{0};
+  /// Whether a failure is among the causes, not only planned joins and leaves.
+  bool after_failure = false;
 };
 
 /// What a node has sent.
@@ -103,7 +105,25 @@ struct run_end {
   exit_code code = exit_code::success;
   /// One line for the user; empty on success.
   std::string text;
+  /// Whether a node was lost or given up, or the peers failed to agree.
+  bool degraded = false;
+  /// One line each.
+  std::vector<std::string> warnings{};
 };
+
+/// The `status` of a run in summary.json.
+constexpr const char* run_status(exit_code code, bool degraded = false) {
+  switch (code) {
+    case exit_code::success:
+      return degraded ? "degraded" : "ok";
+    case exit_code::diverged:
+      return "diverged";
+    case exit_code::interrupted:
+      return "interrupted";
+    default:
+      return "failed";
+  }
+}
 
 /// Whoever wants to know what happens in a run: files, progress bar, tests.
 /// Called by the coordinator and the evaluator, which may live in different

@@ -248,10 +248,10 @@ private:
       send_request();
       return;
     }
-    context_.note(fmt::format("node {} asks node {} no more: it has not "
-                              "answered for {:.3f} s",
-                              context_.id(), asked_,
-                              to_seconds(context_.now() - since_)));
+    context_.degrade(fmt::format("node {} asks node {} no more: it has not "
+                                 "answered for {:.3f} s",
+                                 context_.id(), asked_,
+                                 to_seconds(context_.now() - since_)));
     find(asked_)->given_up = true;
     end_request();
   }

@@ -349,6 +349,9 @@ void gradient_worker::ask_again() {
   // Whoever answered nothing but the end has ended.
   if ((pushed_ || silent->ahead)
       && context_.step() + 1 == context_.steps_total()) {
+    context_.degrade(
+      fmt::format("worker {} gives up server {}: no reply to its last update",
+                  context_.id(), silent->server));
     static_cast<void>(context_.finish_step());
     return;
   }

@@ -379,8 +379,13 @@ void parameter_server::lose(client& x, const std::string& why,
 
 void parameter_server::leave_out(client& x, const std::string& why) {
   x.lost = true;
-  context_.note(fmt::format("server {} goes on without worker {}: {}",
-                            context_.id(), x.from.id(), why));
+  auto text = fmt::format("server {} goes on without worker {}: {}",
+                          context_.id(), x.from.id(), why);
+  // If a view removed the worker, that view says whether it was a failure.
+  if (has_neighbour(context_.in_neighbours(), x.from.id()))
+    context_.degrade(text);
+  else
+    context_.note(text);
   go_on_without(x);
 }
 

@@ -90,7 +90,7 @@ void replica_sync::recover(size_t index) {
     x.valid = false;
     request_due_[*back] = true;
   } else if (!std::exchange(x.loss_reported, true)) {
-    node_.note(fmt::format(
+    node_.degrade(fmt::format(
       "node {} lost a compressed update from node {} and cannot request a full "
       "copy over a one-way edge; use an undirected topology or no compressor",
       node_.id(), node_.in_neighbours()[index].id));

@@ -380,9 +380,10 @@ void swapping::give_up_waiting() {
     }
     context_.count_missed(x.from.id());
     if (x.from.missed(plan.missed_max))
-      context_.note(fmt::format("node {} waits for node {} no more: it missed "
-                                "{} swaps in a row",
-                                context_.id(), x.from.id(), plan.missed_max));
+      context_.degrade(
+        fmt::format("node {} waits for node {} no more: it missed "
+                    "{} swaps in a row",
+                    context_.id(), x.from.id(), plan.missed_max));
   }
   finish();
 }
@@ -400,11 +401,11 @@ void swapping::detect_silence(inbox& x) {
   if (verdict == silence_detector::verdict::alive)
     return;
   if (!std::exchange(x.dropped, true))
-    context_.note(
+    context_.degrade(
       fmt::format("node {} excludes silent node {} from its updates",
                   context_.id(), x.from.id()));
   if (verdict == silence_detector::verdict::failed && x.from.give_up())
-    context_.note(
+    context_.degrade(
       fmt::format("node {} gives up node {}: no message for more than {}",
                   context_.id(), x.from.id(), to_text(plan.timeout)));
 }

@@ -91,19 +91,20 @@ figure_table final_table(std::span<const finished_run> runs) {
                        {"consensus distance", "consensus_distance"},
                        {"sent", "bytes_sent"},
                        {"run's clock", "virtual_seconds"},
-                       {"wall", "wall_seconds"}}};
+                       {"wall", "wall_seconds"},
+                       {"status", "status"}}};
   auto names = names_of(runs);
   for (size_t i = 0; i < runs.size(); ++i) {
     auto x = figures_of(runs[i]);
-    result.add({cell_of(names[i]), cell_of(runs[i].protocol),
-                cell_of(runs[i].nodes), cell_of(runs[i].seed),
-                cell_of(x.epochs), cell_of(x.mean_test_accuracy, 2, 100),
-                cell_of(x.worst_test_accuracy, 2, 100),
-                cell_of(x.mean_model_accuracy, 2, 100),
-                cell_of(x.mean_test_loss, 4), cell_of(x.mean_train_loss, 4),
-                significant_cell(x.consensus_distance, 4),
-                bytes_cell(static_cast<double>(x.bytes_sent)),
-                seconds_cell(x.seconds), seconds_cell(runs[i].wall_seconds)});
+    result.add(
+      {cell_of(names[i]), cell_of(runs[i].protocol), cell_of(runs[i].nodes),
+       cell_of(runs[i].seed), cell_of(x.epochs),
+       cell_of(x.mean_test_accuracy, 2, 100),
+       cell_of(x.worst_test_accuracy, 2, 100),
+       cell_of(x.mean_model_accuracy, 2, 100), cell_of(x.mean_test_loss, 4),
+       cell_of(x.mean_train_loss, 4), significant_cell(x.consensus_distance, 4),
+       bytes_cell(static_cast<double>(x.bytes_sent)), seconds_cell(x.seconds),
+       seconds_cell(runs[i].wall_seconds), cell_of(runs[i].status)});
   }
   return result;
 }

@@ -125,6 +125,11 @@ void read_summary(const fs::path& file, finished_run& to) {
       to.arithmetic = parse_arithmetic(x.at("arithmetic").dump()).text();
     auto code = x.at("exit_code").get<int>();
     to.ended = true;
+    // Older versions wrote neither status nor warnings.
+    auto lost_nodes = !x.value("lost_nodes", nlohmann::json{}).empty();
+    to.status
+      = x.value("status", run_status(static_cast<exit_code>(code), lost_nodes));
+    to.warnings = x.value("warnings", std::vector<std::string>{});
     if (code != 0)
       to.problem = fmt::format("the run ended with code {}: {}", code,
                                x.at("error").is_string()

@@ -60,6 +60,9 @@ struct finished_run {
   std::string problem;
   /// Whether it came to an end, good or not.
   bool ended = false;
+  /// As in summary.json; empty until the run has ended.
+  std::string status;
+  std::vector<std::string> warnings;
 
   /// Of the program that made it, with its libraries; may be empty.
   std::string version;

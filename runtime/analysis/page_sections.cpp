@@ -79,6 +79,10 @@ std::string warnings_of(const run_report& x) {
     result += fmt::format("<p class=\"problem\"><b>{}</b> is not whole: {}. "
                           "What follows is as far as it came.</p>\n",
                           escaped(x.run.name), escaped(x.run.problem));
+  for (const auto& warning : x.run.warnings)
+    result += fmt::format("<p class=\"remark\"><b>{}</b> ({}): {}</p>\n",
+                          escaped(x.run.name), escaped(x.run.status),
+                          escaped(warning));
   for (const auto& remark : x.remarks)
     result += fmt::format("<p class=\"remark\">{}</p>\n", escaped(remark));
   return result;
@@ -86,7 +90,7 @@ std::string warnings_of(const run_report& x) {
 
 std::string headline_figures(const finished_run& run) {
   auto x = figures_of(run);
-  return "<div class=\"tiles\">\n"
+  return "<div class=\"tiles\">\n" + tile("status", cell_of(run.status))
          + tile("mean test accuracy", cell_of(x.mean_test_accuracy, 2, 100),
                 " %")
          + tile("worst node", cell_of(x.worst_test_accuracy, 2, 100), " %")

@@ -157,7 +157,10 @@ void read_end(recording_file& file, finished_run& to) {
     return;
   }
   to.ended = true;
-  if (auto code = end.value("code", 0); code != 0)
+  auto code = end.value("code", 0);
+  to.status = end.value("status", run_status(static_cast<exit_code>(code)));
+  to.warnings = end.value("warnings", std::vector<std::string>{});
+  if (code != 0)
     to.problem = fmt::format("the run ended with code {}: {}", code,
                              end.value("text", "no reason is known"));
 }

@@ -33,6 +33,8 @@ struct line {
   sample bytes, virtual_seconds, wall_seconds;
   /// Why a run of it failed; empty if none did.
   std::string failure;
+  /// Number of degraded runs.
+  size_t degraded = 0;
 };
 
 /// The name of a scenario, with a number behind it if another one has it too.
@@ -54,6 +56,8 @@ void add(sample& to, const nlohmann::json& x) {
 }
 
 void add_run(line& to, const nlohmann::json& summary) {
+  if (summary.at("status") == "degraded")
+    ++to.degraded;
   add(to.mean_accuracy, summary.at("mean_test_acc"));
   add(to.worst_accuracy, summary.at("worst_test_acc"));
   add(to.test_loss, summary.at("mean_test_loss"));
@@ -73,13 +77,17 @@ json_object json_line(const line& x) {
           {"bytes_sent", json_sample(x.bytes)},
           {"virtual_seconds", json_sample(x.virtual_seconds)},
           {"wall_seconds", json_sample(x.wall_seconds)},
+          {"degraded", x.degraded},
           {"error",
            x.failure.empty() ? json_object(nullptr) : json_object(x.failure)}};
 }
 
 std::string row(const line& x) {
   auto bytes = x.bytes.empty() ? "-" : human_bytes(x.bytes.mean());
-  return fmt::format("| {} | {} | {} | {} | {} | {} | {} | {} |{}\n", x.name,
+  auto name = x.degraded > 0
+                ? fmt::format("{} ({} degraded)", x.name, x.degraded)
+                : x.name;
+  return fmt::format("| {} | {} | {} | {} | {} | {} | {} | {} |{}\n", name,
                      x.mean_accuracy.text(100, 2),
                      x.worst_accuracy.text(100, 2), x.test_loss.text(1, 4),
                      x.distance.text(1, 4), bytes, x.virtual_seconds.text(1, 1),

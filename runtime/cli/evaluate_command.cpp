@@ -3,6 +3,7 @@
 #include "models/checkpoint/weights.hpp"
 #include "models/evaluation.hpp"
 #include "models/file_text.hpp"
+#include "models/finite.hpp"
 #include "runtime/cli/common_options.hpp"
 #include "runtime/cli/json_output.hpp"
 #include "runtime/cli/plugin_options.hpp"
@@ -19,6 +20,8 @@
 #include <ATen/ops/zeros.h>
 
 #include <algorithm>
+#include <cmath>
+#include <cstdio>
 #include <map>
 #include <numeric>
 #include <optional>
@@ -47,6 +50,8 @@ struct measured_file {
   evaluation found;
   /// Share of samples whose class is among the highest scores.
   std::optional<double> top;
+  /// Says which values are not finite; empty if all are.
+  std::string divergence;
 };
 
 /// The files themselves, and all such files in folders and below, in the order
@@ -150,6 +155,12 @@ measured_file measure(const fs::path& file, const yardstick& by,
   auto sum = sum_of(1);
   result.samples = sum.count;
   result.found = to_evaluation(sum, by.samples.data->shape());
+  if (!weights.isfinite().all().item<bool>())
+    result.divergence = "its weights are not finite";
+  else if (!buffers_are_finite(net, buffers))
+    result.divergence = "its buffers are not finite";
+  else if (!std::isfinite(result.found.loss))
+    result.divergence = "its loss is not finite";
   if (options.top > 1 && result.found.accuracy)
     result.top = static_cast<double>(sum_of(options.top).correct)
                  / static_cast<double>(sum.count);
@@ -236,6 +247,7 @@ exit_code evaluate_command(const cli_options& options,
     width = std::max(width, x.string().size());
   auto list = json_object::array();
   auto has_head = false;
+  auto code = exit_code::success;
   for (const auto& file : files) {
     auto scenario = scenario_of(file, options);
     auto by = known_scenarios.find(scenario);
@@ -247,6 +259,12 @@ exit_code evaluate_command(const cli_options& options,
     }
     auto found = measure(file, by->second, options);
     found.scenario = scenario;
+    if (!found.divergence.empty()) {
+      code = exit_code::diverged;
+      std::fputs(
+        fmt::format("error: {}: {}\n", file.string(), found.divergence).c_str(),
+        stderr);
+    }
     if (options.json) {
       list.push_back(json_of(found));
       continue;
@@ -257,7 +275,7 @@ exit_code evaluate_command(const cli_options& options,
   }
   if (options.json)
     print_json({{"samples_of", options.evaluated}, {"files", list}});
-  return exit_code::success;
+  return code;
 }
 
 } // namespace caps

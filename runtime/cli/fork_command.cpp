@@ -47,7 +47,8 @@ exit_code fork_command(const cli_options& options, const components& known) {
   setup_phase setup{{settings.interrupted, !options.quiet}};
   settings.setup = &setup;
   recording_file file{options.recording};
-  if (auto differs = use_arithmetic_of(file); differs && !options.quiet)
+  auto differs = use_arithmetic_of(file);
+  if (differs && !options.quiet)
     std::fputs(fmt::format("warning: {}\n", *differs).c_str(), stderr);
   setup.begin("verifying the recording");
   verify(file);
@@ -71,6 +72,8 @@ exit_code fork_command(const cli_options& options, const components& known) {
       "{} from there",
       times.string());
   }
+  if (differs)
+    plan.warnings.push_back(*differs);
   reports.changes
     = prepare_fork(file, plan, options.at, options.settings, known);
   if (plan.changes && !options.quiet)

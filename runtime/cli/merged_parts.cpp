@@ -40,6 +40,7 @@ recording_outcome merge_parts(const recording_parts& parts, size_t processes,
     auto report = merge_recordings(files, to);
     progress.end();
     result.events = report.events;
+    result.warnings = report.remarks;
     result.bytes = report.bytes;
     result.snapshots_left_out = report.snapshots_left_out;
     for (const auto& x : report.clocks)

@@ -112,21 +112,24 @@ json_object report_json(const run_report& x) {
   auto models = json_object::array();
   for (const auto& model : x.classified)
     models.push_back(report_json(model));
-  return {{"name", x.run.name},
-          {"source", x.run.source.string()},
-          {"problem", x.run.problem.empty() ? json_object(nullptr)
-                                            : json_object(x.run.problem)},
-          {"mean_test_acc", json_number(figures.mean_test_accuracy)},
-          {"worst_test_acc", json_number(figures.worst_test_accuracy)},
-          {"mean_model_test_acc", json_number(figures.mean_model_accuracy)},
-          {"test_loss", json_number(figures.mean_test_loss)},
-          {"train_loss", json_number(figures.mean_train_loss)},
-          {"consensus_distance", json_number(figures.consensus_distance)},
-          {"bytes_sent", figures.bytes_sent},
-          {"epochs", figures.epochs},
-          {"virtual_seconds", figures.seconds},
-          {"classification", models},
-          {"remarks", x.remarks}};
+  return {
+    {"name", x.run.name},
+    {"source", x.run.source.string()},
+    {"status", x.run.ended ? json_object(x.run.status) : json_object(nullptr)},
+    {"warnings", x.run.warnings},
+    {"problem",
+     x.run.problem.empty() ? json_object(nullptr) : json_object(x.run.problem)},
+    {"mean_test_acc", json_number(figures.mean_test_accuracy)},
+    {"worst_test_acc", json_number(figures.worst_test_accuracy)},
+    {"mean_model_test_acc", json_number(figures.mean_model_accuracy)},
+    {"test_loss", json_number(figures.mean_test_loss)},
+    {"train_loss", json_number(figures.mean_train_loss)},
+    {"consensus_distance", json_number(figures.consensus_distance)},
+    {"bytes_sent", figures.bytes_sent},
+    {"epochs", figures.epochs},
+    {"virtual_seconds", figures.seconds},
+    {"classification", models},
+    {"remarks", x.remarks}};
 }
 
 void tell(const std::vector<run_report>& all, const fs::path& page,

@@ -1,5 +1,7 @@
 #include "runtime/cli/reported_run.hpp"
 
+#include "actors/node/first_values.hpp"
+#include "models/norms.hpp"
 #include "runtime/cli/made_reports.hpp"
 #include "runtime/cli/merged_parts.hpp"
 #include "runtime/cli/onlooker.hpp"
@@ -13,11 +15,11 @@
 #include "runtime/report/checkpoint_files.hpp"
 #include "runtime/report/console.hpp"
 #include "runtime/report/metrics_csv.hpp"
-#include "runtime/report/observers.hpp"
 #include "runtime/report/output_folder.hpp"
 #include "runtime/report/protocol_csv.hpp"
 #include "runtime/report/rounds_csv.hpp"
 #include "runtime/report/run_log.hpp"
+#include "runtime/report/status_tracker.hpp"
 #include "runtime/report/summary.hpp"
 #include "runtime/report/views_csv.hpp"
 #include "runtime/report/weights_files.hpp"
@@ -25,6 +27,7 @@
 #include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
+#include <nlohmann/json.hpp>
 
 #include <cmath>
 #include <cstdio>
@@ -56,6 +59,11 @@ std::optional<double> predicted_contraction(const run_plan& plan) {
   if (!gap || schedule.round() != 1 || schedule.in_groups())
     return std::nullopt;
   return std::pow(1 - *gap, plan.content.rounds_every);
+}
+
+double initial_weight_norm(const node_environment& environment) {
+  auto weights = environment.first->of(environment, 0).weights;
+  return caps::norm(weights, {0, weights.numel()});
 }
 
 console::options console_options(const run_plan& plan) {
@@ -237,6 +245,10 @@ recorder* record(run_plan& plan, const run_settings& settings,
   auto facts = facts_of(plan);
   if (!options.changes.empty())
     facts.meta["changes"] = to_json(options.changes);
+  if (!plan.warnings.empty())
+    facts.meta["warnings"]
+      = nlohmann::json(plan.warnings)
+          .dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
   if (options.told > 0)
     facts.meta["told"] = std::to_string(options.told);
   auto& result = all.add<recorder>(std::move(keep), std::move(facts));
@@ -309,7 +321,14 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
     log->warn("the mixing weights are not doubly stochastic: {}",
               plan.mixing_facts.not_doubly_stochastic);
 
-  observers all;
+  status_tracker all{[&] { return initial_weight_norm(*plan.environment); }};
+  for (const auto& text : plan.warnings) {
+    log->warn("{}", text);
+    all.warn(text);
+  }
+  if (const auto& why = plan.mixing_facts.not_doubly_stochastic;
+      !why.empty() && x.protocol.recipe()->uses(plan.environment->swaps).mixing)
+    all.warn("the mixing weights are not doubly stochastic: " + why);
   auto& earlier = all.add<keeps_results>(results, options, plan.nodes.size());
   auto recording = record(plan, settings, options, log, all);
   earlier.watch(recording);
@@ -351,7 +370,7 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
   }
   if (options.takes_over)
     all.add<hush>(log, terminal);
-  auto end = execute(all);
+  auto end = all.assess(execute(all));
   if (settings.parts && recording != nullptr)
     outcome.tell_of_merged(
       merge_parts(settings.parts, settings.processes, out / "run.caps",

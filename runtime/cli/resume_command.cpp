@@ -112,13 +112,13 @@ exit_code say_that_it_ended(const recording_file& file, const run_end& end,
                 {"exit_code", static_cast<int>(end.code)},
                 {"error", end.text.empty() ? json_object(nullptr)
                                            : json_object(end.text)}});
-    return exit_code::success;
+    return end.code;
   }
   auto how = end.text.empty() ? std::string{} : fmt::format(": {}", end.text);
   print("{}: the run has come to its end already{}\n", file.path().string(),
         how);
   flush_standard_output();
-  return exit_code::success;
+  return end.code;
 }
 
 /// In a line, where the run goes on; for people and for its log.
@@ -160,7 +160,8 @@ exit_code resume_command(const cli_options& options, const components& known,
     setup.end();
     return say_that_it_ended(file, *end, options.json);
   }
-  if (auto differs = use_arithmetic_of(file); differs && !options.quiet)
+  auto differs = use_arithmetic_of(file);
+  if (differs && !options.quiet)
     std::fputs(fmt::format("warning: {}\n", *differs).c_str(), stderr);
   if (!sound.damage.empty() && !options.quiet)
     std::fputs(fmt::format("warning: {}; it is taken for cut off before that, "
@@ -172,6 +173,8 @@ exit_code resume_command(const cli_options& options, const components& known,
   file.end_at(sound.rows);
   setup.begin(""); // somebody may be asked
   auto plan = plan_without_events_of(file, known, consent_of(options), &setup);
+  if (differs)
+    plan.warnings.push_back(*differs);
   setup.begin("looking where the run goes on");
   auto last = last_before_stop(file);
   std::optional<run_state> from;

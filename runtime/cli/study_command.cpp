@@ -308,6 +308,8 @@ private:
     auto what = x.value      ? shown(*x.value)
                 : x.diverged ? "NC"
                              : "failed: " + x.failure;
+    if (x.degraded)
+      what += ", degraded";
     return fmt::format("{}, {}", what, human_seconds(x.wall_seconds));
   }
 
@@ -322,6 +324,8 @@ private:
     }
     const auto& x = *run.outcome;
     results_.add(*run.cell, x);
+    if (x.diverged && wanted(*run.cell) && code_ == exit_code::success)
+      code_ = exit_code::diverged;
     if (x.wall_seconds > 0)
       wall_.add(x.wall_seconds);
     longest_ = std::max(longest_, x.wall_seconds);

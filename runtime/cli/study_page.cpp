@@ -32,7 +32,10 @@ std::string html_of(const shown_table& x) {
       cells.push_back(cell_of(text));
     result.add(std::move(cells));
   }
-  return result.html();
+  auto html = result.html();
+  for (const auto& text : x.warnings)
+    html += "<p class=\"remark\">" + escaped(text) + "</p>\n";
+  return html;
 }
 
 /// What a run has left, if it can be read.

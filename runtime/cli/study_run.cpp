@@ -61,6 +61,8 @@ std::optional<study_outcome> read_outcome(const study& of,
   study_outcome result;
   result.code = static_cast<exit_code>(summary.value("exit_code", 1));
   result.wall_seconds = summary.value("wall_seconds", 0.0);
+  result.degraded = summary.value("status", "") == "degraded";
+  result.warnings = summary.value("warnings", std::vector<std::string>{});
   result.diverged = result.code == exit_code::diverged;
   if (result.code != exit_code::success) {
     result.failure = summary.value("error", "");

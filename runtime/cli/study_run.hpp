@@ -22,6 +22,8 @@ struct study_outcome {
   /// Why it failed otherwise.
   std::string failure;
   exit_code code = exit_code::success;
+  bool degraded = false;
+  std::vector<std::string> warnings{};
 
   /// Whether there is nothing to be had by another try.
   bool is_final() const { return value.has_value() || diverged; }

@@ -32,10 +32,24 @@ std::string text_of_runs(const sample& values, size_t diverged, double scale,
   return diverged > 0 ? fmt::format("{}, {} NC", result, diverged) : result;
 }
 
+/// The first warning of a cell, and how many follow.
+std::string warning_line(const study_cell& cell,
+                         const std::vector<std::string>& warnings) {
+  auto result = fmt::format("Warning in {}: {}", cell.name, warnings.front());
+  if (warnings.size() > 1)
+    result += fmt::format(" (and {} more)", warnings.size() - 1);
+  return result;
+}
+
 } // namespace
 
 void study_tables::add(const study_cell& x, const study_outcome& outcome) {
   auto& to = result_of(x);
+  for (const auto& text : outcome.warnings)
+    if (std::ranges::find(to.warnings, text) == to.warnings.end())
+      to.warnings.push_back(text);
+  if (outcome.degraded)
+    ++to.degraded;
   if (!outcome.value) {
     ++(outcome.diverged ? to.diverged : to.failed);
     return;
@@ -113,6 +127,8 @@ std::vector<shown_table> study_tables::shown(const study_table& x) const {
     for (size_t column = 0; column < x.columns.size(); ++column) {
       const auto& cell = x.cell(row, column);
       result[0].rows.back().cells.push_back(text_of(cell));
+      if (auto runs = find(cell); runs != nullptr && !runs->warnings.empty())
+        result[0].warnings.push_back(warning_line(cell, runs->warnings));
       for (size_t i = 0; i < study_->also.size(); ++i)
         result[i + 1].rows.back().cells.push_back(text_of(cell, i));
     }
@@ -134,6 +150,8 @@ std::string study_tables::markdown() const {
         fmt::format_to(to, "\n| {} | {} |", row.name,
                        fmt::join(row.cells, " | "));
       result += "\n\n";
+      if (!x.warnings.empty())
+        fmt::format_to(to, "- {}\n\n", fmt::join(x.warnings, "\n- "));
       level = "###";
     }
   }
@@ -178,6 +196,8 @@ json_object study_tables::json(const study_cell& cell) const {
           {"stopped", stopped},
           {"diverged", x.diverged},
           {"failed", x.failed},
+          {"degraded", x.degraded},
+          {"warnings", x.warnings},
           {"published",
            {{"values", cell.published.values},
             {"diverged", cell.published.diverged}}},
@@ -197,6 +217,8 @@ std::string study_tables::text_of(const study_cell& cell) const {
   const auto& x = *known;
   auto result
     = text_of_runs(x.values, x.diverged, study_->scale, study_->digits);
+  if (x.degraded > 0)
+    result += fmt::format(", {} degraded", x.degraded);
   if (x.failed > 0)
     result += fmt::format(", {} failed", x.failed);
   if (!x.stopped.empty())

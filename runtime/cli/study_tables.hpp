@@ -21,6 +21,10 @@ struct cell_result {
   std::vector<sample> also;
   size_t diverged = 0;
   size_t failed = 0;
+  /// Number of degraded runs among `values`.
+  size_t degraded = 0;
+  /// The distinct warnings of all runs.
+  std::vector<std::string> warnings;
   /// By a search, before their last epoch.
   std::vector<study_stop> stopped;
 };
@@ -35,6 +39,8 @@ struct shown_table {
   std::string title;
   std::vector<std::string> columns;
   std::vector<row> rows;
+  /// One line for each cell that has warnings.
+  std::vector<std::string> warnings{};
 };
 
 /// What came of the runs of a study, beside what was published of the same. The

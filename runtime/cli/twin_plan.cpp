@@ -15,7 +15,9 @@ run_plan plan_of_twin(run_plan original, recording_file& file,
                         twin_detail::nodes, times);
   auto loaded
     = load_recorded(to_toml(twin), "the twin of the run", known, may_load);
-  return make_plan(std::move(loaded), setup);
+  auto result = make_plan(std::move(loaded), setup);
+  result.warnings = std::move(original.warnings);
+  return result;
 }
 
 } // namespace caps

@@ -209,8 +209,9 @@ run_end attend(end_watch& watch, const run_settings& settings, team& all,
     standby.emplace(all, *told,
                     standby_watch::events{
                       [&](const head_heard& x) { caf::anon_send(hub.hub, x); },
-                      [&](const std::string& text) {
-                        watch.on_event({{}, told->now().count(), text});
+                      [&](event_severity severity, const std::string& text) {
+                        watch.on_event(
+                          {{}, told->now().count(), text, severity});
                       }});
   bool stopping = false;
   while (!watch.wait_for(look_interval)) {

@@ -42,6 +42,7 @@ void standby_watch::begin() {
     });
   } catch (const error& e) {
     events_.note(
+      event_severity::warning,
       fmt::format("nobody could take the place of this process: {}", e.what()));
     again_ = clock::now() + 10s;
   }
@@ -51,7 +52,8 @@ void standby_watch::look() {
   auto now = clock::now();
   if (all_.standby)
     if (auto how = all_.standby->loss()) {
-      events_.note(fmt::format("{}, which stood by, {}; another one is started",
+      events_.note(event_severity::warning,
+                   fmt::format("{}, which stood by, {}; another one is started",
                                all_.standby->name(), *how));
       all_.standby.reset();
       again_ = now + pause;
@@ -63,7 +65,8 @@ void standby_watch::look() {
     if (!all_.standby->tell(told_))
       return;
     if (!ready_ && (ready_ = all_.standby->ready()))
-      events_.note(fmt::format("{} stands by to take the place of the head",
+      events_.note(event_severity::info,
+                   fmt::format("{} stands by to take the place of the head",
                                all_.standby->name()));
   }
   if ((heard.epoch > last_.epoch || heard.round > last_.round)

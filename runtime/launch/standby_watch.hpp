@@ -19,7 +19,7 @@ public:
     /// Up to where the processes need not tell anything again.
     std::function<void(const head_heard&)> heard;
     /// For people.
-    std::function<void(const std::string& text)> note;
+    std::function<void(event_severity, const std::string& text)> note;
   };
 
   standby_watch(team& all, chronicle& told, events what);

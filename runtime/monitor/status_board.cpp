@@ -17,7 +17,7 @@ node_status* status_board::find(node_id node) {
   return node >= 0 && i < status_.nodes.size() ? &status_.nodes[i] : nullptr;
 }
 
-run_status status_board::look() const {
+live_status status_board::look() const {
   std::lock_guard lock{mutex_};
   auto result = status_;
   result.phase = ended_ ? "over" : started_ ? "running" : "setting up";

@@ -28,7 +28,7 @@ struct node_status {
 };
 
 /// What is known of a run while it goes on.
-struct run_status {
+struct live_status {
   std::string name;
   /// "setting up", "running" or "over".
   std::string phase;
@@ -49,7 +49,7 @@ class status_board final : public run_observer {
 public:
   status_board(run_observer& next, std::string name, node_id nodes);
 
-  run_status look() const;
+  live_status look() const;
 
   void on_start() override;
   void on_resumed() override { next_.on_resumed(); }
@@ -79,19 +79,19 @@ private:
 
   run_observer& next_;
   mutable std::mutex mutex_;
-  run_status status_;
+  live_status status_;
   std::optional<clock::time_point> started_;
   std::optional<clock::time_point> ended_;
 };
 
 /// For `caps_runtime status --json`.
-nlohmann::json to_json(const run_status& x);
+nlohmann::json to_json(const live_status& x);
 
 /// What `caps_runtime status` prints; throws an exception of JSON for what is
 /// no status.
 std::string status_text(const nlohmann::json& status);
 
 /// As Prometheus reads it (text format 0.0.4).
-std::string prometheus_text(const run_status& x);
+std::string prometheus_text(const live_status& x);
 
 } // namespace caps

@@ -30,8 +30,8 @@ std::string head_of(const char* name, const char* kind, const char* help) {
 
 /// A metric of every node that has it.
 template <class T>
-void add_metric(std::string& out, const run_status& x, const char* name,
-                const char* kind, const char* help, T node_status::*field) {
+void add_metric(std::string& out, const live_status& x, const char* name,
+                const char* kind, const char* help, T node_status::* field) {
   out += head_of(name, kind, help);
   for (size_t i = 0; i < x.nodes.size(); ++i)
     if (auto value = number_of(x.nodes[i].*field))
@@ -47,7 +47,7 @@ void add_metric(std::string& out, const char* name, const char* kind,
 template <class End, class T>
 void add_metric(std::string& out, const link_table& x, const char* name,
                 const char* kind, const char* help,
-                std::optional<End> edge_traffic::*end, T End::*field) {
+                std::optional<End> edge_traffic::* end, T End::* field) {
   if (x.all().empty())
     return;
   out += head_of(name, kind, help);
@@ -86,48 +86,46 @@ std::string links_text(const nlohmann::json& links) {
              ? fmt::format("{:.3g}", 1e3 * i->get<double>())
              : std::string{"-"};
   };
-  auto result = fmt::format("{:>8}{:>8}{:>12}{:>10}{:>10}{:>12}{:>12}\n",
-                            "from", "to", "MB sent", "waiting", "replaced",
-                            "median ms", "99 % ms");
+  auto result
+    = fmt::format("{:>8}{:>8}{:>12}{:>10}{:>10}{:>12}{:>12}\n", "from", "to",
+                  "MB sent", "waiting", "replaced", "median ms", "99 % ms");
   for (const auto& x : links)
-    result += fmt::format("{:>8}{:>8}{:>12.1f}{:>10}{:>10}{:>12}{:>12}\n",
-                          x.at("from").get<node_id>(),
-                          x.at("to").get<node_id>(),
-                          1e-6 * x.value("bytes", 0.0),
-                          x.value("waiting", uint64_t{0}),
-                          x.value("replaced", uint64_t{0}),
-                          time(x, "latency_median"), time(x, "latency_p99"));
+    result += fmt::format(
+      "{:>8}{:>8}{:>12.1f}{:>10}{:>10}{:>12}{:>12}\n",
+      x.at("from").get<node_id>(), x.at("to").get<node_id>(),
+      1e-6 * x.value("bytes", 0.0), x.value("waiting", uint64_t{0}),
+      x.value("replaced", uint64_t{0}), time(x, "latency_median"),
+      time(x, "latency_p99"));
   return result;
 }
 
 void add_links(std::string& out, const link_table& x) {
   using traffic = edge_traffic;
   add_metric(out, x, "caps_link_bytes_total", "counter",
-             "Bytes sent on an edge between two processes.",
-             &traffic::sent, &sent_on_edge::bytes);
+             "Bytes sent on an edge between two processes.", &traffic::sent,
+             &sent_on_edge::bytes);
   add_metric(out, x, "caps_link_messages_total", "counter",
-             "Messages sent on it.",
-             &traffic::sent, &sent_on_edge::messages);
+             "Messages sent on it.", &traffic::sent, &sent_on_edge::messages);
   add_metric(out, x, "caps_link_waiting", "gauge",
-             "Messages that have not gone yet.",
-             &traffic::sent, &sent_on_edge::waiting);
+             "Messages that have not gone yet.", &traffic::sent,
+             &sent_on_edge::waiting);
   add_metric(out, x, "caps_link_replaced_total", "counter",
-             "Messages that newer ones took the place of.",
-             &traffic::sent, &sent_on_edge::replaced);
+             "Messages that newer ones took the place of.", &traffic::sent,
+             &sent_on_edge::replaced);
   add_metric(out, x, "caps_link_retransmissions_total", "counter",
-             "Segments sent again between these two processes.",
-             &traffic::sent, &sent_on_edge::retransmissions);
+             "Segments sent again between these two processes.", &traffic::sent,
+             &sent_on_edge::retransmissions);
   add_metric(out, x, "caps_link_latency_median_seconds", "gauge",
              "From a message's being sent to all of it having come.",
              &traffic::received, &received_on_edge::latency_median);
   add_metric(out, x, "caps_link_latency_p99_seconds", "gauge",
-             "What 99 % of these times do not exceed.",
-             &traffic::received, &received_on_edge::latency_p99);
+             "What 99 % of these times do not exceed.", &traffic::received,
+             &received_on_edge::latency_p99);
 }
 
 } // namespace
 
-nlohmann::json to_json(const run_status& x) {
+nlohmann::json to_json(const live_status& x) {
   nlohmann::json result;
   result["scenario"] = x.name;
   result["phase"] = x.phase;
@@ -185,7 +183,7 @@ std::string status_text(const nlohmann::json& status) {
   return result;
 }
 
-std::string prometheus_text(const run_status& x) {
+std::string prometheus_text(const live_status& x) {
   std::string result;
   add_metric(result, "caps_running", "gauge",
              "Whether the nodes have started and not ended.",
@@ -193,17 +191,14 @@ std::string prometheus_text(const run_status& x) {
   add_metric(result, "caps_run_seconds", "gauge",
              "Time of this machine since the nodes started.", x.seconds);
   add_metric(result, x, "caps_steps_total", "counter",
-             "Steps that the node has made.",
-             &node_status::step);
+             "Steps that the node has made.", &node_status::step);
   add_metric(result, x, "caps_epoch", "gauge",
              "The last epoch of the node that was evaluated.",
              &node_status::epoch);
   add_metric(result, x, "caps_finished", "gauge",
-             "Whether the node makes no more steps.",
-             &node_status::finished);
+             "Whether the node makes no more steps.", &node_status::finished);
   add_metric(result, x, "caps_train_loss", "gauge",
-             "Mean training loss of that epoch.",
-             &node_status::train_loss);
+             "Mean training loss of that epoch.", &node_status::train_loss);
   add_metric(result, x, "caps_test_accuracy_ratio", "gauge",
              "Share of the test samples predicted right after that epoch.",
              &node_status::test_accuracy);

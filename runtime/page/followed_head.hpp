@@ -17,7 +17,7 @@ namespace caps {
 /// the hosts record.
 class followed_head {
 public:
-  /// Asks the head: `to_json(run_status)`; throws `error` if it does not
+  /// Asks the head: `to_json(live_status)`; throws `error` if it does not
   /// answer.
   using question = std::function<nlohmann::json()>;
 

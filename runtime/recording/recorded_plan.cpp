@@ -6,6 +6,7 @@
 #include "runtime/scenario/toml_place.hpp"
 
 #include <fmt/format.h>
+#include <nlohmann/json.hpp>
 #include <toml++/toml.h>
 
 #include <algorithm>
@@ -116,6 +117,12 @@ run_plan plan_without_events_of(recording_file& file, const components& known,
   if (file.meta("layout") != facts_of(plan).meta.at("layout"))
     throw input_error(
       fmt::format("{}: its scenario makes another net here", path));
+  // The original warnings point into the user's scenario file.
+  auto warnings
+    = nlohmann::json::parse(file.meta("warnings").value_or(""), nullptr, false);
+  if (warnings.is_array()
+      && std::ranges::all_of(warnings, &nlohmann::json::is_string))
+    warnings.get_to(plan.warnings);
   plan.changes = make_changes(file, changes_of(file), known);
   return plan;
 }

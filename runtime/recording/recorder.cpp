@@ -276,8 +276,11 @@ void recorder::work() {
 void recorder::finish(const run_end& end) {
   std::map<std::string, std::string> facts{
     {"ended",
-     nlohmann::json{{"code", static_cast<int>(end.code)}, {"text", end.text}}
-       .dump()},
+     nlohmann::json{{"code", static_cast<int>(end.code)},
+                    {"text", end.text},
+                    {"status", run_status(end.code, end.degraded)},
+                    {"warnings", end.warnings}}
+       .dump(-1, ' ', false, nlohmann::json::error_handler_t::replace)},
     {"events", std::to_string(writer_->events())},
     {"chain", std::to_string(signed_bits(writer_->last_chain()))}};
   if (!options_.part.empty())

@@ -65,6 +65,8 @@ struct recording_outcome {
   int64_t snapshots_left_out = 0;
   /// Why it was given up; empty if it was not.
   std::string failure;
+  /// Problems found while merging the recordings of several processes.
+  std::vector<std::string> warnings{};
 };
 
 /// Writes a run to its recording. Nodes, coordinator and evaluator hand over
@@ -198,8 +200,8 @@ private:
   /// Whether everything reported so far is in the copied start already.
   bool in_copy_ = false;
   /// What was measured in the copied start of a run on the real clock, where
-  /// measuring took its time: a state may tell of more than was written by then,
-  /// or of less, which is measured again.
+  /// measuring took its time: a state may tell of more than was written by
+  /// then, or of less, which is measured again.
   std::optional<std::set<metric_place>> copied_;
   /// Whether the clock goes on from another time than it showed when the
   /// original was made.

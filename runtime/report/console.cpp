@@ -20,6 +20,8 @@ constexpr int bar_width = 30;
 /// Nodes in the table at the end; more than a screen helps nobody.
 constexpr size_t table_rows_max = 32;
 
+constexpr size_t printed_warnings_max = 10;
+
 std::string percent(const std::optional<double>& x) {
   return x ? fmt::format("{:.2f}", 100 * *x) : "-";
 }
@@ -101,15 +103,26 @@ void console::end_epoch() {
   epoch_rows_.clear();
 }
 
-void console::on_end(const run_end&) {
+void console::on_end(const run_end& end) {
   end_epoch();
   clear_bar();
   if (!last_.empty())
     print_table();
-  if (attendance_ == nullptr)
+  if (attendance_ != nullptr)
+    if (auto costs = attendance_->conclude(); costs.views > 0)
+      print("\n" + to_text(costs) + "\n");
+  print_status(end);
+}
+
+void console::print_status(const run_end& end) {
+  if (end.code == exit_code::success && end.warnings.empty())
     return;
-  if (auto costs = attendance_->conclude(); costs.views > 0)
-    print("\n" + to_text(costs) + "\n");
+  print(fmt::format("\nstatus: {}\n", run_status(end.code, end.degraded)));
+  auto shown = std::min(end.warnings.size(), printed_warnings_max);
+  for (size_t i = 0; i < shown; ++i)
+    print(fmt::format("warning: {}\n", end.warnings[i]));
+  if (shown < end.warnings.size())
+    print("... and more warnings: see summary.json\n");
 }
 
 void console::draw_bar() {

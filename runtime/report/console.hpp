@@ -56,6 +56,7 @@ private:
   void print_epoch(const std::vector<metrics_row>& rows);
   void end_epoch();
   void print_table();
+  void print_status(const run_end& end);
   void collect(const metrics_row& row);
 
   std::FILE* out_;

@@ -11,7 +11,7 @@ namespace caps {
 
 /// Passes everything on to several observers in order. Rethrows the first
 /// exception once all have been told.
-class observers final : public run_observer {
+class observers : public run_observer {
 public:
   /// Adds an observer and returns it.
   template <class Observer, class... Args>

@@ -79,6 +79,14 @@ json_object to_json(const recording_outcome& x) {
           {"error", problem}};
 }
 
+void add_recording(json_object& out, const recording_outcome& x) {
+  out["recording"] = to_json(x);
+  if (!x.failure.empty())
+    out["warnings"].push_back("the recording failed: " + x.failure);
+  for (const auto& text : x.warnings)
+    out["warnings"].push_back("the recording: " + text);
+}
+
 /// The last metrics of each node. What is about something else and what has a
 /// place in a histogram is nested: "staleness": {"2": {"0": 17, "3": 118}}.
 json_object to_json(const std::map<node_id, node_metrics>& metrics) {
@@ -175,6 +183,8 @@ void summary::on_end(const run_end& end) {
   json_object out;
   out["scenario"] = facts_.scenario;
   out["seed"] = facts_.seed;
+  out["status"] = run_status(end.code, end.degraded);
+  out["warnings"] = end.warnings;
   out["exit_code"] = static_cast<int>(end.code);
   out["error"]
     = end.text.empty() ? json_object(nullptr) : json_object(end.text);
@@ -221,15 +231,16 @@ void summary::on_end(const run_end& end) {
       views.push_back(to_json(x));
   }
   if (recording_ != nullptr)
-    out["recording"] = to_json(recording_->outcome());
+    add_recording(out, recording_->outcome());
   if (!metrics_.empty())
     out["protocol_metrics"] = to_json(metrics_);
-  write(out.dump(2));
+  // Warnings may quote file names and data that are not UTF-8.
+  write(out.dump(2, ' ', false, json_object::error_handler_t::replace));
 }
 
 void summary::tell_of_merged(const recording_outcome& x) {
   auto out = json_object::parse(json_);
-  out["recording"] = to_json(x);
+  add_recording(out, x);
   write(out.dump(2));
 }
 

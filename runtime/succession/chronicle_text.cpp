@@ -39,7 +39,7 @@ void fields(F& f, T& x) {
 
 template <class F, is<node_event> T>
 void fields(F& f, T& x) {
-  f(x.stamp, x.time, x.text);
+  f(x.stamp, x.time, x.text, x.severity);
 }
 
 template <class F, is<chronicle::start> T>
@@ -68,7 +68,7 @@ void fields(F& f, T& x) {
 template <class F, is<view_row> T>
 void fields(F& f, T& x) {
   f(x.number, x.time, x.caused, x.from_step, x.living, x.cause, x.begun,
-    x.donors, x.happened);
+    x.donors, x.happened, x.after_failure);
 }
 
 template <class F, is<head_heard> T>
@@ -110,7 +110,8 @@ struct writer {
   static nlohmann::json text_of(const T& x) {
     if constexpr (std::same_as<T, double>) {
       return std::bit_cast<uint64_t>(x);
-    } else if constexpr (std::integral<T> || std::same_as<T, std::string>) {
+    } else if constexpr (std::integral<T> || std::is_enum_v<T>
+                         || std::same_as<T, std::string>) {
       return x;
     } else {
       writer inner;
@@ -158,7 +159,8 @@ struct reader {
   static void read(const nlohmann::json& from, T& x) {
     if constexpr (std::same_as<T, double>) {
       x = std::bit_cast<double>(from.get<uint64_t>());
-    } else if constexpr (std::integral<T> || std::same_as<T, std::string>) {
+    } else if constexpr (std::integral<T> || std::is_enum_v<T>
+                         || std::same_as<T, std::string>) {
       x = from.get<T>();
     } else {
       reader inner{from};

@@ -305,12 +305,13 @@ inline auto fields(const node_report& x) {
 }
 
 inline node_event sample(of<node_event>, const sample_actors& actors) {
-  return {sample(of<message_stamp>{}, actors), -1, "dropped a late message"};
+  return {sample(of<message_stamp>{}, actors), -1, "dropped a late message",
+          event_severity::degraded};
 }
 
 inline auto fields(const node_event& x) {
-  const auto& [stamp, time, text] = x;
-  return std::tuple{fields(stamp), time, text};
+  const auto& [stamp, time, text, severity] = x;
+  return std::tuple{fields(stamp), time, text, severity};
 }
 
 inline node_snapshot sample(of<node_snapshot>, const sample_actors& actors) {

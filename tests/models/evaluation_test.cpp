@@ -123,8 +123,11 @@ TEST_CASE("regression has a loss and no accuracy", "[evaluation]") {
   std::vector<int64_t> all(30);
   std::iota(all.begin(), all.end(), 0);
   auto batch = data->gather(all, at::kDouble);
-  auto expected
-    = (at::mv(batch.input, net.weights) - batch.target).square().mean() * 0.5;
+  auto expected = (at::mv(batch.input, net.weights.narrow(0, 0, 4))
+                   + net.weights[4] - batch.target)
+                    .square()
+                    .mean()
+                  * 0.5;
   for (int64_t chunk : {30, 8}) {
     auto result
       = evaluate(*net.model, net.weights, net.buffers, *data, all, chunk);

@@ -100,6 +100,7 @@ caps_test(PROGRAM tests_runtime FILE cli/returning_process_test.cpp TIMEOUT 600)
 caps_test(PROGRAM tests_runtime FILE cli/search_test.cpp TIMEOUT 240)
 caps_test(PROGRAM tests_runtime FILE cli/setup_test.cpp TIMEOUT 240)
 caps_test(PROGRAM tests_runtime FILE cli/standby_test.cpp TIMEOUT 300)
+caps_test(PROGRAM tests_runtime FILE cli/status_test.cpp TIMEOUT 240)
 caps_test(PROGRAM tests_runtime FILE cli/twin_test.cpp TIMEOUT 180)
 caps_test(PROGRAM tests_runtime FILE landscape/contours_test.cpp)
 caps_test(PROGRAM tests_runtime FILE landscape/landscape_command_test.cpp

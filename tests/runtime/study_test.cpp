@@ -163,7 +163,7 @@ value = "bytes_sent"
 scale = 1e-3
 )";
   replace_in(options.scenario, "seeds =", "target = 0.01\nseeds =");
-  CHECK(run() == exit_code::success);
+  CHECK(run() == exit_code::diverged);
   auto text = read_text(folder / "out/study.md");
   INFO(text);
   auto after = [&](const char* run, const char* key) {
@@ -214,7 +214,7 @@ TEST_CASE("wrong studies are refused", "[study]") {
 
 TEST_CASE_METHOD(study_fixture, "a study shows its runs beside what is known",
                  "[study]") {
-  CHECK(run() == exit_code::success);
+  CHECK(run() == exit_code::diverged);
   auto text = read_text(folder / "out/study.md");
   // Two workers' steps of 20 samples each; twice that is shown.
   CHECK_THAT(text, contains("|  | 1 epoch | 2 epochs |"));

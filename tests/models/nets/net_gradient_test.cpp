@@ -29,7 +29,8 @@ void check_gradient(std::shared_ptr<const net> model, const data_shape& data,
       ->loss(x.forward(sample.input, true, generator(5)), sample.target)
       .item<double>();
   };
-  REQUIRE(result.loss == Approx(loss()).epsilon(1e-12));
+  REQUIRE(result.loss
+          == Approx(x.model->sums_loss() ? loss() / n : loss()).epsilon(1e-12));
   CHECK(x.gradient.abs().max().item<double>() > 0);
   random_stream coordinate{7};
   auto weights = x.weights.accessor<double, 1>();

@@ -53,7 +53,7 @@ const std::vector<published> published_nets{
   {"vgg11", cifar10, 9'231'114},
   {"vgg13", cifar10, 9'416'010},
   {"vgg16", cifar10, 14'728'266},
-  {"least_squares", {{9}, 0}, 9},
+  {"least_squares", {{9}, 0}, 10},
 };
 
 } // namespace

@@ -154,8 +154,8 @@ TEST_CASE("more shards than samples are refused", "[bad_input]") {
 TEST_CASE("a model that does not fit the data is refused", "[bad_input]") {
   check_scenario("[data]\nname = \"least_squares\"\n[model]\n"
                  "name = \"lenet5\"\n",
-                 "scenario.toml:3:1: model 'lenet5' tells classes apart and "
-                 "needs at least 2 of them; the data has 0");
+                 "scenario.toml:3:1: model 'lenet5' is a classifier, but the "
+                 "data has regression targets; use 'mlp' or 'least_squares'");
   check_scenario("[data]\nname = \"synthetic\"\nheight = 8\nwidth = 8\n"
                  "[model]\nname = \"lenet5\"\n",
                  "scenario.toml:5:1: model 'lenet5' takes pictures [channels, "

@@ -79,9 +79,8 @@ TEST_CASE("a run writes its files", "[outputs]") {
   CHECK(files_in(shop / "out")
         == std::set<std::string>{"0.safetensors", "1.safetensors",
                                  "2.safetensors", "edges.csv", "files.txt",
-                                 "log.txt",
-                                 "metrics.csv", "run.caps", "scenario.toml",
-                                 "summary.json"});
+                                 "log.txt", "metrics.csv", "run.caps",
+                                 "scenario.toml", "summary.json"});
 }
 
 TEST_CASE("metrics.csv has a line per node and epoch", "[outputs]") {
@@ -92,7 +91,8 @@ TEST_CASE("metrics.csv has a line per node and epoch", "[outputs]") {
         == std::vector<std::string>{
           "node", "epoch", "step", "virtual_time", "wall_time", "train_loss",
           "val_loss", "test_loss", "train_acc", "val_acc", "test_acc",
-          "consensus_distance", "bytes_sent", "lr", "mean_model_test_acc"});
+          "consensus_distance", "bytes_sent", "lr", "mean_model_test_acc",
+          "train_samples"});
   REQUIRE(table.rows.size() == 6);
   for (size_t i = 0; i < table.rows.size(); ++i) {
     auto& row = table.rows[i];

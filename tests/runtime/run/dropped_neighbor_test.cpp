@@ -28,7 +28,7 @@ nodes.count = 4
 swaps.timeout = "50ms"
 data = {name = "least_squares", rows = 48, features = 2, groups = 4, spread = 1}
 partition.kind = "contiguous"
-model = {name = "least_squares", dtype = "float64"}
+model = {name = "least_squares", intercept = false, dtype = "float64"}
 training = {batch = 0, epochs = 300}
 evaluation.every = 300
 compute.step_time = "10ms"

@@ -105,6 +105,7 @@ const std::map<std::string, words> needs{
   {"schedule.warmup_start", {"schedule.unit=step", "schedule.warmup=3"}},
   {"schedule.warmup_multiplier", {"schedule.unit=step", "schedule.warmup=3"}},
   {"swaps.max_missed", {"link.drop=0.5"}},
+  {"training.drop_last", {"training.batch=7"}},
   {"training.buffers", {"model.name=mlp", "model.batch_norm=true"}},
 };
 

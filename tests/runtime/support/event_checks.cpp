@@ -29,8 +29,9 @@ const std::map<std::string, std::string> common_columns{
   {"consensus_distance", "consensus_distance"},
   {"mean_model_test_acc", "accuracy/test_of_mean_model"}};
 
-/// Columns that say where a line stands.
-const std::set<std::string> places{"node", "step", "virtual_time", "wall_time"};
+/// Columns that say where a line stands and how much it weighs.
+const std::set<std::string> places{"node", "step", "virtual_time", "wall_time",
+                                   "train_samples"};
 
 /// The lines of one node.
 std::vector<row> rows_of(const csv_table& table, const std::string& node) {
@@ -85,6 +86,10 @@ events_by_tag check_node(const fs::path& run, const fs::path& session,
 events_by_tag check_mean(const fs::path& run, const fs::path& session) {
   auto table = read_csv(run / "metrics.csv");
   auto events = read_event_folder(session / "mean");
+  auto train_weight = [&](const row& x) {
+    auto is_server = fs::exists(session / ("server-" + x.at("node")));
+    return is_server ? 0 : std::stod(x.at("train_samples"));
+  };
   std::map<int, std::vector<row>> epochs;
   for (const auto& x : table.rows)
     epochs[std::stoi(x.at("epoch"))].push_back(x);
@@ -99,8 +104,9 @@ events_by_tag check_mean(const fs::path& run, const fs::path& session) {
       double sum = 0, count = 0;
       for (const auto& x : rows)
         if (!x.at(column).empty()) {
-          sum += std::stod(x.at(column));
-          ++count;
+          auto weight = column.starts_with("train_") ? train_weight(x) : 1;
+          sum += weight * std::stod(x.at(column));
+          count += weight;
         }
       if (count == 0)
         continue;

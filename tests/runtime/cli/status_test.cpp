@@ -1,0 +1,212 @@
+// The means, status and warnings that the program reports.
+
+#include "tests/support/catch.hpp"
+
+#include "tests/runtime/support/program.hpp"
+#include "tests/support/script_maker.hpp"
+
+#include <ATen/ops/ones.h>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <string>
+#include <vector>
+
+using caps::test::read_text;
+using caps::test::workshop;
+using caps::test::write_text;
+
+namespace {
+
+struct status_fixture {
+  workshop shop;
+  caps::test::process_result printed;
+
+  /// Runs the scenario with overrides and returns its summary.
+  nlohmann::json run(const std::vector<std::string>& settings,
+                     std::vector<std::string> arguments = {}) {
+    arguments.emplace_back("--force");
+    for (const auto& x : settings)
+      arguments.insert(arguments.end(), {"--set", x});
+    printed = shop.train(arguments);
+    INFO(printed.err);
+    REQUIRE(std::filesystem::exists(shop / "out/summary.json"));
+    return nlohmann::json::parse(read_text(shop / "out/summary.json"));
+  }
+
+  nlohmann::json json_of(std::vector<std::string> arguments) const {
+    arguments.emplace_back("--json");
+    return nlohmann::json::parse(shop.caps(arguments).out);
+  }
+
+  /// Switches to regression on y = 2x + 100, with equal train and test splits.
+  void use_table(int rows) const {
+    std::string table = "x,label\n";
+    for (int x = 0; x < rows; ++x)
+      table += fmt::format("{},{}\n", x, 2 * x + 100);
+    std::filesystem::create_directory(shop / "data");
+    write_text(shop / "data/train.csv", table);
+    write_text(shop / "data/test.csv", table);
+    write_text(shop / "scenario.toml", R"(nodes.count = 1
+data = {name = "csv", path = "data", regression = true}
+model.name = "least_squares"
+)");
+  }
+};
+
+} // namespace
+
+TEST_CASE_METHOD(status_fixture,
+                 "with fixed weights, train loss equals test loss",
+                 "[status]") {
+  std::string protocol = GENERATE("{name='dsgd'}", "{name='sync_sgd'}",
+                                  "{name='async_diloco', local_steps=2}");
+  CAPTURE(protocol);
+  use_table(7); // batches of 2 + 2 and 2 + 1
+  auto summary = run({"nodes.count=2", "training.batch=2", "optimizer.lr=0",
+                      "partition.kind=contiguous", "protocol=" + protocol});
+  CHECK(summary["status"] == "ok");
+  CHECK(summary["warnings"] == nlohmann::json::array());
+  auto expected = Approx(summary["mean_test_loss"].get<double>()).epsilon(1e-6);
+  CHECK(summary["mean_train_loss"].get<double>() == expected);
+  const std::string label = "train loss ";
+  CHECK(std::stod(printed.out.substr(printed.out.find(label) + label.size()))
+        == expected);
+  auto report
+    = json_of({"report", "out", "out/run.caps", "--out", "both.html"});
+  for (size_t i : {0u, 1u})
+    CHECK(report["runs"][i]["train_loss"].get<double>() == expected);
+}
+
+TEST_CASE_METHOD(status_fixture, "regression fits an intercept", "[status]") {
+  use_table(32);
+  auto linear = run({"training.epochs=50"});
+  CHECK(linear["mean_test_loss"].get<double>() < 1e-6);
+  auto mlp
+    = run({"model.name=mlp", "training.epochs=100", "optimizer.lr=0.001"});
+  CHECK(mlp["mean_test_loss"].get<double>() < 10); // the variance is 341
+}
+
+TEST_CASE_METHOD(status_fixture,
+                 "batch normalization never sees a single sample", "[status]") {
+  // Each node has 100 samples.
+  auto merged = run({"model.batch_norm=true", "training.batch=33"});
+  CHECK(merged["status"] == "ok");
+  CHECK(merged["nodes"][0]["step"] == 6);
+  CHECK(merged["nodes"][0]["train_samples"] == 100);
+  auto refused
+    = shop.caps({"check", "scenario.toml", "--set", "model.batch_norm=true",
+                 "--set", "training.batch=1"});
+  CHECK(refused.code == 2);
+  CHECK_THAT(refused.err, contains("increase training.batch"));
+}
+
+TEST_CASE_METHOD(status_fixture, "drop_last skips other samples in each epoch",
+                 "[status]") {
+  run({"training.drop_last=true", "training.batch=60", "optimizer.lr=0"});
+  auto rows = caps::test::read_csv(shop / "out/metrics.csv").rows;
+  REQUIRE(rows.size() == 6);
+  CHECK(rows[0]["train_samples"] == "60");
+  CHECK(std::stod(rows[0]["train_loss"])
+        != Approx(std::stod(rows[3]["train_loss"])));
+}
+
+TEST_CASE_METHOD(status_fixture,
+                 "non-finite results end every command with code 4",
+                 "[status]") {
+  use_table(8);
+  SECTION("test loss") {
+    write_text(shop / "data/test.csv", "x,label\n1,1e30\n");
+    CHECK(run({})["status"] == "diverged");
+    CHECK_THAT(printed.err, contains("its test loss is inf"));
+  }
+  SECTION("a buffer that no loss depends on") {
+    using part = caps::test::script_part;
+    caps::test::write_script(
+      shop / "net.pt",
+      {{"w", at::ones({1})}, {"b", at::ones({1}), part::kind::buffer}}, R"(
+def forward(self, x):
+    if self.training:
+        self.b.mul_(1e10)
+    return x.mv(self.w)
+)");
+    CHECK(run({"model={name='torchscript', file='net.pt'}",
+               "training.epochs=9"})["status"]
+          == "diverged");
+    CHECK_THAT(printed.err, contains("buffers are not finite after step 4"));
+  }
+  CHECK(printed.code == 4);
+  CHECK(shop.caps({"evaluate", "out", "--trust"}).code == 4);
+  CHECK(shop.caps({"resume", "out", "--trust"}).code == 4);
+  CHECK(shop.caps({"fork", "out/run.caps", "--at", "1", "--trust"}).code == 4);
+}
+
+TEST_CASE_METHOD(status_fixture, "warnings reach console, reports and forks",
+                 "[status]") {
+  auto summary = run({"fault=[{node=2, at='20ms'}]", "training.epochs=8",
+                      "data.train_length=1000"});
+  CHECK(printed.code == 0);
+  CHECK(summary["status"] == "degraded");
+  CHECK_THAT(printed.out, contains("status: degraded"));
+  auto report = json_of({"report", "out/run.caps", "--out", "page.html"});
+  for (auto text : {"data.train_length", "node 2 crashes"}) {
+    CHECK_THAT(summary["warnings"].dump(), contains(text));
+    CHECK_THAT(printed.out, contains(text));
+    CHECK_THAT(read_text(shop / "page.html"), contains(text));
+  }
+  auto last = summary["recording"]["events"].get<int>() - 1;
+  auto forked = json_of(
+    {"fork", "out/run.caps", "--at", std::to_string(last), "--out", "fork"});
+  CHECK_THAT(read_text(shop / "fork/log.txt"), contains("from the state"));
+  for (auto key : {"status", "warnings"}) {
+    CHECK(report["runs"][0][key] == summary[key]);
+    CHECK(forked[key] == summary[key]);
+  }
+}
+
+TEST_CASE_METHOD(status_fixture,
+                 "giving up a neighbor in another process degrades",
+                 "[status]") {
+  auto summary
+    = run({"link.drop=0.99", "swaps.timeout=10ms", "swaps.max_missed=1"},
+          {"--processes", "2"});
+  CHECK(summary["status"] == "degraded");
+  CHECK(summary["lost_nodes"].empty());
+}
+
+TEST_CASE_METHOD(status_fixture,
+                 "a planned leave does not degrade; a restart does",
+                 "[status]") {
+  CHECK(run({"fault=[{kind='leave', node=2, at='20ms'}]"})["status"] == "ok");
+  CHECK(
+    run({"fault=[{kind='restart', node=2, at='20ms', for='10ms'}]"})["status"]
+    == "degraded");
+}
+
+TEST_CASE_METHOD(status_fixture, "a study marks runs whose peers drift apart",
+                 "[status]") {
+  write_text(shop / "x.study.toml", R"(base = "scenario.toml"
+seeds = [1]
+[[table]]
+title = "Drift"
+set = ["model={name='logistic'}", "protocol={name='local_sgd', local_steps=6}"]
+[[table.column]]
+name = "accuracy"
+set = []
+[[table.row]]
+name = "healthy"
+set = ["optimizer.lr=0.1"]
+[[table.row]]
+name = "unstable"
+set = ["optimizer.lr=1000"]
+)");
+  auto rows
+    = json_of({"study", "x.study.toml", "--out", "out"})["tables"][0]["rows"];
+  CHECK(rows[0]["cells"][0]["degraded"] == 0);
+  CHECK(rows[1]["cells"][0]["degraded"] == 1);
+  for (auto file : {"out/study.md", "out/study.html"}) {
+    CHECK_THAT(read_text(shop / file), contains(", 1 degraded"));
+    CHECK_THAT(read_text(shop / file), contains("consensus distance grew to"));
+  }
+}
