@@ -76,9 +76,12 @@ exit_code fork_command(const cli_options& options, const components& known) {
     plan.warnings.push_back(*differs);
   reports.changes
     = prepare_fork(file, plan, options.at, options.settings, known);
-  if (plan.changes && !options.quiet)
-    for (const auto& x : plan.changes->warnings())
-      std::fputs(fmt::format("warning: {}\n", x).c_str(), stderr);
+  if (plan.changes)
+    for (const auto& x : plan.changes->warnings()) {
+      plan.warnings.push_back(x);
+      if (!options.quiet)
+        std::fputs(fmt::format("warning: {}\n", x).c_str(), stderr);
+    }
   std::optional<run_state> from;
   if (!options.from_start)
     from = state_before(file, options.at);
