@@ -56,21 +56,25 @@ set_target_properties(caps::edit PROPERTIES
   IMPORTED_LOCATION "${EDIT_LIBRARY}"
   INTERFACE_INCLUDE_DIRECTORIES "${EDIT_INCLUDE_DIR}")
 
-# Nor have libminizip-dev and libturbojpeg0-dev.
-foreach(name minizip turbojpeg)
+# caps_import(name header [find_path options]): the target caps::name for a
+# library without a CMake package.
+function(caps_import name header)
   string(TOUPPER ${name} variable)
-  set(header turbojpeg.h)
-  if(name STREQUAL minizip)
-    set(header minizip/unzip.h)
-  endif()
-  find_path(${variable}_INCLUDE_DIR ${header} REQUIRED)
+  find_path(${variable}_INCLUDE_DIR ${header} ${ARGN} REQUIRED)
   find_library(${variable}_LIBRARY ${name} REQUIRED)
   mark_as_advanced(${variable}_INCLUDE_DIR ${variable}_LIBRARY)
   add_library(caps::${name} UNKNOWN IMPORTED)
   set_target_properties(caps::${name} PROPERTIES
     IMPORTED_LOCATION "${${variable}_LIBRARY}"
     INTERFACE_INCLUDE_DIRECTORIES "${${variable}_INCLUDE_DIR}")
+endfunction()
+
+caps_import(csv csv.h)
+caps_import(minizip minizip/unzip.h)
+# OpenCV's CMake package is in libopencv-dev, which installs every module.
+foreach(module core imgcodecs imgproc)
+  caps_import(opencv_${module} opencv2/${module}.hpp PATH_SUFFIXES opencv4)
 endforeach()
-find_package(PNG REQUIRED)
+find_package(JPEG REQUIRED)
 
 include(caps_torch)

@@ -106,7 +106,7 @@ sanitize_fuzz() {
 
 # sanitize([address | thread | fuzz] [arguments]).
 sanitize() {
-  packages+=("${sanitizer_packages[@]}")
+  packages+=("${sanitizer_packages[@]}" "${test_packages[@]}")
   install_packages
   sanitizer_settings
   local which=${1:-all}

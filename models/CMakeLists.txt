@@ -13,6 +13,7 @@ caps_floor(models
     large_blocks.cpp
     memory.cpp
     message_of.cpp
+    name_list.cpp
     norms.cpp
     options.cpp
     parameter_layout.cpp

@@ -197,6 +197,7 @@ caps_floor(runtime
     report/weights_files.cpp
     run/cluster.cpp
     run/continued_run.cpp
+    run/data_metadata.cpp
     run/devices.cpp
     run/kept_run.cpp
     run/key_checks.cpp

@@ -4,6 +4,7 @@ target_sources(caps_models PRIVATE
   built_in_partitions.cpp
   byte_source.cpp
   cifar.cpp
+  class_labels.cpp
   csv_data.cpp
   data_search.cpp
   dataset.cpp
@@ -11,6 +12,8 @@ target_sources(caps_models PRIVATE
   file_data.cpp
   file_dataset.cpp
   idx.cpp
+  image_folder.cpp
+  image_samples.cpp
   least_squares.cpp
   mnist.cpp
   orphans.cpp
@@ -21,7 +24,10 @@ target_sources(caps_models PRIVATE
   partition_schemes.cpp
   partition_shards.cpp
   picture_dataset.cpp
-  picture_folder.cpp
+  preprocessing.cpp
   row_dataset.cpp
+  sample_source.cpp
   sampler.cpp
-  synthetic.cpp)
+  synthetic.cpp
+  table_split.cpp)
+target_link_libraries(caps_models PRIVATE nlohmann_json::nlohmann_json)

@@ -3,14 +3,46 @@
 #include "models/data/file_data.hpp"
 #include "models/data/recipes.hpp"
 #include "models/errors.hpp"
+#include "models/name_list.hpp"
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <cmath>
 #include <functional>
+#include <type_traits>
 
 namespace caps {
 
 namespace {
+
+/// Reads an array of shape [n] or [n, 1] as class labels or regression targets.
+labeled_samples read_label_array(const file_array& y, bool regression) {
+  if (y.shape.empty() || y.shape.size() > 2
+      || (y.shape.size() == 2 && y.shape[1] != 1))
+    throw data_error(
+      fmt::format("{}: has the shape {}, expected one label for each sample",
+                  y.origin, shape_text(y.shape)));
+  check_finite_array(y);
+  labeled_samples result;
+  with_type_of(y, [&](auto type) {
+    for (int64_t i = 0; i < y.size(); ++i) {
+      auto x = element_at<decltype(type)>(y.bytes.data(), i);
+      auto real = static_cast<double>(x);
+      if (regression)
+        result.targets.push_back(real);
+      else if (y.is_real() && !is_exact_integer(real))
+        throw data_error(fmt::format(
+          "{}: sample {} has label {}, but data.classes requires integers",
+          y.origin, i, real));
+      else if constexpr (std::is_integral_v<decltype(type)>)
+        result.labels.push_back(std::to_string(x));
+      else
+        result.labels.push_back(std::to_string(std::llround(real)));
+    }
+  });
+  return result;
+}
 
 class array_recipe final : public dataset_recipe {
 public:
@@ -21,8 +53,10 @@ public:
   void describe(option_visitor& visitor) override {
     options_.describe(visitor);
     visitor.boolean("regression", regression_,
-                    "whole numbers are to be predicted, not classes; others "
-                    "always are");
+                    "integer labels are regression targets; floating-point "
+                    "labels are by default, unless classes is set");
+    if (regression_)
+      visitor.contradicts("classes", "regression has no classes");
     visitor.choice(
       "channels", channels_, {"auto", "first", "last"},
       "where pictures [n, ., ., .] have their channels; auto: last "
@@ -36,39 +70,74 @@ public:
         "x_train and y_train, and x_test and y_test if there "
         "are test samples");
     auto arrays = read_(source.path);
-    auto train = take(arrays, source.path, "x_train", "y_train");
-    std::optional<labelled_samples> test;
+    raw_data data;
+    data.integer_labels = true;
+    data.train = read_split(arrays, source.path, "train");
     if (arrays.contains("x_test") || arrays.contains("y_test"))
-      test = take(arrays, source.path, "x_test", "y_test");
-    return make_file_datasets(std::move(train), std::move(test), options_,
-                              source.seed, source.path);
+      data.test = read_split(arrays, source.path, "test");
+    add_warnings(data, arrays, source.path);
+    return make_file_datasets(std::move(data), options_, source);
   }
 
 private:
-  labelled_samples take(const file_arrays& arrays, const std::string& path,
-                        const std::string& samples,
-                        const std::string& labels) const {
-    auto find = [&](const std::string& name) -> const file_array& {
+  static constexpr int64_t channels_max = 4;
+
+  labeled_samples read_split(const file_arrays& arrays, const std::string& path,
+                             const std::string& split) const {
+    auto load = [&](const std::string& name) {
       if (auto i = arrays.find(name); i != arrays.end())
-        return i->second;
+        return i->second();
       std::vector<std::string> names;
       for (const auto& [known, x] : arrays)
         names.push_back(known);
       throw data_error(fmt::format("{}: has no array '{}'; it has {}", path,
                                    name, names.empty() ? "none" : join(names)));
     };
-    const auto& x = find(samples);
-    return {std::make_shared<array_samples>(x, is_last(x)),
-            targets_of(find(labels), regression_)};
+    auto x = load("x_" + split);
+    auto y = load("y_" + split);
+    auto result = read_label_array(
+      y, regression_ || (y.is_real() && options_.classes == 0));
+    result.samples = std::make_shared<array_samples>(x, has_channels_last(x));
+    return result;
   }
 
-  bool is_last(const file_array& x) const {
-    constexpr int64_t channels_max = 4;
+  bool has_channels_last(const file_array& x) const {
+    if (channels_ == "auto")
+      return x.shape.size() == 4 && x.shape[3] <= channels_max
+             && x.shape[1] > channels_max;
     if (x.shape.size() != 4)
-      return false;
-    return channels_ == "last"
-           || (channels_ == "auto" && x.shape[3] <= channels_max
-               && x.shape[1] > channels_max);
+      throw input_error(fmt::format("data.channels: applies to arrays with 4 "
+                                    "dimensions, but {} has the shape {}",
+                                    x.origin, shape_text(x.shape)));
+    return channels_ == "last";
+  }
+
+  /// Reports unused arrays, and guesses that may be wrong.
+  void add_warnings(raw_data& data, file_arrays arrays,
+                    const std::string& path) const {
+    auto warn = [&](const std::string& text) {
+      data.warnings.push_back(fmt::format("{}: {}", path, text));
+    };
+    for (auto name : {"x_train", "y_train", "x_test", "y_test"})
+      arrays.erase(name);
+    std::vector<std::string> skipped;
+    for (const auto& [name, load] : arrays)
+      skipped.push_back(name);
+    if (!skipped.empty())
+      warn(fmt::format(
+        "skipped {}; only x_train, y_train, x_test and y_test are read",
+        name_list(skipped)));
+    const auto& targets = data.train.targets;
+    if (!regression_ && !targets.empty()
+        && std::ranges::all_of(targets, is_exact_integer))
+      warn("y_train holds integers in a floating-point dtype and is read as "
+           "regression targets; set data.classes or data.regression");
+    const auto& shape = data.train.samples->numbers().shape;
+    if (channels_ == "auto" && shape.size() == 4
+        && (shape[1] <= channels_max) == (shape[3] <= channels_max))
+      warn(fmt::format("the shape {} is ambiguous and is read as channels "
+                       "first; set data.channels",
+                       shape_text(shape)));
   }
 
   reader read_;

@@ -35,13 +35,13 @@ registry<dataset_recipe> built_in_datasets() {
   result.add({"safetensors", "the same arrays in a safetensors file",
               make_safetensors_recipe});
   result.add({"csv",
-              "your own table with a line of names, a column of labels and "
-              "others of numbers; or a folder with train.csv and test.csv",
+              "your own table of labels and numeric or categorical features, "
+              "or a folder with train.csv and test.csv",
               make_csv_recipe});
   result.add({"image_folder",
-              "your own JPEG and PNG files, train/CLASS/* and test/CLASS/*, or "
+              "your own images, train/CLASS/* and test/CLASS/*, or "
               "CLASS/* alone",
-              make_picture_folder_recipe});
+              make_image_folder_recipe});
   return result;
 }
 

@@ -29,6 +29,7 @@ struct cifar_layout {
   data_wanted wanted;
   /// The bytes before the pixels, in order.
   std::vector<label_kind> labels;
+  std::vector<std::string> class_names;
   std::vector<std::string> train_files;
   std::string test_file;
   /// Records of the published files.
@@ -103,7 +104,8 @@ dataset_pair load(const data_source& source, const cifar_layout& layout,
     = load(folder, layout, layout.train_files, layout.train_records, label);
   auto test
     = load(folder, layout, {layout.test_file}, layout.test_records, label);
-  return make_picture_datasets(std::move(train), std::move(test));
+  return make_picture_datasets(std::move(train), std::move(test),
+                               source.saved.get(), layout.class_names);
 }
 
 data_wanted wanted(const std::string& dataset, const std::string& archive,
@@ -128,6 +130,8 @@ public:
       = wanted("CIFAR-10", "cifar-10-binary.tar.gz",
                {"cifar-10-batches-bin", "cifar10"}, "data_batch_1.bin");
     layout.labels = {{"class", 10}};
+    layout.class_names = {"airplane", "automobile", "bird",  "cat",  "deer",
+                          "dog",      "frog",       "horse", "ship", "truck"};
     for (int i = 1; i <= 5; ++i)
       layout.train_files.push_back(fmt::format("data_batch_{}.bin", i));
     layout.test_file = "test_batch.bin";

@@ -1,9 +1,13 @@
 #include "models/data/dataset.hpp"
 
 #include "models/data/device_samples.hpp"
+#include "models/data/digest.hpp"
 #include "models/errors.hpp"
 
 #include <fmt/format.h>
+
+#include <algorithm>
+#include <numeric>
 
 namespace caps {
 
@@ -24,6 +28,23 @@ batch dataset::gather_on(c10::Device device, std::span<const int64_t> indices,
   }
   auto here = gather(indices, dtype, change, stream);
   return {here.input.to(device), here.target.to(device)};
+}
+
+uint64_t dataset::digest() const {
+  constexpr int64_t chunk_size = 256;
+  auto bytes_of = [](const at::Tensor& x) {
+    return std::span{static_cast<const std::byte*>(x.data_ptr()), x.nbytes()};
+  };
+  std::vector<uint64_t> chunks;
+  for (int64_t first = 0; first < size(); first += chunk_size) {
+    std::vector<int64_t> indices(
+      static_cast<size_t>(std::min(chunk_size, size() - first)));
+    std::iota(indices.begin(), indices.end(), first);
+    auto x = gather(indices, at::kFloat);
+    chunks.push_back(hash_ranges(bytes_of(x.input.contiguous()),
+                                 bytes_of(x.target.contiguous())));
+  }
+  return hash_ranges(chunks, shape().sample);
 }
 
 void dataset::check_sample(int64_t i) const {

@@ -16,6 +16,7 @@
 namespace caps {
 
 class device_copies;
+struct preprocessing;
 
 /// Samples ready for a net.
 struct batch {
@@ -54,8 +55,8 @@ public:
   /// batch of type `dtype` in host memory. `stream` feeds the augmentation
   /// and may be null when that is not enabled.
   virtual batch gather(std::span<const int64_t> indices, at::ScalarType dtype,
-                       const augmentation& change,
-                       random_stream* stream) const = 0;
+                       const augmentation& change, random_stream* stream) const
+    = 0;
 
   /// Gathers without augmentation.
   batch gather(std::span<const int64_t> indices, at::ScalarType dtype) const {
@@ -77,6 +78,13 @@ public:
   /// read.
   virtual bool is_at_hand() const { return true; }
 
+  /// A hash of every sample and target, in order. The default gathers them all.
+  virtual uint64_t digest() const;
+
+  /// The file or folder of the samples, for messages; empty if there is no
+  /// single one.
+  virtual std::string origin() const { return {}; }
+
 protected:
   /// Throws `error` unless there is such a sample.
   void check_sample(int64_t i) const;
@@ -89,6 +97,10 @@ private:
 struct dataset_pair {
   std::shared_ptr<const dataset> train;
   std::shared_ptr<const dataset> test;
+  /// How raw samples became model inputs; null if they are used unchanged.
+  std::shared_ptr<const preprocessing> transform{};
+  /// One line for each part of the data that was skipped or is suspect.
+  std::vector<std::string> warnings{};
 };
 
 /// Where a run looks for data files.
@@ -98,6 +110,9 @@ struct data_source {
   std::string path;
   /// Seed of the run, for data that is generated.
   uint64_t seed = 0;
+  /// The preprocessing of the initial weights, or null. The parts that fit the
+  /// data are reused instead of being fitted again.
+  std::shared_ptr<const preprocessing> saved{};
 };
 
 /// Loads one kind of dataset; throws `data_error` for missing or damaged

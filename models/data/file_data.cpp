@@ -1,27 +1,20 @@
 #include "models/data/file_data.hpp"
 
+#include "models/data/class_labels.hpp"
 #include "models/data/partition.hpp"
 #include "models/errors.hpp"
+#include "models/name_list.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cmath>
-#include <cstring>
+#include <limits>
 #include <numeric>
 
 namespace caps {
 
 namespace {
-
-/// More classes than anything has are a sign that these are no classes.
-constexpr int64_t classes_max = 1'000'000;
-
-void refuse_label(const std::string& origin, size_t sample, int64_t label,
-                  const std::string& expected) {
-  throw data_error(fmt::format("{}: sample {} has label {}, expected {}",
-                               origin, sample, label, expected));
-}
 
 /// A value for each channel, of which one may stand for all.
 std::vector<double> spread(const std::vector<double>& given,
@@ -35,13 +28,9 @@ std::vector<double> spread(const std::vector<double>& given,
                                 name, given.size(), channel_count));
 }
 
-std::vector<channel_statistics>
-statistics_for(const sample_source& source, const std::vector<int64_t>& rows,
-               const file_data_options& options) {
-  auto channel_count = static_cast<size_t>(sample_shape(source).front());
-  std::vector<channel_statistics> result(channel_count);
-  if (options.mean.empty() || options.deviation.empty())
-    result = measure(source, rows);
+void override_statistics(std::vector<channel_statistics>& result,
+                         const file_data_options& options) {
+  auto channel_count = result.size();
   if (!options.mean.empty()) {
     auto given = spread(options.mean, channel_count, "mean");
     for (size_t c = 0; c < channel_count; ++c)
@@ -52,24 +41,114 @@ statistics_for(const sample_source& source, const std::vector<int64_t>& rows,
     for (size_t c = 0; c < channel_count; ++c)
       result[c].deviation = given[c];
   }
-  return result;
 }
 
-std::vector<int64_t> all_rows(const labelled_samples& x) {
-  std::vector<int64_t> result(x.targets.size());
+std::vector<int64_t> all_rows(const labeled_samples& x) {
+  std::vector<int64_t> result(x.size());
   std::iota(result.begin(), result.end(), 0);
   return result;
 }
 
-void check_sizes(const labelled_samples& x) {
+void check_sizes(const labeled_samples& x) {
   const auto& numbers = x.samples->numbers();
-  if (numbers.shape.empty() || numbers.size() == 0
-      || std::ranges::count(numbers.shape, 0) > 0)
-    throw data_error(fmt::format("{}: holds no samples", numbers.origin));
-  if (static_cast<size_t>(numbers.size()) != x.targets.size())
+  if (static_cast<size_t>(numbers.size()) != x.size())
     throw data_error(fmt::format("{}: has {} samples, but there are {} labels",
-                                 numbers.origin, numbers.size(),
-                                 x.targets.size()));
+                                 numbers.origin, numbers.size(), x.size()));
+}
+
+/// Checks that the test files hold the same kind of data as the training files.
+void check_test_split(raw_data& data, const std::string& origin) {
+  const auto& train = *data.train.samples;
+  const auto& test = *data.test->samples;
+  check_sizes(*data.test);
+  if (sample_shape(train) != sample_shape(test))
+    throw data_error(fmt::format(
+      "{}: training samples have the shape {}, test samples {}", origin,
+      shape_text(sample_shape(train)), shape_text(sample_shape(test))));
+  if (data.train.labels.empty() != data.test->labels.empty())
+    throw data_error(
+      fmt::format("{}: one split has integer labels and the other "
+                  "floating-point ones; set data.classes or data.regression",
+                  origin));
+  auto train_type = train.numbers().type;
+  auto test_type = test.numbers().type;
+  if (train_type == test_type)
+    return;
+  auto text
+    = fmt::format("{}: training samples have dtype {}, test samples {}", origin,
+                  at::toString(train_type), at::toString(test_type));
+  if (train_type == at::kByte || test_type == at::kByte)
+    throw data_error(text + "; only uint8 is divided by 255, so use one dtype");
+  data.warnings.push_back(text);
+}
+
+/// Names each feature or channel for messages.
+std::vector<std::string> feature_names(const preprocessing& transform) {
+  if (transform.columns.empty())
+    return index_names(std::ssize(transform.statistics));
+  std::vector<std::string> result;
+  for (const auto& x : transform.columns) {
+    if (x.categories.empty())
+      result.push_back(x.name);
+    for (const auto& category : x.categories)
+      result.push_back(fmt::format("{}={}", x.name, category));
+  }
+  return result;
+}
+
+/// Finite values can still overflow when a batch is converted to float32.
+void check_standardized_range(const std::vector<channel_summary>& split,
+                              const preprocessing& transform,
+                              const std::string& origin) {
+  for (size_t c = 0; c < split.size(); ++c) {
+    auto [mean, deviation] = transform.statistics[c];
+    for (auto x : {split[c].min, split[c].max})
+      if (!(std::abs(x - mean) / deviation
+            <= std::numeric_limits<float>::max()))
+        throw data_error(
+          fmt::format("{}: the value {} of feature '{}' overflows float32 when "
+                      "standardized with mean {} and standard deviation {}",
+                      origin, x, feature_names(transform)[c], mean, deviation));
+  }
+}
+
+/// Detects gross differences, such as another unit: a test mean more than 3
+/// standard deviations away, or a standard deviation that differs 20-fold.
+bool distributions_differ(const channel_summary& train,
+                          const channel_summary& test) {
+  if (train.is_constant())
+    return test.min < train.min || test.max > train.max;
+  auto [mean, deviation] = train.statistics;
+  if (std::abs(test.statistics.mean - mean) > 3 * deviation)
+    return true;
+  auto ratio = test.statistics.deviation / deviation;
+  return !test.is_constant() && std::max(ratio, 1 / ratio) > 20;
+}
+
+void compare_distributions(raw_data& data, const preprocessing& transform,
+                           const std::vector<channel_summary>& train,
+                           const std::vector<channel_summary>& test,
+                           const std::string& origin) {
+  auto names = feature_names(transform);
+  std::vector<std::string> shifted;
+  // A random holdout differs only by chance. That still matters for a constant
+  // feature, which has no scale to standardize the test values with.
+  for (size_t c = 0; c < train.size(); ++c)
+    if ((data.test || train[c].is_constant())
+        && distributions_differ(train[c], test[c]))
+      shifted.push_back(names[c]);
+  auto warn = [&](const std::string& subject) {
+    data.warnings.push_back(
+      fmt::format("{}: the training and test splits differ in the mean or "
+                  "scale of {}; check their units",
+                  origin, subject));
+  };
+  if (!shifted.empty())
+    warn("the features or channels " + name_list(shifted));
+  if (data.test && !data.train.targets.empty()
+      && distributions_differ(summarize_values(data.train.targets),
+                              summarize_values(data.test->targets)))
+    warn("the targets");
 }
 
 } // namespace
@@ -90,108 +169,64 @@ void file_data_options::describe(option_visitor& visitor) {
     "the training samples");
 }
 
-sample_targets targets_of(const file_array& labels, bool regression) {
-  if (labels.shape.empty() || labels.shape.size() > 2
-      || (labels.shape.size() == 2 && labels.shape[1] != 1))
-    throw data_error(fmt::format("{}: has the shape {}, expected one label for "
-                                 "each sample",
-                                 labels.origin, shape_text(labels.shape)));
-  sample_targets result;
-  auto size = static_cast<size_t>(labels.size());
-  auto is_real = regression || labels.is_real();
-  result.class_count = is_real ? 0 : 1; // until they are numbered
-  with_type_of(labels, [&](auto type) {
-    for (size_t i = 0; i < size; ++i) {
-      auto x = type;
-      std::memcpy(&x, labels.bytes.data() + i * sizeof x, sizeof x);
-      if (is_real)
-        result.numbers.push_back(static_cast<double>(x));
-      else
-        result.classes.push_back(static_cast<int64_t>(x));
-    }
-  });
-  for (size_t i = 0; i < result.numbers.size(); ++i)
-    if (!std::isfinite(result.numbers[i]))
-      throw data_error(
-        fmt::format("{}: sample {} has the target {}, expected a "
-                    "finite number",
-                    labels.origin, i, result.numbers[i]));
-  return result;
+bool is_exact_integer(double x) {
+  return x == std::trunc(x) && std::abs(x) < 0x1p53;
 }
 
-void number_classes(sample_targets& train, sample_targets* test,
-                    int64_t class_count, const std::string& origin) {
-  if (train.class_count == 0)
-    return;
-  auto known = train.classes;
-  if (test != nullptr)
-    known.insert(known.end(), test->classes.begin(), test->classes.end());
-  std::ranges::sort(known);
-  known.erase(std::unique(known.begin(), known.end()), known.end());
-  auto as_they_are = class_count > 0 || (!known.empty() && known.front() == 0);
-  auto count = class_count > 0 ? class_count
-               : as_they_are   ? known.back() + 1
-                               : std::ssize(known);
-  if (count > classes_max)
-    throw data_error(fmt::format("{}: its labels make {} classes; for numbers "
-                                 "that are to be predicted set data.regression",
-                                 origin, count));
-  for (auto part : {&train, test}) {
-    if (part == nullptr)
-      continue;
-    part->class_count = count;
-    for (size_t i = 0; i < part->classes.size(); ++i) {
-      auto& label = part->classes[i];
-      if (!as_they_are)
-        label = std::ranges::lower_bound(known, label) - known.begin();
-      else if (label < 0 || label >= count)
-        refuse_label(origin, i, label, fmt::format("0 to {}", count - 1));
-    }
+split_rows split_samples(const raw_data& data, const file_data_options& options,
+                         const data_source& source) {
+  if (data.test) {
+    if (options.test_share != file_data_options{}.test_share)
+      throw input_error(fmt::format(
+        "data.test_share: {} has test samples of its own; leave it out",
+        source.path));
+    return {all_rows(data.train), all_rows(*data.test)};
   }
+  auto size = std::ssize(data.train);
+  auto count = std::max<int64_t>(
+    1, std::llround(options.test_share * static_cast<double>(size)));
+  if (count >= size)
+    throw input_error(fmt::format("data.test_share: holding out {} of the {} "
+                                  "samples of {} leaves none for training",
+                                  count, size, source.path));
+  random_stream stream{source.seed, -1, "test samples"};
+  auto split = hold_out(size, count, stream);
+  return {std::move(split.train), std::move(split.validation)};
 }
 
-dataset_pair make_file_datasets(labelled_samples train,
-                                std::optional<labelled_samples> test,
-                                const file_data_options& options, uint64_t seed,
-                                const std::string& origin) {
-  check_sizes(train);
-  if (test)
-    check_sizes(*test);
-  if (test && options.test_share != file_data_options{}.test_share)
-    throw input_error(fmt::format("data.test_share: {} has test samples of its "
-                                  "own; leave it out",
-                                  origin));
-  if (test && sample_shape(*train.samples) != sample_shape(*test->samples))
-    throw data_error(
-      fmt::format("{}: training samples have the shape {}, test samples {}",
-                  origin, shape_text(sample_shape(*train.samples)),
-                  shape_text(sample_shape(*test->samples))));
-  if (test
-      && (train.targets.class_count > 0) != (test->targets.class_count > 0))
-    throw data_error(fmt::format("{}: training samples and test samples do not "
-                                 "both have classes",
-                                 origin));
-  number_classes(train.targets, test ? &test->targets : nullptr,
-                 options.classes, origin);
-  auto rows = all_rows(train);
-  std::vector<int64_t> test_rows;
-  if (test) {
-    test_rows = all_rows(*test);
-  } else {
-    auto count = std::llround(options.test_share
-                              * static_cast<double>(train.targets.size()));
-    random_stream stream{seed, -1, "test samples"};
-    auto split
-      = hold_out(std::ssize(rows), std::max<int64_t>(1, count), stream);
-    rows = std::move(split.train);
-    test_rows = std::move(split.validation);
-    test = train;
-  }
-  auto statistics = statistics_for(*train.samples, rows, options);
-  return {std::make_shared<file_dataset>(train.samples, std::move(rows),
-                                         train.targets, statistics),
-          std::make_shared<file_dataset>(test->samples, std::move(test_rows),
-                                         test->targets, statistics)};
+dataset_pair make_file_datasets(raw_data data, const file_data_options& options,
+                                const data_source& source) {
+  check_sizes(data.train);
+  if (data.test)
+    check_test_split(data, source.path);
+  const auto& train = data.train;
+  const auto& test = data.test ? *data.test : data.train;
+  auto rows = split_samples(data, options, source);
+
+  auto transform = std::make_shared<preprocessing>();
+  transform->divisor = train.samples->numbers().type == at::kByte ? 255 : 1;
+  transform->columns = std::move(data.columns);
+  if (!train.labels.empty())
+    transform->class_names = fit_classes(data, rows, options.classes, source);
+  auto train_summary = summarize_channels(*train.samples, rows.train);
+  for (const auto& x : train_summary)
+    transform->statistics.push_back(x.statistics);
+  transform->reuse_statistics(source.saved.get());
+  override_statistics(transform->statistics, options);
+  transform->json(source.path); // Fail now if it cannot be saved.
+
+  auto test_summary = summarize_channels(*test.samples, rows.test);
+  check_standardized_range(train_summary, *transform, source.path);
+  check_standardized_range(test_summary, *transform, source.path);
+  compare_distributions(data, *transform, train_summary, test_summary,
+                        source.path);
+  auto make = [&](const labeled_samples& x, std::vector<int64_t> indices) {
+    return std::make_shared<file_dataset>(
+      x.samples, std::move(indices), encode_targets(x, transform->class_names),
+      transform->statistics);
+  };
+  return {make(train, std::move(rows.train)), make(test, std::move(rows.test)),
+          transform, std::move(data.warnings)};
 }
 
 } // namespace caps

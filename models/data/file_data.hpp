@@ -3,16 +3,35 @@
 #include "models/data/file_dataset.hpp"
 
 #include <optional>
+#include <string>
+#include <vector>
 
 namespace caps {
 
-/// Samples of a file with what was learned about them there.
-struct labelled_samples {
+/// Raw samples, each with a class label or each with a regression target.
+struct labeled_samples {
   std::shared_ptr<const sample_source> samples;
-  sample_targets targets;
+  std::vector<std::string> labels{};
+  std::vector<double> targets{};
+
+  size_t size() const { return labels.size() + targets.size(); }
 };
 
-/// What the options of all datasets from files have in common.
+/// Whether a floating-point label stands for exactly one integer.
+bool is_exact_integer(double x);
+
+/// The output of a file reader.
+struct raw_data {
+  labeled_samples train;
+  /// Absent if the test split is to be held out from `train`.
+  std::optional<labeled_samples> test;
+  /// All labels are the `std::to_string` of an integer, and sort by value.
+  bool integer_labels = false;
+  std::vector<column_encoding> columns;
+  std::vector<std::string> warnings;
+};
+
+/// The options that all file datasets share.
 struct file_data_options {
   int64_t classes = 0;
   double test_share = 0.1;
@@ -22,23 +41,22 @@ struct file_data_options {
   void describe(option_visitor& visitor);
 };
 
-/// Classes or numbers from an array [n] or [n, 1] of labels. Whole numbers are
-/// classes unless `regression` says otherwise; see `number_classes`.
-sample_targets targets_of(const file_array& labels, bool regression);
+/// Sample indices of the two splits.
+struct split_rows {
+  std::vector<int64_t> train;
+  std::vector<int64_t> test;
+};
 
-/// Makes classes of the labels of both parts, which may lack the second one.
-/// `class_count` > 0: labels are classes below that. Otherwise labels that
-/// begin at 0 are classes as they are, and others are numbered in ascending
-/// order. Throws `data_error` with `origin`.
-void number_classes(sample_targets& train, sample_targets* test,
-                    int64_t class_count, const std::string& origin);
+/// Uses the data's own splits, or holds out test samples drawn from the seed.
+/// Needs only the labels or targets of `data`.
+split_rows split_samples(const raw_data& data, const file_data_options& options,
+                         const data_source& source);
 
-/// Both parts of a dataset, normalized by what the training samples measure or
-/// the options give. Without a test part some of the training samples become
-/// one, drawn from the seed.
-dataset_pair make_file_datasets(labelled_samples train,
-                                std::optional<labelled_samples> test,
-                                const file_data_options& options, uint64_t seed,
-                                const std::string& origin);
+/// Validates, splits and standardizes raw data, and numbers its classes.
+/// Statistics come from the options, else from `source.saved`, else from the
+/// training split. Suspect differences between the splits become warnings.
+/// @throws data_error for non-finite values and for incompatible splits
+dataset_pair make_file_datasets(raw_data data, const file_data_options& options,
+                                const data_source& source);
 
 } // namespace caps

@@ -1,5 +1,6 @@
 #include "models/data/file_dataset.hpp"
 
+#include "models/data/digest.hpp"
 #include "models/data/placement.hpp"
 #include "models/errors.hpp"
 
@@ -9,7 +10,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <cstring>
 #include <functional>
 #include <numeric>
 
@@ -37,43 +37,68 @@ struct channel_walk {
 
 namespace {
 
-/// A number at any address.
-template <class T>
-T number_at(const std::byte* begin, int64_t place) {
-  T result;
-  std::memcpy(&result, begin + static_cast<size_t>(place) * sizeof(T),
-              sizeof(T));
-  return result;
+double magnitude_of(const channel_summary& x) {
+  return std::max(std::abs(x.min), std::abs(x.max));
 }
 
-/// Sums over numbers that are not bytes, from a first one on so that little is
-/// lost where the mean is far from zero.
-struct channel_sums {
-  double origin = 0;
+void extend_range(channel_summary& summary, double x) {
+  summary.min = std::min(summary.min, x);
+  summary.max = std::max(summary.max, x);
+}
+
+/// Computes mean and variance in any unit. Values are divided by a power of
+/// two, which is exact and keeps their squares in range, and shifted by the
+/// first value, which avoids cancellation.
+struct scaled_moments {
+  double unit = 1;
+  double shift = 0;
   double count = 0;
   double sum = 0;
   double squares = 0;
 
   void add(double x) {
+    x /= unit;
     if (count == 0)
-      origin = x;
+      shift = x;
     count += 1;
-    sum += x - origin;
-    squares += (x - origin) * (x - origin);
+    sum += x - shift;
+    squares += (x - shift) * (x - shift);
   }
 
   channel_statistics result() const {
-    channel_statistics both;
-    if (count == 0)
-      return both;
     auto mean = sum / count;
-    both.mean = origin + mean;
-    auto variance = squares / count - mean * mean;
-    if (variance > 1e-12 * (1 + both.mean * both.mean))
-      both.deviation = std::sqrt(variance);
-    return both;
+    return {(shift + mean) * unit,
+            std::sqrt(squares / count - mean * mean) * unit};
   }
 };
+
+/// @param for_each calls its argument with (channel, value) for every value
+template <class ForEach>
+std::vector<channel_summary> summarize_reals(size_t channel_count,
+                                             const ForEach& for_each) {
+  std::vector<channel_summary> result(channel_count);
+  for_each(
+    [&](size_t c, auto x) { extend_range(result[c], static_cast<double>(x)); });
+  std::vector<scaled_moments> moments(channel_count);
+  for (size_t c = 0; c < channel_count; ++c)
+    if (auto magnitude = magnitude_of(result[c]); magnitude > 0)
+      moments[c].unit = std::ldexp(1.0, std::ilogb(magnitude));
+  for_each([&](size_t c, auto x) { moments[c].add(static_cast<double>(x)); });
+  for (size_t c = 0; c < channel_count; ++c) {
+    result[c].statistics = moments[c].result();
+    if (result[c].is_constant())
+      result[c].statistics.deviation = 1;
+  }
+  return result;
+}
+
+channel_summary summarize_bytes(const std::array<int64_t, 256>& counts) {
+  channel_summary result{statistics_of_bytes(counts)};
+  for (size_t byte = 0; byte < counts.size(); ++byte)
+    if (counts[byte] > 0)
+      extend_range(result, static_cast<double>(byte) / 255);
+  return result;
+}
 
 } // namespace
 
@@ -89,8 +114,21 @@ std::vector<int64_t> sample_shape(const sample_source& source) {
   return result;
 }
 
-std::vector<channel_statistics> measure(const sample_source& source,
-                                        std::span<const int64_t> rows) {
+bool channel_summary::is_constant() const {
+  return max - min
+         <= 2 * std::numeric_limits<double>::epsilon() * magnitude_of(*this);
+}
+
+channel_summary summarize_values(std::span<const double> values) {
+  auto for_each = [&](auto&& f) {
+    for (auto x : values)
+      f(0, x);
+  };
+  return summarize_reals(1, for_each).front();
+}
+
+std::vector<channel_summary> summarize_channels(const sample_source& source,
+                                                std::span<const int64_t> rows) {
   channel_walk walk{source};
   auto channel_count = static_cast<size_t>(walk.channels);
   auto most = static_cast<size_t>(source.measured_max());
@@ -102,33 +140,29 @@ std::vector<channel_statistics> measure(const sample_source& source,
       for (int64_t c = 0; c < walk.channels; ++c)
         for (int64_t k = 0; k < walk.plane; ++k)
           f(static_cast<size_t>(c),
-            number_at<decltype(type)>(begin, walk.first(c) + k * walk.step()));
+            element_at<decltype(type)>(begin, walk.first(c) + k * walk.step()));
     }
   };
-  std::vector<channel_statistics> result;
   if (source.numbers().type == at::kByte) {
     std::vector<std::array<int64_t, 256>> counts(channel_count);
     for_each_number(uint8_t{}, [&](size_t c, uint8_t x) { ++counts[c][x]; });
+    std::vector<channel_summary> result;
     for (const auto& x : counts)
-      result.push_back(statistics_of_bytes(x));
+      result.push_back(summarize_bytes(x));
     return result;
   }
-  std::vector<channel_sums> sums(channel_count);
-  with_type_of(source.numbers(), [&](auto type) {
-    for_each_number(
-      type, [&](size_t c, auto x) { sums[c].add(static_cast<double>(x)); });
+  return with_type_of(source.numbers(), [&](auto type) {
+    return summarize_reals(channel_count,
+                           [&](auto&& f) { for_each_number(type, f); });
   });
-  for (const auto& x : sums)
-    result.push_back(x.result());
-  return result;
 }
 
 file_dataset::file_dataset(std::shared_ptr<const sample_source> source,
                            std::vector<int64_t> rows,
                            const sample_targets& targets,
                            const std::vector<channel_statistics>& statistics)
-  : source_(std::move(source)),
-    rows_(std::move(rows)), shape_{sample_shape(*source_), targets.class_count},
+  : source_(std::move(source)), rows_(std::move(rows)),
+    shape_{sample_shape(*source_), targets.class_count},
     statistics_(statistics) {
   for (auto row : rows_)
     if (targets.class_count > 0)
@@ -139,6 +173,12 @@ file_dataset::file_dataset(std::shared_ptr<const sample_source> source,
     floats_ = byte_values<float>(statistics_);
     doubles_ = byte_values<double>(statistics_);
   }
+}
+
+uint64_t file_dataset::digest() const {
+  std::string_view dtype = at::toString(source_->numbers().type);
+  return hash_ranges(std::array{source_->digest()}, dtype,
+                     source_->numbers().shape, rows_, classes_, numbers_);
 }
 
 std::vector<double> file_dataset::black() const {
@@ -231,7 +271,7 @@ void file_dataset::gather_into(Real* out, std::span<const int64_t> indices,
         };
         fill(c, normalized(0), where, [&](int64_t k) {
           return normalized(
-            static_cast<double>(number_at<decltype(type)>(begin, k)));
+            static_cast<double>(element_at<decltype(type)>(begin, k)));
         });
       }
     });

@@ -3,6 +3,7 @@
 #include "models/data/picture_dataset.hpp"
 #include "models/data/sample_source.hpp"
 
+#include <limits>
 #include <memory>
 #include <string>
 #include <vector>
@@ -16,10 +17,6 @@ struct sample_targets {
   std::vector<double> numbers;
   /// 0 for regression.
   int64_t class_count = 0;
-
-  size_t size() const {
-    return class_count > 0 ? classes.size() : numbers.size();
-  }
 };
 
 /// Samples that stay in their files, or in the memory that these are mapped to.
@@ -49,6 +46,10 @@ public:
 
   bool is_at_hand() const override { return source_->is_at_hand(); }
 
+  uint64_t digest() const override;
+
+  std::string origin() const override { return source_->numbers().origin; }
+
 private:
   template <class Real>
   void gather_into(Real* out, std::span<const int64_t> indices,
@@ -70,9 +71,23 @@ private:
 /// width], with one channel if the file has none.
 std::vector<int64_t> sample_shape(const sample_source& source);
 
-/// Mean and deviation of each channel, or of each feature, over these samples;
-/// of many, over `measured_max()` from all over them.
-std::vector<channel_statistics> measure(const sample_source& source,
-                                        std::span<const int64_t> rows);
+/// The distribution of one channel or feature.
+struct channel_summary {
+  channel_statistics statistics;
+  double min = std::numeric_limits<double>::infinity();
+  double max = -std::numeric_limits<double>::infinity();
+
+  /// Whether the values differ by rounding errors at most.
+  bool is_constant() const;
+};
+
+/// Summarizes each channel or feature over `rows`, or over an evenly spaced
+/// subset of `measured_max()` rows. uint8 values are divided by 255.
+/// @pre `rows` is not empty
+std::vector<channel_summary> summarize_channels(const sample_source& source,
+                                                std::span<const int64_t> rows);
+
+/// @pre `values` are finite and not empty
+channel_summary summarize_values(std::span<const double> values);
 
 } // namespace caps

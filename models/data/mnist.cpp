@@ -46,7 +46,12 @@ public:
     auto folder = find_data(source, wanted_);
     auto train = load(folder, train_images, train_labels);
     auto test = load(folder, test_images, test_labels);
-    return make_picture_datasets(std::move(train), std::move(test));
+    std::vector<std::string> class_names;
+    if (fashion_)
+      class_names = {"T-shirt", "Trouser", "Pullover", "Dress", "Coat",
+                     "Sandal",  "Shirt",   "Sneaker",  "Bag",   "Ankle boot"};
+    return make_picture_datasets(std::move(train), std::move(test),
+                                 source.saved.get(), std::move(class_names));
   }
 
 private:

@@ -1,5 +1,6 @@
 #include "models/data/picture_dataset.hpp"
 
+#include "models/data/digest.hpp"
 #include "models/data/placement.hpp"
 #include "models/errors.hpp"
 
@@ -81,6 +82,10 @@ std::vector<double> picture_dataset::black() const {
   return result;
 }
 
+uint64_t picture_dataset::digest() const {
+  return hash_ranges(pictures_.pixels, pictures_.labels, shape().sample);
+}
+
 batch picture_dataset::gather(std::span<const int64_t> indices,
                               at::ScalarType dtype, const augmentation& change,
                               random_stream* stream) const {
@@ -128,16 +133,25 @@ void picture_dataset::gather_into(Real* out, std::span<const int64_t> indices,
   }
 }
 
-dataset_pair make_picture_datasets(picture_set train, picture_set test) {
+dataset_pair make_picture_datasets(picture_set train, picture_set test,
+                                   const preprocessing* saved,
+                                   std::vector<std::string> class_names) {
   if (train.channels != test.channels || train.height != test.height
       || train.width != test.width)
     throw data_error(fmt::format(
       "training pictures are {} x {} x {}, test pictures {} x {} x {}",
       train.channels, train.height, train.width, test.channels, test.height,
       test.width));
-  auto statistics = measure(train);
+  auto transform = std::make_shared<preprocessing>();
+  transform->divisor = 255;
+  transform->statistics = measure(train);
+  transform->reuse_statistics(saved);
+  transform->class_names
+    = class_names.empty() ? index_names(train.classes) : std::move(class_names);
+  const auto& statistics = transform->statistics;
   return {std::make_shared<picture_dataset>(std::move(train), statistics),
-          std::make_shared<picture_dataset>(std::move(test), statistics)};
+          std::make_shared<picture_dataset>(std::move(test), statistics),
+          transform};
 }
 
 } // namespace caps

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "models/data/dataset.hpp"
+#include "models/data/preprocessing.hpp"
 
 #include <array>
 #include <cstdint>
@@ -23,13 +24,6 @@ struct picture_set {
 
   /// Pixels of one channel.
   int64_t plane() const noexcept { return height * width; }
-};
-
-/// Mean and standard deviation of a channel's pixels, white being 1. A
-/// constant channel has deviation 1, so that dividing by it is harmless.
-struct channel_statistics {
-  double mean = 0;
-  double deviation = 1;
 };
 
 /// What each byte of a channel becomes, one table a channel: a lookup costs
@@ -77,6 +71,8 @@ public:
 
   std::vector<double> black() const override;
 
+  uint64_t digest() const override;
+
   /// The pictures as they were loaded.
   const picture_set& pictures() const noexcept { return pictures_; }
 
@@ -91,8 +87,12 @@ private:
   byte_tables<double> doubles_;
 };
 
-/// Makes both parts of a dataset, normalized by what the training pictures
-/// measure; throws `data_error` if the two differ in shape.
-dataset_pair make_picture_datasets(picture_set train, picture_set test);
+/// Makes both splits, standardized with the statistics of `saved` if they fit,
+/// and otherwise with those of the training images.
+/// @param class_names empty if the classes only have indices
+/// @throws data_error if the splits differ in shape
+dataset_pair make_picture_datasets(picture_set train, picture_set test,
+                                   const preprocessing* saved = nullptr,
+                                   std::vector<std::string> class_names = {});
 
 } // namespace caps

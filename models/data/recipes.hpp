@@ -17,6 +17,6 @@ std::unique_ptr<dataset_recipe> make_least_squares_recipe();
 std::unique_ptr<dataset_recipe> make_npz_recipe();
 std::unique_ptr<dataset_recipe> make_safetensors_recipe();
 std::unique_ptr<dataset_recipe> make_csv_recipe();
-std::unique_ptr<dataset_recipe> make_picture_folder_recipe();
+std::unique_ptr<dataset_recipe> make_image_folder_recipe();
 
 } // namespace caps

@@ -22,13 +22,17 @@ public:
   /// The bytes of a sample; `room` may be where they are, until the next call
   /// with it.
   virtual const std::byte* read(int64_t sample,
-                                std::vector<std::byte>& room) const = 0;
+                                std::vector<std::byte>& room) const
+    = 0;
 
   /// As `dataset::is_at_hand`.
   virtual bool is_at_hand() const { return true; }
 
-  /// As many are measured for the normalization; more would only take time.
-  virtual int64_t measured_max() const { return 100'000; }
+  /// The largest number of samples from which statistics are computed.
+  virtual int64_t measured_max() const { return numbers_.size(); }
+
+  /// A hash of the content of all samples.
+  virtual uint64_t digest() const = 0;
 
 protected:
   sample_source(file_array numbers, bool channels_last)
@@ -42,11 +46,10 @@ private:
 /// Samples that are one array.
 class array_samples final : public sample_source {
 public:
-  array_samples(file_array numbers, bool channels_last)
-    : sample_source(std::move(numbers), channels_last),
-      bytes_(
-        this->numbers().bytes.size()
-        / static_cast<size_t>(std::max<int64_t>(1, this->numbers().size()))) {}
+  /// @throws data_error if the array is empty or has a non-finite value
+  array_samples(file_array array, bool channels_last);
+
+  uint64_t digest() const override { return digest_; }
 
   const std::byte* read(int64_t sample,
                         std::vector<std::byte>&) const override {
@@ -54,7 +57,12 @@ public:
   }
 
 private:
-  size_t bytes_;
+  size_t bytes_ = 0;
+  uint64_t digest_ = 0;
 };
+
+/// Throws `data_error` naming the first sample of an array of shape [n, ...]
+/// that has a NaN or an infinity.
+void check_finite_array(const file_array& array);
 
 } // namespace caps

@@ -63,7 +63,8 @@ public:
     auto means = draw_means({source.seed, -1, "data means"});
     return make_picture_datasets(
       draw_pictures(train_, means, {source.seed, -1, "data train"}),
-      draw_pictures(test_, means, {source.seed, -1, "data test"}));
+      draw_pictures(test_, means, {source.seed, -1, "data test"}),
+      source.saved.get());
   }
 
 private:

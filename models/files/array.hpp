@@ -4,6 +4,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
+#include <functional>
 #include <map>
 #include <memory>
 #include <span>
@@ -31,7 +33,18 @@ struct file_array {
   bool is_real() const { return at::isFloatingType(type); }
 };
 
-using file_arrays = std::map<std::string, file_array>;
+/// The entries of a file by name. Each is loaded on demand, so unused entries
+/// may have any content.
+using file_arrays = std::map<std::string, std::function<file_array()>>;
+
+/// Reads element `index` of an array that may be unaligned.
+template <class T>
+T element_at(const std::byte* begin, int64_t index) {
+  T result;
+  std::memcpy(&result, begin + static_cast<size_t>(index) * sizeof(T),
+              sizeof(T));
+  return result;
+}
 
 /// Calls `f(T{})` with the C++ type of an array's numbers.
 template <class F>
@@ -68,7 +81,8 @@ file_arrays read_numpy(const std::string& path);
 /// The same of a safetensors file.
 file_arrays map_safetensors(const std::string& path);
 
-/// The array in the .npy file `content`.
+/// The array in the .npy file `content`. Copies it if it is in Fortran order,
+/// big-endian, or of a dtype that LibTorch lacks.
 file_array parse_npy(std::span<const std::byte> content, std::string origin,
                      std::shared_ptr<const void> owner);
 

@@ -1,86 +1,64 @@
 #include "models/files/csv_table.hpp"
 
 #include "models/errors.hpp"
+#include "models/files/csv_records.hpp"
 #include "models/files/mapped_file.hpp"
+#include "models/name_list.hpp"
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <set>
+
 namespace caps {
 
-namespace {
-
-/// Cuts the next line off `text` into fields. Quotes are taken away, doubled
-/// ones within quotes made one in place.
-std::vector<std::string_view> next_line(char*& at, char* end, int64_t& line) {
-  std::vector<std::string_view> result;
-  for (;;) {
-    auto begin = at;
-    auto out = at;
-    bool quoted = at != end && *at == '"';
-    if (quoted)
-      begin = out = ++at;
-    while (at != end) {
-      if (quoted && *at == '"') {
-        if (at + 1 == end || at[1] != '"') {
-          quoted = false;
-          ++at;
-          continue;
-        }
-        ++at;
-      } else if (!quoted && (*at == ',' || *at == '\n')) {
-        break;
-      }
-      line += *at == '\n';
-      *out++ = *at++;
+csv_table::csv_table(const std::string& path, char delimiter, bool header)
+  : path_(path) {
+  mapped_file file{path};
+  csv_records records{
+    {reinterpret_cast<const char*>(file.bytes().data()), file.bytes().size()},
+    path,
+    delimiter};
+  if (!records.next())
+    throw data_error(fmt::format("{}: the file is empty", path));
+  if (records.fields().size() < 2)
+    throw data_error(fmt::format("{}:{}: has 1 column, expected features and a "
+                                 "label; check data.delimiter",
+                                 path, records.line()));
+  std::set<std::string> seen;
+  for (auto name : records.fields()) {
+    if (!header || name.empty())
+      name = fmt::format("{}{}", header ? unnamed_prefix : "", columns_.size());
+    if (!seen.insert(name).second)
+      throw data_error(fmt::format("{}:{}: duplicate column name '{}'; if this "
+                                   "line is data, set data.header = false",
+                                   path, records.line(), name));
+    columns_.push_back(std::move(name));
+  }
+  for (auto more = !header || records.next(); more; more = records.next()) {
+    if (records.fields().size() != columns_.size())
+      throw data_error(fmt::format(
+        "{}:{}: has {} fields, expected {} as in the first line", path,
+        records.line(), records.fields().size(), columns_.size()));
+    for (const auto& x : records.fields()) {
+      text_ += x;
+      offsets_.push_back(text_.size());
     }
-    auto is_last = at == end || *at == '\n';
-    if (is_last && out != begin && out[-1] == '\r')
-      --out;
-    result.emplace_back(begin, static_cast<size_t>(out - begin));
-    if (at != end)
-      ++at;
-    if (is_last) {
-      ++line;
-      return result;
-    }
+    lines_.push_back(records.line());
   }
 }
 
-} // namespace
-
-csv_table::csv_table(const std::string& path) : path_(path) {
-  {
-    mapped_file file{path};
-    content_ = std::make_shared<std::string>(
-      reinterpret_cast<const char*>(file.bytes().data()), file.bytes().size());
-  }
-  auto at = content_->data();
-  auto end = at + content_->size();
-  if (content_->starts_with("\xef\xbb\xbf")) // a mark that some programs write
-    at += 3;
-  int64_t line = 1;
-  for (auto name : next_line(at, end, line))
-    columns_.emplace_back(name);
-  while (at != end) {
-    auto own = line;
-    auto fields = next_line(at, end, line);
-    if (fields.size() == 1 && fields[0].empty())
-      continue;
-    if (fields.size() != columns_.size())
-      throw data_error(
-        fmt::format("{}:{}: has {} fields, expected {} as in the "
-                    "first line",
-                    path, own, fields.size(), columns_.size()));
-    fields_.insert(fields_.end(), fields.begin(), fields.end());
-    lines_.push_back(own);
-  }
+size_t csv_table::column(const std::string& name) const {
+  auto found = std::ranges::find(columns_, name);
+  if (found == columns_.end())
+    throw data_error(fmt::format("{}: has no column '{}'; it has {}", path_,
+                                 name, name_list(columns_, 30)));
+  return static_cast<size_t>(found - columns_.begin());
 }
 
-void csv_table::fail(int64_t row, size_t column,
-                     const std::string& what) const {
-  throw data_error(fmt::format("{}:{}: {}: {}", path_,
-                               lines_[static_cast<size_t>(row)],
-                               columns_[column], what));
+void csv_table::fail(size_t row, size_t column, const std::string& what) const {
+  throw data_error(
+    fmt::format("{}:{}: {}: {}", path_, line(row), columns_[column], what));
 }
 
 } // namespace caps

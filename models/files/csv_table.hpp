@@ -1,44 +1,50 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace caps {
 
-/// A table of text: a first line with the names of its columns, fields
-/// separated by commas, in double quotes where they hold one themselves.
+/// A rectangular CSV file in memory, as text. Columns are named as in pandas:
+/// "0", "1", ... without a header, and "Unnamed: 3" for an empty header field.
 class csv_table {
 public:
-  /// Reads the file. Throws `data_error` with file and line for a line that has
-  /// other fields than the first.
-  explicit csv_table(const std::string& path);
+  static constexpr std::string_view unnamed_prefix = "Unnamed: ";
+
+  /// @param delimiter see `csv_records`
+  /// @param header whether the first record holds the column names
+  /// @throws data_error with file and line if the file is malformed
+  csv_table(const std::string& path, char delimiter, bool header);
 
   const std::string& path() const noexcept { return path_; }
 
   const std::vector<std::string>& columns() const noexcept { return columns_; }
 
-  int64_t rows() const noexcept {
-    return static_cast<int64_t>(fields_.size() / columns_.size());
+  /// The position of a column; throws `data_error` if there is none.
+  size_t column(const std::string& name) const;
+
+  size_t rows() const noexcept { return lines_.size(); }
+
+  std::string_view field(size_t row, size_t column) const {
+    auto i = row * columns_.size() + column;
+    return {text_.data() + offsets_[i], offsets_[i + 1] - offsets_[i]};
   }
 
-  std::string_view field(int64_t row, size_t column) const {
-    return fields_[static_cast<size_t>(row) * columns_.size() + column];
-  }
+  /// The line on which a row starts, from 1.
+  int64_t line(size_t row) const { return lines_[row]; }
 
   /// Throws `data_error` about a field: "iris.csv:12: width: expected ...".
-  [[noreturn]] void fail(int64_t row, size_t column,
+  [[noreturn]] void fail(size_t row, size_t column,
                          const std::string& what) const;
 
 private:
   std::string path_;
-  std::shared_ptr<std::string> content_;
   std::vector<std::string> columns_;
-  /// Parts of `content_`.
-  std::vector<std::string_view> fields_;
-  /// Of each row.
+  /// All fields, concatenated in row-major order and delimited by `offsets_`.
+  std::string text_;
+  std::vector<size_t> offsets_{0};
   std::vector<int64_t> lines_;
 };
 

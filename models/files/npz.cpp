@@ -2,6 +2,7 @@
 
 #include "models/errors.hpp"
 #include "models/files/array.hpp"
+#include "models/files/folder_entries.hpp"
 #include "models/files/mapped_file.hpp"
 
 #include <fmt/format.h>
@@ -18,15 +19,11 @@ namespace {
 
 constexpr std::string_view npy_suffix = ".npy";
 
-/// Arrays up to this size are compared with their checksums; that reads all of
-/// an array.
-constexpr size_t checked_bytes_max = size_t{1} << 30;
-
 /// Compressed arrays may grow by this factor at most, which deflate cannot
 /// reach.
 constexpr uint64_t deflate_ratio_max = 1032;
 
-class npz_reader {
+class npz_reader : public std::enable_shared_from_this<npz_reader> {
 public:
   explicit npz_reader(const std::string& path)
     : path_(path), map_(std::make_shared<mapped_file>(path)),
@@ -52,10 +49,14 @@ public:
                != UNZ_OK)
         fail("is damaged: its list of arrays cannot be read");
       std::string name = text.data();
-      if (!name.ends_with(npy_suffix))
-        continue;
-      name.resize(name.size() - npy_suffix.size());
-      result.emplace(name, read_member(name, facts));
+      if (name.ends_with(npy_suffix))
+        name.resize(name.size() - npy_suffix.size());
+      auto load = [self = shared_from_this(), name, facts,
+                   offset = unzGetOffset64(archive_)] {
+        return self->read_member(name, facts, offset);
+      };
+      if (!result.emplace(name, std::move(load)).second)
+        fail(fmt::format("has two arrays named '{}'", name));
     }
     return result;
   }
@@ -65,12 +66,14 @@ private:
     throw data_error(fmt::format("{}: {}", path_, what));
   }
 
-  file_array read_member(const std::string& name,
-                         const unz_file_info64& facts) {
+  file_array read_member(const std::string& name, const unz_file_info64& facts,
+                         ZPOS64_T offset) {
     auto origin = fmt::format("{}: {}", path_, name);
     auto damaged = [&] {
       return data_error(fmt::format("{}: is damaged or cut off", origin));
     };
+    if (unzSetOffset64(archive_, offset) != UNZ_OK)
+      throw damaged();
     if (facts.compression_method != 0)
       return inflate_member(origin, facts);
     int method = 0;
@@ -82,10 +85,9 @@ private:
     if (begin > all.size() || facts.uncompressed_size > all.size() - begin)
       throw damaged();
     auto content = all.subspan(begin, facts.uncompressed_size);
-    if (content.size() <= checked_bytes_max
-        && crc32_z(0, reinterpret_cast<const Bytef*>(content.data()),
-                   content.size())
-             != facts.crc)
+    if (crc32_z(0, reinterpret_cast<const Bytef*>(content.data()),
+                content.size())
+        != facts.crc)
       throw damaged();
     return parse_npy(content, origin, map_);
   }
@@ -125,14 +127,15 @@ file_arrays read_numpy(const std::string& path) {
   namespace fs = std::filesystem;
   std::error_code ignored;
   if (!fs::is_directory(path, ignored))
-    return npz_reader{path}.read();
+    return std::make_shared<npz_reader>(path)->read();
   file_arrays result;
-  for (const auto& entry : fs::directory_iterator{path, ignored}) {
-    if (entry.path().extension() != npy_suffix)
-      continue;
-    auto file = std::make_shared<mapped_file>(entry.path().string());
-    result.emplace(entry.path().stem().string(),
-                   parse_npy(file->bytes(), entry.path().string(), file));
+  for (const auto& entry : folder_entries(path)) {
+    auto name
+      = entry.extension() == npy_suffix ? entry.stem() : entry.filename();
+    result[name.string()] = [origin = entry.string()] {
+      auto file = std::make_shared<mapped_file>(origin);
+      return parse_npy(file->bytes(), origin, file);
+    };
   }
   if (result.empty())
     throw data_error(

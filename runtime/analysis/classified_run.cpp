@@ -1,6 +1,7 @@
 #include "runtime/analysis/classified_run.hpp"
 
 #include "models/classification.hpp"
+#include "models/data/preprocessing.hpp"
 #include "runtime/analysis/confusion_picture.hpp"
 #include "runtime/analysis/final_figures.hpp"
 #include "runtime/process/jobs.hpp"
@@ -31,6 +32,9 @@ std::vector<classified_model> classify(const run_plan& plan,
       all.push_back(x);
       result.push_back({x.node, name_of(run, x.node), none});
     }
+  if (plan.data.transform != nullptr)
+    for (auto& x : result)
+      x.class_names = plan.data.transform->class_names;
   auto chunks
     = evaluation_chunks(samples.indices, plan.content.evaluation_chunk);
   std::vector<confusion_matrix> parts(all.size() * chunks.size(), none);

@@ -20,6 +20,8 @@ struct classified_model {
   /// "mean of all parameters", "node 3".
   std::string name;
   confusion_matrix counts;
+  /// Empty if the dataset does not name its classes.
+  std::vector<std::string> class_names{};
 };
 
 /// Whose predictions are counted.

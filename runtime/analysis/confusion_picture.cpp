@@ -19,20 +19,11 @@ constexpr int64_t numbers_max = 20;
 
 } // namespace
 
-std::vector<std::string> class_names(const std::string& dataset) {
-  if (dataset == "fashion_mnist")
-    return {"T-shirt", "Trouser", "Pullover", "Dress", "Coat",
-            "Sandal",  "Shirt",   "Sneaker",  "Bag",   "Ankle boot"};
-  if (dataset == "cifar10")
-    return {"airplane", "automobile", "bird",  "cat",  "deer",
-            "dog",      "frog",       "horse", "ship", "truck"};
-  return {};
-}
-
 std::string class_label(const std::vector<std::string>& names, int64_t which) {
   auto i = static_cast<size_t>(which);
-  return i < names.size() ? fmt::format("{} {}", which, names[i])
-                          : std::to_string(which);
+  return i < names.size() && names[i] != std::to_string(which)
+           ? fmt::format("{} {}", which, names[i])
+           : std::to_string(which);
 }
 
 std::string confusion_svg(const confusion_matrix& counts,

@@ -8,17 +8,13 @@
 
 namespace caps {
 
-/// What the classes of a built-in dataset are called; empty where they have no
-/// other names than their numbers.
-std::vector<std::string> class_names(const std::string& dataset);
-
 /// "3 Dress", or the number alone.
 std::string class_label(const std::vector<std::string>& names, int64_t which);
 
 /// A confusion matrix as a picture: a row per actual class, the darker the
 /// larger the share of the row.
 ///
-/// @param names as by `class_names`
+/// @param names the class names; may be empty
 std::string confusion_svg(const confusion_matrix& counts,
                           const std::vector<std::string>& names,
                           const std::string& title, picture_use use);

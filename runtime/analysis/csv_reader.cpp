@@ -1,6 +1,7 @@
 #include "runtime/analysis/csv_reader.hpp"
 
 #include "models/errors.hpp"
+#include "models/file_text.hpp"
 
 #include <fmt/format.h>
 
@@ -9,14 +10,24 @@
 
 namespace caps {
 
+namespace {
+
+/// An unterminated last line is still being written, or was when the run died.
+std::string_view terminated_lines(std::string_view text) {
+  auto last = text.rfind('\n');
+  return text.substr(0, last == std::string_view::npos ? 0 : last + 1);
+}
+
+} // namespace
+
 csv_reader::csv_reader(std::filesystem::path file,
                        const std::vector<std::string_view>& required)
-  : file_(std::move(file)), in_(file_, std::ios::binary) {
-  std::string header;
-  if (!in_ || !std::getline(in_, header))
+  : file_(std::move(file)), text_(text_of_file(file_)),
+    records_(terminated_lines(text_), file_.string()) {
+  if (!records_.next())
     throw data_error(
       fmt::format("{}: cannot be read, or is empty", file_.string()));
-  for (const auto& name : split(header))
+  for (const auto& name : records_.fields())
     columns_.emplace(name, columns_.size());
   for (auto name : required)
     if (!columns_.contains(name))
@@ -24,21 +35,16 @@ csv_reader::csv_reader(std::filesystem::path file,
 }
 
 bool csv_reader::next() {
-  std::string line;
-  // A line without an end is still being written, or was when the run died.
-  if (!std::getline(in_, line) || in_.eof())
+  if (!records_.next())
     return false;
-  ++line_;
-  fields_ = split(line);
-  if (fields_.size() != columns_.size())
-    fail(
-      fmt::format("{} fields, expected {}", fields_.size(), columns_.size()));
+  if (auto count = records_.fields().size(); count != columns_.size())
+    fail(fmt::format("{} fields, expected {}", count, columns_.size()));
   return true;
 }
 
 std::string csv_reader::text(std::string_view column) const {
   auto i = columns_.find(column);
-  return i == columns_.end() ? "" : fields_[i->second];
+  return i == columns_.end() ? "" : records_.fields()[i->second];
 }
 
 std::optional<double> csv_reader::real(std::string_view column) const {
@@ -63,25 +69,9 @@ int64_t csv_reader::integer(std::string_view column) const {
   return result;
 }
 
-std::vector<std::string> csv_reader::split(const std::string& line) const {
-  std::vector<std::string> result{""};
-  auto quoted = false;
-  for (auto c : line) {
-    if (c == '"')
-      quoted = !quoted;
-    else if (c == ',' && !quoted)
-      result.emplace_back();
-    else
-      result.back() += c;
-  }
-  if (quoted)
-    fail("a quote has no end");
-  return result;
-}
-
 void csv_reader::fail(const std::string& what) const {
   throw data_error(
-    fmt::format("{}:{}: damaged: {}", file_.string(), line_, what));
+    fmt::format("{}:{}: damaged: {}", file_.string(), records_.line(), what));
 }
 
 } // namespace caps

@@ -1,8 +1,9 @@
 #pragma once
 
+#include "models/files/csv_records.hpp"
+
 #include <cstdint>
 #include <filesystem>
-#include <fstream>
 #include <map>
 #include <optional>
 #include <string>
@@ -34,14 +35,12 @@ public:
   int64_t integer(std::string_view column) const;
 
 private:
-  std::vector<std::string> split(const std::string& line) const;
   [[noreturn]] void fail(const std::string& what) const;
 
   std::filesystem::path file_;
-  std::ifstream in_;
-  int64_t line_ = 1;
+  std::string text_;
+  csv_records records_;
   std::map<std::string, size_t, std::less<>> columns_;
-  std::vector<std::string> fields_;
 };
 
 } // namespace caps

@@ -1,6 +1,7 @@
 #include "runtime/analysis/finished_plan.hpp"
 
 #include "models/errors.hpp"
+#include "runtime/run/data_metadata.hpp"
 
 #include <fmt/format.h>
 
@@ -22,8 +23,7 @@ void check_nodes(const scenario& x, const recording_file& recording) {
 
 } // namespace
 
-run_plan plan_of_finished(const finished_run& run,
-                          const recording_file* recording,
+run_plan plan_of_finished(const finished_run& run, recording_file* recording,
                           const components& known,
                           const plugin_consent& may_load, setup_phase* setup) {
   if (setup != nullptr)
@@ -33,7 +33,11 @@ run_plan plan_of_finished(const finished_run& run,
   if (recording != nullptr)
     check_nodes(loaded.content, *recording);
   loaded.content.compute_on_cpu();
-  return make_plan(std::move(loaded), setup);
+  auto plan = make_plan(std::move(loaded), setup);
+  if (recording != nullptr)
+    check_data_digest(plan, recording->meta(data_digest_key).value_or(""),
+                      recording->path().string());
+  return plan;
 }
 
 } // namespace caps

@@ -15,8 +15,7 @@ namespace caps {
 ///
 /// @param recording of the run; null for none
 /// @param setup told what it is at; may be null
-run_plan plan_of_finished(const finished_run& run,
-                          const recording_file* recording,
+run_plan plan_of_finished(const finished_run& run, recording_file* recording,
                           const components& known,
                           const plugin_consent& may_load, setup_phase* setup);
 

@@ -4,6 +4,7 @@
 #include "models/consensus/distance.hpp"
 #include "models/errors.hpp"
 #include "runtime/analysis/snapshot_vector.hpp"
+#include "runtime/run/data_metadata.hpp"
 #include "runtime/run_file/query.hpp"
 
 #include <ATen/ops/cat.h>
@@ -67,8 +68,12 @@ std::vector<last_model> read_last_models(const run_plan& plan,
     if (!std::filesystem::exists(file))
       continue; // a worker, a server but the first, one that crashed
     auto model = empty_model(plan, node.id);
-    import_weights(plan.model->layout(), read_safetensors(file), file.string(),
-                   model.weights, model.buffers);
+    auto contents = read_safetensors(file);
+    if (result.empty()) // All nodes have the same data.
+      check_data_digest(plan, contents.metadata[data_digest_key],
+                        file.string());
+    import_weights(plan.model->layout(), contents, file.string(), model.weights,
+                   model.buffers);
     result.push_back(std::move(model));
   }
   return result;

@@ -46,8 +46,8 @@ std::string shell_word(const std::string& path) {
   return result + "'";
 }
 
-std::string confusion_of(const run_report& x, const classified_model& model) {
-  auto names = class_names(x.run.data);
+std::string confusion_of(const classified_model& model) {
+  const auto& names = model.class_names;
   return "<div class=\"pair\">\n"
          + classification_table(model.counts, names).html()
          + figure(confusion_svg(model.counts, names,
@@ -150,9 +150,9 @@ std::string classification_section(const run_report& x) {
     const auto& model = x.classified[i];
     if (i == 0)
       result += fmt::format("<h3>{}</h3>\n{}", escaped(model.name),
-                            confusion_of(x, model));
+                            confusion_of(model));
     else
-      result += folded(model.name, confusion_of(x, model));
+      result += folded(model.name, confusion_of(model));
   }
   return result
          + "<p class=\"quiet\">Precision: the share of the samples taken for "

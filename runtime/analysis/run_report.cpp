@@ -49,7 +49,7 @@ std::vector<picture_file> pictures_of(const std::vector<run_report>& all) {
     for (const auto& model : x.classified)
       add(model.node ? fmt::format("confusion_{}", *model.node)
                      : "confusion_mean",
-          confusion_svg(model.counts, class_names(x.run.data),
+          confusion_svg(model.counts, model.class_names,
                         "Confusion matrix: " + model.name, picture_use::file));
   }
   return result;
@@ -73,7 +73,7 @@ std::vector<figure_table> tables_of(const std::vector<run_report>& all) {
     add(model_table(x.classified));
     add(confusion_table(x.classified));
     for (const auto& model : x.classified)
-      add(classification_table(model.counts, class_names(x.run.data)),
+      add(classification_table(model.counts, model.class_names),
           model.node ? fmt::format("_{}", *model.node) : "_mean");
   }
   return result;

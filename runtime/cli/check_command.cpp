@@ -173,6 +173,7 @@ json_object plan_json(run_plan& plan, const cli_options& options) {
           {"validation_samples", samples.validation},
           {"test_samples", samples.test},
           {"shards", shards},
+          {"warnings", plan.warnings},
           {"estimate",
            {{"memory_bytes", costs.memory_bytes},
             {"recording_bytes", costs.recording_bytes},

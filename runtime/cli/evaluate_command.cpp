@@ -12,6 +12,7 @@
 #include "runtime/process/setup_phase.hpp"
 #include "runtime/process/standard_streams.hpp"
 #include "runtime/run/cluster.hpp"
+#include "runtime/run/data_metadata.hpp"
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
@@ -90,19 +91,28 @@ fs::path scenario_of(const fs::path& file, const cli_options& options) {
                 file.string()));
 }
 
-yardstick make_yardstick(const fs::path& scenario, const cli_options& options,
-                         const components& known, setup_phase& setup) {
+/// Loads the data of `scenario` with the preprocessing saved in `weights`.
+yardstick make_yardstick(const fs::path& scenario, const fs::path& weights,
+                         const cli_options& options, const components& known,
+                         setup_phase& setup) {
   setup.begin(""); // somebody may be asked
   auto loaded = options.scenario.empty()
                   ? load_recorded(text_of_file(scenario), scenario.string(),
                                   known, consent_of(options))
                   : load_scenario(scenario, {}, known);
   loaded.content.compute_on_cpu();
+  if (saved_preprocessing(weights.string()) != nullptr) {
+    loaded.content.start_file = weights.string();
+    loaded.content.start_digest = {};
+  }
   yardstick result{make_plan(std::move(loaded), &setup), {}};
   const auto& plan = result.plan;
   if (options.top > 1 && plan.data.train->shape().classes == 0)
     throw input_error(fmt::format(
       "--top: {} is a regression task; remove the option", scenario.string()));
+  if (auto mismatch = weights_mismatch(weights.string(), plan.data);
+      !mismatch.empty())
+    throw data_error(mismatch);
   if (options.evaluated == "test") {
     result.samples = test_samples(plan);
   } else {
@@ -120,6 +130,15 @@ yardstick make_yardstick(const fs::path& scenario, const cli_options& options,
     throw input_error(fmt::format("{}: there are no samples of --samples-of {}",
                                   scenario.string(), options.evaluated));
   return result;
+}
+
+void print_data_warnings(const run_plan& plan,
+                         const std::string& saved_digest) {
+  auto warnings = plan.data.warnings;
+  if (auto change = data_change(plan, saved_digest); !change.empty())
+    warnings.push_back(change);
+  for (const auto& x : warnings)
+    std::fputs(fmt::format("warning: {}\n", x).c_str(), stderr);
 }
 
 measured_file measure(const fs::path& file, const yardstick& by,
@@ -240,7 +259,8 @@ exit_code evaluate_command(const cli_options& options,
                            const components& known) {
   outlive_readers();
   setup_phase setup{{&watch_interrupts(), !options.json}};
-  std::map<fs::path, yardstick> known_scenarios;
+  // By scenario and saved preprocessing.
+  std::map<std::pair<fs::path, std::string>, yardstick> known_scenarios;
   auto files = files_of(options.checkpoints);
   size_t width = 4;
   for (const auto& x : files)
@@ -250,12 +270,20 @@ exit_code evaluate_command(const cli_options& options,
   auto code = exit_code::success;
   for (const auto& file : files) {
     auto scenario = scenario_of(file, options);
-    auto by = known_scenarios.find(scenario);
+    auto metadata
+      = read_safetensors_header(file, checksums::verified_if_present).metadata;
+    std::pair key{scenario, metadata[preprocessing_key]};
+    auto by = known_scenarios.find(key);
     if (by == known_scenarios.end()) {
-      by = known_scenarios
-             .emplace(scenario, make_yardstick(scenario, options, known, setup))
-             .first;
+      by
+        = known_scenarios
+            .emplace(key, make_yardstick(scenario, file, options, known, setup))
+            .first;
       setup.end();
+      // With --scenario, different data is intended.
+      print_data_warnings(by->second.plan, options.scenario.empty()
+                                             ? metadata[data_digest_key]
+                                             : "");
     }
     auto found = measure(file, by->second, options);
     found.scenario = scenario;

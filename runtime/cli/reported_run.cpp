@@ -23,6 +23,7 @@
 #include "runtime/report/summary.hpp"
 #include "runtime/report/views_csv.hpp"
 #include "runtime/report/weights_files.hpp"
+#include "runtime/run/data_metadata.hpp"
 #include "runtime/run/run_estimate.hpp"
 #include "runtime/scenario/writer.hpp"
 
@@ -344,13 +345,15 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
   }
   all.add<protocol_csv>(out / "protocol.csv");
   auto events = x.report_tensorboard ? &write_events(plan, out, all) : nullptr;
-  all.add<weights_files>(out, plan.model->layout_ptr(), x.name);
+  auto run_metadata = data_metadata(plan);
+  run_metadata["scenario"] = x.name;
+  all.add<weights_files>(out, plan.model->layout_ptr(), run_metadata);
   if (checkpoint_options keep{x.checkpoint_every, x.evaluation_every,
                               x.checkpoint_keep, x.checkpoint_best,
                               plan.nodes.size()};
       keep.wanted())
     all.add<checkpoint_files>(out, results_before(results, options), keep,
-                              plan.model->layout_ptr(), x.name);
+                              plan.model->layout_ptr(), run_metadata);
   auto& outcome
     = all.add<summary>(out / "summary.json", summary_facts(plan, settings));
   if (recording != nullptr)

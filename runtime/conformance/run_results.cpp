@@ -2,28 +2,27 @@
 
 #include "models/checkpoint/weights.hpp"
 #include "models/file_text.hpp"
+#include "models/files/csv_records.hpp"
 
 #include <ATen/ops/zeros.h>
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <fstream>
 
 namespace caps {
 
 namespace {
 
-/// A line of metrics.csv without the time of the machine.
-std::string without_wall_time(const std::string& line) {
+/// The fields of metrics.csv, except for the wall-clock time.
+std::string without_wall_time(const std::filesystem::path& file) {
   constexpr size_t wall_time = 4;
+  auto text = text_of_file(file);
   std::string result;
-  size_t column = 0;
-  for (auto c : line) {
-    column += c == ',' ? 1 : 0;
-    if (column != wall_time)
-      result += c;
-  }
+  for (csv_records records{text, file.string()}; records.next();)
+    for (size_t i = 0; i < records.fields().size(); ++i)
+      if (i != wall_time)
+        result += records.fields()[i] + "\n";
   return result;
 }
 
@@ -37,11 +36,9 @@ std::string fingerprint(const std::filesystem::path& folder) {
   std::string result;
   for (const auto& file : files) {
     auto name = file.filename().string();
-    if (name == "metrics.csv") {
-      std::ifstream in{file};
-      for (std::string line; std::getline(in, line);)
-        result += without_wall_time(line) + "\n";
-    } else if (file.extension() == ".csv" || file.extension() == ".safetensors")
+    if (name == "metrics.csv")
+      result += without_wall_time(file);
+    else if (file.extension() == ".csv" || file.extension() == ".safetensors")
       result += name + "\n" + text_of_file(file);
   }
   return result;

@@ -2,6 +2,8 @@
 
 #include "messages/actors.hpp"
 #include "models/checkpoint/checksums.hpp"
+#include "models/data/digest.hpp"
+#include "models/data/preprocessing.hpp"
 #include "models/file_text.hpp"
 #include "runtime/process/version.hpp"
 #include "runtime/run/cluster.hpp"
@@ -9,6 +11,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <span>
 
@@ -74,35 +77,11 @@ wire_limits limits_for(size_t payload_bytes, size_t edges,
   return result;
 }
 
-template <class T>
-uint64_t digest_of(std::span<const T> values) {
-  return checksum(std::as_bytes(values));
-}
-
-/// Of the size, all labels, and samples from all over the data.
-void add_data(std::vector<uint64_t>& digests, const dataset* data) {
-  constexpr int64_t samples_max = 64;
-  if (data == nullptr)
-    return;
-  auto size = data->size();
-  digests.push_back(static_cast<uint64_t>(size));
-  digests.push_back(digest_of(data->labels()));
-  std::vector<int64_t> indices;
-  auto stride = std::max<int64_t>(1, size / samples_max);
-  for (int64_t i = 0; i < size; i += stride)
-    indices.push_back(i);
-  if (indices.empty())
-    return;
-  auto input = data->gather(indices, at::kFloat).input.contiguous();
-  digests.push_back(digest_of(std::span<const float>{
-    input.data_ptr<float>(), static_cast<size_t>(input.numel())}));
-}
-
+/// Covers every sample of both splits, and their preprocessing.
 uint64_t digest_of(const dataset_pair& data) {
-  std::vector<uint64_t> digests;
-  add_data(digests, data.train.get());
-  add_data(digests, data.test.get());
-  return digest_of(std::span<const uint64_t>{digests});
+  std::array splits{data.train->digest(), data.test ? data.test->digest() : 0};
+  return hash_ranges(splits,
+                     data.transform ? data.transform->json("data") : "");
 }
 
 /// The name of a plug-in and a digest of its file.

@@ -2,6 +2,7 @@
 
 #include "models/errors.hpp"
 #include "runtime/recording/recording_facts.hpp"
+#include "runtime/run/data_metadata.hpp"
 #include "runtime/run_file/query.hpp"
 #include "runtime/scenario/toml_place.hpp"
 
@@ -114,6 +115,7 @@ run_plan plan_without_events_of(recording_file& file, const components& known,
                                   "here",
                                   path, file.nodes().size(), nodes));
   auto plan = make_plan(std::move(loaded), setup);
+  check_data_digest(plan, file.meta(data_digest_key).value_or(""), path);
   if (file.meta("layout") != facts_of(plan).meta.at("layout"))
     throw input_error(
       fmt::format("{}: its scenario makes another net here", path));

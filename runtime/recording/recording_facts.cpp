@@ -3,6 +3,7 @@
 #include "runtime/process/arithmetic.hpp"
 #include "runtime/process/version.hpp"
 #include "runtime/recording/stored_state.hpp"
+#include "runtime/run/data_metadata.hpp"
 #include "runtime/run_file/schema.hpp"
 #include "runtime/scenario/writer.hpp"
 
@@ -60,6 +61,8 @@ recording_facts facts_of(run_plan& plan) {
   meta["seed"] = std::to_string(x.seed);
   meta["clock"] = x.clock;
   meta["layout"] = layout_text(plan.model->layout());
+  for (auto& [key, value] : data_metadata(plan))
+    meta[key] = std::move(value);
   meta["started"]
     = fmt::format("{:%Y-%m-%dT%H:%M:%SZ}", fmt::gmtime(std::time(nullptr)));
   for (const auto& node : plan.nodes) {

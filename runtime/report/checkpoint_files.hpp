@@ -42,11 +42,12 @@ public:
   /// @param earlier the results of the run that this one goes on with; empty
   /// for none. Of its checkpoints those stay that were made before the state
   /// that this one begins with.
+  /// @param run_metadata saved in every file
   checkpoint_files(const std::filesystem::path& results,
                    std::filesystem::path earlier,
                    const checkpoint_options& options,
                    std::shared_ptr<const parameter_layout> layout,
-                   std::string scenario_name);
+                   std::map<std::string, std::string> run_metadata);
 
   void on_resumed() override;
   void on_taken_over(std::chrono::nanoseconds) override { find_those_there(); }
@@ -75,7 +76,7 @@ private:
   std::filesystem::path earlier_;
   checkpoint_options options_;
   std::shared_ptr<const parameter_layout> layout_;
-  std::string scenario_name_;
+  std::map<std::string, std::string> run_metadata_;
   /// While a run is told that this one goes on with: the updates of its nodes,
   /// and those that had ended.
   std::map<node_id, int64_t> steps_;

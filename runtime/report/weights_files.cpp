@@ -23,8 +23,7 @@ void write_weights(const std::filesystem::path& folder,
 
 void weights_files::on_snapshot(const node_snapshot& x) {
   if (x.final)
-    write_weights(folder_, *layout_, x, {{"scenario", scenario_name_}},
-                  on_disk::later);
+    write_weights(folder_, *layout_, x, run_metadata_, on_disk::later);
 }
 
 void weights_files::on_end(const run_end&) {

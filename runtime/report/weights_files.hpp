@@ -23,11 +23,12 @@ void write_weights(const std::filesystem::path& folder,
 /// "<node>.safetensors", under the names of the net's layout.
 class weights_files final : public run_observer {
 public:
+  /// @param run_metadata saved in every file
   weights_files(std::filesystem::path folder,
                 std::shared_ptr<const parameter_layout> layout,
-                std::string scenario_name)
+                std::map<std::string, std::string> run_metadata)
     : folder_(std::move(folder)), layout_(std::move(layout)),
-      scenario_name_(std::move(scenario_name)) {}
+      run_metadata_(std::move(run_metadata)) {}
 
   void on_snapshot(const node_snapshot& x) override;
   void on_end(const run_end&) override;
@@ -35,7 +36,7 @@ public:
 private:
   std::filesystem::path folder_;
   std::shared_ptr<const parameter_layout> layout_;
-  std::string scenario_name_;
+  std::map<std::string, std::string> run_metadata_;
 };
 
 } // namespace caps

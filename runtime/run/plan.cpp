@@ -6,6 +6,7 @@
 #include "models/finite.hpp"
 #include "runtime/process/arithmetic.hpp"
 #include "runtime/process/setup_phase.hpp"
+#include "runtime/run/data_metadata.hpp"
 #include "runtime/run/devices.hpp"
 #include "runtime/run/key_checks.hpp"
 #include "runtime/run/membership_plan.hpp"
@@ -349,6 +350,15 @@ void check_batch_size(const run_plan& plan, const source_map& places) {
                              : "give every node at least two samples"));
 }
 
+void add_data_warnings(run_plan& plan) {
+  for (const auto& x : plan.data.warnings)
+    plan.warnings.push_back(x);
+  // Not an error: fine-tuning on other classes or features is legitimate.
+  if (const auto& file = plan.content.start_file; !file.empty())
+    if (auto mismatch = weights_mismatch(file, plan.data); !mismatch.empty())
+      plan.warnings.push_back(mismatch);
+}
+
 /// Refuses a promise that this process cannot keep.
 void check_arithmetic(const scenario& x, const source_map& places) {
   places.locate("arithmetic", [&] {
@@ -391,8 +401,9 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   auto seed = static_cast<uint64_t>(x.seed);
   check_arithmetic(x, places);
   begin("reading the data");
-  result.data = places.locate(
-    "data", [&] { return x.data.recipe()->make({x.data_path, seed}); });
+  result.data = places.locate("data", [&] {
+    return x.data.recipe()->make({x.data_path, seed, start_preprocessing(x)});
+  });
   result.model = places.locate("model", [&] {
     auto shape = result.data.train->shape();
     return with_loss(x.model.recipe()->make(shape), x.loss, shape);
@@ -435,6 +446,7 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   check_batch_size(result, places);
   check_protocol(result, places);
   result.warnings = find_idle_keys(result, places);
+  add_data_warnings(result);
   return result;
 }
 

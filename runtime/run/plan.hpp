@@ -43,7 +43,7 @@ struct run_plan {
   std::shared_ptr<const membership_rules> membership = nullptr;
   /// What changes in the course of the run; null for nothing.
   std::shared_ptr<const change_schedule> changes = nullptr;
-  /// A line for each key that was given and makes no difference.
+  /// One line for each key without effect and each data warning.
   std::vector<std::string> warnings{};
 };
 

@@ -3,6 +3,7 @@
 #include "models/checkpoint/weights.hpp"
 #include "models/errors.hpp"
 #include "models/file_text.hpp"
+#include "runtime/run/data_metadata.hpp"
 
 #include <ATen/ops/zeros.h>
 
@@ -30,6 +31,13 @@ start_values start_of(const scenario& x, const net& model) {
     from_safetensors(bytes, x.start_file, checksums::verified_if_present),
     x.start_file, result.weights, result.buffers);
   return result;
+}
+
+std::shared_ptr<const preprocessing> start_preprocessing(const scenario& x) {
+  std::error_code unknown; // `start_of` reports a missing file.
+  if (!std::filesystem::is_regular_file(x.start_file, unknown))
+    return nullptr;
+  return saved_preprocessing(x.start_file);
 }
 
 } // namespace caps

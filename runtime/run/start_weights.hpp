@@ -9,4 +9,7 @@ namespace caps {
 /// for a file that is not of this net, or cannot be read.
 start_values start_of(const scenario& x, const net& model);
 
+/// The preprocessing saved with `training.start`; null if there is none.
+std::shared_ptr<const preprocessing> start_preprocessing(const scenario& x);
+
 } // namespace caps

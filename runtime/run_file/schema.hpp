@@ -33,6 +33,7 @@ struct recording_table {
 /// (TOML with every key), scenario_name, seed, clock ("virtual", "real"), level
 /// ("metrics", "events", "payloads"), started (UTC, ISO 8601), layout (a JSON
 /// array of the parameters and buffers: name, shape, offset, numel, kind).
+/// Optional: preprocessing and data_digest (see run/data_metadata.hpp).
 /// Of a run that began as another one: changes (a JSON array: after, set); told
 /// (the last event that was not decided by its clock, but by the recording of a
 /// run on the real clock). Once the run has ended: ended ({"code": 0, "text":

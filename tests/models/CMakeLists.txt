@@ -54,8 +54,7 @@ caps_test(PROGRAM tests_models FILE landscape/plane_losses_test.cpp TIMEOUT 300)
 target_sources(tests_models PRIVATE
   ../support/array_maker.cpp
   ../support/script_maker.cpp)
-target_link_libraries(tests_models PRIVATE
-  caps::minizip caps::turbojpeg PNG::PNG)
+target_link_libraries(tests_models PRIVATE caps::minizip)
 caps_test(PROGRAM tests_models FILE data/file_data_test.cpp)
 caps_test(PROGRAM tests_models FILE torchscript/script_net_test.cpp)
 caps_test(PROGRAM tests_models FILE reference_test.cpp LABELS reference)

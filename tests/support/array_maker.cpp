@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 #include <minizip/zip.h>
-#include <png.h>
-#include <turbojpeg.h>
 
 #include <fstream>
 #include <stdexcept>
@@ -63,32 +61,6 @@ void write_npz(const std::filesystem::path& file,
     zipCloseFileInZip(archive);
   }
   zipClose(archive, nullptr);
-}
-
-void write_picture(const std::filesystem::path& file, const at::Tensor& x) {
-  std::filesystem::create_directories(file.parent_path());
-  auto plain = x.contiguous();
-  auto height = static_cast<int>(x.size(0));
-  auto width = static_cast<int>(x.size(1));
-  if (file.extension() == ".png") {
-    png_image picture{};
-    picture.version = PNG_IMAGE_VERSION;
-    picture.width = static_cast<png_uint_32>(width);
-    picture.height = static_cast<png_uint_32>(height);
-    picture.format = PNG_FORMAT_RGB;
-    png_image_write_to_file(&picture, file.c_str(), 0, plain.data_ptr(), 0,
-                            nullptr);
-    return;
-  }
-  auto compressor = tjInitCompress();
-  unsigned char* packed = nullptr;
-  unsigned long size = 0;
-  tjCompress2(compressor, plain.data_ptr<uint8_t>(), width, 0, height, TJPF_RGB,
-              &packed, &size, TJSAMP_444, 95, 0);
-  std::ofstream{file, std::ios::binary}.write(
-    reinterpret_cast<char*>(packed), static_cast<std::streamsize>(size));
-  tjFree(packed);
-  tjDestroy(compressor);
 }
 
 } // namespace caps::test

@@ -16,7 +16,4 @@ void write_npz(const std::filesystem::path& file,
                const std::map<std::string, at::Tensor>& arrays,
                bool compressed = false);
 
-/// A picture [height, width, 3] of bytes; PNG or JPEG by the file's name.
-void write_picture(const std::filesystem::path& file, const at::Tensor& x);
-
 } // namespace caps::test

@@ -13,7 +13,6 @@
 #include <ATen/ops/arange.h>
 #include <ATen/ops/full.h>
 #include <ATen/ops/ones.h>
-#include <ATen/ops/zeros.h>
 
 #include <numeric>
 
@@ -214,47 +213,9 @@ TEST_CASE("tables of words and numbers are data", "[file_data]") {
   says("a,b\n1,0\n2\n", "b.csv:3: has 1 fields, expected 2");
   says("a,b\n1,0\nx,1\n", "b.csv:3: a: expected a number, found 'x'");
   says("a,b\n1,0.5\n", "b.csv:2: b: expected a class, found 0.5");
-  says("a,b\n1,2\n", "has no column 'c'; it has a, b",
+  says("a,b\n1,2\n", R"(has no column 'c'; it has "a", "b")",
        {{"label", std::string{"c"}}});
-  says("", "expected one of labels");
-}
-
-TEST_CASE("folders of pictures are data", "[file_data]") {
-  temporary_folder folder;
-  environment cache{"XDG_CACHE_HOME", (folder / "cache").string()};
-  auto of = [](int color, int64_t height, int64_t width) {
-    auto x = at::zeros({height, width, 3}, at::kByte);
-    x.select(2, color).fill_(200);
-    return x;
-  };
-  write_picture(folder / "data/train/red/1.png", of(0, 20, 30));
-  write_picture(folder / "data/train/red/2.jpg", of(0, 40, 16));
-  write_picture(folder / "data/train/blue/1.JPEG", of(2, 8, 8));
-  write_picture(folder / "data/test/red/1.png", of(0, 9, 9));
-  option_values how{{"height", int64_t{8}},
-                    {"width", int64_t{10}},
-                    {"mean", std::vector<double>{0}},
-                    {"deviation", std::vector<double>{1}}};
-  auto path = (folder / "data").string();
-  auto check = [&] {
-    auto data = load("image_folder", path, how);
-    CHECK(data.train->shape().sample == std::vector<int64_t>{3, 8, 10});
-    CHECK(labels_of(*data.train) == std::vector<int64_t>{0, 1, 1});
-    auto x = all_of(*data.train).input.mul(255);
-    for (int i = 0; i < 3; ++i)
-      for (int c = 0; c < 3; ++c) {
-        auto expected = c == (i == 0 ? 2 : 0) ? 200. : 0.;
-        CHECK(x[i][c].sub(expected).abs().max().item<float>() < 3);
-      }
-    return x;
-  };
-  auto first = check();
-  CHECK(check().equal(first)); // from the cache
-  folder.write_text("data/train/blue/2.png", "no picture");
-  CHECK_THAT(complaint("image_folder", path), contains("blue/2.png"));
-  std::filesystem::create_directories(folder / "data/train/empty");
-  CHECK_THAT(complaint("image_folder", path),
-             contains("empty: has no JPEG or PNG files"));
+  says("", "b.csv: the file is empty");
 }
 
 } // namespace file_data_test

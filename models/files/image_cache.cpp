@@ -1,4 +1,4 @@
-#include "models/files/picture_cache.hpp"
+#include "models/files/image_cache.hpp"
 
 #include "models/checkpoint/checksums.hpp"
 
@@ -49,8 +49,8 @@ int open_cache(const fs::path& path, uint64_t content) {
 
 } // namespace
 
-picture_cache::picture_cache(const std::string& name, uint64_t content,
-                             size_t bytes)
+image_cache::image_cache(const std::string& name, uint64_t content,
+                         size_t bytes)
   : bytes_(bytes) {
   auto folder = cache_folder();
   std::error_code problem;
@@ -59,35 +59,34 @@ picture_cache::picture_cache(const std::string& name, uint64_t content,
   file_ = open_cache(folder / name, content);
 }
 
-picture_cache::~picture_cache() {
+image_cache::~image_cache() {
   if (file_ >= 0)
     ::close(file_);
 }
 
-int64_t picture_cache::place_of(int64_t picture) const {
+int64_t image_cache::offset_of(int64_t slot) const {
   return static_cast<int64_t>(sizeof(uint64_t))
-         + picture * static_cast<int64_t>(bytes_ + sizeof(uint64_t));
+         + slot * static_cast<int64_t>(bytes_ + sizeof(uint64_t));
 }
 
-bool picture_cache::read(int64_t picture, std::span<std::byte> out) const {
+bool image_cache::read(int64_t slot, std::span<std::byte> out) const {
   if (file_ < 0)
     return false;
   uint64_t sum = 0;
   iovec parts[] = {{&sum, sizeof sum}, {out.data(), out.size()}};
-  auto count = ::preadv(file_, parts, 2, place_of(picture));
-  return count == static_cast<ssize_t>(sizeof sum + bytes_) && sum != 0
+  auto count = ::preadv(file_, parts, 2, offset_of(slot));
+  return count == static_cast<ssize_t>(sizeof sum + out.size()) && sum != 0
          && sum == checksum(out);
 }
 
-void picture_cache::write(int64_t picture,
-                          std::span<const std::byte> pixels) const {
+void image_cache::write(int64_t slot, std::span<const std::byte> data) const {
   if (file_ < 0)
     return;
-  auto sum = checksum(pixels);
-  iovec parts[] = {{&sum, sizeof sum},
-                   {const_cast<std::byte*>(pixels.data()), pixels.size()}};
+  auto sum = checksum(data);
+  iovec parts[]
+    = {{&sum, sizeof sum}, {const_cast<std::byte*>(data.data()), data.size()}};
   // What is not written, on a full disk for example, is decoded again.
-  [[maybe_unused]] auto count = ::pwritev(file_, parts, 2, place_of(picture));
+  [[maybe_unused]] auto count = ::pwritev(file_, parts, 2, offset_of(slot));
 }
 
 } // namespace caps

@@ -1,0 +1,26 @@
+#pragma once
+
+#include "models/data/file_data.hpp"
+
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// Chooses the label of each logit. Reuses the classes of `source.saved` if
+/// they cover the data. Otherwise integer labels that start at 0 are their own
+/// indices, and all other labels are numbered in ascending order. Adds a
+/// warning to `data` for classes that a split lacks.
+/// @param class_count `data.classes`; 0 to infer it
+/// @throws data_error for a label that is out of range or only in the test
+/// files
+std::vector<std::string> fit_classes(raw_data& data, const split_rows& rows,
+                                     int64_t class_count,
+                                     const data_source& source);
+
+/// Replaces labels by their index in `class_names`, which is empty for
+/// regression.
+sample_targets encode_targets(const labeled_samples& samples,
+                              const std::vector<std::string>& class_names);
+
+} // namespace caps

@@ -1,0 +1,119 @@
+#include "models/data/preprocessing.hpp"
+
+#include "models/errors.hpp"
+#include "models/name_list.hpp"
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+namespace caps {
+
+namespace {
+
+/// Arrays have no column names, so they match any table of the same width.
+bool columns_match(const preprocessing& a, const preprocessing& b) {
+  return a.columns.empty() || b.columns.empty() || a.columns == b.columns;
+}
+
+/// Likewise, class indices match any names.
+bool classes_match(const std::vector<std::string>& a,
+                   const std::vector<std::string>& b) {
+  auto indices = index_names(std::ssize(a));
+  return a.size() == b.size() && (a == b || a == indices || b == indices);
+}
+
+std::string column_list(const preprocessing& x) {
+  std::vector<std::string> names;
+  for (const auto& column : x.columns)
+    names.push_back(column.name
+                    + (column.categories.empty() ? "" : " (categorical)"));
+  return name_list(names, 20);
+}
+
+} // namespace
+
+void preprocessing::reuse_statistics(const preprocessing* saved) {
+  if (saved != nullptr && saved->divisor == divisor
+      && saved->statistics.size() == statistics.size()
+      && columns_match(*saved, *this))
+    statistics = saved->statistics;
+}
+
+std::string preprocessing::json(const std::string& origin) const {
+  nlohmann::json result{{"divisor", divisor},
+                        {"mean", nlohmann::json::array()},
+                        {"std", nlohmann::json::array()},
+                        {"class_names", class_names},
+                        {"columns", nlohmann::json::array()}};
+  for (const auto& x : statistics) {
+    result["mean"].push_back(x.mean);
+    result["std"].push_back(x.deviation);
+  }
+  for (const auto& x : columns)
+    result["columns"].push_back(
+      {{"name", x.name}, {"categories", x.categories}, {"fill", x.fill}});
+  try {
+    return result.dump();
+  } catch (const nlohmann::json::type_error&) {
+    throw data_error(fmt::format("{}: a class, column or category name is not "
+                                 "valid UTF-8; convert the data to UTF-8",
+                                 origin));
+  }
+}
+
+preprocessing preprocessing::parse(const std::string& text,
+                                   const std::string& origin) {
+  auto malformed = [&](std::string_view reason) {
+    return data_error(
+      fmt::format("{}: malformed preprocessing metadata: {}", origin, reason));
+  };
+  try {
+    auto object = nlohmann::json::parse(text);
+    preprocessing result;
+    object.at("divisor").get_to(result.divisor);
+    object.at("class_names").get_to(result.class_names);
+    for (size_t i = 0; i < object.at("mean").size(); ++i) {
+      auto& x = result.statistics.emplace_back();
+      object.at("mean").at(i).get_to(x.mean);
+      if (object.at("std").at(i).get_to(x.deviation) <= 0)
+        throw malformed("std must be positive");
+    }
+    for (const auto& column : object.at("columns")) {
+      auto& x = result.columns.emplace_back();
+      column.at("name").get_to(x.name);
+      column.at("categories").get_to(x.categories);
+      column.at("fill").get_to(x.fill);
+    }
+    return result;
+  } catch (const nlohmann::json::exception& e) {
+    throw malformed(e.what());
+  }
+}
+
+std::vector<std::string> index_names(int64_t count) {
+  std::vector<std::string> result;
+  for (int64_t i = 0; i < count; ++i)
+    result.push_back(std::to_string(i));
+  return result;
+}
+
+std::string preprocessing_mismatch(const preprocessing& saved,
+                                   const preprocessing& actual) {
+  if (!columns_match(saved, actual))
+    return fmt::format("trained on the columns {}, but the data has {}",
+                       column_list(saved), column_list(actual));
+  if (!classes_match(saved.class_names, actual.class_names))
+    return fmt::format("trained on the classes {}, but the data has {}",
+                       name_list(saved.class_names),
+                       name_list(actual.class_names));
+  if (saved.divisor != actual.divisor)
+    return fmt::format("trained on values divided by {}, but this dtype is "
+                       "divided by {}",
+                       saved.divisor, actual.divisor);
+  if (saved.statistics != actual.statistics)
+    return "trained with a different mean or standard deviation; remove "
+           "data.mean and data.deviation to use the saved ones";
+  return {};
+}
+
+} // namespace caps

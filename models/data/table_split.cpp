@@ -1,0 +1,391 @@
+#include "models/data/table_split.hpp"
+
+#include "models/errors.hpp"
+#include "models/name_list.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <cmath>
+#include <map>
+#include <numeric>
+#include <set>
+
+namespace caps {
+
+namespace {
+
+/// 8 GiB. One-hot encoding an identifier column takes quadratic memory.
+constexpr size_t one_hot_cells_max = size_t{1} << 30;
+
+bool is_among(const std::vector<std::string>& names, std::string_view name) {
+  return std::ranges::find(names, name) != names.end();
+}
+
+template <class T>
+std::optional<T> parse_field(std::string_view text) {
+  while (text.starts_with(' '))
+    text.remove_prefix(1);
+  while (text.ends_with(' '))
+    text.remove_suffix(1);
+  if (text.starts_with('+') && !text.starts_with("+-"))
+    text.remove_prefix(1);
+  T result{};
+  auto end = text.data() + text.size();
+  auto [stop, problem] = std::from_chars(text.data(), end, result);
+  if (problem != std::errc{} || stop != end)
+    return std::nullopt;
+  return result;
+}
+
+size_t feature_count(const column_encoding& x) {
+  return std::max<size_t>(1, x.categories.size());
+}
+
+} // namespace
+
+void table_options::describe(option_visitor& visitor) {
+  visitor.text("delimiter", delimiter,
+               "the character between fields; a space stands for any run of "
+               "spaces and tabs");
+  visitor.choice("decimal", decimal, {".", ","}, "the decimal separator");
+  visitor.boolean("header", header,
+                  "the first line holds the column names; otherwise they are "
+                  "\"0\", \"1\", ...");
+  visitor.text("label", label,
+               "the label column; empty for the last one that is not dropped");
+  visitor.boolean("regression", regression,
+                  "labels are regression targets, not classes");
+  visitor.texts("drop_columns", drop_columns, "columns to ignore");
+  visitor.texts("categorical", categorical,
+                "feature columns to one-hot encode");
+  visitor.choice("missing", missing, {"error", "drop", "mean", "median"},
+                 "policy for missing values: refuse the file, drop the row, or "
+                 "impute from the training split (a missing category is then "
+                 "a category, and rows without a label are dropped)");
+  visitor.texts("missing_values", missing_values,
+                "fields that count as missing, besides empty ones");
+}
+
+void table_options::check() const {
+  if (delimiter.size() != 1 || delimiter.find_first_of("\"\r\n") == 0)
+    throw input_error(fmt::format(
+      R"(data.delimiter: expected one character such as ";" or "\t", found {:?})",
+      delimiter));
+  for (const auto& name : drop_columns)
+    if (name == label || is_among(categorical, name))
+      throw input_error(
+        fmt::format("data.drop_columns: '{}' is also in data.{}", name,
+                    name == label ? "label" : "categorical"));
+}
+
+table_split::table_split(const std::string& path, const table_options& options,
+                         const table_split* train,
+                         std::vector<std::string>& warnings)
+  : table_(path, options.delimiter.front(), options.header), options_(options),
+    warnings_(warnings) {
+  if (train != nullptr)
+    match_columns(*train);
+  else
+    select_columns();
+  select_rows();
+  if (train == nullptr) {
+    warn_if_header_is_data();
+    warn_of_identifiers();
+  }
+}
+
+void table_split::select_columns() {
+  std::set<size_t> dropped;
+  for (const auto& name : options_.drop_columns)
+    dropped.insert(table_.column(name));
+  for (size_t c = 0; c < table_.columns().size(); ++c) {
+    if (dropped.contains(c))
+      continue;
+    const auto& name = table_.columns()[c];
+    if (name.starts_with(csv_table::unnamed_prefix) && name != options_.label)
+      throw data_error(fmt::format(
+        "{}: column {} has no name and may be a row index; name it, or add "
+        "\"{}\" to data.drop_columns",
+        table_.path(), c, name));
+    features_.push_back(c);
+  }
+  if (features_.size() < 2)
+    throw input_error("data.drop_columns: must leave a feature and the label");
+  label_
+    = options_.label.empty() ? features_.back() : table_.column(options_.label);
+  std::erase(features_, label_);
+  for (const auto& name : options_.categorical)
+    if (table_.column(name) == label_)
+      throw input_error(fmt::format(
+        "data.categorical: '{}' is the label column; list only features",
+        name));
+}
+
+void table_split::match_columns(const table_split& train) {
+  const auto& expected = train.table_.columns();
+  auto mismatch = [&](const std::string& name) {
+    return data_error(fmt::format(
+      "{} and {}: only one has the column {:?}; check data.header and "
+      "data.drop_columns",
+      train.table_.path(), table_.path(), name));
+  };
+  for (const auto& name : table_.columns())
+    if (!is_among(expected, name))
+      throw mismatch(name);
+  // Without a header, an absent column would shift the others.
+  for (const auto& name : expected)
+    if (!is_among(table_.columns(), name)
+        && !(options_.header && is_among(options_.drop_columns, name)))
+      throw mismatch(name);
+  if (table_.columns() != expected)
+    warn("column positions differ from the training split; matched by name");
+  label_ = table_.column(expected[train.label_]);
+  for (auto c : train.features_)
+    features_.push_back(table_.column(expected[c]));
+}
+
+void table_split::select_rows() {
+  std::vector<size_t> required{label_};
+  if (options_.missing == "error" || options_.missing == "drop")
+    required.insert(required.end(), features_.begin(), features_.end());
+  std::vector<int64_t> dropped_lines;
+  for (size_t row = 0; row < table_.rows(); ++row) {
+    auto gap = std::ranges::find_if(
+      required, [&](size_t c) { return value(row, c).empty(); });
+    if (gap == required.end())
+      rows_.push_back(row);
+    else if (options_.missing != "error")
+      dropped_lines.push_back(table_.line(row));
+    else
+      table_.fail(row, *gap,
+                  fmt::format("missing {} (found '{}'); choose a policy with "
+                              "data.missing, or adjust data.missing_values",
+                              *gap == label_ ? "label" : "value",
+                              table_.field(row, *gap)));
+  }
+  if (rows_.empty())
+    throw data_error(fmt::format("{}: has no complete rows", table_.path()));
+  if (!dropped_lines.empty())
+    warn(fmt::format("dropped {} of {} rows with missing values, the first on "
+                     "line {}",
+                     dropped_lines.size(), table_.rows(),
+                     dropped_lines.front()));
+}
+
+void table_split::warn_if_header_is_data() const {
+  const auto& names = table_.columns();
+  if (names == index_names(std::ssize(names)))
+    return; // No header, or the default one of pandas.
+  auto is_label_value
+    = [&](size_t row) { return value(row, label_) == names[label_]; };
+  auto is_feature_value = [&](size_t c) {
+    return parse_real(names[c]) || is_among(options_.missing_values, names[c]);
+  };
+  if (std::ranges::any_of(rows_, is_label_value)
+      || (options_.label.empty()
+          && std::ranges::all_of(features_, is_feature_value)))
+    warn("the first line was read as column names but looks like data; if it "
+         "is, set data.header = false");
+}
+
+void table_split::warn_of_identifiers() const {
+  constexpr size_t rows_min = 10;
+  if (rows_.size() < rows_min || features_.size() < 2)
+    return;
+  for (auto c : features_) {
+    auto breaks_sequence = [&](size_t row, size_t next_row) {
+      auto a = parse_field<int64_t>(value(row, c));
+      auto b = parse_field<int64_t>(value(next_row, c));
+      return !a || !b || *a >= *b;
+    };
+    if (std::ranges::adjacent_find(rows_, breaks_sequence) == rows_.end())
+      warn(fmt::format("column {:?} looks like a row index, which can leak the "
+                       "label; if it is one, add it to data.drop_columns",
+                       table_.columns()[c]));
+  }
+}
+
+void table_split::warn(const std::string& text) const {
+  warnings_.push_back(fmt::format("{}: {}", table_.path(), text));
+}
+
+std::string_view table_split::value(size_t row, size_t column) const {
+  auto text = table_.field(row, column);
+  return is_among(options_.missing_values, text) ? "" : text;
+}
+
+std::optional<double> table_split::parse_real(std::string_view text) const {
+  if (options_.decimal == ".")
+    return parse_field<double>(text);
+  if (text.find('.') != std::string_view::npos)
+    return std::nullopt; // May be a thousands separator.
+  std::string copy{text};
+  std::ranges::replace(copy, ',', '.');
+  return parse_field<double>(copy);
+}
+
+double table_split::number(size_t row, size_t column) const {
+  auto text = value(row, column);
+  auto x = parse_real(text);
+  if (x && std::isfinite(*x))
+    return *x;
+  if (text == "True" || text == "TRUE" || text == "true")
+    return 1;
+  if (text == "False" || text == "FALSE" || text == "false")
+    return 0;
+  auto hint = x                  ? "data.missing_values"
+              : column == label_ ? "data.label and data.decimal"
+                                 : "data.categorical, data.drop_columns, "
+                                   "data.missing_values and data.decimal";
+  table_.fail(row, column,
+              fmt::format("expected a {}number, found '{}'; see {}",
+                          x ? "finite " : "", text, hint));
+}
+
+int64_t table_split::integer_label(size_t row) const {
+  if (auto exact = parse_field<int64_t>(value(row, label_)))
+    return *exact;
+  auto x = number(row, label_);
+  if (!is_exact_integer(x))
+    table_.fail(row, label_,
+                fmt::format("expected a class, found {}; for regression set "
+                            "data.regression = true",
+                            value(row, label_)));
+  return static_cast<int64_t>(x);
+}
+
+bool table_split::is_categorical(size_t column) const {
+  return is_among(options_.categorical, table_.columns()[column]);
+}
+
+bool table_split::has_numeric_labels() const {
+  auto is_numeric
+    = [&](size_t row) { return parse_real(value(row, label_)).has_value(); };
+  auto text = std::ranges::find_if_not(rows_, is_numeric);
+  if (text != rows_.end() && std::ranges::any_of(rows_, is_numeric))
+    warn(fmt::format("labels mix numbers and text ({:?} on line {}); each "
+                     "spelling is a class",
+                     value(*text, label_), table_.line(*text)));
+  return text == rows_.end();
+}
+
+labeled_samples table_split::read_labels(bool as_integers) const {
+  labeled_samples result;
+  for (auto row : rows_) {
+    if (options_.regression)
+      result.targets.push_back(number(row, label_));
+    else if (as_integers)
+      result.labels.push_back(std::to_string(integer_label(row)));
+    else
+      result.labels.emplace_back(value(row, label_));
+  }
+  return result;
+}
+
+double table_split::fill_value(size_t column,
+                               const std::vector<int64_t>& samples) const {
+  std::vector<double> xs;
+  for (auto i : samples)
+    if (auto row = rows_[static_cast<size_t>(i)]; !value(row, column).empty())
+      xs.push_back(number(row, column));
+  if (xs.empty())
+    throw data_error(
+      fmt::format("{}: column '{}' has no values in the training "
+                  "split; add it to data.drop_columns",
+                  table_.path(), table_.columns()[column]));
+  if (options_.missing != "median")
+    return summarize_values(xs).statistics.mean;
+  std::ranges::sort(xs);
+  return std::midpoint(xs[(xs.size() - 1) / 2], xs[xs.size() / 2]);
+}
+
+std::vector<column_encoding>
+table_split::fit(const std::vector<int64_t>& samples) const {
+  std::vector<column_encoding> result;
+  for (auto c : features_) {
+    auto& x = result.emplace_back(column_encoding{table_.columns()[c]});
+    if (!is_categorical(c)) {
+      x.fill = fill_value(c, samples);
+      continue;
+    }
+    std::set<std::string> seen;
+    for (auto i : samples)
+      seen.emplace(value(rows_[static_cast<size_t>(i)], c));
+    if (seen.size() > one_hot_cells_max / rows_.size())
+      throw input_error(fmt::format("data.categorical: '{}' has too many "
+                                    "categories ({}) for one-hot encoding",
+                                    x.name, seen.size()));
+    x.categories.assign(seen.begin(), seen.end());
+  }
+  return result;
+}
+
+bool table_split::fits(const std::vector<column_encoding>& columns) const {
+  return columns.size() == features_.size()
+         && std::ranges::all_of(features_, [&](size_t c) {
+              auto x = std::ranges::find(columns, table_.columns()[c],
+                                         &column_encoding::name);
+              return x != columns.end()
+                     && x->categories.empty() != is_categorical(c);
+            });
+}
+
+void table_split::encode_numeric(const column_encoding& x, double* out,
+                                 size_t stride) const {
+  auto c = table_.column(x.name);
+  size_t imputed = 0;
+  for (size_t i = 0; i < rows_.size(); ++i) {
+    auto is_missing = value(rows_[i], c).empty();
+    out[i * stride] = is_missing ? x.fill : number(rows_[i], c);
+    imputed += is_missing;
+  }
+  if (imputed > 0)
+    warn(fmt::format("column {:?}: imputed {} of {} values as {:g}", x.name,
+                     imputed, rows_.size(), x.fill));
+}
+
+void table_split::encode_one_hot(const column_encoding& x, double* out,
+                                 size_t stride) const {
+  auto c = table_.column(x.name);
+  std::map<std::string_view, size_t> index;
+  for (size_t k = 0; k < x.categories.size(); ++k)
+    index.emplace(x.categories[k], k);
+  std::set<std::string> unseen;
+  for (size_t i = 0; i < rows_.size(); ++i) {
+    auto category = value(rows_[i], c);
+    if (auto found = index.find(category); found != index.end())
+      out[i * stride + found->second] = 1;
+    else
+      unseen.emplace(category);
+  }
+  if (!unseen.empty())
+    warn(fmt::format("column {:?}: categories not seen in training are encoded "
+                     "as all zeros: {}",
+                     x.name, name_list({unseen.begin(), unseen.end()})));
+}
+
+std::shared_ptr<const sample_source>
+table_split::encode(const std::vector<column_encoding>& columns) const {
+  size_t width = 0;
+  for (const auto& x : columns)
+    width += feature_count(x);
+  auto matrix = std::make_shared<std::vector<double>>(rows_.size() * width);
+  auto out = matrix->data();
+  for (const auto& x : columns) {
+    if (x.categories.empty())
+      encode_numeric(x, out, width);
+    else
+      encode_one_hot(x, out, width);
+    out += feature_count(x);
+  }
+  file_array array{table_.path(),
+                   at::kDouble,
+                   {std::ssize(rows_), static_cast<int64_t>(width)},
+                   std::as_bytes(std::span{*matrix}),
+                   matrix};
+  return std::make_shared<array_samples>(std::move(array), false);
+}
+
+} // namespace caps

@@ -1,0 +1,14 @@
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// Lists names for a message: `"a", "b" and 7 more`, or `none`. Escapes control
+/// characters and invalid UTF-8.
+std::string name_list(const std::vector<std::string>& names,
+                      size_t shown_max = 5);
+
+} // namespace caps

@@ -1,0 +1,19 @@
+# Compares the data readers with Pillow, pandas and NumPy.
+add_executable(dump_dataset dump_dataset.cpp)
+target_link_libraries(dump_dataset PRIVATE caps::models nlohmann_json::nlohmann_json)
+
+# Debian's packages are installed for the system interpreter.
+set(CAPS_TEST_PYTHON /usr/bin/python3 CACHE FILEPATH "Python with NumPy, pandas and Pillow")
+
+foreach(name arrays images saved_metadata tables)
+  add_test(NAME data.${name} COMMAND ${CMAKE_COMMAND} -E env
+    DUMP_DATASET=$<TARGET_FILE:dump_dataset>
+    CAPS_RUNTIME=$<TARGET_FILE:caps_runtime_program>
+    ${CAPS_TEST_PYTHON} -B -m unittest ${name}_test
+    WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  caps_test_timeout(data.${name} 180)
+  set_tests_properties(data.${name} PROPERTIES LABELS "data;reference")
+endforeach()
+caps_set_test_environment(data.arrays data.saved_metadata data.tables)
+# This one needs the real OpenCV.
+set_tests_properties(data.images PROPERTIES ENVIRONMENT "${caps_test_environment}")
