@@ -53,14 +53,15 @@ gradient_work::gradient_work(
   : environment_(std::move(environment)), id_(id),
     time_stream_(environment_->seed, id, "compute time"),
     dropout_stream_(environment_->seed, id, "dropout") {
+  if (const auto& shared = environment_->shared)
+    members_.assign(shared->living.begin(), shared->living.end());
   if (role == node_role::parameter_server)
     return;
   sampler_.emplace(std::move(shard), environment_->sampling,
                    shuffle_stream(environment_->seed, id));
   if (!environment_->shared)
     return;
-  const auto& living = environment_->shared->living;
-  walk first{0, {living.begin(), living.end()}};
+  walk first{0, members_};
   if (!inherited(first).empty())
     begin(std::move(first));
   else
@@ -69,14 +70,24 @@ gradient_work::gradient_work(
 
 std::optional<size_t>
 gradient_work::inherit(int64_t view, const std::vector<node_id>& living) {
-  if (!environment_->shared || !sampler_)
+  if (!environment_->shared)
     return std::nullopt;
-  walk next{view, {living.begin(), living.end()}};
+  members_.assign(living.begin(), living.end());
+  if (!sampler_)
+    return std::nullopt;
+  walk next{view, members_};
   auto samples = inherited(next);
   if (samples == inherited(next_walk_.value_or(walk_)))
     return std::nullopt;
   next_walk_ = std::move(next);
   return samples.size();
+}
+
+std::vector<int64_t> gradient_work::shard_weights() const {
+  const auto& sizes = environment_->shard_sizes;
+  return caps::shard_weights(
+    *environment_,
+    environment_->shared ? redistributed_sizes(sizes, members_) : sizes);
 }
 
 std::vector<int64_t> gradient_work::inherited(const walk& x) const {

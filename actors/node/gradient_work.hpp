@@ -63,6 +63,9 @@ public:
   std::optional<size_t> inherit(int64_t view,
                                 const std::vector<node_id>& living);
 
+  /// Implements `node_context::shard_weights`.
+  std::vector<int64_t> shard_weights() const;
+
   /// Computes the gradient of the next mini-batch at the current parameters.
   /// `self` gets `computed` in answer. One computation at a time.
   gradient_job& start(caf::event_based_actor* self,
@@ -119,6 +122,8 @@ private:
   node_id id_;
   /// Absent at a parameter server.
   std::optional<sampler> sampler_;
+  /// Members of the current view; empty unless samples are redistributed.
+  std::vector<int64_t> members_;
   walk walk_;
   std::optional<walk> next_walk_;
   /// How many gradients were begun.

@@ -92,6 +92,9 @@ public:
   const std::vector<server_part>& servers() const noexcept override {
     return environment_->servers;
   }
+  std::vector<int64_t> shard_weights() const override {
+    return gradients_.shard_weights();
+  }
   const std::vector<neighbour>& in_neighbours() const noexcept override {
     return own_.in_neighbours;
   }

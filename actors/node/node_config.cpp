@@ -12,4 +12,13 @@ node_config complete(node_config own, const node_environment& environment) {
   return own;
 }
 
+std::vector<int64_t> shard_weights(const node_environment& environment,
+                                   std::vector<int64_t> sizes) {
+  auto batch_size = environment.sampling.batch_size;
+  if (environment.model->sums_loss())
+    for (auto& size : sizes)
+      size = batch_size == 0 ? 1 : (size + batch_size - 1) / batch_size;
+  return sizes;
+}
+
 } // namespace caps

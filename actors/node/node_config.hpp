@@ -56,6 +56,9 @@ struct node_environment {
   augmentation change;
   int64_t epochs = 0;
   sampler_options sampling;
+  /// Samples that each worker or peer trains on before any redistribution,
+  /// indexed by node id.
+  std::vector<int64_t> shard_sizes;
   /// Null: nobody trains on the samples of nodes that are gone.
   std::shared_ptr<const shared_data> shared;
   /// Steps of one epoch: those of the largest shard, so that all nodes make
@@ -119,5 +122,11 @@ struct node_config {
 
 /// Fills in what a node has in common with all others.
 node_config complete(node_config own, const node_environment& environment);
+
+/// Converts shard sizes to gradient weights under which all samples count
+/// equally. These are the sizes themselves if the loss is a mean over the
+/// batch, and the numbers of batches if it is a sum.
+std::vector<int64_t> shard_weights(const node_environment& environment,
+                                   std::vector<int64_t> sizes);
 
 } // namespace caps

@@ -81,6 +81,11 @@ public:
   /// make up the parameters. Empty between peers.
   virtual const std::vector<server_part>& servers() const noexcept = 0;
 
+  /// Unnormalized weights of the workers' or peers' gradients under which all
+  /// training samples count equally, indexed by node id. Accounts for samples
+  /// redistributed from absent nodes in the current view.
+  virtual std::vector<int64_t> shard_weights() const = 0;
+
   /// The nodes whose messages reach this one, by ascending id.
   virtual const std::vector<neighbour>& in_neighbours() const noexcept = 0;
 

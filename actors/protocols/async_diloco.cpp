@@ -111,7 +111,7 @@ private:
     auto steps = std::min(x.stamp.step - own.step, options_.local_steps);
     if (auto time = to_seconds(context().now() - own.since); time > 0)
       own.speed = static_cast<double>(steps) / time;
-    if (!update(values, 1, steps)) {
+    if (!update(weighted(from, values), 1, steps)) {
       for (auto& each : paces_)
         each.waits = false; // all have been told
       return;

@@ -83,7 +83,7 @@ private:
     auto staleness = context().step() - static_cast<int64_t>(x.stamp.version);
     ++own.staleness[staleness];
     ++own.ahead[x.stamp.step - std::min(slowest(), x.stamp.step)];
-    if (!apply(own, x, staleness, values))
+    if (!apply(from, x, staleness, values))
       return;
     from.done = x.stamp.step + 1 >= steps_of_worker();
     own.held = true;
@@ -109,10 +109,10 @@ private:
     return accounts_[static_cast<size_t>(&x - clients().data())];
   }
 
-  bool apply(const account& from, const gradient& x, int64_t staleness,
+  bool apply(const client& from, const gradient& x, int64_t staleness,
              const at::Tensor& values) {
     auto slow_down = options_.staleness_rate == "inverse" && staleness > 1;
-    return update(compensated(from, x, values),
+    return update(weighted(from, compensated(account_of(from), x, values)),
                   slow_down ? 1 / static_cast<double>(staleness) : 1);
   }
 

@@ -10,7 +10,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <string>
 #include <utility>
+#include <vector>
 
 namespace caps {
 
@@ -32,11 +35,19 @@ struct easgd_options {
   }
 };
 
+/// Scales the center's step toward `worker`. At most 1, so that the center
+/// cannot overshoot at any valid moving rate.
+double center_scale(const std::vector<int64_t>& weights, node_id worker) {
+  return static_cast<double>(weights[static_cast<size_t>(worker)])
+         / static_cast<double>(std::ranges::max(weights));
+}
+
 class easgd_worker final : public local_worker {
 public:
   easgd_worker(node_context& node, const easgd_options& options)
     : local_worker(node, options.serving, options.local_steps),
-      alpha_(options.alpha(node.nodes())) {}
+      alpha_(options.alpha(node.nodes())),
+      weighting_(options.serving.weighting) {}
 
   bool visit_state(state_visitor& visitor) override {
     local_worker::visit_state(visitor);
@@ -58,8 +69,13 @@ private:
     if (!own_.defined())
       return;
     auto& all = context().parameters();
+    // The center has closed scale * alpha of the gap. This rate still moves the
+    // worker by alpha of the original gap.
+    auto scale = center_scale(aggregation_weights(context(), weighting_),
+                              context().id());
+    auto rate = alpha_ / (1 + alpha_ * (1 - scale));
     all.weights().renew([&](const at::Tensor& next) {
-      elastic_pull(own_, all.weights().read(), alpha_, next);
+      elastic_pull(own_, all.weights().read(), rate, next);
       context().optimizer().step(next, gradient_, next);
     });
     own_.reset();
@@ -67,6 +83,7 @@ private:
   }
 
   double alpha_;
+  std::string weighting_;
   /// Parameters and gradient while the center is asked; else undefined.
   at::Tensor own_;
   at::Tensor gradient_;
@@ -85,8 +102,9 @@ private:
     gap.renew([&](const at::Tensor& next) {
       difference(context().parameters().weights().read(), values, next);
     });
+    auto scale = center_scale(client_weights(), from.from.id());
     // A server that has lost its memory knows no step before this round.
-    if (!update(gap.read(), 1, std::min(from.steps, local_steps_)))
+    if (!update(gap.read(), scale, std::min(from.steps, local_steps_)))
       return;
     from.done = x.stamp.step + 1 >= steps_of_worker();
     answer(from);

@@ -12,6 +12,9 @@ namespace caps {
 ///
 ///     d = alpha (x - center),  center = center + d,  x = x - d - lr g(x)
 ///
+/// With sample weighting the center moves by d n_i / max_j n_j instead, where
+/// n_i is the shard size of the worker.
+///
 /// With momentum in the workers' optimizer it is EAMSGD. What is measured is
 /// the center.
 ///

@@ -39,7 +39,8 @@ parameter_server::parameter_server(node_context& context,
                                    const serving_options& options)
   : context_(context),
     sums_gradients_(options.reduction.recipe().sums_gradients()),
-    shared_steps_(options.shared_steps), min_workers_(options.min_workers) {
+    shared_steps_(options.shared_steps), min_workers_(options.min_workers),
+    weighting_(options.weighting) {
   for (auto id : all_workers(context)) {
     auto& added = clients_.emplace_back(id);
     // One that is to join later is heard for the first time then.
@@ -296,18 +297,34 @@ at::Tensor parameter_server::as_known_to(const client& x) {
                      : context_.parameters().weights().read();
 }
 
+at::Tensor parameter_server::weighted(const client& from,
+                                      const at::Tensor& gradient) const {
+  auto weights = client_weights();
+  auto weight_of = [&](const client& x) {
+    return static_cast<double>(weights[static_cast<size_t>(x.from.id())]);
+  };
+  double total = 0;
+  double live = 0;
+  for (const auto& x : clients_)
+    if (!x.lost) {
+      total += weight_of(x);
+      ++live;
+    }
+  auto scale = weight_of(from) * live / total;
+  return scale == 1 ? gradient : gradient.mul(scale);
+}
+
 bool parameter_server::update(const at::Tensor& gradient, double rate_factor,
                               int64_t steps) {
   auto& own = context_.parameters();
   caps::update(rule(), own.weights(), gradient, rate_factor);
   last_gradient_ = gradient;
   // Statistics of normalization layers belong to no gradient: the server's are
-  // the mean of the workers' newest.
+  // the weighted mean of the live workers' newest.
   std::vector<at::Tensor> newest;
   for (const auto& x : clients_)
-    if (!x.lost)
-      newest.push_back(x.buffers);
-  average_known(std::move(newest), own.buffers());
+    newest.push_back(x.lost ? at::Tensor{} : x.buffers);
+  average_known(newest, client_weights(), own.buffers());
   for (int64_t i = 0; i < steps; ++i)
     if (!context_.finish_step()) {
       tell_that_it_is_over();

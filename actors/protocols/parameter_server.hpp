@@ -88,6 +88,17 @@ protected:
   /// `compress_pulls` parts of them are older. Nobody writes to them.
   at::Tensor as_known_to(const client& x);
 
+  /// Unnormalized aggregation weights, in the order of `clients`.
+  std::vector<int64_t> client_weights() const {
+    return aggregation_weights(context_, weighting_);
+  }
+
+  /// Scales a gradient that is applied on its own by its sender's weight over
+  /// the mean weight of the live workers. Scaling the learning rate instead
+  /// would also scale the other workers' contributions to the momentum.
+  /// @pre `from` is not lost
+  at::Tensor weighted(const client& from, const at::Tensor& gradient) const;
+
   /// Makes a new version of the parameters with `gradient`, at `rate_factor`
   /// times the learning rate. Returns false if it was the last of the run and
   /// all workers have been told so.
@@ -139,6 +150,7 @@ private:
   bool sums_gradients_;
   bool shared_steps_;
   int64_t min_workers_;
+  std::string weighting_;
   bool over_ = false;
   std::vector<client> clients_;
   /// Of the last update, for its norm.

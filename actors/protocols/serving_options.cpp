@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <string>
 
 namespace caps {
@@ -17,6 +18,9 @@ void serving_options::describe(option_visitor& visitor) {
   visitor.integer("min_workers", min_workers, at_least(0),
                   "the run goes on without lost workers as long as that many "
                   "are left; 0: all must stay");
+  visitor.choice("weighting", weighting, {"samples", "uniform"},
+                 "weight of a worker at the servers: proportional to its "
+                 "number of training samples, or equal for all workers");
   if (asynchronous)
     visitor.boolean("shared_steps", shared_steps,
                     "the steps of all workers belong to all, and faster ones "
@@ -29,7 +33,8 @@ void serving_options::describe(option_visitor& visitor) {
                   "what servers send is made smaller as well, not only what "
                   "workers send");
   if (servers == 0)
-    for (auto key : {"min_workers", "compressor", "compress_pulls"})
+    for (auto key :
+         {"min_workers", "weighting", "compressor", "compress_pulls"})
       visitor.contradicts(key, "there are no servers");
 }
 
@@ -50,6 +55,14 @@ void check(const serving_options& options, const node_setting& node,
   if (options.reduce_pulls && options.reduction.none())
     throw input_error(
       fmt::format("{}: compress_pulls needs a compressor", protocol));
+}
+
+std::vector<int64_t> aggregation_weights(const node_context& node,
+                                         std::string_view weighting) {
+  auto result = node.shard_weights();
+  if (weighting == "uniform")
+    std::ranges::fill(result, 1);
+  return result;
 }
 
 used_settings used_with_servers() {

@@ -5,7 +5,9 @@
 
 #include <cstdint>
 #include <limits>
+#include <string>
 #include <string_view>
+#include <vector>
 
 namespace caps {
 
@@ -31,6 +33,8 @@ struct serving_options {
   /// Of asynchronous ones: whether faster workers make updates in place of
   /// slower ones.
   bool shared_steps = false;
+  /// Aggregation weights of the workers: "samples" or "uniform".
+  std::string weighting = "samples";
 
   void describe(option_visitor& visitor);
 
@@ -44,6 +48,11 @@ struct serving_options {
 /// has settings that only make sense between peers.
 void check(const serving_options& options, const node_setting& node,
            std::string_view protocol);
+
+/// Unnormalized aggregation weights, indexed by worker id: the shard weights
+/// (McMahan et al. 2017), or all ones if `weighting` is "uniform".
+std::vector<int64_t> aggregation_weights(const node_context& node,
+                                         std::string_view weighting);
 
 /// What all protocols with parameter servers make use of: such a run has a
 /// graph, messages and a start of its own.

@@ -57,7 +57,7 @@ void sync_server::proceed() {
   if (come < needed())
     return;
   auto& mean = context().parameters().gradient();
-  average_known(round_, mean);
+  average_known(round_, client_weights(), mean);
   if (!update(mean.read(), 1, steps_of_update()))
     return;
   for (size_t i = 0; i < round_.size(); ++i)

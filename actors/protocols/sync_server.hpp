@@ -4,8 +4,8 @@
 
 namespace caps {
 
-/// The server of protocols in which an update takes the mean of what all
-/// workers sent, or of the first of them: with `backup_workers` = b of n
+/// The server of protocols in which an update takes the weighted mean of what
+/// all workers sent, or of the first of them: with `backup_workers` = b of n
 /// workers the first n - b make the update, and what comes later is of an older
 /// version then and dropped.
 class sync_server : public parameter_server {

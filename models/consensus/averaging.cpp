@@ -92,13 +92,20 @@ void average_masses(const at::Tensor& weights, double mass,
   average_fresh(weights, received, fresh, shares, next);
 }
 
-void average_known(std::vector<at::Tensor> vectors, flat_buffer& mean) {
-  std::erase_if(vectors, [](const at::Tensor& x) { return !x.defined(); });
-  if (vectors.empty())
+void average_known(std::span<const at::Tensor> vectors,
+                   std::span<const int64_t> weights, flat_buffer& mean) {
+  std::vector<linear_term> terms;
+  double total = 0;
+  for (size_t i = 0; i < vectors.size(); ++i)
+    if (vectors[i].defined()) {
+      terms.push_back({static_cast<double>(weights[i]), vectors[i]});
+      total += terms.back().factor;
+    }
+  if (terms.empty())
     return;
-  mean.renew([&](const at::Tensor& next) {
-    average_uniformly(vectors.front(), std::span{vectors}.subspan(1), next);
-  });
+  for (auto& term : terms)
+    term.factor /= total;
+  mean.renew([&](const at::Tensor& next) { linear_sum(next, terms); });
 }
 
 } // namespace caps

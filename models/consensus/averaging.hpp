@@ -4,6 +4,7 @@
 
 #include <ATen/core/Tensor.h>
 
+#include <cstdint>
 #include <span>
 #include <vector>
 
@@ -39,7 +40,8 @@ void average_uniformly(const at::Tensor& weights,
 
 /// Those of what belongs to neighbours that are fresh, in their order.
 template <class T>
-std::vector<T> fresh_of(std::span<const T> all, const std::vector<bool>& fresh) {
+std::vector<T> fresh_of(std::span<const T> all,
+                        const std::vector<bool>& fresh) {
   std::vector<T> result;
   for (size_t j = 0; j < all.size(); ++j)
     if (fresh[j])
@@ -64,8 +66,12 @@ void average_masses(const at::Tensor& weights, double mass,
                     const std::vector<bool>& fresh,
                     std::span<const double> masses, const at::Tensor& next);
 
-/// Makes the mean of those vectors that are defined the next version of `mean`;
-/// without any it stays.
-void average_known(std::vector<at::Tensor> vectors, flat_buffer& mean);
+/// Makes the weighted mean of the defined `vectors` the next version of `mean`,
+/// or leaves `mean` unchanged if none is defined. Equal weights give the same
+/// bits as `average_uniformly`.
+/// @param vectors each undefined, or of the shape and dtype of `mean`
+/// @param weights one positive count per vector; normalized here
+void average_known(std::span<const at::Tensor> vectors,
+                   std::span<const int64_t> weights, flat_buffer& mean);
 
 } // namespace caps

@@ -1,6 +1,8 @@
 #include "models/data/orphans.hpp"
 
 #include <algorithm>
+#include <iterator>
+#include <numeric>
 
 namespace caps {
 
@@ -25,6 +27,20 @@ std::vector<int64_t> inherited_samples(const shards& all,
         result.push_back(sample);
   }
   return result;
+}
+
+std::vector<int64_t> redistributed_sizes(std::vector<int64_t> sizes,
+                                         std::span<const int64_t> living) {
+  std::span heirs{living.begin(),
+                  std::ranges::lower_bound(living, std::ssize(sizes))};
+  auto orphans = std::reduce(sizes.begin(), sizes.end());
+  for (auto id : heirs)
+    orphans -= sizes[static_cast<size_t>(id)];
+  auto count = std::ssize(heirs);
+  for (int64_t rank = 0; auto id : heirs)
+    sizes[static_cast<size_t>(id)]
+      += orphans / count + (rank++ < orphans % count ? 1 : 0);
+  return sizes;
 }
 
 } // namespace caps

@@ -21,4 +21,10 @@ std::vector<int64_t> inherited_samples(const shards& all,
                                        std::span<const int64_t> living,
                                        int64_t heir);
 
+/// Adds the number of `inherited_samples` to the shard size of each node.
+/// @param sizes shard sizes, indexed by node id
+/// @param living as for `inherited_samples`
+std::vector<int64_t> redistributed_sizes(std::vector<int64_t> sizes,
+                                         std::span<const int64_t> living);
+
 } // namespace caps

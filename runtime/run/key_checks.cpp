@@ -209,6 +209,12 @@ std::vector<std::string> find_idle_keys(const run_plan& plan,
     largest = std::max(largest, static_cast<int64_t>(shard.size()));
   idle("data.train_length", x.train_length >= largest,
        fmt::format("the largest shard has {} samples", largest));
+  auto weights
+    = shard_weights(*plan.environment, plan.environment->shard_sizes);
+  idle("protocol.weighting",
+       !peers && !plan.environment->shared
+         && std::ranges::min(weights) == std::ranges::max(weights),
+       "all shards already have the same weight");
   idle("data.path", !x.data.recipe()->reads_files(), "the data is generated");
   if (plan.data.test)
     idle("evaluation.test_length", x.test_length >= plan.data.test->size(),

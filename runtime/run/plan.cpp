@@ -302,6 +302,9 @@ std::shared_ptr<node_environment> make_environment(const run_plan& plan,
        .merge_single_sample = plan.model->layout().buffer_numel() > 0};
   result->steps_per_epoch
     = steps_per_epoch(plan.shard_of_node, result->sampling);
+  for (const auto& shard : plan.shard_of_node)
+    result->shard_sizes.push_back(
+      sampler{shard, result->sampling, random_stream{0}}.samples_per_epoch());
   result->snapshot_every = x.evaluation_every;
   result->report_every = x.rounds_every;
   result->optimizer = x.optimizer.recipe();

@@ -34,6 +34,16 @@ TEST_CASE("nobody inherits while all live, nor who does not", "[orphans]") {
   CHECK(inherited({}, 1).empty());
 }
 
+TEST_CASE("redistributed sizes count the inherited samples", "[orphans]") {
+  auto living
+    = GENERATE(samples{0, 2, 4, 5}, samples{0, 1, 2, 3, 4}, samples{5});
+  auto sizes = caps::redistributed_sizes({2, 3, 1, 4, 1}, living);
+  for (size_t i = 0; i < five.size(); ++i)
+    CHECK(sizes[i]
+          == std::ssize(five[i])
+               + std::ssize(inherited(living, static_cast<int64_t>(i))));
+}
+
 TEST_CASE("servers neither leave nor inherit samples", "[orphans]") {
   CHECK(inherited({0, 2, 3, 4, 5, 6}, 4) == inherited({0, 2, 3, 4}, 4));
   CHECK(inherited({0, 2, 5, 6}, 5).empty());

@@ -284,7 +284,7 @@ private:
     for (const auto& w : weights)
       difference(x.of(theta_), x.of(w),
                  ways.emplace_back(at::empty_like(x.of(w))));
-    average_known(ways, mean);
+    average_known(ways, std::vector<int64_t>(ways.size(), 1), mean);
     x.outer.step(x.of(theta_), mean.read(), x.of(theta_));
     x.back_at = std::min(made + x_.hyper.overlap, last_);
     x.turn += x_.hyper.local_steps;
