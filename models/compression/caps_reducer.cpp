@@ -17,6 +17,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <utility>
 
 namespace caps {
 
@@ -69,6 +70,21 @@ public:
     return select(now, before, options_.arrives());
   }
 
+  /// The same, with `now` rounded as `how` specifies.
+  std::vector<bool> select(const at::Tensor& now, const at::Tensor& before,
+                           arrival how) {
+    auto digits = options_.digits();
+    auto unchanged = samples_.empty()
+                       ? unchanged_percent(now, before, parts_, digits, how)
+                       : unchanged_percent(now, before, samples_, digits, how);
+    if (options_.detection == "history") {
+      if (!changes_.defined())
+        changes_ = at::zeros({numel_}, now.options().dtype(at::kInt));
+      count_changes(now, before, digits, changes_, how);
+    }
+    return regions_to_send(unchanged, threshold_);
+  }
+
   /// By what a step with all that is `unsent` and a new gradient, which it
   /// adds to it, would change.
   std::vector<bool> select(const at::Tensor& unsent, const unsent_step& step) {
@@ -96,20 +112,6 @@ public:
   }
 
 private:
-  std::vector<bool> select(const at::Tensor& now, const at::Tensor& before,
-                           arrival how) {
-    auto digits = options_.digits();
-    auto unchanged = samples_.empty()
-                       ? unchanged_percent(now, before, parts_, digits, how)
-                       : unchanged_percent(now, before, samples_, digits, how);
-    if (options_.detection == "history") {
-      if (!changes_.defined())
-        changes_ = at::zeros({numel_}, now.options().dtype(at::kInt));
-      count_changes(now, before, digits, changes_, how);
-    }
-    return regions_to_send(unchanged, threshold_);
-  }
-
   void adjust() {
     const auto& how = options_.threshold;
     metrics_.push_back(metric_sum_ / static_cast<double>(how.scheduling_freq));
@@ -183,15 +185,25 @@ public:
 private:
   compressed_vector compress_gradient(const gradient_to_send& x,
                                       random_stream&) override {
+    if (!residual_)
+      return drop_frozen(x);
     if (!unsent_.defined())
       unsent_ = at::zeros_like(x.values);
-    else if (!residual_)
-      unsent_.zero_();
     auto sent = counted(
       selector_.select(unsent_, {x.values, x.weights, x.learning_rate}));
     auto result = pack(unsent_, sent, format_);
     add_decompressed(result, -1, unsent_);
     return result;
+  }
+
+  /// The rule of CaPS-Learn. It compares parameters after the backward pass, so
+  /// a decision applies to the next gradient.
+  compressed_vector drop_frozen(const gradient_to_send& x) {
+    auto active = previous_.defined()
+                    ? selector_.select(copy_, previous_, arrival::exact)
+                    : std::vector<bool>(selector_.parts().size(), true);
+    previous_ = std::exchange(copy_, at::clone(x.weights));
+    return pack(x.values, counted(active), format_);
   }
 
   compressed_vector compress_parameters(const at::Tensor& weights,
@@ -251,8 +263,9 @@ private:
   std::vector<layer> layers_;
   /// Of gradients: what is to be sent.
   at::Tensor unsent_;
-  /// Of parameters: the receiver's copy, and those of the last step.
+  /// The receiver's parameters as of the last message.
   at::Tensor copy_;
+  /// Without a residual: the baseline of the next comparison.
   at::Tensor previous_;
 };
 

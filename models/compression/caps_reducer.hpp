@@ -20,7 +20,9 @@ namespace caps {
 /// rest stays unsent; parameters are compared as they would arrive.
 ///
 /// With `residual` = false as published: parameters are compared with those of
-/// the step before, and the gradients of parts left out are dropped.
+/// the step before, and the next gradient of an unchanged part is dropped. The
+/// optimizer still steps that part with a zero gradient, so only momentum or
+/// weight decay can unfreeze it.
 ///
 /// `detection` looks at all elements, at a random sample drawn once, or at
 /// those that changed most often so far (drawn anew whenever the threshold may

@@ -94,11 +94,9 @@ TEST_CASE("ranges survive packing", "[reducer]") {
 TEST_CASE("caps skips the parts of a gradient that the rule says",
           "[reducer]") {
   auto block = GENERATE(0, 64);
-  auto residual = GENERATE(true, false);
   auto parts = caps::change_regions(layout(), block);
   caps::random_stream stream{8};
-  auto sender = make(
-    "caps", fixed(3, 60, {{"block", int64_t{block}}, {"residual", residual}}));
+  auto sender = make("caps", fixed(3, 60, {{"block", int64_t{block}}}));
   auto weights = normal_vector(1, stream);
   auto unsent = at::zeros_like(weights);
   int skipped = 0, sent_parts = 0;
@@ -106,7 +104,7 @@ TEST_CASE("caps skips the parts of a gradient that the rule says",
     // Every third of the elements moves in every third step.
     auto gradient = normal_vector(0.02, stream);
     gradient.narrow(0, 1020, 300).mul_(step % 3 == 0 ? 1 : 0.01);
-    unsent = residual ? unsent + gradient : gradient.clone();
+    unsent = unsent + gradient;
     auto after = weights - 0.05 * unsent;
     auto sent = caps::regions_to_send(
       caps::unchanged_percent(after, weights, parts, 3), 60);
@@ -233,18 +231,24 @@ TEST_CASE("what 16 bits cannot hold is sent in full", "[reducer]") {
     gradient));
 }
 
-TEST_CASE("without a residual caps drops gradients", "[reducer]") {
+TEST_CASE("without a residual caps freezes layers as CaPS-Learn does",
+          "[reducer]") {
   caps::random_stream stream{8};
-  auto sender = make("caps", fixed(2, 50, {{"residual", false}}));
+  auto sender = make("caps", fixed(-1, 10, {{"residual", false}}));
   auto weights = normal_vector(1, stream);
-  auto gradient = normal_vector(1, stream);
-  for (int step = 0; step < 3; ++step)
-    CHECK(largest(decompressed(
-            sender->reduce_gradient({gradient, weights, 1e-6}, stream)))
-          == 0);
-  CHECK(at::equal(
-    decompressed(sender->reduce_gradient({gradient, weights, 1e3}, stream)),
-    gradient));
+  // Too small to change a weight: only the parameters decide.
+  auto gradient = normal_vector(1e-30, stream);
+  auto without_a = gradient.clone();
+  without_a.narrow(0, 0, 1000).zero_();
+  auto step = [&](int64_t unchanged) {
+    weights.slice(0, unchanged).add_(1);
+    return decompressed(
+      sender->reduce_gradient({gradient, weights, 1}, stream));
+  };
+  CHECK(at::equal(step(0), gradient));
+  CHECK(at::equal(step(100), gradient)); // Freezes layer a for the next step.
+  CHECK(at::equal(step(99), without_a)); // Unfreezes it.
+  CHECK(at::equal(step(0), gradient));
 }
 
 TEST_CASE("receivers hold the copy their sender thinks they hold",
