@@ -37,12 +37,18 @@ def load(folder):
     return ((train[0] - mean) / std, train[1]), ((test[0] - mean) / std, test[1])
 
 
-def lenet5():
+def lenet5(channels=1, padding=2):
     return nn.Sequential(
-        nn.Conv2d(1, 6, 5, padding=2), nn.ReLU(), nn.MaxPool2d(2),
+        nn.Conv2d(channels, 6, 5, padding=padding), nn.ReLU(), nn.MaxPool2d(2),
         nn.Conv2d(6, 16, 5), nn.ReLU(), nn.MaxPool2d(2), nn.Flatten(),
         nn.Linear(400, 120), nn.ReLU(), nn.Linear(120, 84), nn.ReLU(),
         nn.Linear(84, 10))
+
+
+@torch.no_grad()
+def accuracy(model, test):
+    logits = torch.cat([model(x) for x in test[0].split(1000)])
+    return (logits.argmax(1) == test[1]).float().mean().item()
 
 
 def train(seed, data, test):
@@ -60,12 +66,9 @@ def train(seed, data, test):
             loss.backward()
             optimizer.step()
             total += loss.item()
-        with torch.no_grad():
-            scores = torch.cat([net(x) for x in test[0].split(1000)])
-        accuracy = (scores.argmax(1) == test[1]).float().mean().item()
-        curve.append((total / (len(order) // BATCH), accuracy))
+        curve.append((total / (len(order) // BATCH), accuracy(net, test)))
         print(f"seed {seed}: {len(curve)}/{EPOCHS} loss {curve[-1][0]:.4f} "
-              f"accuracy {accuracy:.4f}", file=sys.stderr)
+              f"accuracy {curve[-1][1]:.4f}", file=sys.stderr)
     return curve
 
 
