@@ -1,5 +1,7 @@
 #include "actors/node/node_config.hpp"
 
+#include <algorithm>
+
 namespace caps {
 
 node_config complete(node_config own, const node_environment& environment) {
@@ -14,10 +16,17 @@ node_config complete(node_config own, const node_environment& environment) {
 
 std::vector<int64_t> shard_weights(const node_environment& environment,
                                    std::vector<int64_t> sizes) {
+  if (!environment.model->sums_loss())
+    return sizes;
   auto batch_size = environment.sampling.batch_size;
-  if (environment.model->sums_loss())
-    for (auto& size : sizes)
-      size = batch_size == 0 ? 1 : (size + batch_size - 1) / batch_size;
+  for (auto& size : sizes) {
+    if (batch_size == 0)
+      size = 1;
+    else if (environment.sampling.drop_last)
+      size = std::max(size, batch_size); // In units of 1 / batch_size.
+    else
+      size = (size + batch_size - 1) / batch_size;
+  }
   return sizes;
 }
 

@@ -125,7 +125,7 @@ node_config complete(node_config own, const node_environment& environment);
 
 /// Converts shard sizes to gradient weights under which all samples count
 /// equally. These are the sizes themselves if the loss is a mean over the
-/// batch, and the numbers of batches if it is a sum.
+/// batch, and proportional to size over mean batch size if it is a sum.
 std::vector<int64_t> shard_weights(const node_environment& environment,
                                    std::vector<int64_t> sizes);
 
