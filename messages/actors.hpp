@@ -1,6 +1,7 @@
 #pragma once
 
 #include "messages/compressed.hpp"
+#include "messages/exchange.hpp"
 #include "messages/membership.hpp"
 #include "messages/pairing.hpp"
 #include "messages/run_control.hpp"
@@ -38,6 +39,10 @@ using peer_actor = caf::typed_actor<
   caf::reacts_to<compressed_difference>,
   // Takes what a neighbour's, or a server's, parameters changed.
   caf::reacts_to<partial_parameters>,
+  // Replies to a neighbor that initiates an exchange.
+  caf::reacts_to<exchange_request>,
+  // Stops waiting for a responder.
+  caf::reacts_to<exchange_reply>, caf::reacts_to<exchange_closed>,
   // Averages with a neighbour that asks for it.
   caf::reacts_to<pair_request>,
   // Takes the mean, or hears that there is none.

@@ -218,7 +218,6 @@ caps_floor(runtime
     scenario/reader.cpp
     scenario/scenario.cpp
     scenario/toml_file.cpp
-    scenario/toml_place.cpp
     scenario/writer.cpp
     storm/fault_draw.cpp
     storm/storm.cpp

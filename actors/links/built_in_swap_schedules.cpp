@@ -7,9 +7,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <mutex>
 #include <numeric>
+#include <set>
 #include <span>
 #include <utility>
 
@@ -59,8 +61,14 @@ public:
 /// (the published edge-consensus-learning programs).
 class rounds final : public swap_schedule {
 public:
-  rounds(int64_t steps, std::map<edge, std::vector<int64_t>> positions)
-    : steps_(steps), positions_(std::move(positions)) {}
+  /// Triples of initiator, responder and step of the round.
+  using initiator_set = std::set<std::array<int64_t, 3>>;
+
+  /// @param initiators empty to let the ends of each edge alternate
+  rounds(int64_t steps, std::map<edge, std::vector<int64_t>> positions,
+         initiator_set initiators)
+    : steps_(steps), positions_(std::move(positions)),
+      initiators_(std::move(initiators)) {}
 
   bool due(int64_t step, node_id from, node_id to) const override {
     auto i = positions_.find(std::minmax(from, to));
@@ -68,11 +76,19 @@ public:
            && std::ranges::find(i->second, step % steps_) != i->second.end();
   }
 
+  bool initiates(int64_t step, node_id from, node_id to,
+                 node_id nodes) const override {
+    if (initiators_.empty())
+      return swap_schedule::initiates(step, from, to, nodes);
+    return initiators_.contains({from, to, step % steps_});
+  }
+
   int64_t round() const override { return steps_; }
 
 private:
   int64_t steps_;
   std::map<edge, std::vector<int64_t>> positions_;
+  initiator_set initiators_;
 };
 
 class rounds_recipe final : public swap_schedule_recipe {
@@ -81,7 +97,8 @@ public:
     visitor.integer("steps", steps_, at_least(1), "K, local steps of a round");
     visitor.integers("positions", positions_, at_least(0),
                      "three numbers per swap [i, j, c, ...]: the edge of i and "
-                     "j swaps after step c of every round; empty: the edges "
+                     "j swaps after step c of every round, initiated by i in "
+                     "async mode; empty: the edges "
                      "take turns");
   }
 
@@ -96,7 +113,11 @@ public:
     } else {
       read_positions(g, result);
     }
-    return std::make_shared<rounds>(steps_, std::move(result));
+    rounds::initiator_set initiators;
+    for (size_t k = 0; k < positions_.size(); k += 3)
+      initiators.insert({positions_[k], positions_[k + 1], positions_[k + 2]});
+    return std::make_shared<rounds>(steps_, std::move(result),
+                                    std::move(initiators));
   }
 
 private:
@@ -148,6 +169,12 @@ public:
     return partner(turn, from) == to || partner(turn, to) == from;
   }
 
+  bool initiates(int64_t step, node_id from, node_id to,
+                 node_id) const override {
+    return (step + 1) % interval_ == 0
+           && partner((step + 1) / interval_ - 1, from) == to;
+  }
+
   int64_t round() const override { return interval_ * degree_max_; }
 
 private:
@@ -194,6 +221,8 @@ public:
   bool due(int64_t step, node_id from, node_id to) const override {
     return (from + (int64_t{1} << (step % hops_))) % nodes_ == to;
   }
+
+  bool symmetric() const override { return false; }
 
   int64_t round() const override { return hops_; }
 
@@ -299,6 +328,14 @@ public:
            && each_->due((step + 1) / steps_ - 1, from, to);
   }
 
+  bool initiates(int64_t step, node_id from, node_id to,
+                 node_id nodes) const override {
+    return (step + 1) % steps_ == 0
+           && each_->initiates((step + 1) / steps_ - 1, from, to, nodes);
+  }
+
+  bool symmetric() const override { return each_->symmetric(); }
+
   int64_t round() const override { return steps_ * each_->round(); }
 
   bool in_groups() const override { return each_->in_groups(); }
@@ -321,6 +358,16 @@ std::unique_ptr<swap_schedule_recipe> make() {
 }
 
 } // namespace
+
+bool swap_schedule::initiates(int64_t step, node_id from, node_id to,
+                              node_id nodes) const {
+  // Orienting edges around the circle of node ids gives every node of a ring
+  // one request per round. Comparing ids would give node 0 two or none.
+  auto distance = (to - from + nodes) % nodes;
+  auto clockwise = 2 * distance == nodes ? from < to : 2 * distance < nodes;
+  auto even_round = step / round() % 2 == 0;
+  return clockwise == even_round && due(step, from, to);
+}
 
 std::shared_ptr<const swap_schedule>
 after_rounds(std::shared_ptr<const swap_schedule> each, int64_t steps) {

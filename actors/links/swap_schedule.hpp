@@ -23,6 +23,16 @@ public:
   /// `step` (0 is the first). Thread-safe.
   virtual bool due(int64_t step, node_id from, node_id to) const = 0;
 
+  /// Whether `from` initiates an exchange with `to` after its local step `step`
+  /// in `async` mode. By default the two ends of a due edge alternate from
+  /// round to round, so all nodes share the waiting. Thread-safe.
+  /// @param nodes number of nodes in the run
+  virtual bool initiates(int64_t step, node_id from, node_id to,
+                         node_id nodes) const;
+
+  /// Whether an undirected edge is always due in both directions at once.
+  virtual bool symmetric() const { return true; }
+
   /// Steps of one round.
   virtual int64_t round() const = 0;
 
@@ -61,12 +71,24 @@ registry<swap_schedule_recipe> built_in_swap_schedules();
 std::shared_ptr<const swap_schedule>
 after_rounds(std::shared_ptr<const swap_schedule> each, int64_t steps);
 
+/// The scenario key `communication.mode`.
+enum class communication_mode : uint8_t {
+  /// A node waits for all messages due in a step.
+  sync,
+  /// The initiator of an exchange waits for the reply. The responder replies at
+  /// once, also while it computes or waits (Niwa et al. 2020, 2021).
+  async,
+  /// No node waits. An update uses the messages that have arrived.
+  overlap,
+};
+
 /// How nodes exchange messages: when, and what happens when one is late.
 struct swap_plan {
   std::shared_ptr<const swap_schedule> schedule;
-  /// Synchronous: a node waits for the messages that are due to it. Otherwise
-  /// nobody waits, and a node works with what it received last.
-  bool wait = true;
+  communication_mode mode = communication_mode::sync;
+  /// Theta in (0, 1] of z <- (1 - theta) z + theta z_received, which ADMM and
+  /// PDMM apply to arriving duals.
+  double dual_relaxation = 1;
   /// Longest wait for the partners of one swap.
   std::chrono::nanoseconds timeout = std::chrono::seconds{10};
   /// Whether waits are shorter where partners are usually quicker.

@@ -105,6 +105,8 @@ struct node_setting {
   /// The averaging weights of all nodes; null without a graph.
   const mixing_matrix* mixing = nullptr;
   double learning_rate = 0;
+  /// Number of nodes in the run.
+  node_id nodes = 0;
 };
 
 /// What one node sends in one round.
@@ -142,7 +144,7 @@ struct used_settings {
   bool mixing = true;
   /// [optimizer] and [schedule].
   bool optimizer = true;
-  /// [swaps] kind with its options, and step.
+  /// [communication] kind with its options.
   bool swaps = true;
   /// training.same_start.
   bool same_start = true;
@@ -151,6 +153,8 @@ struct used_settings {
   /// training.buffers: does as `node_context::averages_buffers` says, which
   /// `swapping` takes care of where messages go through its `send`.
   bool buffers = false;
+  /// communication.dual_relaxation.
+  bool duals = false;
 };
 
 /// Makes the protocol of a node from the options of the run.
@@ -161,14 +165,16 @@ public:
   /// every server, and nobody else.
   virtual server_demand servers() const { return {}; }
 
-  /// Local updates of a round: [swaps] says after which rounds messages go over
-  /// which edge.
+  /// Local updates of a round: [communication] says after which rounds messages
+  /// go over which edge.
   virtual int64_t local_steps() const { return 1; }
 
-  /// Whether nodes may make their updates in step. Where they never do, nobody
-  /// waits for the updates of others, and a view holds at once wherever a node
-  /// is.
-  virtual bool keeps_step() const { return true; }
+  /// The communication modes in which a peer protocol is correct, its default
+  /// first. Other modes are refused. `async` requires that `swapping::send_to`
+  /// can be called at any time and any number of times per step.
+  virtual std::vector<communication_mode> modes() const {
+    return {communication_mode::sync, communication_mode::overlap};
+  }
 
   /// Whether nodes go on well after messages between them were lost. If not,
   /// edges that have lost some begin anew in the next view.

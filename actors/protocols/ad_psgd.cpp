@@ -375,7 +375,9 @@ public:
     return {.mixing = false, .swaps = false, .buffers = true};
   }
 
-  bool keeps_step() const override { return false; }
+  std::vector<communication_mode> modes() const override {
+    return {communication_mode::async};
+  }
 
   /// A request, or its answer, would be waited for.
   bool bears_loss() const override { return false; }

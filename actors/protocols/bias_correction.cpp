@@ -72,7 +72,7 @@ void bias_correction::update() {
         shift_correction(std::exchange(x.flow, {}).neg());
       x.inconsistent = true;
       x.repairing = false;
-    } else if (context().swaps().wait
+    } else if (context().swaps().mode == communication_mode::sync
                && (heard_step() >= 0 || !context().same_start())) {
       reconcile(x);
     }

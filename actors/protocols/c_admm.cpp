@@ -88,6 +88,11 @@ public:
   /// The multipliers of an edge cancel out only if both ends hear the same.
   bool bears_loss() const override { return false; }
 
+  /// With stale parameters the multipliers no longer sum to zero.
+  std::vector<communication_mode> modes() const override {
+    return {communication_mode::sync};
+  }
+
   round_cost cost(const node_setting& node) const override {
     return swap_cost(node, 1);
   }

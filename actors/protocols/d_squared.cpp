@@ -99,6 +99,11 @@ public:
   /// What one update misses, every later one repeats.
   bool bears_loss() const override { return false; }
 
+  /// The correction term needs the neighbors' parameters of the same step.
+  std::vector<communication_mode> modes() const override {
+    return {communication_mode::sync};
+  }
+
   round_cost cost(const node_setting& node) const override {
     return swap_cost(node, 1);
   }

@@ -238,6 +238,12 @@ public:
   /// A copy that misses a difference stays wrong.
   bool bears_loss() const override { return options_.reduction.none(); }
 
+  /// A compressor sends deltas, which each neighbor must apply exactly once.
+  std::vector<communication_mode> modes() const override {
+    return options_.reduction.none() ? all_communication_modes()
+                                     : protocol_recipe::modes();
+  }
+
   round_cost cost(const node_setting& node) const override {
     return swap_cost(node, 1);
   }

@@ -1,6 +1,7 @@
 #include "actors/protocols/dual_swapping.hpp"
 
 #include "actors/node/payload_tensor.hpp"
+#include "models/consensus/averaging.hpp"
 #include "models/optim/direction.hpp"
 #include "models/state_values.hpp"
 
@@ -74,6 +75,12 @@ void dual_swapping::take(const dual& x) {
     if (!weights.defined())
       return;
     edge.parameters = std::move(weights);
+  }
+  // Out of place: both tensors may share memory with a message.
+  if (auto theta = context().swaps().dual_relaxation; theta < 1) {
+    auto relaxed = at::empty_like(received);
+    average(edge.received, 1 - theta, {&received, 1}, {&theta, 1}, relaxed);
+    received = std::move(relaxed);
   }
   edge.received = std::move(received);
 }

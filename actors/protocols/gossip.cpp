@@ -119,6 +119,10 @@ public:
     return {.mixing = false, .buffers = true};
   }
 
+  std::vector<communication_mode> modes() const override {
+    return all_communication_modes();
+  }
+
   round_cost cost(const node_setting& node) const override {
     return swap_cost(node, 1);
   }

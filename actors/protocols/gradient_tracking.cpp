@@ -116,6 +116,11 @@ public:
   /// The sum of the trackers would not be that of the gradients any more.
   bool bears_loss() const override { return false; }
 
+  /// Mixing stale trackers does not preserve their sum.
+  std::vector<communication_mode> modes() const override {
+    return {communication_mode::sync};
+  }
+
   round_cost cost(const node_setting& node) const override {
     return swap_cost(node, 2);
   }

@@ -359,7 +359,7 @@ void gradient_worker::ask_again() {
     error_code::deadline_passed,
     fmt::format(
       "worker {} has waited {:.3f} s for the parameters of server {} and asked "
-      "{} times, each time longer than swaps.timeout ({})",
+      "{} times, each time longer than communication.timeout ({})",
       context_.id(), to_seconds(context_.now() - since_), silent->server, limit,
       to_text(context_.swaps().timeout)));
 }

@@ -30,14 +30,14 @@ struct pushed_ahead {
 ///                 ^                                                 gradient
 ///                 └─────────────────────────────────────────────────────┘
 ///
-/// What a server does not answer within `swaps.timeout` is sent again, in case
-/// it was lost on its way; servers tell copies. With adaptive deadlines that is
-/// sooner, and twice as long each time, up to the longest. After
-/// `swaps.max_missed` + 2 of these without an answer the run ends with an error
-/// that names the server.
-/// (A server itself waits `swaps.timeout` for other workers before it answers
-/// this one, so a first silence says nothing.) A server that cannot be reached
-/// in the view at hand is asked once it can be again.
+/// What a server does not answer within `communication.timeout` is sent again,
+/// in case it was lost on its way; servers tell copies. With adaptive deadlines
+/// that is sooner, and twice as long each time, up to the longest. After
+/// `communication.max_missed` + 2 of these without an answer the run ends with
+/// an error that names the server. (A server itself waits
+/// `communication.timeout` for other workers before it answers this one, so a
+/// first silence says nothing.) A server that cannot be reached in the view at
+/// hand is asked once it can be again.
 class gradient_worker : public protocol {
 public:
   gradient_worker(node_context& context, const serving_options& options);

@@ -49,7 +49,11 @@ public:
   }
 
   used_settings uses(const swap_plan&) const override {
-    return {.mixing = false, .buffers = true};
+    return {.mixing = false, .buffers = true, .duals = true};
+  }
+
+  std::vector<communication_mode> modes() const override {
+    return all_communication_modes();
   }
 
   round_cost cost(const node_setting& node) const override {

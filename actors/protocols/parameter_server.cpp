@@ -369,7 +369,7 @@ void parameter_server::look_for_the_lost() {
     }
     lose(x,
          fmt::format("no gradient of it for {:.3f} s, longer than "
-                     "swaps.timeout ({})",
+                     "communication.timeout ({})",
                      to_seconds(now - *x.owes_since), to_text(limit)),
          error_code::deadline_passed);
   }

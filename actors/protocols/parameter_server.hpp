@@ -16,9 +16,9 @@ namespace caps {
 
 /// What protocols with parameter servers have in common at the server: knows
 /// of each worker whether it owes a gradient, since when, and whether it is
-/// still there. Every worker that owes one longer than `swaps.timeout` is
-/// lost: the run goes on without it as long as `min_workers` are left. A lost
-/// worker that is heard again takes part again.
+/// still there. Every worker that owes one longer than `communication.timeout`
+/// is lost: the run goes on without it as long as `min_workers` are left. A
+/// lost worker that is heard again takes part again.
 ///
 /// A server that has lost everything asks its workers what it sent them last,
 /// and goes on from the newest of that: whoever was answered last has it. What

@@ -9,8 +9,12 @@
 
 namespace caps {
 
+bool partner::has_seen(const message_stamp& stamp) const {
+  return std::ranges::find(seen_, stamp.sequence) != seen_.end();
+}
+
 bool partner::is_new(const message_stamp& stamp) {
-  if (std::ranges::find(seen_, stamp.sequence) != seen_.end())
+  if (has_seen(stamp))
     return false;
   seen_[next_seen_] = stamp.sequence;
   next_seen_ = (next_seen_ + 1) % remembered;

@@ -18,6 +18,9 @@ public:
 
   node_id id() const noexcept { return id_; }
 
+  /// Whether `is_new` has already accepted this message.
+  bool has_seen(const message_stamp& stamp) const;
+
   /// Whether the message is new: links may deliver one twice.
   bool is_new(const message_stamp& stamp);
 

@@ -55,6 +55,10 @@ bool swapping::neighbours_changed(const edge_changes& x) {
   if (context_.averages_buffers())
     edge_changes::carry_or(heard_.last, x.in,
                            context_.parameters().buffers().read());
+  // In async mode a view can remove the responder during a wait. The update
+  // resumes from the timer, after the node has entered the view.
+  if (swapping_ && !must_wait())
+    deadline_.arm(node_context::duration::zero());
   return edges_changed(x);
 }
 
@@ -71,6 +75,10 @@ bool swapping::visit_state(state_visitor& visitor) {
       x.silence.visit_state(visitor);
       visit_value(visitor, "dropped", x.dropped);
     });
+    if (mode() == communication_mode::async) {
+      visit_value(visitor, "reply_pending", x.reply_pending);
+      visit_value(visitor, "closed", x.closed);
+    }
     visit_list(visitor, "arrivals", x.arrivals, {},
                [&](const std::string& index, arrival& y) {
                  context_.visit_as_sent(visitor, index + " stamp", y.stamp);
@@ -122,6 +130,9 @@ caf::behavior swapping::handlers() {
       begins_among_others_ = x.elapsed > 0 || context_.step() > 0;
       start();
     },
+    [this](const exchange_request& x) { on_request(x); },
+    [this](const exchange_reply& x) { on_reply(x); },
+    [this](const exchange_closed& x) { on_closed(x); },
     [this](deadline_tick) {
       if (deadline_.passed())
         give_up_waiting();
@@ -163,24 +174,31 @@ size_t swapping::index_of(node_id in_neighbour) const {
   return static_cast<size_t>(i - inboxes_.begin());
 }
 
+swapping::inbox* swapping::inbox_of(const message_stamp& stamp) {
+  auto i = index_of(stamp.source);
+  if (i < inboxes_.size())
+    return &inboxes_[i];
+  context_.fail(error_code::unknown_sender,
+                fmt::format("node {} received a message from node {}, which "
+                            "is no neighbour of it",
+                            context_.id(), stamp.source));
+  return nullptr;
+}
+
 /// Takes account of a message of a neighbour and keeps it until its step.
 void swapping::receive(const message_stamp& stamp, caf::message&& content,
                        const tensor_payload& buffers) {
-  auto i = index_of(stamp.source);
-  if (i == inboxes_.size()) {
-    context_.fail(error_code::unknown_sender,
-                  fmt::format("node {} received a message from node {}, which "
-                              "is no neighbour of it",
-                              context_.id(), stamp.source));
+  auto sender = inbox_of(stamp);
+  if (sender == nullptr)
     return;
-  }
-  auto& x = inboxes_[i];
+  auto& x = *sender;
   if (!x.from.is_new(stamp))
     return;
   if (x.from.answered())
     context_.note(fmt::format("node {} hears from node {} again", context_.id(),
                               stamp.source));
-  learn(x, stamp.step);
+  if (mode() != communication_mode::async)
+    learn(x, stamp.step);
   x.silence.heard();
   auto& kept = x.arrivals.emplace_back();
   kept.stamp = stamp;
@@ -221,10 +239,14 @@ void swapping::take_gradient() {
   proceed();
 }
 
+bool swapping::must_wait() const {
+  return mode() != communication_mode::overlap
+         && std::ranges::any_of(inboxes_,
+                                [this](const inbox& x) { return missing(x); });
+}
+
 void swapping::proceed() {
-  if (context_.swaps().wait
-      && std::ranges::any_of(inboxes_,
-                             [this](const inbox& x) { return missing(x); })) {
+  if (must_wait()) {
     if (!deadline_.armed())
       deadline_.arm(longest_wait());
     return;
@@ -270,8 +292,10 @@ void swapping::finish() {
   if (context_.averages_buffers())
     heard_.fresh.assign(inboxes_.size(), false);
   for (auto& x : inboxes_) {
+    x.reply_pending = false;
     apply_arrivals(x);
-    if (!context_.swaps().wait)
+    // In async mode, a node that only responds on an edge has no timeout there.
+    if (mode() != communication_mode::sync)
       detect_silence(x);
     x.dropped = x.dropped || x.from.down();
   }
@@ -279,8 +303,11 @@ void swapping::finish() {
     mix_buffers();
   auto step = context_.step();
   update();
-  if (!context_.finish_step())
+  if (!context_.finish_step()) {
+    if (mode() == communication_mode::async)
+      close_exchanges();
     return;
+  }
   if (order_ == swap_order::update_then_swap)
     send_due(step);
   compute();
@@ -305,14 +332,18 @@ bool swapping::has_come(const inbox& x) const {
 }
 
 bool swapping::missing(const inbox& x) const {
-  return due(x) && !x.gone && !x.from.down() && !has_come(x);
+  if (x.gone || x.from.down())
+    return false;
+  return mode() == communication_mode::async ? x.reply_pending
+                                             : due(x) && !has_come(x);
 }
 
 void swapping::apply_arrivals(inbox& x) {
   // A partner may be ahead: in a synchronous run its next message waits for
   // the next step, so that results do not depend on who is faster.
-  auto last = context_.swaps().wait ? context_.step()
-                                    : std::numeric_limits<int64_t>::max();
+  auto last = mode() == communication_mode::sync
+                ? context_.step()
+                : std::numeric_limits<int64_t>::max();
   auto step_of = [](const arrival& y) { return y.stamp.step; };
   if (!std::ranges::is_sorted(x.arrivals, {}, step_of))
     std::ranges::stable_sort(x.arrivals, {}, step_of);
@@ -356,6 +387,10 @@ void swapping::average_buffers(const at::Tensor& own,
 }
 
 void swapping::send_due(int64_t step) {
+  if (mode() == communication_mode::async) {
+    initiate_exchanges(step);
+    return;
+  }
   const auto& targets = context_.out_neighbours();
   const auto& schedule = *context_.swaps().schedule;
   for (size_t i = 0; i < targets.size(); ++i)
@@ -372,7 +407,7 @@ void swapping::give_up_waiting() {
       context_.fail(
         error_code::deadline_passed,
         fmt::format("node {} has waited {:.3f} s for the message of step {} "
-                    "from node {}, longer than swaps.timeout ({})",
+                    "from node {}, longer than communication.timeout ({})",
                     context_.id(),
                     to_seconds(context_.now() - deadline_.since()),
                     context_.step(), x.from.id(), to_text(deadline_.limit())));
@@ -395,7 +430,7 @@ void swapping::detect_silence(inbox& x) {
   const auto& plan = context_.swaps();
   auto finished
     = x.newest + last_rounds * plan.schedule->round() >= context_.steps_total();
-  if (finished || x.gone || !due(x))
+  if (finished || x.closed || x.gone || !due(x))
     return;
   auto verdict = x.silence.exchange_due(context_.now(), plan.timeout);
   if (verdict == silence_detector::verdict::alive)
@@ -410,7 +445,87 @@ void swapping::detect_silence(inbox& x) {
                   context_.id(), x.from.id(), to_text(plan.timeout)));
 }
 
+// -- async mode ---------------------------------------------------------------
+
+// The graph is undirected, so in-neighbors and out-neighbors share indices.
+
+void swapping::initiate_exchanges(int64_t step) {
+  const auto& schedule = *context_.swaps().schedule;
+  for (size_t i = 0; i < inboxes_.size(); ++i) {
+    auto& x = inboxes_[i];
+    x.reply_pending = !x.closed
+                      && (step < 0
+                          || schedule.initiates(step, context_.id(),
+                                                x.from.id(), context_.nodes()));
+    if (x.reply_pending)
+      send_to(i);
+  }
+}
+
+void swapping::close_exchanges() {
+  for (const auto& x : inboxes_)
+    if (!x.closed)
+      context_.send(x.from.id(), exchange_closed{});
+}
+
+void swapping::send_in_exchange(node_id to, caf::message content) {
+  if (replying_to_)
+    context_.send(to, exchange_reply{{}, *replying_to_, std::move(content)});
+  else
+    context_.send(to, exchange_request{{}, std::move(content)});
+}
+
+void swapping::receive_in_exchange(const message_stamp& stamp,
+                                   const caf::message& content) {
+  auto kind = find_type(content);
+  if (kind == nullptr) {
+    context_.fail(error_code::mismatched_payload,
+                  fmt::format("node {} received an exchange with an unknown "
+                              "message type from node {}",
+                              context_.id(), stamp.source));
+    return;
+  }
+  auto stamped = kind->restamp(content, stamp);
+  kind->receive(stamped);
+}
+
+void swapping::on_request(const exchange_request& request) {
+  auto sender = inbox_of(request.stamp);
+  if (sender == nullptr || sender->from.has_seen(request.stamp))
+    return;
+  replying_to_ = request.stamp.step;
+  send_to(index_of(request.stamp.source));
+  replying_to_.reset();
+  receive_in_exchange(request.stamp, request.content);
+}
+
+void swapping::on_reply(const exchange_reply& reply) {
+  auto sender = inbox_of(reply.stamp);
+  if (sender == nullptr || sender->from.has_seen(reply.stamp))
+    return;
+  // A reply that missed its timeout must not end the wait for a later one.
+  if (reply.request_step == context_.step())
+    sender->reply_pending = false;
+  learn(*sender, reply.request_step);
+  receive_in_exchange(reply.stamp, reply.content);
+}
+
+void swapping::on_closed(const exchange_closed& notice) {
+  auto sender = inbox_of(notice.stamp);
+  if (sender == nullptr)
+    return;
+  sender->closed = true;
+  sender->reply_pending = false;
+  if (swapping_)
+    proceed();
+}
+
 // -- before a run -------------------------------------------------------------
+
+std::vector<communication_mode> all_communication_modes() {
+  return {communication_mode::sync, communication_mode::async,
+          communication_mode::overlap};
+}
 
 round_cost swap_cost(const node_setting& node, double vectors) {
   const auto& schedule = *node.swaps->schedule;
@@ -418,7 +533,10 @@ round_cost swap_cost(const node_setting& node, double vectors) {
   result.steps = schedule.round();
   for (int64_t step = 0; step < result.steps; ++step)
     for (auto to : node.out_neighbours)
-      if (schedule.due(step, node.id, to))
+      if (node.swaps->mode == communication_mode::async) // requests and replies
+        result.messages += schedule.initiates(step, node.id, to, node.nodes)
+                           + schedule.initiates(step, to, node.id, node.nodes);
+      else if (schedule.due(step, node.id, to))
         ++result.messages;
   result.vectors = result.messages * vectors;
   return result;
@@ -426,9 +544,10 @@ round_cost swap_cost(const node_setting& node, double vectors) {
 
 void require_every_step(const node_setting& node, std::string_view protocol) {
   if (node.swaps->schedule->round() != 1 || node.swaps->schedule->in_groups())
-    throw input_error(fmt::format("{} needs the messages of all neighbours in "
-                                  "every step: swaps.kind = \"every_step\"",
-                                  protocol));
+    throw input_error(
+      fmt::format("{} needs the messages of all neighbours in "
+                  "every step: communication.kind = \"every_step\"",
+                  protocol));
 }
 
 void require_undirected(const node_setting& node, std::string_view protocol) {

@@ -5,6 +5,7 @@
 #include "actors/protocols/partner.hpp"
 #include "actors/protocols/patience.hpp"
 #include "actors/protocols/silence_detector.hpp"
+#include "messages/exchange.hpp"
 #include "messages/with_buffers.hpp"
 
 #include <caf/message.hpp>
@@ -12,6 +13,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <typeinfo>
 #include <utility>
@@ -53,7 +55,12 @@ struct heard_buffers {
 /// plan's timeout, or, with adaptive deadlines, a gradient's time longer than
 /// its partners usually take. A message that misses it costs that wait; a
 /// partner that misses several in a row is not waited for until it answers
-/// again. An asynchronous plan never waits.
+/// again. In `overlap` mode a node never waits.
+///
+/// In `async` mode a node sends requests for the exchanges that it initiates
+/// and waits only for their replies, with the same timeouts. It answers a
+/// request in the handler that receives it, even while it waits itself. No
+/// reply depends on another message, so waits cannot form a cycle on any graph.
 ///
 /// A neighbor that was given up, or that a `silence_detector` suspects, is
 /// dropped until its next message is applied. An update must use only active
@@ -144,10 +151,10 @@ protected:
     using type = std::remove_cvref_t<Message>;
     auto to = context_.out_neighbours()[index];
     if (context_.averages_buffers())
-      context_.send(to, with_buffers<type>{std::forward<Message>(content),
-                                           buffers_for(index)});
+      transmit(to, with_buffers<type>{std::forward<Message>(content),
+                                      buffers_for(index)});
     else
-      context_.send(to, std::forward<Message>(content));
+      transmit(to, std::forward<Message>(content));
   }
 
   /// The local step after which neighbours sent what this update is to average;
@@ -223,6 +230,10 @@ private:
     silence_detector silence{};
     /// Its last message is too old to be used.
     bool dropped = false;
+    /// `async` mode: the next update waits for this neighbor's reply.
+    bool reply_pending = false;
+    /// `async` mode: the neighbor has finished training.
+    bool closed = false;
   };
 
   /// A type of message that neighbours send.
@@ -232,7 +243,25 @@ private:
     std::function<void(caf::message&)> receive;
     /// What becomes of it when it is its turn.
     std::function<void(const caf::message&)> apply;
+    /// Returns a copy of a message with another stamp.
+    caf::message (*restamp)(const caf::message&, const message_stamp&);
   };
+
+  template <class Message>
+  static caf::message restamp(const caf::message& x,
+                              const message_stamp& stamp) {
+    auto copy = x.get_as<Message>(0);
+    copy.stamp = stamp;
+    return caf::make_message(std::move(copy));
+  }
+
+  template <class Message>
+  void transmit(node_id to, Message content) {
+    if (mode() == communication_mode::async)
+      send_in_exchange(to, caf::make_message(std::move(content)));
+    else
+      context_.send(to, std::move(content));
+  }
 
   template <class Message, class Function>
   void expect(Function apply) {
@@ -243,7 +272,8 @@ private:
                       },
                       [apply = std::move(apply)](const caf::message& x) {
                         apply(x.get_as<Message>(0));
-                      }});
+                      },
+                      restamp<Message>});
     if (!context_.averages_buffers())
       return;
     auto receive_both = [this](caf::message& x) {
@@ -251,17 +281,33 @@ private:
       receive(both.stamp, caf::make_message(static_cast<const Message&>(both)),
               both.buffers);
     };
-    types_.push_back({&typeid(with_buffers<Message>), receive_both, {}});
+    types_.push_back({&typeid(with_buffers<Message>),
+                      receive_both,
+                      {},
+                      restamp<with_buffers<Message>>});
   }
 
   /// Null for a message of another type.
   const message_type* find_type(const caf::message& x) const;
 
+  communication_mode mode() const { return context_.swaps().mode; }
+
   caf::behavior handlers();
+  /// Fails the run and returns null if the sender is not an in-neighbor.
+  inbox* inbox_of(const message_stamp& stamp);
+  void send_in_exchange(node_id to, caf::message content);
+  void receive_in_exchange(const message_stamp& stamp,
+                           const caf::message& content);
+  void on_request(const exchange_request& request);
+  void on_reply(const exchange_reply& reply);
+  void on_closed(const exchange_closed& notice);
+  void initiate_exchanges(int64_t step);
+  void close_exchanges();
   void receive(const message_stamp& stamp, caf::message&& content,
                const tensor_payload& buffers);
   void start();
   void take_gradient();
+  bool must_wait() const;
   void proceed();
   void finish();
   node_context::duration longest_wait() const;
@@ -284,6 +330,8 @@ private:
   std::vector<message_type> types_;
   std::vector<inbox> inboxes_;
   heard_buffers heard_;
+  /// The request's step, set only while `send_to` produces a reply.
+  std::optional<int64_t> replying_to_;
   /// The gradient has come and the update waits for messages.
   bool swapping_ = false;
   bool begins_among_others_ = false;
@@ -293,6 +341,9 @@ private:
   /// With adaptive deadlines, when the last updates began to wait, by step.
   std::map<int64_t, node_context::duration> ready_;
 };
+
+/// `protocol_recipe::modes` of a protocol that supports every mode.
+std::vector<communication_mode> all_communication_modes();
 
 /// What a node costs that sends `vectors` parameter vectors in every message.
 round_cost swap_cost(const node_setting& node, double vectors);

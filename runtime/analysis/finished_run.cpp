@@ -4,7 +4,7 @@
 #include "models/file_text.hpp"
 #include "runtime/analysis/csv_reader.hpp"
 #include "runtime/process/arithmetic.hpp"
-#include "runtime/scenario/toml_place.hpp"
+#include "runtime/scenario/aliases.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -175,7 +175,7 @@ finished_run read_run_folder(const fs::path& folder) {
 void read_scenario_facts(const std::string& origin, finished_run& to) {
   toml::table table;
   try {
-    table = parse_toml(to.scenario, origin);
+    table = parse_recorded_toml(to.scenario, origin);
   } catch (const input_error& e) {
     throw data_error(e.what());
   }

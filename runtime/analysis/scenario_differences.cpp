@@ -1,8 +1,11 @@
 #include "runtime/analysis/scenario_differences.hpp"
 
 #include "runtime/analysis/final_figures.hpp"
+#include "runtime/scenario/aliases.hpp"
+#include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <map>
 #include <set>
@@ -14,24 +17,39 @@ namespace caps {
 
 namespace {
 
-/// Keys and values of a scenario with every key written out, a line each, as
-/// runs leave it: "optimizer.lr", "edge[0].drop".
-std::map<std::string, std::string> values_of(const std::string& scenario) {
-  std::map<std::string, std::string> result;
-  std::map<std::string, int> entries;
-  std::istringstream lines{scenario};
-  std::string prefix;
-  for (std::string line; std::getline(lines, line);) {
-    if (line.starts_with("[[") && line.ends_with("]]")) {
-      auto name = line.substr(2, line.size() - 4);
-      prefix = fmt::format("{}[{}].", name, entries[name]++);
-    } else if (line.starts_with('[') && line.ends_with(']')) {
-      prefix = line.substr(1, line.size() - 2) + ".";
-    } else if (auto end = line.find(" = "); end != std::string::npos) {
-      result[prefix + line.substr(0, end)] = line.substr(end + 3);
+/// Formats a value as `to_toml` does.
+std::string scenario_value_text(const toml::node& value) {
+  if (auto text = value.as_string())
+    return toml_string(text->get());
+  if (auto real = value.as_floating_point())
+    return toml_real(real->get());
+  if (auto array = value.as_array()) {
+    std::vector<std::string> items;
+    for (const auto& item : *array)
+      items.push_back(scenario_value_text(item));
+    return fmt::format("[{}]", fmt::join(items, ", "));
+  }
+  std::ostringstream out;
+  out << toml::node_view<const toml::node>{value};
+  return out.str();
+}
+
+/// Collects all values by their full key: "optimizer.lr", "edge[0].drop".
+void flatten_scenario(const toml::table& table, const std::string& prefix,
+                      std::map<std::string, std::string>& values) {
+  for (const auto& [key, value] : table) {
+    auto path = prefix + std::string{key.str()};
+    if (value.is_table()) {
+      flatten_scenario(*value.as_table(), path + ".", values);
+    } else if (value.is_array_of_tables()) {
+      size_t index = 0;
+      for (const auto& entry : *value.as_array())
+        flatten_scenario(*entry.as_table(),
+                         fmt::format("{}[{}].", path, index++), values);
+    } else {
+      values[path] = scenario_value_text(value);
     }
   }
-  return result;
 }
 
 } // namespace
@@ -44,7 +62,8 @@ figure_table scenario_differences(std::span<const finished_run> runs) {
   std::vector<std::map<std::string, std::string>> all;
   std::set<std::string> keys;
   for (const auto& run : runs) {
-    all.push_back(values_of(run.scenario));
+    flatten_scenario(parse_recorded_toml(run.scenario, run.source.string()), "",
+                     all.emplace_back());
     for (const auto& [key, value] : all.back())
       keys.insert(key);
   }

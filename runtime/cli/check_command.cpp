@@ -31,13 +31,14 @@ constexpr size_t shards_shown_max = 16;
 
 void print_servers(const run_plan& plan) {
   const auto& servers = plan.environment->servers;
-  print("# nodes: {} workers (0 to {}), {} parameter server{} ({} to {}) "
-        "of {} to {} parameters; [topology] and [swaps] kind and step are "
-        "not used\n",
-        plan.content.nodes, plan.content.nodes - 1, servers.size(),
-        servers.size() == 1 ? "" : "s", servers.front().server,
-        servers.back().server, servers.front().part.numel,
-        servers.back().part.numel);
+  print(
+    "# nodes: {} workers (0 to {}), {} parameter server{} ({} to {}) "
+    "of {} to {} parameters; [topology] and [communication] kind and mode are "
+    "not used\n",
+    plan.content.nodes, plan.content.nodes - 1, servers.size(),
+    servers.size() == 1 ? "" : "s", servers.front().server,
+    servers.back().server, servers.front().part.numel,
+    servers.back().part.numel);
 }
 
 void print_graph(const run_plan& plan) {

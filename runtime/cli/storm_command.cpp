@@ -1,5 +1,6 @@
 #include "runtime/cli/commands.hpp"
 
+#include "runtime/cli/deprecation_printer.hpp"
 #include "runtime/cli/json_output.hpp"
 #include "runtime/process/interrupt.hpp"
 #include "runtime/process/standard_streams.hpp"
@@ -101,6 +102,8 @@ void print_account(const cli_options& options, const storm_account& x,
 
 exit_code storm_command(const cli_options& options, const components& known) {
   const auto& interrupted = watch_interrupts(true);
+  deprecation_printer{options.quiet}.print(
+    load_scenario(options.scenario, options.settings, known));
   storm_options wanted{
     options.scenario, options.settings,
     options.runs,     static_cast<uint64_t>(options.first_seed),

@@ -1,6 +1,7 @@
 #include "models/options.hpp"
 #include "runtime/cli/arithmetic_choice.hpp"
 #include "runtime/cli/commands.hpp"
+#include "runtime/cli/deprecation_printer.hpp"
 #include "runtime/cli/halving.hpp"
 #include "runtime/cli/json_output.hpp"
 #include "runtime/cli/study_maker.hpp"
@@ -237,6 +238,7 @@ private:
     run.out = out_ / cell.name / name;
     auto settings = maker_.settings_of(run);
     auto loaded = load(cell, settings.all_settings());
+    deprecations_.print(loaded);
     reject_overridden_keys(loaded);
     settle(loaded);
     auto& content = loaded.content;
@@ -385,6 +387,7 @@ private:
   const cli_options& options_;
   const components& known_;
   study study_;
+  deprecation_printer deprecations_{options_.quiet};
   study_maker maker_{study_, options_, known_};
   study_tables results_{study_};
   std::filesystem::path out_;

@@ -35,8 +35,8 @@ const settings restless{"link.latency=\"4ms\"", "link.jitter=\"3ms\"",
 /// protocols are made for more than one step between two messages.
 const std::vector<settings> rounds{
   {},
-  {"swaps.kind=\"round\"", "swaps.steps=2"},
-  {"swaps.kind=\"round\"", "swaps.steps=8"},
+  {"communication.kind=\"round\"", "communication.steps=2"},
+  {"communication.kind=\"round\"", "communication.steps=8"},
 };
 
 /// How one run ended, and what it left behind.

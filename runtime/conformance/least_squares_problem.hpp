@@ -13,7 +13,7 @@ count = 4
 [topology]
 kind = "ring"
 lazy = true
-[swaps]
+[communication]
 timeout = "1s"
 [data]
 name = "least_squares"

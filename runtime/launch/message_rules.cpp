@@ -1,6 +1,7 @@
 #include "runtime/launch/message_rules.hpp"
 
 #include "messages/compressed.hpp"
+#include "messages/exchange.hpp"
 #include "messages/membership.hpp"
 #include "messages/pairing.hpp"
 #include "messages/run_control.hpp"
@@ -57,11 +58,11 @@ std::optional<node_id> sender_of(const caf::message& x) {
   return speaker_of<
     parameters, dual, weighted_parameters, tracked_parameters,
     compressed_difference, compressed_gradient, partial_parameters,
-    pair_request, pair_answer, gradient, pull, round_length, sent_in_view,
-    traced_message, state_transfer, node_finished, with_buffers<parameters>,
-    with_buffers<dual>, with_buffers<weighted_parameters>,
-    with_buffers<tracked_parameters>, with_buffers<compressed_difference>,
-    with_buffers<partial_parameters>>(x);
+    pair_request, pair_answer, exchange_request, exchange_reply,
+    exchange_closed, gradient, pull, round_length, sent_in_view, traced_message,
+    state_transfer, node_finished, with_buffers<parameters>, with_buffers<dual>,
+    with_buffers<weighted_parameters>, with_buffers<tracked_parameters>,
+    with_buffers<compressed_difference>, with_buffers<partial_parameters>>(x);
 }
 
 /// The message between nodes that this one is put around; null for none.

@@ -109,9 +109,9 @@ std::vector<wire_limits> limits_of(const run_plan& plan, const placement& where,
         && std::ranges::find(devices, *node.device) == devices.end())
       devices.push_back(*node.device);
   const auto& e = *plan.environment;
-  auto newest_suffices = e.servers.empty() && !e.swaps.wait
-                         && e.protocol->bears_loss()
-                         && plan.membership == nullptr;
+  auto newest_suffices
+    = e.servers.empty() && e.swaps.mode == communication_mode::overlap
+      && e.protocol->bears_loss() && plan.membership == nullptr;
   std::vector<wire_limits> result;
   for (auto edges : edges_of(plan, where, process)) {
     result.push_back(limits_for(largest_payload(plan), edges, newest_suffices));

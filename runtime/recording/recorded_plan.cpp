@@ -4,7 +4,7 @@
 #include "runtime/recording/recording_facts.hpp"
 #include "runtime/run/data_metadata.hpp"
 #include "runtime/run_file/query.hpp"
-#include "runtime/scenario/toml_place.hpp"
+#include "runtime/scenario/aliases.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -22,7 +22,7 @@ void check_files(const std::string& scenario, const std::string& path,
                  const components& known, const plugin_consent& may_load) {
   toml::table table;
   try {
-    table = parse_toml(scenario, "scenario");
+    table = parse_recorded_toml(scenario, "scenario");
   } catch (const input_error&) {
     return; // whoever reads it says what is wrong
   }
@@ -55,7 +55,7 @@ void check_files(const std::string& scenario, const std::string& path,
 /// version. Recorded scenarios list every key, so a missing key is a newer one.
 std::vector<std::string> legacy_settings(const std::string& scenario,
                                          const std::string& origin) {
-  const auto table = parse_toml(scenario, origin);
+  const auto table = parse_recorded_toml(scenario, origin);
   auto model = table["model"];
   if (model["name"] == "least_squares" && model["weight"] && !model["weight"][0]
       && !model["intercept"])
@@ -84,8 +84,8 @@ loaded_scenario load_recorded(const std::string& scenario,
                               const plugin_consent& may_load) {
   check_files(scenario, path, known, may_load);
   auto origin = path + " (scenario)";
-  return parse_scenario(scenario, origin, legacy_settings(scenario, origin),
-                        known);
+  return parse_recorded_scenario(scenario, origin,
+                                 legacy_settings(scenario, origin), known);
 }
 
 run_plan plan_of(recording_file& file, const components& known,

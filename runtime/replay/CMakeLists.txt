@@ -30,5 +30,5 @@ add_library(caps_replay STATIC
   words.cpp)
 add_library(caps::replay ALIAS caps_replay)
 target_link_libraries(caps_replay PUBLIC caps_options caps::models
-  caps::run_file caps::edit nlohmann_json::nlohmann_json
+  caps::run_file caps::scenario_toml caps::edit nlohmann_json::nlohmann_json
   tomlplusplus::tomlplusplus fmt::fmt)

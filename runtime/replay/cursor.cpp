@@ -1,8 +1,8 @@
 #include "runtime/replay/cursor.hpp"
 
-#include "models/deep_key.hpp"
 #include "models/errors.hpp"
 #include "runtime/replay/recorded_event.hpp"
+#include "runtime/scenario/aliases.hpp"
 
 #include <fmt/format.h>
 #include <toml++/toml.h>
@@ -30,19 +30,15 @@ constexpr int64_t round_steps_max = 1'000'000;
 /// K of the schedules that have rounds, 1 of all others.
 int64_t round_length(recording_file& file) {
   auto text = file.meta("scenario").value_or("");
-  if (find_deep_key(text))
-    throw data_error(fmt::format("{}: damaged: the scenario in it has a key of "
-                                 "more than {} parts",
-                                 file.path().string(), key_parts_max));
   toml::table scenario;
   try {
-    scenario = toml::parse(text);
-  } catch (const toml::parse_error& e) {
+    scenario = parse_recorded_toml(text, "scenario");
+  } catch (const input_error& e) {
     throw data_error(fmt::format("{}: damaged: the scenario in it cannot be "
                                  "read: {}",
-                                 file.path().string(), e.description()));
+                                 file.path().string(), e.what()));
   }
-  auto swaps = scenario["swaps"];
+  auto swaps = scenario["communication"];
   auto kind = swaps["kind"].value_or(std::string{});
   auto key = kind == "round" ? "steps" : kind == "rotation" ? "interval" : "";
   return std::clamp<int64_t>(swaps[key].value_or(int64_t{1}), 1,

@@ -39,7 +39,8 @@ membership_config make_membership_config(const run_plan& plan,
   result.seed = plan.environment->seed;
   result.nodes = everybody.nodes;
   result.servers = {everybody.servers.begin(), everybody.servers.end()};
-  result.waits = result.servers.empty() && plan.environment->swaps.wait;
+  result.waits = result.servers.empty()
+                 && plan.environment->swaps.mode == communication_mode::sync;
   // Workers wait for answers.
   result.bears_loss
     = result.servers.empty() && plan.content.protocol.recipe()->bears_loss();

@@ -80,11 +80,15 @@ void settle_unused(scenario& x, const used_settings& used,
     x.schedule.reset();
   }
   if (!used.swaps) {
-    for (const auto& key : places.changed_in("swaps"))
-      if (!key.starts_with("swaps.timeout") && key != "swaps.max_missed")
+    for (const auto& key : places.changed_in("communication"))
+      if (!key.starts_with("communication.timeout")
+          && key != "communication.max_missed" && key != "communication.mode")
         refuse(x, key, places);
     x.swaps.reset();
-    x.stepping = "round_step";
+  }
+  if (x.protocol.recipe()->servers().servers > 0) {
+    refuse(x, "communication.mode", places);
+    x.mode = "auto";
   }
   if (!used.same_start) {
     refuse(x, "training.same_start", places);
@@ -201,9 +205,13 @@ std::vector<std::string> find_idle_keys(const run_plan& plan,
         places.warn(name, fmt::format("changes nothing: {}", why));
   };
   auto peers = plan.environment->servers.empty();
-  auto nobody_waits = peers && x.stepping == "async_step";
-  idle("swaps.max_missed", nobody_waits,
-       "nobody waits with step = \"async_step\"");
+  auto nobody_waits = peers && x.mode == "overlap";
+  idle("communication.max_missed", nobody_waits,
+       "nobody waits with mode = \"overlap\"");
+  idle("communication.dual_relaxation",
+       !nobody_waits
+         || !x.protocol.recipe()->uses(plan.environment->swaps).duals,
+       "only ADMM and PDMM with mode = \"overlap\" relax duals");
   int64_t largest = 0;
   for (const auto& shard : plan.shard_of_node)
     largest = std::max(largest, static_cast<int64_t>(shard.size()));

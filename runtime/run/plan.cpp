@@ -388,6 +388,7 @@ node_setting setting_of(const run_plan& plan, const node_config& node,
   result.same_start = plan.content.same_start;
   result.swaps = &plan.environment->swaps;
   result.mixing = &plan.mixing;
+  result.nodes = plan.environment->nodes;
   result.learning_rate = learning_rate;
   return result;
 }

@@ -18,19 +18,16 @@ constexpr std::array<std::string_view, 8> changeable{
   "compute", "edge",      "fault",    "link",
   "node",    "optimizer", "protocol", "schedule"};
 
-/// The table that "link.drop=0.5" is about.
-std::string_view table_of(std::string_view setting) {
-  auto key = setting.substr(0, setting.find('='));
-  auto table = key.substr(0, key.find('.'));
-  auto last = table.find_last_not_of(" \t");
-  return table.substr(0, last == std::string_view::npos ? 0 : last + 1);
+bool changes_table(const std::string& setting, std::string_view table) {
+  return std::ranges::count(tables_of_setting(setting), table) > 0;
 }
 
 void check(const std::vector<std::string>& settings) {
+  auto can_change = [](std::string_view table) {
+    return std::ranges::count(changeable, table) > 0;
+  };
   for (const auto& x : settings)
-    // A second line could name another table.
-    if (x.find('\n') != std::string::npos
-        || std::ranges::find(changeable, table_of(x)) == changeable.end())
+    if (!std::ranges::all_of(tables_of_setting(x), can_change))
       throw input_error(fmt::format("{}: cannot change in the course of a run; "
                                     "only keys of [{}] can",
                                     x, fmt::join(changeable, "], [")));
@@ -56,7 +53,7 @@ std::shared_ptr<const protocol_recipe>
 changed_protocol(const scenario& original, const run_plan& plan,
                  const std::vector<std::string>& settings) {
   auto is_of_protocol
-    = [](const std::string& x) { return table_of(x) == "protocol"; };
+    = [](const std::string& x) { return changes_table(x, "protocol"); };
   if (std::ranges::none_of(settings, is_of_protocol))
     return nullptr;
   const auto& own = plan.environment->protocol;
@@ -110,20 +107,20 @@ std::vector<scenario_change> parse_changes(std::string_view json) {
 change_schedule::change_schedule(const std::string& scenario_text,
                                  const std::vector<scenario_change>& changes,
                                  const components& known) {
-  auto original = parse_scenario(scenario_text, "scenario", {}, known);
+  auto original = parse_recorded_scenario(scenario_text, "scenario", {}, known);
   std::vector<std::string> settings;
   for (const auto& x : changes) {
     check(x.settings);
     settings.insert(settings.end(), x.settings.begin(), x.settings.end());
-    auto plan
-      = make_plan(parse_scenario(scenario_text, "scenario", settings, known));
+    auto plan = make_plan(
+      parse_recorded_scenario(scenario_text, "scenario", settings, known));
     if (plan.content.optimizer.name() != original.content.optimizer.name())
       throw input_error("optimizer.name: cannot change in the course of a run; "
                         "the options of the optimizer can");
     check_devices(original.content, plan.content);
     if (plan.membership != nullptr
         && std::ranges::any_of(settings, [](const std::string& y) {
-             return table_of(y) == "fault";
+             return changes_table(y, "fault");
            }))
       throw input_error("fault: in a run with views faults cannot change in "
                         "its course");

@@ -1,6 +1,7 @@
 #include "runtime/scenario/overrides.hpp"
 
 #include "models/errors.hpp"
+#include "runtime/scenario/aliases.hpp"
 #include "runtime/scenario/toml_place.hpp"
 
 #include <fmt/format.h>
@@ -54,9 +55,13 @@ toml::table parse_setting(const std::string& setting) {
 
 std::map<std::string, std::string>
 assigned_values(const std::vector<std::string>& settings) {
-  std::map<std::string, std::string> result;
+  std::vector<toml::table> layers;
   for (const auto& setting : settings)
-    flatten_table(parse_setting(setting), "", result);
+    layers.push_back(parse_setting(setting));
+  apply_aliases(layers, false);
+  std::map<std::string, std::string> result;
+  for (const auto& layer : layers)
+    flatten_table(layer, "", result);
   return result;
 }
 

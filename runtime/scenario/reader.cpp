@@ -1,6 +1,7 @@
 #include "runtime/scenario/reader.hpp"
 
 #include "runtime/plugin/loader.hpp"
+#include "runtime/scenario/aliases.hpp"
 #include "runtime/scenario/overrides.hpp"
 #include "runtime/scenario/table_reader.hpp"
 #include "runtime/scenario/toml_file.hpp"
@@ -102,16 +103,19 @@ void merge(toml::table& into, toml::table&& from) {
   }
 }
 
-/// Puts `content` over the file it includes, if any, and that over the next.
+/// Returns the chain of included files, innermost first, then `content`.
 /// The number of files is bounded: they may include each other.
-toml::table with_includes(toml::table content,
-                          const std::filesystem::path& file,
-                          source_map& places) {
+std::vector<toml::table> with_includes(toml::table content,
+                                       const std::filesystem::path& file,
+                                       source_map& places) {
   constexpr size_t files_max = 16;
   places.add_file(file.string());
   auto key = content.get("include");
-  if (key == nullptr)
-    return content;
+  if (key == nullptr) {
+    std::vector<toml::table> result;
+    result.push_back(std::move(content)); // a copy would lose source locations
+    return result;
+  }
   auto place = place_of(key->source());
   auto name = key->value_exact<std::string>();
   if (!name)
@@ -127,7 +131,7 @@ toml::table with_includes(toml::table content,
                base.string()),
     base, places);
   content.erase("include");
-  merge(result, std::move(content));
+  result.push_back(std::move(content));
   return result;
 }
 
@@ -150,6 +154,28 @@ components load_plugins(const toml::table& source, components known) {
     }
   }
   return known;
+}
+
+loaded_scenario read_layers(std::string_view text, const std::string& origin,
+                            const std::vector<std::string>& settings,
+                            const components& known, source_map places) {
+  auto layers = with_includes(parse_toml(text, origin), origin, places);
+  for (const auto& setting : settings)
+    layers.push_back(parse_setting(setting));
+  for (const auto& warning : apply_aliases(layers, places.recorded()))
+    places.deprecate(warning);
+  toml::table source;
+  for (auto& layer : layers)
+    merge(source, std::move(layer));
+  auto all = load_plugins(source, known);
+  loaded_scenario result{scenario{all}, std::move(places)};
+  result.places.add("", origin);
+  scenario_reader reader{source, origin, result.places};
+  result.content.visit(reader);
+  reader.finish();
+  // Whoever reads this scenario again may do so from elsewhere.
+  result.content.plugins = all.plugins;
+  return result;
 }
 
 } // namespace
@@ -193,18 +219,24 @@ std::string source_map::where(std::string key) const {
 loaded_scenario parse_scenario(std::string_view text, const std::string& origin,
                                const std::vector<std::string>& settings,
                                const components& known) {
+  return read_layers(text, origin, settings, known, {});
+}
+
+loaded_scenario
+parse_recorded_scenario(std::string_view text, const std::string& origin,
+                        const std::vector<std::string>& settings,
+                        const components& known) {
   source_map places;
-  auto source = with_includes(parse_toml(text, origin), origin, places);
-  for (const auto& setting : settings)
-    merge(source, parse_setting(setting));
-  auto all = load_plugins(source, known);
-  loaded_scenario result{scenario{all}, std::move(places)};
-  result.places.add("", origin);
-  scenario_reader reader{source, origin, result.places};
-  result.content.visit(reader);
-  reader.finish();
-  // Whoever reads this scenario again may do so from elsewhere.
-  result.content.plugins = all.plugins;
+  places.mark_recorded();
+  return read_layers(text, origin, settings, known, std::move(places));
+}
+
+std::vector<std::string> tables_of_setting(const std::string& setting) {
+  auto layer = parse_setting(setting);
+  apply_aliases({&layer, 1}, false);
+  std::vector<std::string> result;
+  for (const auto& [key, value] : layer)
+    result.emplace_back(key.str());
   return result;
 }
 

@@ -59,6 +59,21 @@ public:
     return warnings_;
   }
 
+  /// Adds a warning about a deprecated spelling; it is also in `warnings`.
+  void deprecate(const std::string& text) {
+    deprecations_.push_back(text);
+    warnings_.push_back(text);
+  }
+
+  const std::vector<std::string>& deprecations() const noexcept {
+    return deprecations_;
+  }
+
+  /// Whether the scenario was written by a run instead of a user.
+  bool recorded() const noexcept { return recorded_; }
+
+  void mark_recorded() noexcept { recorded_ = true; }
+
   /// Adds a file that was read; one that includes another comes before it.
   void add_file(std::string file) { files_.push_back(std::move(file)); }
 
@@ -79,6 +94,8 @@ private:
   std::map<std::string, change> changes_;
   std::vector<std::string> warnings_;
   std::vector<std::string> files_;
+  std::vector<std::string> deprecations_;
+  bool recorded_ = false;
 };
 
 struct loaded_scenario {
@@ -88,9 +105,9 @@ struct loaded_scenario {
 
 /// Reads a scenario file with all it includes (`include = "file"` at the top
 /// names a file, relative to the including one, whose keys hold wherever the
-/// including one says nothing else), then the `key=value` settings of the command line,
-/// which win. Throws `input_error` with file, line, column, key, what is there
-/// and what was expected.
+/// including one says nothing else), then the `key=value` settings of the
+/// command line, which win. Throws `input_error` with file, line, column, key,
+/// what is there and what was expected.
 loaded_scenario load_scenario(const std::filesystem::path& file,
                               const std::vector<std::string>& settings,
                               const components& known);
@@ -99,5 +116,17 @@ loaded_scenario load_scenario(const std::filesystem::path& file,
 loaded_scenario parse_scenario(std::string_view text, const std::string& origin,
                                const std::vector<std::string>& settings,
                                const components& known);
+
+/// As `parse_scenario`, for the scenario of a recording or run folder.
+/// Deprecated spellings in `text` keep the behavior they had in that run.
+loaded_scenario
+parse_recorded_scenario(std::string_view text, const std::string& origin,
+                        const std::vector<std::string>& settings,
+                        const components& known);
+
+/// Returns the current names of the top-level tables and keys that a
+/// `key=value` setting changes.
+/// @throws input_error if the setting is malformed
+std::vector<std::string> tables_of_setting(const std::string& setting);
 
 } // namespace caps

@@ -58,12 +58,20 @@ void scenario::visit(scenario_visitor& visitor) {
               "graphs");
   });
   visitor.table(
-    "swaps", "When messages go over the edges.", [this](option_visitor& v) {
+    "communication", "When messages go over the edges.",
+    [this](option_visitor& v) {
       swaps.describe(v, "kind");
-      v.choice("step", stepping, {"round_step", "async_step"},
-               "round_step: a node waits for the messages that are due to it; "
-               "async_step: nobody waits, a node works with what it received "
-               "last");
+      v.choice(
+        "mode", mode, {"auto", "sync", "async", "overlap"},
+        "sync: a node waits for all messages that are due; async: the "
+        "initiator of an exchange waits for the reply, which the responder "
+        "sends at once; overlap: no node waits; auto: the protocol's default, "
+        "which is sync for all peer protocols except ad_psgd");
+      v.real(
+        "dual_relaxation", dual_relaxation,
+        {.min = 0, .max = 1, .min_open = true},
+        "theta of ADMM and PDMM in overlap mode: an arriving dual is applied "
+        "as z = (1 - theta) z + theta z_received; 1 is unstable under latency");
       v.text("timeout", swap_timeout,
              "longest wait for the partners of one swap; what is late then is "
              "done without. \"adaptive\": as long as a partner's last messages "
@@ -231,9 +239,10 @@ void scenario::visit(scenario_visitor& visitor) {
              "that crashed is so at once. \"adaptive\": 1 s on the virtual "
              "clock; of processes, what their signs of life so far suggest, "
              "from 1.5 s to 10 s");
-      v.boolean("heal", heals,
-                "further edges where those who live cannot all reach each "
-                "other any more; with swaps.kind = \"every_step\" alone");
+      v.boolean(
+        "heal", heals,
+        "further edges where those who live cannot all reach each "
+        "other any more; with communication.kind = \"every_step\" alone");
       v.choice("data", orphans, {"keep", "share"},
                "samples of nodes that are gone: nobody trains on them, or they "
                "are dealt out to those who live, who train on them from their "

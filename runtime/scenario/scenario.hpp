@@ -87,7 +87,8 @@ struct scenario {
   bool lazy = false;
 
   component<swap_schedule_recipe> swaps;
-  std::string stepping = "round_step";
+  std::string mode = "auto";
+  double dual_relaxation = 0.5;
   std::string swap_timeout = "10s";
   std::chrono::nanoseconds swap_timeout_max = std::chrono::seconds{10};
   int64_t max_missed = 3;

@@ -10,14 +10,6 @@ namespace caps {
 
 namespace {
 
-/// A TOML float always shows that it is one.
-std::string real_text(double x) {
-  if (std::isinf(x))
-    return x > 0 ? "inf" : "-inf";
-  auto text = to_text(x);
-  return text.find_first_of(".e") == std::string::npos ? text + ".0" : text;
-}
-
 class table_writer final : public option_visitor {
 public:
   explicit table_writer(std::string& out) : out_(out) {}
@@ -26,14 +18,14 @@ public:
     line(name, value ? "true" : "false");
   }
 
-  void integer(std::string_view name, int64_t& value,
-               const interval<int64_t>&, std::string_view) override {
+  void integer(std::string_view name, int64_t& value, const interval<int64_t>&,
+               std::string_view) override {
     line(name, std::to_string(value));
   }
 
   void real(std::string_view name, double& value, const interval<double>&,
             std::string_view) override {
-    line(name, real_text(value));
+    line(name, toml_real(value));
   }
 
   void text(std::string_view name, std::string& value,
@@ -59,7 +51,7 @@ public:
              const interval<double>&, std::string_view) override {
     std::vector<std::string> words;
     for (auto x : value)
-      words.push_back(real_text(x));
+      words.push_back(toml_real(x));
     line(name, fmt::format("[{}]", fmt::join(words, ", ")));
   }
 
@@ -89,10 +81,10 @@ public:
     options(writer);
   }
 
-  void tables(std::string_view name, std::string_view, size_t size,
-              const std::function<void(size_t)>&,
-              const std::function<void(size_t, option_visitor&)>& entry)
-    override {
+  void
+  tables(std::string_view name, std::string_view, size_t size,
+         const std::function<void(size_t)>&,
+         const std::function<void(size_t, option_visitor&)>& entry) override {
     table_writer writer{out};
     for (size_t i = 0; i < size; ++i) {
       fmt::format_to(std::back_inserter(out), "\n[[{}]]\n", name);
@@ -104,6 +96,13 @@ public:
 };
 
 } // namespace
+
+std::string toml_real(double x) {
+  if (std::isinf(x))
+    return x > 0 ? "inf" : "-inf";
+  auto text = to_text(x);
+  return text.find_first_of(".e") == std::string::npos ? text + ".0" : text;
+}
 
 std::string toml_string(std::string_view text) {
   std::string result = "\"";

@@ -10,6 +10,9 @@ namespace caps {
 /// run even when defaults change. Reading it gives the same scenario.
 std::string to_toml(scenario& x);
 
+/// A TOML float, always with a fraction or an exponent.
+std::string toml_real(double x);
+
 /// A quoted TOML string.
 std::string toml_string(std::string_view text);
 

@@ -2,7 +2,7 @@
 
 #include "models/errors.hpp"
 #include "models/options.hpp"
-#include "runtime/scenario/toml_place.hpp"
+#include "runtime/scenario/aliases.hpp"
 #include "runtime/tensorboard/hyperparameters.pb.h"
 #include "runtime/tensorboard/row_scalars.hpp"
 
@@ -82,7 +82,7 @@ plugin_value hparams_value(std::string tag,
 hyperparameters hyperparameters_of(const std::string& scenario,
                                    const std::string& origin) {
   hyperparameters result;
-  collect("", parse_toml(scenario, origin), result);
+  collect("", parse_recorded_toml(scenario, origin), result);
   return result;
 }
 

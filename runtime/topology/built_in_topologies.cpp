@@ -151,7 +151,7 @@ private:
   std::vector<int64_t> sides_;
 };
 
-/// All edges of the graphs that swaps.kind = "base_k" takes in turn.
+/// All edges of the graphs that communication.kind = "base_k" takes in turn.
 class all_of_base_k final : public topology_recipe {
 public:
   void describe(option_visitor& visitor) override {

@@ -1,6 +1,8 @@
 #include "runtime/web/run_facts.hpp"
 
+#include "models/errors.hpp"
 #include "runtime/run_file/query.hpp"
+#include "runtime/scenario/aliases.hpp"
 
 #include <toml++/toml.h>
 
@@ -27,8 +29,9 @@ json scenario_facts(recording_file& file) {
   json result;
   toml::table scenario;
   try {
-    scenario = toml::parse(file.meta("scenario").value_or(""));
-  } catch (const toml::parse_error&) {
+    scenario
+      = parse_recorded_toml(file.meta("scenario").value_or(""), "scenario");
+  } catch (const input_error&) {
     // The prompt says what is wrong with it.
   }
   for (auto [table, key] : {std::pair{"protocol", "name"},

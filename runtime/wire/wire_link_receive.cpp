@@ -62,7 +62,8 @@ bool names_type_of_caf(std::string_view text) {
 bool nests_too_deep(std::string_view text) {
   constexpr int nested_max = 8;
   int count = 0;
-  for (std::string_view name : {"@message", "sent_in_view", "traced_message"})
+  for (std::string_view name : {"@message", "sent_in_view", "traced_message",
+                                "exchange_request", "exchange_reply"})
     for (auto i = text.find(name); i != text.npos && count <= nested_max;
          i = text.find(name, i + name.size()))
       ++count;

@@ -29,8 +29,8 @@ room(runtime monitor)       # what a run is at, for those who ask
 room(runtime study          scenario)
 room(runtime recording      process run run_file scenario)
 room(runtime cluster        identity launch process recording run scenario wire)
-room(runtime replay         run_file)
-room(runtime web            replay run_file) # recordings in a browser
+room(runtime replay         run_file scenario)
+room(runtime web            replay run_file scenario) # recordings in a browser
 room(runtime report         process recording)
 room(runtime tensorboard    report scenario) # event files
 room(runtime twin           run_file scenario) # a run's times, as a scenario

@@ -405,8 +405,8 @@ TEST_CASE("a host that wants to go is let go, and may come back", "[hosts]") {
   // programs start, is not to be taken for gone.
   auto run = hosts.start(
     {"--set", "training.epochs=1000000", "--set", "membership.views=true",
-     "--set", "swaps.timeout=1000s", "--set", "evaluation.mean_model=false",
-     "--set", "membership.deadline=30s"});
+     "--set", "communication.timeout=1000s", "--set",
+     "evaluation.mean_model=false", "--set", "membership.deadline=30s"});
   REQUIRE(all_start(hosts));
   workshop here;
   auto leave = [&](const std::string& identity) {

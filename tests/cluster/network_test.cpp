@@ -189,7 +189,8 @@ TEST_CASE("links of a slow network are never idle", "[network]") {
   // 0.8 MB to each neighbour a step, and next to nothing to compute.
   auto scenario = four_nodes;
   scenario.replace(scenario.find("[8]"), 3, "[4000]");
-  scenario += "[swaps]\nstep = \"async_step\"\n"; // nobody waits for others
+  scenario
+    += "[communication]\nmode = \"overlap\"\n"; // nobody waits for others
   four_hosts hosts{scenario};
   for (size_t i = 0; i < 4; ++i)
     hosts.net.limit(i, "100mbit");

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "messages/compressed.hpp"
+#include "messages/exchange.hpp"
 #include "messages/membership.hpp"
 #include "messages/pairing.hpp"
 #include "messages/run_control.hpp"
@@ -532,6 +533,38 @@ inline auto fields(const state_transfer& x) {
   const auto& [stamp, view, weights, buffers, rest, digest] = x;
   return std::tuple{fields(stamp),   view, fields(weights),
                     fields(buffers), rest, digest};
+}
+
+inline exchange_request sample(of<exchange_request>,
+                               const sample_actors& actors) {
+  return {sample(of<message_stamp>{}, actors),
+          caf::make_message(sample(of<dual>{}, actors))};
+}
+
+inline auto fields(const exchange_request& x) {
+  const auto& [stamp, content] = x;
+  return std::tuple{fields(stamp), fields(content.get_as<dual>(0))};
+}
+
+inline exchange_reply sample(of<exchange_reply>, const sample_actors& actors) {
+  return {sample(of<message_stamp>{}, actors), 19,
+          caf::make_message(sample(of<dual>{}, actors))};
+}
+
+inline auto fields(const exchange_reply& x) {
+  const auto& [stamp, request_step, content] = x;
+  return std::tuple{fields(stamp), request_step,
+                    fields(content.get_as<dual>(0))};
+}
+
+inline exchange_closed sample(of<exchange_closed>,
+                              const sample_actors& actors) {
+  return {sample(of<message_stamp>{}, actors)};
+}
+
+inline auto fields(const exchange_closed& x) {
+  const auto& [stamp] = x;
+  return fields(stamp);
 }
 
 inline sent_in_view sample(of<sent_in_view>, const sample_actors& actors) {

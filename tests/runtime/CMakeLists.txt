@@ -43,6 +43,7 @@ caps_test(PROGRAM tests_runtime FILE run/sample_weighting_test.cpp)
 caps_test(PROGRAM tests_runtime FILE run/plan_test.cpp)
 caps_test(PROGRAM tests_runtime FILE run/wait_notice_test.cpp)
 caps_test(PROGRAM tests_runtime FILE run_links_test.cpp)
+caps_test(PROGRAM tests_runtime FILE scenario/aliases_test.cpp)
 caps_test(PROGRAM tests_runtime FILE scenario/scenario_test.cpp)
 set_source_files_properties(scenario/scenario_test.cpp PROPERTIES
   COMPILE_DEFINITIONS CAPS_SCENARIOS="${PROJECT_SOURCE_DIR}/scenarios")

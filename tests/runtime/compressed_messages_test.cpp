@@ -123,7 +123,7 @@ void check_refused(const settings_list& settings, const std::string& expected) {
 TEST_CASE("caps that skips nothing changes nothing", "[compressed_messages]") {
   auto setting = GENERATE(
     settings_list{}, settings_list{"protocol.mix=fresh"},
-    settings_list{"swaps.step=async_step", "link.latency=15ms",
+    settings_list{"communication.mode=overlap", "link.latency=15ms",
                   "link.jitter=14ms", "link.reorder=0.2",
                   "link.reorder_delay=40ms"},
     settings_list{"protocol.name=sync_sgd"},
@@ -206,12 +206,15 @@ TEST_CASE("caps tells what it skips and from where on",
 TEST_CASE("pulls that are lost are sent again in full",
           "[compressed_messages]") {
   auto protocol = GENERATE(as<std::string>{}, "sync_sgd", "async_sgd");
-  auto lossy = settings_list{
-    "protocol.name=" + protocol, "link.drop=0.05",      "link.jitter=3ms",
-    "link.duplicate=0.1",        "swaps.timeout=200ms", "swaps.max_missed=30"};
+  auto lossy = settings_list{"protocol.name=" + protocol,
+                             "link.drop=0.05",
+                             "link.jitter=3ms",
+                             "link.duplicate=0.1",
+                             "communication.timeout=200ms",
+                             "communication.max_missed=30"};
   if (protocol == "sync_sgd") {
     lossy.push_back("protocol.min_workers=1");
-    lossy.push_back("swaps.timeout=2s");
+    lossy.push_back("communication.timeout=2s");
   }
   auto more = exact + settings_list{"protocol.compress_pulls=true"};
   // A worker that took a part for the whole would compute other gradients.
@@ -240,8 +243,9 @@ TEST_CASE("compressors work on the real clock", "[compressed_messages]") {
 
 TEST_CASE("scenarios with compressors are refused if they make no sense",
           "[compressed_messages]") {
-  check_refused(exact + settings_list{"swaps.kind=round", "swaps.steps=4"},
-                "every_step");
+  check_refused(
+    exact + settings_list{"communication.kind=round", "communication.steps=4"},
+    "every_step");
   check_refused(exact + settings_list{"training.same_start=false"},
                 "training.same_start");
   check_refused({"protocol.compressor=random_k", "protocol.unbiased=true"},

@@ -28,18 +28,21 @@ TEST_CASE("a fork that changes nothing is the run itself", "[fork]") {
   using list = std::vector<std::string>;
   const list lossy{"link.drop=0.05",     "link.duplicate=0.05",
                    "link.latency=4ms",   "link.jitter=3ms",
-                   "link.bandwidth=1e5", "swaps.timeout=40ms"};
+                   "link.bandwidth=1e5", "communication.timeout=40ms"};
   auto settings = GENERATE_COPY(
     list{"recording.level=payloads", "evaluation.rounds=1"},
     list{"protocol.name=async_sgd", "link.drop=0.05", "link.latency=1ms",
-         "link.jitter=1ms", "swaps.timeout=40ms"},
+         "link.jitter=1ms", "communication.timeout=40ms"},
     list{"protocol.name=sync_sgd", "protocol.compressor=caps",
          "protocol.values=half", "link.latency=4ms"},
     list{"protocol.name=sync_sgd", "protocol.servers=2",
          "node=[{id=1,step_time='17ms'}]"},
     list{"protocol.name=pdmm_sgd", "evaluation.rounds=1",
          "node=[{id=1,step_time='17ms'}]", "link.latency=4ms"},
-    list{"protocol.name=push_sum", "swaps.timeout=40ms"},
+    list{"protocol.name=pdmm_sgd", "communication.mode=async",
+         "node=[{id=1,step_time='17ms'}]", "link.latency=9ms"},
+    list{"protocol.name=admm_sgd", "communication.mode=overlap"},
+    list{"protocol.name=push_sum", "communication.timeout=40ms"},
     list{"data={name='synthetic', train=96, height=4, width=4}",
          "model={name='mlp', hidden=[4], batch_norm=true, dtype='float64'}",
          "training.buffers=averaged", "protocol.name=gossip_sgd"},
@@ -48,8 +51,8 @@ TEST_CASE("a fork that changes nothing is the run itself", "[fork]") {
          "training.buffers=averaged", "protocol.name=push_sum"},
     list{"protocol.name=choco_sgd", "link.reorder=0.2",
          "link.reorder_delay=9ms"},
-    list{"swaps.timeout=30ms", "fault=[{node=1, at='110ms'}]"},
-    list{"swaps.timeout=30ms", "fault=[{node=1, at='190ms'}]"},
+    list{"communication.timeout=30ms", "fault=[{node=1, at='110ms'}]"},
+    list{"communication.timeout=30ms", "fault=[{node=1, at='190ms'}]"},
     list{"optimizer.name=adam", "optimizer.lr=0.01", "model.dtype=float32"},
     list{"compute.delay=5ms", "compute.delay_std=2ms"});
   if (GENERATE(false, true))
@@ -80,7 +83,7 @@ TEST_CASE("a fork goes on from a state as it does from the start", "[fork]") {
   INFO(setting);
   temporary_folder folder;
   auto run = record(folder / "run.caps",
-                    {"swaps.timeout=50ms", "link.latency=2ms"}, 1);
+                    {"communication.timeout=50ms", "link.latency=2ms"}, 1);
   auto one = fork(run, folder / "one.caps", 130, {setting});
   auto other
     = fork(run, folder / "other.caps", 130, {setting}, fork_start::first_event);
@@ -108,7 +111,7 @@ TEST_CASE("a fork parts from its run after the event", "[fork]") {
                "node=[{id=1,step_time='40ms'}]", "schedule.kind='exponential'");
   INFO(setting);
   temporary_folder folder;
-  auto run = record(folder / "run.caps", {"swaps.timeout=100ms"}, 1);
+  auto run = record(folder / "run.caps", {"communication.timeout=100ms"}, 1);
   REQUIRE(run.end.text == "");
   auto other = fork(run, folder / "other.caps", 70, {setting});
   REQUIRE(other.end.text == "");
@@ -153,7 +156,7 @@ TEST_CASE("a fork may go on with other options of its protocol", "[fork]") {
 
 TEST_CASE("a fork may go on without a node", "[fork]") {
   temporary_folder folder;
-  auto run = record(folder / "run.caps", {"swaps.timeout=100ms"}, 1);
+  auto run = record(folder / "run.caps", {"communication.timeout=100ms"}, 1);
   auto other
     = fork(run, folder / "other.caps", 60, {"fault=[{node=1, at='0s'}]"});
   REQUIRE(other.end.text == "");
@@ -170,8 +173,9 @@ TEST_CASE("a fork may go on without a node", "[fork]") {
 
 TEST_CASE("a fork may keep a node that crashed", "[fork]") {
   temporary_folder folder;
-  auto run = record(folder / "run.caps",
-                    {"swaps.timeout=100ms", "fault=[{node=1, at='80ms'}]"}, 1);
+  auto run
+    = record(folder / "run.caps",
+             {"communication.timeout=100ms", "fault=[{node=1, at='80ms'}]"}, 1);
   CHECK_FALSE(run.weights.contains(1));
   auto setting = GENERATE("fault=[]", "fault=[{node=1, at='1h'}]");
   auto other = fork(run, folder / "other.caps", 30, {setting});
@@ -228,7 +232,7 @@ TEST_CASE("a state knows links that became ideal", "[fork]") {
 
 TEST_CASE("a fork can be forked", "[fork]") {
   temporary_folder folder;
-  auto run = record(folder / "run.caps", {"swaps.timeout=100ms"}, 1);
+  auto run = record(folder / "run.caps", {"communication.timeout=100ms"}, 1);
   auto one = fork(run, folder / "one.caps", 50, {"optimizer.lr=0.001"});
   auto two = fork(one, folder / "two.caps", 100, {"link.latency=3ms"});
   REQUIRE(two.end.text == "");

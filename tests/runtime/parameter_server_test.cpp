@@ -184,8 +184,9 @@ TEST_CASE("a worker that starts before its server loses nothing",
           "[parameter_server]") {
   // Who starts first is up to the threads: try often.
   for (int i = 0; i < 30; ++i) {
-    auto result = execute({"clock.kind=real", "training.epochs=1",
-                           "protocol.name=async_sgd", "swaps.timeout=30s"});
+    auto result
+      = execute({"clock.kind=real", "training.epochs=1",
+                 "protocol.name=async_sgd", "communication.timeout=30s"});
     REQUIRE(result.end.text == "");
     for (node_id worker = 0; worker < 4; ++worker)
       REQUIRE(result.histogram(worker, "waiting_seconds", "")[0] < 30);
@@ -302,7 +303,7 @@ TEST_CASE("sync_sgd drops what backup workers send late",
 TEST_CASE("the loss of a worker ends a run or not, as the scenario says",
           "[parameter_server]") {
   std::vector<std::string> silent{"node=[{id=2, delay=\"20s\"}]",
-                                  "swaps.timeout=300ms"};
+                                  "communication.timeout=300ms"};
   SECTION("sync_sgd ends with an error") {
     auto result = execute(silent);
     CHECK(result.end.code == exit_code::lost);
@@ -326,8 +327,8 @@ TEST_CASE("the loss of a worker ends a run or not, as the scenario says",
     CHECK(result.told("server 4 goes on without worker 2"));
   }
   SECTION("the last one is needed") {
-    auto result = execute(
-      {"compute.delay=20s", "swaps.timeout=300ms", "protocol.name=async_sgd"});
+    auto result = execute({"compute.delay=20s", "communication.timeout=300ms",
+                           "protocol.name=async_sgd"});
     CHECK(result.end.code == exit_code::lost);
     CHECK(result.end.text.find("0 of 4 workers are left") != std::string::npos);
   }

@@ -33,7 +33,7 @@ TEST_CASE("a run on the virtual clock is recorded the same twice",
                              "compute.step_time_std=2ms"},
     std::vector<std::string>{"protocol.name=pdmm_sgd", "link.drop=0.05",
                              "link.latency=2ms", "link.duplicate=0.1",
-                             "swaps.timeout=50ms"});
+                             "communication.timeout=50ms"});
   settings.push_back("recording.level=payloads");
   temporary_folder folder;
   auto one = record(folder / "one.caps", settings, 1);
@@ -125,7 +125,7 @@ TEST_CASE("recording changes nothing in a run", "[recording]") {
   temporary_folder folder;
   auto settings
     = GENERATE(std::vector<std::string>{"link.latency=1ms", "link.drop=0.1",
-                                        "swaps.timeout=40ms"},
+                                        "communication.timeout=40ms"},
                std::vector<std::string>{"protocol.name=async_sgd"});
   auto with = record(folder / "run.caps", settings, 2);
   settings.push_back("recording.level=off");
@@ -212,7 +212,7 @@ TEST_CASE("a node that fails leaves a note at every level", "[recording]") {
   temporary_folder folder;
   auto run = record(folder / "run.caps",
                     {fmt::format("recording.level={}", level), "link.drop=0.9",
-                     "swaps.max_missed=0", "swaps.timeout=5ms"},
+                     "communication.max_missed=0", "communication.timeout=5ms"},
                     1);
   REQUIRE(run.end.code == exit_code::lost);
   auto notes = contents(run, "note");

@@ -35,11 +35,12 @@ int64_t digest_of(const at::Tensor& x) {
 TEST_CASE("a run on the virtual clock runs again as it was", "[rerun]") {
   auto settings = GENERATE(
     std::vector<std::string>{"protocol.name=dsgd"},
-    std::vector<std::string>{"protocol.name=gossip_sgd", "swaps.kind=rotation"},
+    std::vector<std::string>{"protocol.name=gossip_sgd",
+                             "communication.kind=rotation"},
     std::vector<std::string>{"protocol.name=pdmm_isvr", "link.drop=0.1",
                              "link.latency=5ms", "link.jitter=5ms",
-                             "link.duplicate=0.2", "swaps.timeout=40ms",
-                             "swaps.max_missed=2"},
+                             "link.duplicate=0.2", "communication.timeout=40ms",
+                             "communication.max_missed=2"},
     std::vector<std::string>{"protocol.name=choco_sgd"},
     std::vector<std::string>{"protocol.name=sync_sgd", "protocol.servers=2"},
     std::vector<std::string>{"protocol.name=async_sgd", "nodes.count=5",
@@ -57,16 +58,19 @@ TEST_CASE("a run on the virtual clock runs again as it was", "[rerun]") {
 
 TEST_CASE("new nodes go on where the old ones were", "[rerun]") {
   auto settings = GENERATE(
-    std::vector<std::string>{"protocol.name=dsgd", "swaps.step=async_step"},
+    std::vector<std::string>{"protocol.name=dsgd",
+                             "communication.mode=overlap"},
+    std::vector<std::string>{"protocol.name=dsgd", "communication.mode=async"},
     std::vector<std::string>{"protocol.name=dsgd", "protocol.compressor=caps",
                              "protocol.round_factor=2"},
     std::vector<std::string>{"protocol.name=dsgd", "protocol.mix=fresh",
                              "protocol.compressor=top_k",
                              "protocol.values=half"},
-    std::vector<std::string>{"protocol.name=gossip_sgd", "swaps.kind=rotation"},
+    std::vector<std::string>{"protocol.name=gossip_sgd",
+                             "communication.kind=rotation"},
     std::vector<std::string>{"protocol.name=pdmm_isvr", "link.drop=0.1",
-                             "link.duplicate=0.2", "swaps.timeout=40ms",
-                             "swaps.max_missed=2"},
+                             "link.duplicate=0.2", "communication.timeout=40ms",
+                             "communication.max_missed=2"},
     std::vector<std::string>{"protocol.name=admm_sgd", "protocol.rho=0.1"},
     std::vector<std::string>{"protocol.name=c_admm", "protocol.mu=2000"},
     std::vector<std::string>{"protocol.name=push_sum", "optimizer.name=adam"},
@@ -93,7 +97,7 @@ TEST_CASE("new nodes go on where the old ones were", "[rerun]") {
       "protocol.name=streaming_diloco", "protocol.local_steps=3",
       "protocol.overlap=2", "protocol.servers=2",
       "protocol.compressor=quantize4", "protocol.compress_pulls=true"},
-    std::vector<std::string>{"swaps.timeout=adaptive", "link.drop=0.1",
+    std::vector<std::string>{"communication.timeout=adaptive", "link.drop=0.1",
                              "link.latency=1ms"},
     std::vector<std::string>{"protocol.name=easgd", "protocol.local_steps=3",
                              "protocol.servers=2"},
@@ -151,7 +155,7 @@ TEST_CASE("peers on the real clock run again with their lost messages",
   auto run = record(folder / "run.caps",
                     {"clock.kind=real", "protocol.name=dsgd", "link.drop=0.1",
                      "link.latency=2ms", "link.jitter=2ms",
-                     "link.duplicate=0.2", "swaps.timeout=20ms"},
+                     "link.duplicate=0.2", "communication.timeout=20ms"},
                     4);
   REQUIRE(run.end.text == "");
   auto report = replay(run);
@@ -187,11 +191,11 @@ TEST_CASE("the first event that differs is named, and the tensor", "[rerun]") {
 TEST_CASE("nodes can be looked at after every event", "[rerun]") {
   temporary_folder folder;
   auto clock = GENERATE("virtual", "real");
-  auto run
-    = record(folder / "run.caps",
-             {fmt::format("clock.kind={}", clock), "protocol.name=async_sgd",
-              "link.drop=0.05", "link.latency=1ms", "swaps.timeout=40ms"},
-             2);
+  auto run = record(folder / "run.caps",
+                    {fmt::format("clock.kind={}", clock),
+                     "protocol.name=async_sgd", "link.drop=0.05",
+                     "link.latency=1ms", "communication.timeout=40ms"},
+                    2);
   REQUIRE(run.end.text == "");
   recording_file file{run.file};
   auto plan = plan_of(file, built_in_components());
@@ -273,9 +277,9 @@ TEST_CASE("a look at late events goes on from a state in the recording",
           "[rerun]") {
   auto settings = GENERATE(
     std::vector<std::string>{},
-    std::vector<std::string>{"protocol.name=pdmm_isvr", "link.drop=0.1",
-                             "link.latency=5ms", "link.jitter=5ms",
-                             "link.duplicate=0.2", "swaps.timeout=40ms"},
+    std::vector<std::string>{
+      "protocol.name=pdmm_isvr", "link.drop=0.1", "link.latency=5ms",
+      "link.jitter=5ms", "link.duplicate=0.2", "communication.timeout=40ms"},
     std::vector<std::string>{"protocol.name=async_sgd", "link.latency=3ms"});
   temporary_folder folder;
   auto run = record(folder / "run.caps", settings, 1);

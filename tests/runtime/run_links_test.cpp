@@ -16,7 +16,7 @@ TEST_CASE("only where nobody waits may messages take each other's place",
     auto where = placement::evenly(plan.environment->nodes, 2);
     return limits_of(plan, where, 0).at(1).newest_suffices;
   };
-  CHECK(may("swaps.step=async_step"));
+  CHECK(may("communication.mode=overlap"));
   for (auto settings : {"protocol.name=dsgd", "protocol.name=async_sgd",
                         "protocol.name=ad_psgd", "protocol.name=pdmm_sgd"})
     CHECK_FALSE(may(settings));

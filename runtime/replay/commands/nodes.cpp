@@ -4,6 +4,7 @@
 #include "runtime/replay/commands/node_lookup.hpp"
 #include "runtime/replay/recorded_event.hpp"
 #include "runtime/replay/table.hpp"
+#include "runtime/scenario/aliases.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -110,10 +111,11 @@ answer show_inbox(session& s, int64_t node) {
 
 /// Keys of the scenario that decide what a node does.
 answer show_options(session& s, int64_t node) {
-  auto scenario = toml::parse(s.file().meta("scenario").value_or(""));
+  auto scenario
+    = parse_recorded_toml(s.file().meta("scenario").value_or(""), "scenario");
   toml::table chosen;
-  for (auto name : {"protocol", "swaps", "optimizer", "schedule", "training",
-                    "compute", "link"})
+  for (auto name : {"protocol", "communication", "optimizer", "schedule",
+                    "training", "compute", "link"})
     if (auto part = scenario[name].as_table())
       chosen.insert(name, *part);
   if (auto overrides = scenario["node"].as_array())

@@ -140,12 +140,12 @@ TEST_CASE("a disk without room for the weights is refused", "[failure]") {
 
 TEST_CASE("a late message ends the run if it must not be missed", "[failure]") {
   workshop shop{caps::test::tiny_scenario
-                + "[swaps]\ntimeout = \"50ms\"\nmax_missed = 0\n"
+                + "[communication]\ntimeout = \"50ms\"\nmax_missed = 0\n"
                   "[[edge]]\nfrom = 2\nto = 1\nboth_ways = false\n"
                   "latency = \"1s\"\n"};
   auto got = shop.train();
   CHECK(got.code == 5);
   CHECK(got.err
         == "error: node 1 has waited 0.050 s for the message of step 1 from "
-           "node 2, longer than swaps.timeout (50ms)\n");
+           "node 2, longer than communication.timeout (50ms)\n");
 }

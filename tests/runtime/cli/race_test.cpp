@@ -62,7 +62,7 @@ TEST_CASE("without rounds the order decides", "[race]") {
   workshop shop;
   REQUIRE(shop
             .train({"--set", "protocol.name=gossip_sgd", "--set",
-                    "swaps.step=async_step", "--set", "training.epochs=6",
+                    "communication.mode=overlap", "--set", "training.epochs=6",
                     "--set", std::string{"clock.kind="} + clock, "--set",
                     "compute={delay=\"6ms\", delay_std=\"2ms\"}", "--set",
                     "link={latency=\"3ms\", jitter=\"1ms\"}"})

@@ -70,10 +70,11 @@ TEST_CASE("a run on the real clock goes on on the virtual one", "[real_fork]") {
   auto [settings, processes] = GENERATE(
     setting{{"protocol.name=dsgd", "clock.kind=real"}, "1"},
     setting{{"protocol.name=pdmm_sgd"}, "3"},
-    setting{{"protocol.name=gossip_sgd", "swaps.step=async_step"}, "3"},
+    setting{{"protocol.name=gossip_sgd", "communication.mode=overlap"}, "3"},
+    setting{{"protocol.name=gossip_sgd", "communication.mode=async"}, "3"},
     setting{{"protocol.name=async_sgd", "protocol.servers=2"}, "2"},
     setting{{"protocol.name=admm_sgd", "link.drop=0.1", "link.latency=2ms",
-             "swaps.timeout=50ms", "clock.kind=real"},
+             "communication.timeout=50ms", "clock.kind=real"},
             "1"});
   CAPTURE(settings, processes);
   workshop shop;

@@ -180,16 +180,17 @@ void copy_whole(const workshop& shop) {
 } // namespace
 
 TEST_CASE("a run that was cut off anywhere comes to the same end", "[resume]") {
-  auto settings = GENERATE(
-    list{"training.epochs=6", "evaluation.rounds=3"},
-    list{"training.epochs=6", "protocol.name=pdmm_sgd",
-         "schedule={kind='step', every=1, gamma=0.9}"},
-    list{"training.epochs=6", "protocol.name=async_sgd",
-         "optimizer.momentum=0.9", "compute.step_time_std=4ms"},
-    list{"training.epochs=6", "protocol.name=choco_sgd", "link.drop=0.02",
-         "swaps.timeout=50ms"},
-    list{"training.epochs=6", "membership.views=true", "swaps.timeout=50ms",
-         "fault=[{node=1, at='300ms', kind='crash'}]"});
+  auto settings
+    = GENERATE(list{"training.epochs=6", "evaluation.rounds=3"},
+               list{"training.epochs=6", "protocol.name=pdmm_sgd",
+                    "schedule={kind='step', every=1, gamma=0.9}"},
+               list{"training.epochs=6", "protocol.name=async_sgd",
+                    "optimizer.momentum=0.9", "compute.step_time_std=4ms"},
+               list{"training.epochs=6", "protocol.name=choco_sgd",
+                    "link.drop=0.02", "communication.timeout=50ms"},
+               list{"training.epochs=6", "membership.views=true",
+                    "communication.timeout=50ms",
+                    "fault=[{node=1, at='300ms', kind='crash'}]"});
   INFO(fmt::format("{}", fmt::join(settings, " ")));
   workshop shop{some_epochs};
   make_whole(shop, settings);
@@ -213,11 +214,12 @@ TEST_CASE("a run that was cut off anywhere comes to the same end", "[resume]") {
 }
 
 TEST_CASE("a run that is killed goes on, as often as it takes", "[resume]") {
-  auto settings = GENERATE(
-    list{"training.epochs=60", "protocol.name=choco_sgd"},
-    // Nodes are far from each other in their epochs.
-    list{"training.epochs=60", "swaps.step=async_step", "checkpoint.every=2",
-         "checkpoint.best=true", "node=[{id=2, factor=5}]"});
+  auto settings
+    = GENERATE(list{"training.epochs=60", "protocol.name=choco_sgd"},
+               // Nodes are far from each other in their epochs.
+               list{"training.epochs=60", "communication.mode=overlap",
+                    "checkpoint.every=2", "checkpoint.best=true",
+                    "node=[{id=2, factor=5}]"});
   workshop shop{some_epochs};
   make_whole(shop, settings);
   auto events = events_in(shop / "whole/run.caps");

@@ -168,9 +168,9 @@ TEST_CASE_METHOD(status_fixture, "warnings reach console, reports and forks",
 TEST_CASE_METHOD(status_fixture,
                  "giving up a neighbor in another process degrades",
                  "[status]") {
-  auto summary
-    = run({"link.drop=0.99", "swaps.timeout=10ms", "swaps.max_missed=1"},
-          {"--processes", "2"});
+  auto summary = run({"link.drop=0.99", "communication.timeout=10ms",
+                      "communication.max_missed=1"},
+                     {"--processes", "2"});
   CHECK(summary["status"] == "degraded");
   CHECK(summary["lost_nodes"].empty());
 }

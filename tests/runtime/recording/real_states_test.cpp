@@ -90,8 +90,8 @@ TEST_CASE("states on the real clock fit what goes on after them",
                list{"protocol.name=choco_sgd"}, list{"protocol.name=push_sum"},
                list{"protocol.name=async_sgd", "compute.delay=1ms"},
                list{"protocol.name=sync_sgd"},
-               list{"link={latency='2ms', drop=0.1}", "swaps.timeout=5ms",
-                    "training.epochs=10"});
+               list{"link={latency='2ms', drop=0.1}",
+                    "communication.timeout=5ms", "training.epochs=10"});
   INFO(fmt::format("{}", fmt::join(settings, " ")));
   temporary_folder folder;
   auto run = record(folder / "run.caps", with(on_real_clock, settings), 3);

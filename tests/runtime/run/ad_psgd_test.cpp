@@ -116,8 +116,8 @@ TEST_CASE("nobody waits for a slow node", "[ad_psgd]") {
 }
 
 TEST_CASE("lost messages cost a wait and no more", "[ad_psgd]") {
-  auto x = run({"link.drop=0.3", "link.latency=1ms", "swaps.timeout=20ms",
-                "link.duplicate=0.2"});
+  auto x = run({"link.drop=0.3", "link.latency=1ms",
+                "communication.timeout=20ms", "link.duplicate=0.2"});
   CHECK(x.sum_of("pairs_averaged") > 24);
   CHECK(x.spread() < 1);
 }

@@ -84,12 +84,13 @@ TEST_CASE("averaged statistics come closer and change nothing else",
           "[averaged_buffers]") {
   auto settings = GENERATE(
     words{"protocol.mix=fresh"}, words{"protocol.mix=last"},
-    words{"protocol.mix=fresh", "swaps.kind=random_matching"},
+    words{"protocol.mix=fresh", "communication.kind=random_matching"},
     words{"protocol.mix=fresh", "protocol.compressor=half"},
     words{"protocol.name=gossip_sgd"},
-    words{"protocol.name=gossip_sgd", "swaps.kind=rotation"},
+    words{"protocol.name=gossip_sgd", "communication.kind=rotation"},
     words{"protocol={name=\"pdmm_sgd\", mu=50, eta=1}"},
-    words{"protocol={name=\"pdmm_isvr\"}", "swaps={kind=\"round\", steps=3}"},
+    words{"protocol={name=\"pdmm_isvr\"}",
+          "communication={kind=\"round\", steps=3}"},
     words{"protocol.name=c_admm"}, words{"protocol.name=push_sum"},
     words{"protocol.name=push_sum",
           "topology={kind=\"exponential\", one_way=true}"},
@@ -133,7 +134,7 @@ TEST_CASE("statistics are averaged as parameters are", "[averaged_buffers]") {
     CHECK(x.sub(all.buffers[0]).norm().item<double>() < 1e-12);
   // Nodes that hear nobody keep their own where there is no average else.
   words alone{"protocol={name=\"pdmm_sgd\", mu=50, eta=1}",
-              "link.drop=0.999999", "swaps.timeout=1ms"};
+              "link.drop=0.999999", "communication.timeout=1ms"};
   auto own = run(alone + "training.buffers=local");
   auto kept = run(alone + "training.buffers=averaged");
   for (size_t i = 0; i < own.buffers.size(); ++i)

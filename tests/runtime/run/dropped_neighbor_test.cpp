@@ -25,7 +25,7 @@ using strings = std::vector<std::string>;
 constexpr auto ring = R"(
 seed = 3
 nodes.count = 4
-swaps.timeout = "50ms"
+communication.timeout = "50ms"
 data = {name = "least_squares", rows = 48, features = 2, groups = 4, spread = 1}
 partition.kind = "contiguous"
 model = {name = "least_squares", intercept = false, dtype = "float64"}
@@ -130,17 +130,55 @@ TEST_CASE("survivors reach the minimizer of their data", "[dropped_neighbor]") {
   }
 }
 
+/// The variants that support `mode`, which is "async" or "overlap".
+std::vector<variant> variants_in(const std::string& mode) {
+  auto wanted
+    = mode == "async" ? communication_mode::async : communication_mode::overlap;
+  std::vector<variant> result;
+  for (auto x : variants) {
+    auto settings = x.settings;
+    settings.push_back("protocol.name=" + x.protocol);
+    auto loaded = parse_scenario(ring, "test", settings, built_in_components());
+    auto modes = loaded.content.protocol.recipe()->modes();
+    x.settings.push_back("communication.mode=" + mode);
+    // The other tests cover each protocol's default mode.
+    if (modes.front() != wanted && std::ranges::count(modes, wanted) > 0)
+      result.push_back(x);
+  }
+  REQUIRE(!result.empty());
+  return result;
+}
+
 TEST_CASE("a crash is detected without a barrier", "[dropped_neighbor]") {
-  std::string mode = GENERATE("async_step");
-  for (const auto& x : variants) {
-    // AD-PSGD has no modes, and stale messages bias the other three.
-    if (x.protocol == "ad_psgd" || x.protocol == "c_admm"
-        || x.protocol == "d_squared" || x.protocol == "exact_diffusion")
-      continue;
-    CAPTURE(mode, x.protocol, x.settings);
-    trial got{x, {crash, "swaps.step=" + mode}};
-    CHECK_THAT(got.log, contains("node 3 gives up node 2"));
+  std::string mode = GENERATE("async", "overlap");
+  for (const auto& x : variants_in(mode)) {
+    CAPTURE(x.protocol, x.settings);
+    trial got{x, {crash}};
+    CHECK_THAT(got.log,
+               contains(mode == "async" ? "node 3 waits for node 2 no more"
+                                        : "node 3 gives up node 2"));
     CHECK(got.error({0, 1, 3}) < 1e-4);
+  }
+}
+
+TEST_CASE("a responder detects a crashed initiator", "[dropped_neighbor]") {
+  trial got{{"dsgd"},
+            {crash, "communication={mode='async', kind='round'}",
+             "communication.positions=[0,1,0, 1,2,0, 2,3,0, 3,0,0]"}};
+  CHECK_THAT(got.log, contains("node 3 gives up node 2"));
+  CHECK(got.error({0, 1, 3}) < 1e-4);
+}
+
+TEST_CASE("duals recover from a partition without a barrier",
+          "[dropped_neighbor]") {
+  for (const auto& x : variants_in(GENERATE("async", "overlap"))) {
+    if (!x.exact)
+      continue;
+    CAPTURE(x.protocol, x.settings);
+    trial got{x,
+              {"fault=[{kind='partition', nodes=[2], at='45ms', for='600ms'}]",
+               "membership.deadline=1000s"}};
+    CHECK(got.error({0, 1, 2, 3}) < 1e-4);
   }
 }
 
@@ -168,17 +206,20 @@ TEST_CASE("lost messages leave no lasting error", "[dropped_neighbor]") {
     if (x.protocol == "push_sum") // The published step needs reliable links.
       x.settings.push_back("protocol.step_on=ratio");
     CAPTURE(loss, x.protocol, x.settings);
-    trial got{x, {"edge=[{from=1, to=2, " + loss + "}]", "swaps.max_missed=5"}};
+    trial got{
+      x, {"edge=[{from=1, to=2, " + loss + "}]", "communication.max_missed=5"}};
     CHECK(got.error({0, 1, 2, 3}) < 1e-4);
   }
 }
 
 TEST_CASE("slow and finished neighbors are not dropped", "[dropped_neighbor]") {
-  std::string mode = GENERATE("async_step");
+  std::string mode = GENERATE("async", "overlap");
   std::string delay
     = GENERATE("node=[{id=2, factor=40}]", "link.latency=500ms");
   CAPTURE(mode, delay);
-  CHECK(trial{{"dsgd"}, {"swaps.step=" + mode, "swaps.timeout=2s", delay}}.log
+  CHECK(trial{{"dsgd"},
+              {"communication.mode=" + mode, "communication.timeout=2s", delay}}
+          .log
         == "");
 }
 
@@ -188,9 +229,10 @@ TEST_CASE("snapshots restore dropped edges and pending repairs",
     = GENERATE("gradient_tracking", "choco_sgd", "push_sum", "ad_psgd");
   CAPTURE(protocol);
   test::temporary_folder folder;
-  auto original = test::record(
-    folder.path() + "/run.caps",
-    {"protocol.name=" + protocol, "link.drop=0.3", "swaps.max_missed=1"}, 1);
+  auto original = test::record(folder.path() + "/run.caps",
+                               {"protocol.name=" + protocol, "link.drop=0.3",
+                                "communication.max_missed=1"},
+                               1);
   auto last = std::ssize(test::events_of(original));
   auto resumed
     = test::fork(original, folder.path() + "/fork.caps", last * 3 / 4, {});

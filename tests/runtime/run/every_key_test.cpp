@@ -29,7 +29,7 @@ constexpr auto restless_scenario = R"(
 seed = 3
 nodes.count = 4
 topology.kind = "chain"
-swaps.timeout = "25ms"
+communication.timeout = "25ms"
 data = {name = "synthetic", train = 96, test = 24, height = 8, width = 8}
 model.name = "logistic"
 training.batch = 8
@@ -71,10 +71,10 @@ const std::map<std::string, words> other_values{
   {"protocol.share", {"0.9", "0.5"}},
   {"protocol.unchange_rate", {"0", "90"}},
   // Rounds of one step are what every_step does.
-  {"swaps.kind", {"\"rotation\"", "\"random_matching\""}},
+  {"communication.kind", {"\"rotation\"", "\"random_matching\""}},
   // Once an epoch is what snapshot_every says.
   {"recording.snapshots_per_epoch", {"2", "3"}},
-  {"swaps.positions", {"[0, 1, 1, 1, 2, 1, 2, 3, 1, 3, 0, 1]"}},
+  {"communication.positions", {"[0, 1, 1, 1, 2, 1, 2, 3, 1, 3, 0, 1]"}},
   {"topology.edges", {"[0, 1, 1, 2, 2, 3]"}},
   {"compute.trace", {times_file()}},
   {"node[0].trace", {times_file()}},
@@ -97,14 +97,14 @@ const std::map<std::string, words> needs{
   {"protocol.unchange_rate",
    {"protocol.lower_bound=0", "protocol.max_bound=100"}},
   {"protocol.outer_decay_weights_only", {"protocol.outer_weight_decay=0.5"}},
-  {"protocol.use_gcoef", {"swaps.kind=round", "swaps.steps=3"}},
+  {"protocol.use_gcoef", {"communication.kind=round", "communication.steps=3"}},
   {"schedule.length", {"schedule.unit=step", "schedule.length=4"}},
   {"schedule.end", {"schedule.unit=step", "schedule.length=4"}},
   {"schedule.power", {"schedule.unit=step", "schedule.length=4"}},
   {"schedule.warmup", {"schedule.unit=step", "schedule.warmup=3"}},
   {"schedule.warmup_start", {"schedule.unit=step", "schedule.warmup=3"}},
   {"schedule.warmup_multiplier", {"schedule.unit=step", "schedule.warmup=3"}},
-  {"swaps.max_missed", {"link.drop=0.5"}},
+  {"communication.max_missed", {"link.drop=0.5"}},
   {"training.drop_last", {"training.batch=7"}},
   {"training.buffers", {"model.name=mlp", "model.batch_norm=true"}},
 };
@@ -146,7 +146,7 @@ public:
               std::string_view) override {
     words all;
     for (auto x : choices)
-      if (x != value)
+      if (x != value && x != "auto") // which stands for one of the others
         all.push_back(toml_string(x));
     add(name, std::move(all));
   }
@@ -337,7 +337,7 @@ void check_keys(const key_context& context) {
   INFO(fmt::format("{}", fmt::join(settings, "  ")));
   auto loaded = parse_scenario(restless_scenario, "base.toml", settings,
                                built_in_components());
-  REQUIRE_NOTHROW(make_plan(loaded));
+  loaded.content.mode = make_plan(loaded).content.mode; // resolves "auto"
   scenario_changer changer;
   loaded.content.visit(changer);
   std::map<words, outcome> known;
@@ -353,7 +353,7 @@ void check_keys(const key_context& context) {
   CHECK(silent.empty());
 }
 
-const std::set<std::string> own_tables{"protocol",  "topology", "swaps",
+const std::set<std::string> own_tables{"protocol",  "topology", "communication",
                                        "optimizer", "schedule", "training"};
 
 } // namespace
@@ -372,20 +372,22 @@ TEST_CASE("the same run is known again", "[every_key]") {
 }
 
 TEST_CASE("every key of a run between peers counts", "[every_key]") {
-  check_keys({{},
-              {"", "nodes", "topology", "swaps", "data", "partition", "model",
-               "training", "optimizer", "schedule", "protocol", "compute",
-               "node", "link", "edge", "fault", "evaluation", "recording"},
-              {{"node", "id = 1, factor = 2"},
-               {"edge", "from = 0, to = 1, drop = 0.5"},
-               {"fault", "node = 3, at = \"35ms\""}}});
+  check_keys(
+    {{},
+     {"", "nodes", "topology", "communication", "data", "partition", "model",
+      "training", "optimizer", "schedule", "protocol", "compute", "node",
+      "link", "edge", "fault", "evaluation", "recording"},
+     {{"node", "id = 1, factor = 2"},
+      {"edge", "from = 0, to = 1, drop = 0.5"},
+      {"fault", "node = 3, at = \"35ms\""}}});
   check_keys({{"recording.level=payloads"}, {"recording"}});
   // Without waits, the timeout applies to a neighbor that was never heard.
-  check_keys(
-    {{"swaps.step=async_step", "training.epochs=12", "swaps.timeout=200ms"},
-     {"swaps"},
-     {{"fault", "node = 3, at = \"1ms\""}}});
-  check_keys({{"swaps.timeout=adaptive"}, {"swaps"}});
+  for (auto protocol : {"protocol.name=dsgd", "protocol.name=pdmm_sgd"})
+    check_keys({{protocol, "communication.mode=overlap", "training.epochs=12",
+                 "communication.timeout=200ms"},
+                {"communication"},
+                {{"fault", "node = 3, at = \"1ms\""}}});
+  check_keys({{"communication.timeout=adaptive"}, {"communication"}});
 }
 
 TEST_CASE("every key of a run with servers counts", "[every_key]") {
@@ -397,12 +399,12 @@ TEST_CASE("every key of a run with servers counts", "[every_key]") {
         "{name=\"streaming_diloco\", local_steps=2, servers=1, "
         "min_workers=1}",
         "{name=\"easgd\", local_steps=2}"})
-    check_keys(
-      {{fmt::format("protocol={}", protocol), "topology.kind=ring",
-        "link.drop=0"},
-       {"", "nodes", "topology", "swaps", "data", "training", "optimizer",
-        "schedule", "protocol", "link", "edge", "evaluation", "recording"},
-       {{"edge", "from = 0, to = 4, drop = 0.5"}}});
+    check_keys({{fmt::format("protocol={}", protocol), "topology.kind=ring",
+                 "link.drop=0"},
+                {"", "nodes", "topology", "communication", "data", "training",
+                 "optimizer", "schedule", "protocol", "link", "edge",
+                 "evaluation", "recording"},
+                {{"edge", "from = 0, to = 4, drop = 0.5"}}});
 }
 
 TEST_CASE("every key counts with every protocol", "[every_key]") {
@@ -437,14 +439,14 @@ TEST_CASE("every key of every component counts", "[every_key]") {
     check_keys({more, {"schedule"}});
   }
   for (const auto& name : known.swap_schedules->names()) {
-    words more{"swaps.kind=" + name};
+    words more{"communication.kind=" + name};
     if (name == "one_peer_exponential")
       more.push_back("topology.kind=exponential");
     if (name == "base_k") // of four nodes, more peers make no difference
       more.insert(more.end(), {"topology.kind=base_k", "nodes.count=6"});
     if (name == "moshpit")
       more.push_back("topology.kind=hamming");
-    check_keys({more, {"swaps"}});
+    check_keys({more, {"communication"}});
   }
   for (const auto& name : known.topologies->names()) {
     words more{"topology.kind=" + name, "nodes.count=6", "partition.kind=iid"};

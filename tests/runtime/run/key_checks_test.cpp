@@ -34,8 +34,9 @@ TEST_CASE("keys that a protocol ignores are refused", "[key_checks]") {
   // The pairs of a matching take the mean, whatever the weights are.
   const std::string lazy = "topology.lazy = true\n";
   CHECK_NOTHROW(load(lazy, {}));
-  CHECK_THROWS_WITH(load(lazy + "swaps.kind = \"random_matching\"\n", {}),
-                    contains("topology.lazy: dsgd makes no use of it"));
+  CHECK_THROWS_WITH(
+    load(lazy + "communication.kind = \"random_matching\"\n", {}),
+    contains("topology.lazy: dsgd makes no use of it"));
   // Who chooses the protocol over a file leaves behind what it ignores.
   auto plan
     = load("optimizer.lr = 0.5\n", {"protocol={name=\"c_admm\", mu=500}"});
@@ -58,8 +59,9 @@ TEST_CASE("keys that make no difference are told", "[key_checks]") {
   CHECK_THAT(told({"schedule.warmup=1"}), contains("warmup"));
   CHECK(told({"schedule.warmup=2"}) == "nothing");
   CHECK_THAT(told({"schedule.unit=step"}), contains("rate stays"));
-  CHECK_THAT(told({"swaps.max_missed=1", "swaps.step=async_step"}),
-             contains("swaps.max_missed: changes nothing: nobody waits"));
+  CHECK_THAT(
+    told({"communication.max_missed=1", "communication.mode=overlap"}),
+    contains("communication.max_missed: changes nothing: nobody waits"));
   CHECK_THAT(told({"data.train_length=100000"}), contains("largest shard"));
   CHECK_THAT(told({"protocol.name=push_sum",
                    "topology={kind='exponential', one_way=true}",
@@ -101,7 +103,7 @@ TEST_CASE("what a schedule leads to after the end is told", "[key_checks]") {
     told({"schedule.kind=step", "schedule.every=24", "schedule.unit=step"}),
     contains("schedule.every"));
   CHECK_THAT(told({"schedule.warmup=13", "schedule.unit=round",
-                   "swaps.kind=round", "swaps.steps=2"}),
+                   "communication.kind=round", "communication.steps=2"}),
              contains("schedule.warmup: ")
                && contains("takes 13 rounds, the run has 12"));
   CHECK_THAT(

@@ -23,7 +23,7 @@ constexpr auto text = R"(
 seed = 3
 nodes.count = 4
 topology.kind = "ring"
-swaps.timeout = "100ms"
+communication.timeout = "100ms"
 data.name = "least_squares"
 data.rows = 24
 data.features = 7
@@ -55,6 +55,13 @@ public:
     return std::ranges::any_of(events, [&](const std::string& x) {
       return x.find(part) != std::string::npos;
     });
+  }
+
+  uint64_t timeouts() const {
+    uint64_t result = 0;
+    for (const auto& [edge, count] : missed)
+      result += count;
+    return result;
   }
 
   /// When the last node finished, in seconds.
@@ -109,12 +116,15 @@ std::vector<std::string> peer_protocols() {
 }
 
 /// Those of them whose nodes go through the same steps: what arrives in time
-/// decides nothing.
-std::vector<std::string> protocols_in_step() {
+/// decides nothing. Only those that also support `mode`.
+std::vector<std::string> protocols_in_step(communication_mode mode
+                                           = communication_mode::sync) {
   auto known = built_in_protocols();
   auto result = peer_protocols();
-  std::erase_if(result, [&known](const std::string& x) {
-    return !known.at(x).recipe()->keeps_step();
+  std::erase_if(result, [&](const std::string& x) {
+    auto modes = known.at(x).recipe()->modes();
+    return modes.front() != communication_mode::sync
+           || std::ranges::count(modes, mode) == 0;
   });
   return result;
 }
@@ -169,11 +179,11 @@ TEST_CASE("a partner that answers again is waited for again", "[lateness]") {
 }
 
 TEST_CASE("with max_missed 0 a missed swap ends the run", "[lateness]") {
-  auto got = execute({"swaps.max_missed=0"}, mute);
+  auto got = execute({"communication.max_missed=0"}, mute);
   CHECK(got.end.code == exit_code::lost);
   CHECK(got.end.text
         == "node 1 has waited 0.100 s for the message of step 1 from node 2, "
-           "longer than swaps.timeout (100ms)");
+           "longer than communication.timeout (100ms)");
   CHECK(got.weights.size() == 4);
 }
 
@@ -210,20 +220,23 @@ TEST_CASE("copies of messages change no result", "[lateness]") {
 }
 
 TEST_CASE("every protocol bears losses and a slow node", "[lateness]") {
-  auto step = GENERATE("round_step", "async_step");
-  for (const auto& protocol : protocols_in_step()) {
-    INFO(protocol << ", " << step);
+  auto mode = GENERATE(std::pair{communication_mode::sync, "sync"},
+                       std::pair{communication_mode::async, "async"},
+                       std::pair{communication_mode::overlap, "overlap"});
+  for (const auto& protocol : protocols_in_step(mode.first)) {
+    INFO(protocol << ", " << mode.second);
     auto got = execute(
       settings_of(protocol)
         + std::vector<std::string>{"link.drop=0.05", "link.latency=2ms",
-                                   std::string{"swaps.step="} + step},
+                                   std::string{"communication.mode="}
+                                     + mode.second},
       "[[node]]\nid = 2\nfactor = 10\n");
     CHECK(got.end.text == "");
     CHECK(got.rows.size() == 4 * 30);
     for (const auto& [node, x] : got.weights)
       CHECK(std::isfinite(x.abs().max().item<double>()));
     // Waiting for nobody, the fast nodes are done long before the slow one.
-    if (std::string{step} == "async_step")
+    if (mode.first == communication_mode::overlap)
       for (const auto& x : got.rows)
         CHECK(x.time
               == Approx(0.01 * static_cast<double>(x.epoch)
@@ -240,20 +253,122 @@ TEST_CASE("adaptive deadlines cost a lost message a gradient's time",
     return execute(more);
   };
   auto ideal = execute({"training.epochs=200", "link.latency=1ms"});
-  auto patient = with({"swaps.timeout=10s"});
-  auto adaptive = with({"swaps.timeout=adaptive"});
+  auto patient = with({"communication.timeout=10s"});
+  auto adaptive = with({"communication.timeout=adaptive"});
   CHECK(adaptive.end.code == exit_code::success);
   CHECK(patient.duration() > 20 * ideal.duration());
   CHECK(adaptive.duration() < 1.5 * ideal.duration());
   // Who is slow, but always as slow, is waited for.
-  auto slow = execute({"swaps.timeout=adaptive", "node=[{id=1, factor=4}]"});
+  auto slow
+    = execute({"communication.timeout=adaptive", "node=[{id=1, factor=4}]"});
   for (const auto& [edge, missed] : slow.missed)
     CHECK(missed == 0);
 }
 
 TEST_CASE("adaptive deadlines end where answers take no time", "[lateness]") {
   auto protocol = GENERATE("sync_sgd", "ad_psgd", "streaming_diloco");
-  auto got = execute({std::string{"protocol.name="} + protocol,
-                      "swaps.timeout=adaptive", "node=[{id=2, factor=4}]"});
+  auto got
+    = execute({std::string{"protocol.name="} + protocol,
+               "communication.timeout=adaptive", "node=[{id=2, factor=4}]"});
   CHECK(got.end.text == "");
+}
+
+TEST_CASE("async mode needs no timeout on any graph", "[lateness]") {
+  std::string graph = GENERATE("ring", "star", "full", "chain");
+  std::string schedule = GENERATE("every_step", "rotation", "random_matching");
+  INFO(graph << ", " << schedule);
+  // The slow node's gradient outlasts the timeout, so it must reply while it
+  // computes. It also trains on after all its responders have finished.
+  auto got = execute({"communication.mode=async", "communication.max_missed=0",
+                      "topology.kind=" + graph,
+                      "communication.kind=" + schedule, "link.latency=20ms",
+                      "link.jitter=10ms", "node=[{id=2, factor=20}]"});
+  CHECK(got.end.text == "");
+  CHECK(got.rows.size() == 4 * 30);
+}
+
+TEST_CASE("in async mode only the initiator waits", "[lateness]") {
+  auto got = execute(
+    {"nodes.count=2", "link.latency=20ms",
+     "communication={mode='async', kind='round', positions=[1, 0, 0]}"});
+  REQUIRE(got.rows.size() == 2 * 30);
+  for (const auto& x : got.rows) {
+    auto later_steps = static_cast<double>(x.epoch - 1);
+    if (x.node == 0)
+      CHECK(x.time == Approx(0.01 + 0.01 * later_steps));
+    else if (x.epoch <= 7) // until node 0 finishes
+      CHECK(x.time == Approx(0.01 + 0.04 * later_steps));
+  }
+  CHECK(got.timeouts() == 0);
+}
+
+TEST_CASE("async mode ignores duplicated messages", "[lateness]") {
+  std::vector<std::string> settings{
+    "communication.mode=async", "protocol.name=pdmm_isvr", "link.latency=7ms"};
+  auto once = execute(settings);
+  auto twice = execute(settings, "link.duplicate = 1\n");
+  for (node_id i = 0; i < 4; ++i)
+    CHECK(at::equal(twice.weights.at(i), once.weights.at(i)));
+}
+
+TEST_CASE("async mode stops waiting for a dead responder", "[lateness]") {
+  std::vector<std::string> settings{
+    "communication.mode=async", "link.latency=20ms", "protocol.name=pdmm_isvr"};
+  auto crash = execute(settings, "fault = [{node=1, at='105ms'}]\n");
+  for (std::string id : {"0", "2"})
+    CHECK(crash.told("node " + id + " waits for node 1 no more"));
+  // Waiting nodes still reply, so the timeouts do not spread.
+  CHECK(crash.missed.at({0, 3}) + crash.missed.at({2, 3}) == 0);
+  // With membership, the next view ends the wait.
+  std::string kind = GENERATE("'leave'", "'restart', for='200ms'");
+  settings.push_back("communication.timeout=5s");
+  auto elastic
+    = execute(settings, "fault = [{node=1, at='105ms', kind=" + kind + "}]\n");
+  CHECK(elastic.end.text == "");
+  CHECK(elastic.duration() < 5);
+}
+
+TEST_CASE("ADMM and PDMM converge under latency", "[lateness]") {
+  std::string protocol
+    = GENERATE("pdmm_sgd", "admm_sgd", "pdmm_isvr", "admm_isvr");
+  INFO(protocol);
+  std::vector<std::string> common{
+    "protocol.name=" + protocol,
+    "training.epochs=1200",
+    "evaluation.every=1200",
+    "optimizer.lr=0.0005",
+    "communication={kind='round', steps=8, timeout='1s'}",
+    "link.latency=80ms"};
+  if (protocol.ends_with("_sgd"))
+    common.push_back("protocol.mu=20");
+  auto reference = execute(common).weights.at(0);
+  auto error_of = [&](const std::vector<std::string>& more) {
+    auto got = execute(common + more).weights.at(0);
+    return got.sub(reference).norm().item<double>()
+           / reference.norm().item<double>();
+  };
+  CHECK(error_of({"communication.mode=async"}) < 0.02);
+  CHECK(error_of({"communication.mode=overlap"}) < 0.02);
+  CHECK(
+    error_of({"communication.mode=overlap", "communication.dual_relaxation=1"})
+    > 1);
+}
+
+TEST_CASE("unsupported communication modes are refused", "[lateness]") {
+  CHECK_THROWS_WITH(
+    execute({"protocol.name=push_sum", "communication.mode=async"}),
+    contains(R"(not support "async"; use "sync" or "overlap")"));
+  CHECK_THROWS_WITH(
+    execute({"protocol.compressor=caps", "communication.mode=async"}),
+    contains(R"(not support "async")"));
+  CHECK_THROWS_WITH(
+    execute({"protocol.name=d_squared", "communication.mode=overlap"}),
+    contains(R"(use "sync")"));
+  CHECK_THROWS_WITH(
+    execute({"protocol.name=ad_psgd", "communication.mode=sync"}),
+    contains(R"(use "async")"));
+  CHECK_THROWS_WITH(execute({"topology.kind=exponential",
+                             "communication.kind=one_peer_exponential",
+                             "communication.mode=async"}),
+                    contains("sends one way"));
 }

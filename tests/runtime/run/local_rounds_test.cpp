@@ -147,11 +147,12 @@ TEST_CASE("a fragment that is lost is soon sent again", "[local_rounds]") {
   // Before the server gives its worker up, whatever else comes in time.
   auto seed = GENERATE(range(1, 7));
   INFO(seed);
-  auto x = run({"protocol={name=\"streaming_diloco\", servers=4, "
-                "local_steps=10, overlap=5}",
-                "nodes.count=4", "data.groups=4", "training.epochs=100",
-                "link.drop=0.05", "link.latency=1ms", "swaps.timeout=adaptive",
-                fmt::format("seed={}", seed)});
+  auto x
+    = run({"protocol={name=\"streaming_diloco\", servers=4, "
+           "local_steps=10, overlap=5}",
+           "nodes.count=4", "data.groups=4", "training.epochs=100",
+           "link.drop=0.05", "link.latency=1ms",
+           "communication.timeout=adaptive", fmt::format("seed={}", seed)});
   CHECK(x.weights.size() == 1);
 }
 
@@ -167,7 +168,8 @@ TEST_CASE("local SGD with rounds of one update is D-SGD", "[local_rounds]") {
 
 TEST_CASE("who was not heard does not count", "[local_rounds]") {
   // Of 24 updates one in eight averages, and nearly nothing arrives.
-  list lonely{"link.drop=0.999999", "swaps.timeout=1ms", "swaps.max_missed=9"};
+  list lonely{"link.drop=0.999999", "communication.timeout=1ms",
+              "communication.max_missed=9"};
   list own{"protocol.name=local_sgd", "protocol.local_steps=8"};
   auto x = run(own + lonely);
   auto alone = run({"protocol.name=local_sgd", "protocol.local_steps=25"});
@@ -179,7 +181,7 @@ TEST_CASE("any schedule of swaps counts rounds", "[local_rounds]") {
   // In six rounds of four updates; in each every node has a partner.
   auto x = run({"protocol.name=local_sgd", "protocol.local_steps=4",
                 "nodes.count=4", "data.groups=4", "topology.kind=full",
-                "swaps.kind=random_matching"});
+                "communication.kind=random_matching"});
   CHECK(x.messages() == 6 * 4);
 }
 
@@ -192,12 +194,12 @@ TEST_CASE("a round of base_k gives all the mean of all", "[local_rounds]") {
                 "nodes.count=7",
                 "data.groups=7",
                 "topology.kind=base_k",
-                "swaps.kind=base_k",
+                "communication.kind=base_k",
                 "training.same_start=false",
                 "optimizer.lr=0"};
-  auto apart = run(
-    settings
-    + list{"link.drop=0.999999", "swaps.timeout=1ms", "swaps.max_missed=99"});
+  auto apart = run(settings
+                   + list{"link.drop=0.999999", "communication.timeout=1ms",
+                          "communication.max_missed=99"});
   CHECK(distance(apart.weights[3], apart.weights[0]) > 0.1);
   auto x = run(settings);
   auto mean = at::zeros_like(x.weights[0]);

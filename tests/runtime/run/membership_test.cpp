@@ -146,7 +146,7 @@ TEST_CASE("nobody waits for what was lost between nodes", "[membership]") {
     protocol,
     {fmt::format(R"(fault=[{{kind="partition", {}, at="63ms", for="20ms"}}])",
                  parted),
-     "membership.deadline=30ms", "swaps.timeout=5s"});
+     "membership.deadline=30ms", "communication.timeout=5s"});
   temporary_folder folder;
   auto one = record(folder / "one.caps", settings, 1);
   CHECK(one.end.text == "");
@@ -300,7 +300,7 @@ TEST_CASE("a node that begins waits for nobody who is gone", "[membership]") {
   auto seen
     = run(five_nodes({R"(fault=[{kind="restart", node=3, at="63ms", for="20ms"},
                {node=4, at="86ms"}])",
-                      "membership.views=true", "swaps.timeout=5s"}));
+                      "membership.views=true", "communication.timeout=5s"}));
   CHECK(seen.end.text == "");
   REQUIRE(seen.views.size() == 3);
   CHECK(seen.views[2].cause == "node 4 crashed");
@@ -345,7 +345,7 @@ TEST_CASE("a server that comes back counts no update twice", "[membership]") {
 TEST_CASE("a node that dies at once comes back with all it needs",
           "[membership]") {
   list settings{"protocol={name='choco_sgd', share=0.5, step_size=0.3}",
-                "swaps.step=async_step", "training.epochs=60",
+                "communication.mode=overlap", "training.epochs=60",
                 "membership.views=true"};
   auto loss_of = [&](const list& more) {
     auto all = settings;

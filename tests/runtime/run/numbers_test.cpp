@@ -35,7 +35,7 @@ int64_t whole(const std::string& x) {
 const std::string restless_timing = R"([compute]
 step_time = "10ms"
 step_time_std = "3ms"
-[swaps]
+[communication]
 timeout = "40ms"
 )";
 

@@ -36,7 +36,7 @@ TEST_CASE("the weights of edges are what averages use", "[plan]") {
                           "{from=1, to=2, weight=0}, {from=2, to=0, weight=0}]";
   auto cut_off = run({cut});
   // What is lost then makes no difference.
-  CHECK(cut_off == run({cut, "swaps.step=async_step", "link.drop=0.5"}));
+  CHECK(cut_off == run({cut, "communication.mode=overlap", "link.drop=0.5"}));
   CHECK(cut_off != run({}));
 }
 

@@ -92,7 +92,7 @@ TEST_CASE("workers end with their server though its last word gets lost",
     auto run
       = execute(settings_of("async_sgd"),
                 {fmt::format("seed={}", seed), "link={latency='1ms', drop=0.1}",
-                 "swaps.timeout=adaptive"});
+                 "communication.timeout=adaptive"});
     CHECK(run.end.text == "");
     CHECK(run.steps[server] == 72);
   }

@@ -52,7 +52,7 @@ seed = 7
 [topology]
 kind = "edges"
 edges = [0, 1, 1, 2]
-[swaps]
+[communication]
 kind = "round"
 steps = 3
 positions = [0, 1, 2]
@@ -154,7 +154,8 @@ TEST_CASE("wrong values of every type are placed", "[scenario]") {
                                       "number");
   refuse("[optimizer]\nlr = nan\n", "test.toml:2:6: optimizer.lr");
   refuse("[optimizer]\nlr = -1\n", "out of range");
-  refuse("[data]\nflip = 1\n", "test.toml:2:8: data.flip: expected true or false");
+  refuse("[data]\nflip = 1\n",
+         "test.toml:2:8: data.flip: expected true or false");
   refuse("[link]\nlatency = 5\n", "test.toml:2:11: link.latency: expected");
   refuse("[link]\nlatency = \"5 parsecs\"\n", "test.toml:2:11: link.latency");
   refuse("[clock]\nkind = \"moon\"\n", "test.toml:2:8: clock.kind");
@@ -177,8 +178,9 @@ TEST_CASE("keys of very many parts are refused", "[scenario]") {
   refuse("x = {" + deep + " = 1}\n", "test.toml:1:6: expected a key");
   refuse("", "...: expected a key of at most 16 parts", {deep + "=1"});
   // Dots elsewhere are none of a key.
-  refuse("name = \"" + deep.substr(0, 1) + std::string(100, '.') + "\"\n"
-           "# a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a\nx = 1.5\n",
+  refuse("name = \"" + deep.substr(0, 1) + std::string(100, '.')
+           + "\"\n"
+             "# a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a\nx = 1.5\n",
          "test.toml:3:1: unknown key 'x'");
 }
 

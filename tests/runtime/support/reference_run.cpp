@@ -169,7 +169,7 @@ std::string graph_of(const reference& x, const std::string& protocol) {
                   ? fmt::format("mixing = \"{}\"\n", x.mixing)
                   : std::string{};
   return fmt::format("[topology]\nkind = \"edges\"\nedges = [{}]\n{}"
-                     "[swaps]\n{}",
+                     "[communication]\n{}",
                      fmt::join(ends, ", "), mixing, swaps_of(x));
 }
 
