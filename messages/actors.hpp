@@ -13,41 +13,40 @@
 #include <caf/replies_to.hpp>
 #include <caf/typed_actor.hpp>
 
-// The interfaces of all actors of a run. A protocol may exchange further
-// messages of its own between nodes; what stands here is what everybody can
-// rely on.
+// The typed interfaces of a run's actors. Protocols may exchange additional
+// message types between nodes.
 
 namespace caps {
 
-/// A node: trains by a protocol.
+/// A node that runs a training protocol.
 using peer_actor = caf::typed_actor<
-  // Learns how to reach its neighbours and its run; comes first.
-  caf::reacts_to<introductions>,
+  // Sets the handles of neighbors and services; must arrive first.
+  caf::reacts_to<peer_table>,
   // Begins training.
   caf::reacts_to<start_training>,
-  // Ends training after the update at hand.
+  // Ends training after the current update.
   caf::reacts_to<stop_training>,
-  // Takes the parameters of a neighbour.
+  // Receives a neighbor's parameters.
   caf::reacts_to<parameters>,
-  // Takes the dual variable of an edge.
+  // Receives the dual variable of an edge.
   caf::reacts_to<dual>,
-  // Takes a part of a neighbour's sums.
+  // Receives a push-sum contribution.
   caf::reacts_to<weighted_parameters>,
-  // Takes the parameters and the gradient tracker of a neighbour.
+  // Receives a neighbor's parameters and gradient tracker.
   caf::reacts_to<tracked_parameters>,
-  // Takes the change of a neighbour's public copy.
+  // Receives an update of a neighbor's public copy.
   caf::reacts_to<compressed_difference>,
-  // Takes what a neighbour's, or a server's, parameters changed.
+  // Receives a parameter delta from a neighbor or server.
   caf::reacts_to<partial_parameters>,
   // Replies to a neighbor that initiates an exchange.
   caf::reacts_to<exchange_request>,
   // Stops waiting for a responder.
   caf::reacts_to<exchange_reply>, caf::reacts_to<exchange_closed>,
-  // Averages with a neighbour that asks for it.
+  // Handles a pairwise averaging request.
   caf::reacts_to<pair_request>,
-  // Takes the mean, or hears that there is none.
+  // Receives the pairwise average or a refusal.
   caf::reacts_to<pair_answer>,
-  // Take any of these with the neighbour's buffers.
+  // Variants that also carry the neighbor's buffers.
   caf::reacts_to<with_buffers<parameters>>, caf::reacts_to<with_buffers<dual>>,
   caf::reacts_to<with_buffers<weighted_parameters>>,
   caf::reacts_to<with_buffers<tracked_parameters>>,
@@ -62,94 +61,94 @@ using coordinator_actor = caf::typed_actor<
   caf::reacts_to<progress>,
   // Counts the node as done; the run is over when all are.
   caf::reacts_to<node_finished>,
-  // Passes on what happened at a node.
+  // Forwards a node's log line to the observer.
   caf::reacts_to<node_event>,
-  // Passes on what a node's protocol measured.
+  // Forwards protocol metrics to the observer.
   caf::reacts_to<node_metrics>,
-  // Learns where a state of the run that is being kept ends for a node.
+  // Receives a node's snapshot marker.
   caf::reacts_to<state_mark>,
   // Stops the run with an error.
   caf::reacts_to<node_failed>,
-  // Stops the run early, keeping what was computed.
+  // Stops the run early, keeping the results so far.
   caf::reacts_to<stop_training>,
-  // Nodes that were told to stop have had their time.
+  // Checks the stop timeout.
   caf::reacts_to<caf::timeout_atom>>;
 
-/// Measures the nodes' parameters on held-out data.
+/// Evaluates the nodes' models on held-out data.
 using evaluator_actor = caf::typed_actor<
   // Evaluates the parameters; reports a row per node once every node has
   // reached the epoch.
   caf::reacts_to<node_snapshot>,
-  // Measures how far the nodes are apart once all have sent this round's.
+  // Computes the consensus distance once all nodes have reported the round.
   caf::reacts_to<node_report>,
-  // Learns where a state of the run that is being kept ends for a node.
+  // Receives a node's snapshot marker.
   caf::reacts_to<state_mark>,
-  // Waits for the node no more, until it is back.
+  // Stops waiting for an offline node.
   caf::reacts_to<node_away>,
-  // Waits for it again.
+  // Resumes waiting for a node that has rejoined.
   caf::reacts_to<node_back>,
   // Reports the rows that still wait for other nodes.
   caf::replies_to<caf::flush_atom>::with<caf::ok_atom>>;
 
-/// Sees to it that all nodes of a run agree on who takes part.
+/// Maintains the membership view that all nodes agree on.
 using membership_actor = caf::typed_actor<
-  // The run begins; so does the time of its faults.
+  // Starts the fault schedule.
   caf::reacts_to<start_training>,
   // A node has made its last step.
   caf::reacts_to<node_finished>,
-  // A node says how far it may get without the next view.
+  // A node replies to a proposal with its step bound.
   caf::reacts_to<view_bound>,
-  // A node has begun with the state of another one.
+  // A node has finished joining.
   caf::reacts_to<node_begun>,
-  // A node wants to be back.
+  // A node asks to rejoin.
   caf::reacts_to<node_returns>,
-  // A process is gone.
+  // A process is lost.
   caf::reacts_to<process_gone>,
-  // It is there again.
+  // A process has rejoined.
   caf::reacts_to<process_returned>,
-  // It wants to go: its nodes leave with the next view.
+  // A process is draining; its nodes leave in the next view.
   caf::reacts_to<process_leaves>,
-  // A node that trains has made so many updates.
+  // A node reports its step count.
   caf::reacts_to<progress>,
-  // All processes have told this head what the one before had been told.
+  // All processes have resent their reports after a failover.
   caf::reacts_to<head_changed>,
-  // The run is to end; those who cannot hear that have ended.
+  // The run is stopping; unreachable nodes are declared dead.
   caf::reacts_to<stop_training>,
-  // Time for the next fault, or for what it leads to.
+  // The next fault or timer is due.
   caf::reacts_to<caf::tick_atom>>;
 
-/// Represents one process of a run that is spread over several.
+/// Represents one process of a multi-process run.
 using host_actor = caf::typed_actor<
-  // Introduces the nodes that live here to their neighbours.
+  // Sends the local nodes their peer tables.
   caf::reacts_to<all_joined>,
-  // Forgets what the head need not be told again.
+  // Discards acknowledged reports.
   caf::reacts_to<head_heard>,
-  // Tells another head what it may not have heard.
+  // Resends unacknowledged reports to a new head.
   caf::reacts_to<head_changed>,
   // The run is over; the process may end.
   caf::reacts_to<run_over>>;
 
-/// Brings the processes of a run together.
+/// Coordinates the startup and shutdown of a run's processes.
 using hub_actor = caf::typed_actor<
-  // Takes in a process; once all are there, their nodes are introduced.
+  // Registers a process; sends `all_joined` after the last one.
   caf::reacts_to<process_joined>,
-  // Counts a process as introduced; once all are, the run starts.
+  // Marks a process as connected; starts the run after the last one.
   caf::reacts_to<process_wired>,
-  // Passes on what went over the links of a process.
+  // Forwards a process's traffic statistics to the observer.
   caf::reacts_to<link_report>,
-  // A process is gone: the run stops, or goes on without its nodes.
+  // A process is lost: the run stops or continues without its nodes.
   caf::reacts_to<process_lost>,
-  // A process wants to go, or may.
+  // A process asks to leave or is released.
   caf::reacts_to<process_leaves>,
-  // Stops the run early, keeping what was computed.
+  // Stops the run early, keeping the results so far.
   caf::reacts_to<stop_training>,
-  // Tells all processes what the head has heard.
+  // Broadcasts the head's commit acknowledgment.
   caf::reacts_to<head_heard>,
-  // Asks all processes to tell again what another head may have taken with it.
+  // Asks all processes to resend unacknowledged reports.
   caf::reacts_to<head_changed>,
-  // Tells all processes that the run is over.
+  // Broadcasts the end of the run.
   caf::reacts_to<run_over>,
-  // Processes have had their time to join.
+  // The join timeout has expired.
   caf::reacts_to<caf::timeout_atom>>;
 
 /// Registers all messages and errors of this project; call before the actor

@@ -8,10 +8,10 @@ namespace caps {
 
 namespace {
 
-/// A part of a string that several share.
-class string_part final : public payload_storage {
+/// Payload storage backed by a slice of a shared string.
+class string_slice_storage final : public payload_storage {
 public:
-  string_part(std::shared_ptr<const std::string> whole, std::string_view part)
+  string_slice_storage(std::shared_ptr<const std::string> whole, std::string_view part)
     : whole_(std::move(whole)), part_(part) {}
 
   const std::byte* host_data() const noexcept override {
@@ -29,17 +29,17 @@ private:
 
 } // namespace
 
-std::vector<tensor_payload> to_pieces(std::string bytes) {
+std::vector<tensor_payload> to_payload_chunks(std::string bytes) {
   auto most = payload_bytes_max();
-  if (bytes.size() > byte_pieces_max * most)
-    throw std::length_error("more bytes than fit into a message");
+  if (bytes.size() > payload_chunks_max * most)
+    throw std::length_error("data exceeds the maximum message size");
   auto whole = std::make_shared<const std::string>(std::move(bytes));
   std::vector<tensor_payload> result;
   for (size_t at = 0; at < whole->size(); at += most) {
     auto part = std::string_view{*whole}.substr(at, most);
     result.emplace_back(element_type::uint8,
                         std::vector{static_cast<int64_t>(part.size())},
-                        std::make_shared<string_part>(whole, part));
+                        std::make_shared<string_slice_storage>(whole, part));
   }
   return result;
 }

@@ -8,17 +8,18 @@
 
 namespace caps {
 
-/// Most pieces that `to_pieces` makes: with what else goes in a message, it
-/// passes between processes.
-constexpr size_t byte_pieces_max = 48;
+/// Maximum number of chunks; leaves room for the rest of an inter-process
+/// message.
+constexpr size_t payload_chunks_max = 48;
 
-/// Bytes as payloads, each as large as one may be between processes
-/// (`payload_bytes_max`) or smaller; they share the string. Throws
-/// `std::length_error` for more than `byte_pieces_max` of them.
-std::vector<tensor_payload> to_pieces(std::string bytes);
+/// Splits a byte string into payloads of at most `payload_bytes_max` bytes,
+/// without copying.
+/// @throws std::length_error if this needs more than `payload_chunks_max`
+///   chunks
+std::vector<tensor_payload> to_payload_chunks(std::string bytes);
 
-/// Where the bytes lie, one piece after the other, for as long as the payloads
-/// are there. @pre they lie in host memory, as those of `to_pieces` do
+/// Returns views of the chunks' bytes, in order, valid as long as the payloads.
+/// @pre the payloads are in host memory, like those from `to_payload_chunks`
 std::vector<std::string_view>
 bytes_in(const std::vector<tensor_payload>& pieces);
 

@@ -12,8 +12,8 @@
 
 namespace caps {
 
-/// A vector that was made smaller by leaving something out; the fields are
-/// those of a `compressed_vector` (models/compression).
+/// The wire form of a lossily compressed vector. See `compressed_vector`
+/// (models/compression) for the fields.
 struct compressed_payload {
   uint8_t kind = 0;
   int64_t numel = 0;
@@ -24,29 +24,29 @@ struct compressed_payload {
   uint64_t seed = 0;
 };
 
-/// How the public copy of the source's parameters changes (CHOCO-SGD).
+/// An update of the public copy of the sender's parameters (CHOCO-SGD).
 struct compressed_difference {
   message_stamp stamp;
   compressed_payload content;
 };
 
-/// As `gradient`, without what the worker left out.
+/// A `gradient` with compressed values.
 struct compressed_gradient {
   message_stamp stamp;
   double loss = 0;
   int64_t correct = 0;
   int64_t samples = 0;
-  /// Of a vector of the length of the receiver's parameters.
+  /// Decompresses to the length of the receiver's parameters.
   compressed_payload values;
   tensor_payload buffers;
 };
 
-/// What a receiver that holds a copy of the source's parameters needs to bring
-/// it up to date: the parts that changed enough, or a compressed difference.
+/// Updates the receiver's replica of the sender's parameters, with either the
+/// parts that changed enough or a compressed difference.
 struct partial_parameters {
   message_stamp stamp;
-  /// `stamp.version` of the message of the source that comes before this one:
-  /// the copy must be of that version.
+  /// `stamp.version` of the sender's previous message; the replica must have
+  /// that version.
   uint64_t base = 0;
   compressed_payload content;
 };

@@ -5,9 +5,9 @@
 
 namespace caps {
 
-/// Lets a double travel as its bits, which every `inspect` of a message with
-/// doubles should ask for: CAF 0.17.6 sends NaN as some number, loses the sign
-/// of zero, and never comes back from writing an infinite one.
+/// Serializes a double as its bit pattern. Use it for every double in an
+/// `inspect` overload: CAF 0.17.6 corrupts NaN, loses the sign of zero and
+/// hangs on infinity.
 struct double_bits {
   double& value;
 };

@@ -9,7 +9,7 @@ namespace caps {
 
 namespace {
 
-/// The name under which CAF knows our errors.
+/// The CAF error category of this project.
 const auto category = caf::atom("caps");
 
 } // namespace

@@ -8,37 +8,37 @@
 
 namespace caps {
 
-/// What can go wrong between actors.
+/// Error codes exchanged between actors.
 enum class error_code : uint8_t {
   /// Zero is reserved by CAF for "no error".
   none = 0,
-  /// A payload announces another number of bytes than its shape holds, a
-  /// negative extent, too many dimensions or an unknown element type.
+  /// A payload header has a byte count that contradicts its shape, a negative
+  /// extent, too many dimensions or an unknown element type.
   malformed_payload,
-  /// A payload announces more bytes than have arrived.
+  /// A payload declares more bytes than were received.
   truncated_payload,
   /// A payload is larger than the limit of this process.
   oversized_payload,
-  /// A well-formed payload has another type or shape than the receiver's
-  /// parameters.
+  /// A well-formed payload differs from the receiver's parameters in type or
+  /// shape.
   mismatched_payload,
   /// Two processes of one run were started with different scenarios.
   mismatched_scenario,
-  /// A message came from a node that is not a neighbour.
+  /// A message came from a node that is not a neighbor.
   unknown_sender,
-  /// A partner did not answer before the deadline.
+  /// A peer did not respond before the deadline.
   deadline_passed,
   /// A loss or a parameter became NaN or infinite.
   diverged,
-  /// A node or the process it lived in is gone.
+  /// A node or its process is lost.
   node_lost,
-  /// A node crashed because the scenario says so; others are to notice.
+  /// The scenario injected a crash, which other nodes must detect.
   node_crashed,
-  /// An exception left a handler or a compute job.
+  /// An exception escaped a handler or compute job.
   fault,
 };
 
-/// The name of `code`, as above.
+/// Returns the display name of `code`.
 std::string to_string(error_code code);
 
 /// An error that carries one line of text for the user.

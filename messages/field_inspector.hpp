@@ -9,13 +9,13 @@
 
 namespace caps {
 
-/// Goes through the fields of a message and of its parts without a virtual call
-/// for each, which CAF's own inspectors make. `Self` has `add` for integers and
-/// payloads, and `add_other` for everything else.
+/// CRTP base of inspectors that visit a message's fields recursively, without
+/// the virtual call per field that CAF's inspectors make. `Self` provides `add`
+/// for integers and payloads, and `add_other` for other types.
 template <class Self>
 class field_inspector {
 public:
-  /// Nothing can go wrong.
+  /// A result that always indicates success.
   struct result_type {
     result_type() = default;
     // NOLINTBEGIN(google-explicit-constructor): stands for an error.

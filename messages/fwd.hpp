@@ -4,10 +4,11 @@
 
 namespace caps {
 
-/// Number of a node in a run, from 0.
+/// Zero-based index of a node in a run.
 using node_id = int32_t;
 
-/// The id of what is no node: coordinator, evaluator.
+/// The id used for actors that are not nodes, such as the coordinator and
+/// evaluator.
 constexpr node_id no_node = -1;
 
 class tensor_payload;
@@ -63,8 +64,8 @@ struct state_mark;
 struct start_training;
 struct stop_training;
 struct deadline_tick;
-struct acquaintance;
-struct introductions;
+struct node_handle;
+struct peer_table;
 struct run_identity;
 struct process_joined;
 struct all_joined;

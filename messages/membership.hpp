@@ -15,53 +15,51 @@
 #include <string>
 #include <vector>
 
-// Who takes part in a run, and from when on: its views.
+// Messages for membership views, state transfer and fault injection.
 
 namespace caps {
 
-/// A node at the other end of an incoming edge, and the weight of its
-/// parameters in averages over the edges of the receiving node.
+/// An in-neighbor and its mixing weight at the receiving node.
 struct weighted_peer {
   node_id id = no_node;
   double weight = 0;
 };
 
-/// A view as one node sees it: who takes part from a step on, and what the
-/// edges of this node are. Views of a run are numbered from 0, the one it
-/// begins with; all who take part in one have agreed on its step.
+/// A membership view as sent to one node: the members from a given step on, and
+/// this node's edges. Views are numbered from 0, the initial view. All members
+/// have agreed on the step.
 struct node_view {
   int64_t number = 0;
-  /// The update (0 is the first) from which it holds; -1: at once, where nobody
-  /// waits for anybody.
+  /// Zero-based step at which the view takes effect; -1 for immediately
+  /// (asynchronous runs).
   int64_t from_step = -1;
-  /// All who take part, by ascending id.
-  std::vector<node_id> living;
-  /// By ascending id.
+  /// The members, by ascending id.
+  std::vector<node_id> live_nodes;
+  /// In-neighbors and out-neighbors, by ascending id.
   std::vector<weighted_peer> in;
   std::vector<node_id> out;
   double self_weight = 1;
-  /// The peers with whom this node begins anew: they were no neighbours in the
-  /// view before, or have been away.
-  std::vector<node_id> renewed;
-  /// Whether this node is new in this view, or back.
+  /// Neighbors whose edge state must be reset, such as new or rejoined ones.
+  std::vector<node_id> reset_peers;
+  /// Whether this node joins or rejoins in this view.
   bool begins = false;
-  /// Whether this node, which is not in it, ends its training with it.
+  /// Whether this node leaves and ends its training with this view.
   bool ends = false;
-  /// Who sends this node its state; `no_node`: nobody has to.
+  /// The node that provides this node's state; `no_node` if none is needed.
   node_id donor = no_node;
-  /// To whom this node sends its state as it is at `from_step`.
+  /// The joining nodes to which this node sends its state at `from_step`.
   std::vector<node_id> receivers;
 };
 
-/// A view will follow. The node says how far it may get without it.
+/// Announces a view change. The node replies with `view_bound`.
 struct view_proposal {
   int64_t number = 0;
-  /// Nodes that say nothing any more, whether they are neighbours or not.
+  /// Lost or unreachable nodes, including non-neighbors.
   std::vector<node_id> gone;
 };
 
-/// The answer to a proposal: the node begins no update after `step` before it
-/// knows from when on the view holds.
+/// Reply to `view_proposal`: the node promises to start no update after `step`
+/// until it receives the view.
 struct view_bound {
   message_stamp stamp;
   int64_t number = 0;
@@ -70,42 +68,43 @@ struct view_bound {
   bool finished = false;
 };
 
-/// A message between nodes, and the view it was sent in: the number of its
-/// stamp says which (`view_keeper`).
+/// Wraps a message between nodes with its stamp, whose sequence number encodes
+/// the view it was sent in (see `view_tracker`).
 struct sent_in_view {
   message_stamp stamp;
   caf::message content;
 };
 
-/// The state of a node for one that begins: everything that is not in its data
-/// and not of its own.
+/// A donor's training state for a joining node, excluding data and
+/// node-specific state.
 struct state_transfer {
   message_stamp stamp;
-  /// The view in which the receiver begins.
+  /// The view in which the receiver joins.
   int64_t view = 0;
   tensor_payload weights;
   tensor_payload buffers;
-  /// Optimizer, and what the protocol shares: a safetensors file, in pieces
-  /// that are no larger than payloads may be. It has checksums of its own.
+  /// Optimizer and shared protocol state: a safetensors file with its own
+  /// checksums, split into chunks within the payload size limit.
   std::vector<tensor_payload> rest;
-  /// Of the weights' checksum and that of the buffers (XXH3).
+  /// XXH3 digest over the checksums of `weights` and `buffers`.
   uint64_t digest = 0;
 };
 
-/// The node crashes now.
+/// Injects a crash into the receiving node.
 struct crash_now {
-  /// Whether it may come back: it has left nothing but its name then.
+  /// Whether the node may restart, retaining only its id.
   bool returns = false;
 };
 
-/// The node does nothing until it is resumed; what comes meanwhile waits.
+/// Suspends the node until `resume_node`; incoming messages are buffered.
 struct pause_node {};
 struct resume_node {};
 
-/// The node ends: the others have finished, and it cannot reach them.
+/// Terminates a node that cannot reach the others after they have finished.
 struct give_up {};
 
-/// What the node sends to these is lost, until as many `join_links` name them.
+/// Starts a partition: the node drops its messages to `peers` until each
+/// `part_links` is matched by a `join_links`.
 struct part_links {
   std::vector<node_id> peers;
 };
@@ -113,49 +112,49 @@ struct join_links {
   std::vector<node_id> peers;
 };
 
-/// The process of these nodes is gone, and all that they had with it.
+/// The process of these nodes is lost, along with their state.
 struct process_gone {
   std::vector<node_id> nodes;
-  /// Which one, and how it ended.
+  /// Names the process and how it ended.
   std::string text;
-  /// Nanoseconds since it was known to live.
+  /// Nanoseconds since the process was last known to be alive.
   int64_t silent = 0;
 };
 
-/// It is there again: nodes in it can begin anew.
+/// A process is available again, so its nodes can rejoin.
 struct process_returned {
   std::vector<node_id> nodes;
 };
 
-/// Its nodes are to take part no more, and nobody is to wait for them: it wants
-/// to go.
+/// Requests a graceful drain: the process's nodes leave the view, and others
+/// stop waiting for them.
 struct process_leaves {
   uint32_t process = 0;
   std::vector<node_id> nodes;
-  /// Whether they take part no more, so that it may go.
+  /// Whether the nodes have left, so that the process may exit.
   bool released = false;
 };
 
-/// A node has begun with the state of another one.
+/// A node has loaded its state and joined the view.
 struct node_begun {
   message_stamp stamp;
   int64_t view = 0;
 };
 
-/// A node that was left out finds itself there again, and wants to be back.
+/// An evicted node asks to rejoin.
 struct node_returns {
   message_stamp stamp;
 };
 
-/// A node is away, for a time at least: nobody waits for its results.
+/// A node is offline, possibly temporarily; the evaluator stops waiting for its
+/// results.
 struct node_away {
   message_stamp stamp;
-  /// Whether it has lost its account of what it sent with all else: the next
-  /// one begins anew.
-  bool forgets = false;
+  /// Whether the node lost its traffic counters, which restart from zero.
+  bool counters_reset = false;
 };
 
-/// It is back, after the given number of whole epochs.
+/// A node has rejoined with `epoch` completed epochs.
 struct node_back {
   message_stamp stamp;
   int64_t epoch = 0;
@@ -168,8 +167,8 @@ typename Inspector::result_type inspect(Inspector& f, weighted_peer& x) {
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, node_view& x) {
-  return f(caf::meta::type_name("node_view"), x.number, x.from_step, x.living,
-           x.in, x.out, double_bits{x.self_weight}, x.renewed, x.begins, x.ends,
+  return f(caf::meta::type_name("node_view"), x.number, x.from_step, x.live_nodes,
+           x.in, x.out, double_bits{x.self_weight}, x.reset_peers, x.begins, x.ends,
            x.donor, x.receivers);
 }
 
@@ -255,7 +254,7 @@ typename Inspector::result_type inspect(Inspector& f, node_returns& x) {
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, node_away& x) {
-  return f(caf::meta::type_name("node_away"), x.stamp, x.forgets);
+  return f(caf::meta::type_name("node_away"), x.stamp, x.counters_reset);
 }
 
 template <class Inspector>

@@ -9,8 +9,8 @@
 
 namespace caps {
 
-/// Adds up the bytes that a message takes between processes: the same number as
-/// CAF's own inspector for that.
+/// Computes the serialized size of a message, with the same result as CAF's
+/// size inspector.
 class size_inspector : public field_inspector<size_inspector> {
 public:
   explicit size_inspector(caf::actor_system& system) : system_(system) {}
@@ -34,7 +34,7 @@ private:
   size_t result_ = 0;
 };
 
-/// Bytes of a message between processes.
+/// Returns the serialized size of `x` in bytes.
 template <class Message>
 size_t message_size(caf::actor_system& system, const Message& x) {
   size_inspector f{system};

@@ -7,8 +7,8 @@
 
 namespace caps {
 
-/// What is wrong with a message that came within another one: CAF makes an
-/// empty one of what it cannot read.
+/// Returns an error if a nested message failed to deserialize, in which case
+/// CAF leaves it empty.
 inline caf::error check_nested(const caf::message& x) {
   return x.empty() ? caf::make_error(caf::sec::runtime_error) : caf::none;
 }

@@ -11,31 +11,32 @@
 
 namespace caps {
 
-/// The source asks a neighbour to average with it at once (AD-PSGD).
+/// Asks a neighbor for immediate pairwise averaging (AD-PSGD).
 struct pair_request {
   message_stamp stamp;
-  /// Counts what the source has asked; the same when it asks again.
+  /// The sender's request number; unchanged on a retry.
   uint64_t number = 0;
-  /// 1-D, the source's parameters, which stay as they are until the answer.
+  /// The sender's flat parameters, which stay unchanged until the reply.
   tensor_payload weights;
-  /// Its buffers, where nodes average them; else empty.
+  /// The sender's buffers if nodes average them; otherwise empty.
   tensor_payload buffers;
 };
 
-/// What became of a request. The values are part of the wire format.
+/// The result of a `pair_request`. The values are part of the wire format.
 enum class pair_outcome : uint8_t {
-  /// Both have the mean, which comes along.
+  /// Both nodes adopt the average, which the reply carries.
   averaged = 0,
-  /// The asked node waits for an answer of its own.
+  /// The responder is waiting for a reply to its own request.
   busy = 1,
-  /// It has made its last update, and answers no more; also said unasked.
+  /// The responder has finished training and will not reply again; also sent
+  /// unsolicited.
   finished = 2,
 };
 
 /// Answers a `pair_request`.
 struct pair_answer {
   message_stamp stamp;
-  /// That of the request; 0 for what was not asked.
+  /// The request's number; 0 if unsolicited.
   uint64_t number = 0;
   pair_outcome outcome = pair_outcome::averaged;
   /// Empty unless averaged.

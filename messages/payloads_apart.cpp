@@ -6,27 +6,27 @@ namespace caps {
 
 namespace {
 
-thread_local payloads_apart* innermost = nullptr;
+thread_local out_of_band_payloads* innermost = nullptr;
 
 } // namespace
 
-payloads_apart::payloads_apart(std::vector<payload_segment>& segments) noexcept
+out_of_band_payloads::out_of_band_payloads(std::vector<payload_segment>& segments) noexcept
   : segments_(segments), outer_(std::exchange(innermost, this)) {
 }
 
-payloads_apart::~payloads_apart() {
+out_of_band_payloads::~out_of_band_payloads() {
   innermost = outer_;
 }
 
-payloads_apart* payloads_apart::here() noexcept {
+out_of_band_payloads* out_of_band_payloads::here() noexcept {
   return innermost;
 }
 
-void payloads_apart::leave(payload_segment x) {
+void out_of_band_payloads::leave(payload_segment x) {
   segments_.push_back(std::move(x));
 }
 
-std::shared_ptr<const payload_storage> payloads_apart::take(size_t bytes) {
+std::shared_ptr<const payload_storage> out_of_band_payloads::take(size_t bytes) {
   if (taken_ == segments_.size() || segments_[taken_].bytes != bytes)
     return nullptr;
   return segments_[taken_++].storage;

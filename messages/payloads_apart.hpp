@@ -14,33 +14,35 @@ struct payload_segment {
   size_t bytes = 0;
 };
 
-/// While it lives, the payloads of messages that this thread serializes keep
-/// their bytes out of it: they are appended to a list of segments, in order.
-/// Payloads that are deserialized take theirs from the list. So a message goes
-/// to another process as a short text and memory that nobody had to copy into
-/// it.
-class payloads_apart {
+/// A scope guard for zero-copy serialization on the current thread. While it
+/// exists, serializing a payload appends its storage to a segment list instead
+/// of copying the bytes, and deserializing takes the storage from that list, in
+/// order. A message is thus sent as a short header plus uncopied memory
+/// segments.
+class out_of_band_payloads {
 public:
-  /// @param segments outlives this
-  explicit payloads_apart(std::vector<payload_segment>& segments) noexcept;
+  /// @param segments must outlive this object
+  explicit out_of_band_payloads(std::vector<payload_segment>& segments) noexcept;
 
-  ~payloads_apart();
+  ~out_of_band_payloads();
 
-  payloads_apart(const payloads_apart&) = delete;
-  payloads_apart& operator=(const payloads_apart&) = delete;
+  out_of_band_payloads(const out_of_band_payloads&) = delete;
+  out_of_band_payloads& operator=(const out_of_band_payloads&) = delete;
 
-  /// That of this thread; null if payloads are part of the message.
-  static payloads_apart* here() noexcept;
+  /// Returns this thread's innermost guard; null if payloads are serialized
+  /// inline.
+  static out_of_band_payloads* here() noexcept;
 
   void leave(payload_segment x);
 
-  /// The next segment, or null unless it has this many bytes.
+  /// Consumes the next segment; returns null if there is none or its size is
+  /// not `bytes`.
   std::shared_ptr<const payload_storage> take(size_t bytes);
 
 private:
   std::vector<payload_segment>& segments_;
   size_t taken_ = 0;
-  payloads_apart* outer_;
+  out_of_band_payloads* outer_;
 };
 
 } // namespace caps

@@ -11,44 +11,45 @@
 #include <string>
 #include <vector>
 
-// How the processes of a run come together and end.
+// Control messages between processes: startup, shutdown, traffic statistics and
+// failover.
 
 namespace caps {
 
-/// What must be the same in all processes of a run.
+/// Properties that must match in all processes of a run.
 struct run_identity {
-  /// Of the program and its libraries.
+  /// Version of the program and its libraries.
   std::string version;
   /// Digest of the parameter layout.
   uint64_t layout = 0;
   /// Digest of the training and test data.
   uint64_t data = 0;
-  /// Names and digests of the plug-ins, in the order they were loaded in.
+  /// Names and digests of the plugins, in load order.
   std::vector<std::string> plugins;
 };
 
-/// A process is ready to take part in a run.
+/// A process is ready to join a run.
 struct process_joined {
   uint32_t process = 0;
-  /// Its number at the operating system.
+  /// Operating system process ID.
   int64_t pid = 0;
   run_identity identity;
 };
 
-/// All processes have joined: time to introduce the nodes to each other.
+/// All processes have joined; each host now sends its nodes their peer tables.
 struct all_joined {};
 
-/// The nodes of a process know how to reach the others.
+/// The nodes of a process have been sent their peer tables.
 struct process_wired {
   uint32_t process = 0;
 };
 
-/// A process ended although the run had not.
+/// A process ended before the run did.
 struct process_lost {
   uint32_t process = 0;
   /// How it ended, such as "was killed by signal 9".
   std::string text;
-  /// Nanoseconds since it was known to live.
+  /// Nanoseconds since the process was last known to be alive.
   int64_t silent = 0;
 };
 
@@ -56,56 +57,56 @@ struct process_lost {
 struct run_over {
   /// Exit code for the process.
   int32_t code = 0;
-  /// Why, if it went wrong.
+  /// The error message, if the run failed.
   std::string text;
 };
 
-/// What a process has sent on an edge to a node of another process so far.
+/// Cumulative sender-side statistics of an inter-process edge.
 struct sent_on_edge {
   node_id from = no_node;
   node_id to = no_node;
-  /// Of messages that have begun to go, with all that goes with them; without
-  /// payloads that were there already.
+  /// Totals of messages whose transmission has started, including framing and
+  /// excluding deduplicated payloads.
   uint64_t bytes = 0;
   uint64_t messages = 0;
-  /// Of these, those that have not gone yet.
+  /// How many of these are still waiting to be sent.
   uint64_t waiting = 0;
-  /// Messages that never went: newer ones took their place.
+  /// Messages superseded by newer ones before being sent.
   uint64_t replaced = 0;
-  /// Segments that were sent again, of all edges between the two processes.
+  /// Retransmitted segments, over all edges between the two processes.
   uint64_t retransmissions = 0;
 };
 
-/// What has come on an edge from a node of another process so far.
+/// Cumulative receiver-side statistics of an inter-process edge.
 struct received_on_edge {
   node_id from = no_node;
   node_id to = no_node;
-  /// Seconds from a message's being sent to all of it having come, those it
-  /// waited at the sender included; between hosts with clocks that differ, to
-  /// within half a round trip.
+  /// Seconds from sending to complete receipt, including queueing at the
+  /// sender. Accurate to half a round trip between hosts with unsynchronized
+  /// clocks.
   double latency_median = 0;
   double latency_p99 = 0;
 };
 
-/// What has passed on edges of a process, now and then.
+/// Periodic traffic statistics of a process's edges.
 struct link_report {
   uint32_t process = 0;
   std::vector<sent_on_edge> sent;
   std::vector<received_on_edge> received;
-  /// How often the process was started again: each time it counts anew.
-  uint32_t life = 0;
+  /// Restart count of the process; its counters reset on each restart.
+  uint32_t incarnation = 0;
 };
 
-/// The head of the run has all that was said of epochs and rounds up to these,
-/// and whoever would take its place has it too.
+/// Commit acknowledgment: the head has received all reports up to this epoch
+/// and round, and replicated them to its standby.
 struct head_heard {
   int64_t epoch = 0;
-  /// By the updates made at its end.
+  /// Identified by the step count at its end.
   int64_t round = -1;
 };
 
-/// Another process is the head of the run from here on. It has to be told again
-/// what the one before may have taken with it.
+/// Announces a head failover. Processes must resend their unacknowledged
+/// reports.
 struct head_changed {};
 
 template <class Inspector>
@@ -123,7 +124,7 @@ typename Inspector::result_type inspect(Inspector& f, received_on_edge& x) {
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, link_report& x) {
   return f(caf::meta::type_name("link_report"), x.process, x.sent, x.received,
-           x.life);
+           x.incarnation);
 }
 
 template <class Inspector>

@@ -114,23 +114,23 @@ std::string to_string(const tensor_payload& x) {
 
 size_t wire_size(const tensor_payload& x) noexcept {
   auto result = x.empty() ? 0 : x.size_bytes();
-  for_each_in_head(x, [&](auto number) { result += sizeof number; });
+  for_each_header_field(x, [&](auto number) { result += sizeof number; });
   return result;
 }
 
 caf::error inspect(caf::serializer& sink, tensor_payload& x) {
   caf::error problem;
-  for_each_in_head(x, [&](auto number) {
+  for_each_header_field(x, [&](auto number) {
     if (!problem)
       problem = sink(number);
   });
   auto bytes = x.empty() ? 0 : x.size_bytes();
   if (problem || bytes == 0)
     return problem;
-  // Whoever only counts must not pay for a copy from a device.
+  // Computing the size must not trigger a device-to-host copy.
   if (dynamic_cast<caf::detail::serialized_size_inspector*>(&sink) != nullptr)
     return sink.apply_raw(bytes, nullptr);
-  if (auto apart = payloads_apart::here()) {
+  if (auto apart = out_of_band_payloads::here()) {
     apart->leave({x.storage_, bytes});
     return caf::none;
   }
@@ -171,7 +171,7 @@ caf::error inspect(caf::deserializer& source, tensor_payload& x) {
     if (auto err = source(extent))
       return err;
     if (extent < 0)
-      return malformed(fmt::format("payload with extent {}", extent));
+      return malformed(fmt::format("payload with negative extent {}", extent));
     if (__builtin_mul_overflow(expected, static_cast<uint64_t>(extent),
                                &expected))
       return malformed("payload whose shape has more than 2^64 bytes");
@@ -180,26 +180,23 @@ caf::error inspect(caf::deserializer& source, tensor_payload& x) {
   if (auto err = source(bytes))
     return err;
   if (bytes != expected)
-    return malformed(fmt::format("payload of shape [{}] announces {} bytes "
-                                 "instead of {}",
+    return malformed(fmt::format("payload of shape [{}] declares {} bytes, expected {}",
                                  fmt::join(shape, ", "), bytes, expected));
   if (bytes > limit)
     return make_error(error_code::oversized_payload,
-                      fmt::format("payload of {} bytes, at most {} are "
-                                  "accepted here",
+                      fmt::format("payload of {} bytes exceeds the limit of {}",
                                   bytes, limit));
-  if (auto apart = payloads_apart::here(); apart != nullptr && bytes > 0) {
+  if (auto apart = out_of_band_payloads::here(); apart != nullptr && bytes > 0) {
     auto storage = apart->take(bytes);
     if (storage == nullptr)
       return make_error(error_code::truncated_payload,
-                        fmt::format("payload of {} bytes, which did not come "
-                                    "with its message",
+                        fmt::format("payload of {} bytes has no matching data segment in its message",
                                     bytes));
     x = tensor_payload{static_cast<element_type>(type), std::move(shape),
                        std::move(storage)};
     return caf::none;
   }
-  // Only what has arrived may be allocated.
+  // Never allocate more than was received.
   auto binary = dynamic_cast<caf::binary_deserializer*>(&source);
   if (binary != nullptr && bytes > binary->remaining())
     return make_error(error_code::truncated_payload,

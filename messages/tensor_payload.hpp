@@ -23,13 +23,13 @@ enum class element_type : uint8_t {
   float16 = 5,
 };
 
-/// Bytes of one element; 0 for a value that is no element type.
+/// Returns the element size in bytes; 0 for an invalid type.
 size_t bytes_of(element_type type) noexcept;
 
-/// "float32", ...
+/// Returns the type's name, such as "float32".
 std::string_view to_string(element_type type) noexcept;
 
-/// The memory behind a payload. Immutable for as long as anybody holds it.
+/// The memory behind a payload; immutable while referenced.
 class payload_storage {
 public:
   virtual ~payload_storage() = default;
@@ -44,7 +44,7 @@ public:
 /// Bytes in host memory owned by the storage itself.
 class host_storage final : public payload_storage {
 public:
-  /// `bytes` uninitialized bytes, aligned as LibTorch likes it (64).
+  /// Allocates uninitialized memory with LibTorch's 64-byte alignment.
   explicit host_storage(size_t bytes);
 
   std::byte* data() noexcept { return data_.get(); }
@@ -64,25 +64,24 @@ private:
 
 class tensor_payload;
 
-/// A serializer that wants payloads on other devices as they are: nothing is
-/// copied to host memory for it.
+/// Interface for serializers that read device payloads directly, without a copy
+/// to host memory.
 class payload_reader {
 public:
-  /// Stands for `apply_raw` of the payload's bytes.
+  /// Called instead of `apply_raw` for the payload's bytes.
   virtual caf::error apply_payload(const tensor_payload& x) = 0;
 
 protected:
   ~payload_reader() = default;
 };
 
-/// An immutable tensor on its way from one node to another: element type,
-/// shape, and a reference to the bytes. Inside a process it travels by
-/// reference and nobody ever writes to it; between processes it travels as
-/// raw bytes in one piece.
+/// An immutable tensor in a message: element type, shape and shared storage. It
+/// is passed by reference within a process, and as one block of raw bytes
+/// between processes.
 ///
 /// Wire format: element type (1 byte), number of dimensions (1 byte), extents
-/// (8 bytes each), number of bytes (8 bytes), bytes. All of it is checked
-/// before memory is allocated.
+/// (8 bytes each), byte count (8 bytes), data. The header is validated before
+/// memory is allocated.
 class tensor_payload {
 public:
   /// An empty payload: no dimensions, no bytes.
@@ -116,7 +115,7 @@ public:
     return storage_;
   }
 
-  /// "float32 [61706]", for messages.
+  /// Returns a description for diagnostics, such as "float32 [61706]".
   std::string describe() const;
 
   /// Equal type, shape and bytes.
@@ -128,15 +127,14 @@ public:
 private:
   element_type type_ = element_type::float32;
   int64_t numel_ = 0;
-  /// Null for a vector: then a copy takes no memory of its own.
+  /// Null for a 1-D payload, which avoids an allocation.
   std::shared_ptr<const std::vector<int64_t>> shape_;
   std::shared_ptr<const payload_storage> storage_;
 };
 
-/// Calls `f` with each number that a payload says before its bytes, in their
-/// order on the wire.
+/// Calls `f` with each header field of a payload, in wire order.
 template <class F>
-void for_each_in_head(const tensor_payload& x, F f) {
+void for_each_header_field(const tensor_payload& x, F f) {
   if (x.empty()) {
     f(uint8_t{0});
     return;
@@ -150,19 +148,19 @@ void for_each_in_head(const tensor_payload& x, F f) {
 
 std::string to_string(const tensor_payload& x);
 
-/// Bytes of a payload between processes.
+/// Returns the serialized size of `x` in bytes.
 size_t wire_size(const tensor_payload& x) noexcept;
 
-/// Most dimensions a payload may have.
+/// Maximum number of dimensions of a payload.
 constexpr size_t payload_rank_max = 8;
 
-/// The largest payload this process accepts from another one, in bytes.
-/// Starts at 1 GiB; a run lowers it to what its own nets need.
+/// The largest payload accepted from another process, in bytes. Defaults to 1
+/// GiB; a run lowers it to fit its model.
 size_t payload_bytes_max() noexcept;
 void payload_bytes_max(size_t bytes) noexcept;
 
-/// Returns an error naming both sides unless `x` is a vector of `numel`
-/// elements of `type`.
+/// Returns an error with the received and expected type and shape, unless `x`
+/// has element type `type` and shape [numel].
 caf::error check_payload(const tensor_payload& x, element_type type,
                          size_t numel);
 

@@ -13,19 +13,19 @@
 
 namespace caps {
 
-/// A message between nodes of two processes of a recorded run, with what its
-/// sender knows of it: each process records what its own nodes handle.
+/// Wraps an inter-process message of a recorded run with the sender's trace
+/// metadata, because each process records only the events of its own nodes.
 struct traced_message {
   message_stamp stamp;
-  /// Whether the sender said of what version the message speaks.
+  /// Whether the sender set the parameter version explicitly.
   bool versioned = false;
-  /// Size between processes.
+  /// Serialized size.
   uint64_t bytes = 0;
-  /// Of the content without its stamp.
+  /// Digest of the content without its stamp.
   uint64_t digest = 0;
-  /// The event at its sender whose handling sent it, as numbered there.
+  /// Sequence number of the causing event in the sender's process.
   int64_t cause = 0;
-  /// States of the run that its sender had shown itself for by then.
+  /// The last run snapshot for which the sender had saved its state.
   int64_t states = 0;
   caf::message content;
 };

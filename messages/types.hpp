@@ -17,15 +17,15 @@
 
 namespace caps {
 
-/// Says where a message comes from; every message between nodes starts with
-/// one. The node's context fills it in when it sends.
+/// The header of every message between nodes, filled in by
+/// `node_context::send`.
 struct message_stamp {
   node_id source = no_node;
-  /// Local updates the source had made when it sent.
+  /// The sender's local update count at send time.
   int64_t step = 0;
-  /// Counts the messages of the source.
+  /// Per-sender sequence number.
   uint64_t sequence = 0;
-  /// Version of the parameters the message speaks of.
+  /// The parameter version that the message refers to.
   uint64_t version = 0;
 };
 
@@ -36,12 +36,12 @@ struct parameters {
   tensor_payload weights;
 };
 
-/// A part of the source's sums in push-sum averaging.
+/// A fraction of the sender's numerator and weight in push-sum averaging.
 struct weighted_parameters {
   message_stamp stamp;
   /// 1-D, of the length of the parameters.
   tensor_payload weights;
-  /// The part of the sum of weights that belongs to it; positive.
+  /// The corresponding push-sum weight; positive.
   double weight = 0;
 };
 
@@ -58,25 +58,25 @@ struct dual {
   message_stamp stamp;
   /// 1-D, of the length of the parameters.
   tensor_payload dual_vector;
-  /// The source's parameters, for rules with a proximity term; else empty.
+  /// The sender's parameters, for rules with a proximal term; otherwise empty.
   tensor_payload weights;
 };
 
-/// The gradient of a worker's batch, or the part of it that a parameter server
-/// is in charge of. `stamp.step` counts the worker's gradients from 0,
-/// `stamp.version` is the version of the parameters it was computed on. With
-/// rounds of local updates, what a round has changed stands for a gradient.
+/// A worker's mini-batch gradient, or one parameter server's shard of it.
+/// `stamp.step` counts the worker's gradients from 0, and `stamp.version` is
+/// the parameter version it was computed on. With local updates, it carries the
+/// round's pseudo-gradient.
 struct gradient {
   message_stamp stamp;
   /// Training loss of the batch.
   double loss = 0;
-  /// Samples of the batch whose class was predicted right; 0 for regression.
+  /// Correctly classified samples in the batch; 0 for regression.
   int64_t correct = 0;
   /// Samples in the batch.
   int64_t samples = 0;
   /// 1-D, of the length of the receiver's parameters.
   tensor_payload values;
-  /// The worker's buffers, for the first server alone; else empty.
+  /// The worker's buffers, sent to the first server only; otherwise empty.
   tensor_payload buffers;
 };
 
@@ -85,55 +85,55 @@ struct pull {
   message_stamp stamp;
 };
 
-/// A server tells a worker how many updates to make before it pushes what they
-/// have changed.
+/// Sent by a server to set the number of local updates before a worker pushes
+/// its pseudo-gradient.
 struct round_length {
   message_stamp stamp;
   int64_t steps = 1;
 };
 
-/// A worker is gone for good; the run goes on if its servers can.
+/// A worker is permanently lost; the servers decide whether the run continues.
 struct worker_lost {
   node_id worker = no_node;
-  /// What happened to it.
+  /// The cause of the loss.
   std::string text;
 };
 
-/// What passed between a node and one of its neighbours so far.
+/// Cumulative traffic counters between a node and one neighbor.
 struct edge_record {
   node_id peer = no_node;
-  /// Sent to the neighbour.
+  /// Sent to the neighbor.
   uint64_t bytes_sent = 0;
   uint64_t messages_sent = 0;
-  /// Messages of the neighbour that did not come in time.
+  /// Messages from the neighbor that timed out.
   uint64_t missed = 0;
 };
 
-/// What a node looked like at the end of an epoch, or at the end of training.
+/// A node's model and training metrics at the end of an epoch or of training.
 struct node_snapshot {
   message_stamp stamp;
-  /// The epoch that ends here, or in which the node ends; counts from 1, and
-  /// every snapshot of a node has another one.
+  /// The completed epoch, or the epoch in which the node ends. Starts at 1;
+  /// unique among a node's snapshots.
   int64_t epoch = 0;
   /// Whether this is the node's last snapshot.
   bool final = false;
-  /// Whether the node crashes here: its account is known, its parameters and
-  /// buffers are not.
+  /// Whether the node crashed: counters are valid, but parameters and buffers
+  /// are empty.
   bool crashed = false;
-  /// Nanoseconds on the run's clock since training started.
+  /// Simulated or elapsed nanoseconds since training started.
   int64_t time = 0;
   /// Mean training loss since the last snapshot; NaN when there was no step.
   double train_loss = 0;
-  /// Share of training samples since the last snapshot whose class was
-  /// predicted right, before the update they led to; NaN for regression.
+  /// Fraction of training samples since the last snapshot that were classified
+  /// correctly before their update; NaN for regression.
   double train_accuracy = 0;
-  /// Learning rate of the last step; NaN for a node that steps with none.
+  /// Learning rate of the last step; NaN if the node applies no optimizer.
   double learning_rate = 0;
   /// Bytes of all messages sent to other nodes so far.
   uint64_t bytes_sent = 0;
   /// Number of these messages.
   uint64_t messages_sent = 0;
-  /// By ascending id of the neighbour.
+  /// By ascending id of the neighbor.
   std::vector<edge_record> edges;
   tensor_payload weights;
   tensor_payload buffers;
@@ -144,7 +144,7 @@ struct node_snapshot {
 /// The parameters of a node at the end of a round.
 struct node_report {
   message_stamp stamp;
-  /// Nanoseconds on the run's clock since training started.
+  /// Simulated or elapsed nanoseconds since training started.
   int64_t time = 0;
   tensor_payload weights;
 };
@@ -159,32 +159,32 @@ enum class event_severity : uint8_t {
   degraded,
 };
 
-/// Something for the log of the run.
+/// A line for the run's log.
 struct node_event {
   message_stamp stamp;
-  /// Nanoseconds on the run's clock since training started.
+  /// Simulated or elapsed nanoseconds since training started.
   int64_t time = 0;
   std::string text;
   event_severity severity = event_severity::info;
 };
 
-/// One number a protocol measured, such as how many gradients of worker 2 were
-/// 3 versions old: {"staleness", "2", 3, 118}.
+/// One protocol metric. For example, {"staleness", "2", 3, 118} means that 118
+/// gradients of worker 2 had staleness 3.
 struct metric_value {
   std::string name;
-  /// What it is about, such as a node or a layer; empty for the node itself.
+  /// The subject, such as a node or layer; empty for the reporting node.
   std::string of;
-  /// Place in a histogram; 0 otherwise.
+  /// Histogram bin; 0 for scalar metrics.
   int64_t at = 0;
   double value = 0;
 };
 
-/// What the protocol of a node measured since training started.
+/// A node's protocol metrics since training started.
 struct node_metrics {
   message_stamp stamp;
-  /// As in the snapshot sent with it.
+  /// Epoch of the accompanying snapshot.
   int64_t epoch = 0;
-  /// Nanoseconds on the run's clock since training started.
+  /// Simulated or elapsed nanoseconds since training started.
   int64_t time = 0;
   std::vector<metric_value> values;
 };
@@ -194,7 +194,7 @@ struct node_finished {
   message_stamp stamp;
 };
 
-/// A node cannot go on.
+/// A node has failed and cannot continue.
 struct node_failed {
   message_stamp stamp;
   /// An `error_code`.
@@ -203,48 +203,49 @@ struct node_failed {
   std::string text;
 };
 
-/// A sign of life, a hundred times per run and node.
+/// A progress heartbeat, sent about 100 times per node and run.
 struct progress {
   message_stamp stamp;
 };
 
-/// The state of the run that is being kept ends here for its node: what it says
-/// from now on is not part of that. Does not count among its messages.
+/// A snapshot marker: the node's later reports are not part of this run
+/// snapshot. Markers do not count as messages of the node.
 struct state_mark {
   message_stamp stamp;
-  /// Of the state, from 1.
+  /// Snapshot number, from 1.
   int64_t number = 0;
 };
 
-/// Train from here on; the node's clock starts.
+/// Starts training and the node's clock.
 struct start_training {
-  /// Nanoseconds since the run began: more than 0 in one that goes on.
+  /// Nanoseconds since the run started; positive for a run in progress.
   int64_t elapsed = 0;
-  /// Updates that the node has made, if it has lost its count of them.
+  /// The step count to restore if the node has lost it.
   int64_t step = 0;
 };
 
-/// Stop after the update at hand, send a last snapshot and finish.
+/// Requests that a node stop after the current update and send its final
+/// snapshot.
 struct stop_training {};
 
-/// Wakes a node's protocol to look at its deadline; a timer, which stays inside
-/// the node, but may have to be kept with it.
+/// A timer that prompts a protocol to check its deadline. Node-local, but
+/// serializable for run snapshots.
 struct deadline_tick {};
 
-/// How to reach a node.
-struct acquaintance {
+/// A node's id and actor handle.
+struct node_handle {
   node_id id = no_node;
   caf::actor handle;
 };
 
-/// Tells a node of the same process how to reach those it sends to.
-struct introductions {
-  /// The node's out-neighbours.
-  std::vector<acquaintance> neighbours;
+/// Gives a local node the handles of all actors it sends to.
+struct peer_table {
+  /// The node's out-neighbors.
+  std::vector<node_handle> neighbors;
   caf::actor coordinator;
   caf::actor evaluator;
-  /// Where nodes come and go: who sees to it, and how to reach those that
-  /// become neighbours later.
+  /// With elastic membership: the membership actor, and a function that
+  /// resolves the handles of future neighbors.
   caf::actor membership{};
   std::function<caf::actor(node_id)> way{};
 };
@@ -373,4 +374,4 @@ typename Inspector::result_type inspect(Inspector& f, deadline_tick&) {
 
 } // namespace caps
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(caps::introductions)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(caps::peer_table)

@@ -9,9 +9,8 @@
 
 namespace caps {
 
-/// A message between peers that averages buffers as well (BatchNorm
-/// statistics): all of `Message`, and the source's buffers as they are to be
-/// averaged. A model without buffers sends `Message` alone.
+/// Extends a peer message with the sender's buffers (BatchNorm statistics) for
+/// averaging. Models without buffers send a plain `Message`.
 template <class Message>
 struct with_buffers : Message {
   with_buffers() = default;

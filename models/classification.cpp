@@ -7,15 +7,15 @@
 
 namespace caps {
 
-net_answer answer_of(const net& model, const at::Tensor& weights,
+model_prediction predict_batch(const net& model, const at::Tensor& weights,
                      const at::Tensor& buffers, const dataset& data,
                      std::span<const int64_t> indices) {
-  return answer_of(
+  return predict_batch(
     model, weights, buffers,
     data.gather_on(weights.device(), indices, weights.scalar_type()));
 }
 
-net_answer answer_of(const net& model, const at::Tensor& weights,
+model_prediction predict_batch(const net& model, const at::Tensor& weights,
                      const at::Tensor& buffers, const batch& samples) {
   at::NoGradGuard no_grad;
   auto parameters = parameter_views(model.layout(), weights);
@@ -25,13 +25,13 @@ net_answer answer_of(const net& model, const at::Tensor& weights,
           samples.target.to(weights.device())};
 }
 
-confusion_matrix confuse_chunk(const net& model, const at::Tensor& weights,
+confusion_matrix confusion_of_chunk(const net& model, const at::Tensor& weights,
                                const at::Tensor& buffers, const dataset& data,
                                std::span<const int64_t> indices) {
   confusion_matrix result{data.shape().classes};
   if (indices.empty())
     return result;
-  auto got = answer_of(model, weights, buffers, data, indices);
+  auto got = predict_batch(model, weights, buffers, data, indices);
   auto predicted = got.output.argmax(1).to(at::kCPU, at::kLong).contiguous();
   auto actual = got.target.to(at::kCPU, at::kLong).contiguous();
   const auto* p = predicted.data_ptr<int64_t>();

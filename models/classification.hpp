@@ -11,30 +11,30 @@
 
 namespace caps {
 
-/// What a net makes of samples.
-struct net_answer {
-  /// Scores [n, classes]; of a regression [n].
+/// A model's outputs for a batch, with the targets.
+struct model_prediction {
+  /// Logits of shape [n, classes], or [n] for regression.
   at::Tensor output;
-  /// [n]: what it should have been; see `batch::target`.
+  /// Ground truth of shape [n]; see `batch::target`.
   at::Tensor target;
 };
 
-/// Passes the samples at `indices` forward, in evaluation mode and without
-/// gradients.
-///
-/// @param weights the flat parameters; decide dtype and device
-/// @param buffers the flat buffers, read only
-net_answer answer_of(const net& model, const at::Tensor& weights,
+/// Runs a forward pass on the samples at `indices`, in evaluation mode and
+/// without gradients.
+/// @param weights flat parameters of shape [P]; determine dtype and device
+/// @param buffers flat buffers; read-only
+model_prediction predict_batch(const net& model, const at::Tensor& weights,
                      const at::Tensor& buffers, const dataset& data,
                      std::span<const int64_t> indices);
 
-/// The same for samples at hand.
-net_answer answer_of(const net& model, const at::Tensor& weights,
+/// Overload for an already gathered batch.
+model_prediction predict_batch(const net& model, const at::Tensor& weights,
                      const at::Tensor& buffers, const batch& samples);
 
-/// Counts for which class each of these samples is taken: that of its highest
-/// score. @pre the data has classes.
-confusion_matrix confuse_chunk(const net& model, const at::Tensor& weights,
+/// Returns the confusion matrix of the argmax predictions for the samples at
+/// `indices`.
+/// @pre `data` is a classification dataset
+confusion_matrix confusion_of_chunk(const net& model, const at::Tensor& weights,
                                const at::Tensor& buffers, const dataset& data,
                                std::span<const int64_t> indices);
 

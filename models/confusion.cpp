@@ -52,7 +52,7 @@ int64_t confusion_matrix::correct() const {
   return result;
 }
 
-class_quality quality_of(const confusion_matrix& counts, int64_t which) {
+class_metrics class_metrics_of(const confusion_matrix& counts, int64_t which) {
   auto hits = counts.count(which, which);
   auto actual = counts.actual(which);
   auto predicted = counts.predicted(which);
@@ -60,12 +60,12 @@ class_quality quality_of(const confusion_matrix& counts, int64_t which) {
           share_of(2 * hits, actual + predicted), actual};
 }
 
-class_quality mean_quality(const confusion_matrix& counts, bool by_samples) {
+class_metrics mean_class_metrics(const confusion_matrix& counts, bool by_samples) {
   double precision = 0, recall = 0, f1 = 0, weights = 0;
   for (int64_t i = 0; i < counts.classes(); ++i) {
-    auto x = quality_of(counts, i);
+    auto x = class_metrics_of(counts, i);
     if (!x.f1)
-      continue; // it does not occur
+      continue; // the class does not occur
     auto weight = by_samples ? static_cast<double>(x.samples) : 1.;
     precision += weight * x.precision.value_or(0);
     recall += weight * x.recall.value_or(0);

@@ -6,17 +6,18 @@
 
 namespace caps {
 
-/// How often samples of each class were taken for which class.
+/// Counts samples by actual and predicted class.
 class confusion_matrix {
 public:
-  /// Of no samples yet.
+  /// Creates a matrix of zeros.
   explicit confusion_matrix(int64_t classes = 0);
 
-  /// Counts samples of class `actual` that were taken for `predicted`; @pre
-  /// both are classes.
+  /// Counts `times` samples.
+  /// @pre `actual` and `predicted` are in [0, classes)
   void add(int64_t actual, int64_t predicted, int64_t times = 1);
 
-  /// Adds the counts of another one; @pre of equally many classes.
+  /// Adds the counts of `other`.
+  /// @pre both have the same number of classes
   confusion_matrix& operator+=(const confusion_matrix& other);
 
   int64_t classes() const noexcept { return classes_; }
@@ -25,15 +26,15 @@ public:
     return counts_[place(actual, predicted)];
   }
 
-  /// Samples of a class.
+  /// Number of samples whose actual class is `which`.
   int64_t actual(int64_t which) const;
 
-  /// Samples that were taken for a class.
+  /// Number of samples predicted as `which`.
   int64_t predicted(int64_t which) const;
 
   int64_t total() const;
 
-  /// Samples that were taken for what they are.
+  /// Number of correctly classified samples.
   int64_t correct() const;
 
 private:
@@ -42,32 +43,29 @@ private:
   }
 
   int64_t classes_;
-  /// Row by row, a row per actual class.
+  /// Row-major, one row per actual class.
   std::vector<int64_t> counts_;
 };
 
-/// How well a class, or all of them, are told from the others.
-struct class_quality {
-  /// Share of the samples taken for the class that are of it; nothing where
-  /// none were.
+/// Precision, recall and F1 score of one class, or their average over classes.
+struct class_metrics {
+  /// TP / (TP + FP); unset if the class was never predicted.
   std::optional<double> precision;
-  /// Share of the samples of the class that were taken for it; nothing where
-  /// there are none.
+  /// TP / (TP + FN); unset if the class has no samples.
   std::optional<double> recall;
-  /// Harmonic mean of the two, 2 TP / (2 TP + FP + FN); nothing for a class
-  /// that has no samples and for which none was taken.
+  /// 2 TP / (2 TP + FP + FN); unset if the class has neither samples nor
+  /// predictions.
   std::optional<double> f1;
-  /// Samples of the class.
+  /// Support: the number of samples of the class.
   int64_t samples = 0;
 };
 
-class_quality quality_of(const confusion_matrix& counts, int64_t which);
+class_metrics class_metrics_of(const confusion_matrix& counts, int64_t which);
 
-/// The mean over the classes that occur, as actual or as predicted ones. What a
-/// class has not counts as 0 (as scikit-learn's classification_report does it).
-/// Nothing of no samples.
-///
-/// @param by_samples weighted by the samples of each class, else all alike
-class_quality mean_quality(const confusion_matrix& counts, bool by_samples);
+/// Averages over the classes that occur as labels or predictions. Undefined
+/// metrics count as 0, as in scikit-learn's `classification_report`. All
+/// metrics are unset if there are no samples.
+/// @param by_samples weight by support instead of taking the macro average
+class_metrics mean_class_metrics(const confusion_matrix& counts, bool by_samples);
 
 } // namespace caps

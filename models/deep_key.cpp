@@ -13,7 +13,7 @@ bool is_bare(char c) {
          || static_cast<unsigned char>(c) >= 0x80;
 }
 
-/// The end of the string that begins at `i`, of one line or several.
+/// Returns the end of the single- or multi-line string that starts at `i`.
 size_t end_of_string(std::string_view text, size_t i) {
   auto quote = text[i];
   auto is_long = text.substr(i, 3) == std::string(3, quote);
@@ -29,7 +29,7 @@ size_t end_of_string(std::string_view text, size_t i) {
   return text.size();
 }
 
-text_place place_at(std::string_view text, size_t at) {
+text_position place_at(std::string_view text, size_t at) {
   auto before = text.substr(0, at);
   auto lines = std::ranges::count(before, '\n');
   auto last = before.rfind('\n');
@@ -39,8 +39,8 @@ text_place place_at(std::string_view text, size_t at) {
 
 } // namespace
 
-std::optional<text_place> find_deep_key(std::string_view text) {
-  // A run of words with dots between them; in values it may be a number.
+std::optional<text_position> find_deep_key(std::string_view text) {
+  // Count dot-separated tokens. In a value, they may form a number.
   size_t parts = 0, first = 0;
   auto after_dot = false;
   for (size_t i = 0; i < text.size();) {

@@ -6,20 +6,19 @@
 
 namespace caps {
 
-/// Parts a dotted key of TOML may have: "a.b.c" has three. Each part is a table
-/// within another one, and whoever walks through tables within tables (their
-/// destructors do) needs stack for each.
+/// Maximum components of a dotted TOML key; "a.b.c" has three. Each component
+/// nests a table, and recursive traversal, including destruction, could
+/// overflow the stack.
 inline constexpr size_t key_parts_max = 16;
 
-/// Where a key begins, counted from 1.
-struct text_place {
+/// One-based line and column.
+struct text_position {
   size_t line = 1;
   size_t column = 1;
 };
 
-/// The first key of more than `key_parts_max` parts in a TOML document, so that
-/// it can be refused before it is parsed. Documents that are no TOML are left
-/// to the parser.
-std::optional<text_place> find_deep_key(std::string_view toml);
+/// Finds the first key with more than `key_parts_max` components, so that the
+/// document can be rejected before parsing. Does not check the syntax.
+std::optional<text_position> find_deep_key(std::string_view toml);
 
 } // namespace caps

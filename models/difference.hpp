@@ -4,8 +4,9 @@
 
 namespace caps {
 
-/// Writes a - b into `result`, which may be the same tensor as either. One
-/// pass over memory. Throws `error` if the vectors do not fit together.
+/// Writes a - b to `result`, which may alias either input, in one pass over
+/// memory.
+/// @throws error unless all are 1-D with the same length, dtype and device
 void difference(const at::Tensor& a, const at::Tensor& b,
                 const at::Tensor& result);
 

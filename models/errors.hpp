@@ -5,41 +5,41 @@
 
 namespace caps {
 
-/// What a failed program says to the shell that started it.
+/// Process exit codes.
 enum class exit_code : int {
-  /// Everything asked for was done.
+  /// The command completed.
   success = 0,
-  /// A fault of this program or of the machine (disk full, out of memory).
+  /// An internal or system error, such as a full disk or no memory.
   failure = 1,
-  /// The scenario or the command line is wrong.
+  /// Invalid scenario or command line.
   bad_input = 2,
-  /// Data is missing, cut off or corrupt.
+  /// Data is missing, truncated or corrupt.
   bad_data = 3,
   /// A loss or a parameter became NaN or infinite.
   diverged = 4,
-  /// A node or a process was lost, or somebody waited past a deadline.
+  /// A node or process was lost, or a wait timed out.
   lost = 5,
   /// The user interrupted the run (128 + SIGINT, as shells expect).
   interrupted = 130,
 };
 
-/// Base of every error this project throws below the actors. The message is
-/// one line that says what is wrong, where, and what was expected.
+/// Base class of the project's exceptions below the actor layer. The message is
+/// one line that states what failed, where, and what was expected.
 class error : public std::runtime_error {
 public:
   explicit error(const std::string& what, exit_code code = exit_code::failure)
     : std::runtime_error(what), code_(code) {
   }
 
-  /// The exit code this error ends the program with.
+  /// The process exit code for this error.
   exit_code code() const noexcept { return code_; }
 
 private:
   exit_code code_;
 };
 
-/// A value the user chose cannot be used: out of range, of the wrong kind, or
-/// in conflict with another one.
+/// A user-supplied value is out of range, has the wrong type, or conflicts with
+/// another.
 class input_error : public error {
 public:
   explicit input_error(const std::string& what)
@@ -47,7 +47,7 @@ public:
   }
 };
 
-/// A data file is missing, cut off or corrupt.
+/// A data file is missing, truncated or corrupt.
 class data_error : public error {
 public:
   explicit data_error(const std::string& what)

@@ -50,13 +50,13 @@ evaluation_sum evaluate_batch(const net& model, const at::Tensor& weights,
                               const at::Tensor& buffers, const batch& samples,
                               int64_t top) {
   at::NoGradGuard no_grad;
-  auto [output, target] = answer_of(model, weights, buffers, samples);
+  auto [output, target] = predict_batch(model, weights, buffers, samples);
   evaluation_sum result;
   result.count = samples.target.size(0);
   result.loss = model.loss(output, target).item().toDouble();
   if (!model.sums_loss())
     result.loss *= static_cast<double>(result.count);
-  // Classes are whole numbers.
+  // Integer targets are class labels.
   if (target.scalar_type() == at::kLong)
     result.correct = count_correct(output, target, top);
   return result;
@@ -74,7 +74,7 @@ evaluation_sum combine(std::span<const evaluation_sum> sums) {
 
 evaluation to_evaluation(const evaluation_sum& sum, const data_shape& shape) {
   if (sum.count == 0)
-    throw input_error("an evaluation over no samples has no result");
+    throw input_error("cannot evaluate an empty set of samples");
   auto count = static_cast<double>(sum.count);
   evaluation result;
   result.loss = sum.loss / count;

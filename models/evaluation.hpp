@@ -12,17 +12,15 @@
 
 namespace caps {
 
-/// Samples evaluated in one forward pass, unless said otherwise: so few that
-/// what lies between two layers stays in the caches, where larger passes were
-/// measured to take a sixth longer.
+/// Default evaluation batch size. Activations stay in cache at this size;
+/// larger batches measured about 17% slower.
 constexpr int64_t evaluation_chunk = 100;
 
-/// What a number of samples add up to.
+/// Partial sums of an evaluation.
 struct evaluation_sum {
   /// Sum of the samples' losses.
   double loss = 0;
-  /// Samples whose highest score, or one of the highest, is that of their
-  /// class; 0 for regression.
+  /// Samples whose class is among the top-k logits; 0 for regression.
   int64_t correct = 0;
   /// Samples in the sum.
   int64_t count = 0;
@@ -30,40 +28,39 @@ struct evaluation_sum {
 
 /// The result of an evaluation.
 struct evaluation {
-  /// Mean loss of a sample. NaN or infinite only if the net's outputs are.
+  /// Mean loss per sample; finite unless the model's outputs are not.
   double loss = 0;
-  /// Share of samples classified correctly; absent for regression.
+  /// Fraction of correctly classified samples; unset for regression.
   std::optional<double> accuracy;
 };
 
-/// Cuts `indices` into runs of `size` (the last may be smaller) that can be
-/// evaluated in different threads. @pre size > 0
+/// Splits `indices` into chunks of at most `size` for parallel evaluation.
+/// @pre size > 0
 std::vector<std::span<const int64_t>>
 evaluation_chunks(std::span<const int64_t> indices,
                   int64_t size = evaluation_chunk);
 
 /// Evaluates the samples at `indices` in one forward pass, in evaluation mode
 /// and without gradients.
-///
-/// @param weights the flat parameters; decide dtype and device
-/// @param buffers the flat buffers, read only
-/// @param top how many of the highest scores count
+/// @param weights flat parameters of shape [P]; determine dtype and device
+/// @param buffers flat buffers; read-only
+/// @param top k of the top-k accuracy
 evaluation_sum evaluate_chunk(const net& model, const at::Tensor& weights,
                               const at::Tensor& buffers, const dataset& data,
                               std::span<const int64_t> indices,
                               int64_t top = 1);
 
-/// The same for samples at hand, at least one.
+/// Like `evaluate_chunk` for a gathered, non-empty batch.
 evaluation_sum evaluate_batch(const net& model, const at::Tensor& weights,
                               const at::Tensor& buffers, const batch& samples,
                               int64_t top = 1);
 
-/// Adds partial sums in the order given: the result depends on how the samples
-/// were cut into chunks, but not on who computed which chunk when.
+/// Adds partial sums in order, so the result depends on the chunking but not on
+/// thread scheduling.
 evaluation_sum combine(std::span<const evaluation_sum> sums);
 
-/// The means over `sum.count` samples of data with the given shape. Throws
-/// `input_error` if there are none.
+/// Converts sums to mean loss and accuracy.
+/// @throws input_error if there are no samples
 evaluation to_evaluation(const evaluation_sum& sum, const data_shape& shape);
 
 /// Evaluates the samples at `indices`, chunk by chunk.

@@ -21,8 +21,7 @@ void file_digest::describe(option_visitor& visitor, std::string_view name,
     if (auto content = text_of_file(file); !content.empty())
       value_ = sha256_text(content);
   visitor.text(name, value_,
-               fmt::format("SHA-256 of {}, as sha256sum prints it: a file with "
-                           "another one is refused; empty for any",
+               fmt::format("expected SHA-256 of {}, as sha256sum prints it; empty: accept any content",
                            file_option));
   if (file.empty())
     visitor.contradicts(name, fmt::format("{} is not set", file_option));
@@ -31,11 +30,10 @@ void file_digest::describe(option_visitor& visitor, std::string_view name,
 void file_digest::check(std::string_view content,
                         const std::string& file) const {
   if (value_.empty() || content.empty())
-    return; // there is another complaint about a file that cannot be read
+    return; // unreadable files are reported elsewhere
   if (auto found = sha256_text(content); found != value_)
     throw input_error(
-      fmt::format("{}: is another file than the scenario means: "
-                  "its SHA-256 is {}, expected {}",
+      fmt::format("{}: content does not match the scenario: its SHA-256 is {}, expected {}",
                   file, found, value_));
 }
 

@@ -7,17 +7,17 @@
 
 namespace caps {
 
-/// Says which content a file of a scenario has. A scenario written out with all
-/// its keys names it, so that whoever reads that again (from a recording, on
-/// another host) computes with the same content or not at all.
+/// Pins a file that a scenario references by its SHA-256. The resolved scenario
+/// includes the digest, so a replay or another host either uses identical
+/// content or fails.
 class file_digest {
 public:
-  /// The option `name`, of the file whose option is `file_option`. Unless it
-  /// was given, it is what the file holds now.
+  /// Declares the digest option `name` for the file option `file_option`. It
+  /// defaults to the file's current digest.
   void describe(option_visitor& visitor, std::string_view name,
                 std::string_view file_option, const std::string& file);
 
-  /// Throws `input_error` if `content` of the file is not the one named.
+  /// Throws `input_error` if `content` does not match the digest.
   void check(std::string_view content, const std::string& file) const;
 
 private:

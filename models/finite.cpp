@@ -9,7 +9,7 @@ namespace caps {
 namespace {
 
 int64_t count_not_finite(const flat_view& x, element_range range) {
-  // Subtracted from itself a number gives 0, anything else NaN.
+  // a - a is 0 for finite values and NaN otherwise.
   return fused_count(range, from(x), [](auto a) {
     auto zero = a - a;
     return zero != zero;
@@ -22,7 +22,7 @@ void check_finite(const parameter_layout& layout, const at::Tensor& flat,
                   std::string_view what) {
   flat_view x{flat};
   if (layout.numel() != x.numel())
-    throw error(fmt::format("{} has {} elements for a net of {}", what,
+    throw error(fmt::format("{} has {} elements, but the model has {} parameters", what,
                             x.numel(), layout.numel()));
   auto bad = count_not_finite(x, {0, x.numel()});
   if (bad == 0)

@@ -9,9 +9,11 @@
 
 namespace caps {
 
-/// Throws `diverged_error` if an element of `flat` is NaN or infinite; the
-/// message names `what` ("gradient"), the parameter by `layout`, the element
-/// within it and its value. One pass over memory if all is well.
+/// Checks a vector of shape [P] for NaN and infinity, in one pass if there are
+/// none.
+/// @param what name of the vector in the error, such as "gradient"
+/// @throws diverged_error naming the first affected parameter, element and
+///   value
 void check_finite(const parameter_layout& layout, const at::Tensor& flat,
                   std::string_view what);
 

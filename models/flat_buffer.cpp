@@ -10,8 +10,7 @@ namespace caps {
 
 namespace {
 
-/// Buffers kept for reuse; more lent versions than this are given up to
-/// their borrowers.
+/// Maximum pool size. Further old versions are freed by their last holder.
 constexpr size_t spare_max = 6;
 
 bool unshared(const at::Tensor& x) {

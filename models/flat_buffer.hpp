@@ -8,36 +8,35 @@
 
 namespace caps {
 
-/// A flat tensor that may be lent out (to a message, a gradient job, an
-/// evaluation) and is never written while lent: whoever wants to write gets
-/// the tensor itself if nobody else holds it, and another buffer otherwise.
-/// Buffers that come back are used again.
+/// A copy-on-write flat tensor with a pool of reusable buffers. A version that
+/// is shared with a message, gradient job or evaluation is never modified:
+/// writers get the current tensor only if it is unshared, and another buffer
+/// otherwise.
 ///
-/// Not thread-safe; the borrowers may live in other threads.
+/// Not thread-safe, but other threads may hold and read shared versions.
 class flat_buffer {
 public:
   /// A zero tensor of `numel` elements.
   flat_buffer(int64_t numel, at::TensorOptions options);
 
-  /// Starts with `first`. If others hold it too it is theirs: never written to
-  /// and not kept for reuse.
+  /// Starts with `first`. If it is already shared, it is never modified or
+  /// pooled.
   explicit flat_buffer(at::Tensor first);
 
   /// The current version. Copies of the handle keep this version alive and
   /// unchanged.
   const at::Tensor& read() const noexcept { return current_; }
 
-  /// A tensor to write the next version into, passed to `commit` afterwards.
-  /// It is the current version itself if nobody else holds that, so a rule
-  /// `next = f(current)` must be safe element by element in place; otherwise
-  /// its contents are undefined.
+  /// Returns the output tensor for the next version; pass it to `commit`. If
+  /// the current version is unshared, this is the same tensor, so `next =
+  /// f(current)` must work element-wise in place. Otherwise its contents are
+  /// undefined.
   at::Tensor target();
 
   /// Makes `next` (from `target`) the current version.
   void commit(at::Tensor next);
 
-  /// Has `write` write the next version into the tensor that it is given, which
-  /// is one as `target` says.
+  /// Calls `write(target())` and commits the result.
   template <class F>
   void renew(F write) {
     if (is_own()) {
@@ -50,14 +49,15 @@ public:
     }
   }
 
-  /// Makes a vector that others own, and may hold for long, the current
-  /// version. It is never written to and not kept for reuse.
+  /// Makes an externally owned tensor the current version. It is never modified
+  /// or pooled.
   void adopt(at::Tensor borrowed);
 
-  /// The current version for writing in place: copied first if it is lent.
+  /// Returns the current version for in-place writes, copying it first if it is
+  /// shared.
   at::Tensor writable();
 
-  /// Grows whenever there may be a new version.
+  /// A counter that increases whenever the contents may have changed.
   uint64_t version() const noexcept { return version_; }
 
   /// Number of buffers alive for this vector, for memory accounting.

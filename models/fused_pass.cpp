@@ -10,8 +10,7 @@ flat_view::flat_view(const at::Tensor& x) : tensor_(&x), device_(at::kCPU) {
   if (!x.defined())
     throw error("an update got an undefined tensor");
   if (x.dim() != 1 || !x.is_contiguous())
-    throw error(fmt::format("an update needs a flat contiguous tensor, not one "
-                            "of {} dimensions and {} elements",
+    throw error(fmt::format("an update requires a flat contiguous tensor, got {} dimensions and {} elements",
                             x.dim(), x.numel()));
   numel_ = x.numel();
   dtype_ = x.scalar_type();
@@ -34,7 +33,7 @@ void refuse(element_range range, const flat_view& first, const flat_view* begin,
   auto last = range.offset + range.numel;
   if (range.offset < 0 || range.numel < 0 || last > first.numel()
       || other == end)
-    throw error(fmt::format("an update of elements {} to {} got vectors of {}",
+    throw error(fmt::format("update range {} to {} is out of bounds for vectors of {} elements",
                             range.offset, last, first.numel()));
   throw error("an update mixes vectors of " + text(first) + " and "
               + text(*other));

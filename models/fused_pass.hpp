@@ -15,26 +15,26 @@
 #include <tuple>
 #include <utility>
 
-/// Update rules are bound by memory traffic, not by arithmetic: a chain of
-/// tensor operations reads and writes each vector once per operation, a fused
-/// pass once in all. A rule is written once, as a generic function of single
-/// elements; float and double in host memory run it in one vectorized loop, on
-/// a GPU in one kernel, and anything else (half precision, a device without
-/// kernels) runs the same rule with whole tensors in place of elements.
+/// Fused element-wise kernels for update rules, which are memory-bound. A chain
+/// of tensor operations traverses each vector once per operation; a fused pass
+/// does so once in total. A rule is a generic function of single elements. It
+/// runs as one vectorized loop for float and double on the CPU, as one kernel
+/// on a GPU, and as ordinary tensor operations otherwise (half precision, other
+/// devices).
 namespace caps {
 
-/// A flat tensor made ready for passes. Borrows the tensor, which must
-/// outlive it.
+/// A validated, non-owning view of a flat tensor for fused passes. The tensor
+/// must outlive the view.
 class flat_view {
 public:
   /// Throws `error` unless `x` is 1-D and contiguous.
-  // NOLINTNEXTLINE(google-explicit-constructor): stands for the tensor.
+  /// NOLINTNEXTLINE(google-explicit-constructor): a view of the tensor.
   flat_view(const at::Tensor& x);
 
   int64_t numel() const noexcept { return numel_; }
   const at::Tensor& tensor() const noexcept { return *tensor_; }
 
-  /// Whether both have the same length and dtype and lie on the same device.
+  /// Whether length, dtype and device match.
   bool alike(const flat_view& other) const noexcept {
     return numel_ == other.numel_ && dtype_ == other.dtype_
            && device_ == other.device_;
@@ -45,8 +45,9 @@ public:
     return elements<float>() != nullptr || elements<double>() != nullptr;
   }
 
-  /// The elements if they are of type `T` and in host memory, else nullptr.
-  /// Whoever writes to them says so (`fused::mark_written`).
+  /// Returns the data pointer if the elements have type `T` and are in host
+  /// memory, otherwise null. Call `fused::mark_written` after writing through
+  /// it.
   template <class T>
   T* elements() const noexcept {
     return dtype_ == c10::CppTypeToScalarType<T>::value
@@ -76,11 +77,11 @@ std::array<flat_view, sizeof...(Tensors)> from(const Tensors&... xs) {
 
 namespace fused {
 
-/// Throws `error` saying how the vectors do not fit together.
+/// Throws an `error` that describes the mismatch.
 [[noreturn]] void refuse(element_range range, const flat_view& first,
                          const flat_view* begin, const flat_view* end);
 
-/// Throws `error` unless the vectors are like `first` and hold `range`.
+/// Throws `error` unless the vectors match `first` and contain `range`.
 inline void check(element_range range, const flat_view& first,
                   const flat_view* begin, const flat_view* end) {
   auto fits = range.offset >= 0 && range.numel >= 0
@@ -91,13 +92,13 @@ inline void check(element_range range, const flat_view& first,
     refuse(range, first, begin, end);
 }
 
-/// Raises the tensor's version, as a tensor operation in place would: how
-/// autograd and LARS notice that it is not what it was.
+/// Bumps the tensor's version counter like an in-place operation, so that
+/// autograd and LARS detect the change.
 inline void mark_written(const flat_view& x) {
   x.tensor().unsafeGetTensorImpl()->bump_version();
 }
 
-/// The elements of all vectors from `offset` on.
+/// Returns each view's data pointer, advanced by `offset`.
 template <class T, size_t N>
 std::array<T*, N> elements_from(int64_t offset,
                                 const std::array<flat_view, N>& views) {
@@ -109,7 +110,7 @@ std::array<T*, N> elements_from(int64_t offset,
   return result;
 }
 
-/// Element i of the outputs from element i of the inputs, as a function of i.
+/// Returns a function of i that applies `rule` to element i.
 template <class T, size_t Outs, size_t Ins, class Rule>
 auto element_rule(const std::array<T*, Outs>& out,
                   const std::array<const T*, Ins>& in, const Rule& rule) {
@@ -128,7 +129,7 @@ auto element_rule(const std::array<T*, Outs>& out,
               std::make_index_sequence<Ins>{});
 }
 
-/// The same for the elements of a range.
+/// Overload in which i is relative to the start of `range`.
 template <class T, size_t Outs, size_t Ins, class Rule>
 auto element_rule(element_range range, const std::array<flat_view, Outs>& outs,
                   const std::array<flat_view, Ins>& ins, const Rule& rule) {
@@ -144,10 +145,10 @@ void run_elements(element_range range, const std::array<flat_view, Outs>& outs,
     loop(part, element_rule<T>(part, outs, ins, rule));
   };
   if (is_long<T>(outs[0].numel(), range)) {
-    auto head = head_of(range);
+    auto head = unaligned_head(range);
     run({range.offset, head});
     range = {range.offset + head, range.numel - head};
-    auto done = run_long_pass(range.numel, elements_from<T>(range.offset, outs),
+    auto done = run_streaming_pass(range.numel, elements_from<T>(range.offset, outs),
                               elements_from<const T>(range.offset, ins),
                               [=](const auto& out, const auto& in) {
                                 return element_rule(out, in, rule);
@@ -173,21 +174,22 @@ tensors_of(const std::array<flat_view, N>& views) {
   return result;
 }
 
-/// What a rule over `Ins` inputs returns where it is written down.
+/// Traces a rule with `Ins` symbolic inputs into `result` and returns its
+/// outputs.
 template <size_t Ins, class Rule>
-auto write_down(const Rule& rule, formula& result) {
+auto trace_rule(const Rule& rule, formula& result) {
   std::array<symbol, Ins> in;
   std::generate(in.begin(), in.end(), [&] { return result.input(); });
   return std::apply(rule, in);
 }
 
-/// Runs the rule in a kernel of the device.
+/// Runs the rule as a device kernel.
 template <size_t Outs, size_t Ins, class Rule, size_t... Out>
 void run_kernel(element_range range, const std::array<flat_view, Outs>& outs,
                 const std::array<flat_view, Ins>& ins, const Rule& rule,
                 std::index_sequence<Out...>) {
   formula text;
-  auto results = write_down<Ins>(rule, text);
+  auto results = trace_rule<Ins>(rule, text);
   if constexpr (Outs == 1)
     text.output(results);
   else
@@ -212,7 +214,7 @@ void run_tensors(element_range range, const std::array<flat_view, Outs>& outs,
   }
 }
 
-/// The same for a rule that also says whether an element counts.
+/// Like `element_rule`, for a rule that also returns a predicate to count.
 template <class T, size_t Outs, size_t Ins, class Rule, size_t... Out,
           size_t... In>
 auto counting_rule(const std::array<flat_view, Outs>& outs,
@@ -231,14 +233,14 @@ auto counting_rule(const std::array<flat_view, Outs>& outs,
   };
 }
 
-/// Runs the rule over all ranges in kernels of the device that also count.
+/// Runs a counting rule over all ranges as device kernels.
 template <size_t Outs, size_t Ins, class Rule, size_t... Out, class Take>
 void count_in_kernels(std::span<const element_range> ranges,
                       const std::array<flat_view, Outs>& outs,
                       const std::array<flat_view, Ins>& ins, const Rule& rule,
                       std::index_sequence<Out...>, Take take) {
   formula text;
-  auto results = write_down<Ins>(rule, text);
+  auto results = trace_rule<Ins>(rule, text);
   if constexpr (Outs == 0) {
     text.count(results);
   } else {
@@ -277,10 +279,10 @@ int64_t count_tensors(element_range range,
 
 } // namespace fused
 
-/// Sets element i of the vectors `outs` to `rule(ins[i]...)` for every i of
-/// `range`. The rule returns a value for one output, a tuple for several. An
-/// output may be the same tensor as an input, but must not overlap it in any
-/// other way. Throws `error` if the vectors do not fit together.
+/// Sets `outs[i]... = rule(ins[i]...)` for every i in `range`. The rule returns
+/// a value for one output, or a tuple for several. An output may be identical
+/// to an input, but must not partially overlap it.
+/// @throws error if length, dtype or device differ, or `range` is out of bounds
 template <size_t Outs, size_t Ins, class Rule>
 void fused_pass(element_range range, const std::array<flat_view, Outs>& outs,
                 const std::array<flat_view, Ins>& ins, const Rule& rule) {
@@ -297,16 +299,16 @@ void fused_pass(element_range range, const std::array<flat_view, Outs>& outs,
                        std::make_index_sequence<Ins>{});
 }
 
-/// The same for whole vectors.
+/// Overload for whole vectors.
 template <size_t Outs, size_t Ins, class Rule>
 void fused_pass(const std::array<flat_view, Outs>& outs,
                 const std::array<flat_view, Ins>& ins, const Rule& rule) {
   fused_pass({0, outs[0].numel()}, outs, ins, rule);
 }
 
-/// Runs a pass over each of `ranges`, none of which overlap, and counts: the
-/// rule returns the values of the outputs and then whether the element counts,
-/// or with no outputs just that. Calls `take(k, count)` once range k is done.
+/// Runs a fused pass over disjoint `ranges` and counts a predicate in each. The
+/// rule returns its outputs, if any, followed by the predicate. Calls `take(k,
+/// count)` for range k.
 template <size_t Outs, size_t Ins, class Rule, class Take>
 void counting_pass(std::span<const element_range> ranges,
                    const std::array<flat_view, Outs>& outs,
@@ -338,7 +340,7 @@ void counting_pass(std::span<const element_range> ranges,
       take(k, fused::count_tensors(ranges[k], outs, ins, rule, out, in));
 }
 
-/// How many i of `range` satisfy `predicate(ins[i]...)`.
+/// Counts the i in `range` that satisfy `predicate(ins[i]...)`.
 template <size_t Ins, class Predicate>
 int64_t fused_count(element_range range, const std::array<flat_view, Ins>& ins,
                     const Predicate& predicate) {
@@ -348,16 +350,15 @@ int64_t fused_count(element_range range, const std::array<flat_view, Ins>& ins,
   return result;
 }
 
-/// Calls `body(range)` for consecutive blocks of `whole`, small enough that a
-/// second pass over a block finds it in the cache. Where rules do not run
-/// element by element, all of it is one block.
+/// Calls `body(range)` for consecutive cache-sized blocks of `whole`. Uses a
+/// single block unless `like.element_wise()`.
 template <class Body>
 void for_each_block(const flat_view& like, element_range whole, Body body) {
   auto end = whole.offset + whole.numel;
   auto last = end;
   if (like.element_wise())
     last
-      = std::min(end, whole.offset + fused::head_of(whole) + fused_block_numel);
+      = std::min(end, whole.offset + fused::unaligned_head(whole) + fused_block_numel);
   for (auto first = whole.offset; first < end;) {
     body(element_range{first, last - first});
     first = last;
@@ -365,7 +366,7 @@ void for_each_block(const flat_view& like, element_range whole, Body body) {
   }
 }
 
-/// The same for a whole vector.
+/// Overload for a whole vector.
 template <class Body>
 void for_each_block(const flat_view& like, Body body) {
   for_each_block(like, {0, like.numel()}, body);

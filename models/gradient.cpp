@@ -13,10 +13,10 @@ namespace caps {
 
 namespace {
 
-std::optional<gradient_summary> by_formula(const net& model,
+std::optional<gradient_summary> try_analytic_gradient(const net& model,
                                            const gradient_tensors& tensors,
                                            const batch& data) {
-  return model.gradient_by_formula(tensors.weights, data.input, data.target,
+  return model.analytic_gradient(tensors.weights, data.input, data.target,
                                    tensors.gradient);
 }
 
@@ -26,8 +26,8 @@ gradient_summary by_autograd(const net& model, const gradient_tensors& tensors,
   const auto& layout = model.layout();
   auto leaves = parameter_views(layout, tensors.weights);
   auto slots = parameter_views(layout, tensors.gradient);
-  // Autograd adds into a gradient that is already there, in place: starting
-  // from zero it writes straight into the flat tensor, and no gather follows.
+  // Autograd accumulates in place into existing gradients, so zeroed views of
+  // the flat tensor avoid a gather.
   tensors.gradient.zero_();
   for (size_t i = 0; i < leaves.size(); ++i) {
     leaves[i].set_requires_grad(true);
@@ -55,14 +55,14 @@ gradient_summary compute_gradient(const net& model,
                                   const gradient_tensors& tensors,
                                   const batch& data,
                                   const at::Generator& generator) {
-  auto quick = by_formula(model, tensors, data);
+  auto quick = try_analytic_gradient(model, tensors, data);
   return quick ? *quick : by_autograd(model, tensors, data, generator);
 }
 
 gradient_summary compute_gradient(const net& model,
                                   const gradient_tensors& tensors,
                                   const batch& data, uint64_t seed) {
-  if (auto quick = by_formula(model, tensors, data))
+  if (auto quick = try_analytic_gradient(model, tensors, data))
     return *quick;
   // Creating a generator costs more than seeding one.
   thread_local auto generator = at::detail::createCPUGenerator();

@@ -11,16 +11,14 @@
 #include <immintrin.h>
 #endif
 
-/// Passes over vectors that are too long for the caches. A processor reads a
-/// line of memory before it writes to it, and looks ahead within a page only.
-/// So results are written past the caches unless they replace what was read,
-/// and two pages of each vector are gone through side by side: an average of
-/// three vectors was measured to take three quarters of the time.
+/// Fused passes over vectors that exceed the caches. A CPU reads a cache line
+/// before writing it, and prefetches only within a page. These passes therefore
+/// use non-temporal stores for outputs that are not also inputs, and interleave
+/// two pages per vector. Averaging three vectors measured 25% less time.
 namespace caps::fused {
 
-/// Whether results in `range` of a vector of `numel` elements have left the
-/// caches before they are read again: the vector is large, and the range more
-/// than a block, over which a rule may go several times.
+/// Whether outputs would be evicted before they are read again: the vector is
+/// large, and `range` is more than the few blocks that a rule may revisit.
 template <class T>
 constexpr bool is_long(int64_t numel, element_range range) {
   constexpr int64_t bytes_min = int64_t{16} << 20;
@@ -30,17 +28,18 @@ constexpr bool is_long(int64_t numel, element_range range) {
 
 #ifdef __x86_64__
 
-/// Elements of a page, and pages that are gone through side by side.
+/// Elements per page, and pages that are interleaved.
 constexpr int64_t page_numel = 1024;
 constexpr int64_t pages_at_once = 2;
 
-/// Elements whose results are gathered and written together: whole lines. With
-/// half as many, rules with three outputs were measured to take twice as long
-/// (AMD EPYC) where all vectors begin at the same place of a page.
-constexpr int64_t gathered_numel = 128;
+/// Elements staged per store, in whole cache lines. With half as many, rules
+/// with three outputs measured twice as slow (AMD EPYC) when all vectors had
+/// the same page offset.
+constexpr int64_t staged_numel = 128;
 constexpr int64_t line_bytes = 64;
 
-/// Writes one line past the caches. Both start at one.
+/// Copies one cache line with non-temporal stores. Both pointers must be
+/// line-aligned.
 template <instruction_set set>
 void write_line(const void* from, void* to);
 
@@ -59,48 +58,49 @@ write_line<instruction_set::avx2>(const void* from, void* to) {
   _mm256_stream_si256(target + 1, _mm256_load_si256(half + 1));
 }
 
-/// A pass over long vectors.
+/// A fused pass with non-temporal stores.
 template <class T, size_t Outs, size_t Ins, class MakeBody>
-class long_pass {
+class streaming_pass {
 public:
-  /// @param make_body `make_body(out, in)` is a function of i that writes
-  ///        element i of the outputs, all of which start at a line
-  long_pass(const std::array<T*, Outs>& out,
+  /// @param out outputs, aligned to cache lines
+  /// @param make_body `make_body(out, in)` returns a function of i that writes
+  ///   element i of the outputs
+  streaming_pass(const std::array<T*, Outs>& out,
             const std::array<const T*, Ins>& in, MakeBody make_body)
     : out_(out), in_(in), make_body_(make_body) {
-    std::ranges::transform(out, past_caches_.begin(), [&](const T* x) {
+    std::ranges::transform(out, non_temporal_.begin(), [&](const T* x) {
       return std::ranges::find(in, x) == in.end();
     });
   }
 
-  /// Goes over the elements from 0 to `numel`, which is a multiple of
-  /// `page_numel * pages_at_once`.
+  /// Processes [0, numel). `numel` must be a multiple of `page_numel *
+  /// pages_at_once`.
   template <instruction_set set>
   void run(int64_t numel) const {
     for (int64_t first = 0; first < numel; first += page_numel * pages_at_once)
-      for (int64_t i = 0; i < page_numel; i += gathered_numel)
+      for (int64_t i = 0; i < page_numel; i += staged_numel)
         for (int64_t page = 0; page < pages_at_once; ++page)
-          run_some<set>(first + page * page_numel + i);
-    _mm_sfence(); // other threads see it before what is written from here on
+          run_chunk<set>(first + page * page_numel + i);
+    _mm_sfence(); // order the non-temporal stores before later ones
   }
 
 private:
   template <instruction_set set>
-  void run_some(int64_t first) const {
-    alignas(line_bytes) std::array<std::array<T, gathered_numel>, Outs> results;
+  void run_chunk(int64_t first) const {
+    alignas(line_bytes) std::array<std::array<T, staged_numel>, Outs> results;
     auto out = out_;
     auto in = in_;
     for (size_t k = 0; k < Outs; ++k)
-      out[k] = past_caches_[k] ? results[k].data() : out_[k] + first;
+      out[k] = non_temporal_[k] ? results[k].data() : out_[k] + first;
     for (auto& x : in)
       x += first;
     auto body = make_body_(out, in);
     CAPS_INDEPENDENT_ITERATIONS
-    for (int64_t i = 0; i < gathered_numel; ++i)
+    for (int64_t i = 0; i < staged_numel; ++i)
       body(i);
     constexpr auto line_numel = line_bytes / static_cast<int64_t>(sizeof(T));
     for (size_t k = 0; k < Outs; ++k)
-      for (int64_t i = 0; past_caches_[k] && i < gathered_numel;
+      for (int64_t i = 0; non_temporal_[k] && i < staged_numel;
            i += line_numel)
         write_line<set>(results[k].data() + i, out_[k] + first + i);
   }
@@ -108,16 +108,17 @@ private:
   std::array<T*, Outs> out_;
   std::array<const T*, Ins> in_;
   MakeBody make_body_;
-  /// Which outputs are none of the inputs.
-  std::array<bool, Outs> past_caches_{};
+  /// Set for each output that is not also an input.
+  std::array<bool, Outs> non_temporal_{};
 };
 
 #endif
 
-/// Goes over the first of `numel` elements as `long_pass` does, if this machine
-/// can and the outputs start at a line. Returns how many these are.
+/// Runs a `streaming_pass` over a prefix of the `numel` elements and returns
+/// its length. Returns 0 without CPU support or if an output is not
+/// line-aligned.
 template <class T, size_t Outs, size_t Ins, class MakeBody>
-int64_t run_long_pass([[maybe_unused]] int64_t numel,
+int64_t run_streaming_pass([[maybe_unused]] int64_t numel,
                       [[maybe_unused]] const std::array<T*, Outs>& out,
                       [[maybe_unused]] const std::array<const T*, Ins>& in,
                       [[maybe_unused]] MakeBody make_body) {
@@ -128,7 +129,7 @@ int64_t run_long_pass([[maybe_unused]] int64_t numel,
   auto set = best_instruction_set();
   if (set != instruction_set::base && std::ranges::all_of(out, at_line)) {
     numel -= numel % (page_numel * pages_at_once);
-    long_pass pass{out, in, make_body};
+    streaming_pass pass{out, in, make_body};
     if (set == instruction_set::avx512)
       with_avx512([=] { pass.template run<instruction_set::avx512>(numel); });
     else

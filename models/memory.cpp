@@ -17,10 +17,9 @@ namespace caps {
 void keep_freed_memory() {
   keep_large_blocks();
 #ifdef __GLIBC__
-  // Blocks up to here come from the heap, not from the system; the largest
-  // value there is.
+  // Serve blocks up to glibc's maximum threshold from the heap instead of mmap.
   mallopt(M_MMAP_THRESHOLD, 32 << 20);
-  // What may lie unused at its end, and by how much it grows at least.
+  // Trim the heap late and grow it in large steps.
   mallopt(M_TRIM_THRESHOLD, 256 << 20);
   mallopt(M_TOP_PAD, 16 << 20);
 #endif
@@ -32,7 +31,7 @@ uint64_t memory_limit_bytes() {
   rlimit limit{};
   if (getrlimit(RLIMIT_AS, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY)
     result = std::min<uint64_t>(result, limit.rlim_cur);
-  // That of a container; "max" for none is no number.
+  // The cgroup limit; parsing fails for "max", which means unlimited.
   std::ifstream container{"/sys/fs/cgroup/memory.max"};
   if (uint64_t bytes = 0; container >> bytes)
     result = std::min(result, bytes);

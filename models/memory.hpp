@@ -4,15 +4,14 @@
 
 namespace caps {
 
-/// Has the C library, if it is glibc, keep memory that is freed instead of giving
-/// it back to the system at once: every gradient takes and frees the same
-/// megabytes, and new pages were measured to cost a twelfth of a run of ring3.
-/// Blocks too large for the C library to keep are kept as well, see
-/// large_blocks.hpp. Call it first in `main`.
+/// Configures glibc malloc to retain freed memory instead of returning it to
+/// the OS. Every gradient allocates and frees the same few megabytes, and page
+/// faults measured 8% of a ring3 run. Blocks too large for malloc to retain are
+/// cached too. Call this at the start of `main`.
 void keep_freed_memory();
 
-/// Memory that this process can have at most, in bytes: what the machine has,
-/// or less where a limit says so.
+/// Returns the memory limit of this process in bytes: the minimum of physical
+/// memory, `RLIMIT_AS` and the cgroup limit.
 uint64_t memory_limit_bytes();
 
 } // namespace caps

@@ -6,7 +6,7 @@ namespace caps {
 
 std::string message_of(const std::exception& e) {
   std::string result = e.what();
-  // Some messages begin the list of places in one way, some in the other.
+  // The stack trace starts with one of two markers.
   result.resize(std::min({result.size(), result.find("\nException raised from"),
                           result.find("\nframe #")}));
   return result;

@@ -5,8 +5,7 @@
 
 namespace caps {
 
-/// What an exception says. LibTorch adds where in its code that was, over many
-/// lines; these are left out.
+/// Returns an exception's message without LibTorch's stack trace.
 std::string message_of(const std::exception& e);
 
 } // namespace caps

@@ -8,13 +8,13 @@
 
 namespace caps {
 
-/// The number of half precision (IEEE 754, 16 bits) that is nearest to x, of
-/// two the even one: what is left of x once it has travelled as such. For
-/// magnitudes below 65520; larger ones come out as some number from there up.
+/// Rounds `x` to the nearest IEEE 754 half-precision value, ties to even. Valid
+/// for magnitudes below 65520; larger ones give an unspecified result of at
+/// least that magnitude.
 ///
-/// x plus a power of two beside which floats are as far apart as those numbers
-/// are beside x (2^-24 at least), minus that power. In loops LibTorch's
-/// conversion there and back takes three times as long.
+/// Adds and subtracts a power of two whose float ulp equals the half-precision
+/// ulp of `x` (at least 2^-24). In loops, this is three times as fast as
+/// LibTorch's round-trip conversion.
 inline float nearest_half(float x) {
   constexpr uint32_t sign_bit = 0x8000'0000;
   constexpr uint32_t exponent_bits = 0x7f80'0000;

@@ -1,6 +1,6 @@
-// A single sequential stream leaves most of a core's memory bandwidth unused
-// (measured: 12 against 20 GB/s), so a range is cut into quarters whose blocks
-// are read four at a time. The sum of each quarter is added up on its own.
+// A single sequential stream underuses a core's memory bandwidth (measured: 12
+// versus 20 GB/s), so the four quarters of a range are read concurrently and
+// summed separately.
 
 #include "models/norms.hpp"
 
@@ -16,9 +16,9 @@ namespace {
 using detail::block_squares;
 using detail::lane_sums;
 
-/// Elements of a quarter of the blocks after the head.
+/// Length of a quarter after the unaligned head, rounded up to whole blocks.
 int64_t quarter_of(element_range range) {
-  auto numel = range.numel - fused::head_of(range);
+  auto numel = range.numel - fused::unaligned_head(range);
   auto blocks
     = std::max<int64_t>((numel + fused_block_numel - 1) / fused_block_numel, 1);
   return (blocks + 3) / 4 * fused_block_numel;
@@ -54,7 +54,7 @@ double root_of(const std::array<lane_sums, 4>& sums) {
 
 template <class T>
 double norm_of(const T* start, element_range range) {
-  auto head = fused::head_of(range);
+  auto head = fused::unaligned_head(range);
   auto quarter = quarter_of(range);
   auto x = start + range.offset + head;
   auto n = range.numel - head;
@@ -98,7 +98,7 @@ std::vector<double> norms(const flat_view& x,
   for (const auto& range : ranges) {
     fused::check(range, x, nullptr, nullptr);
     parts.push_back(fused::part_of(x, range));
-    // Half precision would lose the sum.
+    // Half precision is too coarse for the sum.
     if (parts.back().scalar_type() != at::kDouble)
       parts.back() = parts.back().to(at::kFloat);
   }
@@ -108,7 +108,7 @@ std::vector<double> norms(const flat_view& x,
 }
 
 running_norm::running_norm(element_range range)
-  : first_(range.offset + fused::head_of(range)), quarter_(quarter_of(range)) {}
+  : first_(range.offset + fused::unaligned_head(range)), quarter_(quarter_of(range)) {}
 
 double running_norm::result() const {
   return root_of(sums_);

@@ -9,32 +9,30 @@
 
 namespace caps {
 
-/// The Euclidean norm of the elements of `x` in `range`. Squares are added up
-/// in an order that depends on the range alone: in the elements'
-/// precision within blocks, in double precision over them. NaN if an element
-/// is NaN, infinite if the squares overflow.
+/// Returns the Euclidean norm of `x` over `range`. The summation order depends
+/// only on the range; sums use the element type within blocks and double across
+/// blocks. Propagates NaN, and is infinite if the squares overflow.
 double norm(const flat_view& x, element_range range);
 
-/// The norms of several ranges. From another device they come together, which
-/// takes one wait for it.
+/// Returns the norms of several ranges, with at most one device
+/// synchronization.
 std::vector<double> norms(const flat_view& x,
                           std::span<const element_range> ranges);
 
 namespace detail {
 
-/// Sums of squares over blocks, added up side by side.
+/// Sums of squares per SIMD lane.
 using lane_sums = std::array<double, 16>;
 
-/// Adds up the squares of one block. Sums run side by side in vectors as wide
-/// as the widest register, and are lowered to narrower ones without changing
-/// the order of any.
+/// Accumulates the squares of one block in 64-byte vectors. The compiler lowers
+/// them to narrower registers without changing the summation order.
 template <class T>
 class block_squares {
 public:
   using vector [[gnu::vector_size(64)]] = T;
   static constexpr int64_t width = 64 / sizeof(T);
 
-  /// Elements that `add` takes.
+  /// Elements consumed by one `add`.
   static constexpr int64_t stride = 2 * width;
 
   void add(const T* x) {
@@ -65,14 +63,15 @@ private:
 
 } // namespace detail
 
-/// The norm, to the bit, of a range that is being written block by block: the
-/// blocks of `for_each_block`, in their order. Costs no pass of its own.
+/// Computes the norm of a range while it is written, without an extra pass. The
+/// result is bit-identical to `norm` if the blocks are those of
+/// `for_each_block`, in order.
 class running_norm {
 public:
   explicit running_norm(element_range range);
 
-  /// Does `fused_pass` over `block` and takes in what it wrote to the first
-  /// output. @pre the outputs are `element_wise`
+  /// Runs `fused_pass` over `block` and accumulates the first output.
+  /// @pre the outputs are `element_wise`
   template <size_t Outs, size_t Ins, class Rule>
   void fused_pass(element_range block, const std::array<flat_view, Outs>& outs,
                   const std::array<flat_view, Ins>& ins, const Rule& rule) {
@@ -92,7 +91,7 @@ private:
   template <class T, size_t Outs, size_t Ins, class Rule>
   void run(element_range block, const std::array<flat_view, Outs>& outs,
            const std::array<flat_view, Ins>& ins, const Rule& rule) {
-    auto head = fused::head_of(block);
+    auto head = fused::unaligned_head(block);
     auto quarter = (block.offset + head - first_) / quarter_;
     auto& sums = sums_[static_cast<size_t>(quarter)];
     auto body = fused::element_rule<T>(block, outs, ins, rule);

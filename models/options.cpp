@@ -26,7 +26,7 @@ constexpr std::array units{
 
 std::string to_text(double x) {
   if (std::isnan(x))
-    return "nan"; // its sign means nothing
+    return "nan"; // ignore the sign
   std::array<char, 32> buffer{};
   auto [end, failure] = std::to_chars(buffer.data(),
                                       buffer.data() + buffer.size(), x);
@@ -46,8 +46,7 @@ std::string to_text(std::chrono::nanoseconds x) {
 std::chrono::nanoseconds parse_duration(std::string_view text) {
   auto refuse = [&]() -> input_error {
     return input_error("'" + std::string{text}
-                       + "' is no length of time: expected a number and a unit "
-                         "(ns, us, ms, s, min, h), such as \"30ms\"");
+                       + "' is not a valid duration: expected a number and a unit (ns, us, ms, s, min, h), such as \"30ms\"");
   };
   double number = 0;
   auto first = text.data();

@@ -9,7 +9,7 @@
 
 namespace caps {
 
-/// The values a number may take. An open end excludes the bound itself.
+/// The valid range of a numeric option. An open end excludes its bound.
 template <class T>
 struct interval {
   T min = std::numeric_limits<T>::lowest();
@@ -47,10 +47,10 @@ inline interval<int64_t> at_least(int64_t min) {
   return {.min = min};
 }
 
-/// Visits the options of a component: each is named, typed, documented and
-/// range-checked in one place, the component's `describe(option_visitor&)`.
-/// Reading a scenario, writing the resolved one and listing the options are
-/// visitors, so the three cannot disagree.
+/// Visitor over a component's options. The component declares each option's
+/// name, type, range and description once, in `describe(option_visitor&)`.
+/// Parsing a scenario, writing the resolved scenario and listing options are
+/// all visitors, so they stay consistent.
 ///
 /// An option's value before the visit is its default.
 class option_visitor {
@@ -74,8 +74,8 @@ public:
                     std::string_view doc)
     = 0;
 
-  /// The path of a file or folder, empty for none. In a scenario it is relative
-  /// to the file that says so, and absolute once it has been read.
+  /// A file or directory path; empty for none. Parsing resolves a relative path
+  /// against the scenario file that sets it.
   virtual void file(std::string_view name, std::string& value,
                     std::string_view doc) {
     text(name, value, doc);
@@ -87,8 +87,7 @@ public:
                       std::string_view doc)
     = 0;
 
-  /// A length of time, written as a number and a unit ("30ms", "1.5s").
-  /// Negative times are refused.
+  /// A non-negative duration with a unit, such as "30ms" or "1.5s".
   virtual void time(std::string_view name, duration& value,
                     std::string_view doc)
     = 0;
@@ -105,40 +104,40 @@ public:
                      std::string_view doc)
     = 0;
 
-  /// Says that option `name`, shown before, changes nothing with the values
-  /// that all have now, and why ("there is no momentum"). Whoever reads a
-  /// scenario warns if it was given another value than its default.
+  /// Marks the already declared option `name` as having no effect with the
+  /// current values, and gives the reason ("momentum is 0"). The parser warns
+  /// if it has a non-default value.
   virtual void idle(std::string_view /*name*/, std::string_view /*why*/) {}
 
-  /// The same for an option that says the contrary of another: it is refused
-  /// if it was given another value than its default.
+  /// Like `idle`, for an option that conflicts with another: a non-default
+  /// value is an error.
   virtual void contradicts(std::string_view /*name*/,
                            std::string_view /*why*/) {}
 };
 
-/// A component that has options and makes a `Product` from them. Options are
-/// read first (through `describe`), then `make` is called; it throws
-/// `input_error` when options that are right one by one do not fit together
-/// or do not fit the arguments.
+/// A configurable factory for `Product`. Options are set through `describe`
+/// before `make` is called. `make` throws `input_error` if individually valid
+/// options conflict with each other or with its arguments.
 template <class Product, class... Context>
-class recipe {
+class factory {
 public:
-  virtual ~recipe() = default;
+  virtual ~factory() = default;
 
-  /// Shows every option to `visitor`.
+  /// Declares all options to the visitor.
   virtual void describe(option_visitor&) {}
 
   virtual Product make(Context... context) const = 0;
 };
 
-/// The way of writing numbers shared by messages, tables and scenarios: the
-/// shortest text that reads back as the same number.
+/// Formats a number as the shortest text that round-trips. Used in messages,
+/// tables and scenarios.
 std::string to_text(double x);
 
-/// Writes a length of time with the largest unit that keeps it exact.
+/// Formats a duration in the largest unit that represents it exactly.
 std::string to_text(std::chrono::nanoseconds x);
 
-/// Reads "30ms", "1.5 s", "250us", "2min"; throws `input_error` otherwise.
+/// Parses a duration such as "30ms", "1.5 s", "250us" or "2min".
+/// @throws input_error if the text is invalid
 std::chrono::nanoseconds parse_duration(std::string_view text);
 
 } // namespace caps

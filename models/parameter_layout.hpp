@@ -7,8 +7,8 @@
 
 namespace caps {
 
-/// What a parameter is for. Decides its initialization and whether weight
-/// decay and LARS touch it.
+/// Role of a parameter. Determines its initialization and whether weight decay
+/// and LARS apply.
 enum class parameter_kind : uint8_t {
   /// Kernel or matrix of a convolution or linear layer.
   weight,
@@ -20,7 +20,7 @@ enum class parameter_kind : uint8_t {
   norm_bias,
 };
 
-/// One parameter of a net inside the flat vector.
+/// One parameter tensor within the flat parameter vector.
 struct parameter_entry {
   /// Name as in a PyTorch state dictionary, such as "conv1.weight".
   std::string name;
@@ -30,23 +30,24 @@ struct parameter_entry {
   /// Number of elements, the product of `shape`.
   int64_t numel = 0;
   parameter_kind kind = parameter_kind::weight;
-  /// Inputs that one output sums over: the product of all dimensions but the
-  /// first; a vector's own length; a bias takes that of the weight before it.
+  /// Inputs per output unit: the product of all dimensions but the first, or
+  /// the length of a 1-D tensor. A bias inherits the fan-in of the preceding
+  /// weight.
   int64_t fan_in = 0;
 };
 
-/// One buffer of a net (BatchNorm statistics) inside the flat buffer vector.
+/// One buffer, such as BatchNorm statistics, within the flat buffer vector.
 struct buffer_entry {
   std::string name;
   std::vector<int64_t> shape;
   int64_t offset = 0;
   int64_t numel = 0;
-  /// Value a fresh net starts with.
+  /// Initial value of all elements.
   double initial = 0;
 };
 
-/// Where each parameter of a net lies in its flat vector. Two nets exchange
-/// vectors only if their layouts are equal.
+/// Maps a model's named parameters and buffers to ranges of their flat vectors.
+/// Nodes can exchange vectors only if their layouts are equal.
 class parameter_layout {
 public:
   /// Appends a parameter and returns its index.
@@ -71,8 +72,8 @@ public:
   /// Number of buffer elements.
   int64_t buffer_numel() const noexcept { return buffer_numel_; }
 
-  /// A digest of names and shapes: equal layouts have equal digests on every
-  /// machine, so two processes can tell early that their nets differ.
+  /// A machine-independent hash of names and shapes, so that processes detect
+  /// mismatched models early.
   uint64_t digest() const;
 
 private:
@@ -82,16 +83,17 @@ private:
   int64_t buffer_numel_ = 0;
 };
 
-/// The layout of `numel` elements from `offset` on: the parameters that lie in
-/// the range, whole or in part, and the buffers if it begins at 0. A part of a
-/// parameter is a vector of the parameter's kind. @pre the range lies within.
+/// Returns the layout of the shard [offset, offset + numel). A partially
+/// covered parameter becomes a 1-D entry of the same kind. Buffers belong to
+/// the shard at offset 0.
+/// @pre the range is within `whole`
 parameter_layout part_of(const parameter_layout& whole, int64_t offset,
                          int64_t numel);
 
 /// "weight", "bias", ...
 std::string_view to_text(parameter_kind kind);
 
-/// "[6, 1, 5, 5]".
+/// Formats a shape, such as "[6, 1, 5, 5]".
 std::string shape_text(const std::vector<int64_t>& shape);
 
 } // namespace caps

@@ -9,19 +9,19 @@
 
 namespace caps {
 
-/// All parameters of a node's net in one contiguous tensor, all gradients in
-/// a second one and the buffers (BatchNorm statistics) in a third. A message
-/// is one tensor, an update a few whole-vector passes, a checkpoint one write.
+/// Stores a node's parameters, gradients and buffers (BatchNorm statistics) as
+/// three contiguous tensors. A message is thus one tensor, an update a few
+/// vector passes, and a checkpoint one write.
 ///
-/// Versions lent to messages or jobs are never written to; see `flat_buffer`.
+/// Versions shared with messages or jobs are never modified; see `flat_buffer`.
 class parameter_vector {
 public:
   /// Zero parameters, gradients and buffers.
   parameter_vector(std::shared_ptr<const parameter_layout> layout,
                    at::TensorOptions options);
 
-  /// These parameters and buffers, which are never written to if others hold
-  /// them too, and a zero gradient.
+  /// Starts from the given tensors and a zero gradient. Shared tensors are
+  /// never modified.
   parameter_vector(std::shared_ptr<const parameter_layout> layout,
                    at::Tensor weights, at::Tensor buffers);
 

@@ -6,8 +6,8 @@
 
 namespace caps {
 
-/// Shows the options of a component that is a part of another one to the
-/// other's visitor: each with a prefix before its name.
+/// Forwards a nested component's options to another visitor, adding a prefix to
+/// each name.
 class prefixed_options final : public option_visitor {
 public:
   prefixed_options(std::string prefix, option_visitor& visitor)

@@ -9,12 +9,12 @@
 
 namespace caps {
 
-/// Saves or restores where a stream of random numbers stands, so that it goes
-/// on with the number it would have drawn next.
+/// Saves or restores a random stream, so that it continues the same sequence.
 void visit_random(state_visitor& visitor, std::string_view name,
                   random_stream& stream);
 
-/// The same for LibTorch's generators; @pre `generator` is defined.
+/// Overload for a LibTorch generator.
+/// @pre `generator` is defined
 void visit_random(state_visitor& visitor, std::string_view name,
                   at::Generator& generator);
 

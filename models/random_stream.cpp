@@ -7,7 +7,7 @@ namespace caps {
 
 namespace {
 
-// splitmix64 (Steele, Lea and Flood 2014): spreads one word over a state.
+// splitmix64 (Steele, Lea and Flood 2014), used to expand a seed.
 uint64_t split_mix(uint64_t& x) {
   x += 0x9e3779b97f4a7c15u;
   auto z = x;

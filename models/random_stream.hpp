@@ -7,21 +7,21 @@
 
 namespace caps {
 
-/// A small random number generator (xoshiro256**, Blackman and Vigna 2021)
-/// for everything outside tensors: shuffles, partitions, delays, drops. Its
-/// results depend on the seed alone, not on the standard library, and its
-/// state is four words that a snapshot can hold.
+/// A small random number generator (xoshiro256**, Blackman and Vigna 2021) for
+/// non-tensor randomness: shuffles, partitions, delays and drops. Results are
+/// independent of the standard library, and the state is four words that
+/// snapshots can store.
 ///
-/// Every consumer owns a stream of its own, named by (seed, node, purpose), so
-/// that drawing from one never shifts another.
+/// Each consumer has its own stream, keyed by (seed, node, purpose), so draws
+/// from one never affect another.
 class random_stream {
 public:
   using state = std::array<uint64_t, 4>;
 
   explicit random_stream(uint64_t seed);
 
-  /// The stream of `purpose` ("shuffle", "link 3", ...) of a node; node -1 is
-  /// the run itself.
+  /// Creates a node's stream for `purpose` ("shuffle", "link 3", ...). Node -1
+  /// denotes the whole run.
   random_stream(uint64_t seed, int64_t node, std::string_view purpose);
 
   /// The next 64 random bits.
@@ -54,8 +54,8 @@ private:
   state state_;
 };
 
-/// A seed for the stream of `purpose` of a node, for generators that are not
-/// `random_stream` (LibTorch's).
+/// Derives a seed from (seed, node, purpose) for other generators, such as
+/// LibTorch's.
 uint64_t derive_seed(uint64_t seed, int64_t node, std::string_view purpose);
 
 } // namespace caps

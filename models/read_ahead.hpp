@@ -5,10 +5,9 @@
 
 namespace caps {
 
-/// Asks for what lies two pages behind the elements of `x` from `first` to
-/// `end`, which are read now: a processor looks ahead within a page only. Where
-/// much is computed along the way, that was measured to save a tenth to a fifth
-/// of a pass. Costs nothing but time where there is nothing any more.
+/// Prefetches the memory two pages ahead of the elements [first, end) of `x`,
+/// because hardware prefetchers stop at page boundaries. Measured to save 10 to
+/// 20% in compute-heavy passes. Prefetching past the end is harmless.
 template <class T>
 void read_ahead(const T* x, int64_t first, int64_t end) {
   constexpr ptrdiff_t line_bytes = 64;

@@ -6,7 +6,7 @@ namespace caps {
 
 namespace {
 
-/// Letters to insert, drop, replace or swap with their neighbour.
+/// Counts insertions, deletions, substitutions and adjacent transpositions.
 size_t edit_distance(std::string_view a, std::string_view b) {
   std::vector<size_t> before, last, row(b.size() + 1);
   std::iota(row.begin(), row.end(), size_t{0});

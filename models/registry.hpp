@@ -11,26 +11,26 @@
 
 namespace caps {
 
-/// The known word closest to `word` (edit distance), or an empty string when
-/// none is close enough to be what was meant.
+/// Returns the known word with the smallest edit distance to `word`, or an
+/// empty string if none is a plausible correction.
 std::string nearest(std::string_view word,
                     const std::vector<std::string>& known);
 
-/// "a, b, c".
+/// Joins `words` with `separator`.
 std::string join(const std::vector<std::string>& words,
                  std::string_view separator = ", ");
 
-/// Named makers of one kind of component (nets, datasets, protocols...). The
-/// built-in ones are added by one explicit table per kind, further ones by
-/// plug-ins; nothing registers itself.
-template <class Recipe>
+/// Maps names to factories for one kind of component, such as models, datasets
+/// or protocols. Built-in entries come from one explicit table per kind, and
+/// others from plugins. There is no static self-registration.
+template <class Factory>
 class registry {
 public:
   struct entry {
     std::string name;
-    /// One line: what it is, and the paper or program it comes from.
+    /// One-line description, with the source paper or implementation.
     std::string doc;
-    std::function<std::unique_ptr<Recipe>()> recipe;
+    std::function<std::unique_ptr<Factory>()> factory;
   };
 
   /// `kind` names the component in messages: "model", "protocol".

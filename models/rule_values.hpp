@@ -5,12 +5,11 @@
 #include <cmath>
 #include <type_traits>
 
-/// What the rules of a fused pass compute with: constants, and stand-ins for
-/// elements.
+/// Operand types for the rules of a fused pass.
 namespace caps {
 
-/// A constant of a rule. It takes the type of the elements it meets, so that
-/// a rule over floats is computed in floats.
+/// A scalar constant in a rule. It adopts the type of the other operand, so
+/// float rules are computed in float.
 class coefficient {
 public:
   // NOLINTNEXTLINE(google-explicit-constructor): constants are numbers.
@@ -42,7 +41,7 @@ inline double operator+(double x, coefficient c) {
   return x + c.as<double>();
 }
 
-/// Stands in for an element where a rule runs as tensor operations.
+/// Replaces a scalar operand when a rule runs as tensor operations.
 struct whole_tensor {
   at::Tensor value;
 };

@@ -9,18 +9,18 @@
 
 namespace caps {
 
-/// Visits everything a component must remember to go on exactly where it was:
-/// momentum, duals, step counts, random streams. A component names each piece
-/// once, in `visit_state(state_visitor&)`; saving and restoring are visitors,
-/// so the two cannot disagree.
+/// Visitor that saves or restores the state a component needs to resume
+/// exactly: momentum, duals, step counts, random streams. The component lists
+/// each field once, in `visit_state(state_visitor&)`, so saving and restoring
+/// stay consistent.
 ///
-/// Names are unique within a component; nesting adds a prefix (`scope`).
+/// Names are unique within a component; `enter` adds a prefix for nested ones.
 class state_visitor {
 public:
   virtual ~state_visitor() = default;
 
-  /// A tensor of fixed dtype and shape. An undefined tensor is a valid state
-  /// ("not there yet") and is restored as such.
+  /// A tensor of fixed dtype and shape. An undefined tensor is valid and is
+  /// restored as undefined.
   virtual void tensor(std::string_view name, at::Tensor& value) = 0;
 
   virtual void integer(std::string_view name, int64_t& value) = 0;

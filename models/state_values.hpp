@@ -15,7 +15,7 @@
 
 namespace caps {
 
-// How state of further types is visited, each as what a `state_visitor` knows.
+// Overloads that map common types onto the primitives of `state_visitor`.
 
 void visit_value(state_visitor& visitor, std::string_view name, bool& value);
 
@@ -24,8 +24,8 @@ void visit_value(state_visitor& visitor, std::string_view name, double& value);
 void visit_value(state_visitor& visitor, std::string_view name,
                  at::Tensor& value);
 
-/// Integers of any size and enumerations. Throws `input_error` for a number
-/// that does not fit.
+/// Visits an integer or enum.
+/// @throws input_error if the restored value is out of range
 template <class T>
 requires(std::integral<T> || std::is_enum_v<T>) void visit_value(
   state_visitor& visitor, std::string_view name, T& value) {
@@ -33,15 +33,15 @@ requires(std::integral<T> || std::is_enum_v<T>) void visit_value(
   visitor.integer(name, number);
   value = static_cast<T>(number);
   if (static_cast<int64_t>(value) != number)
-    throw input_error("the state '" + std::string{name}
-                      + "' is out of its range: " + std::to_string(number));
+    throw input_error("snapshot field '" + std::string{name}
+                      + "' is out of range: " + std::to_string(number));
 }
 
-/// The current version; a restored one belongs to the buffer alone.
+/// Visits the current version. The buffer takes ownership of a restored tensor.
 void visit_value(state_visitor& visitor, std::string_view name,
                  flat_buffer& value);
 
-/// A length of time, in nanoseconds.
+/// Visits a duration as nanoseconds.
 void visit_value(state_visitor& visitor, std::string_view name,
                  std::chrono::nanoseconds& value);
 
@@ -54,7 +54,7 @@ void visit_value(state_visitor& visitor, std::string_view name,
 void visit_value(state_visitor& visitor, std::string_view name,
                  std::map<int64_t, int64_t>& value);
 
-/// Something that may be missing.
+/// Visits an optional value.
 template <class T>
 void visit_value(state_visitor& visitor, std::string_view name,
                  std::optional<T>& value) {
@@ -71,9 +71,8 @@ void visit_value(state_visitor& visitor, std::string_view name,
   visitor.leave();
 }
 
-/// Visits a list whose length is part of the state; `element` is called with a
-/// name and an element for each. Restored elements that were not there are
-/// copies of `fresh`.
+/// Visits a variable-length list, calling `element(name, value)` for each
+/// entry. Entries added during a restore start as copies of `fresh`.
 template <class List, class F>
 void visit_list(state_visitor& visitor, std::string_view name, List& list,
                 const typename List::value_type& fresh, F element) {
@@ -81,7 +80,7 @@ void visit_list(state_visitor& visitor, std::string_view name, List& list,
   visitor.enter(name);
   visitor.integer("size", size);
   if (size < 0)
-    throw input_error("the state '" + std::string{name}
+    throw input_error("snapshot field '" + std::string{name}
                       + "' has a negative size");
   auto n = static_cast<size_t>(size);
   if (list.size() > n)
@@ -89,14 +88,14 @@ void visit_list(state_visitor& visitor, std::string_view name, List& list,
   size_t i = 0;
   for (auto& x : list)
     element(std::to_string(i++), x);
-  // One by one: an archive may say any size, whatever it holds.
+  // Grow incrementally, because the stored size is untrusted.
   for (; i < n; ++i)
     element(std::to_string(i), list.emplace_back(fresh));
   visitor.leave();
 }
 
-/// Visits a map from integers whose keys are part of the state; `element` is
-/// called with each value, under the name of its key.
+/// Visits a map with integer keys, calling `element(value)` in a scope named
+/// after each key.
 template <class Map, class F>
 void visit_map(state_visitor& visitor, std::string_view name, Map& map,
                F element) {
@@ -119,8 +118,8 @@ void visit_map(state_visitor& visitor, std::string_view name, Map& map,
 void visit_value(state_visitor& visitor, std::string_view name,
                  std::vector<at::Tensor>& value);
 
-/// A list of buffers; those that were not there are made like `like`, a flat
-/// tensor.
+/// Visits a list of buffers. Buffers added during a restore get the length,
+/// dtype and device of `like`.
 void visit_buffers(state_visitor& visitor, std::string_view name,
                    std::vector<flat_buffer>& value, const at::Tensor& like);
 

@@ -2,18 +2,17 @@
 
 namespace caps {
 
-/// Makes LibTorch and OpenBLAS compute with one thread in the calling thread
-/// and all that follow: parallelism comes from computing for several nodes at
-/// once, and nested threads were measured to cost a factor of ten.
+/// Limits LibTorch and OpenBLAS to one intra-op thread. Parallelism comes from
+/// computing several nodes at once; nested thread pools measured ten times
+/// slower.
 ///
-/// Call it first in `main` and in every compute thread (OpenMP keeps its
-/// thread count per thread).
+/// Call this at the start of `main` and of every compute thread, because
+/// OpenMP's setting is per thread.
 void pin_math_to_one_thread();
 
-/// Tells the system that this thread, and those that it starts from here on,
-/// compute for long: they keep their core a little longer when others wake up.
-/// Processes that share two cores make a twentieth more steps. Does nothing
-/// where the system knows no such threads.
-void compute_in_long_turns();
+/// Requests `SCHED_BATCH` for this thread and the threads it starts, which
+/// reduces preemption. Processes that share two cores gain 5% throughput. Does
+/// nothing where unsupported.
+void use_batch_scheduling();
 
 } // namespace caps

@@ -15,7 +15,7 @@ namespace caps {
 
 namespace {
 
-/// Longer ones are mistakes, and sums of these do not overflow.
+/// Rejects implausible values and keeps sums from overflowing.
 constexpr std::chrono::seconds time_max = std::chrono::hours{24};
 
 std::string_view without_comment(std::string_view line) {
@@ -35,8 +35,7 @@ std::chrono::nanoseconds parse_time(std::string_view text,
   // NaN is not in the range either.
   if (problem != std::errc{} || end != text.data() + text.size()
       || !(seconds >= 0 && seconds <= most))
-    throw input_error(fmt::format("{}:{}: '{}' is no time: expected one "
-                                  "number of seconds from 0 to {}",
+    throw input_error(fmt::format("{}:{}: '{}' is not a valid duration: expected a number of seconds from 0 to {}",
                                   file, line, text, most));
   return std::chrono::nanoseconds{std::llround(seconds * 1e9)};
 }
@@ -45,10 +44,10 @@ std::chrono::nanoseconds parse_time(std::string_view text,
 
 std::vector<std::chrono::nanoseconds> read_times(const std::string& file) {
   std::ifstream in{file};
-  // A folder opens, but cannot be read from.
+  // Opening a directory succeeds, but reading it fails.
   if (!in || in.peek() == std::ifstream::traits_type::eof())
     throw input_error(fmt::format(
-      "{}: cannot read times: {}", file,
+      "{}: cannot read the trace: {}", file,
       in.is_open() && !in.bad() ? "the file is empty" : std::strerror(errno)));
   std::vector<std::chrono::nanoseconds> result;
   size_t number = 0;
@@ -59,7 +58,7 @@ std::vector<std::chrono::nanoseconds> read_times(const std::string& file) {
   }
   if (result.empty())
     throw input_error(
-      fmt::format("{}:{}: the file ends without a time", file, number));
+      fmt::format("{}:{}: the file contains no durations", file, number));
   return result;
 }
 

@@ -6,10 +6,10 @@
 
 namespace caps {
 
-/// Reads a file of one time per line, in seconds; empty lines and what follows
-/// a # do not count. Throws `input_error` with file and line for anything else,
-/// a time that is negative or above a day, or a file that cannot be read or
-/// holds none.
+/// Reads a trace file with one duration in seconds per line. Ignores blank
+/// lines and # comments.
+/// @throws input_error if the file is unreadable or empty, or a value is
+///   malformed, negative or above one day
 std::vector<std::chrono::nanoseconds> read_times(const std::string& file);
 
 } // namespace caps

@@ -15,7 +15,7 @@ std::chrono::nanoseconds median_of(std::vector<std::chrono::nanoseconds>& x) {
 } // namespace
 
 std::chrono::nanoseconds
-usual_time_at_most(std::vector<std::chrono::nanoseconds> seen,
+median_plus_mad(std::vector<std::chrono::nanoseconds> seen,
                    int64_t deviations) {
   auto usual = median_of(seen);
   for (auto& x : seen)

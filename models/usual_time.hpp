@@ -5,10 +5,11 @@
 
 namespace caps {
 
-/// What can be expected of a length of time that was seen so often: the median,
-/// and `deviations` times the median deviation from it more. @pre not empty
+/// Returns a robust upper estimate of a duration: the median of `seen` plus
+/// `deviations` times the median absolute deviation.
+/// @pre `seen` is not empty
 std::chrono::nanoseconds
-usual_time_at_most(std::vector<std::chrono::nanoseconds> seen,
+median_plus_mad(std::vector<std::chrono::nanoseconds> seen,
                    int64_t deviations);
 
 } // namespace caps

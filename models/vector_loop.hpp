@@ -5,26 +5,26 @@
 #include <span>
 #include <type_traits>
 
-/// Loops over elements, compiled for every instruction set that pays off and
-/// run with the best one of the machine. It does not change results: elements
-/// are computed one by one, and contraction is off in this project.
+/// Element-wise loops with runtime SIMD dispatch. Results do not depend on the
+/// instruction set, because elements are independent and floating-point
+/// contraction is disabled.
 namespace caps {
 
-/// A part of flat vectors.
+/// A contiguous range of a flat vector.
 struct element_range {
   int64_t offset = 0;
   int64_t numel = 0;
 };
 
-/// Length of a block: its parts of a handful of vectors fit the nearest cache.
+/// Block length at which a few vectors fit in L1 cache.
 constexpr int64_t fused_block_numel = 2048;
 
 namespace fused {
 
-/// What a loop over elements was compiled for.
+/// SIMD targets that loops are compiled for.
 enum class instruction_set : uint8_t { base, avx2, avx512 };
 
-/// The best one this machine runs.
+/// Returns the widest instruction set that this CPU supports.
 instruction_set best_instruction_set() noexcept;
 
 #ifdef __clang__
@@ -49,8 +49,7 @@ template <class F>
 }
 #endif
 
-/// Calls `f`, everything it calls included, compiled for the best instruction
-/// set of this machine.
+/// Calls `f`, fully inlined and compiled for `best_instruction_set()`.
 template <class F>
 auto with_best_instructions(F f) {
 #ifdef __x86_64__
@@ -66,23 +65,21 @@ auto with_best_instructions(F f) {
   return f();
 }
 
-/// Loads and stores that straddle cache lines cost about a fifth of a pass, and
-/// all flat vectors start at a line: so loops over a range first come to an
-/// offset that is a multiple of this.
+/// Loops peel iterations up to a multiple of this offset. Flat vectors are
+/// cache-line aligned, and accesses that straddle lines cost about 20%.
 constexpr int64_t aligned_numel = 32;
 
-/// Elements of `range` before the first such offset.
-inline int64_t head_of(element_range range) {
+/// Number of elements in `range` before the first aligned offset.
+inline int64_t unaligned_head(element_range range) {
   return std::min(range.numel, -range.offset & (aligned_numel - 1));
 }
 
-/// Calls `body(i)` for every i below `range.numel`. The calls must be
-/// independent of each other's order; vectors they write must not overlap
-/// those they read otherwise than element on element.
+/// Calls `body(i)` for i in [0, range.numel). Iterations must be independent:
+/// outputs may be identical to inputs, but must not partially overlap them.
 template <class Body>
 void loop(element_range range, Body body) {
   with_best_instructions([=] {
-    auto head = head_of(range);
+    auto head = unaligned_head(range);
     for (int64_t i = 0; i < head; ++i)
       body(i);
     CAPS_INDEPENDENT_ITERATIONS
@@ -91,16 +88,15 @@ void loop(element_range range, Body body) {
   });
 }
 
-/// The same for every i below `n`.
+/// Calls `body(i)` for i in [0, n).
 template <class Body>
 void loop(int64_t n, Body body) {
   loop(element_range{0, n}, body);
 }
 
-/// Counts for each of `ranges` the i in it for which `body(i)` holds, under the
-/// conditions of `loop`, and calls `take(k, count)` for range k. `T` is the
-/// type of the elements: a counter as wide as they are keeps the loop in
-/// vectors.
+/// Counts the i in each range for which `body(i)` is true, and calls `take(k,
+/// count)` for range k. The requirements of `loop` apply. `T` is the element
+/// type; a counter of the same width keeps the loop vectorized.
 template <class T, class Body, class Take>
 void count(std::span<const element_range> ranges, Body body, Take take) {
   using counter = std::conditional_t<sizeof(T) == 4, uint32_t, uint64_t>;

@@ -4,7 +4,7 @@
 
 namespace caps {
 
-void assemble(std::span<const vector_part> parts, flat_buffer& whole) {
+void assemble(std::span<const vector_shard> parts, flat_buffer& whole) {
   if (parts.size() == 1) {
     whole.adopt(parts.front().values);
     return;

@@ -7,15 +7,15 @@
 
 namespace caps {
 
-/// A part of a flat vector, such as what one of several servers keeps.
-struct vector_part {
+/// A contiguous shard of a flat vector, such as one parameter server's.
+struct vector_shard {
   element_range range;
   at::Tensor values;
 };
 
-/// Makes the vector of which these are the parts the next version of `whole`.
-/// They follow each other and leave nothing out. A single one is taken as it
-/// is, without a copy (see `flat_buffer::adopt`).
-void assemble(std::span<const vector_part> parts, flat_buffer& whole);
+/// Concatenates shards into the next version of `whole`. They must be
+/// consecutive and cover the vector. A single shard is adopted without copying
+/// (see `flat_buffer::adopt`).
+void assemble(std::span<const vector_shard> parts, flat_buffer& whole);
 
 } // namespace caps

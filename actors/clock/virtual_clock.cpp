@@ -21,7 +21,7 @@ bool is_earlier(const delivery& x, const delivery& y) {
   return std::tie(x.due, x.number) < std::tie(y.due, y.number);
 }
 
-/// A message of an actor to itself.
+/// Creates a timeout message from an actor to itself.
 template <class T>
 delivery timeout_of(virtual_clock::time_point due, uint64_t number,
                     caf::abstract_actor* self, caf::message_id id, T content) {
@@ -32,34 +32,34 @@ delivery timeout_of(virtual_clock::time_point due, uint64_t number,
 
 } // namespace
 
-bool virtual_clock::go_on() {
-  if (turns_.empty() && timeouts_.empty())
+bool virtual_clock::deliver_next() {
+  if (heap_.empty() && timeouts_.empty())
     return false;
-  auto next = take_first();
+  auto next = pop_next();
   now_ = std::max(now_, next.due);
   next.to->enqueue(std::move(next.element), nullptr);
   return true;
 }
 
-virtual_clock::delivery virtual_clock::take_first() {
+virtual_clock::delivery virtual_clock::pop_next() {
   auto timeout = std::ranges::min_element(timeouts_, is_earlier);
   if (timeout != timeouts_.end()
-      && (turns_.empty()
-          || is_earlier(*timeout, deliveries_[turns_.front().place]))) {
+      && (heap_.empty()
+          || is_earlier(*timeout, deliveries_[heap_.front().place]))) {
     auto result = std::move(*timeout);
     timeouts_.erase(timeout);
     return result;
   }
-  std::ranges::pop_heap(turns_, std::greater{});
-  auto place = turns_.back().place;
-  turns_.pop_back();
-  free_places_.push_back(place);
+  std::ranges::pop_heap(heap_, std::greater{});
+  auto place = heap_.back().place;
+  heap_.pop_back();
+  free_slots_.push_back(place);
   return std::move(deliveries_[place]);
 }
 
 std::vector<const delivery*> virtual_clock::schedule() const {
   std::vector<const delivery*> result;
-  for (const auto& x : turns_)
+  for (const auto& x : heap_)
     result.push_back(&deliveries_[x.place]);
   for (const auto& x : timeouts_)
     result.push_back(&x);
@@ -71,20 +71,20 @@ std::vector<const delivery*> virtual_clock::schedule() const {
 
 void virtual_clock::schedule_message(time_point due, caf::strong_actor_ptr to,
                                      caf::mailbox_element_ptr content) {
-  if (free_places_.empty()) {
-    free_places_.push_back(deliveries_.size());
+  if (free_slots_.empty()) {
+    free_slots_.push_back(deliveries_.size());
     deliveries_.emplace_back();
   }
-  auto place = free_places_.back();
-  free_places_.pop_back();
-  deliveries_[place] = {due, ++asked_, std::move(to), std::move(content)};
-  turns_.push_back({due, asked_, place});
-  std::ranges::push_heap(turns_, std::greater{});
+  auto place = free_slots_.back();
+  free_slots_.pop_back();
+  deliveries_[place] = {due, ++last_number_, std::move(to), std::move(content)};
+  heap_.push_back({due, last_number_, place});
+  std::ranges::push_heap(heap_, std::greater{});
 }
 
 void virtual_clock::schedule_message(time_point, caf::group,
                                      caf::strong_actor_ptr, caf::message) {
-  throw std::logic_error("the virtual clock knows no groups of actors");
+  throw std::logic_error("the virtual clock does not support actor groups");
 }
 
 void virtual_clock::set_ordinary_timeout(time_point due,
@@ -96,7 +96,7 @@ void virtual_clock::set_ordinary_timeout(time_point due,
 
 void virtual_clock::set_multi_timeout(time_point due, caf::abstract_actor* self,
                                       caf::atom_value type, uint64_t id) {
-  timeouts_.push_back(timeout_of(due, ++asked_, self, caf::make_message_id(),
+  timeouts_.push_back(timeout_of(due, ++last_number_, self, caf::make_message_id(),
                                  caf::timeout_msg{type, id}));
 }
 
@@ -104,7 +104,7 @@ void virtual_clock::set_request_timeout(time_point due,
                                         caf::abstract_actor* self,
                                         caf::message_id id) {
   timeouts_.push_back(
-    timeout_of(due, ++asked_, self, id, caf::sec::request_timeout));
+    timeout_of(due, ++last_number_, self, id, caf::sec::request_timeout));
 }
 
 void virtual_clock::cancel_ordinary_timeout(caf::abstract_actor* self,
@@ -129,9 +129,10 @@ void virtual_clock::cancel_timeouts(caf::abstract_actor* self) {
 }
 
 void virtual_clock::cancel_all() {
-  turns_.clear();
-  free_places_.clear();
-  // An actor that ends with what was for it cancels its timeouts.
+  heap_.clear();
+  free_slots_.clear();
+  // Destroying a delivery may destroy its receiver, which then reenters this
+  // clock to cancel its timeouts.
   auto deliveries = std::exchange(deliveries_, {});
   auto timeouts = std::exchange(timeouts_, {});
 }

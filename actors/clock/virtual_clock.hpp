@@ -10,15 +10,15 @@
 
 namespace caps {
 
-/// A clock that stands still until somebody has it go on to what is due next.
-/// What is due at the same time comes in the order in which it was asked for.
-/// Knows no groups of actors.
+/// A discrete-event clock for CAF actors: simulated time advances only when the
+/// owner delivers the next scheduled message. Messages due at the same time are
+/// delivered in the order they were scheduled. CAF groups are not supported.
 class virtual_clock final : public caf::actor_clock {
 public:
-  /// Something on its way into the mailbox of an actor.
+  /// A scheduled message.
   struct delivery {
     time_point due;
-    /// Puts those of the same time in order.
+    /// Breaks ties between deliveries due at the same time.
     uint64_t number = 0;
     caf::strong_actor_ptr to;
     caf::mailbox_element_ptr element;
@@ -29,10 +29,12 @@ public:
   /// Sets the time.
   void now(time_point x) noexcept { now_ = x; }
 
-  /// Delivers what is due next, at its time. Returns false if nothing is.
-  bool go_on();
+  /// Advances to the next scheduled message and delivers it. Returns false if
+  /// there is none.
+  bool deliver_next();
 
-  /// All that is to come, in that order; valid until there is more or less.
+  /// Returns all pending deliveries in order. Adding or removing a delivery
+  /// invalidates the pointers.
   std::vector<const delivery*> schedule() const;
 
   // -- implementation of caf::actor_clock -------------------------------------
@@ -40,7 +42,7 @@ public:
   void schedule_message(time_point due, caf::strong_actor_ptr to,
                         caf::mailbox_element_ptr content) override;
 
-  /// Throws `std::logic_error`.
+  /// @throws std::logic_error always: groups are not supported
   void schedule_message(time_point due, caf::group to,
                         caf::strong_actor_ptr sender,
                         caf::message content) override;
@@ -59,27 +61,28 @@ public:
   void cancel_all() override;
 
 private:
-  /// When a delivery comes, and where it is until then.
-  struct turn {
+  /// The sort key of a delivery and its index in `deliveries_`.
+  struct heap_entry {
     time_point due;
     uint64_t number;
     size_t place;
 
-    friend bool operator>(const turn& x, const turn& y) noexcept {
+    friend bool operator>(const heap_entry& x, const heap_entry& y) noexcept {
       return x.due != y.due ? x.due > y.due : x.number > y.number;
     }
   };
 
-  /// Takes out what is due next.
-  delivery take_first();
+  /// Removes and returns the earliest delivery.
+  delivery pop_next();
 
-  time_point now_{std::chrono::nanoseconds{1}}; // CAF takes 0 for no time
-  uint64_t asked_ = 0;
-  /// A heap whose first is due next. What is delivered stays where it is.
-  std::vector<turn> turns_;
+  time_point now_{std::chrono::nanoseconds{1}}; // CAF treats 0 as unset
+  uint64_t last_number_ = 0;
+  /// Min-heap by due time. It holds indices, so heap operations do not move the
+  /// deliveries.
+  std::vector<heap_entry> heap_;
   std::vector<delivery> deliveries_;
-  std::vector<size_t> free_places_;
-  /// Those that may be taken back: few, in no order.
+  std::vector<size_t> free_slots_;
+  /// Cancelable deliveries. There are few, so they are unordered.
   std::vector<delivery> timeouts_;
 };
 

@@ -14,7 +14,7 @@ virtual_scheduler* virtual_scheduler::of(caf::actor_system& system) {
 
 caf::actor_system::module* virtual_scheduler::make(caf::actor_system& system,
                                                    caf::detail::type_list<>) {
-  return new virtual_scheduler{system}; // the system's
+  return new virtual_scheduler{system}; // owned by the system
 }
 
 bool virtual_scheduler::run_one() {
@@ -22,7 +22,7 @@ bool virtual_scheduler::run_one() {
     return false;
   auto next = ready_.front();
   ready_.pop_front();
-  // An actor that has more to do goes on before all others.
+  // An actor with more messages stays at the front of the queue.
   if (next->resume(&thread_, 1) == caf::resumable::resume_later)
     ready_.push_front(next);
   else

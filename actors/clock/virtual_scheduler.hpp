@@ -11,28 +11,28 @@
 
 namespace caps {
 
-/// Runs all actors of a system in one thread, when its owner says so: one
-/// message at a time, in an order that depends on nothing but the actors. Time
-/// goes by on its `virtual_clock`, when its owner says so as well.
+/// A deterministic, single-threaded CAF scheduler. It processes one message at
+/// a time, in an order that depends only on the actors. The owner drives it
+/// explicitly and advances its `virtual_clock`.
 class virtual_scheduler final : public caf::scheduler::abstract_coordinator {
 public:
-  /// Gives the systems that are made with `config` such a scheduler.
+  /// Installs this scheduler in actor systems created from `config`.
   static void configure(caf::actor_system_config& config) {
     config.load<virtual_scheduler>();
   }
 
-  /// That of a system; null if it has another one.
+  /// Returns the scheduler of `system`, or null if it has a different type.
   static virtual_scheduler* of(caf::actor_system& system);
 
-  /// As CAF makes its modules.
+  /// Module factory required by CAF.
   static caf::actor_system::module* make(caf::actor_system& system,
                                          caf::detail::type_list<>);
 
-  /// Has the next actor that has something to do handle one message. Returns
-  /// false if there is none.
+  /// Runs the next ready actor for one message. Returns false if no actor is
+  /// ready.
   bool run_one();
 
-  /// Does all that can be done at this time.
+  /// Runs actors until none is ready, without advancing the clock.
   void run_ready();
 
   // -- implementation of caf::scheduler::abstract_coordinator -----------------
@@ -43,18 +43,18 @@ public:
 
   bool detaches_utility_actors() const override { return false; }
 
-  /// What actors print is dropped: that one was left by an exception, say,
-  /// which those who monitor it are told.
+  /// Installs a printer that discards actor output, such as notices of
+  /// unhandled exceptions. Monitors still receive those errors.
   void start() override;
 
-  /// Lets the actors that are still there end; what was to come does not.
+  /// Lets the remaining actors terminate and discards scheduled messages.
   void stop() override;
 
 private:
-  /// What actors see of their scheduler while they run.
-  class one_thread final : public caf::execution_unit {
+  /// The execution context passed to running actors.
+  class serial_execution_unit final : public caf::execution_unit {
   public:
-    explicit one_thread(virtual_scheduler& of)
+    explicit serial_execution_unit(virtual_scheduler& of)
       : caf::execution_unit(&of.system()), of_(of) {}
 
     void exec_later(caf::resumable* x) override { of_.enqueue(x); }
@@ -66,9 +66,9 @@ private:
   explicit virtual_scheduler(caf::actor_system& system)
     : abstract_coordinator(system), thread_(*this) {}
 
-  /// Actors that have something to do; each was counted as referenced.
+  /// The ready queue; each entry owns a reference to its actor.
   std::deque<caf::resumable*> ready_;
-  one_thread thread_;
+  serial_execution_unit thread_;
   virtual_clock clock_;
 };
 

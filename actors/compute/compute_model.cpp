@@ -26,28 +26,24 @@ duration draw(duration mean, duration deviation, random_stream& stream) {
 
 void compute_model::describe(option_visitor& visitor) {
   visitor.time("step_time", step_time,
-               "mean time of one gradient on the virtual clock; the real "
-               "clock takes the time the machine needs");
+               "mean simulated time per gradient; the real clock uses the actual compute time");
   visitor.time("step_time_std", step_time_std,
-               "standard deviation of step_time (normal, cut off at 0)");
+               "standard deviation of step_time (normal, clamped at 0)");
   visitor.real("factor", factor, positive(),
-               "the node computes slower by this factor, on both clocks");
+               "compute slowdown factor of the node, on both clocks");
   visitor.time("delay", delay,
                "mean of a delay added to every gradient, on both clocks");
   visitor.time("delay_std", delay_std,
-               "standard deviation of delay (normal, cut off at 0)");
+               "standard deviation of delay (normal, clamped at 0)");
   visitor.text("trace", trace,
-               "file of step times in seconds, one per line, which a node's "
-               "gradients take in turn, over and over, in place of step_time; "
-               "nodes of one file begin spread over it");
+               "file of step times in seconds, one per line, used cyclically instead of step_time; nodes that share a file start at different offsets");
   if (!trace.empty())
-    visitor.idle("step_time", "gradients take their times from the trace");
+    visitor.idle("step_time", "step times come from the trace");
 }
 
 void compute_model::check() const {
   if (!trace.empty() && step_time_std.count() != 0)
-    throw input_error(fmt::format("trace = \"{}\" has the deviations of step "
-                                  "times in it, but step_time_std is {}",
+    throw input_error(fmt::format("trace = \"{}\" already determines the variation of step times, but step_time_std is {}; remove one of them",
                                   trace, to_text(step_time_std)));
 }
 

@@ -10,39 +10,40 @@
 
 namespace caps {
 
-/// How long a node takes for one gradient.
+/// Models the time a node takes to compute one gradient.
 struct compute_model {
   using duration = std::chrono::nanoseconds;
 
-  /// Mean time of one gradient on the virtual clock. The real clock takes the
-  /// time the machine needs instead.
+  /// Mean simulated time per gradient. The real clock uses the actual compute
+  /// time instead.
   duration step_time = std::chrono::milliseconds{10};
-  /// Standard deviation of the step time (normal, cut off at 0).
+  /// Standard deviation of the step time (normal, clamped at 0).
   duration step_time_std{0};
-  /// The node is slower by this factor, on both clocks.
+  /// Slowdown factor of the node, on both clocks.
   double factor = 1;
   /// Mean of an additional delay per gradient, on both clocks.
   duration delay{0};
-  /// Standard deviation of the delay (normal, cut off at 0).
+  /// Standard deviation of the delay (normal, clamped at 0).
   duration delay_std{0};
-  /// A file of times in place of `step_time` and its deviation; empty for none.
+  /// Path of a step time trace that replaces `step_time` and `step_time_std`;
+  /// empty for none.
   std::string trace{};
-  /// What `read_trace` read.
+  /// The step times loaded by `read_trace`.
   std::shared_ptr<const std::vector<duration>> trace_times{};
-  /// Which of them the node's first gradient takes.
+  /// Trace index of the node's first gradient.
   size_t trace_start = 0;
 
   void describe(option_visitor& visitor);
 
-  /// Throws `input_error` if options do not fit together.
+  /// @throws input_error if options conflict
   void check() const;
 
-  /// Reads the trace file, if there is one. Throws `input_error` as
-  /// `read_times` does.
+  /// Loads the trace file, if any.
+  /// @throws input_error see `read_times`
   void read_trace();
 
-  /// Draws the time of one gradient on the virtual clock; the node computed so
-  /// many before.
+  /// Samples the simulated time of one gradient.
+  /// @param gradients number of gradients the node has computed before
   duration draw_step_time(random_stream& stream, size_t gradients) const;
 
   /// Draws the additional delay of one gradient.

@@ -38,7 +38,7 @@ void compute_pool::finish(const ticket& x) {
     return;
   std::unique_lock lock{mutex_};
   while (threads_.empty() && !x->begun)
-    compute(take_first(), lock);
+    compute(pop_next(), lock);
   if (!x->begun)
     compute(x, lock);
   ended_.wait(lock, [&] { return x->ended.load(); });
@@ -50,7 +50,7 @@ void compute_pool::wait(const ticket& x) {
     std::rethrow_exception(x->failure);
 }
 
-compute_pool::ticket compute_pool::take_first() {
+compute_pool::ticket compute_pool::pop_next() {
   while (!queue_.empty()) {
     auto first = std::move(queue_.front());
     queue_.pop_front();
@@ -66,7 +66,7 @@ void compute_pool::run() {
   for (;;) {
     ticket next;
     queued_.wait(lock,
-                 [&] { return closing_ || (next = take_first()) != nullptr; });
+                 [&] { return closing_ || (next = pop_next()) != nullptr; });
     if (closing_)
       return;
     compute(next, lock);
@@ -83,8 +83,7 @@ void compute_pool::compute(const ticket& x,
   } catch (...) {
     failure = std::current_exception();
   }
-  // What the work held (tensors above all) is given back before anybody
-  // learns that it has ended.
+  // Release the task's resources (mainly tensors) before signaling completion.
   x->work = {};
   auto done = std::move(x->done);
   lock.lock();

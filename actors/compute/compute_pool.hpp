@@ -14,7 +14,7 @@
 
 namespace caps {
 
-/// Something to compute, once. Holds what it needs for that.
+/// A type-erased task that runs once and owns its inputs.
 class compute_work {
 public:
   compute_work() = default;
@@ -26,7 +26,7 @@ public:
     : of_(std::make_shared<F>(std::move(f))),
       run_([](void* x) { (*static_cast<F*>(x))(); }) {}
 
-  /// Calls `x->run()`. Takes no memory.
+  /// Creates a task that calls `x->run()`, without allocating.
   template <class T>
   static compute_work running(std::shared_ptr<T> x) {
     compute_work result;
@@ -42,15 +42,15 @@ private:
   void (*run_)(void*) = nullptr;
 };
 
-/// Threads that compute gradients and evaluations. Jobs start in the order
-/// they are submitted, unless somebody waits for one. Each thread computes with
-/// one math thread.
+/// A thread pool for gradient and evaluation jobs. Jobs start in submission
+/// order, except that waiting for a job starts it early. Each thread limits the
+/// math libraries to one thread.
 class compute_pool {
 public:
   class job;
   using ticket = std::shared_ptr<job>;
 
-  /// Starts `threads` threads; with none, those who call `wait` compute.
+  /// Starts `threads` threads; with 0, jobs run in the callers of `wait`.
   explicit compute_pool(size_t threads);
 
   /// Finishes the jobs that run, drops the others and joins the threads.
@@ -59,25 +59,23 @@ public:
   compute_pool(const compute_pool&) = delete;
   compute_pool& operator=(const compute_pool&) = delete;
 
-  /// What to do once a job has ended, whether by return or by exception;
-  /// called by the thread that computed it.
+  /// Called on the executing thread after a job returns or throws.
   using callback = std::function<void(const ticket&)>;
 
   /// Queues `work`.
   ticket submit(compute_work work, callback done = {});
 
-  /// Returns once the job has ended, and computes it if no thread has begun it:
-  /// a caller can do nothing else before it. Rethrows what the work threw. Null
-  /// stands for a job that has ended.
+  /// Blocks until the job completes, running it on the calling thread if it has
+  /// not started. Rethrows the job's exception. A null ticket counts as
+  /// completed.
   void wait(const ticket& x);
 
-  /// The same, but leaves what it threw for `wait`.
+  /// Like `wait`, but does not rethrow; a later `wait` does.
   void finish(const ticket& x);
 
 private:
-  /// Takes the first job out of the queue that nobody has begun; null if there
-  /// is none.
-  ticket take_first();
+  /// Dequeues the first job that has not started; null if there is none.
+  ticket pop_next();
   void run();
   void compute(const ticket& x, std::unique_lock<std::mutex>& lock);
 
@@ -89,14 +87,15 @@ private:
   std::vector<std::thread> threads_;
 };
 
-/// Threads of a pool beside one that handles events and waits for their jobs,
-/// so that `computing` of them compute. If that thread did its part it would
-/// come too late to the next event, and others would have nothing to do.
-constexpr size_t threads_beside_events(size_t computing) {
+/// Returns the pool size that gives `computing` compute threads when an event
+/// loop waits for the jobs. The event loop counts as a compute thread only if
+/// it is the sole one: otherwise it would dispatch events late and starve the
+/// pool.
+constexpr size_t event_loop_pool_size(size_t computing) {
   return computing > 1 ? computing : 0;
 }
 
-/// A submitted piece of work. Its fields belong to the pool.
+/// A submitted task. Only the pool accesses its fields.
 class compute_pool::job {
   friend compute_pool;
 

@@ -11,39 +11,39 @@
 
 namespace caps {
 
-/// Answers a node that asked for a computation: it has ended, and on the
-/// virtual clock its time is over. Stays inside the process.
+/// Notifies a node that its computation has completed and, on the virtual
+/// clock, that its simulated duration has elapsed. Process-local.
 struct computed {};
 
-/// That answer, the same for all.
+/// Returns a shared `computed` message.
 const caf::message& computed_message();
 
-/// Computes for nodes. Behind it stand the clocks: on the virtual clock an
-/// answer takes the time of the compute model, on the real clock the time of
-/// the machine.
+/// Runs computations for nodes, independently of the clock type. A computation
+/// takes the compute model's time on the virtual clock and its actual time on
+/// the real clock.
 class compute_service {
 public:
   using duration = std::chrono::nanoseconds;
 
-  /// What a computation costs on top of the machine's time.
+  /// The modeled time cost of a computation.
   struct cost {
     /// On the virtual clock: time of the computation.
     duration step_time{0};
     /// Time added on both clocks.
     duration delay{0};
-    /// On the real clock: the machine's time is stretched by this factor.
+    /// On the real clock: multiplies the actual compute time.
     double factor = 1;
   };
 
   virtual ~compute_service() = default;
 
-  /// Runs `work` in a compute thread and sends `computed` to `self` when its
-  /// time is over. Returns what is to be waited for before results are read.
+  /// Runs `work` on a compute thread and sends `computed` to `self` when its
+  /// time has elapsed. Wait for the returned ticket before reading the results.
   virtual compute_pool::ticket compute(caf::event_based_actor* self,
                                        compute_work work, const cost& price)
     = 0;
 
-  /// The pool, for work that takes no time on the run's clock (evaluation).
+  /// The pool, for work that takes no simulated time (evaluation).
   virtual compute_pool& pool() = 0;
 };
 

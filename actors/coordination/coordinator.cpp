@@ -20,9 +20,9 @@ using coordinator_pointer
 /// bound only keeps a broken evaluator from hanging the run.
 constexpr auto flush_timeout = std::chrono::minutes{60};
 
-/// Nodes that are to finish are looked at so many times before they are given
-/// up. All that a machine sleeps through, or its load holds up, is one of them.
-constexpr int last_looks = 5;
+/// The stop timeout is split into this many checks, so that a system suspend or
+/// a load spike of any length consumes only one.
+constexpr int max_idle_checks = 5;
 
 exit_code exit_code_of(uint8_t code) {
   switch (static_cast<error_code>(code)) {
@@ -60,8 +60,8 @@ void flush(coordinator_pointer self) {
           });
 }
 
-void look_later(coordinator_pointer self) {
-  self->delayed_send(self, self->state.config.stop_timeout / last_looks,
+void schedule_idle_check(coordinator_pointer self) {
+  self->delayed_send(self, self->state.config.stop_timeout / max_idle_checks,
                      caf::timeout_atom::value);
 }
 
@@ -75,25 +75,26 @@ void stop(coordinator_pointer self) {
       caf::anon_send(node.handle, stop_training{});
   if (st.config.membership)
     caf::anon_send(st.config.membership, stop_training{});
-  look_later(self);
+  schedule_idle_check(self);
 }
 
 bool is_server(const coordinator_state& st, node_id id) {
   return std::ranges::find(st.config.servers, id) != st.config.servers.end();
 }
 
-/// What befell a node now.
+/// Converts a failure to an event at the current time.
 node_event event_of(coordinator_pointer self, const node_failed& x) {
   auto now = self->clock().now().time_since_epoch();
   return {x.stamp, (now - self->state.started).count(), x.text};
 }
 
-/// Tells of a node that is gone.
+/// Reports a lost node to the observer.
 void report_loss(coordinator_pointer self, const node_failed& x) {
   self->state.config.observer->on_lost(event_of(self, x));
 }
 
-/// Leaves it to the servers whether the run goes on.
+/// Reports a lost worker to the servers, which decide whether the run
+/// continues.
 void lose_worker(coordinator_pointer self, const node_failed& x) {
   auto& st = self->state;
   report_loss(self, x);
@@ -131,7 +132,8 @@ void coordinator_state::visit_state(state_visitor& visitor) {
 
 namespace {
 
-/// Lets everything in if all marks of a state are there.
+/// Snapshots the state and releases buffered reports once all markers have
+/// arrived.
 void open_if_complete(coordinator_state& st) {
   if (!st.gate.is_complete())
     return;
@@ -140,9 +142,9 @@ void open_if_complete(coordinator_state& st) {
   st.gate.open();
 }
 
-/// Those that have ended take part in states of the run, but handle no message
-/// of a neighbour that would tell them of one.
-void tell_those_that_ended(coordinator_pointer self, int64_t state) {
+/// Finished nodes are part of a run snapshot, but no longer handle the neighbor
+/// messages that would announce it.
+void send_marker_to_finished(coordinator_pointer self, int64_t state) {
   auto& st = self->state;
   if (state <= st.states)
     return;
@@ -152,7 +154,7 @@ void tell_those_that_ended(coordinator_pointer self, int64_t state) {
       caf::anon_send(node.handle, state_mark{{}, state});
 }
 
-/// A node has said its last word.
+/// Handles a node's final message.
 void leave(coordinator_pointer self, node_id id) {
   auto& st = self->state;
   finished(self, id);
@@ -164,8 +166,8 @@ void leave(coordinator_pointer self, node_id id) {
   open_if_complete(st);
 }
 
-/// Workers without a number of updates of their own go on until they hear that
-/// all are made. Where that gets lost, nobody is left to ask.
+/// Stops the workers once all servers have finished. Workers with a shared step
+/// budget rely on a server's final message, which may have been dropped.
 void end_workers(coordinator_pointer self) {
   const auto& st = self->state;
   auto runs = [&](node_id id) { return st.running.contains(id); };
@@ -176,13 +178,14 @@ void end_workers(coordinator_pointer self) {
       caf::anon_send(node.handle, stop_training{});
 }
 
-/// Takes what a node says once it may. Of one that was given up, nothing is in
-/// the results, which are being written.
+/// Processes a node's report, or buffers it during barrier alignment. Reports
+/// from abandoned nodes are ignored because the results are already being
+/// written.
 template <class T, class F>
-void hear(coordinator_pointer self, const T& x, F take) {
+void receive_report(coordinator_pointer self, const T& x, F take) {
   if (self->state.running.empty())
     return;
-  self->state.silent_looks = 0;
+  self->state.idle_checks = 0;
   auto& gate = self->state.gate;
   if (gate.holds(x.stamp.source))
     gate.hold([x, take] { take(x); });
@@ -220,27 +223,27 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
     [self](const progress& x) {
       const auto& all = self->state.config;
       all.observer->on_progress(x.stamp.source, x.stamp.step);
-      // Of workers, nobody else could tell where they were.
+      // This is the only record of a worker's step count if it restarts.
       if (all.membership && !all.servers.empty())
         self->send(all.membership, x);
     },
     [self](const node_event& x) {
-      hear(self, x, [self](const node_event& event) {
+      receive_report(self, x, [self](const node_event& event) {
         self->state.config.observer->on_event(event);
       });
     },
     [self](const node_metrics& x) {
-      hear(self, x, [self](const node_metrics& metrics) {
+      receive_report(self, x, [self](const node_metrics& metrics) {
         self->state.config.observer->on_metrics(metrics);
       });
     },
     [self](const state_mark& x) {
       self->state.gate.mark(x);
-      tell_those_that_ended(self, x.number);
+      send_marker_to_finished(self, x.number);
       open_if_complete(self->state);
     },
     [self](const node_finished& x) {
-      hear(self, x, [self](const node_finished& last) {
+      receive_report(self, x, [self](const node_finished& last) {
         auto& state = self->state;
         state.config.observer->on_progress(last.stamp.source, last.stamp.step);
         state.survived = true;
@@ -251,14 +254,14 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
     },
     [self](const node_failed& x) {
       if (x.code == static_cast<uint8_t>(error_code::node_crashed)) {
-        hear(self, x, [self](const node_failed& last) {
+        receive_report(self, x, [self](const node_failed& last) {
           report_loss(self, last);
           leave(self, last.stamp.source);
         });
         return;
       }
-      self->state.silent_looks = 0;
-      // Others may wait for the node, and never send their marks.
+      self->state.idle_checks = 0;
+      // Other nodes may be blocked on this one and never send their markers.
       self->state.gate.leave(x.stamp.source);
       self->state.gate.open();
       const auto& servers = self->state.config.servers;
@@ -285,8 +288,8 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
     [self](caf::timeout_atom) {
       if (self->state.running.empty())
         return;
-      if (++self->state.silent_looks < last_looks) {
-        look_later(self);
+      if (++self->state.idle_checks < max_idle_checks) {
+        schedule_idle_check(self);
         return;
       }
       self->state.gate.open();

@@ -17,29 +17,26 @@ namespace caps {
 class state_visitor;
 struct coordinator_state;
 
-/// What the coordinator of a run is told.
+/// Configuration of the coordinator actor.
 struct coordinator_config {
-  /// All nodes. They have been introduced to each other before the run is
-  /// started.
-  std::vector<acquaintance> nodes;
+  /// All nodes. Each must have received its `peer_table` before the run starts.
+  std::vector<node_handle> nodes;
   caf::actor evaluator;
-  /// The parameter servers among the nodes. With them the loss of a worker is
-  /// for them to judge; between peers it ends the run.
+  /// The parameter servers, which decide whether the run survives the loss of a
+  /// worker. Without servers, losing a node ends the run.
   std::vector<node_id> servers;
-  /// Whether workers train until the server ends (`server_demand`).
+  /// Whether workers train until the server ends (`server_requirements`).
   bool shared_steps = false;
-  /// Who sees to it that all agree on who takes part; none where nobody comes
-  /// and goes.
+  /// The membership actor; null if membership is fixed.
   membership_actor membership{};
   /// Outlives the coordinator.
   run_observer* observer = nullptr;
-  /// Longest time in which none of those that still have to finish says a word
-  /// once a run is stopped.
+  /// After a stop request, how long to wait without a message from any
+  /// unfinished node.
   std::chrono::nanoseconds stop_timeout = std::chrono::seconds{5};
-  /// Sees the coordinator as it belongs to a state of the run that is being
-  /// kept.
+  /// Called with the coordinator's state at the cut of a run snapshot.
   std::function<void(coordinator_state&)> keep{};
-  /// Where another one was; null for one that begins.
+  /// State to resume from; null for a new run.
   std::shared_ptr<const coordinator_state> from{};
 };
 
@@ -47,29 +44,29 @@ struct coordinator_state {
   static inline const char* name = "coordinator";
 
   coordinator_config config;
-  mark_gate gate;
+  barrier_aligner gate;
   /// Nodes that have not finished yet.
   std::set<node_id> running;
-  /// When the nodes were started, on the clock.
+  /// Clock time at which the nodes were started.
   std::chrono::nanoseconds started{0};
-  /// Whether a node has ended otherwise than by a crash.
+  /// Whether any node has finished without crashing.
   bool survived = false;
-  /// States of the run of which nodes have sent marks.
+  /// Highest run snapshot number for which a marker has arrived.
   int64_t states = 0;
   bool stopping = false;
-  /// Since a node was heard of while the run is being stopped.
-  int silent_looks = 0;
+  /// Timeout checks since the last message from a node, while stopping.
+  int idle_checks = 0;
   bool ended = false;
   run_end end;
 
-  /// Shows who is still training and since when; of a run that nobody has told
-  /// to stop there is nothing else to know.
+  /// Saves or restores the running nodes, the start time and `survived`. The
+  /// other fields matter only after a stop request.
   void visit_state(state_visitor& visitor);
 };
 
-/// Starts all nodes, stops them all when one fails, and reports the end of
-/// the run once everyone has finished and the evaluator has nothing left. A
-/// run that no node survives has failed.
+/// The actor that controls a run's lifecycle. It starts all nodes, stops them
+/// if one fails, and reports the end once all have finished and the evaluator
+/// is flushed. A run fails if no node survives.
 ///
 ///   started ──node_finished of all──> flushing the evaluator ──> ended
 ///      │                                   ^

@@ -9,9 +9,9 @@ namespace {
 
 using host_pointer = host_actor::stateful_pointer<host_state>;
 
-void introduce_nodes(const host_config& own) {
+void send_peer_tables(const host_config& own) {
   auto here = [nodes = own.nodes](node_id id) {
-    auto i = std::ranges::lower_bound(nodes, id, {}, &acquaintance::id);
+    auto i = std::ranges::lower_bound(nodes, id, {}, &node_handle::id);
     return i != nodes.end() && i->id == id ? i->handle : caf::actor{};
   };
   for (size_t i = 0; i < own.nodes.size(); ++i) {
@@ -19,9 +19,9 @@ void introduce_nodes(const host_config& own) {
       auto handle = here(id);
       return handle ? handle : out(from, id);
     };
-    introductions content;
-    for (auto id : own.out_neighbours[i])
-      content.neighbours.push_back({id, way(id)});
+    peer_table content;
+    for (auto id : own.out_neighbors[i])
+      content.neighbors.push_back({id, way(id)});
     if (own.membership)
       content.way = way;
     content.coordinator = own.coordinator;
@@ -39,7 +39,7 @@ host_actor::behavior_type host(host_pointer self, host_config config) {
     [self](all_joined) {
       const auto& own = self->state.config;
       if (!std::exchange(self->state.introduced, true))
-        introduce_nodes(own);
+        send_peer_tables(own);
       caf::anon_send(own.hub, process_wired{own.process});
     },
     [self](const head_heard& x) {
@@ -48,9 +48,9 @@ host_actor::behavior_type host(host_pointer self, host_config config) {
     },
     [self](head_changed) {
       const auto& own = self->state.config;
-      if (own.tell_again)
-        own.tell_again();
-      // Whoever is not introduced yet has asked for it again.
+      if (own.resend_reports)
+        own.resend_reports();
+      // A process without peer tables has just resent its join request.
       if (self->state.introduced)
         caf::anon_send(own.hub, process_wired{own.process});
     },
@@ -59,7 +59,7 @@ host_actor::behavior_type host(host_pointer self, host_config config) {
       if (st.over)
         return;
       st.over = true;
-      // Why it is over, the hub's process tells the user.
+      // The hub's process reports the reason to the user.
       st.config.on_over({x.code, ""});
       self->quit();
     },

@@ -10,39 +10,41 @@
 
 namespace caps {
 
+/// Configuration of the host actor.
 struct host_config {
   uint32_t process = 0;
-  /// The nodes that live in this process, by ascending id, and their
-  /// out-neighbours.
-  std::vector<acquaintance> nodes;
-  std::vector<std::vector<node_id>> out_neighbours;
-  /// Stand for the hub, the coordinator and the evaluator of the run.
+  /// The local nodes, by ascending id, and their out-neighbors.
+  std::vector<node_handle> nodes;
+  std::vector<std::vector<node_id>> out_neighbors;
+  /// Proxies for the run's hub, coordinator and evaluator.
   caf::actor hub;
   caf::actor coordinator;
   caf::actor evaluator;
-  /// Where nodes come and go: stands for the membership.
+  /// Proxy for the membership actor; null if membership is fixed.
   caf::actor membership{};
-  /// What stands for node `to` of another process at node `from` of this one.
+  /// Returns the proxy through which local node `from` reaches remote node
+  /// `to`.
   std::function<caf::actor(node_id from, node_id to)> way;
-  /// Called once, from the actor, when the run is over for this process; with
-  /// a text if nobody else can tell the user why.
+  /// Called once, from the actor, when the run ends for this process. The text
+  /// is set only if no other process can report the reason.
   std::function<void(const run_over&)> on_over;
-  /// Where another process may become the head of the run: forget what it need
-  /// not be told again, and tell the rest again.
+  /// Head failover hooks: discard acknowledged reports, and resend the
+  /// unacknowledged ones.
   std::function<void(const head_heard&)> forget{};
-  std::function<void()> tell_again{};
+  std::function<void()> resend_reports{};
 };
 
 struct host_state {
   static inline const char* name = "host";
   host_config config;
-  /// Whether the nodes know how to reach the others.
+  /// Whether the nodes have been sent their peer tables.
   bool introduced = false;
   bool over = false;
 };
 
-/// Represents a process: introduces its nodes when all processes are there,
-/// and ends it when the run is over.
+/// The actor that represents one process of a run. It sends the local nodes
+/// their peer tables once all processes have joined, and shuts the process down
+/// when the run ends.
 host_actor::behavior_type host(host_actor::stateful_pointer<host_state> self,
                                host_config config);
 

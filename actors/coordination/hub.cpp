@@ -24,7 +24,7 @@ std::string name_of(const hub_state& st, uint32_t process) {
                               : fmt::format("{} (pid {})", name, i->second);
 }
 
-void take_in(hub_pointer self, const process_joined& x) {
+void admit_process(hub_pointer self, const process_joined& x) {
   auto& st = self->state;
   const auto& all = st.config.processes;
   if (x.process >= all.size() || (st.started && !st.config.membership))
@@ -47,18 +47,18 @@ void take_in(hub_pointer self, const process_joined& x) {
       caf::anon_send(process.host, all_joined{});
 }
 
-/// A process has told all, or never will.
-void hear_out(hub_pointer self, uint32_t process) {
+/// Records that a process has resent its reports or is lost.
+void mark_resynced(hub_pointer self, uint32_t process) {
   auto& st = self->state;
   if (st.silent.erase(process) > 0 && st.silent.empty() && st.config.membership)
     self->send(st.config.membership, head_changed{});
 }
 
-void ask_all(hub_pointer self) {
+void request_resend(hub_pointer self) {
   auto& st = self->state;
-  // One that is still starting has nothing to tell, and may take its time.
+  // Do not wait for a process that is still starting: it has nothing to resend.
   for (const auto& [process, pid] : st.joined)
-    if (st.config.processes[process].takes_part)
+    if (st.config.processes[process].participates)
       st.silent.insert(process);
   if (st.silent.empty() && st.config.membership)
     self->send(st.config.membership, head_changed{});
@@ -74,7 +74,7 @@ void note_wired(hub_pointer self, uint32_t process) {
     if (st.config.membership)
       self->send(st.config.membership,
                  process_returned{st.config.processes[process].nodes});
-    hear_out(self, process);
+    mark_resynced(self, process);
     return;
   }
   st.wired.insert(process);
@@ -96,7 +96,7 @@ void lose(hub_pointer self, const process_lost& x) {
   const auto& ids = st.config.processes[x.process].nodes;
   if (st.config.membership) {
     self->send(st.config.membership, process_gone{ids, text, x.silent});
-    hear_out(self, x.process);
+    mark_resynced(self, x.process);
     return;
   }
   text += fmt::format("; node{} {} lost", ids.size() > 1 ? "s" : "",
@@ -121,8 +121,8 @@ std::string text_of(const std::vector<std::string>& plugins) {
   return plugins.empty() ? "none" : fmt::format("{}", fmt::join(plugins, ", "));
 }
 
-/// Another head has brought these together.
-void take_in_those_there(hub_state& st) {
+/// Registers the processes that joined under a previous head.
+void adopt_joined_processes(hub_state& st) {
   for (uint32_t i = 0; const auto& process : st.config.processes) {
     if (process.pid)
       st.joined[i] = *process.pid;
@@ -136,28 +136,27 @@ void take_in_those_there(hub_state& st) {
 std::string difference(const run_identity& expected,
                        const run_identity& found) {
   if (found.version != expected.version)
-    return fmt::format("runs {}, this process {}", found.version,
+    return fmt::format("runs {}, but this process runs {}", found.version,
                        expected.version);
   if (found.plugins != expected.plugins)
-    return fmt::format("has other plug-ins: {}, expected {}",
+    return fmt::format("has different plugins: {}, expected {}",
                        text_of(found.plugins), text_of(expected.plugins));
   if (found.data != expected.data)
-    return fmt::format("has other data: digest {:016x}, expected {:016x}",
+    return fmt::format("has different data: digest {:016x}, expected {:016x}",
                        found.data, expected.data);
   if (found.layout != expected.layout)
-    return fmt::format("has another model: digest of its parameters {:016x}, "
-                       "expected {:016x}",
+    return fmt::format("has a different model: parameter layout digest {:016x}, expected {:016x}",
                        found.layout, expected.layout);
   return {};
 }
 
 hub_actor::behavior_type hub(hub_pointer self, hub_config config) {
   self->state.config = std::move(config);
-  take_in_those_there(self->state);
+  adopt_joined_processes(self->state);
   self->delayed_send(self, self->state.config.join_timeout,
                      caf::timeout_atom::value);
   return {
-    [self](const process_joined& x) { take_in(self, x); },
+    [self](const process_joined& x) { admit_process(self, x); },
     [self](process_wired x) { note_wired(self, x.process); },
     [self](const link_report& x) { self->state.config.observer->on_links(x); },
     [self](const process_lost& x) { lose(self, x); },
@@ -181,7 +180,7 @@ hub_actor::behavior_type hub(hub_pointer self, hub_config config) {
       for (const auto& process : self->state.config.processes)
         caf::anon_send(process.host, x);
     },
-    [self](head_changed) { ask_all(self); },
+    [self](head_changed) { request_resend(self); },
     [self](const run_over& x) {
       for (const auto& process : self->state.config.processes)
         caf::anon_send(process.host, x);

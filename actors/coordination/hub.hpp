@@ -12,35 +12,34 @@
 
 namespace caps {
 
-/// A process of a run, as its hub sees it.
+/// The hub's record of one process.
 struct process_entry {
-  /// For people: "process 1", "host b".
+  /// Display name, such as "process 1" or "host b".
   std::string name;
-  /// Stands for its host; takes `all_joined` and `run_over`.
+  /// Proxy for its host actor; receives `all_joined` and `run_over`.
   caf::actor host;
-  /// The nodes that live there, by ascending id.
+  /// Its nodes, by ascending id.
   std::vector<node_id> nodes;
-  /// Its number at its system, if it takes part already: another head has
-  /// brought the processes together.
+  /// Its PID, if it already joined under a previous head.
   std::optional<int64_t> pid{};
-  /// Whether nodes of it take part, so that it may know more than this head has
-  /// heard from the one before.
-  bool takes_part = true;
+  /// Whether it has active nodes, and thus may hold reports that the previous
+  /// head did not replicate.
+  bool participates = true;
 };
 
 struct hub_config {
-  /// By their numbers.
+  /// Indexed by process number.
   std::vector<process_entry> processes;
-  /// What all of them must have in common.
+  /// Must match in all processes.
   run_identity identity;
-  /// The coordinator of the run; starts it.
+  /// The coordinator, which starts training.
   caf::actor coordinator;
-  /// Who sees to it that the run goes on without those that are gone, and with
-  /// those that come back; none where it cannot.
+  /// The membership actor, which handles lost and rejoining nodes; null if
+  /// membership is fixed.
   membership_actor membership{};
   /// Outlives the hub.
   run_observer* observer = nullptr;
-  /// Longest time for all processes to join and to be introduced.
+  /// Timeout for all processes to join and connect their nodes.
   std::chrono::nanoseconds join_timeout = std::chrono::seconds{60};
 };
 
@@ -48,31 +47,31 @@ struct hub_state {
   static inline const char* name = "hub";
 
   hub_config config;
-  /// Processes that have joined, and their numbers at their systems.
+  /// PIDs of the joined processes, by process number.
   std::map<uint32_t, int64_t> joined;
-  /// Processes whose nodes know how to reach the others.
+  /// Processes whose nodes have their peer tables.
   std::set<uint32_t> wired;
   /// Whether the coordinator has taken over.
   bool started = false;
-  /// Of a run that had another head: processes that have not told this one yet
-  /// what that one knew.
+  /// After a failover: processes that have not yet resent their unacknowledged
+  /// reports.
   std::set<uint32_t> silent;
 };
 
-/// Brings the processes of a run together and starts the run:
+/// The actor that waits for all processes to join and then starts the run:
 ///
 ///   joining ──all process_joined──> wiring ──all process_wired──> running
 ///      │                               │                             │
 ///      └──timeout, process_lost────────┴────────── run ends ─────────┘
 ///
-/// The coordinator takes over once all nodes can reach each other. Where nodes
-/// come and go, so do processes from then on. A run whose processes take part
-/// already is running from the start.
+/// The coordinator takes over once all nodes can reach each other. With elastic
+/// membership, processes may then leave and rejoin. If processes already joined
+/// under a previous head, the hub starts in the running state.
 hub_actor::behavior_type hub(hub_actor::stateful_pointer<hub_state> self,
                              hub_config config);
 
-/// In what a process differs from what its run expects, both sides named; empty
-/// if in nothing.
+/// Describes the first mismatch between two identities, with both values; empty
+/// if they match.
 std::string difference(const run_identity& expected, const run_identity& found);
 
 } // namespace caps

@@ -26,7 +26,7 @@ double seconds(int64_t nanoseconds) {
   return to_seconds(std::chrono::nanoseconds{nanoseconds});
 }
 
-/// What a snapshot says of its node by itself.
+/// Fills in the columns that need no evaluation.
 metrics_row row_of(const node_snapshot& x) {
   metrics_row row;
   row.node = x.stamp.source;
@@ -43,7 +43,7 @@ metrics_row row_of(const node_snapshot& x) {
   return row;
 }
 
-/// One vector of each node on one device: what was kept in a file comes back
+/// Collects one vector per node on `device`. Vectors restored from a file are
 /// in host memory.
 template <class Record>
 std::vector<at::Tensor> tensors(const std::map<node_id, Record>& nodes,
@@ -56,15 +56,15 @@ std::vector<at::Tensor> tensors(const std::map<node_id, Record>& nodes,
   return result;
 }
 
-/// What is known of the way from a node to another.
+/// Returns the counters of the edge to `peer`, or null.
 const edge_record* record_of(const std::vector<edge_record>& edges,
                              node_id peer) {
   auto i = std::ranges::find(edges, peer, &edge_record::peer);
   return i == edges.end() ? nullptr : &*i;
 }
 
-/// What `from` has sent over an edge so far. What was late on it, the receiver
-/// knows: its account, if there is one.
+/// Builds an edge's row from the sender's counters. The number of missed
+/// messages comes from `receiver`, which may be null.
 edge_row row_of(int64_t epoch, node_id from, const edge_record& edge,
                 const std::vector<edge_record>* receiver) {
   edge_row row;
@@ -78,18 +78,18 @@ edge_row row_of(int64_t epoch, node_id from, const edge_record& edge,
   return row;
 }
 
-/// The last parts of the parameters belong together, whatever epoch each
-/// server is in when a run is stopped.
-constexpr auto last_parts = std::numeric_limits<int64_t>::max();
+/// Groups the final parameter shards of all servers, which may be in different
+/// epochs when a run is stopped.
+constexpr auto final_shards_key = std::numeric_limits<int64_t>::max();
 
 } // namespace
 
 void evaluator_state::take(node_snapshot x) {
   complete(x);
   if (config.servers.empty())
-    take_peer(x);
+    handle_peer_snapshot(x);
   else
-    take_served(x);
+    handle_centralized_snapshot(x);
 }
 
 metrics_row evaluator_state::measured(const node_snapshot& x) const {
@@ -111,7 +111,7 @@ quality evaluator_state::measure(const sample_set& samples,
   std::vector<compute_pool::ticket> tickets;
   for (size_t i = 0; i < chunks.size(); ++i)
     tickets.push_back(
-      config.pool->submit(in_own_stream(weights.device(), [&, i] {
+      config.pool->submit(on_thread_stream(weights.device(), [&, i] {
         sums[i] = evaluate_chunk(*config.model, weights, buffers, *samples.data,
                                  chunks[i], config.top);
       })));
@@ -132,17 +132,17 @@ quality evaluator_state::measure(const sample_set& samples,
 
 // -- with parameter servers ---------------------------------------------------
 
-void evaluator_state::take_served(const node_snapshot& x) {
-  accounts[x.stamp.source] = x.edges;
+void evaluator_state::handle_centralized_snapshot(const node_snapshot& x) {
+  edge_counters[x.stamp.source] = x.edges;
   auto first = config.servers.front().server;
   if (x.stamp.source >= first && !x.crashed)
-    take_part(x);
+    handle_server_shard(x);
   if (x.stamp.source != first || x.crashed)
-    report_served(x, row_of(x));
+    report_centralized(x, row_of(x));
 }
 
-void evaluator_state::take_part(const node_snapshot& x) {
-  auto epoch = x.final ? last_parts : x.epoch;
+void evaluator_state::handle_server_shard(const node_snapshot& x) {
+  auto epoch = x.final ? final_shards_key : x.epoch;
   auto& known = parts[epoch];
   known[x.stamp.source] = x;
   if (known.size() < config.servers.size())
@@ -160,22 +160,22 @@ void evaluator_state::take_part(const node_snapshot& x) {
   config.observer->on_measured(whole, row);
   if (config.mean_model)
     row.mean_model_accuracy = row.test.accuracy;
-  report_served(whole, row);
+  report_centralized(whole, row);
   config.observer->on_closed(whole.epoch, closed_round);
 }
 
-void evaluator_state::report_served(const node_snapshot& x, metrics_row row) {
+void evaluator_state::report_centralized(const node_snapshot& x, metrics_row row) {
   row.consensus_distance = 0; // there is one parameter vector
   config.observer->on_row(row);
   for (const auto& edge : x.edges)
     if (edge.messages_sent > 0)
       config.observer->on_edge(
-        row_of(x.epoch, x.stamp.source, edge, &accounts[edge.peer]));
+        row_of(x.epoch, x.stamp.source, edge, &edge_counters[edge.peer]));
 }
 
-// -- between peers ------------------------------------------------------------
+// -- decentralized runs -------------------------------------------------------
 
-void evaluator_state::take_peer(const node_snapshot& x) {
+void evaluator_state::handle_peer_snapshot(const node_snapshot& x) {
   auto id = x.stamp.source;
   auto row = x.crashed ? row_of(x) : measured(x);
   if (x.epoch <= closed_epoch) {
@@ -189,7 +189,7 @@ void evaluator_state::take_peer(const node_snapshot& x) {
   }
   if (x.final) {
     auto& last = ended[id] = {x.epoch, std::nullopt, x.edges};
-    // Whoever left is not what it was.
+    // Exclude a node that has left from later averages.
     if (!x.crashed && !away.contains(id))
       last.last = {x.weights, x.buffers};
   }
@@ -216,10 +216,10 @@ void evaluator_state::report_late(const node_snapshot& x,
 }
 
 void evaluator_state::close_complete_epochs() {
-  // Nodes go through epochs in their order.
+  // Nodes report epochs in order.
   while (!open.empty()) {
     auto& [epoch, record] = *open.begin();
-    if (!living_at.empty() && living_at.begin()->first < epoch)
+    if (!live_count_by_epoch.empty() && live_count_by_epoch.begin()->first < epoch)
       return;
     close(epoch, record);
     closed_epoch = epoch;
@@ -239,7 +239,7 @@ void evaluator_state::close(int64_t epoch, epoch_record& record) {
     auto mean = mean_of(weights);
     apart = consensus_distance(weights, mean);
     if (config.mean_model)
-      mean_accuracy = measure_mean(nodes, record, mean);
+      mean_accuracy = evaluate_mean_model(nodes, record, mean);
   }
   for (auto& [id, row] : record.rows) {
     row.consensus_distance = apart;
@@ -250,7 +250,7 @@ void evaluator_state::close(int64_t epoch, epoch_record& record) {
 }
 
 std::optional<double>
-evaluator_state::measure_mean(const std::map<node_id, vectors>& nodes,
+evaluator_state::evaluate_mean_model(const std::map<node_id, vectors>& nodes,
                               const epoch_record& record,
                               const at::Tensor& weights) const {
   if (config.test.indices.empty() || config.test.data->shape().classes == 0)
@@ -267,7 +267,7 @@ evaluator_state::measure_mean(const std::map<node_id, vectors>& nodes,
 void evaluator_state::report_edges(const epoch_record& record,
                                    const std::map<node_id, vectors>& nodes) {
   auto device = config.options.device();
-  auto account_of = [&](node_id id) -> const std::vector<edge_record>* {
+  auto counters_of = [&](node_id id) -> const std::vector<edge_record>* {
     if (auto i = record.edges.find(id); i != record.edges.end())
       return &i->second;
     auto i = ended.find(id);
@@ -279,7 +279,7 @@ void evaluator_state::report_edges(const epoch_record& record,
       if (edge.messages_sent == 0)
         continue;
       auto row
-        = row_of(record.rows.at(from).epoch, from, edge, account_of(edge.peer));
+        = row_of(record.rows.at(from).epoch, from, edge, counters_of(edge.peer));
       auto other = nodes.find(edge.peer);
       if (own != nodes.end() && other != nodes.end())
         row.distance = distance(to_tensor(own->second.weights).to(device),
@@ -294,7 +294,7 @@ void evaluator_state::close_complete_rounds() {
     auto& [step, record] = *rounds.begin();
     auto nodes = record.nodes;
     auto missing = static_cast<size_t>(config.nodes) - nodes.size();
-    // Those that have ended before they got here stay as they were.
+    // Nodes that finished before this round contribute their final parameters.
     if (missing > 0 && missing <= ended.size() + away.size()) {
       for (const auto& [id, x] : ended) {
         missing -= record.nodes.count(id) == 0 ? 1 : 0;
@@ -315,19 +315,19 @@ void evaluator_state::close_complete_rounds() {
   }
 }
 
-// -- the end, and what waits for it -------------------------------------------
+// -- flushing and barrier alignment -------------------------------------------
 
 void evaluator_state::flush() {
   flushed = true;
-  // Some have ended without a word.
+  // Some nodes may have ended without a final report.
   for (auto& [epoch, record] : open)
     close(epoch, record);
   open.clear();
-  // Parts that do not make up the parameters still tell of their servers.
+  // An incomplete set of shards cannot be evaluated, but still yields a row.
   for (auto& [epoch, known] : parts) {
     const auto& x = known.begin()->second;
     if (x.stamp.source == config.servers.front().server)
-      report_served(x, row_of(x));
+      report_centralized(x, row_of(x));
   }
   parts.clear();
 }
@@ -336,7 +336,8 @@ namespace {
 
 using evaluator_pointer = evaluator_actor::stateful_pointer<evaluator_state>;
 
-/// Lets everything in if all marks of a state are there.
+/// Snapshots the state and releases buffered reports once all markers have
+/// arrived.
 void open_if_complete(evaluator_state& st) {
   if (!st.gate.is_complete())
     return;
@@ -345,14 +346,14 @@ void open_if_complete(evaluator_state& st) {
   st.gate.open();
 }
 
-/// Takes what a node says once it may.
+/// Processes a node's report, or buffers it during barrier alignment.
 template <class T>
-void hear(evaluator_pointer self, const T& x) {
+void receive_report(evaluator_pointer self, const T& x) {
   auto& st = self->state;
   if (st.flushed)
-    return; // of a node that was given up: no other result has it
+    return; // from an abandoned node; the other results omit it too
   if (st.gate.holds(x.stamp.source)) {
-    st.gate.hold([self, x] { hear(self, x); });
+    st.gate.hold([self, x] { receive_report(self, x); });
     return;
   }
   st.take(x);
@@ -372,12 +373,12 @@ evaluator_actor::behavior_type evaluator(evaluator_pointer self,
   if (auto from = std::exchange(config.from, nullptr))
     st = *from;
   else
-    st.living_at[0] = config.nodes;
+    st.live_count_by_epoch[0] = config.nodes;
   st.gate.begin(static_cast<size_t>(config.nodes));
   st.config = std::move(config);
   return {
-    [self](const node_snapshot& x) { hear(self, x); },
-    [self](const node_report& x) { hear(self, x); },
+    [self](const node_snapshot& x) { receive_report(self, x); },
+    [self](const node_report& x) { receive_report(self, x); },
     [self](const state_mark& x) {
       self->state.gate.mark(x);
       open_if_complete(self->state);

@@ -22,7 +22,7 @@
 
 namespace caps {
 
-/// Samples to measure on.
+/// The subset of a dataset to evaluate on.
 struct sample_set {
   /// Null when there are none.
   std::shared_ptr<const dataset> data;
@@ -38,22 +38,22 @@ struct evaluator_config {
   sample_set test;
   /// Samples per job of the pool.
   int64_t chunk = evaluation_chunk;
-  /// How many of the highest scores count as right.
+  /// The k of top-k accuracy.
   int64_t top = 1;
-  /// Whether the mean of all nodes is measured as well.
+  /// Whether to also evaluate the average of all nodes' models.
   bool mean_model = true;
   /// Number of nodes in the run.
   node_id nodes = 0;
-  /// By ascending id; empty between peers.
-  std::vector<server_part> servers;
-  /// Whether nodes may lose their accounts, and be back.
-  bool remembers = false;
+  /// By ascending id; empty in a decentralized run.
+  std::vector<server_shard> servers;
+  /// Whether nodes may restart with their traffic counters reset.
+  bool tracks_counter_resets = false;
   /// Outlive the evaluator.
   compute_pool* pool = nullptr;
   run_observer* observer = nullptr;
-  /// Sees the evaluator as it belongs to a state of the run that is being kept.
+  /// Called with the evaluator's state at the cut of a run snapshot.
   std::function<void(evaluator_state&)> keep{};
-  /// Where another one was; null for one that begins.
+  /// State to resume from; null for a new run.
   std::shared_ptr<const evaluator_state> from{};
 };
 
@@ -61,34 +61,34 @@ struct evaluator_state {
   static inline const char* name = "evaluator";
 
   evaluator_config config;
-  mark_gate gate;
+  barrier_aligner gate;
 
-  /// What a node trains.
+  /// A node's flat parameters and buffers.
   struct vectors {
     tensor_payload weights;
     tensor_payload buffers;
   };
 
-  /// One epoch, as far as nodes have reached it: by node, in ascending order.
+  /// The reports received so far for one epoch, by node.
   struct epoch_record {
     std::map<node_id, metrics_row> rows;
     std::map<node_id, vectors> parameters;
     std::map<node_id, std::vector<edge_record>> edges;
   };
 
-  /// A node that reports nothing any more.
+  /// A node that has sent its final report.
   struct ended_node {
-    /// Of its last report.
+    /// Epoch of the final report.
     int64_t epoch = 0;
-    /// Nothing if it crashed.
+    /// Final model; empty if the node crashed or left.
     std::optional<vectors> last;
     std::vector<edge_record> edges;
   };
 
-  /// One round, as far as nodes have reached it.
+  /// The reports received so far for one round.
   struct round_record {
     int64_t time = 0;
-    /// Without buffers.
+    /// Parameters by node; buffers are empty.
     std::map<node_id, vectors> nodes;
   };
 
@@ -101,40 +101,41 @@ struct evaluator_state {
   /// Epochs that some parameter servers have not reached yet.
   std::map<int64_t, std::map<node_id, node_snapshot>> parts;
 
-  /// Between peers.
+  /// Finished nodes (decentralized runs only).
   std::map<node_id, ended_node> ended;
 
-  /// Between peers: the last epoch that each node has reported, by node, and
-  /// how many of those that live have reported which.
+  /// Decentralized runs: the last epoch reported by each node, and the number
+  /// of live nodes at each such epoch.
   std::map<int64_t, int64_t> reported;
-  std::map<int64_t, int64_t> living_at;
+  std::map<int64_t, int64_t> live_count_by_epoch;
 
-  /// Between peers: nodes that are away, and the last epoch and round that were
-  /// reported; what a node says of an earlier one comes too late.
+  /// Decentralized runs: the offline nodes, and the last epoch and round that
+  /// were closed. Further reports up to these are late.
   std::set<node_id> away;
   int64_t closed_epoch = 0;
   int64_t closed_round = -1;
 
-  /// Whether all has been reported, and the run is over.
+  /// Whether the run is over and all results are reported.
   bool flushed = false;
 
-  /// What each node has reported last; and what it had reported before it lost
-  /// its own account, which is added to all that it reports from then on.
-  std::map<node_id, sent_account> last_sent;
-  std::map<node_id, sent_account> forgotten;
+  /// Each node's latest traffic counters, and its totals before the last
+  /// counter reset, which are added to all later reports.
+  std::map<node_id, traffic_counters> last_sent;
+  std::map<node_id, traffic_counters> forgotten;
 
-  /// With parameter servers: what is known of the edges of each node.
-  std::map<node_id, std::vector<edge_record>> accounts;
+  /// With parameter servers: the latest edge counters of each node.
+  std::map<node_id, std::vector<edge_record>> edge_counters;
 
-  /// Shows what waits for other nodes.
+  /// Saves or restores the results that are waiting for other nodes.
   void visit_state(state_visitor& visitor, caf::actor_system& system);
 
   void take(node_snapshot x);
-  /// Adds what the node has forgotten, and remembers the sum.
+  /// Adds the node's traffic from before a counter reset to `x` and stores the
+  /// totals.
   void complete(node_snapshot& x);
-  void take_peer(const node_snapshot& x);
-  void take_served(const node_snapshot& x);
-  void take_part(const node_snapshot& x);
+  void handle_peer_snapshot(const node_snapshot& x);
+  void handle_centralized_snapshot(const node_snapshot& x);
+  void handle_server_shard(const node_snapshot& x);
   metrics_row measured(const node_snapshot& x) const;
   quality measure(const sample_set& samples, const at::Tensor& weights,
                   const at::Tensor& buffers) const;
@@ -143,18 +144,18 @@ struct evaluator_state {
   void take(const node_back& x);
   void flush();
 
-  // -- between peers ----------------------------------------------------------
+  // -- decentralized runs -----------------------------------------------------
 
   void count(const node_snapshot& x);
-  /// Reports what a node says of an epoch for which the others have been
-  /// compared without it.
+  /// Reports a node's result for an epoch that was closed without it.
   void report_late(const node_snapshot& x, const metrics_row& row);
-  /// Closes the epochs that nobody who lives is still to reach.
+  /// Closes the epochs that all live nodes have reached.
   void close_complete_epochs();
-  /// Reports an epoch. Those that ended before it stay as they were.
+  /// Reports an epoch. Nodes that finished earlier contribute their final
+  /// parameters.
   void close(int64_t epoch, epoch_record& record);
-  /// Test accuracy of the mean of some nodes, `weights`.
-  std::optional<double> measure_mean(const std::map<node_id, vectors>& nodes,
+  /// Returns the test accuracy of `weights`, the average of `nodes`.
+  std::optional<double> evaluate_mean_model(const std::map<node_id, vectors>& nodes,
                                      const epoch_record& record,
                                      const at::Tensor& weights) const;
   void report_edges(const epoch_record& record,
@@ -163,15 +164,17 @@ struct evaluator_state {
 
   // -- with parameter servers -------------------------------------------------
 
-  void report_served(const node_snapshot& x, metrics_row row);
+  void report_centralized(const node_snapshot& x, metrics_row row);
 };
 
-/// Measures every snapshot as it comes, on all threads of the pool, and takes
-/// no time on the run's clock. Reports an epoch once all nodes that live have
-/// reached it, since consensus distance and mean need them all. With parameter
-/// servers there is one parameter vector: its parts are put together and
-/// measured as the first server's; workers and other servers get rows without
-/// a quality, at once.
+/// The actor that evaluates node snapshots on validation and test data. It
+/// evaluates each on arrival, using the whole pool and no simulated time. An
+/// epoch is reported once all live nodes have reached it, because the consensus
+/// distance and the average model need them all.
+///
+/// With parameter servers, the shards are concatenated and evaluated as the
+/// first server's model. Workers and other servers get their rows immediately,
+/// without evaluation results.
 evaluator_actor::behavior_type
 evaluator(evaluator_actor::stateful_pointer<evaluator_state> self,
           evaluator_config config);

@@ -1,4 +1,4 @@
-// What the evaluator must remember for a run to go on from a state.
+// Saves and restores the evaluator's part of a run snapshot.
 
 #include "actors/evaluation/evaluator.hpp"
 
@@ -11,7 +11,7 @@ namespace caps {
 void evaluator_state::visit_state(state_visitor& visitor,
                                   caf::actor_system& system) {
   auto sent = [&](const char* what, auto& x) {
-    visit_as_sent(system, visitor, what, x);
+    visit_serialized(system, visitor, what, x);
   };
   auto visit_vectors = [&](vectors& x) {
     sent("weights", x.weights);
@@ -43,10 +43,10 @@ void evaluator_state::visit_state(state_visitor& visitor,
     visit_edges(x.edges);
   });
   visit_value(visitor, "reported", reported);
-  visit_value(visitor, "living_at", living_at);
+  visit_value(visitor, "living_at", live_count_by_epoch);
   visit_value(visitor, "closed_epoch", closed_epoch);
   visit_value(visitor, "closed_round", closed_round);
-  visit_map(visitor, "accounts", accounts, visit_edges);
+  visit_map(visitor, "accounts", edge_counters, visit_edges);
 }
 
 } // namespace caps

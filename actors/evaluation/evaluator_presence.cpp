@@ -1,4 +1,5 @@
-// Whose results the evaluator waits for, and what it remembers for them.
+// Tracks the nodes that the evaluator waits for, and their traffic counters
+// across restarts.
 
 #include "actors/evaluation/evaluator.hpp"
 
@@ -8,15 +9,15 @@ namespace caps {
 
 void evaluator_state::count(const node_snapshot& x) {
   auto& last = reported[x.stamp.source];
-  if (away.erase(x.stamp.source) == 0 && --living_at[last] == 0)
-    living_at.erase(last);
+  if (away.erase(x.stamp.source) == 0 && --live_count_by_epoch[last] == 0)
+    live_count_by_epoch.erase(last);
   last = x.epoch;
   if (!x.final)
-    ++living_at[last];
+    ++live_count_by_epoch[last];
 }
 
 void evaluator_state::complete(node_snapshot& x) {
-  if (!config.remembers)
+  if (!config.tracks_counter_resets)
     return;
   if (auto i = forgotten.find(x.stamp.source); i != forgotten.end()) {
     x.bytes_sent += i->second.bytes;
@@ -46,15 +47,15 @@ void evaluator_state::take(const node_report& x) {
 }
 
 void evaluator_state::take(const node_away& x) {
-  if (x.forgets) {
+  if (x.counters_reset) {
     auto& before = forgotten[x.stamp.source] = last_sent[x.stamp.source];
     config.observer->on_forgotten(x.stamp.source, before);
   }
   auto last = reported[x.stamp.source];
   if (!config.servers.empty() || !away.insert(x.stamp.source).second)
     return;
-  if (--living_at[last] == 0)
-    living_at.erase(last);
+  if (--live_count_by_epoch[last] == 0)
+    live_count_by_epoch.erase(last);
   close_complete_epochs();
   close_complete_rounds();
 }
@@ -63,7 +64,7 @@ void evaluator_state::take(const node_back& x) {
   if (!config.servers.empty() || away.erase(x.stamp.source) == 0)
     return;
   reported[x.stamp.source] = x.epoch;
-  ++living_at[x.epoch];
+  ++live_count_by_epoch[x.epoch];
 }
 
 } // namespace caps

@@ -9,40 +9,40 @@ namespace caps {
 
 namespace {
 
-struct shared_edge {
+struct base_graph_edge {
   int64_t a, b;
   double share;
 };
 
-/// The edges of one graph after the other.
-using edge_steps = std::vector<std::vector<shared_edge>>;
+/// One edge list per step.
+using edge_steps = std::vector<std::vector<base_graph_edge>>;
 
-/// Has `x` happen after so many steps of `to`, beside what happens then.
+/// Merges the steps of `x` into `to`, starting at step `after`.
 void add(edge_steps& to, size_t after, edge_steps x) {
   to.resize(std::max(to.size(), after + x.size()));
   for (size_t i = 0; i < x.size(); ++i)
     to[after + i].insert(to[after + i].end(), x[i].begin(), x[i].end());
 }
 
-/// Nodes that come one after the other, `stride` apart.
-struct node_row {
+/// A range of node ids, `stride` apart.
+struct strided_nodes {
   int64_t first = 0;
   int64_t count = 0;
   int64_t stride = 1;
 
   int64_t operator[](int64_t i) const { return first + i * stride; }
 
-  node_row part(int64_t from, int64_t length) const {
+  strided_nodes part(int64_t from, int64_t length) const {
     return {(*this)[from], length, stride};
   }
 };
 
-class maker {
+class base_graph_builder {
 public:
-  explicit maker(int64_t peers) : base_(peers + 1) {}
+  explicit base_graph_builder(int64_t peers) : base_(peers + 1) {}
 
-  /// The shorter one of two ways.
-  edge_steps all(const node_row& nodes) {
+  /// Returns the shorter of the direct and the factored construction.
+  edge_steps all(const strided_nodes& nodes) {
     auto result = uneven(nodes);
     int64_t even = 1;
     for (auto rest = nodes.count;;) {
@@ -54,14 +54,14 @@ public:
     }
     if (even == 1 || even == nodes.count)
       return result;
-    // `even` parts of equal size, each for itself, and then all of them.
+    // Average within `even` groups of equal size, then across the groups.
     auto size = nodes.count / even;
     edge_steps other;
     for (int64_t i = 0; i < even; ++i)
       add(other, 0, uneven(nodes.part(i * size, size)));
     auto after = other.size();
     for (int64_t j = 0; j < size; ++j)
-      add(other, after, box({nodes[j], even, size * nodes.stride}));
+      add(other, after, grid_steps({nodes[j], even, size * nodes.stride}));
     return other.size() < result.size() ? other : result;
   }
 
@@ -75,7 +75,8 @@ private:
     return std::nullopt;
   }
 
-  /// The fewest numbers up to k + 1 whose product is n, if there are any.
+  /// Returns the shortest factorization of n into factors of at most k + 1, if
+  /// any.
   const factors& factors_of(int64_t n) {
     if (auto known = factors_.find(n); known != factors_.end())
       return known->second;
@@ -94,8 +95,8 @@ private:
     return factors_[n] = std::move(result);
   }
 
-  /// The nodes fill a box, and average along one axis after the other.
-  edge_steps box(const node_row& nodes) {
+  /// Arranges the nodes in a grid and averages along each axis in turn.
+  edge_steps grid_steps(const strided_nodes& nodes) {
     edge_steps result;
     int64_t step = 1;
     for (auto side : *factors_of(nodes.count)) {
@@ -109,16 +110,17 @@ private:
     return result;
   }
 
-  /// For numbers of nodes that no box has: parts that are boxes, by the digits
-  /// of the number to base k + 1, find their own means first. Then one part
-  /// after the other meets all nodes behind it, so that each of its cubes has
-  /// the mean of all, and spreads that over the cube.
-  edge_steps uneven(const node_row& nodes) {
+  /// Handles node counts that fit no grid. The nodes are split into grids by
+  /// the base-(k+1) digits of their count, and each grid averages internally.
+  /// Each grid in turn then mixes with all later nodes, so that the mean of
+  /// each of its hypercubes is the global mean, and averages within the
+  /// hypercubes.
+  edge_steps uneven(const strided_nodes& nodes) {
     if (factors_of(nodes.count))
-      return box(nodes);
+      return grid_steps(nodes);
     struct part {
-      node_row nodes;
-      /// Nodes of each of its cubes.
+      strided_nodes nodes;
+      /// Nodes per hypercube.
       int64_t cube;
     };
     std::vector<part> parts;
@@ -133,7 +135,7 @@ private:
     }
     edge_steps result;
     for (const auto& x : parts)
-      add(result, 0, box(x.nodes));
+      add(result, 0, grid_steps(x.nodes));
     auto after = result.size();
     auto left = nodes.count;
     for (const auto& x : parts) {
@@ -141,14 +143,14 @@ private:
       if (behind == 0)
         break;
       auto share = static_cast<double>(x.cube) / static_cast<double>(left);
-      std::vector<shared_edge> meeting;
+      std::vector<base_graph_edge> cross_edges;
       for (int64_t i = 0; i < behind; ++i)
         for (int64_t c = 0; c < x.nodes.count; c += x.cube)
-          meeting.push_back(
+          cross_edges.push_back(
             {x.nodes[c + i], x.nodes[x.nodes.count + i], share});
-      add(result, after++, {std::move(meeting)});
+      add(result, after++, {std::move(cross_edges)});
       for (int64_t c = 0; c < x.nodes.count; c += x.cube)
-        add(result, after, box(x.nodes.part(c, x.cube)));
+        add(result, after, grid_steps(x.nodes.part(c, x.cube)));
       left = behind;
     }
     return result;
@@ -161,7 +163,7 @@ private:
 } // namespace
 
 base_graphs::base_graphs(int64_t nodes, int64_t peers) {
-  for (const auto& edges : maker{peers}.all({0, nodes})) {
+  for (const auto& edges : base_graph_builder{peers}.all({0, nodes})) {
     auto& step = steps_.emplace_back(static_cast<size_t>(nodes));
     for (const auto& [a, b, share] : edges) {
       step[static_cast<size_t>(a)].push_back({b, share});

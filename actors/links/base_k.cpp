@@ -12,7 +12,7 @@ namespace caps {
 
 namespace {
 
-class base_schedule final : public swap_schedule {
+class base_schedule final : public exchange_schedule {
 public:
   explicit base_schedule(base_graphs graphs) : graphs_(std::move(graphs)) {}
 
@@ -24,7 +24,7 @@ public:
     return std::max<int64_t>(1, graphs_.steps());
   }
 
-  bool in_groups() const override { return true; }
+  bool averages_in_groups() const override { return true; }
 
   std::optional<double> share(int64_t step, node_id from,
                               node_id to) const override {
@@ -39,16 +39,15 @@ private:
   base_graphs graphs_;
 };
 
-class base_recipe final : public swap_schedule_recipe {
+class base_factory final : public exchange_schedule_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.integer("peers", peers_, {.min = 1, .max = 1'000'000},
-                    "k, the most nodes that a node talks to in a step, as in a "
-                    "topology of kind base_k");
+                    "k, the maximum number of neighbors per node and step, as in the base_k topology");
   }
 
-  std::shared_ptr<const swap_schedule>
-  make(const swap_graph& g) const override {
+  std::shared_ptr<const exchange_schedule>
+  make(const exchange_graph& g) const override {
     auto nodes = static_cast<int64_t>(g.out.size());
     base_graphs graphs{nodes, peers_};
     for (int64_t step = 0; step < graphs.steps(); ++step)
@@ -69,8 +68,8 @@ private:
 
 } // namespace
 
-std::unique_ptr<swap_schedule_recipe> base_k() {
-  return std::make_unique<base_recipe>();
+std::unique_ptr<exchange_schedule_factory> base_k() {
+  return std::make_unique<base_factory>();
 }
 
 } // namespace caps

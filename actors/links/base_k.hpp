@@ -4,9 +4,8 @@
 
 namespace caps {
 
-/// In step s the nodes average over the s-th of the graphs that `base_graphs`
-/// finds: after a round of them all have the mean of all, where nobody is
-/// missing.
-std::unique_ptr<swap_schedule_recipe> base_k();
+/// Returns the factory of the Base-(k+1) exchange schedule: step s uses graph s
+/// of `base_graphs`. One round reaches exact consensus if no node is missing.
+std::unique_ptr<exchange_schedule_factory> base_k();
 
 } // namespace caps

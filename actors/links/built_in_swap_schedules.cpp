@@ -19,11 +19,11 @@ namespace caps {
 
 namespace {
 
-using schedule_ptr = std::shared_ptr<const swap_schedule>;
+using schedule_ptr = std::shared_ptr<const exchange_schedule>;
 using edge = std::pair<node_id, node_id>;
 
 /// All edges, each undirected one as (smaller id, larger id), in order.
-std::vector<edge> edges_of(const swap_graph& g) {
+std::vector<edge> edges_of(const exchange_graph& g) {
   std::vector<edge> result;
   for (size_t from = 0; from < g.out.size(); ++from)
     for (auto to : g.out[from])
@@ -33,33 +33,33 @@ std::vector<edge> edges_of(const swap_graph& g) {
   return result;
 }
 
-bool has_edge(const swap_graph& g, int64_t from, int64_t to) {
+bool has_edge(const exchange_graph& g, int64_t from, int64_t to) {
   return std::ranges::binary_search(g.out[static_cast<size_t>(from)], to);
 }
 
 // -- every step ---------------------------------------------------------------
 
-class every_step final : public swap_schedule {
+class every_step final : public exchange_schedule {
 public:
   bool due(int64_t, node_id, node_id) const override { return true; }
 
   int64_t round() const override { return 1; }
 
-  bool all_at_once() const override { return true; }
+  bool uses_all_edges() const override { return true; }
 };
 
-class every_step_recipe final : public swap_schedule_recipe {
+class every_step_factory final : public exchange_schedule_factory {
 public:
-  schedule_ptr make(const swap_graph&) const override {
+  schedule_ptr make(const exchange_graph&) const override {
     return std::make_shared<every_step>();
   }
 };
 
 // -- rounds -------------------------------------------------------------------
 
-/// Rounds of K steps; each edge swaps after certain steps of every round
-/// (the published edge-consensus-learning programs).
-class rounds final : public swap_schedule {
+/// Rounds of K steps; each edge exchanges after fixed steps of every round, as
+/// in the published edge-consensus-learning code.
+class rounds final : public exchange_schedule {
 public:
   /// Triples of initiator, responder and step of the round.
   using initiator_set = std::set<std::array<int64_t, 3>>;
@@ -79,7 +79,7 @@ public:
   bool initiates(int64_t step, node_id from, node_id to,
                  node_id nodes) const override {
     if (initiators_.empty())
-      return swap_schedule::initiates(step, from, to, nodes);
+      return exchange_schedule::initiates(step, from, to, nodes);
     return initiators_.contains({from, to, step % steps_});
   }
 
@@ -91,10 +91,10 @@ private:
   initiator_set initiators_;
 };
 
-class rounds_recipe final : public swap_schedule_recipe {
+class rounds_factory final : public exchange_schedule_factory {
 public:
   void describe(option_visitor& visitor) override {
-    visitor.integer("steps", steps_, at_least(1), "K, local steps of a round");
+    visitor.integer("steps", steps_, at_least(1), "K, local steps per round");
     visitor.integers("positions", positions_, at_least(0),
                      "three numbers per swap [i, j, c, ...]: the edge of i and "
                      "j swaps after step c of every round, initiated by i in "
@@ -102,9 +102,9 @@ public:
                      "take turns");
   }
 
-  schedule_ptr make(const swap_graph& g) const override {
+  schedule_ptr make(const exchange_graph& g) const override {
     if (g.directed)
-      throw input_error("rounds swap both ways and need an undirected graph");
+      throw input_error("the round schedule exchanges in both directions and needs an undirected graph");
     std::map<edge, std::vector<int64_t>> result;
     if (positions_.empty()) {
       int64_t turn = 0;
@@ -121,11 +121,10 @@ public:
   }
 
 private:
-  void read_positions(const swap_graph& g,
+  void read_positions(const exchange_graph& g,
                       std::map<edge, std::vector<int64_t>>& result) const {
     if (positions_.size() % 3 != 0)
-      throw input_error(fmt::format("positions lists {} numbers, but every "
-                                    "swap has three: two nodes and a step",
+      throw input_error(fmt::format("positions lists {} numbers, but each exchange needs three: two nodes and a step",
                                     positions_.size()));
     for (size_t k = 0; k < positions_.size(); k += 3) {
       auto i = positions_[k], j = positions_[k + 1], c = positions_[k + 2];
@@ -142,7 +141,7 @@ private:
     }
     for (const auto& x : edges_of(g))
       if (result.count(x) == 0)
-        throw input_error(fmt::format("positions: edge {} - {} never swaps",
+        throw input_error(fmt::format("positions: edge {} - {} has no exchange; list every edge at least once",
                                       x.first, x.second));
   }
 
@@ -152,9 +151,9 @@ private:
 
 // -- rotation -----------------------------------------------------------------
 
-/// After every `interval` steps each node starts a swap with one neighbour,
-/// the next one in its list each time (the published KDD 2020 programs).
-class rotation final : public swap_schedule {
+/// Every `interval` steps, each node initiates an exchange with one neighbor,
+/// in round-robin order, as in the published KDD 2020 code.
+class rotation final : public exchange_schedule {
 public:
   rotation(int64_t interval, const std::vector<std::vector<int64_t>>& out)
     : interval_(interval), out_(out) {
@@ -190,17 +189,16 @@ private:
   int64_t degree_max_ = 1;
 };
 
-class rotation_recipe final : public swap_schedule_recipe {
+class rotation_factory final : public exchange_schedule_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.integer("interval", interval_, at_least(1),
-                    "local steps between two swaps of a node");
+                    "local steps between a node's exchanges");
   }
 
-  schedule_ptr make(const swap_graph& g) const override {
+  schedule_ptr make(const exchange_graph& g) const override {
     if (g.directed)
-      throw input_error("rotation swaps both ways and needs an undirected "
-                        "graph");
+      throw input_error("rotation exchanges in both directions and needs an undirected graph");
     return std::make_shared<rotation>(interval_, g.out);
   }
 
@@ -211,7 +209,7 @@ private:
 // -- one peer -----------------------------------------------------------------
 
 /// In step k node i sends to i + 2^(k mod log2 n) (Ying et al. 2021).
-class one_peer_exponential final : public swap_schedule {
+class one_peer_exponential final : public exchange_schedule {
 public:
   explicit one_peer_exponential(int64_t nodes) : nodes_(nodes) {
     for (int64_t hop = 1; hop < nodes; hop *= 2)
@@ -226,16 +224,16 @@ public:
 
   int64_t round() const override { return hops_; }
 
-  bool in_groups() const override { return true; }
+  bool averages_in_groups() const override { return true; }
 
 private:
   int64_t nodes_;
   int64_t hops_ = 0;
 };
 
-class one_peer_exponential_recipe final : public swap_schedule_recipe {
+class one_peer_exponential_factory final : public exchange_schedule_factory {
 public:
-  schedule_ptr make(const swap_graph& g) const override {
+  schedule_ptr make(const exchange_graph& g) const override {
     auto nodes = static_cast<int64_t>(g.out.size());
     for (int64_t i = 0; i < nodes; ++i)
       for (int64_t hop = 1; hop < nodes; hop *= 2)
@@ -250,9 +248,9 @@ public:
   }
 };
 
-/// In every step the nodes pair up at random along edges: a maximal matching,
-/// drawn by all in the same way.
-class random_matching final : public swap_schedule {
+/// Pairs the nodes by a random maximal matching in every step. All nodes draw
+/// the same matching.
+class random_matching final : public exchange_schedule {
 public:
   random_matching(std::vector<edge> edges, size_t nodes, uint64_t seed)
     : edges_(std::move(edges)), nodes_(nodes), seed_(seed) {}
@@ -263,23 +261,23 @@ public:
 
   int64_t round() const override { return 1; }
 
-  bool in_groups() const override { return true; }
+  bool averages_in_groups() const override { return true; }
 
 private:
   using matching = std::shared_ptr<const std::vector<node_id>>;
 
-  /// Steps that are remembered: nodes are seldom further apart.
-  static constexpr size_t remembered_max = 64;
+  /// Cache size; nodes are rarely more steps apart than this.
+  static constexpr size_t max_cached_steps = 64;
 
   matching partners(int64_t step) const {
     std::lock_guard lock{mutex_};
-    auto& result = known_[step];
+    auto& result = cache_[step];
     if (result == nullptr)
       result = draw(step);
     auto copy = result;
-    if (known_.size() > remembered_max)
-      known_.erase(known_.begin()->first == step ? std::prev(known_.end())
-                                                 : known_.begin());
+    if (cache_.size() > max_cached_steps)
+      cache_.erase(cache_.begin()->first == step ? std::prev(cache_.end())
+                                                 : cache_.begin());
     return copy;
   }
 
@@ -303,63 +301,62 @@ private:
   size_t nodes_;
   uint64_t seed_;
   mutable std::mutex mutex_;
-  mutable std::map<int64_t, matching> known_;
+  mutable std::map<int64_t, matching> cache_;
 };
 
-class random_matching_recipe final : public swap_schedule_recipe {
+class random_matching_factory final : public exchange_schedule_factory {
 public:
-  schedule_ptr make(const swap_graph& g) const override {
+  schedule_ptr make(const exchange_graph& g) const override {
     if (g.directed)
-      throw input_error("random_matching swaps both ways and needs an "
-                        "undirected graph");
+      throw input_error("random_matching exchanges in both directions and needs an undirected graph");
     return std::make_shared<random_matching>(edges_of(g), g.out.size(), g.seed);
   }
 };
 
-// -- after every so many local steps ------------------------------------------
+// -- periodic exchanges -------------------------------------------------------
 
-class spaced final : public swap_schedule {
+class periodic_schedule final : public exchange_schedule {
 public:
-  spaced(schedule_ptr each, int64_t steps)
-    : each_(std::move(each)), steps_(steps) {}
+  periodic_schedule(schedule_ptr each, int64_t steps)
+    : inner_(std::move(each)), steps_(steps) {}
 
   bool due(int64_t step, node_id from, node_id to) const override {
     return (step + 1) % steps_ == 0
-           && each_->due((step + 1) / steps_ - 1, from, to);
+           && inner_->due((step + 1) / steps_ - 1, from, to);
   }
 
   bool initiates(int64_t step, node_id from, node_id to,
                  node_id nodes) const override {
     return (step + 1) % steps_ == 0
-           && each_->initiates((step + 1) / steps_ - 1, from, to, nodes);
+           && inner_->initiates((step + 1) / steps_ - 1, from, to, nodes);
   }
 
-  bool symmetric() const override { return each_->symmetric(); }
+  bool symmetric() const override { return inner_->symmetric(); }
 
-  int64_t round() const override { return steps_ * each_->round(); }
+  int64_t round() const override { return steps_ * inner_->round(); }
 
-  bool in_groups() const override { return each_->in_groups(); }
+  bool averages_in_groups() const override { return inner_->averages_in_groups(); }
 
   std::optional<double> share(int64_t step, node_id from,
                               node_id to) const override {
-    return each_->share((step + 1) / steps_ - 1, from, to);
+    return inner_->share((step + 1) / steps_ - 1, from, to);
   }
 
-  bool all_at_once() const override { return each_->all_at_once(); }
+  bool uses_all_edges() const override { return inner_->uses_all_edges(); }
 
 private:
-  schedule_ptr each_;
+  schedule_ptr inner_;
   int64_t steps_;
 };
 
 template <class T>
-std::unique_ptr<swap_schedule_recipe> make() {
+std::unique_ptr<exchange_schedule_factory> make() {
   return std::make_unique<T>();
 }
 
 } // namespace
 
-bool swap_schedule::initiates(int64_t step, node_id from, node_id to,
+bool exchange_schedule::initiates(int64_t step, node_id from, node_id to,
                               node_id nodes) const {
   // Orienting edges around the circle of node ids gives every node of a ring
   // one request per round. Comparing ids would give node 0 two or none.
@@ -369,39 +366,35 @@ bool swap_schedule::initiates(int64_t step, node_id from, node_id to,
   return clockwise == even_round && due(step, from, to);
 }
 
-std::shared_ptr<const swap_schedule>
-after_rounds(std::shared_ptr<const swap_schedule> each, int64_t steps) {
+std::shared_ptr<const exchange_schedule>
+with_local_steps(std::shared_ptr<const exchange_schedule> each, int64_t steps) {
   if (steps == 1)
     return each;
-  return std::make_shared<spaced>(std::move(each), steps);
+  return std::make_shared<periodic_schedule>(std::move(each), steps);
 }
 
-registry<swap_schedule_recipe> built_in_swap_schedules() {
-  registry<swap_schedule_recipe> result{"swap schedule"};
+registry<exchange_schedule_factory> built_in_exchange_schedules() {
+  registry<exchange_schedule_factory> result{"exchange schedule"};
   result.add({"every_step", "all edges after every local step",
-              make<every_step_recipe>});
+              make<every_step_factory>});
   result.add({"round",
-              "rounds of K local steps in which every edge swaps (Niwa et al. "
-              "2021)",
-              make<rounds_recipe>});
+              "rounds of K local steps in which every edge exchanges (Niwa et al. 2021)",
+              make<rounds_factory>});
   result.add({"rotation",
-              "one neighbour at a time, in turn, every so many steps (Niwa et "
-              "al. 2020)",
-              make<rotation_recipe>});
+              "one neighbor at a time, round-robin, at a fixed step interval (Niwa et al. 2020)",
+              make<rotation_factory>});
   result.add({"one_peer_exponential",
               "in step k node i sends to i + 2^(k mod log2 n) (Ying et al. "
               "2021)",
-              make<one_peer_exponential_recipe>});
+              make<one_peer_exponential_factory>});
   result.add({"random_matching",
               "in every step the nodes pair up at random along edges",
-              make<random_matching_recipe>});
+              make<random_matching_factory>});
   result.add({"moshpit",
-              "in step k the nodes of a box average in groups along its k-th "
-              "axis (Ryabinin et al. 2021)",
+              "in step k the nodes average in groups along axis k of a grid (Ryabinin et al. 2021)",
               moshpit});
   result.add({"base_k",
-              "graphs of at most k neighbours each, after which all have the "
-              "mean of all (Takezawa et al. 2023)",
+              "a sequence of graphs of maximum degree k that reaches exact consensus (Takezawa et al. 2023)",
               base_k});
   return result;
 }

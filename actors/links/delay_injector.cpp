@@ -14,7 +14,7 @@ void deliver(injector_pointer self, const envelope& x,
   auto destination = caf::actor_cast<caf::strong_actor_ptr>(x.destination);
   auto letter = caf::make_mailbox_element(
     self->current_sender(), caf::make_message_id(), {}, x.content);
-  // A timer of no time would let messages after it arrive before it.
+  // A zero-delay timer would let later messages overtake this one.
   if (delay.count() == 0)
     destination->enqueue(std::move(letter), self->context());
   else
@@ -31,9 +31,9 @@ caf::behavior delay_injector(injector_pointer self,
   return {
     [self](const envelope& x) {
       auto now = self->clock().now().time_since_epoch();
-      auto fate = self->state.traffic->send(now, x.bytes);
-      for (size_t i = 0; i < fate.copies; ++i)
-        deliver(self, x, fate.delays[i]);
+      auto send_outcome = self->state.traffic->send(now, x.bytes);
+      for (size_t i = 0; i < send_outcome.copies; ++i)
+        deliver(self, x, send_outcome.delays[i]);
     },
     [self](const link_model& x) { self->state.traffic->change(x); },
   };

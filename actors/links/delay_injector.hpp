@@ -17,19 +17,20 @@ namespace caps {
 struct envelope {
   caf::actor destination;
   caf::message content;
-  /// Size between processes.
+  /// Serialized size.
   size_t bytes = 0;
 };
 
 struct delay_injector_state {
   static inline const char* name = "delay_injector";
-  /// Set when the actor begins, unless somebody has set it before.
+  /// Initialized when the actor starts, unless already set.
   std::optional<link_traffic> traffic;
 };
 
-/// Sits beside the sender of a link that is not ideal: takes envelopes and
-/// delivers them as `traffic` says, in the name of their sender. A `link_model`
-/// changes the link for what is sent from then on.
+/// The actor that applies a non-ideal link's delays and faults, in the sender's
+/// process. It delivers each `envelope` on behalf of its sender as `traffic`
+/// determines. A `link_model` message reconfigures the link for subsequent
+/// messages.
 caf::behavior delay_injector(caf::stateful_actor<delay_injector_state>* self,
                              const link_traffic& traffic);
 

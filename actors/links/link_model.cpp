@@ -9,13 +9,13 @@ namespace caps {
 
 namespace {
 
-/// Longer times are mistakes, and sums of these do not overflow.
+/// Rejects implausible times and keeps their sums from overflowing.
 constexpr std::chrono::seconds time_max = std::chrono::hours{24};
 
 void check_time(const char* name, link_model::duration x) {
   if (x > time_max)
     throw input_error(
-      fmt::format("{} is {}, more than a day", name, to_text(x)));
+      fmt::format("{} is {}; the maximum is one day", name, to_text(x)));
 }
 
 } // namespace
@@ -28,12 +28,10 @@ bool link_model::ideal() const noexcept {
 void link_model::describe(option_visitor& visitor) {
   visitor.time("latency", latency, "mean time from sending to delivery");
   visitor.time("jitter", jitter,
-               "how far the latency of a message varies; messages may then "
-               "overtake each other");
+               "latency variation per message; may reorder messages");
   visitor.choice(
     "distribution", distribution, {"gaussian", "uniform"},
-    "of the latency (cut off at 0): gaussian with jitter as standard "
-    "deviation, or uniform with jitter as largest deviation");
+    "latency distribution (clamped at 0): gaussian with jitter as standard deviation, or uniform with jitter as half-width");
   visitor.real("bandwidth", bandwidth, non_negative(),
                "bytes per second; messages queue behind each other; 0 for no "
                "limit");
@@ -44,11 +42,9 @@ void link_model::describe(option_visitor& visitor) {
   visitor.real("reorder", reorder, between(0, 1),
                "probability that a message is held back by reorder_delay");
   visitor.time("reorder_delay", reorder_delay,
-               "how long a message is held back");
+               "extra delay of a reordered message");
   visitor.text("trace", trace,
-               "file of latencies in seconds, one per line and message, over "
-               "and over, in place of latency and jitter; edges of the file "
-               "that [link] names begin spread over it");
+               "file of message latencies in seconds, one per line, used cyclically instead of latency and jitter; edges that share the file set in [link] start at different offsets");
   if (jitter.count() == 0)
     visitor.idle("distribution", "there is no jitter");
   if (reorder == 0)
@@ -61,8 +57,7 @@ void link_model::check() const {
   check_time("jitter", jitter);
   check_time("reorder_delay", reorder_delay);
   if (!trace.empty() && (latency.count() != 0 || jitter.count() != 0))
-    throw input_error(fmt::format("trace = \"{}\" takes the place of latency "
-                                  "and jitter, but latency is {} and jitter {}",
+    throw input_error(fmt::format("trace = \"{}\" replaces latency and jitter, but latency is {} and jitter {}; set both to 0s",
                                   trace, to_text(latency), to_text(jitter)));
   if (reorder > 0 && reorder_delay.count() == 0)
     throw input_error(fmt::format("reorder is {}, but reorder_delay is 0s, so "

@@ -9,17 +9,17 @@
 
 namespace caps {
 
-/// How well one edge carries messages in one direction.
+/// Latency, bandwidth and fault rates of one direction of an edge.
 struct link_model {
   using duration = std::chrono::nanoseconds;
 
   /// Mean time from sending to delivery.
   duration latency{0};
-  /// How far the latency varies; 0 for not at all, and then messages arrive
-  /// in the order they were sent (unless held back).
+  /// Latency variation. With 0, messages arrive in send order unless `reorder`
+  /// delays them.
   duration jitter{0};
-  /// "gaussian": jitter is the standard deviation, and latencies below 0 are 0.
-  /// "uniform": jitter is the largest deviation; likewise.
+  /// "gaussian": `jitter` is the standard deviation. "uniform": `jitter` is the
+  /// half-width. Latencies are clamped at 0.
   std::string distribution = "gaussian";
   /// Bytes per second; messages of one link queue behind each other. 0 for no
   /// limit.
@@ -31,23 +31,24 @@ struct link_model {
   /// Probability that a message is held back by `reorder_delay`.
   double reorder = 0;
   duration reorder_delay{0};
-  /// A file of latencies in place of `latency` and `jitter`; empty for none.
+  /// Path of a latency trace that replaces `latency` and `jitter`; empty for
+  /// none.
   std::string trace{};
-  /// What `read_trace` read.
+  /// The latencies loaded by `read_trace`.
   std::shared_ptr<const std::vector<duration>> trace_latencies{};
-  /// Of these, the one of the first message.
+  /// Trace index of the first message.
   size_t trace_start = 0;
 
-  /// Whether messages arrive at once and for certain.
+  /// Whether delivery is immediate and reliable.
   bool ideal() const noexcept;
 
   void describe(option_visitor& visitor);
 
-  /// Throws `input_error` if options do not fit together.
+  /// @throws input_error if options conflict or a time exceeds one day
   void check() const;
 
-  /// Reads the trace file, if there is one. Throws `input_error` as
-  /// `read_times` does.
+  /// Loads the trace file, if any.
+  /// @throws input_error see `read_times`
   void read_trace();
 };
 

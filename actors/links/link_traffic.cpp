@@ -10,7 +10,7 @@ namespace caps {
 
 namespace {
 
-/// Nobody waits longer than 30 years, and times do not overflow.
+/// Caps delays at 30 years to prevent overflow.
 constexpr link_traffic::duration forever = std::chrono::hours{24 * 365 * 30};
 
 } // namespace
@@ -18,15 +18,15 @@ constexpr link_traffic::duration forever = std::chrono::hours{24 * 365 * 30};
 link_traffic::link_traffic(link_model link, random_stream stream)
   : link_(std::move(link)), stream_(stream) {}
 
-link_traffic::fate link_traffic::send(duration now, size_t bytes) {
+link_traffic::send_outcome link_traffic::send(duration now, size_t bytes) {
   auto left = leave(now, bytes);
-  // All is drawn for every message, so that what happens to one does not
-  // shift the luck of those after it.
+  // Draw every random value for every message, so that one message's outcome
+  // does not shift the stream for later ones.
   auto lost = draw(link_.drop);
   auto twice = draw(link_.duplicate);
   auto held_back = draw(link_.reorder) ? link_.reorder_delay : duration{0};
   auto latency = draw_latency();
-  fate result;
+  send_outcome result;
   result.delays[0] = left + latency + held_back;
   // A trace has one latency per message, copies included.
   if (link_.duplicate > 0)

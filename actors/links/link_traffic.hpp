@@ -11,35 +11,36 @@ namespace caps {
 
 class state_visitor;
 
-/// What becomes of the messages of one link, one after the other. A function of
-/// the link, the random stream, and the times and sizes of the messages alone.
+/// Computes the delay, loss and duplication of each message on one link. The
+/// result depends only on the link model, the random stream, and the send times
+/// and sizes.
 class link_traffic {
 public:
   using duration = link_model::duration;
 
   /// Delays after which copies of a message are delivered: none if it is
   /// lost, two if it is duplicated.
-  struct fate {
+  struct send_outcome {
     std::array<duration, 2> delays{};
     size_t copies = 0;
   };
 
-  /// `link` has passed its check, and its trace is read.
+  /// @pre `link` has passed `check` and its trace is loaded
   link_traffic(link_model link, random_stream stream);
 
-  /// A message of `bytes` is sent at `now`, which never goes back. It first
-  /// waits until those before it have left, then leaves at the link's
-  /// bandwidth, and then takes its latency. What is lost has left before.
-  fate send(duration now, size_t bytes);
+  /// Models sending `bytes` at time `now`, which must not decrease. The delay
+  /// is the sum of queueing, transmission and latency. Dropped messages still
+  /// consume bandwidth.
+  send_outcome send(duration now, size_t bytes);
 
-  /// Treats the messages from here on as another link does.
+  /// Replaces the link model for subsequent messages.
   void change(link_model link) { link_ = std::move(link); }
 
-  /// Shows where the link stands, itself aside.
+  /// Saves or restores the dynamic state, excluding the link model.
   void visit_state(state_visitor& visitor);
 
 private:
-  /// Time until the last byte of a message has left.
+  /// Queues a message and returns the time until its last byte is transmitted.
   duration leave(duration now, size_t bytes);
 
   duration draw_latency();
@@ -48,7 +49,7 @@ private:
 
   link_model link_;
   random_stream stream_;
-  /// When the last message so far has left.
+  /// Time at which the transmit queue becomes empty.
   duration free_at_{0};
   size_t next_in_trace_ = 0;
 };

@@ -12,36 +12,35 @@ namespace caps {
 
 namespace {
 
-class moshpit_schedule final : public swap_schedule {
+class moshpit_schedule final : public exchange_schedule {
 public:
-  explicit moshpit_schedule(node_box box) : box_(std::move(box)) {}
+  explicit moshpit_schedule(node_grid box) : grid_(std::move(box)) {}
 
   bool due(int64_t step, node_id from, node_id to) const override {
-    return box_.axes() > 0 && box_.in_line(step % box_.axes(), from, to);
+    return grid_.axes() > 0 && grid_.on_same_line(step % grid_.axes(), from, to);
   }
 
-  int64_t round() const override { return std::max<int64_t>(1, box_.axes()); }
+  int64_t round() const override { return std::max<int64_t>(1, grid_.axes()); }
 
-  bool in_groups() const override { return true; }
+  bool averages_in_groups() const override { return true; }
 
 private:
-  node_box box_;
+  node_grid grid_;
 };
 
-class moshpit_recipe final : public swap_schedule_recipe {
+class moshpit_factory final : public exchange_schedule_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.integers("sides", sides_, at_least(1),
-                     "nodes along each axis of the box, as in a topology of "
-                     "kind hamming; empty: the squarest rectangle");
+                     "nodes along each grid axis, as in the hamming topology; empty: the 2-D grid closest to a square");
   }
 
-  std::shared_ptr<const swap_schedule>
-  make(const swap_graph& g) const override {
+  std::shared_ptr<const exchange_schedule>
+  make(const exchange_graph& g) const override {
     auto nodes = static_cast<int64_t>(g.out.size());
-    node_box box{nodes, sides_};
+    node_grid box{nodes, sides_};
     for (int64_t i = 0; i < nodes; ++i)
-      for (auto j : box.in_line_with(i))
+      for (auto j : box.axis_neighbors(i))
         if (!std::ranges::binary_search(g.out[static_cast<size_t>(i)], j))
           throw input_error(fmt::format(
             "moshpit needs the edge from {} to {}; use topology.kind = "
@@ -56,8 +55,8 @@ private:
 
 } // namespace
 
-std::unique_ptr<swap_schedule_recipe> moshpit() {
-  return std::make_unique<moshpit_recipe>();
+std::unique_ptr<exchange_schedule_factory> moshpit() {
+  return std::make_unique<moshpit_factory>();
 }
 
 } // namespace caps

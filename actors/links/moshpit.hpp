@@ -4,10 +4,10 @@
 
 namespace caps {
 
-/// The nodes stand in a box; after step k each averages with all that differ
-/// from it along axis k mod the number of axes alone (Ryabinin et al., "Moshpit
-/// SGD", NeurIPS 2021). Once through all axes everybody has the mean of all,
-/// where nobody is missing.
-std::unique_ptr<swap_schedule_recipe> moshpit();
+/// Returns the factory of the Moshpit exchange schedule (Ryabinin et al.,
+/// "Moshpit SGD", NeurIPS 2021). Nodes form a d-dimensional grid and, after
+/// step k, average in groups along axis k mod d. They reach exact consensus in
+/// d steps if no node is missing.
+std::unique_ptr<exchange_schedule_factory> moshpit();
 
 } // namespace caps

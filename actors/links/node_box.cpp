@@ -9,16 +9,16 @@
 
 namespace caps {
 
-int64_t squarest_rows(int64_t nodes) {
+int64_t near_square_rows(int64_t nodes) {
   auto rows = static_cast<int64_t>(std::sqrt(static_cast<double>(nodes)));
   while (nodes % rows != 0)
     --rows;
   return rows;
 }
 
-node_box::node_box(int64_t nodes, std::vector<int64_t> sides) {
+node_grid::node_grid(int64_t nodes, std::vector<int64_t> sides) {
   if (sides.empty())
-    sides = {squarest_rows(nodes), nodes / squarest_rows(nodes)};
+    sides = {near_square_rows(nodes), nodes / near_square_rows(nodes)};
   auto left = nodes;
   for (auto i = sides.size(); i-- > 0;) {
     auto side = sides[i];
@@ -31,16 +31,15 @@ node_box::node_box(int64_t nodes, std::vector<int64_t> sides) {
     left /= side;
   }
   if (left != 1)
-    throw input_error(fmt::format("a box with sides {} does not hold {} nodes: "
-                                  "their product must be that number",
+    throw input_error(fmt::format("a grid with sides {} does not match {} nodes: the product of sides must equal the node count",
                                   fmt::join(sides, " x "), nodes));
 }
 
-int64_t node_box::first_of(const stride& x, int64_t node) {
+int64_t node_grid::first_of(const stride& x, int64_t node) {
   return node - node / x.step % x.side * x.step;
 }
 
-std::vector<int64_t> node_box::in_line_with(int64_t node) const {
+std::vector<int64_t> node_grid::axis_neighbors(int64_t node) const {
   std::vector<int64_t> result;
   for (const auto& x : strides_) {
     auto other = first_of(x, node);
@@ -51,7 +50,7 @@ std::vector<int64_t> node_box::in_line_with(int64_t node) const {
   return result;
 }
 
-bool node_box::in_line(int64_t axis, int64_t a, int64_t b) const {
+bool node_grid::on_same_line(int64_t axis, int64_t a, int64_t b) const {
   const auto& x = strides_[static_cast<size_t>(axis)];
   return a != b && first_of(x, a) == first_of(x, b);
 }

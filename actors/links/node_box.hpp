@@ -5,38 +5,40 @@
 
 namespace caps {
 
-/// Rows of the squarest rectangle that so many nodes fill. @pre nodes > 0
-int64_t squarest_rows(int64_t nodes);
+/// Returns the number of rows of the 2-D grid with exactly `nodes` cells that
+/// is closest to a square.
+/// @pre nodes > 0
+int64_t near_square_rows(int64_t nodes);
 
-/// The nodes of a run as the cells of a box with any number of axes, row by
-/// row.
-class node_box {
+/// Maps node ids to the cells of an n-dimensional grid in row-major order.
+class node_grid {
 public:
-  /// @param sides nodes along each axis; empty for the squarest rectangle
-  ///
-  /// Throws `input_error` unless a box with these sides holds all nodes.
-  node_box(int64_t nodes, std::vector<int64_t> sides);
+  /// @param sides nodes along each axis; empty for the 2-D grid closest to a
+  ///   square
+  /// @throws input_error unless the product of `sides` equals `nodes`
+  node_grid(int64_t nodes, std::vector<int64_t> sides);
 
-  /// Along which there is more than one node.
+  /// Number of axes with more than one node.
   int64_t axes() const noexcept {
     return static_cast<int64_t>(strides_.size());
   }
 
-  /// All nodes that differ from this one along one axis alone.
-  std::vector<int64_t> in_line_with(int64_t node) const;
+  /// Returns the nodes whose coordinates differ from `node` in exactly one
+  /// axis.
+  std::vector<int64_t> axis_neighbors(int64_t node) const;
 
-  /// Whether two nodes differ along this axis alone.
-  bool in_line(int64_t axis, int64_t a, int64_t b) const;
+  /// Whether the coordinates of `a` and `b` differ in `axis` only.
+  bool on_same_line(int64_t axis, int64_t a, int64_t b) const;
 
 private:
-  /// Of each axis.
+  /// Size and stride of one axis.
   struct stride {
     int64_t side = 1;
-    /// From a node to the next one along the axis.
+    /// Id difference between adjacent nodes along the axis.
     int64_t step = 1;
   };
 
-  /// The first node of the line along an axis through this one.
+  /// Returns the first node of the line through `node` along axis `x`.
   static int64_t first_of(const stride& x, int64_t node);
 
   std::vector<stride> strides_;

@@ -12,14 +12,14 @@
 
 namespace caps {
 
-/// Which edges carry a message after which local step. A swap of an
-/// undirected edge goes both ways after the same step. The same everywhere in
-/// a run, so both ends of an edge know when the other one sends.
-class swap_schedule {
+/// Determines which edges carry a message after each local step. An undirected
+/// edge exchanges in both directions after the same step. All nodes use the
+/// same schedule, so each knows when its neighbors send.
+class exchange_schedule {
 public:
-  virtual ~swap_schedule() = default;
+  virtual ~exchange_schedule() = default;
 
-  /// Whether `from` sends to `to`, one of its out-neighbours, after local step
+  /// Whether `from` sends to `to`, one of its out-neighbors, after local step
   /// `step` (0 is the first). Thread-safe.
   virtual bool due(int64_t step, node_id from, node_id to) const = 0;
 
@@ -33,43 +33,44 @@ public:
   /// Whether an undirected edge is always due in both directions at once.
   virtual bool symmetric() const { return true; }
 
-  /// Steps of one round.
+  /// Steps per round.
   virtual int64_t round() const = 0;
 
-  /// Whether a node talks to one group of nodes in every step, mostly a single
-  /// one, and averages with these alone.
-  virtual bool in_groups() const { return false; }
+  /// Whether in each step a node exchanges and averages with one group only,
+  /// usually a single peer.
+  virtual bool averages_in_groups() const { return false; }
 
-  /// In groups: the part that what `from` sends after a step has in the average
-  /// of `to`, 0 if it sends nothing then. Nothing where all have the same.
+  /// For group averaging: the mixing weight of `from` at `to` after `step`, or
+  /// 0 if `from` does not send. Empty if weights are uniform.
   virtual std::optional<double> share(int64_t step, node_id from,
                                       node_id to) const {
     static_cast<void>(step), static_cast<void>(from), static_cast<void>(to);
     return std::nullopt;
   }
 
-  /// Whether all edges carry a message after the same steps, those too that are
-  /// added later.
-  virtual bool all_at_once() const { return false; }
+  /// Whether all edges, including any added later, exchange after the same
+  /// steps.
+  virtual bool uses_all_edges() const { return false; }
 };
 
-/// The edges a schedule is made for: out-neighbours of each node, ascending.
-struct swap_graph {
+/// The edges a schedule is made for: out-neighbors of each node, ascending.
+struct exchange_graph {
   const std::vector<std::vector<int64_t>>& out;
   bool directed = false;
   uint64_t seed = 0;
 };
 
-using swap_schedule_recipe
-  = recipe<std::shared_ptr<const swap_schedule>, const swap_graph&>;
+using exchange_schedule_factory
+  = factory<std::shared_ptr<const exchange_schedule>, const exchange_graph&>;
 
 /// The built-in schedules.
-registry<swap_schedule_recipe> built_in_swap_schedules();
+registry<exchange_schedule_factory> built_in_exchange_schedules();
 
-/// What `each` does after its steps, after every so many local steps: of rounds
-/// of `steps` local steps each is a step of `each`. @pre steps > 0
-std::shared_ptr<const swap_schedule>
-after_rounds(std::shared_ptr<const swap_schedule> each, int64_t steps);
+/// Stretches `each` so that one of its steps spans `steps` local steps, with
+/// the exchange after the last.
+/// @pre steps > 0
+std::shared_ptr<const exchange_schedule>
+with_local_steps(std::shared_ptr<const exchange_schedule> each, int64_t steps);
 
 /// The scenario key `communication.mode`.
 enum class communication_mode : uint8_t {
@@ -82,19 +83,19 @@ enum class communication_mode : uint8_t {
   overlap,
 };
 
-/// How nodes exchange messages: when, and what happens when one is late.
-struct swap_plan {
-  std::shared_ptr<const swap_schedule> schedule;
+/// The communication settings of a run: exchange schedule and timeout policy.
+struct exchange_plan {
+  std::shared_ptr<const exchange_schedule> schedule;
   communication_mode mode = communication_mode::sync;
   /// Theta in (0, 1] of z <- (1 - theta) z + theta z_received, which ADMM and
   /// PDMM apply to arriving duals.
   double dual_relaxation = 1;
-  /// Longest wait for the partners of one swap.
+  /// Timeout for one exchange.
   std::chrono::nanoseconds timeout = std::chrono::seconds{10};
-  /// Whether waits are shorter where partners are usually quicker.
-  bool adapts = false;
-  /// Swaps in a row a partner may miss before nobody waits for it any more;
-  /// 0: the first missed swap ends the run.
+  /// Whether the timeout shrinks for neighbors that usually respond faster.
+  bool adaptive = false;
+  /// Consecutive exchanges a neighbor may miss before the node stops waiting
+  /// for it. With 0, the first miss ends the run.
   int64_t missed_max = 3;
 };
 

@@ -13,60 +13,62 @@
 
 namespace caps {
 
-/// What can befall nodes and edges.
+/// The faults that can be injected into nodes and edges.
 enum class fault_kind : uint8_t {
-  /// A node is gone for good.
+  /// A node crashes permanently.
   crash,
-  /// A node crashes and comes back without anything.
+  /// A node crashes and restarts with its state lost.
   restart,
-  /// A node does nothing for a time.
+  /// A node is suspended temporarily.
   pause,
-  /// A node ends, and says so.
+  /// A node leaves gracefully.
   leave,
-  /// A node takes part from then on.
+  /// A node joins late.
   join,
-  /// No message gets from some nodes to the others, or over one edge.
+  /// Drops all messages between a set of nodes and the rest, or on one edge.
   partition,
   /// All partitions end.
   heal,
 };
 
-/// As a scenario writes it.
+/// Returns the name used in scenario files.
 std::string_view to_string(fault_kind kind);
 
-/// One fault, or many of a kind.
+/// A single or recurring fault.
 struct fault {
   using duration = std::chrono::nanoseconds;
 
   fault_kind kind = fault_kind::crash;
-  /// The nodes it befalls, all at a time; with `gap` those of whom it befalls
-  /// one. Of a partition, one side.
+  /// The affected nodes. With `gap`, each occurrence picks one at random. For a
+  /// partition, one side.
   std::vector<node_id> nodes;
-  /// Of a partition of one edge, its ends.
+  /// The endpoints of a single-edge partition.
   std::optional<std::pair<node_id, node_id>> edge;
-  /// Since training started; with `gap`, from when on.
+  /// Time since training started; with `gap`, the start of the Poisson process.
   duration at{0};
-  /// How long it lasts; nothing: for ever.
+  /// Duration of the fault; empty if permanent.
   std::optional<duration> lasts;
-  /// Mean time between two of many, which come as a Poisson process.
+  /// Mean interval of a recurring fault (a Poisson process).
   std::optional<duration> gap;
 };
 
-/// When which fault comes. Faults that come at random follow from the seed.
+/// Yields a run's injected faults in time order. The seed determines the random
+/// ones.
 class fault_schedule {
 public:
   using duration = fault::duration;
 
   fault_schedule(std::vector<fault> faults, uint64_t seed);
 
-  /// When the next one comes; nothing for never.
+  /// Returns the time of the next fault, if any.
   std::optional<duration> next() const;
 
-  /// The next one, as a single fault; @pre there is one.
+  /// Removes and returns the next fault occurrence.
+  /// @pre `next()` has a value
   fault take();
 
 private:
-  /// Many of a kind.
+  /// The Poisson process of a recurring fault.
   struct process {
     fault what;
     random_stream stream;
@@ -74,9 +76,10 @@ private:
 
   void draw(size_t number, duration after);
 
-  /// By time, and at one time in the order of the scenario.
+  /// One-time faults by time; ties are in scenario order.
   std::multimap<duration, fault> due_;
-  /// The next of many, by time: their numbers.
+  /// The next occurrence of each recurring fault, as an index into
+  /// `processes_`.
   std::multimap<duration, size_t> drawn_;
   std::vector<process> processes_;
 };

@@ -18,14 +18,14 @@ const caf::actor& membership_state::handle_of(node_id id) const {
 }
 
 void membership_state::later(duration delay, std::function<void()> f) {
-  agenda.emplace(now() + delay, std::move(f));
+  timers.emplace(now() + delay, std::move(f));
   arm();
 }
 
 void membership_state::arm() {
   auto next = faults ? faults->next() : std::nullopt;
-  if (!agenda.empty() && (!next || agenda.begin()->first < *next))
-    next = agenda.begin()->first;
+  if (!timers.empty() && (!next || timers.begin()->first < *next))
+    next = timers.begin()->first;
   if (!next || (armed && *armed <= *next))
     return;
   armed = next;
@@ -37,13 +37,13 @@ void membership_state::tick() {
   armed.reset();
   while (!over) {
     auto at = faults->next();
-    if (!agenda.empty() && agenda.begin()->first <= now()
-        && (!at || agenda.begin()->first <= *at)) {
-      auto f = std::move(agenda.begin()->second);
-      agenda.erase(agenda.begin());
+    if (!timers.empty() && timers.begin()->first <= now()
+        && (!at || timers.begin()->first <= *at)) {
+      auto f = std::move(timers.begin()->second);
+      timers.erase(timers.begin());
       f();
     } else if (at && *at <= now()) {
-      befall(faults->take());
+      inject_fault(faults->take());
     } else {
       break;
     }
@@ -55,13 +55,13 @@ void membership_state::tick() {
 void membership_state::begin(membership_config wanted) {
   config = std::move(wanted);
   const auto& rules = *config.rules;
-  nodes.assign(config.nodes.size(), standing::member);
+  nodes.assign(config.nodes.size(), member_status::member);
   for (auto id : rules.absent)
-    nodes[static_cast<size_t>(id)] = standing::away;
-  edges = edges_among(rules.graph, living(),
+    nodes[static_cast<size_t>(id)] = member_status::away;
+  edges = edges_among(rules.graph, live_nodes(),
                       [](node_id, node_id) { return false; });
   senders.resize(nodes.size());
-  remember_senders();
+  record_senders();
   if (config.past)
     follow(*config.past);
 }
@@ -73,9 +73,9 @@ void membership_state::start(caf::actor head, duration elapsed) {
   arm();
 }
 
-// -- after another membership -------------------------------------------------
+// -- failover -----------------------------------------------------------------
 
-void membership_state::follow(const membership_past& x) {
+void membership_state::follow(const membership_history& x) {
   listening = true;
   edges_before = edges;
   for (const auto& view : x.views) {
@@ -86,19 +86,19 @@ void membership_state::follow(const membership_past& x) {
     donors = view.donors;
     edges_before = std::exchange(
       edges,
-      edges_among(config.rules->graph, {view.living.begin(), view.living.end()},
+      edges_among(config.rules->graph, {view.live_nodes.begin(), view.live_nodes.end()},
                   [](node_id, node_id) { return false; }));
   }
   for (size_t i = 0; i < nodes.size(); ++i) {
     auto id = static_cast<node_id>(i);
     if (x.ended.contains(id)) {
-      nodes[i] = standing::finished;
+      nodes[i] = member_status::finished;
     } else if (!x.views.empty()
-               && std::ranges::count(x.views.back().living, id) == 0) {
-      nodes[i] = standing::away;
+               && std::ranges::count(x.views.back().live_nodes, id) == 0) {
+      nodes[i] = member_status::away;
       unreachable[id] = {"", true};
     } else if (donors.contains(id)) {
-      nodes[i] = standing::beginning;
+      nodes[i] = member_status::beginning;
     }
   }
 }
@@ -107,11 +107,11 @@ void membership_state::take_over() {
   if (!std::exchange(listening, false))
     return;
   if (const auto& views = config.past->views; !views.empty())
-    for (const auto& members = views.back().living; auto id : members)
+    for (const auto& members = views.back().live_nodes; auto id : members)
       caf::anon_send(
         handle_of(id),
         view_of(id, members, edges_before[static_cast<size_t>(id)]));
-  change("the head of the run is gone, another process has taken its place");
+  change("the head process failed and another process took over");
 }
 
 // -- the actor ----------------------------------------------------------------
@@ -128,24 +128,24 @@ membership(membership_actor::stateful_pointer<membership_state> self,
     [self](const node_finished& x) {
       auto& it = self->state.nodes[static_cast<size_t>(x.stamp.source)];
       self->state.ending.erase(x.stamp.source);
-      if (it != standing::gone)
-        it = standing::finished;
+      if (it != member_status::gone)
+        it = member_status::finished;
       if (self->state.config.servers.contains(x.stamp.source))
-        self->state.end_unreached(x.stamp.source);
-      self->state.give_up_on_all();
+        self->state.stop_partitioned_workers(x.stamp.source);
+      self->state.abandon_offline_nodes();
     },
     [self](const view_bound& x) { self->state.take(x); },
     [self](const node_begun& x) {
       auto& st = self->state;
       auto& it = st.nodes[static_cast<size_t>(x.stamp.source)];
-      if (it != standing::beginning || st.began[x.stamp.source] != x.view)
+      if (it != member_status::beginning || st.began[x.stamp.source] != x.view)
         return;
-      it = standing::member;
+      it = member_status::member;
       st.donors.erase(x.stamp.source);
     },
-    [self](const node_returns& x) { self->state.hear_return(x.stamp.source); },
+    [self](const node_returns& x) { self->state.handle_rejoin_request(x.stamp.source); },
     [self](const process_gone& x) { self->state.lose(x); },
-    [self](const process_returned& x) { self->state.let_return(x); },
+    [self](const process_returned& x) { self->state.readmit(x); },
     [self](const process_leaves& x) { self->state.drain(x); },
     [self](const progress& x) {
       auto& step = self->state.steps[x.stamp.source];

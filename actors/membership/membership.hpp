@@ -20,27 +20,29 @@
 
 namespace caps {
 
-/// Who takes part in a run, and what befalls them.
+/// The membership settings and injected faults of a run.
 struct membership_rules {
   full_graph graph;
   std::vector<fault> faults;
   /// Nodes that join later.
   std::set<node_id> absent;
-  /// How long a node may be silent before it is taken for gone.
+  /// Failure detection timeout: an unresponsive node is evicted after this
+  /// time.
   std::chrono::nanoseconds deadline = std::chrono::seconds{1};
-  /// Whether that is a default, in place of which whoever knows better decides.
-  bool adapts = false;
-  /// With fewer nodes that train the run ends.
+  /// Whether `deadline` is only a default that an adaptive timeout may
+  /// override.
+  bool adaptive = false;
+  /// The run fails with fewer training nodes than this.
   int64_t min_nodes = 1;
-  /// Whether nodes that come back begin with the state that they kept.
-  bool keep_states = false;
-  /// Whether another process is to take the place of the head if it dies.
+  /// Whether rejoining nodes restore their own saved state.
+  bool restore_own_state = false;
+  /// Whether a standby process takes over if the head fails.
   bool standby = false;
 };
 
-/// What is known of a run whose membership was lost with its head.
-struct membership_past {
-  /// All views, in their order.
+/// The history from which membership is rebuilt after a head failover.
+struct membership_history {
+  /// All views, in order.
   std::vector<view_row> views;
   /// Nodes that have made their last step.
   std::set<node_id> ended;
@@ -50,42 +52,42 @@ struct membership_config {
   std::shared_ptr<const membership_rules> rules;
   uint64_t seed = 0;
   /// All nodes, by id.
-  std::vector<acquaintance> nodes;
+  std::vector<node_handle> nodes;
   /// The parameter servers among them.
   std::set<node_id> servers;
-  /// Whether nodes wait for each other, and so must agree on the update at
-  /// which a view begins.
+  /// Whether training is synchronous, so that nodes must agree on the step at
+  /// which a view takes effect.
   bool waits = false;
-  /// Whether the protocol goes on well after messages were lost.
-  bool bears_loss = true;
-  /// How long nodes may take to answer, if not as long as they may be silent:
-  /// where others notice who is gone.
+  /// Whether the protocol tolerates dropped messages.
+  bool tolerates_drops = true;
+  /// Timeout for replies to a proposal; defaults to
+  /// `membership_rules::deadline`. Set when failures are detected elsewhere.
   std::optional<std::chrono::nanoseconds> patience{};
-  /// Is told who is away when they cannot do so themselves.
+  /// Receives `node_away` on behalf of nodes that cannot send it.
   caf::actor evaluator{};
-  /// Told when the nodes of a process that wanted to go take part no more.
+  /// Called once the nodes of a draining process have left the view.
   std::function<void(uint32_t process)> released{};
-  /// Of a run that another membership has begun; null for one that begins.
-  std::shared_ptr<const membership_past> past{};
-  /// Outlives the membership.
+  /// History to resume from after a failover; null for a new run.
+  std::shared_ptr<const membership_history> past{};
+  /// Outlives the membership actor.
   run_observer* observer = nullptr;
 };
 
-/// How it stands with a node.
-enum class standing : uint8_t {
-  /// Takes part.
+/// The membership status of a node.
+enum class member_status : uint8_t {
+  /// An active member.
   member,
-  /// Takes part in the last view, and waits for the state of its donor.
+  /// In the latest view, but waiting for its donor's state.
   beginning,
-  /// Not there; may come back.
+  /// Offline; may rejoin.
   away,
-  /// Is there again and asks to take part.
+  /// Online again and waiting for admission.
   returning,
-  /// Takes part until the next view begins.
+  /// A member until the next view takes effect.
   leaving,
   /// Has made its last step, or has left.
   finished,
-  /// Is there no more.
+  /// Permanently removed.
   gone,
 };
 
@@ -96,112 +98,114 @@ struct membership_state {
 
   using duration = std::chrono::nanoseconds;
 
-  /// Nodes that cannot be reached from the others, or the ends of an edge.
+  /// A network partition: a set of nodes cut off from the rest, or one cut
+  /// edge.
   struct partition {
     std::vector<node_id> nodes;
     std::optional<std::pair<node_id, node_id>> edge;
-    /// Whether it was noticed, so that views know of it.
-    bool noticed = false;
+    /// Whether it has been detected and is reflected in views.
+    bool detected = false;
 
     bool parts(node_id a, node_id b) const;
   };
 
-  /// A node whose process is gone.
+  /// A node whose process has exited or is lost.
   struct unreachable_node {
-    /// How that ended.
+    /// Why the process ended.
     std::string text;
-    /// Whether the node wants to be back as soon as it can be reached.
+    /// Whether the node rejoins as soon as it is reachable.
     bool returns = false;
   };
 
   void begin(membership_config wanted);
-  /// Goes on where another membership was.
-  void follow(const membership_past& x);
-  /// The coordinator has started the run, or has taken it over, so long after
-  /// it began.
+  /// Rebuilds the state of the previous head's membership actor.
+  void follow(const membership_history& x);
+  /// Called when the coordinator starts the run, or takes it over `elapsed`
+  /// after its start.
   void start(caf::actor head, duration elapsed);
-  /// All have told what the membership before may have known. It may not have
-  /// told all of them of the last view, and they may wait for one.
+  /// Completes a failover once all processes have resent their reports. Resends
+  /// the last view, which some nodes may still be waiting for.
   void take_over();
   void tick();
 
   // -- faults -----------------------------------------------------------------
 
-  void befall(const fault& x);
-  void befall(const fault& x, node_id node);
+  void inject_fault(const fault& x);
+  void inject_fault(const fault& x, node_id node);
   void part(const fault& x);
-  void join_parts(int64_t number);
-  /// Has nobody wait for what was lost.
-  void forget_lost(const partition& ended);
+  void heal_partition(int64_t number);
+  /// Triggers a view change so that no node waits for messages dropped by the
+  /// partition.
+  void recover_from_drops(const partition& ended);
   /// A parameter server that no worker can reach.
-  std::optional<node_id> lone_server() const;
-  /// Ends the run if there is one for too long.
-  void watch_lone_server();
-  /// Tells all nodes whom they can reach no more, or can again.
-  void tell_of(const partition& x, bool parted);
+  std::optional<node_id> isolated_server() const;
+  /// Fails the run if a server stays isolated for too long.
+  void watch_isolated_server();
+  /// Notifies the affected nodes that their links are cut or restored.
+  void broadcast_partition(const partition& x, bool parted);
 
-  // -- who takes part ---------------------------------------------------------
+  // -- leaving and rejoining --------------------------------------------------
 
-  void lose(node_id id, standing to, const std::string& why,
+  void lose(node_id id, member_status to, const std::string& why,
             duration silent = {});
-  /// The same for all nodes of a process, which have lost everything.
+  /// Removes all nodes of a failed process; their state is lost.
   void lose(const process_gone& x);
-  void let_return(const process_returned& x);
+  void readmit(const process_returned& x);
   void drain(const process_leaves& x);
-  /// Those of processes that want to go are away from here on.
+  /// Marks the nodes of draining processes offline and releases the processes.
   void release();
-  /// How long to wait for others who may come.
-  duration longest_wait() const;
-  /// Ends the run if a server is not back in time.
+  /// How long to wait for nodes that may still join.
+  duration rejoin_timeout() const;
+  /// Fails the run if the server does not rejoin in time.
   void await_server(node_id id);
-  void lose_silent(node_id id, duration silent);
-  void let_return(node_id id);
-  /// The node is there, and wants the state of another one.
-  void hear_return(node_id id);
-  void give_up_on_all();
-  /// Ends the workers whom a server could not tell that it is over.
-  void end_unreached(node_id server);
-  /// Ends nodes that cannot do so themselves.
-  void bury(node_id id, const std::string& text);
-  /// The run is to end.
+  void evict_unresponsive(node_id id, duration silent);
+  void readmit(node_id id);
+  /// Handles a node's request to rejoin with a donor's state.
+  void handle_rejoin_request(node_id id);
+  void abandon_offline_nodes();
+  /// Stops the workers that are partitioned from a finished server.
+  void stop_partitioned_workers(node_id server);
+  /// Reports a crash to the coordinator on behalf of an unreachable node.
+  void declare_dead(node_id id, const std::string& text);
+  /// Stops view changes and declares unreachable nodes dead.
   void stop();
-  bool has_enough();
-  /// Whether a node may come back.
-  bool some_away() const;
+  bool check_min_nodes();
+  /// Whether any node may still rejoin.
+  bool any_offline() const;
   void fail(node_id id, const std::string& text);
-  std::set<node_id> living() const;
+  std::set<node_id> live_nodes() const;
 
-  // -- agreement --------------------------------------------------------------
+  // -- view agreement ---------------------------------------------------------
 
-  /// Something has changed, so long ago: all are asked how far they may get
-  /// without a view.
+  /// Starts a view change for an event that happened `ago` before now.
   void change(const std::string& cause, duration ago = {});
   /// Like `change`, for a cause that degrades the run.
   void change_after_failure(const std::string& cause, duration ago = {});
   void propose();
-  std::set<node_id> speaking() const;
-  void remember_senders();
-  /// Has nobody wait for those who are gone before view `view` begins.
-  void tell_who_is_gone(int64_t view);
+  std::set<node_id> active_senders() const;
+  void record_senders();
+  /// Proposes `view`, listing the lost nodes so that members stop waiting for
+  /// them before it takes effect.
+  void send_proposals(int64_t view);
   void take(const view_bound& x);
   void commit();
   void report_view(const std::vector<node_id>& members);
   bool parted(node_id a, node_id b) const;
-  /// Whether an edge has lost messages since the last view, and nobody was
-  /// missed.
-  bool has_lost(node_id a, node_id b) const;
+  /// Whether an undetected partition has cut this edge since the last view.
+  bool dropped_messages(node_id a, node_id b) const;
   node_id donor_of(node_id id) const;
-  /// Whether nothing comes from a node until the next view.
+  /// Whether the node sends nothing until the next view.
   bool is_missing(node_id id) const;
-  /// Whether the state that a node is to begin with is on its way.
-  bool gets_state(node_id id) const;
-  void let_begin();
-  /// Whether nobody has parameters for a worker any more.
+  /// Whether a joining node can still get its initial state.
+  bool has_reachable_donor(node_id id) const;
+  void admit_joiners();
+  /// Whether a server has finished, so that workers can no longer pull
+  /// parameters.
   bool servers_have_finished() const;
   bool begins(node_id id) const;
-  /// Whether the node's process wants to go.
-  bool drains(node_id id) const;
-  node_view view_of(node_id id, const std::vector<node_id>& living,
+  /// Whether the node's process has asked to leave.
+  bool is_draining(node_id id) const;
+  node_view view_of(node_id id, const std::vector<node_id>& live_nodes,
                     const node_edges& before) const;
 
   /// Runs `f` once, `delay` after now.
@@ -214,73 +218,74 @@ struct membership_state {
   membership_config config;
   caf::actor coordinator;
   std::optional<fault_schedule> faults;
-  std::vector<standing> nodes;
+  std::vector<member_status> nodes;
   std::vector<node_edges> edges;
-  /// For each node those who have sent to it in any view: it may be some views
-  /// behind.
+  /// Each node's in-neighbors over all views, since a node may lag several
+  /// views behind.
   std::vector<std::set<node_id>> senders;
-  /// Those who have left, and may still have updates to make until they do.
+  /// Nodes removed from the view that may still have steps to make before
+  /// leaving.
   std::set<node_id> ending;
-  /// Who is new in the view of this number, or was the last time.
+  /// The view in which each node last joined.
   std::map<node_id, int64_t> began;
-  /// Who sends its state to those who begin; whoever kept its own has itself.
+  /// The state donor of each joining node; the node itself if it restores its
+  /// own state.
   std::map<node_id, node_id> donors;
-  /// Those who turned out to have kept none.
+  /// Nodes that turned out to have no saved state.
   std::set<node_id> stateless;
-  /// With the number of the pause.
+  /// Paused nodes and the sequence number of their pause.
   std::map<node_id, int64_t> paused;
   int64_t pauses = 0;
-  /// Those taken for gone, who may not know.
-  std::set<node_id> unaware;
-  /// Those whose process is gone.
+  /// Evicted nodes that may be alive and unaware of their eviction.
+  std::set<node_id> suspected;
+  /// Nodes whose process has exited or is lost.
   std::map<node_id, unreachable_node> unreachable;
-  /// Processes that want to go, with their nodes.
+  /// Processes that have asked to leave, with their nodes.
   std::map<uint32_t, std::vector<node_id>> draining;
-  /// Updates of workers, as far as they have told.
+  /// The last reported step of each worker.
   std::map<node_id, int64_t> steps;
   std::map<int64_t, partition> partitions;
-  /// Those that have ended before they were noticed, since the last view.
-  std::vector<partition> unnoticed;
+  /// Partitions that healed before detection, since the last view.
+  std::vector<partition> undetected_partitions;
   int64_t next_partition = 0;
-  /// The view since which a server has heard of no worker.
-  std::optional<int64_t> alone_since;
+  /// The view since which a server has had no reachable worker.
+  std::optional<int64_t> isolated_since;
 
-  /// The last view.
+  /// Number and first step of the latest view.
   int64_t number = 0;
   int64_t from_step = 0;
-  /// What has changed since, when the first of it was noticed, and when the
-  /// first of it happened.
+  /// Changes since the latest view, and when the first was detected and
+  /// occurred.
   std::vector<std::string> causes;
   duration caused{0};
   duration happened{0};
   /// Whether a failure is among `causes`.
   bool after_failure = false;
-  /// What the edges were in the view before.
+  /// The edges of the previous view.
   std::vector<node_edges> edges_before;
-  /// Whether nodes are still telling what the membership before knew.
+  /// Whether processes are still resending reports after a failover.
   bool listening = false;
-  /// Whether a proposal is under way, who has not answered it, and what the
-  /// others said.
+  /// The proposal in progress: its attempt number, the outstanding replies and
+  /// the largest step bound so far.
   bool proposing = false;
   int64_t attempt = 0;
   std::set<node_id> awaited;
   int64_t bound = 0;
 
   duration started{0};
-  std::multimap<duration, std::function<void()>> agenda;
+  std::multimap<duration, std::function<void()>> timers;
   std::optional<duration> armed;
   bool over = false;
 };
 
-/// Has faults befall the nodes of a run, notices who is gone or back, and
-/// brings all who live from one view to the next:
+/// The actor that manages elastic membership. It injects faults, detects nodes
+/// that fail or rejoin, and moves all live nodes from one view to the next:
 ///
-///   something changes ──> proposal to all who live ──> each: "I begin no
-///   update after b without you" ──> the view, from the step after the largest
-///   b on: all enter it after the same number of updates
+/// 1. On a change, it sends `view_proposal` to all live nodes.
+/// 2. Each node promises not to start a step after some b (`view_bound`).
+/// 3. It commits a `node_view` that all nodes enter at step max(b) + 1.
 ///
-/// Where nobody waits for anybody, a view holds wherever a node is when it
-/// hears of it.
+/// In asynchronous runs, a node enters a view as soon as it receives it.
 membership_actor::behavior_type
 membership(membership_actor::stateful_pointer<membership_state> self,
            membership_config config);

@@ -1,5 +1,4 @@
-// Nodes that hear nothing of each other for a while, and what is lost
-// meanwhile.
+// Network partitions and recovery from the messages they drop.
 
 #include "actors/membership/membership.hpp"
 
@@ -19,19 +18,20 @@ namespace caps {
 
 namespace {
 
-/// Such as "nodes 1 and 2 hear nothing of each other", for `heard` "hear
-/// nothing of". @pre that begins with "hear" or "have"
-std::string tell(const membership_state::partition& x, std::string_view heard,
+/// Formats a description such as "nodes 1 and 2 have lost contact with each
+/// other".
+/// @pre `phrase` starts with "hear" or "have"
+std::string describe_partition(const membership_state::partition& x, std::string_view phrase,
                  std::string_view when = "") {
   if (x.edge)
     return fmt::format("nodes {} and {} {} each other{}", x.edge->first,
-                       x.edge->second, heard, when);
+                       x.edge->second, phrase, when);
   if (x.nodes.size() == 1)
     return fmt::format("node {} {}{} the others{}", x.nodes[0],
-                       heard.starts_with("have") ? "has" : "hears",
-                       heard.substr(4), when);
+                       phrase.starts_with("have") ? "has" : "hears",
+                       phrase.substr(4), when);
   return fmt::format("nodes {} {} the others{}", fmt::join(x.nodes, ", "),
-                     heard, when);
+                     phrase, when);
 }
 
 } // namespace
@@ -45,7 +45,7 @@ bool membership_state::partition::parts(node_id a, node_id b) const {
   return on_one_side(a) != on_one_side(b);
 }
 
-void membership_state::tell_of(const partition& x, bool parted) {
+void membership_state::broadcast_partition(const partition& x, bool parted) {
   for (const auto& node : config.nodes) {
     std::vector<node_id> peers;
     for (const auto& other : config.nodes)
@@ -63,45 +63,45 @@ void membership_state::tell_of(const partition& x, bool parted) {
 void membership_state::part(const fault& x) {
   auto id = next_partition++;
   auto& added = partitions[id] = {x.nodes, x.edge, false};
-  tell_of(added, true);
+  broadcast_partition(added, true);
   later(config.rules->deadline, [this, id] {
     auto i = partitions.find(id);
     if (i == partitions.end())
       return;
-    i->second.noticed = true;
-    change_after_failure(tell(i->second, "hear nothing of"),
+    i->second.detected = true;
+    change_after_failure(describe_partition(i->second, "have lost contact with"),
                          config.rules->deadline);
   });
   if (x.lasts)
-    later(*x.lasts, [this, id] { join_parts(id); });
+    later(*x.lasts, [this, id] { heal_partition(id); });
 }
 
-void membership_state::join_parts(int64_t id) {
+void membership_state::heal_partition(int64_t id) {
   auto i = partitions.find(id);
   if (i == partitions.end())
     return;
   auto ended = std::move(i->second);
   partitions.erase(i);
-  tell_of(ended, false);
-  // The state that a node was to begin with may have been sent meanwhile.
+  broadcast_partition(ended, false);
+  // The partition may have dropped a state transfer to a joining node.
   std::vector<node_id> waiting;
   for (const auto& [to, from] : donors)
-    if (nodes[static_cast<size_t>(to)] == standing::beginning
+    if (nodes[static_cast<size_t>(to)] == member_status::beginning
         && ended.parts(to, from))
       waiting.push_back(to);
   for (auto to : waiting)
-    nodes[static_cast<size_t>(to)] = standing::returning;
+    nodes[static_cast<size_t>(to)] = member_status::returning;
   if (!waiting.empty())
-    change(fmt::format("node{} {} may have missed a state to begin with",
+    change(fmt::format("node{} {} may have missed a state transfer",
                        waiting.size() > 1 ? "s" : "",
                        fmt::join(waiting, ", ")));
-  if (ended.noticed)
-    change(tell(ended, "hear of", " again"));
-  else if (config.waits || !config.bears_loss)
-    forget_lost(ended);
+  if (ended.detected)
+    change(describe_partition(ended, "have contact with", " again"));
+  else if (config.waits || !config.tolerates_drops)
+    recover_from_drops(ended);
 }
 
-void membership_state::forget_lost(const partition& ended) {
+void membership_state::recover_from_drops(const partition& ended) {
   auto lost_some = [&](const std::set<node_id>& from) {
     auto to = static_cast<node_id>(&from - senders.data());
     return std::ranges::any_of(from,
@@ -109,15 +109,15 @@ void membership_state::forget_lost(const partition& ended) {
   };
   if (!std::ranges::any_of(senders, lost_some))
     return;
-  unnoticed.push_back(ended);
-  change_after_failure(tell(ended, "have heard nothing of"));
+  undetected_partitions.push_back(ended);
+  change_after_failure(describe_partition(ended, "have briefly lost contact with"));
 }
 
-std::optional<node_id> membership_state::lone_server() const {
+std::optional<node_id> membership_state::isolated_server() const {
   for (auto server : config.servers) {
-    auto reaches = [&](const standing& x) {
+    auto reaches = [&](const member_status& x) {
       auto id = static_cast<node_id>(&x - nodes.data());
-      return (x == standing::member || x == standing::finished)
+      return (x == member_status::member || x == member_status::finished)
              && !config.servers.contains(id) && !parted(id, server);
     };
     if (std::ranges::none_of(nodes, reaches))
@@ -126,25 +126,25 @@ std::optional<node_id> membership_state::lone_server() const {
   return std::nullopt;
 }
 
-void membership_state::watch_lone_server() {
-  auto server = lone_server();
+void membership_state::watch_isolated_server() {
+  auto server = isolated_server();
   if (!server)
-    alone_since.reset();
-  if (!server || alone_since)
+    isolated_since.reset();
+  if (!server || isolated_since)
     return;
-  alone_since = number;
-  auto patience = longest_wait();
+  isolated_since = number;
+  auto patience = rejoin_timeout();
   later(patience, [this, patience, since = number, id = *server] {
-    if (alone_since == since)
-      fail(id, fmt::format("parameter server {} has heard of no worker for {}",
+    if (isolated_since == since)
+      fail(id, fmt::format("parameter server {} has had no reachable worker for {}",
                            id, to_text(patience)));
   });
 }
 
-void membership_state::end_unreached(node_id server) {
+void membership_state::stop_partitioned_workers(node_id server) {
   for (size_t i = 0; i < nodes.size(); ++i)
     if (auto id = static_cast<node_id>(i);
-        nodes[i] == standing::member
+        nodes[i] == member_status::member
         && std::ranges::any_of(partitions, [&](const auto& x) {
              return x.second.parts(id, server);
            }))
@@ -153,12 +153,12 @@ void membership_state::end_unreached(node_id server) {
 
 bool membership_state::parted(node_id a, node_id b) const {
   return std::ranges::any_of(partitions, [&](const auto& x) {
-    return x.second.noticed && x.second.parts(a, b);
+    return x.second.detected && x.second.parts(a, b);
   });
 }
 
-bool membership_state::has_lost(node_id a, node_id b) const {
-  return std::ranges::any_of(unnoticed,
+bool membership_state::dropped_messages(node_id a, node_id b) const {
+  return std::ranges::any_of(undetected_partitions,
                              [&](const partition& x) { return x.parts(a, b); });
 }
 

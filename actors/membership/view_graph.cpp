@@ -9,23 +9,23 @@ namespace caps {
 
 namespace {
 
-using connected_part = std::vector<node_id>;
+using graph_component = std::vector<node_id>;
 
-adjacency edges_left(const adjacency& all, const std::set<node_id>& living,
-                     const parted_fn& parted) {
+adjacency edges_left(const adjacency& all, const std::set<node_id>& live_nodes,
+                     const partition_predicate& parted) {
   adjacency result(all.size());
-  for (auto from : living)
+  for (auto from : live_nodes)
     for (auto to : all[static_cast<size_t>(from)])
-      if (living.contains(static_cast<node_id>(to))
+      if (live_nodes.contains(static_cast<node_id>(to))
           && !parted(from, static_cast<node_id>(to)))
         result[static_cast<size_t>(from)].push_back(to);
   return result;
 }
 
-/// Those who can reach each other, by the first of them.
-std::vector<connected_part> parts_of(const adjacency& out, const adjacency& in,
+/// Returns the strongly connected components, ordered by smallest id.
+std::vector<graph_component> strong_components(const adjacency& out, const adjacency& in,
                                      std::set<node_id> left) {
-  std::vector<connected_part> result;
+  std::vector<graph_component> result;
   while (!left.empty()) {
     auto there = reached_from(out, *left.begin());
     auto back = reached_from(in, *left.begin());
@@ -39,10 +39,11 @@ std::vector<connected_part> parts_of(const adjacency& out, const adjacency& in,
   return result;
 }
 
-/// The ends of an edge between two parts, if there can be one.
+/// Returns the endpoints of a new edge between two components, if partitions
+/// allow one.
 std::optional<std::pair<node_id, node_id>>
-ends_between(const connected_part& a, const connected_part& b,
-             const adjacency& out, const parted_fn& parted) {
+bridge_endpoints(const graph_component& a, const graph_component& b,
+             const adjacency& out, const partition_predicate& parted) {
   std::optional<std::pair<node_id, node_id>> result;
   auto least = std::numeric_limits<size_t>::max();
   for (auto i : a)
@@ -57,20 +58,21 @@ ends_between(const connected_part& a, const connected_part& b,
   return result;
 }
 
-/// Unless it is there.
+/// Inserts `x` unless it is present.
 void add_sorted(std::vector<int64_t>& xs, node_id x) {
   auto i = std::ranges::lower_bound(xs, int64_t{x});
   if (i == xs.end() || *i != x)
     xs.insert(i, x);
 }
 
-void heal(adjacency& out, adjacency& in, const std::set<node_id>& living,
-          const parted_fn& parted) {
-  auto parts = parts_of(out, in, living);
+void heal(adjacency& out, adjacency& in, const std::set<node_id>& live_nodes,
+          const partition_predicate& parted) {
+  auto parts = strong_components(out, in, live_nodes);
   for (size_t i = 1; i < parts.size(); ++i)
-    // With the last one it can reach: then all can in the end.
+    // Linking each component to its nearest reachable predecessor connects the
+    // graph.
     for (size_t k = i; k-- > 0;) {
-      auto ends = ends_between(parts[k], parts[i], out, parted);
+      auto ends = bridge_endpoints(parts[k], parts[i], out, parted);
       if (!ends)
         continue;
       auto [a, b] = *ends;
@@ -82,7 +84,7 @@ void heal(adjacency& out, adjacency& in, const std::set<node_id>& living,
     }
 }
 
-mixing_matrix weigh(const full_graph& all, const adjacency& in) {
+mixing_matrix view_mixing_matrix(const full_graph& all, const adjacency& in) {
   auto result = all.uniform || all.directed ? uniform_mixing(in)
                                             : metropolis_hastings_mixing(in);
   return all.lazy ? lazy_mixing(std::move(result)) : result;
@@ -91,20 +93,20 @@ mixing_matrix weigh(const full_graph& all, const adjacency& in) {
 } // namespace
 
 std::vector<node_edges> edges_among(const full_graph& all,
-                                    const std::set<node_id>& living,
-                                    const parted_fn& parted) {
-  auto out = edges_left(all.out, living, parted);
+                                    const std::set<node_id>& live_nodes,
+                                    const partition_predicate& parted) {
+  auto out = edges_left(all.out, live_nodes, parted);
   auto in = edges_left(
-    all.in, living, [&](node_id to, node_id from) { return parted(from, to); });
+    all.in, live_nodes, [&](node_id to, node_id from) { return parted(from, to); });
   if (all.heals)
-    heal(out, in, living, parted);
-  auto weights = weigh(all, in);
+    heal(out, in, live_nodes, parted);
+  auto weights = view_mixing_matrix(all, in);
   std::vector<node_edges> result(out.size());
   for (size_t i = 0; i < out.size(); ++i) {
     auto& own = result[i];
     for (size_t k = 0; k < weights.graph[i].size(); ++k)
       own.in.push_back(
-        {static_cast<node_id>(weights.graph[i][k]), weights.neighbours[i][k]});
+        {static_cast<node_id>(weights.graph[i][k]), weights.neighbors[i][k]});
     own.out.assign(out[i].begin(), out[i].end());
     own.self_weight = weights.self[i];
   }

@@ -10,43 +10,43 @@
 
 namespace caps {
 
-/// The edges of a run in which everybody takes part, and what becomes of them
-/// when somebody does not.
+/// The topology with all nodes present, and the rules for deriving the topology
+/// of a membership view from it.
 struct full_graph {
-  /// For each node those it sends to and those that send to it.
+  /// Out-neighbors and in-neighbors of each node.
   adjacency out;
   adjacency in;
   bool directed = false;
-  /// Weights 1/(E + 1) in place of those of Metropolis and Hastings.
+  /// Uses uniform weights 1/(degree + 1) instead of Metropolis-Hastings
+  /// weights.
   bool uniform = false;
-  /// Nodes keep half of their own parameters.
+  /// Uses lazy mixing, (I + W)/2.
   bool lazy = false;
-  /// Whether a view in which not everybody can reach everybody gets further
-  /// edges.
+  /// Whether edges are added to reconnect a disconnected view.
   bool heals = true;
 };
 
-/// The edges of one node, by ascending id of the other ends.
+/// The edges of one node, by ascending neighbor id.
 struct node_edges {
   std::vector<weighted_peer> in;
   std::vector<node_id> out;
   double self_weight = 1;
 };
 
-/// Whether no message gets from one node to another at the moment.
-using parted_fn = std::function<bool(node_id, node_id)>;
+/// Returns whether a partition currently blocks messages from one node to
+/// another.
+using partition_predicate = std::function<bool(node_id, node_id)>;
 
-/// The edges among those who live, for each node of the graph: those of the
-/// full graph between nodes that are not parted, and what heals them; their
-/// weights anew, doubly stochastic again where those of the full graph are. A
-/// node that does not live has none.
+/// Returns each node's edges in the subgraph of live nodes, minus partitioned
+/// edges, plus healing edges. Mixing weights are recomputed and are doubly
+/// stochastic if those of the full graph are. Nodes that are not live have no
+/// edges.
 ///
-/// Healing connects the parts, by ascending smallest id, each to the one
-/// before it, at a node with the fewest edges, of these the one with the
-/// smallest id, at either side. Parts between which everybody is parted stay
-/// parts.
+/// Healing orders the components by smallest id and connects each to its
+/// predecessor, choosing the node of lowest degree (then lowest id) on either
+/// side. Fully partitioned components stay disconnected.
 std::vector<node_edges> edges_among(const full_graph& all,
-                                    const std::set<node_id>& living,
-                                    const parted_fn& parted);
+                                    const std::set<node_id>& live_nodes,
+                                    const partition_predicate& parted);
 
 } // namespace caps

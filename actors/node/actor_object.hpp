@@ -5,8 +5,9 @@
 
 namespace caps {
 
-/// The object behind a handle, to be looked at by whoever knows that it handles
-/// nothing at this moment. Throws `std::bad_cast` if it is of another type.
+/// Returns the actor object behind a handle, for direct access.
+/// @pre the actor is not processing a message
+/// @throws std::bad_cast if the actor is not a `T`
 template <class T>
 T& actor_object(const caf::actor& handle) {
   return dynamic_cast<T&>(*caf::actor_cast<caf::abstract_actor*>(handle));

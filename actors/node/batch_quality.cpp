@@ -6,7 +6,7 @@
 
 namespace caps {
 
-void batch_quality::move_to(node_snapshot& x, int64_t classes) {
+void batch_metrics::move_to(node_snapshot& x, int64_t classes) {
   constexpr auto unknown = std::numeric_limits<double>::quiet_NaN();
   auto share = [](double part, int64_t whole) {
     return whole > 0 ? part / static_cast<double>(whole) : unknown;
@@ -18,7 +18,7 @@ void batch_quality::move_to(node_snapshot& x, int64_t classes) {
   *this = {};
 }
 
-void batch_quality::visit_state(state_visitor& visitor) {
+void batch_metrics::visit_state(state_visitor& visitor) {
   visitor.enter("epoch");
   visit_value(visitor, "loss", loss_);
   visit_value(visitor, "correct", correct_);

@@ -8,22 +8,21 @@ namespace caps {
 
 class state_visitor;
 
-/// Loss and accuracy of the batches since the last snapshot.
-class batch_quality {
+/// Accumulates training loss and accuracy over the batches since the last
+/// snapshot.
+class batch_metrics {
 public:
   /// Adds a batch.
-  ///
-  /// @param loss mean over its samples
-  /// @param correct samples whose class was predicted right
+  /// @param loss mean loss per sample
+  /// @param correct number of correctly classified samples
   void add(double loss, int64_t correct, int64_t samples) {
     loss_ += loss * static_cast<double>(samples);
     correct_ += correct;
     samples_ += samples;
   }
 
-  /// Fills in loss and accuracy of a snapshot, NaN where there is none, and
-  /// begins anew.
-  ///
+  /// Writes loss and accuracy to `x` (NaN if undefined) and resets the
+  /// accumulator.
   /// @param classes 0 for regression, which has no accuracy
   void move_to(node_snapshot& x, int64_t classes);
 

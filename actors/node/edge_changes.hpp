@@ -7,21 +7,20 @@
 
 namespace caps {
 
-/// How the edges of a node differ from those it had in the view before.
-/// Positions are those among `in_neighbours` and `out_neighbours` of the node's
-/// context, which are the new ones already.
+/// Maps a node's neighbors in a new membership view to their indices in the
+/// previous view. Indices refer to `in_neighbors` and `out_neighbors` of the
+/// node context, which already reflects the new view.
 struct edge_changes {
-  /// For each neighbour its position before; nothing for one with whom the node
-  /// begins anew.
+  /// The previous index of each neighbor; empty if the edge is new or reset.
   using positions = std::vector<std::optional<size_t>>;
 
   positions in;
   positions out;
 
-  /// Puts what is kept for each neighbour in its new place; `fresh` makes it
-  /// for those with whom the node begins anew, of their new position.
+  /// Reorders per-neighbor state for the new view. `fresh(i)` creates the state
+  /// of a new or reset edge at index i.
   template <class List, class F>
-  static void carry(List& kept, const positions& from, F fresh) {
+  static void remap(List& kept, const positions& from, F fresh) {
     List result;
     for (size_t i = 0; i < from.size(); ++i)
       if (from[i])
@@ -31,11 +30,11 @@ struct edge_changes {
     kept = std::move(result);
   }
 
-  /// The same, with the same for all with whom the node begins anew.
+  /// Like `remap`, but copies `fresh` for every new or reset edge.
   template <class T>
-  static void carry_or(std::vector<T>& kept, const positions& from,
+  static void remap_or(std::vector<T>& kept, const positions& from,
                        const T& fresh) {
-    carry(kept, from, [&](size_t) -> T { return fresh; });
+    remap(kept, from, [&](size_t) -> T { return fresh; });
   }
 };
 

@@ -12,7 +12,7 @@
 
 namespace caps {
 
-void event_account::watch(const event_origin& origin,
+void event_tracer::watch(const event_origin& origin,
                           const caf::message& content, int64_t step) {
   event_.emplace(sink_->begin({id_, origin, content, time_.count(), step}));
   event_->staleness = staleness_of(origin, step);
@@ -20,7 +20,7 @@ void event_account::watch(const event_origin& origin,
   digest_.forget(origin.pieces);
 }
 
-void event_account::tell(const event_origin& origin,
+void event_tracer::tell(const event_origin& origin,
                          const caf::message& content, int64_t step,
                          const flat_buffer& weights, bool replaced) {
   auto& x = *event_;
@@ -36,15 +36,16 @@ void event_account::tell(const event_origin& origin,
   seen_.clear();
 }
 
-std::optional<snapshot_rhythm> event_account::snapshots() const {
+std::optional<snapshot_frequency> event_tracer::snapshots() const {
   return sink_ != nullptr ? sink_->snapshots() : std::nullopt;
 }
 
-void event_account::add_gradient(double loss, const at::Tensor& values) {
+void event_tracer::add_gradient(double loss, const at::Tensor& values) {
   event_->loss = loss;
   event_->norm = caps::norm(values, {0, values.numel()});
   if (role_ == node_role::peer) {
-    // It sends something else, and computes the next one in the same memory.
+    // Bypass the cache: a peer does not send its gradient, and reuses the
+    // memory for the next one.
     event_->digest = checksum_of(values);
     return;
   }
@@ -52,76 +53,76 @@ void event_account::add_gradient(double loss, const at::Tensor& values) {
   event_->digest = digest_.of_vector(values);
 }
 
-void event_account::keep(state_snapshot x, const flat_buffer& buffers) {
+void event_tracer::keep(model_snapshot x, const flat_buffer& buffers) {
   x.buffers = to_payload(buffers.read());
   event_->snapshot = std::move(x);
 }
 
-void event_account::note(bool failure, const std::string& text) {
+void event_tracer::note(bool failure, const std::string& text) {
   sink_->note(id_, event_->ticket, failure, text);
 }
 
-void event_account::begin_computation(int64_t step, event_origin& answer) {
+void event_tracer::begin_computation(int64_t step, event_origin& answer) {
   ++computations_;
   if (event_)
-    answer = origin_here(event_kind::gradient_ready, step, computations_);
+    answer = local_origin(event_kind::gradient_ready, step, computations_);
 }
 
-bool event_account::pass(node_id to, const message_stamp& stamp, bool versioned,
+bool event_tracer::pass(node_id to, const message_stamp& stamp, bool versioned,
                          size_t bytes, caf::message& content) {
   if (!event_)
     return false;
-  observed_message letter{content, origin_here(message_kind(content), 0, 0)};
-  auto& origin = letter.origin;
+  observed_message msg{content, local_origin(message_kind(content), 0, 0)};
+  auto& origin = msg.origin;
   origin.stamp = stamp;
   origin.versioned = versioned;
   origin.bytes = bytes;
   origin.digest = digest_.result();
   origin.pieces = digest_.pieces();
   sent_.push_back(std::move(content));
-  return pass(to, std::move(letter), content, duration{0});
+  return pass(to, std::move(msg), content, duration{0});
 }
 
-bool event_account::pass_timer(int64_t step, duration delay,
+bool event_tracer::trace_timer(int64_t step, duration delay,
                                caf::message& content) {
   if (!event_)
     return false;
   auto kind = message_kind(content);
-  observed_message letter{std::move(content),
-                          origin_here(event_kind::timer, step, ++timers_)};
-  letter.origin.digest = checksum(std::as_bytes(std::span{kind}));
-  return pass(id_, std::move(letter), content, delay);
+  observed_message msg{std::move(content),
+                          local_origin(event_kind::timer, step, ++timers_)};
+  msg.origin.digest = checksum(std::as_bytes(std::span{kind}));
+  return pass(id_, std::move(msg), content, delay);
 }
 
-bool event_account::pass(node_id to, observed_message&& letter,
+bool event_tracer::pass(node_id to, observed_message&& msg,
                          caf::message& content, duration delay) {
-  if (sink_->take(to, letter, delay))
+  if (sink_->take(to, msg, delay))
     return true;
-  content = caf::make_message(std::move(letter));
+  content = caf::make_message(std::move(msg));
   return false;
 }
 
-void event_account::visit_state(state_visitor& visitor) {
+void event_tracer::visit_state(state_visitor& visitor) {
   visit_value(visitor, "event_time", time_);
   visit_value(visitor, "computations", computations_);
   visit_value(visitor, "timers", timers_);
 }
 
-std::optional<int64_t> event_account::staleness_of(const event_origin& origin,
+std::optional<int64_t> event_tracer::staleness_of(const event_origin& origin,
                                                    int64_t step) const {
   auto source = origin.stamp.source;
   if (source == no_node || source == id_)
     return std::nullopt;
-  // A worker's steps are no versions of what its servers keep.
+  // A worker's step count is not a version of the servers' parameters.
   if (role_ != node_role::peer
       && !(role_ == node_role::parameter_server && origin.versioned))
     return std::nullopt;
-  // What a neighbour that is ahead sends is as new as can be.
+  // A message from a neighbor that is ahead has staleness 0.
   auto version = static_cast<int64_t>(origin.stamp.version);
   return std::max<int64_t>(0, step - version);
 }
 
-event_origin event_account::origin_here(std::string_view kind, int64_t step,
+event_origin event_tracer::local_origin(std::string_view kind, int64_t step,
                                         uint64_t number) const {
   event_origin result;
   result.kind = kind;

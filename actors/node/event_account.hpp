@@ -19,20 +19,19 @@ namespace caps {
 
 class state_visitor;
 
-/// What those who look on are told of a node's events, one at a time: where it
-/// came from, what it sent, what became of parameters and gradient. Without
-/// anybody who looks on it keeps the time of the event and nothing else.
-class event_account {
+/// Reports a node's events to an `event_sink`: each event's origin, the
+/// messages it sent, and its effect on parameters and gradient. Without a sink,
+/// it tracks only the event time.
+class event_tracer {
 public:
   using duration = std::chrono::nanoseconds;
 
-  /// @param sink null if nobody looks on; outlives this
-  event_account(event_sink* sink, node_id id, node_role role)
+  /// @param sink null disables tracing; must outlive this object
+  event_tracer(event_sink* sink, node_id id, node_role role)
     : sink_(sink), id_(id), role_(role) {}
 
-  /// An event begins, at `now` on the clock and after `step` updates.
-  ///
-  /// @param content the message of a neighbour; empty for everything else
+  /// Begins an event at clock time `now`, after `step` updates.
+  /// @param content the neighbor's message; empty for other events
   void begin(const event_origin& origin, const caf::message& content,
              duration now, int64_t step) {
     time_ = now;
@@ -40,67 +39,65 @@ public:
       watch(origin, content, step);
   }
 
-  /// It has ended.
-  ///
-  /// @param origin, content as it began; the latter is the message of a
-  /// neighbour and empty for everything else
+  /// Ends the current event.
+  /// @param origin, content as passed to `begin`
   /// @param step updates made at the node so far
-  /// @param replaced whether it has replaced the parameters, `weights`
+  /// @param replaced whether the event changed `weights`
   void end(const event_origin& origin, const caf::message& content,
            int64_t step, const flat_buffer& weights, bool replaced) {
     if (event_)
       tell(origin, content, step, weights, replaced);
   }
 
-  /// Whether somebody looks on at the event at hand.
-  bool is_watched() const noexcept { return event_.has_value(); }
+  /// Whether the current event is traced.
+  bool is_traced() const noexcept { return event_.has_value(); }
 
-  /// The number of the state of the run for which the node shall show itself
-  /// before it handles the event; 0 for none.
-  int64_t state_wanted() const noexcept {
-    return event_ && event_->ticket.states > shown_ ? event_->ticket.states : 0;
+  /// Returns the number of the run snapshot for which the node must save its
+  /// state before handling the event; 0 for none.
+  int64_t pending_snapshot() const noexcept {
+    return event_ && event_->ticket.states > last_snapshot_ ? event_->ticket.states : 0;
   }
 
-  /// As `event_sink::keep_node`.
-  void keep_node(std::string state, bool computes) {
-    shown_ = event_->ticket.states;
-    sink_->keep_node(id_, std::move(state), computes);
+  /// Forwards to `event_sink::save_node`.
+  void save_node(std::string state, bool computes) {
+    last_snapshot_ = event_->ticket.states;
+    sink_->save_node(id_, std::move(state), computes);
   }
 
-  /// As `event_sink::keep_ended`, unless the node has shown itself for that
-  /// state; `whole` makes its own.
+  /// Passes the state returned by `whole()` to
+  /// `event_sink::save_finished_node`, unless the node was already saved for
+  /// snapshot `number`.
   template <class F>
-  void keep_ended(int64_t number, F whole) {
-    if (sink_ == nullptr || number <= shown_)
+  void save_finished_node(int64_t number, F whole) {
+    if (sink_ == nullptr || number <= last_snapshot_)
       return;
-    shown_ = number;
-    sink_->keep_ended(id_, number, whole());
+    last_snapshot_ = number;
+    sink_->save_finished_node(id_, number, whole());
   }
 
-  /// Time of the event at hand on the clock. Stands still until the next.
+  /// Clock time of the current event; constant until the next event.
   duration time() const noexcept { return time_; }
 
-  /// As `event_sink::snapshots`.
-  std::optional<snapshot_rhythm> snapshots() const;
+  /// Forwards to `event_sink::snapshots`.
+  std::optional<snapshot_frequency> snapshots() const;
 
-  // -- what happens in the course of a watched event --------------------------
+  // -- annotations of a traced event ------------------------------------------
 
-  /// A gradient was computed here.
+  /// Records a locally computed gradient.
   void add_gradient(double loss, const at::Tensor& values);
 
-  /// A gradient came with a message.
+  /// Records the loss of a received gradient.
   void add_loss(double loss) { event_->loss = loss; }
 
-  /// Has the recording keep the vectors as they are after the event. Those of
-  /// `x` are filled in.
-  void keep(state_snapshot x, const flat_buffer& buffers);
+  /// Attaches snapshot `x` to the event, filling in the buffers and the
+  /// parameters after the event.
+  void keep(model_snapshot x, const flat_buffer& buffers);
 
   void note(bool failure, const std::string& text);
 
-  // -- what an event causes ---------------------------------------------------
+  // -- messages, computations and timers caused by an event -------------------
 
-  /// Takes in the content of the next message; null unless somebody wants to
-  /// know its digest.
+  /// Starts the digest of the next message; null if the event is not traced.
   message_digest* begin_digest() {
     if (!event_)
       return nullptr;
@@ -108,23 +105,23 @@ public:
     return &digest_;
   }
 
-  /// A computation begins. If somebody looks on, fills in where the event of
-  /// its end comes from.
+  /// Counts a new computation and, if tracing, sets `answer` to the origin of
+  /// its completion event.
   void begin_computation(int64_t step, event_origin& answer);
 
-  /// Puts the origin to a message on its way to `to`. Returns whether somebody
-  /// has taken over its delivery.
+  /// Attaches the origin to a message for `to`. Returns whether the sink took
+  /// over its delivery.
   bool pass(node_id to, const message_stamp& stamp, bool versioned,
             size_t bytes, caf::message& content);
 
-  /// The same for a timer that is set now.
-  bool pass_timer(int64_t step, duration delay, caf::message& content);
+  /// Like `pass`, for a new timer.
+  bool trace_timer(int64_t step, duration delay, caf::message& content);
 
-  /// Shows time and counters.
+  /// Saves or restores the event time and counters.
   void visit_state(state_visitor& visitor);
 
 private:
-  /// What will be told of the event at hand.
+  /// Data collected for the current event.
   struct open_event {
     explicit open_event(const event_ticket& x) : ticket(x) {}
 
@@ -133,32 +130,32 @@ private:
     std::optional<double> loss;
     std::optional<double> norm;
     std::optional<uint64_t> digest;
-    std::optional<state_snapshot> snapshot;
+    std::optional<model_snapshot> snapshot;
   };
 
   void watch(const event_origin& origin, const caf::message& content,
              int64_t step);
   void tell(const event_origin& origin, const caf::message& content,
             int64_t step, const flat_buffer& weights, bool replaced);
-  bool pass(node_id to, observed_message&& letter, caf::message& content,
+  bool pass(node_id to, observed_message&& msg, caf::message& content,
             duration delay);
   std::optional<int64_t> staleness_of(const event_origin& origin,
                                       int64_t step) const;
-  event_origin origin_here(std::string_view kind, int64_t step,
+  event_origin local_origin(std::string_view kind, int64_t step,
                            uint64_t number) const;
 
   event_sink* sink_;
   node_id id_;
   node_role role_;
   duration time_{0};
-  /// Own computations and timers so far.
+  /// Number of computations and timers started so far.
   uint64_t computations_ = 0;
   uint64_t timers_ = 0;
-  /// States of the run that the node has shown itself for.
-  int64_t shown_ = 0;
+  /// The last run snapshot for which the node saved its state.
+  int64_t last_snapshot_ = 0;
   std::optional<open_event> event_;
-  /// Messages sent and vectors looked at in its course: they hold the memory of
-  /// all digests taken.
+  /// Messages and tensors hashed during the event. Holding them keeps the
+  /// addresses in the digest cache valid.
   std::vector<caf::message> sent_;
   std::vector<at::Tensor> seen_;
   message_digest digest_;

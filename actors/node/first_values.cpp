@@ -9,10 +9,10 @@ namespace caps {
 
 namespace {
 
-/// @param owner whose they are; nobody's where all start alike
-start_values draw(const node_environment& environment, node_id owner) {
+/// @param owner the node to initialize; `no_node` for the common initialization
+preset_weights draw(const node_environment& environment, node_id owner) {
   const auto& layout = environment.model->layout();
-  start_values result{at::zeros({layout.numel()}, environment.options),
+  preset_weights result{at::zeros({layout.numel()}, environment.options),
                       at::zeros({layout.buffer_numel()}, environment.options)};
   if (environment.start_weights.defined()) {
     result.weights.copy_(environment.start_weights);
@@ -29,7 +29,7 @@ start_values draw(const node_environment& environment, node_id owner) {
 
 } // namespace
 
-start_values first_values::of(const node_environment& environment, node_id id) {
+preset_weights initial_weights::of(const node_environment& environment, node_id id) {
   if (!environment.same_start && !environment.start_weights.defined())
     return draw(environment, id);
   std::lock_guard guard{mutex_};

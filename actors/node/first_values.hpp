@@ -7,18 +7,18 @@
 
 namespace caps {
 
-/// What nodes start from. Where all start alike this is drawn once, and one
-/// memory for all of them, to which nobody writes: of many nodes with a small
-/// net each takes a fifth less.
-class first_values {
+/// Provides the initial parameters and buffers of each node. A common
+/// initialization is drawn once and shared read-only, which saves a fifth of
+/// the memory per node in runs with many small models.
+class initial_weights {
 public:
-  /// Parameters and buffers of the whole net for node `id`, of the
-  /// environment's type and device.
-  start_values of(const node_environment& environment, node_id id);
+  /// Returns the flat parameters and buffers of the whole model for node `id`,
+  /// with the environment's dtype and device. Thread-safe.
+  preset_weights of(const node_environment& environment, node_id id);
 
 private:
   std::mutex mutex_;
-  start_values common_;
+  preset_weights common_;
 };
 
 } // namespace caps

@@ -32,7 +32,7 @@ void gradient_job::commit(parameter_vector& target) {
   auto& buffers = target.buffers();
   if (buffers.version() == buffers_version)
     buffers.commit(std::move(held.buffers));
-  else // averaged with those of others meanwhile
+  else // the buffers were averaged during the computation
     buffers.writable().add_(held.buffers.sub_(before));
 }
 
@@ -42,19 +42,19 @@ void gradient_job::visit_state(state_visitor& visitor,
   visit_value(visitor, "loss", summary.loss);
   visit_value(visitor, "correct", summary.correct);
   visit_value(visitor, "samples", summary.samples);
-  visit_as_sent(system, visitor, "stamp", origin.stamp);
+  visit_serialized(system, visitor, "stamp", origin.stamp);
   visit_value(visitor, "cause", origin.cause);
   visit_value(visitor, "sent", origin.sent);
 }
 
-gradient_work::gradient_work(
+gradient_runner::gradient_runner(
   std::shared_ptr<const node_environment> environment, node_id id,
   node_role role, std::vector<int64_t> shard)
   : environment_(std::move(environment)), id_(id),
     time_stream_(environment_->seed, id, "compute time"),
     dropout_stream_(environment_->seed, id, "dropout") {
   if (const auto& shared = environment_->shared)
-    members_.assign(shared->living.begin(), shared->living.end());
+    members_.assign(shared->live_nodes.begin(), shared->live_nodes.end());
   if (role == node_role::parameter_server)
     return;
   sampler_.emplace(std::move(shard), environment_->sampling,
@@ -65,36 +65,36 @@ gradient_work::gradient_work(
   if (!inherited(first).empty())
     begin(std::move(first));
   else
-    walk_ = std::move(first);
+    assignment_ = std::move(first);
 }
 
 std::optional<size_t>
-gradient_work::inherit(int64_t view, const std::vector<node_id>& living) {
+gradient_runner::inherit(int64_t view, const std::vector<node_id>& live_nodes) {
   if (!environment_->shared)
     return std::nullopt;
-  members_.assign(living.begin(), living.end());
+  members_.assign(live_nodes.begin(), live_nodes.end());
   if (!sampler_)
     return std::nullopt;
   walk next{view, members_};
   auto samples = inherited(next);
-  if (samples == inherited(next_walk_.value_or(walk_)))
+  if (samples == inherited(next_assignment_.value_or(assignment_)))
     return std::nullopt;
-  next_walk_ = std::move(next);
+  next_assignment_ = std::move(next);
   return samples.size();
 }
 
-std::vector<int64_t> gradient_work::shard_weights() const {
+std::vector<int64_t> gradient_runner::shard_weights() const {
   const auto& sizes = environment_->shard_sizes;
   return caps::shard_weights(
     *environment_,
     environment_->shared ? redistributed_sizes(sizes, members_) : sizes);
 }
 
-std::vector<int64_t> gradient_work::inherited(const walk& x) const {
-  return inherited_samples(environment_->shared->samples, x.living, id_);
+std::vector<int64_t> gradient_runner::inherited(const walk& x) const {
+  return reassigned_samples(environment_->shared->samples, x.live_nodes, id_);
 }
 
-void gradient_work::begin(walk x) {
+void gradient_runner::begin(walk x) {
   auto samples = environment_->shared->samples[static_cast<size_t>(id_)];
   auto more = inherited(x);
   samples.insert(samples.end(), more.begin(), more.end());
@@ -103,18 +103,18 @@ void gradient_work::begin(walk x) {
   auto options = environment_->sampling;
   options.train_length = 0; // already applied to the shared samples
   sampler_.emplace(std::move(samples), options, stream);
-  walk_ = std::move(x);
+  assignment_ = std::move(x);
 }
 
-std::shared_ptr<gradient_job> gradient_work::take() {
+std::shared_ptr<gradient_job> gradient_runner::take() {
   auto result = std::exchange(pending_, nullptr);
   environment_->compute->pool().wait(std::exchange(ticket_, nullptr));
   return result;
 }
 
-std::shared_ptr<gradient_job> gradient_work::fresh_job() {
+std::shared_ptr<gradient_job> gradient_runner::acquire_job() {
   auto result = std::exchange(spare_, nullptr);
-  // The thread that computed may not have let go of it.
+  // The compute thread may still hold a reference.
   if (!result || result.use_count() > 1) {
     result = std::make_shared<gradient_job>();
     result->environment = environment_;
@@ -124,25 +124,25 @@ std::shared_ptr<gradient_job> gradient_work::fresh_job() {
   return result;
 }
 
-gradient_job& gradient_work::start(caf::event_based_actor* self,
+gradient_job& gradient_runner::start(caf::event_based_actor* self,
                                    parameter_vector& parameters,
                                    const compute_model& speed) {
   CAF_ASSERT(!pending_);
-  if (next_walk_ && sampler_->at_epoch())
-    begin(*std::exchange(next_walk_, std::nullopt));
-  // All streams are drawn from here, in the order of the node's own
-  // computations, so the job may run in any thread at any time.
+  if (next_assignment_ && sampler_->at_epoch_start())
+    begin(*std::exchange(next_assignment_, std::nullopt));
+  // Draw all random values here, in the node's own order, so that the result
+  // does not depend on when or where the job runs.
   auto samples = sampler_->next();
   compute_service::cost price;
   price.step_time = speed.draw_step_time(time_stream_, begun_++);
   price.delay = speed.draw_delay(time_stream_);
   price.factor = speed.factor;
-  pending_ = fresh_job();
+  pending_ = acquire_job();
   const auto& job = pending_;
   job->tensors.weights = parameters.weights().read();
   job->tensors.gradient = parameters.gradient().target();
   if (parameters.layout().buffer_numel() > 0) {
-    // Others may want to read the node's meanwhile, or average them.
+    // Copy the buffers: they may be read or averaged during the computation.
     auto& buffers = parameters.buffers();
     job->buffers_before = buffers.read();
     job->buffers_version = buffers.version();
@@ -155,48 +155,48 @@ gradient_job& gradient_work::start(caf::event_based_actor* self,
   auto device = job->tensors.weights.device();
   auto work = compute_work::running(job);
   if (!device.is_cpu())
-    work = in_own_stream(device, std::move(work));
+    work = on_thread_stream(device, std::move(work));
   ticket_ = environment_->compute->compute(self, std::move(work), price);
   return *job;
 }
 
-void gradient_work::visit_state(state_visitor& visitor,
+void gradient_runner::visit_state(state_visitor& visitor,
                                 caf::actor_system& system,
                                 const parameter_vector& parameters) {
   visit_value(visitor, "gradients", begun_);
   visit_random(visitor, "compute stream", time_stream_);
   visit_random(visitor, "dropout stream", dropout_stream_);
   if (sampler_ && environment_->shared)
-    visit_walk(visitor);
+    visit_assignment(visitor);
   if (sampler_)
     visit_nested(visitor, "sampler", *sampler_);
   visit_pending(visitor, system, parameters);
 }
 
-void gradient_work::visit_walk(state_visitor& visitor) {
+void gradient_runner::visit_assignment(state_visitor& visitor) {
   auto visit = [&visitor](const char* name, walk& x) {
     visitor.enter(name);
     visit_value(visitor, "view", x.view);
-    visitor.integers("living", x.living);
+    visitor.integers("living", x.live_nodes);
     visitor.leave();
   };
-  auto now = walk_;
+  auto now = assignment_;
   visit("walk", now);
-  // One that begins with the run's first nodes is the sampler's as it was made.
-  if (now.view != walk_.view)
+  // The constructor already built the sampler for the initial view.
+  if (now.view != assignment_.view)
     begin(std::move(now));
-  auto changes = next_walk_.has_value();
+  auto changes = next_assignment_.has_value();
   visit_value(visitor, "changes", changes);
   if (!changes) {
-    next_walk_.reset();
+    next_assignment_.reset();
     return;
   }
-  auto next = next_walk_.value_or(walk{});
+  auto next = next_assignment_.value_or(walk{});
   visit("next walk", next);
-  next_walk_ = std::move(next);
+  next_assignment_ = std::move(next);
 }
 
-void gradient_work::visit_pending(state_visitor& visitor,
+void gradient_runner::visit_pending(state_visitor& visitor,
                                   caf::actor_system& system,
                                   const parameter_vector& parameters) {
   visitor.enter("pending");
@@ -204,7 +204,7 @@ void gradient_work::visit_pending(state_visitor& visitor,
   visit_value(visitor, "computing", computing);
   if (computing) {
     if (!pending_)
-      pending_ = fresh_job();
+      pending_ = acquire_job();
     pending_->visit_state(visitor, system);
     if (parameters.layout().buffer_numel() > 0) {
       visit_value(visitor, "buffers", pending_->tensors.buffers);

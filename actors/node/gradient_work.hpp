@@ -18,103 +18,107 @@ namespace caps {
 
 class state_visitor;
 
-/// A gradient under way, or computed and not yet taken: what it is computed
-/// from, and what that leaves behind. Shared by the node and the thread that
-/// computes.
+/// The inputs and results of one gradient computation. Shared by the node and
+/// the compute thread.
 struct gradient_job {
   std::shared_ptr<const node_environment> environment;
-  /// With buffers of its own.
+  /// Includes a private copy of the buffers.
   gradient_tensors tensors;
-  /// Those of the node when it began, and their version; undefined for none.
+  /// The node's buffers and their version when the job started; undefined if
+  /// the model has none.
   at::Tensor buffers_before;
   uint64_t buffers_version = 0;
   std::vector<int64_t> samples;
   uint64_t augmentation_seed = 0;
   uint64_t dropout_seed = 0;
   gradient_summary summary;
-  /// Where the event of its end comes from; for the node alone, as the next.
+  /// Origin of the completion event. Only the node accesses this and
+  /// `abandoned`.
   event_origin origin{.kind = event_kind::gradient_ready};
-  /// Nobody wants it any more; its computation ends as it would.
+  /// The job still runs to completion, but its result is discarded.
   bool abandoned = false;
 
-  /// Computes it.
+  /// Computes the gradient.
   void run();
 
-  /// Makes it the newest gradient of `target`, once it was computed, with what
-  /// it has changed in the buffers, and lets go of all tensors.
+  /// Commits the computed gradient and buffer updates to `target` and releases
+  /// all tensors.
   void commit(parameter_vector& target);
 
-  /// It counts as computed.
+  /// Saves or restores the job as completed.
   void visit_state(state_visitor& visitor, caf::actor_system& system);
 };
 
-/// How a node computes gradients: the order of its samples, the streams of
-/// augmentation, dropout and computing time, and the gradient under way.
-class gradient_work {
+/// Runs a node's gradient computations. Owns the sampler, the random streams
+/// for augmentation, dropout and compute time, and the pending job.
+class gradient_runner {
 public:
-  /// @param shard samples that belong to the node; not used at a parameter
-  /// server, which computes none
-  gradient_work(std::shared_ptr<const node_environment> environment, node_id id,
+  /// @param shard the node's sample indices; unused at a parameter server
+  gradient_runner(std::shared_ptr<const node_environment> environment, node_id id,
                 node_role role, std::vector<int64_t> shard);
 
-  /// These take part from view `view` on. If what they leave to this node
-  /// changes (`node_environment::shared`), its walk begins anew with that after
-  /// the pass under way; then returns how many samples it has of others.
+  /// Redistributes the samples of absent nodes for a new view
+  /// (`node_environment::shared`). A changed assignment takes effect after the
+  /// current pass over the data.
+  /// @returns the number of samples inherited from other nodes; empty if the
+  ///   assignment is unchanged
   std::optional<size_t> inherit(int64_t view,
-                                const std::vector<node_id>& living);
+                                const std::vector<node_id>& live_nodes);
 
   /// Implements `node_context::shard_weights`.
   std::vector<int64_t> shard_weights() const;
 
-  /// Computes the gradient of the next mini-batch at the current parameters.
-  /// `self` gets `computed` in answer. One computation at a time.
+  /// Starts computing the gradient of the next mini-batch at the current
+  /// parameters. `self` receives `computed` on completion.
+  /// @pre no job is pending
   gradient_job& start(caf::event_based_actor* self,
                       parameter_vector& parameters, const compute_model& speed);
 
-  /// The gradient whose answer is still to come; null for none.
-  gradient_job* under_way() const noexcept { return pending_.get(); }
+  /// Returns the pending job, or null.
+  gradient_job* in_progress() const noexcept { return pending_.get(); }
 
-  /// Takes it, once it is there: its answer has come. Rethrows what the
-  /// computation threw.
+  /// Waits for the pending job and returns it; call after receiving `computed`.
+  /// Rethrows the job's exception.
   std::shared_ptr<gradient_job> take();
 
-  /// Gives back one that is of no use any more: its memory is.
-  void give_back(std::shared_ptr<gradient_job> x) { spare_ = std::move(x); }
+  /// Keeps a consumed job so that its memory can be reused.
+  void recycle(std::shared_ptr<gradient_job> x) { spare_ = std::move(x); }
 
-  /// Returns once nothing is being computed. The answer is still to come.
+  /// Blocks until the computation completes. The job stays pending until
+  /// `computed` arrives.
   void wait() const { environment_->compute->pool().finish(ticket_); }
 
-  /// Its answer has come, but nobody wants it.
+  /// Discards the pending job; call after receiving `computed`.
   void drop() noexcept {
     pending_.reset();
     ticket_.reset();
   }
 
-  /// Nobody wants the gradient under way any more.
+  /// Marks the pending job's result as unwanted.
   void abandon() noexcept {
     if (pending_)
       pending_->abandoned = true;
   }
 
-  /// A gradient under way counts as computed. `parameters` are those that it
-  /// was begun with, which have been visited.
+  /// Saves or restores the state, treating a pending job as completed.
+  /// @param parameters the vector passed to `start`, already visited
   void visit_state(state_visitor& visitor, caf::actor_system& system,
                    const parameter_vector& parameters);
 
 private:
-  /// Which samples the node walks over.
+  /// Determines the samples that the node iterates over.
   struct walk {
-    /// The view that it came with.
+    /// The view that introduced the assignment.
     int64_t view = 0;
-    /// Who takes part.
-    std::vector<int64_t> living;
+    /// The members of that view.
+    std::vector<int64_t> live_nodes;
   };
 
-  /// One to fill in.
-  std::shared_ptr<gradient_job> fresh_job();
+  /// Returns a recycled or new job.
+  std::shared_ptr<gradient_job> acquire_job();
   std::vector<int64_t> inherited(const walk& x) const;
   void begin(walk x);
-  void visit_walk(state_visitor& visitor);
+  void visit_assignment(state_visitor& visitor);
   void visit_pending(state_visitor& visitor, caf::actor_system& system,
                      const parameter_vector& parameters);
 
@@ -124,9 +128,9 @@ private:
   std::optional<sampler> sampler_;
   /// Members of the current view; empty unless samples are redistributed.
   std::vector<int64_t> members_;
-  walk walk_;
-  std::optional<walk> next_walk_;
-  /// How many gradients were begun.
+  walk assignment_;
+  std::optional<walk> next_assignment_;
+  /// Number of gradient computations started.
   size_t begun_ = 0;
   random_stream time_stream_;
   random_stream dropout_stream_;

@@ -14,7 +14,7 @@ uint64_t message_digest::find(const void* data, size_t size, F take) {
     if (x.data == data && x.size == size)
       return x.value;
   auto result = take();
-  if (size >= remembered_min)
+  if (size >= min_cached_bytes)
     known_.push_back({data, size, result});
   return result;
 }
@@ -23,9 +23,9 @@ uint64_t message_digest::of_vector(const at::Tensor& x) {
   return find(x.data_ptr(), x.nbytes(), [&] { return checksum_of(x); });
 }
 
-caf::error message_digest::put_piece(const void* data, size_t size,
+caf::error message_digest::put_block_digest(const void* data, size_t size,
                                      uint64_t value) {
-  if (size >= remembered_min)
+  if (size >= min_cached_bytes)
     pieces_.push_back({data, size, value});
   return put(value);
 }
@@ -46,7 +46,7 @@ caf::error message_digest::put(const T& x) {
 }
 
 void message_digest::append_payload(const tensor_payload& x) {
-  for_each_in_head(x, [this](auto number) { append(number); });
+  for_each_header_field(x, [this](auto number) { append(number); });
   if (x.empty() || x.size_bytes() == 0)
     return;
   if (auto data = x.storage()->host_data())
@@ -80,14 +80,14 @@ caf::error message_digest::end_sequence() {
 }
 
 caf::error message_digest::apply_raw(size_t size, void* data) {
-  return put_piece(data, size, find(data, size, [=] {
+  return put_block_digest(data, size, find(data, size, [=] {
                      return checksum({static_cast<std::byte*>(data), size});
                    }));
 }
 
 caf::error message_digest::apply_payload(const tensor_payload& x) {
   auto vector = to_tensor(x);
-  return put_piece(vector.data_ptr(), vector.nbytes(), of_vector(vector));
+  return put_block_digest(vector.data_ptr(), vector.nbytes(), of_vector(vector));
 }
 
 caf::error message_digest::apply_impl(int8_t& x) {

@@ -16,28 +16,29 @@
 
 namespace caps {
 
-/// Takes digests (XXH3) of what a node sends and holds. A node often sends one
-/// vector to several neighbours and then keeps it: each piece of memory is read
-/// once per event. Belongs to one node.
+/// Computes XXH3 digests of one node's messages and tensors. A node often sends
+/// the same vector to several neighbors and also keeps it, so digests are
+/// cached by address and each block is read once per event.
 class message_digest final : public caf::serializer, public payload_reader {
 public:
   using caf::serializer::serializer;
 
-  /// Smaller pieces are no vectors and not remembered.
-  static constexpr size_t remembered_min = 1024;
+  /// Digests of smaller blocks are not cached.
+  static constexpr size_t min_cached_bytes = 1024;
 
-  /// Forgets everything but `known`. Whoever calls keeps the memory of all
-  /// digests taken since alive and unchanged until the next call.
-  void forget(const std::vector<known_digest>& known = {}) { known_ = known; }
+  /// Resets the cache to `known`. The caller must keep all hashed memory alive
+  /// and unchanged until the next call.
+  void forget(const std::vector<cached_digest>& known = {}) { known_ = known; }
 
-  /// The digest of a vector's bytes, wherever they are.
+  /// Returns the digest of a tensor's bytes, on any device.
   uint64_t of_vector(const at::Tensor& x);
 
-  /// Starts a message: everything taken in from here on, in which a long piece
-  /// of memory stands for its digest.
+  /// Starts a new message. Raw memory blocks contribute their digests instead
+  /// of their bytes.
   void begin();
 
-  /// Takes in a message or a part of it, as this serializer would.
+  /// Hashes a message or a part of it; equivalent to serializing it to this
+  /// object.
   template <class Message>
   void take(const Message& x) {
     fields{*this}(const_cast<Message&>(x));
@@ -46,8 +47,8 @@ public:
   /// The digest of the message.
   uint64_t result() const;
 
-  /// The long pieces of memory of the message.
-  const std::vector<known_digest>& pieces() const noexcept { return pieces_; }
+  /// The digests of the message's large memory blocks.
+  const std::vector<cached_digest>& pieces() const noexcept { return pieces_; }
 
   caf::error begin_object(uint16_t& number, std::string& name) override;
   caf::error end_object() override;
@@ -73,7 +74,8 @@ protected:
   caf::error apply_impl(std::u32string& x) override;
 
 private:
-  /// Leaves to the serializer what only CAF knows.
+  /// Fast path for integers and payloads; other types go through the CAF
+  /// serializer.
   struct fields : field_inspector<fields> {
     explicit fields(message_digest& whole) : to(whole) {}
 
@@ -105,15 +107,15 @@ private:
   template <class String>
   caf::error put_string(const String& x);
 
-  /// The digest of a piece of memory, which `take` takes unless it is known.
+  /// Returns the digest of a block, calling `take` on a cache miss.
   template <class F>
   uint64_t find(const void* data, size_t size, F take);
 
-  /// Has a piece of memory stand for its digest in the message.
-  caf::error put_piece(const void* data, size_t size, uint64_t value);
+  /// Appends a block's digest in place of its bytes.
+  caf::error put_block_digest(const void* data, size_t size, uint64_t value);
 
-  std::vector<known_digest> known_;
-  std::vector<known_digest> pieces_;
+  std::vector<cached_digest> known_;
+  std::vector<cached_digest> pieces_;
   std::string bytes_;
 };
 

@@ -21,10 +21,10 @@ namespace caps {
 
 namespace {
 
-/// Signs of life per node and run.
+/// Progress messages per node and run.
 constexpr int64_t progress_reports = 100;
 
-/// What a paused node handles later: all but what ends the pause.
+/// Whether a paused node defers this message.
 bool waits_for_resume(const caf::type_erased_tuple& content) {
   return !content.match_elements<resume_node>()
          && !content.match_elements<crash_now>()
@@ -47,7 +47,7 @@ node::node(caf::actor_config& config,
 caf::behavior node::make_behavior() {
   protocol_.make(environment_->protocol, *this);
   own_messages_ = {
-    [this](const introductions& x) { introduce(x); },
+    [this](const peer_table& x) { introduce(x); },
     [this](const start_training& x) { start(x); },
     [this](stop_training) { stop(); },
     [this](const crash_due& x) { crash(x); },
@@ -56,11 +56,11 @@ caf::behavior node::make_behavior() {
       if (environment_->events != nullptr)
         environment_->events->end_edge(x.stamp.source, id());
     },
-    [this](const state_mark& x) { show_again(x.number); },
+    [this](const state_mark& x) { save_after_finish(x.number); },
   };
   if (environment_->has_views)
     own_messages_ = own_messages_.or_else(membership_messages());
-  // What the node itself does not handle belongs to the protocol.
+  // Messages that the node does not handle go to the protocol.
   set_default_handler(
     [this](caf::scheduled_actor*,
            caf::message_view& x) -> caf::result<caf::message> {
@@ -69,9 +69,9 @@ caf::behavior node::make_behavior() {
         held_.push_back(x.move_content_to_message());
         return caf::message{};
       }
-      if (!is_of_protocol(content) && own_messages_(content))
+      if (!has_cached_protocol_type(content) && own_messages_(content))
         return caf::message{};
-      // Others may have started before: what they say waits.
+      // Other nodes may start earlier; leave their messages in the mailbox.
       if (phase_ == phase::idle)
         return caf::skip();
       if (phase_ != phase::finished)
@@ -82,7 +82,7 @@ caf::behavior node::make_behavior() {
     if (paused_)
       held_.push_back(computed_message());
     else
-      take_gradient();
+      handle_computed();
   }};
 }
 
@@ -91,7 +91,7 @@ void node::on_exit() {
   coordinator_ = nullptr;
   evaluator_ = nullptr;
   membership_ = nullptr;
-  way_ = nullptr;
+  resolve_peer_ = nullptr;
   protocol_.close();
 }
 
@@ -112,24 +112,24 @@ bool node::visit_state(state_visitor& visitor) {
   visit_random(visitor, "protocol stream", stream_);
   gradients_.visit_state(visitor, home_system(), parameters());
   outbox_.visit_state(visitor);
-  quality_.visit_state(visitor);
-  // The views that are to come, and what came for them, are not shown.
+  batch_metrics_.visit_state(visitor);
+  // Pending views and their deferred messages are not saved.
   return protocol_.visit_state(visitor) && !environment_->has_views;
 }
 
-bool node::is_settled() const noexcept {
+bool node::is_config_current() const noexcept {
   return phase_ == phase::finished
-         || (phase_ == phase::training && adapted_ == environment_->changed);
+         || (phase_ == phase::training && applied_config_ == environment_->changed);
 }
 
-// -- life ---------------------------------------------------------------------
+// -- lifecycle ----------------------------------------------------------------
 
-void node::introduce(const introductions& x) {
+void node::introduce(const peer_table& x) {
   coordinator_ = x.coordinator;
   evaluator_ = x.evaluator;
   membership_ = x.membership;
-  way_ = x.way;
-  outbox_.open(x.neighbours, own_.links);
+  resolve_peer_ = x.way;
+  outbox_.open(x.neighbors, own_.links);
 }
 
 void node::start(const start_training& x) {
@@ -137,29 +137,29 @@ void node::start(const start_training& x) {
     return;
   phase_ = phase::training;
   event_origin order{.kind = event_kind::start};
-  order.stamp.sequence = own_.absent ? start_of_absent : 0;
+  order.stamp.sequence = own_.absent ? offline_start_sequence : 0;
   order.stamp.step = x.step;
   handle(order, {}, [&] {
     started_ = events_.time() - duration{x.elapsed};
     if (x.step > 0) {
-      trained_.count_from(x.step);
+      trained_.set_step(x.step);
       reported_ = trained_.epoch();
     }
     if (own_.absent) {
-      go_away({});
+      go_offline({});
       return;
     }
-    keep_state(snapshot_reason::start);
+    record_weights(snapshot_reason::start);
     auto content = caf::make_message(start_training{});
-    guarded([&] { protocol_.handle_own(content); });
+    guarded([&] { protocol_.handle_local(content); });
   });
   if (own_.crash_at)
     schedule_crash();
 }
 
-void node::adapt() {
-  adapted_ = environment_->changed;
-  const auto& next = adapted_->at(static_cast<size_t>(own_.id));
+void node::apply_config_change() {
+  applied_config_ = environment_->changed;
+  const auto& next = applied_config_->at(static_cast<size_t>(own_.id));
   own_.compute = next.compute;
   outbox_.change(next.links);
   trained_.change_optimizer();
@@ -174,14 +174,14 @@ void node::adapt() {
 
 // -- events -------------------------------------------------------------------
 
-bool node::is_of_protocol(const caf::type_erased_tuple& content) const {
+bool node::has_cached_protocol_type(const caf::type_erased_tuple& content) const {
   return content.size() == 1 && content.type(0).second == protocol_type_
          && protocol_type_ != nullptr;
 }
 
 void node::receive(caf::message content) {
-  if (is_of_protocol(content)) {
-    handle_of_protocol(std::move(content));
+  if (has_cached_protocol_type(content)) {
+    handle_protocol_message(std::move(content));
     return;
   }
   if (content.match_elements<sent_in_view>()) {
@@ -195,7 +195,7 @@ void node::receive(caf::message content) {
   }
   if (content.size() == 1)
     protocol_type_ = content.type(0).second;
-  handle_of_protocol(std::move(content));
+  handle_protocol_message(std::move(content));
 }
 
 void node::receive(const observed_message& x) {
@@ -206,39 +206,39 @@ void node::receive(const observed_message& x) {
   handle(x);
 }
 
-void node::handle_of_protocol(caf::message letter) {
-  // A node that is away has timers of before still.
+void node::handle_protocol_message(caf::message msg) {
+  // An offline node may still receive timers set earlier.
   if (environment_->has_views && phase_ != phase::training)
     return;
   auto handle_from = [&](const event_origin& origin) {
-    handle(origin, no_message, [&] { dispatch(letter); });
+    handle(origin, no_message, [&] { dispatch(msg); });
   };
   if (environment_->events == nullptr)
     handle_from(unknown_origin);
   else
-    handle_from({.kind = message_kind(letter)});
+    handle_from({.kind = message_kind(msg)});
 }
 
-void node::dispatch(caf::message& letter) {
+void node::dispatch(caf::message& msg) {
   guarded([&] {
-    if (!protocol_.handle(letter))
+    if (!protocol_.handle(msg))
       fail(error_code::fault,
-           fmt::format("node {} received a message its protocol does not "
-                       "know: {}",
-                       id(), caf::to_string(letter)));
+           fmt::format("node {} received a message that its protocol does not handle: {}",
+                       id(), caf::to_string(msg)));
   });
 }
 
-void node::take_gradient() {
+void node::handle_computed() {
   if (phase_ == phase::finished) {
-    // Nobody wants it, but from here on the node is shown as it stays.
+    // The result is unused, but later snapshots need the node's state to be
+    // final.
     gradients_.wait();
     return;
   }
-  // The next gradient may begin in its place before the event ends.
-  auto origin = std::move(gradients_.under_way()->origin);
+  // The next computation may reuse the job before this event ends.
+  auto origin = std::move(gradients_.in_progress()->origin);
   handle(origin, no_message, [&] {
-    if (gradients_.under_way()->abandoned) {
+    if (gradients_.in_progress()->abandoned) {
       gradients_.drop();
       compute_if_held();
     } else {
@@ -256,10 +256,10 @@ void node::use_gradient() {
     return;
   }
   job->commit(parameters());
-  gradients_.give_back(std::move(job));
-  if (events_.is_watched())
+  gradients_.recycle(std::move(job));
+  if (events_.is_traced())
     events_.add_gradient(summary.loss, parameters().gradient().read());
-  quality_.add(summary.loss, summary.correct, summary.samples);
+  batch_metrics_.add(summary.loss, summary.correct, summary.samples);
   protocol_.handle(
     gradient_ready{summary.loss, summary.correct, summary.samples});
 }
@@ -267,8 +267,8 @@ void node::use_gradient() {
 // -- training -----------------------------------------------------------------
 
 void node::compute() {
-  // Before the node was away, it may have begun one.
-  compute_held_ = views_.holds(step()) || gradients_.under_way() != nullptr;
+  // A job started before the node went offline may still be pending.
+  compute_held_ = views_.holds(step()) || gradients_.in_progress() != nullptr;
   if (compute_held_)
     return;
   auto& job = gradients_.start(this, parameters(), own_.compute);
@@ -276,7 +276,7 @@ void node::compute() {
 }
 
 void node::recover(int64_t step, const at::Tensor& weights) {
-  trained_.go_on_from(step, weights, parameters().buffers().read());
+  trained_.resume_from(step, weights, parameters().buffers().read());
 }
 
 void node::compute_if_held() {
@@ -299,10 +299,11 @@ bool node::finish_step() {
       return false;
     send_snapshot(moment::end_of_epoch);
   }
-  keep_state_if_due();
+  record_weights_if_due();
   if (environment_->states && trained_.ends_epoch(1))
-    keep_own_state();
-  // Whoever has to go on from what was told must not measure an epoch twice.
+    save_own_state();
+  // A worker restarts from its last reported step and must not report an epoch
+  // twice.
   if (step() % std::max<int64_t>(1, steps_total() / progress_reports) == 0
       || (measured && role() == node_role::worker))
     caf::anon_send(coordinator_, progress{next_stamp()});
@@ -311,9 +312,9 @@ bool node::finish_step() {
 }
 
 void node::count_gradient(const gradient& x) {
-  if (events_.is_watched())
+  if (events_.is_traced())
     events_.add_loss(x.loss);
-  quality_.add(x.loss, x.correct, x.samples);
+  batch_metrics_.add(x.loss, x.correct, x.samples);
 }
 
 } // namespace caps

@@ -24,24 +24,23 @@
 
 namespace caps {
 
-/// Reminds a node of its crash, unless it crashes at another time by then.
+/// Timer for a scheduled crash; ignored if the crash time has changed since.
 struct crash_due {
   std::chrono::nanoseconds at{0};
 };
 
-/// Has a node look at itself in its own thread, between two events.
+/// Runs a callback on a node in the node's own thread, between two events.
 struct node_visit {
   std::function<void(class node&)> visit;
 };
 
-/// A participant and its life: idle, training, away, finished. Implements
-/// `peer_actor`; other messages go to the protocol, whose context it is.
+/// The actor for one training participant: a peer, worker or parameter server.
+/// It handles lifecycle and membership messages, forwards all others to its
+/// protocol, and serves as the protocol's `node_context`.
 ///
-/// Its parts know nothing of each other: what it trains
-/// (`trained_parameters`), how it computes gradients (`gradient_work`), what it
-/// sends (`outbox`), what those who look on are told (`event_account`), who
-/// takes part with it (`view_keeper`), and the protocol that it follows
-/// (`running_protocol`).
+/// Its components are independent of each other: `training_state` (parameters
+/// and optimizer), `gradient_runner`, `outbox`, `event_tracer`, `view_tracker`
+/// (membership) and `running_protocol`.
 class node final : public caf::event_based_actor, public node_context {
 public:
   node(caf::actor_config& config,
@@ -53,35 +52,30 @@ public:
 
   void on_exit() override;
 
-  /// Everything this node waits for; for the error of a run that stands
-  /// still.
+  /// Returns the node's pending waits, for deadlock diagnostics.
   std::vector<waiting> waits() const;
 
-  /// Shows everything that a node must remember to go on exactly where it is;
-  /// a visitor that restores makes another node of the same configuration, to
-  /// which its neighbours have been introduced and which was not started, go
-  /// on in its place. A gradient under way counts as computed: its computation
-  /// must have ended. What is on its way to the node is not part of it, timers
-  /// included.
-  ///
-  /// Returns whether all of it was shown: protocols need not.
+  /// Saves or restores all state needed to resume the node exactly. Restoring
+  /// requires a node with the same configuration that has its `peer_table` and
+  /// has not started. A pending gradient is awaited and saved as completed.
+  /// In-flight messages and timers are not included.
+  /// @returns whether the state is complete; protocols need not support this
   bool visit_state(state_visitor& visitor);
 
-  /// The same for its outgoing links. A visitor that restores may have nodes
-  /// only whose neighbours were introduced.
+  /// Saves or restores the outgoing links. Restoring requires that the node has
+  /// its `peer_table`.
   void visit_links(state_visitor& visitor) { outbox_.visit_links(visitor); }
 
-  /// Whether the node has taken up what goes on otherwise than the run began.
-  bool is_settled() const noexcept;
+  /// Whether the node has applied the latest mid-run configuration change.
+  bool is_config_current() const noexcept;
 
-  /// What goes on otherwise than the run began is in its configuration.
-  void settle() { adapted_ = environment_->changed; }
+  /// Marks mid-run changes as already included in the node's configuration.
+  void settle() { applied_config_ = environment_->changed; }
 
-  /// When the node crashes, since training started, as things are now; nothing
-  /// for never.
+  /// The currently scheduled crash time since training started, if any.
   const std::optional<duration>& crash_time() const;
 
-  /// Where its vectors are.
+  /// The device of the node's tensors.
   c10::Device device() const noexcept { return *own_.device; }
 
   // -- implementation of node_context -----------------------------------------
@@ -89,21 +83,21 @@ public:
   node_id id() const noexcept override { return own_.id; }
   node_id nodes() const noexcept override { return environment_->nodes; }
   node_role role() const noexcept override { return own_.role; }
-  const std::vector<server_part>& servers() const noexcept override {
+  const std::vector<server_shard>& servers() const noexcept override {
     return environment_->servers;
   }
   std::vector<int64_t> shard_weights() const override {
     return gradients_.shard_weights();
   }
-  const std::vector<neighbour>& in_neighbours() const noexcept override {
-    return own_.in_neighbours;
+  const std::vector<neighbor>& in_neighbors() const noexcept override {
+    return own_.in_neighbors;
   }
-  const std::vector<node_id>& out_neighbours() const noexcept override {
-    return own_.out_neighbours;
+  const std::vector<node_id>& out_neighbors() const noexcept override {
+    return own_.out_neighbors;
   }
   double self_weight() const noexcept override { return own_.self_weight; }
-  const swap_plan& swaps() const noexcept override {
-    return environment_->swaps;
+  const exchange_plan& communication() const noexcept override {
+    return environment_->communication;
   }
   bool same_start() const noexcept override { return environment_->same_start; }
 
@@ -124,7 +118,7 @@ public:
   int64_t steps_total() const noexcept override {
     return trained_.steps_total();
   }
-  void run_is_at(int64_t step) override { trained_.run_is_at(step); }
+  void set_global_step(int64_t step) override { trained_.set_global_step(step); }
   void recover(int64_t step, const at::Tensor& weights) override;
   void compute() override;
   bool finish_step() override;
@@ -139,7 +133,7 @@ public:
                     const tensor_payload& x) override;
   at::Tensor accept(const message_stamp& from, const tensor_payload& x,
                     int64_t numel) override;
-  tensor_payload lend_weights() override;
+  tensor_payload weights_payload() override;
 
 protected:
   message_stamp next_stamp() override;
@@ -149,96 +143,100 @@ protected:
   caf::actor_system& system() noexcept override { return home_system(); }
 
 private:
-  /// Training, or not now, or not any more: a node that is away or has finished
-  /// takes no messages of others.
+  /// Lifecycle phase. A node that is away (offline) or finished handles no
+  /// messages from other nodes.
   enum class phase : uint8_t { idle, training, away, finished };
 
-  // -- life -------------------------------------------------------------------
+  // -- lifecycle --------------------------------------------------------------
 
-  void introduce(const introductions& x);
+  void introduce(const peer_table& x);
   void start(const start_training& x);
-  /// Takes up what goes on otherwise than the run began.
-  void adapt();
+  /// Applies a mid-run configuration change (`node_environment::changed`).
+  void apply_config_change();
 
-  // -- the end: node_end.cpp --------------------------------------------------
+  // -- termination ------------------------------------------------------------
 
   void stop();
   /// Ends training after the last step.
   void end_training();
-  /// Ends training here; it is reported with the event at hand, since what
-  /// the protocol still sends belongs to the account.
+  /// Ends training. The report is deferred to the end of the current event, so
+  /// that it counts the messages the protocol still sends.
   void conclude();
   /// Returns whether weights and buffers are finite; fails the node otherwise.
   bool ensure_finite(const std::string& when);
-  /// Fails, as `how` shows: "training loss is nan".
+  /// Fails with a divergence error; `how` is the symptom, such as "training
+  /// loss is nan".
   void diverge(const std::string& how);
   void report_end();
   void schedule_crash();
   void crash(const crash_due& x);
 
-  // -- membership: node_membership.cpp ----------------------------------------
+  // -- membership -------------------------------------------------------------
 
-  /// The handlers of what the membership of the run says.
+  /// Returns the handlers for messages from the membership actor.
   caf::message_handler membership_messages();
-  void hear_proposal(const view_proposal& x);
-  /// Waits for nobody who is gone and in the node's view still.
+  void handle_proposal(const view_proposal& x);
+  /// Stops waiting for lost nodes that are still in the current view.
   void stop_waiting();
-  void hear_view(const node_view& x);
-  /// Enters all views that hold by now.
+  void handle_view(const node_view& x);
+  /// Enters all views that have taken effect by the current step.
   void enter_views();
   void enter(const node_view& x);
-  /// Makes `x` the node's view; returns what became of its edges.
-  edge_changes take_up(const node_view& x);
-  /// Goes away in the course of an event.
-  void go_away(const std::string& text);
+  /// Makes `x` the current view and returns the edge changes.
+  edge_changes install_view(const node_view& x);
+  /// Takes the node offline; call during an event.
+  void go_offline(const std::string& text);
   void crash(const crash_now& x);
-  /// Asks to take part again, in a view that is still to come.
-  void ask_to_return();
-  /// Ends a node that is away.
-  /// Ends a node that is away, or crashes; `why` is empty if that is all.
-  void crash_for_good(const std::string& why = {});
-  /// When and where it crashes; in the course of an event.
+  /// Asks to be admitted to a future view.
+  void request_rejoin();
+  /// Terminates an offline or crashing node. An empty `why` selects
+  /// `crash_text`.
+  void crash_permanently(const std::string& why = {});
+  /// Describes the time and step of a crash; call during an event.
   std::string crash_text() const;
   void end_pause();
-  /// A message between nodes of a run that has views.
+  /// Handles, defers or drops a message depending on the view it was sent in.
   void receive_in_view(const observed_message& x);
-  /// Handles what came before its view was entered.
-  void take_kept();
+  /// Handles messages that arrived before their view was entered.
+  void process_deferred();
 
-  // -- beginning among others: node_beginning.cpp -----------------------------
+  // -- joining ----------------------------------------------------------------
 
-  /// Visits what a node that begins is given besides parameters and buffers.
+  /// Visits the state that a joining node receives besides parameters and
+  /// buffers.
   void visit_shared(state_visitor& visitor);
   void send_state(node_id to, int64_t view);
-  void keep_own_state();
-  void begin_with(const observed_message& x);
-  bool take_state(const state_transfer& x);
-  /// Begins with what the node kept of itself; asks for that of another one if
-  /// there is nothing.
-  void begin_with_own_state();
-  /// Begins in the next view once `take` has set the node's state, if it has
-  /// (null: it needs none). `origin` says in a few words whose that is.
+  void save_own_state();
+  void join_with(const observed_message& x);
+  bool load_donor_state(const state_transfer& x);
+  /// Joins with the node's own saved state, or requests a donor if there is
+  /// none.
+  void join_with_own_state();
+  /// Joins the next view.
+  /// @param origin describes the source of the state, for the log
+  /// @param take loads the state and returns false on failure; null if no state
+  ///   is needed
   void begin(const std::string& origin,
              const std::function<bool(const node_view&)>& take);
 
   // -- events -----------------------------------------------------------------
 
-  /// Does `f`, which is what `origin` asks for, as one event.
+  /// Runs `f` as one event with the given origin.
   template <class F>
   void handle(const event_origin& origin, const caf::message& content, F f);
-  void take_held(caf::message& content);
+  void process_held(caf::message& content);
   void receive(caf::message content);
   void receive(const observed_message& x);
-  /// Has the protocol handle it.
+  /// Dispatches `x` to the protocol as one event.
   void handle(const observed_message& x);
-  void handle_of_protocol(caf::message letter);
-  /// Whether a message is of the type that the protocol was sent last.
-  bool is_of_protocol(const caf::type_erased_tuple& content) const;
+  void handle_protocol_message(caf::message msg);
+  /// Whether a message has the same type as the last protocol message.
+  bool has_cached_protocol_type(const caf::type_erased_tuple& content) const;
   /// Hands a message to the protocol.
-  void dispatch(caf::message& letter);
-  void take_gradient();
+  void dispatch(caf::message& msg);
+  void handle_computed();
   void use_gradient();
-  /// Starts a computation that had to wait, if it need not any more.
+  /// Starts a deferred computation if it is no longer blocked.
   void compute_if_held();
   /// Runs `f`, turning an exception into a failure of the node.
   template <class F>
@@ -246,78 +244,78 @@ private:
 
   // -- reports ----------------------------------------------------------------
 
-  /// What a snapshot is taken of.
+  /// The occasion of a snapshot.
   enum class moment : uint8_t { end_of_epoch, end_of_training, crash };
 
   bool updates() const;
   void send_snapshot(moment when);
   void send_metrics();
   void report_event(event_severity severity, const std::string& text);
-  /// Shows the parameters after every so many rounds.
+  /// Sends the parameters to the evaluator every `report_every` rounds.
   void report_round();
-  /// Has the recording keep the vectors as they are after this event.
-  void keep_state(snapshot_reason reason, int64_t round = 0);
-  void keep_state_if_due();
-  /// Shows all of the node to the recording, as it is before the event at hand,
-  /// for a state of the run, and marks in its reports where that was.
-  void show_whole(int64_t state);
-  /// Shows the node as it stays, once it has ended, for one of the states that
-  /// are still to come.
-  void show_again(int64_t state);
-  /// Tells neighbours in other processes that nothing more comes from the node.
-  void take_leave();
-  /// All of the node as a safetensors file, once it computes no more; empty if
-  /// the protocol does not show its part.
-  std::string whole_state();
-  /// Sends a message in a timer of its own to this node itself.
+  /// Adds the parameters and buffers after this event to the recording.
+  void record_weights(snapshot_reason reason, int64_t round = 0);
+  void record_weights_if_due();
+  /// Saves the node's state before the current event for a run snapshot, and
+  /// sends markers to the coordinator and evaluator.
+  void save_for_run_snapshot(int64_t state);
+  /// Saves a finished node's final state for a later run snapshot.
+  void save_after_finish(int64_t state);
+  /// Notifies neighbors in other processes that the node will send nothing
+  /// more.
+  void announce_end();
+  /// Waits for the pending computation and returns the node's state as a
+  /// safetensors file; empty if `visit_state` returns false.
+  std::string serialize_state();
+  /// Sends a message to this node after `delay`, using a separate timer.
   void send_after(duration delay, caf::message content);
 
   std::shared_ptr<const node_environment> environment_;
   node_config own_;
-  /// What the node has adapted to.
-  std::shared_ptr<const std::vector<node_config>> adapted_;
-  trained_parameters trained_;
-  gradient_work gradients_;
-  batch_quality quality_;
+  /// The last configuration change applied.
+  std::shared_ptr<const std::vector<node_config>> applied_config_;
+  training_state trained_;
+  gradient_runner gradients_;
+  batch_metrics batch_metrics_;
   outbox outbox_;
-  event_account events_;
+  event_tracer events_;
   running_protocol protocol_;
-  /// What the node handles itself but for gradients, which are frequent: CAF
-  /// compares names of types to find a handler.
+  /// The node's own handlers, except for the frequent `computed`: CAF finds a
+  /// handler by comparing type names, which is slow.
   caf::message_handler own_messages_;
-  /// Of the last message for the protocol; the next one most likely has it too.
+  /// Type of the last protocol message; the next one usually has the same.
   const std::type_info* protocol_type_ = nullptr;
   /// For the protocol's own decisions.
   random_stream stream_;
   caf::actor coordinator_;
   caf::actor evaluator_;
-  view_keeper views_;
+  view_tracker views_;
   caf::actor membership_;
-  std::function<caf::actor(node_id)> way_;
-  /// Messages of views that are still to come.
-  std::vector<observed_message> kept_;
-  /// What came while the node was paused.
+  std::function<caf::actor(node_id)> resolve_peer_;
+  /// Messages sent in views that the node has not entered yet.
+  std::vector<observed_message> deferred_;
+  /// Messages received while paused.
   std::vector<caf::message> held_;
   bool paused_ = false;
-  stall_account stalls_;
-  /// Whether the node has crashed and lost what it had trained.
-  bool forgot_ = false;
-  /// Whether views were entered since `kept_` was looked at.
+  stall_tracker stalls_;
+  /// Whether the node lost its training state in a crash.
+  bool lost_state_ = false;
+  /// Whether a view was entered since `deferred_` was last processed.
   bool entered_ = false;
-  /// Whether a gradient is to be computed once the node may.
+  /// Whether a gradient computation is deferred.
   bool compute_held_ = false;
   phase phase_ = phase::idle;
-  /// Whether training ends with the event at hand, and if it fails, how.
+  /// Whether training ends with the current event, and the failure, if any.
   bool ends_ = false;
   std::optional<node_failed> failure_;
   /// The epoch of the last snapshot.
   int64_t reported_ = 0;
   uint64_t sequence_ = 0;
-  /// Its parameters of version `lent_version_`, as they were lent in the event
-  /// at hand: most protocols send the same to all neighbours.
+  /// The payload for parameter version `lent_version_`, cached for the current
+  /// event because most protocols send it to all neighbors.
   std::optional<tensor_payload> lent_;
   uint64_t lent_version_ = 0;
-  /// When the node started, on the clock.
+  /// Clock time at which the node started.
   duration started_{0};
 };
 

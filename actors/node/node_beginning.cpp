@@ -1,5 +1,4 @@
-// How a node begins among others that have trained already, and what it is
-// given for that.
+// Joining a run in progress, and the state transfer that this needs.
 
 #include "actors/node/node.hpp"
 
@@ -35,13 +34,13 @@ uint64_t checksum_of(const tensor_payload& x) {
   return checksum(copy);
 }
 
-/// The rest has checksums of its own.
+/// Covers weights and buffers; `rest` has its own checksums.
 uint64_t digest_of(const state_transfer& x) {
   std::array both{checksum_of(x.weights), checksum_of(x.buffers)};
   return checksum(std::as_bytes(std::span{both}));
 }
 
-/// A state in a file; nothing if it is damaged, or there is none.
+/// Opens a serialized state; empty if it is missing or corrupt.
 std::optional<state_reader> open_state(std::optional<std::string> file,
                                        const std::string& name,
                                        c10::Device device) {
@@ -66,16 +65,16 @@ void node::visit_shared(state_visitor& visitor) {
 void node::send_state(node_id to, int64_t view) {
   state_transfer x;
   x.view = view;
-  x.weights = lend_weights();
+  x.weights = weights_payload();
   x.buffers = to_payload(parameters().buffers().read());
   state_writer rest;
   visit_shared(rest);
-  x.rest = to_pieces(to_safetensors(rest.contents()));
+  x.rest = to_payload_chunks(to_safetensors(rest.contents()));
   x.digest = digest_of(x);
   node_context::send(to, std::move(x));
 }
 
-void node::keep_own_state() {
+void node::save_own_state() {
   state_writer all;
   auto made = step();
   visit_value(all, "step", made);
@@ -87,7 +86,7 @@ void node::keep_own_state() {
   environment_->states->keep(id(), to_safetensors(all.contents()));
 }
 
-void node::begin_with(const observed_message& x) {
+void node::join_with(const observed_message& x) {
   const auto& shared = x.content.get_as<state_transfer>(0);
   auto first = views_.beginning();
   if (phase_ != phase::away || first == nullptr || first->number != shared.view
@@ -96,15 +95,15 @@ void node::begin_with(const observed_message& x) {
   handle(x.origin, x.content, [&] {
     guarded([&] {
       begin(fmt::format("the state of node {}", shared.stamp.source),
-            [&](const node_view&) { return take_state(shared); });
+            [&](const node_view&) { return load_donor_state(shared); });
     });
   });
 }
 
-bool node::take_state(const state_transfer& x) {
+bool node::load_donor_state(const state_transfer& x) {
   if (x.digest != digest_of(x))
     throw input_error(
-      fmt::format("the state that node {} sent is damaged", x.stamp.source));
+      fmt::format("the state transfer from node {} is corrupt: digest mismatch", x.stamp.source));
   auto weights = accept(x.stamp, x.weights);
   auto buffers
     = accept(x.stamp, x.buffers, parameters().layout().buffer_numel());
@@ -114,18 +113,18 @@ bool node::take_state(const state_transfer& x) {
   state_reader rest{from_safetensors(bytes_in(x.rest), name), name, device()};
   visit_shared(rest);
   rest.finish();
-  trained_.go_on_from(x.stamp.step, weights, buffers);
+  trained_.resume_from(x.stamp.step, weights, buffers);
   return true;
 }
 
-void node::begin_with_own_state() {
-  auto name = fmt::format("the state that node {} kept", id());
+void node::join_with_own_state() {
+  auto name = fmt::format("the saved state of node {}", id());
   auto kept = open_state(environment_->states->find(id()), name, device());
   if (!kept) {
-    ask_to_return();
+    request_rejoin();
     return;
   }
-  begin("the state that it kept", [&](const node_view& view) {
+  begin("its own saved state", [&](const node_view& view) {
     int64_t made = 0;
     at::Tensor weights, buffers;
     visit_value(*kept, "step", made);
@@ -133,8 +132,8 @@ void node::begin_with_own_state() {
     visit_value(*kept, "buffers", buffers);
     visit_shared(*kept);
     kept->finish();
-    // The others wait for it at the update with which the view begins.
-    trained_.go_on_from(view.from_step < 0 ? made : view.from_step, weights,
+    // The other nodes expect it at the view's first step.
+    trained_.resume_from(view.from_step < 0 ? made : view.from_step, weights,
                         buffers);
     return true;
   });
@@ -143,15 +142,15 @@ void node::begin_with_own_state() {
 void node::begin(const std::string& origin,
                  const std::function<bool(const node_view&)>& take) {
   auto view = *views_.take_next(std::numeric_limits<int64_t>::max());
-  take_up(view);
-  // Its neighbours are those of the last view that holds from there on: they
-  // wait for what it says first.
+  install_view(view);
+  // Use the last view that takes effect at this step: the neighbors in that
+  // view wait for the node's first message.
   while (auto next = views_.take_next(view.from_step))
-    take_up(*next);
+    install_view(*next);
   phase_ = phase::training;
-  // Others are sent what they need; servers ask for it.
-  if (std::exchange(forgot_, false) && role() == node_role::parameter_server)
-    trained_ = trained_parameters{environment_, own_};
+  // Other roles are sent their state; a server resets and then requests it.
+  if (std::exchange(lost_state_, false) && role() == node_role::parameter_server)
+    trained_ = training_state{environment_, own_};
   protocol_.make(environment_->protocol, *this);
   if (take && !take(view))
     return;
@@ -163,7 +162,7 @@ void node::begin(const std::string& origin,
   caf::anon_send(membership_, node_begun{next_stamp(), view.number});
   caf::anon_send(evaluator_, node_back{next_stamp(), trained_.epoch()});
   auto content = caf::make_message(start_training{now().count()});
-  protocol_.handle_own(content);
+  protocol_.handle_local(content);
   stop_waiting();
   enter_views();
 }

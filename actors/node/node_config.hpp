@@ -19,38 +19,38 @@
 
 namespace caps {
 
-class first_values;
+class initial_weights;
 struct node_config;
 
-/// What is dealt out again of the samples of nodes that do not take part.
-struct shared_data {
-  /// What each node, by id, trains on of its shard.
+/// The data needed to redistribute the samples of absent nodes.
+struct resharding_data {
+  /// Training sample indices of each node, by id.
   shards samples;
-  /// Who takes part in the beginning, by ascending id.
-  std::vector<node_id> living;
+  /// The initial members, by ascending id.
+  std::vector<node_id> live_nodes;
 };
 
-/// What all nodes of a run have in common. Outlives them.
+/// Configuration and services shared by all nodes of a run. Outlives the nodes.
 struct node_environment {
   /// Number of nodes in the run.
   node_id nodes = 0;
-  /// By ascending id; empty between peers.
-  std::vector<server_part> servers;
+  /// By ascending id; empty in a decentralized run.
+  std::vector<server_shard> servers;
   /// The seed of the scenario; every random stream derives from it.
   uint64_t seed = 0;
   std::shared_ptr<const net> model;
   initialization start = initialization::uniform_fan_in;
   /// Whether all nodes start from the same parameters.
   bool same_start = true;
-  /// Whether peers average their buffers, of which the model has some.
+  /// Whether peers average their buffers; false if the model has none.
   bool averages_buffers = false;
   /// Parameters and buffers to start from instead of drawing them; either may
   /// be undefined.
   at::Tensor start_weights;
   at::Tensor start_buffers;
-  /// What follows for each node from all this.
-  std::shared_ptr<first_values> first;
-  /// Type of parameters and gradients, and where they are at most nodes.
+  /// Provides each node's initial weights from the settings above.
+  std::shared_ptr<initial_weights> first;
+  /// The dtype and default device of parameters and gradients.
   at::TensorOptions options;
   std::shared_ptr<const dataset> train;
   augmentation change;
@@ -59,60 +59,59 @@ struct node_environment {
   /// Samples that each worker or peer trains on before any redistribution,
   /// indexed by node id.
   std::vector<int64_t> shard_sizes;
-  /// Null: nobody trains on the samples of nodes that are gone.
-  std::shared_ptr<const shared_data> shared;
-  /// Steps of one epoch: those of the largest shard, so that all nodes make
-  /// the same number; smaller shards begin another pass.
+  /// Null if the samples of absent nodes are not redistributed.
+  std::shared_ptr<const resharding_data> shared;
+  /// Steps per epoch, set by the largest shard so that all nodes make the same
+  /// number. Smaller shards wrap around.
   int64_t steps_per_epoch = 0;
   /// Epochs between two snapshots for the evaluator.
   int64_t snapshot_every = 1;
-  swap_plan swaps;
+  exchange_plan communication;
   /// Rounds between two reports of the parameters for the consensus distance;
   /// 0 for none.
   int64_t report_every = 0;
-  std::shared_ptr<const optimizer_recipe> optimizer;
-  /// The learning rate over the course of the run.
+  std::shared_ptr<const optimizer_factory> optimizer;
+  /// The learning rate schedule.
   std::optional<schedule> rates;
-  std::shared_ptr<const protocol_recipe> protocol;
+  std::shared_ptr<const protocol_factory> protocol;
   compute_service* compute = nullptr;
-  /// Whether who takes part may change, in views that all agree on.
+  /// Whether membership is elastic.
   bool has_views = false;
-  /// Where nodes keep their own state once an epoch; null: they begin with that
-  /// of a neighbour.
+  /// Stores each node's state once per epoch. If null, rejoining nodes get a
+  /// neighbor's state.
   std::shared_ptr<state_store> states;
-  /// Sees everything the nodes handle; null for none.
+  /// Receives all node events; null for none.
   event_sink* events = nullptr;
-  /// What goes on otherwise than the run began, by id: compute models, links
-  /// and crashes, and with them optimizer, learning rate and protocol options
-  /// of this environment.
-  /// Null until that happens; nodes see it with the next event they handle.
-  /// May be replaced while no node handles one (virtual clock).
+  /// Mid-run changes of compute models, links and crash times, by node id; null
+  /// until the first change. Nodes apply them at their next event and also
+  /// reload the optimizer, learning rate and protocol options from this
+  /// environment. Replace only while no node handles an event (virtual clock).
   std::shared_ptr<const std::vector<node_config>> changed;
 };
 
-/// One node's own part.
+/// Per-node configuration.
 struct node_config {
   node_id id = no_node;
   node_role role = node_role::peer;
-  /// The part of the parameters it keeps; empty for all of them.
+  /// The parameter range that the node holds; empty for all parameters.
   element_range part;
-  /// Updates of one epoch: at a parameter server those that all workers'
-  /// gradients make; 0 for the `steps_per_epoch` of all others.
+  /// Updates per epoch, which at a parameter server result from all workers'
+  /// gradients; 0 selects `steps_per_epoch`.
   int64_t updates_per_epoch = 0;
-  /// Whose messages reach this node, by ascending id.
-  std::vector<neighbour> in_neighbours;
-  /// Whom it sends to, by ascending id.
-  std::vector<node_id> out_neighbours;
+  /// The nodes that send to this node, by ascending id.
+  std::vector<neighbor> in_neighbors;
+  /// The nodes that this node sends to, by ascending id.
+  std::vector<node_id> out_neighbors;
   double self_weight = 1;
   /// Samples of the training set that belong to this node; none at a parameter
   /// server.
   std::vector<int64_t> shard;
   compute_model compute;
-  /// Where it computes; absent: as most nodes do.
+  /// Compute device; defaults to the environment's.
   std::optional<c10::Device> device;
   /// Outgoing links that are not ideal.
   std::map<node_id, link_model> links;
-  /// Of links that are added in the course of the run.
+  /// Model for links added during the run.
   link_model new_link;
   /// When the node crashes, since training started; never if absent.
   std::optional<std::chrono::nanoseconds> crash_at;
@@ -120,7 +119,7 @@ struct node_config {
   bool absent = false;
 };
 
-/// Fills in what a node has in common with all others.
+/// Fills in unset fields from the environment.
 node_config complete(node_config own, const node_environment& environment);
 
 /// Converts shard sizes to gradient weights under which all samples count

@@ -25,50 +25,51 @@
 
 namespace caps {
 
-/// Times on a run's clock as messages to users give them.
+/// Converts a duration to seconds, the unit of user-facing output.
 inline double to_seconds(std::chrono::nanoseconds x) {
   return std::chrono::duration<double>(x).count();
 }
 
 /// A node at the other end of an incoming edge.
-struct neighbour {
+struct neighbor {
   node_id id = no_node;
-  /// Weight of the neighbour's parameters in an average over the edges of
+  /// Weight of the neighbor's parameters in an average over the edges of
   /// this node (an entry of the run's mixing matrix).
   double weight = 0;
 };
 
-inline bool has_neighbour(const std::vector<neighbour>& all, node_id id) {
-  return std::ranges::find(all, id, &neighbour::id) != all.end();
+inline bool has_neighbor(const std::vector<neighbor>& all, node_id id) {
+  return std::ranges::find(all, id, &neighbor::id) != all.end();
 }
 
-/// A node's part in a run.
+/// A node's role in a run.
 enum class node_role : uint8_t {
   /// Trains and keeps parameters of its own.
   peer,
   /// Computes gradients for the parameter servers.
   worker,
-  /// Keeps the parameters, or a part of them; has no data.
+  /// Holds all parameters or a shard of them; has no data.
   parameter_server,
 };
 
-/// A parameter server and the part of the parameters it is in charge of.
-struct server_part {
+/// A parameter server and the parameter range it owns.
+struct server_shard {
   node_id server = no_node;
   element_range part;
 };
 
-/// Everything a protocol may touch of the world: its node. Behind it stand
-/// the clock, the network and the recorder; a protocol sees none of them.
+/// The interface through which a protocol accesses its node: topology,
+/// parameters, gradient computation, messages and timers. It hides the clock,
+/// the network and the recorder.
 ///
-/// Belongs to one actor; every function is called from that actor only.
+/// Not thread-safe: call only from the node's actor.
 class node_context {
 public:
   using duration = std::chrono::nanoseconds;
 
   virtual ~node_context() = default;
 
-  // -- who --------------------------------------------------------------------
+  // -- identity and topology --------------------------------------------------
 
   virtual node_id id() const noexcept = 0;
 
@@ -77,9 +78,9 @@ public:
 
   virtual node_role role() const noexcept = 0;
 
-  /// The parameter servers by ascending id; their parts follow each other and
-  /// make up the parameters. Empty between peers.
-  virtual const std::vector<server_part>& servers() const noexcept = 0;
+  /// The parameter servers by ascending id; their shards are consecutive and
+  /// cover all parameters. Empty in a decentralized run.
+  virtual const std::vector<server_shard>& servers() const noexcept = 0;
 
   /// Unnormalized weights of the workers' or peers' gradients under which all
   /// training samples count equally, indexed by node id. Accounts for samples
@@ -87,23 +88,23 @@ public:
   virtual std::vector<int64_t> shard_weights() const = 0;
 
   /// The nodes whose messages reach this one, by ascending id.
-  virtual const std::vector<neighbour>& in_neighbours() const noexcept = 0;
+  virtual const std::vector<neighbor>& in_neighbors() const noexcept = 0;
 
   /// The nodes this one sends to, by ascending id; the same nodes as
-  /// `in_neighbours` unless the graph is directed.
-  virtual const std::vector<node_id>& out_neighbours() const noexcept = 0;
+  /// `in_neighbors` unless the graph is directed.
+  virtual const std::vector<node_id>& out_neighbors() const noexcept = 0;
 
   /// Weight of the node's own parameters in an average over its edges.
   virtual double self_weight() const noexcept = 0;
 
-  /// When messages go over the edges, and what happens to late ones.
-  virtual const swap_plan& swaps() const noexcept = 0;
+  /// The exchange schedule and timeout policy.
+  virtual const exchange_plan& communication() const noexcept = 0;
 
   /// Whether all nodes of the run started from the same parameters.
   virtual bool same_start() const noexcept = 0;
 
-  /// Whether nodes average their buffers as well (training.buffers): never of a
-  /// model that has none.
+  /// Whether nodes also average their buffers (training.buffers); false if the
+  /// model has none.
   virtual bool averages_buffers() const noexcept = 0;
 
   // -- training state ---------------------------------------------------------
@@ -115,27 +116,26 @@ public:
   /// A random stream of this node for the protocol's own decisions.
   virtual random_stream& stream() noexcept = 0;
 
-  /// A seed for a decision that all nodes of the run make in the same way; each
-  /// `purpose` has its own.
+  /// Returns a seed that is the same on all nodes and specific to `purpose`.
   virtual uint64_t shared_seed(std::string_view purpose) const = 0;
 
   /// Local updates made so far; at a parameter server, the version of its
   /// parameters.
   virtual int64_t step() const noexcept = 0;
 
-  /// Local updates after which training ends; of a worker that shares them with
-  /// others (`server_demand::shared_steps`) those of all.
+  /// Local updates after which training ends. With
+  /// `server_requirements::shared_steps`, the total over all workers.
   virtual int64_t steps_total() const noexcept = 0;
 
-  /// Says how far the run is, in updates of each node, where this one may have
-  /// made more or fewer: its learning rate goes by that from now on.
-  virtual void run_is_at(int64_t step) = 0;
+  /// Sets the run's progress, in updates per node, which may differ from this
+  /// node's own count. The learning rate schedule follows it from now on.
+  virtual void set_global_step(int64_t step) = 0;
 
-  /// Goes on after `step` updates with parameters that others have kept for
-  /// this node, which has lost its own.
+  /// Resumes at `step` after a loss of state.
+  /// @param weights flat parameters recovered from other nodes
   virtual void recover(int64_t step, const at::Tensor& weights) = 0;
 
-  // -- what a protocol does ---------------------------------------------------
+  // -- actions ----------------------------------------------------------------
 
   /// Computes the gradient of the next mini-batch at the current parameters.
   /// The answer is a `gradient_ready` message. The parameters may be replaced
@@ -143,24 +143,22 @@ public:
   /// only one computation runs at a time.
   virtual void compute() = 0;
 
-  /// Counts one local update as made. Ends epochs; after the last update, or
-  /// when the run is being stopped, it sends the last snapshot and returns
-  /// false: the protocol must not compute any more.
+  /// Counts one local update and handles epoch boundaries. After the last
+  /// update, or when the run is stopping, sends the final snapshot and returns
+  /// false; the protocol must then stop computing.
   [[nodiscard]] virtual bool finish_step() = 0;
 
-  /// Ends training at this node although steps are left: sends its last
-  /// snapshot. The protocol must not compute any more.
+  /// Ends training at this node early and sends its final snapshot. The
+  /// protocol must then stop computing.
   virtual void finish() = 0;
 
-  /// Adds the quality of a gradient that another node computed to the training
-  /// loss and accuracy that this one reports.
+  /// Adds the loss and accuracy of a received gradient to this node's training
+  /// metrics.
   virtual void count_gradient(const gradient& x) = 0;
 
-  /// Sends a message to a neighbour over the edge between the two; the stamp
-  /// is filled in here.
-  ///
-  /// @param version of the parameters the message speaks of, if that is not
-  /// `step`
+  /// Stamps a message and sends it to out-neighbor `to`.
+  /// @param version the parameter version that the message refers to; defaults
+  ///   to `step()`
   template <class Message>
   void send(node_id to, Message content,
             std::optional<uint64_t> version = std::nullopt) {
@@ -170,8 +168,8 @@ public:
     content.stamp = next_stamp();
     if (version)
       content.stamp.version = *version;
-    // Inside a process nothing is serialized, but a run's traffic must not
-    // depend on where its nodes live.
+    // Local messages are not serialized, but traffic statistics must not depend
+    // on node placement.
     auto bytes = message_size(system(), content);
     auto stamp = content.stamp;
     route(to, {stamp, version.has_value(), bytes,
@@ -184,11 +182,11 @@ public:
     schedule(delay, caf::make_message(std::move(content)));
   }
 
-  /// Time on the run's clock since training started. Stands still while the
-  /// node handles a message.
+  /// Simulated or elapsed time since training started; constant while the node
+  /// handles a message.
   virtual duration now() const = 0;
 
-  /// Counts a message of a neighbour that did not come in time.
+  /// Counts a neighbor's message that timed out.
   virtual void count_missed(node_id from) = 0;
 
   /// Adds a warning to the run's log and summary. `text` is one line.
@@ -201,43 +199,42 @@ public:
   /// Ends the run with an error of this node. `text` is one line.
   virtual void fail(error_code code, const std::string& text) = 0;
 
-  /// The tensor in a payload of a neighbour's parameters, without copying;
-  /// read-only. Fails the run, naming both sides, and returns an undefined
-  /// tensor when type or length are not those of this node's parameters.
+  /// Validates a received parameter vector and returns it as a read-only tensor
+  /// on this node's device, copying only across devices. If dtype or length
+  /// differ from this node's parameters, fails the run and returns an undefined
+  /// tensor.
   virtual at::Tensor accept(const message_stamp& from, const tensor_payload& x)
     = 0;
 
-  /// The same for a vector of `numel` elements that is not of the length of
-  /// this node's parameters.
+  /// Like the overload above, for a vector of shape [numel].
   virtual at::Tensor accept(const message_stamp& from, const tensor_payload& x,
                             int64_t numel)
     = 0;
 
   /// The current parameters as a payload, without copying.
-  virtual tensor_payload lend_weights() = 0;
+  virtual tensor_payload weights_payload() = 0;
 
-  /// Visits a part of the protocol's state that could travel in a message, as
-  /// the bytes it would travel as. Throws `error` if it cannot.
+  /// Saves or restores a piece of protocol state in CAF's binary format.
+  /// @throws error if `value` cannot be serialized or deserialized
   template <class T>
-  void visit_as_sent(state_visitor& visitor, std::string_view name, T& value) {
-    caps::visit_as_sent(system(), visitor, name, value);
+  void visit_serialized(state_visitor& visitor, std::string_view name, T& value) {
+    caps::visit_serialized(system(), visitor, name, value);
   }
 
 protected:
-  /// A message on its way to a neighbour.
+  /// An outgoing message and its metadata.
   struct outgoing {
     message_stamp stamp;
-    /// Whether the sender gave the version.
+    /// Whether the sender set the version explicitly.
     bool versioned = false;
-    /// Size between processes.
+    /// Serialized size.
     size_t bytes = 0;
     caf::message content;
   };
 
   virtual message_stamp next_stamp() = 0;
 
-  /// What takes in the content of the next message that is routed; null unless
-  /// somebody wants to know its digest.
+  /// Starts the digest of the next routed message; null if tracing is off.
   virtual message_digest* begin_digest() = 0;
 
   virtual void route(node_id to, outgoing x) = 0;

@@ -1,4 +1,4 @@
-// How the training of a node ends, and how it crashes.
+// Node termination: completion, failure and crashes.
 
 #include "actors/node/node.hpp"
 
@@ -17,14 +17,14 @@ namespace caps {
 
 void node::stop() {
   if (phase_ == phase::away)
-    crash_for_good(
-      fmt::format("node {} was away when the run was stopped", id()));
+    crash_permanently(
+      fmt::format("node {} was offline when the run was stopped", id()));
   else if (phase_ != phase::finished)
     handle({.kind = event_kind::stop}, {}, [this] { conclude(); });
 }
 
 void node::end_training() {
-  // No loss will tell what the last updates did.
+  // No later loss would reveal divergence in the last updates.
   if (ensure_finite("after its last step"))
     conclude();
 }
@@ -46,7 +46,7 @@ bool node::ensure_finite(const std::string& when) {
 void node::fail(error_code code, const std::string& text) {
   if (phase_ == phase::finished)
     return;
-  if (events_.is_watched())
+  if (events_.is_traced())
     events_.note(true, text);
   conclude();
   failure_ = node_failed{{}, static_cast<uint8_t>(code), text};
@@ -68,8 +68,8 @@ void node::conclude() {
 
 void node::report_end() {
   send_snapshot(moment::end_of_training);
-  keep_state(snapshot_reason::end);
-  take_leave();
+  record_weights(snapshot_reason::end);
+  announce_end();
   if (!failure_) {
     caf::anon_send(coordinator_, node_finished{next_stamp()});
     return;
@@ -85,14 +85,13 @@ void node::schedule_crash() {
 
 const std::optional<node::duration>& node::crash_time() const {
   const auto& next = environment_->changed;
-  return adapted_ == next ? own_.crash_at
+  return applied_config_ == next ? own_.crash_at
                           : next->at(static_cast<size_t>(own_.id)).crash_at;
 }
 
 void node::crash(const crash_due& x) {
   if (phase_ == phase::training && crash_time() == x.at)
-    crash_for_good(fmt::format("node {} crashes at {} after {} steps, as "
-                               "[[fault]] says",
+    crash_permanently(fmt::format("node {} crashes at {} after {} steps, injected by [[fault]]",
                                id(), to_text(x.at), step()));
 }
 
@@ -101,18 +100,18 @@ std::string node::crash_text() const {
                      to_text(now()), step());
 }
 
-void node::crash_for_good(const std::string& why) {
+void node::crash_permanently(const std::string& why) {
   if (phase_ == phase::finished)
     return;
-  // No last words to other nodes: that is for their protocols to notice.
+  // The other nodes' protocols are not notified: they must detect the crash.
   handle({.kind = event_kind::crash}, {}, [&] {
     auto text = why.empty() ? crash_text() : why;
-    if (events_.is_watched())
+    if (events_.is_traced())
       events_.note(true, text);
     send_snapshot(moment::crash);
-    keep_state(snapshot_reason::end);
+    record_weights(snapshot_reason::end);
     phase_ = phase::finished;
-    take_leave();
+    announce_end();
     caf::anon_send(coordinator_,
                    node_failed{next_stamp(),
                                static_cast<uint8_t>(error_code::node_crashed),

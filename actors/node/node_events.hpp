@@ -10,26 +10,26 @@
 #include <exception>
 #include <utility>
 
-// How a node handles an event; for the files that implement it.
+// Event handling templates of `node`; internal to its implementation.
 
 namespace caps {
 
-/// Where an event comes from if nobody wants to know.
+/// Placeholder origin for untraced events.
 inline const event_origin unknown_origin;
 
-/// What comes with an event that is no message of another node.
+/// Placeholder content for events that are not messages from other nodes.
 inline const caf::message no_message;
 
 template <class F>
 void node::handle(const event_origin& origin, const caf::message& content,
                   F f) {
   events_.begin(origin, content, clock().now().time_since_epoch(), step());
-  if (auto state = events_.state_wanted())
-    show_whole(state);
+  if (auto state = events_.pending_snapshot())
+    save_for_run_snapshot(state);
   const auto& weights = parameters().weights();
   auto version = weights.version();
-  if (adapted_ != environment_->changed)
-    adapt();
+  if (applied_config_ != environment_->changed)
+    apply_config_change();
   if (phase_ != phase::finished)
     f();
   if (std::exchange(ends_, false))
@@ -37,7 +37,7 @@ void node::handle(const event_origin& origin, const caf::message& content,
   lent_.reset();
   events_.end(origin, content, step(), weights, weights.version() != version);
   if (entered_)
-    take_kept();
+    process_deferred();
 }
 
 template <class F>
@@ -59,8 +59,8 @@ void node::guarded(F f) {
 
 inline void node::handle(const observed_message& x) {
   auto own = x.origin.stamp.source == id();
-  auto letter = x.content; // which the protocol may take away
-  handle(x.origin, own ? no_message : x.content, [&] { dispatch(letter); });
+  auto msg = x.content; // the protocol may move from it
+  handle(x.origin, own ? no_message : x.content, [&] { dispatch(msg); });
 }
 
 } // namespace caps

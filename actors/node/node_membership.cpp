@@ -1,4 +1,4 @@
-// How a node takes part in the views of its run, goes away and comes back.
+// The node's side of membership: view changes, going offline and rejoining.
 
 #include "actors/node/node.hpp"
 
@@ -16,8 +16,8 @@ namespace caps {
 
 namespace {
 
-bool takes_part(const node_view& x, node_id id) {
-  return std::ranges::binary_search(x.living, id);
+bool is_view_member(const node_view& x, node_id id) {
+  return std::ranges::binary_search(x.live_nodes, id);
 }
 
 event_origin origin_of(std::string_view kind, int64_t number) {
@@ -32,8 +32,8 @@ event_origin origin_of(std::string_view kind, int64_t number) {
 
 caf::message_handler node::membership_messages() {
   return {
-    [this](const view_proposal& x) { hear_proposal(x); },
-    [this](const node_view& x) { hear_view(x); },
+    [this](const view_proposal& x) { handle_proposal(x); },
+    [this](const node_view& x) { handle_view(x); },
     [this](const crash_now& x) { crash(x); },
     [this](pause_node) {
       paused_ = phase_ == phase::training || phase_ == phase::away;
@@ -41,13 +41,11 @@ caf::message_handler node::membership_messages() {
     [this](resume_node) { end_pause(); },
     [this](give_up) {
       if (phase_ == phase::away)
-        crash_for_good(fmt::format("node {} does not come back: the others "
-                                   "have finished",
+        crash_permanently(fmt::format("node {} cannot rejoin: the other nodes have finished",
                                    id()));
       else if (phase_ == phase::training && !servers().empty())
         handle({.kind = event_kind::stop}, {}, [&] {
-          degrade(fmt::format("node {} ends after {} steps: its server has "
-                              "finished, and could not tell it",
+          degrade(fmt::format("node {} stops after {} steps: its server finished while unreachable",
                               id(), step()));
           conclude();
         });
@@ -59,7 +57,7 @@ caf::message_handler node::membership_messages() {
 
 // -- views --------------------------------------------------------------------
 
-void node::hear_proposal(const view_proposal& x) {
+void node::handle_proposal(const view_proposal& x) {
   view_bound answer;
   answer.number = x.number;
   answer.finished = phase_ == phase::finished;
@@ -67,7 +65,7 @@ void node::hear_proposal(const view_proposal& x) {
     handle(origin_of(event_kind::proposal, x.number), caf::make_message(x),
            [&] {
              views_.lose(x.number, x.gone);
-             if (phase_ == phase::away) // it begins in the view before
+             if (phase_ == phase::away) // still joining the previous view
                return;
              if (!views_.ends() && !views_.knows(x.number))
                answer.step = views_.promise(x.number, step() + 1);
@@ -82,21 +80,21 @@ void node::stop_waiting() {
     protocol_.stop_waiting_for(id);
 }
 
-void node::hear_view(const node_view& x) {
+void node::handle_view(const node_view& x) {
   if (phase_ == phase::away && x.ends)
-    crash_for_good(fmt::format("node {} leaves before it has begun", id()));
+    crash_permanently(fmt::format("node {} leaves before it has finished joining", id()));
   if (phase_ == phase::finished || views_.knows(x.number))
     return;
   handle(origin_of(event_kind::view, x.number), caf::make_message(x), [&] {
-    auto in = takes_part(x, id());
+    auto in = is_view_member(x, id());
     if (phase_ == phase::away) {
       if (!in) {
-        // It was to begin, and others have waited for that too long.
+        // The node was joining, but the others timed out waiting for it.
         if (views_.beginning() != nullptr)
-          ask_to_return();
+          request_rejoin();
         return;
       }
-      if (x.begins) // it needs none of those before
+      if (x.begins) // earlier views are obsolete
         views_.clear();
       views_.add(x);
       if (x.begins)
@@ -104,15 +102,14 @@ void node::hear_view(const node_view& x) {
       if (x.begins && x.donor == no_node)
         begin({}, {});
       else if (x.begins && x.donor == id())
-        guarded([&] { begin_with_own_state(); });
+        guarded([&] { join_with_own_state(); });
       return;
     }
     if (!in && !x.ends) {
-      // The others went on without it.
-      go_away(fmt::format("node {} was left out of view {} and asks to "
-                          "come back",
+      // The node was evicted.
+      go_offline(fmt::format("node {} was evicted from view {} and asks to rejoin",
                           id(), x.number));
-      ask_to_return();
+      request_rejoin();
       return;
     }
     views_.add(x);
@@ -121,7 +118,7 @@ void node::hear_view(const node_view& x) {
   });
 }
 
-void node::ask_to_return() {
+void node::request_rejoin() {
   views_.clear();
   caf::anon_send(membership_, node_returns{next_stamp()});
 }
@@ -142,31 +139,29 @@ void node::enter(const node_view& x) {
     end_training();
     return;
   }
-  auto changes = take_up(x);
+  auto changes = install_view(x);
   guarded([&] {
-    if (!protocol_.neighbours_changed(changes))
-      throw input_error("this protocol cannot go on with other neighbours "
-                        "(protocol::neighbours_changed)");
+    if (!protocol_.neighbors_changed(changes))
+      throw input_error("this protocol does not support membership changes; implement protocol::neighbors_changed");
     stop_waiting();
     for (auto to : x.receivers)
       send_state(to, x.number);
   });
-  // A state that was taken for lost has come after all.
+  // A state transfer that was presumed lost has arrived after all.
   if (x.begins)
     caf::anon_send(membership_, node_begun{next_stamp(), x.number});
 }
 
-edge_changes node::take_up(const node_view& x) {
+edge_changes node::install_view(const node_view& x) {
   entered_ = true;
   for (const auto* named : {&x.out, &x.receivers})
-    outbox_.extend(*named, way_, own_.links, own_.new_link);
+    outbox_.extend(*named, resolve_peer_, own_.links, own_.new_link);
   sequence_ = std::max(sequence_, static_cast<uint64_t>(x.number)
-                                    * view_keeper::numbers_per_view);
-  if (auto samples = gradients_.inherit(x.number, x.living))
+                                    * view_tracker::sequences_per_view);
+  if (auto samples = gradients_.inherit(x.number, x.live_nodes))
     report_event(
       event_severity::info,
-      fmt::format("node {} trains on {} samples of others from its next "
-                  "pass on",
+      fmt::format("node {} trains on {} samples of absent nodes, starting with its next pass",
                   id(), *samples));
   return views_.enter(x, own_);
 }
@@ -178,36 +173,36 @@ void node::receive_in_view(const observed_message& x) {
     return;
   }
   if (x.content.match_elements<state_transfer>()) {
-    begin_with(x);
+    join_with(x);
     return;
   }
-  switch (views_.judge(x.origin.stamp, own_, phase_ == phase::away)) {
-    case view_keeper::verdict::take:
+  switch (views_.classify(x.origin.stamp, own_, phase_ == phase::away)) {
+    case view_tracker::verdict::take:
       handle(x);
       return;
-    case view_keeper::verdict::keep:
-      kept_.push_back(x);
+    case view_tracker::verdict::keep:
+      deferred_.push_back(x);
       return;
-    case view_keeper::verdict::drop:
+    case view_tracker::verdict::drop:
       return;
   }
 }
 
-void node::take_kept() {
+void node::process_deferred() {
   entered_ = false;
-  for (const auto& x : std::exchange(kept_, {}))
+  for (const auto& x : std::exchange(deferred_, {}))
     if (phase_ != phase::finished)
       receive_in_view(x);
 }
 
-// -- going and coming back ----------------------------------------------------
+// -- going offline and rejoining ----------------------------------------------
 
-void node::go_away(const std::string& text) {
+void node::go_offline(const std::string& text) {
   phase_ = phase::away;
   compute_held_ = false;
   gradients_.abandon();
   views_.clear();
-  kept_.clear();
+  deferred_.clear();
   if (!text.empty())
     degrade(text);
   caf::anon_send(evaluator_, node_away{next_stamp()});
@@ -217,28 +212,28 @@ void node::crash(const crash_now& x) {
   paused_ = false;
   auto held = std::exchange(held_, {});
   views_.clear();
-  kept_.clear();
-  forgot_ = x.returns;
+  deferred_.clear();
+  lost_state_ = x.returns;
   if (!x.returns)
-    crash_for_good();
+    crash_permanently();
   else if (phase_ == phase::training)
-    handle({.kind = event_kind::down}, {}, [&] { go_away(crash_text()); });
-  // The end of a computation is no message that could be lost.
+    handle({.kind = event_kind::down}, {}, [&] { go_offline(crash_text()); });
+  // A crash drops messages, but computation completions must still be handled.
   for (auto& y : held)
     if (y.match_elements<computed>())
-      take_held(y);
+      process_held(y);
 }
 
 void node::end_pause() {
   if (!std::exchange(paused_, false))
     return;
   for (auto& x : std::exchange(held_, {}))
-    take_held(x);
+    process_held(x);
 }
 
-void node::take_held(caf::message& content) {
+void node::process_held(caf::message& content) {
   if (content.match_elements<computed>())
-    take_gradient();
+    handle_computed();
   else if (!own_messages_(content) && phase_ != phase::finished)
     receive(content);
 }

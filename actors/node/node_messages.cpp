@@ -1,5 +1,4 @@
-// What a node sends, to others and to itself, and what it can use of what they
-// send.
+// Message sending, timers and validation of received payloads.
 
 #include "actors/node/node.hpp"
 
@@ -22,21 +21,21 @@ void node::route(node_id to, outgoing x) {
   auto way = outbox_.find(to);
   if (way == nullptr) {
     fail(error_code::unknown_sender,
-         fmt::format("node {} sends to node {}, which is no neighbour of it",
+         fmt::format("node {} cannot send to node {}, which is not its neighbor",
                      id(), to));
     return;
   }
   outbox_.count(*way, x.bytes);
   if (events_.pass(to, x.stamp, x.versioned, x.bytes, x.content))
     return;
-  // Whoever receives it must know in which view it was sent.
-  if (environment_->has_views && !events_.is_watched())
+  // The receiver needs to know the view in which the message was sent.
+  if (environment_->has_views && !events_.is_traced())
     x.content = caf::make_message(sent_in_view{x.stamp, std::move(x.content)});
   outbox_.deliver(*way, std::move(x.content), x.bytes);
 }
 
 void node::schedule(duration delay, caf::message content) {
-  if (!events_.pass_timer(step(), delay, content))
+  if (!events_.trace_timer(step(), delay, content))
     send_after(delay, std::move(content));
 }
 
@@ -70,7 +69,7 @@ at::Tensor node::accept(const message_stamp& from, const tensor_payload& x,
   return result;
 }
 
-tensor_payload node::lend_weights() {
+tensor_payload node::weights_payload() {
   const auto& weights = parameters().weights();
   if (!lent_ || lent_version_ != weights.version()) {
     lent_ = to_payload(weights.read());

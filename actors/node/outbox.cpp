@@ -22,19 +22,19 @@ std::optional<link_traffic>& traffic_of(const caf::actor& injector) {
 
 } // namespace
 
-void outbox::open(const std::vector<acquaintance>& neighbours,
+void outbox::open(const std::vector<node_handle>& neighbors,
                   const std::map<node_id, link_model>& models) {
   links_.clear();
-  for (const auto& other : neighbours)
+  for (const auto& other : neighbors)
     links_.push_back({other.id, other.handle});
   change(models);
 }
 
-void outbox::extend(const std::vector<node_id>& neighbours,
+void outbox::extend(const std::vector<node_id>& neighbors,
                     const std::function<caf::actor(node_id)>& way,
                     const std::map<node_id, link_model>& models,
                     const link_model& usual) {
-  for (auto id : neighbours) {
+  for (auto id : neighbors) {
     if (id == id_ || find(id) != nullptr)
       continue;
     links_.push_back({id, way(id)});
@@ -47,8 +47,8 @@ void outbox::extend(const std::vector<node_id>& neighbours,
 
 void outbox::part(const std::vector<node_id>& peers, int64_t by) {
   for (auto id : peers)
-    if ((parted_[id] += by) == 0)
-      parted_.erase(id);
+    if ((partitioned_[id] += by) == 0)
+      partitioned_.erase(id);
 }
 
 outbox::link* outbox::find(node_id to) {
@@ -57,16 +57,16 @@ outbox::link* outbox::find(node_id to) {
 }
 
 void outbox::deliver(const link& way, caf::message&& content, size_t bytes) {
-  if (!parted_.empty() && parted_.contains(way.to))
+  if (!partitioned_.empty() && partitioned_.contains(way.to))
     return;
   if (way.injector)
     owner_.send(way.injector, envelope{way.handle, std::move(content), bytes});
-  else // whose it is, its stamp says
+  else // the stamp identifies the sender
     way.handle->enqueue(nullptr, caf::make_message_id(), std::move(content),
                         owner_.context());
 }
 
-void outbox::tell_all(const caf::message& content) const {
+void outbox::broadcast_control(const caf::message& content) const {
   for (const auto& x : links_)
     if (!x.injector)
       x.handle->enqueue(owner_.ctrl(), caf::make_message_id(), content,
@@ -77,7 +77,7 @@ void outbox::change(const std::map<node_id, link_model>& models) {
   for (auto& x : links_) {
     auto i = models.find(x.to);
     auto next = i != models.end() ? i->second : link_model{};
-    // Messages on their way stay on it, so an injector stays as well.
+    // Keep an existing injector so that in-flight messages are unaffected.
     if (x.injector)
       caf::anon_send(x.injector, std::move(next));
     else if (!next.ideal())
@@ -124,7 +124,7 @@ void outbox::visit_links(state_visitor& visitor) {
       x.injector = make_injector(x.to, {});
     if (injected) {
       auto& traffic = traffic_of(x.injector);
-      if (!traffic) // it has not begun yet
+      if (!traffic) // the injector has not started yet
         traffic = traffic_to(x.to, {});
       visit_nested(visitor, "traffic", *traffic);
     }
@@ -137,7 +137,7 @@ link_traffic outbox::traffic_to(node_id to, const link_model& model) const {
 }
 
 caf::actor outbox::make_injector(node_id to, const link_model& model) {
-  // Restored nodes make theirs while they handle nothing.
+  // Spawn through the system: restoring calls this outside a message handler.
   auto result
     = owner_.home_system().spawn(delay_injector, traffic_to(to, model));
   owner_.link_to(result);

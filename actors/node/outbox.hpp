@@ -18,49 +18,50 @@ namespace caps {
 
 class state_visitor;
 
-/// The ways from a node to its neighbours: their handles, the delay injectors
-/// of links that are not ideal, and the account of what was sent over each and
-/// of what did not come back in time. Belongs to one actor.
+/// Manages a node's outgoing links: neighbor handles, delay injectors for
+/// non-ideal links, and per-edge counters of sent and missed messages. Used by
+/// one actor only.
 class outbox {
 public:
-  /// The way to a neighbour.
+  /// The link to one neighbor.
   struct link {
     node_id to = no_node;
     caf::actor handle;
-    /// Takes the messages if the link is not ideal.
+    /// The delay injector, if the link is not ideal.
     caf::actor injector{};
     uint64_t bytes_sent = 0;
     uint64_t messages_sent = 0;
   };
 
-  /// @param owner the node, which outlives this
-  /// @param seed the scenario's, for what links draw
+  /// @param owner the node; must outlive this object
+  /// @param seed the scenario seed, for the links' random streams
   outbox(caf::event_based_actor& owner, node_id id, uint64_t seed)
     : owner_(owner), id_(id), seed_(seed) {}
 
-  /// Opens ways to these neighbours in place of those before; `models` tells
-  /// of links that are not ideal.
-  void open(const std::vector<acquaintance>& neighbours,
+  /// Replaces all links with links to `neighbors`. Links not in `models` are
+  /// ideal.
+  void open(const std::vector<node_handle>& neighbors,
             const std::map<node_id, link_model>& models);
 
-  /// Opens ways to those of these neighbours to whom there is none; `way` leads
-  /// to each, and `models` tells of links that are not as `usual`.
-  void extend(const std::vector<node_id>& neighbours,
+  /// Adds the missing links to `neighbors`.
+  /// @param way resolves a node id to its handle
+  /// @param usual the model for links not in `models`
+  void extend(const std::vector<node_id>& neighbors,
               const std::function<caf::actor(node_id)>& way,
               const std::map<node_id, link_model>& models,
               const link_model& usual);
 
-  /// Loses what is sent to these from here on, or (`by` -1) does so for one
-  /// reason less.
+  /// Adds (`by` = 1) or removes (`by` = -1) a partition from `peers`. Messages
+  /// to a peer are dropped while its partition count is nonzero.
   void part(const std::vector<node_id>& peers, int64_t by);
 
-  /// Lets go of all handles: neighbours hold each other's.
+  /// Releases all handles to break reference cycles between neighbors.
   void close() { links_.clear(); }
 
-  /// Null for a node that is no neighbour.
+  /// Returns the link to `to`, or null if it is not a neighbor.
   link* find(node_id to);
 
-  /// Adds a message to the account of its link.
+  /// Adds a message to the traffic counters.
   void count(link& way, size_t bytes) {
     bytes_sent_ += bytes;
     ++messages_sent_;
@@ -68,35 +69,35 @@ public:
     ++way.messages_sent;
   }
 
-  /// Sends a message that was counted. Its stamp says whose it is.
+  /// Sends an already counted message. Its stamp identifies the sender.
   void deliver(const link& way, caf::message&& content, size_t bytes);
 
-  /// Sends something that is no message of the run to all neighbours with ideal
-  /// links, after what was sent to them before.
-  void tell_all(const caf::message& content) const;
+  /// Sends an uncounted control message over all ideal links, ordered after
+  /// earlier messages.
+  void broadcast_control(const caf::message& content) const;
 
-  /// Counts a message of a neighbour that did not come in time.
+  /// Counts a neighbor's message that timed out.
   void count_missed(node_id from) { ++missed_[from]; }
 
-  /// Treats what is sent from here on as these links do; what is not named has
-  /// an ideal link. Messages on their way stay on it.
+  /// Replaces the link models; links not in `models` become ideal. In-flight
+  /// messages are unaffected.
   void change(const std::map<node_id, link_model>& models);
 
   uint64_t bytes_sent() const noexcept { return bytes_sent_; }
   uint64_t messages_sent() const noexcept { return messages_sent_; }
 
-  /// The account of every edge, by ascending neighbour.
+  /// Returns the counters of every edge, by ascending neighbor id.
   std::vector<edge_record> records() const;
 
-  /// Shows the account.
+  /// Saves or restores the counters.
   void visit_state(state_visitor& visitor);
 
-  /// Shows where the links stand. A visitor that restores makes injectors where
-  /// there were some.
+  /// Saves or restores the link states. Restoring recreates the delay
+  /// injectors.
   void visit_links(state_visitor& visitor);
 
 private:
-  /// What becomes of messages on a new link.
+  /// Creates the traffic model of a new link.
   link_traffic traffic_to(node_id to, const link_model& model) const;
   caf::actor make_injector(node_id to, const link_model& model);
 
@@ -104,11 +105,11 @@ private:
   node_id id_;
   uint64_t seed_;
   std::vector<link> links_;
-  /// Those to whom links are parted, and for how many reasons each.
-  std::map<node_id, int64_t> parted_;
+  /// Number of active partitions per peer.
+  std::map<node_id, int64_t> partitioned_;
   uint64_t bytes_sent_ = 0;
   uint64_t messages_sent_ = 0;
-  /// Messages of each in-neighbour that did not come in time.
+  /// Number of timed-out messages per in-neighbor.
   std::map<node_id, uint64_t> missed_;
 };
 

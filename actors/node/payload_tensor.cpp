@@ -12,7 +12,7 @@ namespace caps {
 
 namespace {
 
-/// A tensor as the memory of a payload.
+/// Payload storage backed by a tensor.
 class tensor_storage final : public payload_storage {
 public:
   explicit tensor_storage(at::Tensor x) : tensor_(std::move(x)) {}
@@ -25,7 +25,7 @@ public:
 
   void copy_to(std::byte* destination) const override {
     auto host = tensor_.cpu();
-    // One without elements has no memory.
+    // An empty tensor has a null data pointer.
     if (host.nbytes() > 0)
       std::memcpy(destination, host.data_ptr(), host.nbytes());
   }
@@ -52,8 +52,8 @@ at::ScalarType to_scalar_type(element_type x) {
   throw std::invalid_argument("unknown element type of a payload");
 }
 
-/// The same memory as elements of another type.
-at::Tensor seen_as(const at::Tensor& x, at::ScalarType type,
+/// Returns a view of the same memory with a different dtype.
+at::Tensor reinterpret_tensor(const at::Tensor& x, at::ScalarType type,
                    at::IntArrayRef extents) {
   return at::for_blob(x.data_ptr(), extents)
     .deleter([x](void*) {})
@@ -65,14 +65,14 @@ at::Tensor seen_as(const at::Tensor& x, at::ScalarType type,
 } // namespace
 
 const at::Tensor* tensor_in(const payload_storage& x) noexcept {
-  // The class is final, and a type is compared faster than a cast is tried.
+  // The class is final, and comparing `typeid` is faster than `dynamic_cast`.
   return typeid(x) == typeid(tensor_storage)
            ? &static_cast<const tensor_storage&>(x).tensor()
            : nullptr;
 }
 
 at::Tensor bytes_in(const at::Tensor& x) {
-  return seen_as(x, at::kByte, {static_cast<int64_t>(x.nbytes())});
+  return reinterpret_tensor(x, at::kByte, {static_cast<int64_t>(x.nbytes())});
 }
 
 element_type to_element_type(at::ScalarType x) {
@@ -89,7 +89,7 @@ element_type to_element_type(at::ScalarType x) {
       return element_type::float16;
     default:
       throw std::invalid_argument(
-        std::string{"no payload can hold elements of type "} + toString(x));
+        std::string{"unsupported payload element type "} + toString(x));
   }
 }
 
@@ -109,11 +109,11 @@ at::Tensor to_tensor(const tensor_payload& x) {
     return at::empty({0}, type);
   at::IntArrayRef extents{x.shape().data(), x.shape().size()};
   if (const auto* tensor = tensor_in(*storage)) {
-    // One that was wrapped in this process comes out as it went in; from
-    // another one, bytes may come to a device.
+    // A locally wrapped tensor is returned unchanged. Data from another process
+    // may arrive as a byte tensor on a device.
     if (tensor->scalar_type() == type)
       return *tensor;
-    return seen_as(*tensor, type, extents);
+    return reinterpret_tensor(*tensor, type, extents);
   }
   auto data = const_cast<std::byte*>(storage->host_data());
   auto keep_alive = [storage](void*) {};

@@ -7,23 +7,22 @@
 namespace caps {
 
 /// Wraps a contiguous tensor as a payload without copying. The payload keeps
-/// the tensor's memory alive; nobody may write to it from here on (see
-/// `flat_buffer`). Throws `std::invalid_argument` for other element types than
-/// those of `element_type`.
+/// the memory alive, which must not be modified afterward (see `flat_buffer`).
+/// @throws std::invalid_argument if the dtype has no `element_type`
 tensor_payload to_payload(const at::Tensor& x);
 
 /// Wraps a payload as a tensor without copying if it lies in memory a tensor
 /// can refer to. Read-only by contract.
 at::Tensor to_tensor(const tensor_payload& x);
 
-/// The tensor that is the memory of a payload; null for other memory.
+/// Returns the tensor that backs `x`, or null for other kinds of storage.
 const at::Tensor* tensor_in(const payload_storage& x) noexcept;
 
-/// The bytes of a contiguous tensor as a flat one on the same device, without
-/// copying.
+/// Returns a flat uint8 view of a contiguous tensor, on the same device.
 at::Tensor bytes_in(const at::Tensor& x);
 
-/// The payload type of tensors of type `x`.
+/// Converts a dtype to the payload element type.
+/// @throws std::invalid_argument if the dtype is unsupported
 element_type to_element_type(at::ScalarType x);
 
 } // namespace caps

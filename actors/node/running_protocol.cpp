@@ -12,17 +12,17 @@
 
 namespace caps {
 
-void running_protocol::make(recipe_ptr recipe, node_context& node) {
-  made_by_ = std::move(recipe);
-  protocol_ = made_by_->make(node);
+void running_protocol::make(factory_ptr factory, node_context& node) {
+  factory_ = std::move(factory);
+  protocol_ = factory_->make(node);
   handlers_ = protocol_->behavior();
 }
 
-bool running_protocol::handle(caf::message& letter) {
-  return protocol_->keep(letter) || handle_own(letter);
+bool running_protocol::handle(caf::message& msg) {
+  return protocol_->keep(msg) || handle_local(msg);
 }
 
-bool running_protocol::handle_own(caf::type_erased_tuple& content) {
+bool running_protocol::handle_local(caf::type_erased_tuple& content) {
   return static_cast<bool>(handlers_(content));
 }
 
@@ -30,20 +30,19 @@ void running_protocol::handle(gradient_ready x) {
   if (protocol_->on_gradient(x))
     return;
   auto content = caf::make_type_erased_tuple_view(x);
-  handle_own(content);
+  handle_local(content);
 }
 
-void running_protocol::change(const recipe_ptr& recipe, node_context& node,
+void running_protocol::change(const factory_ptr& factory, node_context& node,
                               c10::Device device) {
-  if (recipe == made_by_)
+  if (factory == factory_)
     return;
-  made_by_ = recipe;
+  factory_ = factory;
   state_writer memory;
   if (!protocol_->visit_state(memory))
-    throw error("the options of a protocol that does not show its state "
-                "cannot change");
-  auto before = node.stream(); // a protocol may draw when it is made
-  auto next = made_by_->make(node);
+    throw error("cannot change the protocol's options mid-run: it does not implement visit_state");
+  auto before = node.stream(); // constructors may draw from it
+  auto next = factory_->make(node);
   node.stream() = before;
   auto handlers = next->behavior();
   try {
@@ -51,8 +50,7 @@ void running_protocol::change(const recipe_ptr& recipe, node_context& node,
     next->visit_state(reader);
     reader.finish();
   } catch (const input_error& e) {
-    throw error(fmt::format("the options of the protocol cannot change like "
-                            "this in the course of a run: {}",
+    throw error(fmt::format("cannot change these protocol options mid-run: {}",
                             e.what()));
   }
   handlers_ = std::move(handlers);

@@ -13,32 +13,33 @@
 
 namespace caps {
 
-/// The protocol at a node: its object, its handlers, and how another one with
-/// other options goes on in its place.
+/// Owns a node's protocol instance and its handlers, and migrates its state
+/// when options change mid-run.
 class running_protocol {
 public:
-  using recipe_ptr = std::shared_ptr<const protocol_recipe>;
+  using factory_ptr = std::shared_ptr<const protocol_factory>;
 
-  /// Makes the protocol of a node that begins.
-  void make(recipe_ptr recipe, node_context& node);
+  /// Creates a new protocol instance.
+  void make(factory_ptr factory, node_context& node);
 
-  /// Hands it a message. Returns false for one that it does not know.
-  bool handle(caf::message& letter);
+  /// Dispatches a message. Returns false if the protocol does not handle it.
+  bool handle(caf::message& msg);
 
-  /// Hands it what does not come from another node.
-  bool handle_own(caf::type_erased_tuple& content);
+  /// Dispatches a node-local message, bypassing `protocol::keep`.
+  bool handle_local(caf::type_erased_tuple& content);
 
-  /// Hands it the gradient that it asked for.
+  /// Dispatches a completed gradient.
   void handle(gradient_ready x);
 
-  /// Goes on as `recipe` says, if that is another one, with what the protocol
-  /// remembers. Throws `error` if the two do not remember the same.
-  void change(const recipe_ptr& recipe, node_context& node, c10::Device device);
+  /// If the factory differs from the current one, creates a new instance and
+  /// transfers the state to it.
+  /// @throws error if the state cannot be saved or is incompatible
+  void change(const factory_ptr& factory, node_context& node, c10::Device device);
 
-  /// As `protocol` says.
+  /// These functions forward to `protocol`.
   void stop_waiting_for(node_id gone) { protocol_->stop_waiting_for(gone); }
-  bool neighbours_changed(const edge_changes& x) {
-    return protocol_->neighbours_changed(x);
+  bool neighbors_changed(const edge_changes& x) {
+    return protocol_->neighbors_changed(x);
   }
   void share_state(state_visitor& visitor) { protocol_->share_state(visitor); }
 
@@ -46,15 +47,15 @@ public:
 
   std::vector<metric_value> metrics() { return protocol_->metrics(); }
 
-  /// Returns whether the protocol shows all that it remembers.
+  /// Saves or restores the protocol's state. Returns whether it is complete.
   bool visit_state(state_visitor& visitor);
 
-  /// Handles nothing from here on.
+  /// Releases the handlers.
   void close() { handlers_ = {}; }
 
 private:
   std::unique_ptr<protocol> protocol_;
-  recipe_ptr made_by_;
+  factory_ptr factory_;
   caf::behavior handlers_;
 };
 

@@ -12,16 +12,16 @@
 
 namespace caps {
 
-/// Visits a piece of state that could travel in a message, as the bytes it
-/// would travel as. Throws `error` for a message of a type that was never
-/// registered, and `input_error` for bytes that are none.
+/// Saves or restores a value in CAF's binary format.
+/// @throws error if `value` holds a message of an unregistered type
+/// @throws input_error if the restored bytes are malformed
 template <class T>
-void visit_as_sent(caf::actor_system& system, state_visitor& visitor,
+void visit_serialized(caf::actor_system& system, state_visitor& visitor,
                    std::string_view name, T& value) {
   caf::binary_serializer::container_type written;
   caf::binary_serializer sink{system, written};
   if (sink(value))
-    throw error("the state '" + std::string{name} + "' cannot be written");
+    throw error("the state '" + std::string{name} + "' cannot be serialized");
   std::string now{written.begin(), written.end()};
   auto wanted = now;
   visitor.bytes(name, wanted);
@@ -30,7 +30,7 @@ void visit_as_sent(caf::actor_system& system, state_visitor& visitor,
   caf::binary_deserializer source{system, wanted.data(), wanted.size()};
   if (source(value))
     throw input_error("the state '" + std::string{name}
-                      + "' cannot be read back");
+                      + "' cannot be deserialized");
 }
 
 } // namespace caps

@@ -10,29 +10,29 @@
 
 namespace caps {
 
-/// How long a node was held up while others came and went. Times are those of
-/// the run's clock.
-class stall_account {
+/// Measures how long membership changes stall a node: the longest gap between
+/// updates and the duration of a state transfer, in simulated or elapsed time.
+class stall_tracker {
 public:
   using duration = std::chrono::nanoseconds;
 
-  /// The node has made an update.
+  /// Records an update.
   void updated(duration now) {
     longest_ = std::max(longest_, now - last_);
     last_ = now;
   }
 
-  /// The node is to begin, and waits for a state to begin with.
-  void awaits_state(duration now) { asked_ = now; }
+  /// Records that the joining node starts waiting for its state.
+  void awaits_state(duration now) { transfer_start_ = now; }
 
-  /// It begins; what was before is no stall.
+  /// Records that the node has joined; earlier time does not count as a stall.
   void begins(duration now) {
-    if (asked_)
-      transfer_ = now - *std::exchange(asked_, std::nullopt);
+    if (transfer_start_)
+      transfer_ = now - *std::exchange(transfer_start_, std::nullopt);
     last_ = now;
   }
 
-  /// What there is to tell since the last time.
+  /// Returns the metrics since the last call, in seconds, and resets them.
   std::vector<metric_value> take() {
     std::vector<metric_value> result{
       {"stall_seconds", "", 0, seconds(std::exchange(longest_, {}))}};
@@ -49,7 +49,7 @@ private:
 
   duration last_{0};
   duration longest_{0};
-  std::optional<duration> asked_;
+  std::optional<duration> transfer_start_;
   std::optional<duration> transfer_;
 };
 

@@ -10,21 +10,20 @@
 
 namespace caps {
 
-/// Where nodes keep their state for the next time they begin, should they lose
-/// all else. Any thread may call.
+/// Stores each node's latest state for recovery after a restart. Thread-safe.
 class state_store {
 public:
   virtual ~state_store() = default;
 
-  /// Takes a node's state, a safetensors file, in place of the last one.
+  /// Replaces the node's saved state, a safetensors file.
   virtual void keep(node_id id, std::string state) = 0;
 
-  /// The last one; nothing if there is none.
+  /// Returns the node's saved state, if any.
   virtual std::optional<std::string> find(node_id id) const = 0;
 };
 
-/// For nodes whose process is there as long as the run.
-class states_in_memory final : public state_store {
+/// An in-memory store, for nodes whose process lasts the whole run.
+class memory_state_store final : public state_store {
 public:
   void keep(node_id id, std::string state) override {
     std::lock_guard lock{mutex_};

@@ -16,7 +16,7 @@ namespace caps {
 
 namespace {
 
-/// The layout of what the node keeps.
+/// Returns the layout of the node's parameter range.
 std::shared_ptr<const parameter_layout>
 layout_of(const node_environment& environment, const element_range& part) {
   const auto& whole = environment.model->layout_ptr();
@@ -26,8 +26,9 @@ layout_of(const node_environment& environment, const element_range& part) {
     part_of(*whole, part.offset, part.numel));
 }
 
-/// The node's first parameters: a part starts as that part of the whole.
-parameter_vector first_of(const node_environment& environment,
+/// Returns the node's initial parameters; a shard is a slice of the full
+/// initialization.
+parameter_vector initial_parameter_vector(const node_environment& environment,
                           const node_config& own) {
   auto whole = environment.first->of(environment, own.id);
   auto layout = layout_of(environment, own.part);
@@ -40,8 +41,8 @@ parameter_vector first_of(const node_environment& environment,
   return {std::move(layout), weights.to(*own.device), buffers.to(*own.device)};
 }
 
-/// Workers among whom the updates of a node are shared.
-int64_t sharing(const node_environment& environment, node_role role) {
+/// Returns the number of workers that share the node's step budget.
+int64_t count_budget_workers(const node_environment& environment, node_role role) {
   if (role != node_role::worker
       || !environment.protocol->servers().shared_steps)
     return 1;
@@ -50,36 +51,36 @@ int64_t sharing(const node_environment& environment, node_role role) {
 
 } // namespace
 
-trained_parameters::trained_parameters(
+training_state::training_state(
   std::shared_ptr<const node_environment> environment, const node_config& own)
   : environment_(std::move(environment)),
     steps_per_epoch_(own.updates_per_epoch),
-    sharing_(sharing(*environment_, own.role)),
-    steps_total_(environment_->epochs * steps_per_epoch_ * sharing_),
-    vectors_(first_of(*environment_, own)),
+    budget_workers_(count_budget_workers(*environment_, own.role)),
+    steps_total_(environment_->epochs * steps_per_epoch_ * budget_workers_),
+    vectors_(initial_parameter_vector(*environment_, own)),
     optimizer_(environment_->optimizer->make(
       vectors_.layout_ptr(), vectors_.weights().read().options())),
     base_rate_(optimizer_->learning_rate()) {
   set_learning_rate();
 }
 
-bool trained_parameters::are_finite() const {
+bool training_state::are_finite() const {
   const auto& weights = vectors_.weights().read();
   return std::isfinite(caps::norm(weights, {0, weights.numel()}));
 }
 
-void trained_parameters::count_step() {
+void training_state::count_step() {
   ++step_;
-  ++run_step_;
+  ++global_step_;
   set_learning_rate();
 }
 
-void trained_parameters::count_from(int64_t step) {
+void training_state::set_step(int64_t step) {
   step_ = step;
   set_learning_rate();
 }
 
-void trained_parameters::go_on_from(int64_t step, const at::Tensor& weights,
+void training_state::resume_from(int64_t step, const at::Tensor& weights,
                                     const at::Tensor& buffers) {
   step_ = step;
   vectors_.weights().writable().copy_(weights);
@@ -88,33 +89,33 @@ void trained_parameters::go_on_from(int64_t step, const at::Tensor& weights,
   set_learning_rate();
 }
 
-void trained_parameters::run_is_at(int64_t step) {
-  run_step_ = step;
+void training_state::set_global_step(int64_t step) {
+  global_step_ = step;
   set_learning_rate();
 }
 
-void trained_parameters::set_learning_rate() {
+void training_state::set_learning_rate() {
   if (environment_->rates)
-    optimizer_->learning_rate(rate_after(rated_step()));
+    optimizer_->learning_rate(rate_after(schedule_step()));
 }
 
-double trained_parameters::rate_after(int64_t step) const {
+double training_state::rate_after(int64_t step) const {
   const auto& rates = *environment_->rates;
   auto position = step;
   if (rates.unit() == schedule_unit::epoch)
     position /= steps_per_epoch_;
   else if (rates.unit() == schedule_unit::round)
-    position /= environment_->swaps.schedule->round();
+    position /= environment_->communication.schedule->round();
   return rates.rate(base_rate_, position);
 }
 
-double trained_parameters::last_rate() const {
+double training_state::last_rate() const {
   return environment_->rates
-           ? rate_after(std::max<int64_t>(0, rated_step() - 1))
+           ? rate_after(std::max<int64_t>(0, schedule_step() - 1))
            : optimizer_->learning_rate();
 }
 
-void trained_parameters::change_optimizer() {
+void training_state::change_optimizer() {
   state_writer memory;
   optimizer_->visit_state(memory);
   auto options = vectors_.weights().read().options();
@@ -127,10 +128,10 @@ void trained_parameters::change_optimizer() {
   set_learning_rate();
 }
 
-void trained_parameters::visit_state(state_visitor& visitor) {
+void training_state::visit_state(state_visitor& visitor) {
   visit_value(visitor, "step", step_);
-  if (sharing_ > 1)
-    visit_value(visitor, "run step", run_step_);
+  if (budget_workers_ > 1)
+    visit_value(visitor, "run step", global_step_);
   visit_value(visitor, "weights", vectors_.weights());
   visit_value(visitor, "gradient", vectors_.gradient());
   visit_value(visitor, "buffers", vectors_.buffers());

@@ -15,33 +15,34 @@ namespace caps {
 
 class state_visitor;
 
-/// Which view a node takes part in, which ones it is to take part in next, and
-/// what becomes of a message that was sent in another one.
+/// Tracks a node's current and pending membership views, and filters messages
+/// by the view they were sent in.
 ///
-/// The number of a message says in which view it was sent: numbers of view v
-/// begin at v times `numbers_per_view`.
-class view_keeper {
+/// A message's sequence number encodes its view: those of view v start at v *
+/// `sequences_per_view`.
+class view_tracker {
 public:
-  static constexpr uint64_t numbers_per_view = 1'000'000'000;
+  static constexpr uint64_t sequences_per_view = 1'000'000'000;
 
-  /// What becomes of a message.
+  /// How to treat a received message.
   enum class verdict : uint8_t {
     take,
-    /// It is of a view that the node is still to enter.
+    /// Defer: it belongs to a future view.
     keep,
-    /// It is of an edge that is no more.
+    /// Discard: its edge was removed or reset.
     drop,
   };
 
   int64_t number() const noexcept { return number_; }
 
-  /// The message of a neighbour or, at a node that waits to begin, of one.
-  verdict judge(const message_stamp& stamp, const node_config& own,
+  /// Classifies a message from another node.
+  /// @param begins whether this node is waiting to join
+  verdict classify(const message_stamp& stamp, const node_config& own,
                 bool begins) const;
 
-  /// The node begins no update after `step` others before it knows when view
-  /// `number` begins; or no later one than it has promised of that view before.
-  /// Returns after how many.
+  /// Promises to pause after `step` updates until view `number` arrives. An
+  /// earlier promise for the same view takes precedence. Returns the bound in
+  /// effect.
   int64_t promise(int64_t number, int64_t step) {
     if (!bound_ || promised_ != number)
       bound_ = step;
@@ -49,51 +50,52 @@ public:
     return *bound_;
   }
 
-  /// Whether the node, after `step` updates, must not begin another one.
+  /// Whether a promise blocks the next update after `step` updates.
   bool holds(int64_t step) const noexcept { return bound_ && step >= *bound_; }
 
-  /// These were gone when view `number` was proposed.
+  /// Records the nodes reported lost in the proposal of view `number`.
   void lose(int64_t number, const std::vector<node_id>& gone) {
     lost_[number].insert(gone.begin(), gone.end());
   }
 
-  /// Those who are gone in a view that the node is still to enter: nothing more
-  /// comes from them in this one.
+  /// Returns the nodes lost in pending views. They send nothing more in the
+  /// current view.
   std::set<node_id> lost() const;
 
-  /// Takes a view for later.
+  /// Queues a view.
   void add(node_view x);
 
-  /// Whether the node has been told of a view: another head of the run may tell
-  /// it again.
+  /// Whether the view was already received; a new head may resend it.
   bool knows(int64_t number) const noexcept { return number <= latest_; }
 
-  /// The next view, if it holds after `step` updates.
+  /// Dequeues the next view if it is in effect after `step` updates.
   std::optional<node_view> take_next(int64_t step);
 
-  /// The view that the node begins in, if there is one; not taken.
+  /// Returns the next view if the node joins in it, else null. Does not dequeue
+  /// it.
   const node_view* beginning() const;
 
-  /// Whether the node leaves with the last view that it was told of.
+  /// Whether the node leaves in the last view received.
   bool ends() const noexcept { return !next_.empty() && next_.back().ends; }
 
-  /// Makes `x` the view of a node; returns what became of its edges.
+  /// Applies view `x` to `own` and returns the edge changes.
   edge_changes enter(const node_view& x, node_config& own);
 
-  /// Forgets all views to come: the node is gone.
+  /// Discards all pending views when the node goes offline.
   void clear();
 
 private:
   int64_t number_ = 0;
-  /// Of the last one that the node was told of.
+  /// Number of the last view received.
   int64_t latest_ = 0;
   std::deque<node_view> next_;
-  /// The last view proposed, and how far the node may get without it.
+  /// The last proposed view and the step bound promised for it.
   int64_t promised_ = 0;
   std::optional<int64_t> bound_;
-  /// Who was gone when views after this one were proposed.
+  /// Lost nodes by proposed view.
   std::map<int64_t, std::set<node_id>> lost_;
-  /// The views in which the edges from these began; 0 if they are not named.
+  /// The view in which each incoming edge was created or reset; 0 if not
+  /// listed.
   std::map<node_id, int64_t> since_;
 };
 

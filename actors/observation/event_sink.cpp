@@ -21,8 +21,8 @@ std::string demangle(const std::type_info& type) {
   return problem == 0 ? text.get() : type.name();
 }
 
-/// "caps::(anonymous namespace)::tick" is a tick, and
-/// "caps::with_buffers<caps::dual>" a "with_buffers<dual>".
+/// Turns "caps::(anonymous namespace)::tick" into "tick", and
+/// "caps::with_buffers<caps::dual>" into "with_buffers<dual>".
 std::string without_namespaces(const std::string& name) {
   auto bracket = name.find('<');
   auto own = name.substr(0, bracket);
@@ -43,7 +43,7 @@ std::string_view message_kind(const caf::type_erased_tuple& content) {
   static std::map<std::type_index, std::string> kinds;
   auto [number, type] = content.type(0);
   if (type == nullptr)
-    return "builtin"; // never sent by a protocol alone
+    return "builtin"; // protocols never send bare built-in types
   if (type == last_type)
     return last_kind;
   std::lock_guard lock{mutex};

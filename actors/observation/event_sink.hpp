@@ -16,101 +16,100 @@
 
 namespace caps {
 
-/// The digest (XXH3) of a piece of memory that does not change.
-struct known_digest {
+/// The XXH3 digest of an immutable memory block.
+struct cached_digest {
   const void* data = nullptr;
   size_t size = 0;
   uint64_t value = 0;
 };
 
-/// Where something that a node handles comes from: a message of another node,
-/// or the node's own computation or timer.
+/// The source of an event: a message from another node, or the node's own
+/// computation or timer.
 struct event_origin {
-  /// The type of a message between nodes, such as "parameters"; otherwise as
-  /// in `event_kind`. Lives as long as the program.
+  /// The message type, such as "parameters", or an `event_kind` constant. Has
+  /// static lifetime.
   std::string_view kind{};
-  /// Of a message, as it was stamped. For a computation or a timer, the node
-  /// and its step when it began, and `sequence` counts within the kind.
+  /// The message's stamp. For a computation or timer: the node and its step at
+  /// the start, with `sequence` counted per kind.
   message_stamp stamp{};
-  /// Whether the sender said of what version the message speaks.
+  /// Whether the sender set the parameter version explicitly.
   bool versioned = false;
-  /// Size between processes.
+  /// Serialized size.
   uint64_t bytes = 0;
-  /// Of the content without its stamp; of a timer, of its type's name.
+  /// Digest of the content without its stamp; for a timer, of its type name.
   uint64_t digest = 0;
-  /// The event whose handling sent it; 0 for none.
+  /// Sequence number of the causing event; 0 for none.
   int64_t cause = 0;
-  /// Nanoseconds on the run's clock at that event.
+  /// Clock time of the causing event, in nanoseconds.
   int64_t sent = 0;
-  /// The vectors in the message.
-  std::vector<known_digest> pieces{};
-  /// States of the run that its sender had shown itself for by then.
+  /// Digests of the tensors in the message.
+  std::vector<cached_digest> pieces{};
+  /// The last run snapshot for which the sender had saved its state.
   int64_t states = 0;
 };
 
-/// A message inside the process of an observed run, with its origin.
+/// A process-local message with its origin, used in traced runs.
 struct observed_message {
   caf::message content;
   event_origin origin;
 };
 
-/// What a node handles next.
+/// An event that a node is about to handle.
 struct event_begin {
   node_id node = no_node;
   const event_origin& origin;
-  /// The message of a neighbour or of the membership; empty for everything
-  /// else.
+  /// The message from a neighbor or the membership actor; empty for other
+  /// events.
   const caf::message& content;
-  /// Nanoseconds on the run's clock.
+  /// Clock time in nanoseconds.
   int64_t time = 0;
   /// Updates made at the node so far.
   int64_t node_step = 0;
 };
 
-/// Number and time of an event.
+/// The sequence number and time assigned to an event.
 struct event_ticket {
   int64_t sequence = 0;
-  /// Nanoseconds on the run's clock; for the node, time stands still while it
-  /// handles an event.
+  /// Clock time in nanoseconds; the node sees this time throughout the event.
   int64_t time = 0;
-  /// How many states of the run come before the event. If there is a new one
-  /// among them, the node first shows itself as it was (`keep_node`).
+  /// Number of run snapshots that precede the event. If it has increased, the
+  /// node first saves its state (`save_node`).
   int64_t states = 0;
 };
 
-/// When nodes have their vectors kept in the course of a run, besides its start
-/// and its end.
-struct snapshot_rhythm {
-  /// Epochs between two times; 0 for none.
+/// How often nodes record their parameters and buffers between the start and
+/// end of a run.
+struct snapshot_frequency {
+  /// Epochs between snapshots; 0 for none.
   int64_t every = 1;
-  /// So many times in each epoch in place of that, unless 0.
+  /// Snapshots per epoch; overrides `every` unless 0.
   int64_t per_epoch = 0;
 };
 
-/// When a node has its vectors kept.
+/// The occasion of a `model_snapshot`.
 enum class snapshot_reason : uint8_t { start, epoch, end };
 
-/// The vectors of a node.
-struct state_snapshot {
+/// A node's parameters and buffers, for the recording.
+struct model_snapshot {
   snapshot_reason reason = snapshot_reason::epoch;
   int64_t epoch = 0;
-  /// Numbers the times of the rhythm, from 1; 0 at the start and the end.
+  /// Index of a periodic snapshot, from 1; 0 at the start and end.
   int64_t round = 0;
   tensor_payload weights;
   tensor_payload buffers;
 };
 
-/// What became of an event.
+/// The outcome of an event.
 struct event_end {
   event_ticket ticket;
   node_id node = no_node;
   const event_origin& origin;
-  /// The message of a neighbour or of the membership; empty for everything
-  /// else.
+  /// The message from a neighbor or the membership actor; empty for other
+  /// events.
   const caf::message& content;
   /// Updates made at the node so far.
   int64_t node_step = 0;
-  /// Updates of the node since the version the message speaks of; 0 if the
+  /// The node's updates since the version that the message refers to; 0 if the
   /// sender was ahead.
   std::optional<int64_t> staleness;
   /// Loss of the batch that was computed here or came with the message.
@@ -120,13 +119,13 @@ struct event_end {
   std::optional<uint64_t> digest;
   /// Digest of the parameters, if they were replaced.
   std::optional<uint64_t> state;
-  /// Every now and then.
-  std::optional<state_snapshot> snapshot;
+  /// Set when a snapshot is due.
+  std::optional<model_snapshot> snapshot;
 };
 
-/// Sees everything that nodes handle: the recorder, and the re-execution of a
-/// recording. Called by many nodes at a time on the real clock; between `begin`
-/// and `end` of an event no other event of that node begins.
+/// Receives every event that nodes handle; implemented by the recorder and by
+/// replay. On the real clock, nodes call it concurrently, but the events of one
+/// node never overlap.
 class event_sink {
 public:
   virtual ~event_sink() = default;
@@ -135,55 +134,53 @@ public:
 
   virtual void end(const event_end& x) = 0;
 
-  /// A node says something for the log in the course of an event; `failure`:
-  /// it cannot go on.
+  /// Receives a log line written during an event. `failure` means that the node
+  /// cannot continue.
   virtual void note(node_id, const event_ticket&, bool /*failure*/,
                     const std::string& /*text*/) {}
 
-  /// When nodes offer snapshots; nothing for none at all, not even at the start
-  /// and the end.
-  virtual std::optional<snapshot_rhythm> snapshots() const { return {}; }
+  /// Returns how often nodes provide snapshots; empty disables all, including
+  /// those at the start and end.
+  virtual std::optional<snapshot_frequency> snapshots() const { return {}; }
 
-  /// Whether the run as it is now shall be kept once nothing is left to be done
-  /// at this time (virtual clock).
-  virtual bool wants_run_state() const { return false; }
+  /// Whether to take a run snapshot once all events at the current simulated
+  /// time are handled (virtual clock).
+  virtual bool wants_run_snapshot() const { return false; }
 
-  /// Takes the run as it is after the last event.
-  // NOLINTNEXTLINE(performance-unnecessary-value-param): who takes it keeps it.
-  virtual void keep(run_state /*x*/) {}
+  /// Receives a snapshot of the run after the last event.
+  /// NOLINTNEXTLINE(performance-unnecessary-value-param): sink argument.
+  virtual void keep(run_snapshot /*x*/) {}
 
-  /// Takes a node as it was before the event at hand, whose ticket asked for
-  /// that.
-  ///
-  /// @param state a safetensors file; empty if the protocol shows none
-  /// @param computes whether a gradient is under way
-  // NOLINTNEXTLINE(performance-unnecessary-value-param): who takes it keeps it.
-  virtual void keep_node(node_id, std::string /*state*/, bool /*computes*/) {}
+  /// Receives a node's state before the current event, as requested by its
+  /// ticket.
+  /// @param state a safetensors file; empty if the protocol cannot be saved
+  /// @param computes whether a gradient computation is pending
+  /// NOLINTNEXTLINE(performance-unnecessary-value-param): sink argument.
+  virtual void save_node(node_id, std::string /*state*/, bool /*computes*/) {}
 
-  /// A node has ended. Returns whether it has to tell its neighbours.
+  /// Called when a node ends. Returns whether it must notify its neighbors.
   virtual bool end_node(node_id) { return false; }
 
-  /// A node hears that a neighbour has ended, after all else that came from it.
+  /// Called when `to` learns that `from` has ended, after all other messages on
+  /// that edge.
   virtual void end_edge(node_id /*from*/, node_id /*to*/) {}
 
-  /// Takes a node that has ended, for the state of the run with this number:
-  /// there is no event any more whose ticket would ask for it.
-  ///
-  /// @param state as for `keep_node`
-  // NOLINTNEXTLINE(performance-unnecessary-value-param): who takes it keeps it.
-  virtual void keep_ended(node_id, int64_t /*number*/, std::string /*state*/) {}
+  /// Receives a finished node's state for run snapshot `number`. Such a node
+  /// has no further events whose ticket could request it.
+  /// @param state as for `save_node`
+  /// NOLINTNEXTLINE(performance-unnecessary-value-param): sink argument.
+  virtual void save_finished_node(node_id, int64_t /*number*/, std::string /*state*/) {}
 
-  /// Takes over the delivery of what is on its way to `to`; returns false to
-  /// leave it to the links and the clock.
-  ///
-  /// @param delay of a timer; 0 for a message
+  /// Intercepts a message or timer for `to`. Returns true to take over its
+  /// delivery from the links and the clock.
+  /// @param delay the timer's delay; 0 for a message
   virtual bool take(node_id /*to*/, const observed_message&,
                     std::chrono::nanoseconds /*delay*/) {
     return false;
   }
 };
 
-/// The kind of a message from its C++ type: without namespaces.
+/// Returns a message's kind: its C++ type name without namespaces.
 std::string_view message_kind(const caf::type_erased_tuple& content);
 
 namespace event_kind {
@@ -195,9 +192,8 @@ inline constexpr std::string_view down = "down";
 inline constexpr std::string_view proposal = "proposal";
 inline constexpr std::string_view view = "view";
 
-/// Whether it is something that the membership of the run tells a node, which
-/// recordings keep the content of.
-constexpr bool is_of_membership(std::string_view kind) {
+/// Whether `kind` is a membership message, whose content recordings store.
+constexpr bool is_membership_event(std::string_view kind) {
   return kind == proposal || kind == view;
 }
 inline constexpr std::string_view gradient_ready = "gradient_ready";

@@ -10,45 +10,45 @@
 
 namespace caps {
 
-/// Stands before an actor to which all nodes report, and divides what they say
-/// by a state of the run that is being kept: what comes of a node after its
-/// mark waits until the marks of all are there. What was let in by then belongs
-/// to the state. Nodes that have said their last word send no marks.
-class mark_gate {
+/// Aligns snapshot markers for an actor that all nodes report to. Reports that
+/// follow a node's marker are buffered until all markers have arrived, so the
+/// snapshot contains exactly the reports before the markers. Finished nodes
+/// send no markers.
+class barrier_aligner {
 public:
-  /// For a run of so many nodes, or its rest: who was gone stays so.
+  /// Sets the node count of a new or resumed run. Finished nodes stay finished.
   void begin(size_t nodes) { nodes_ = nodes; }
 
-  /// Whether what this node says now must wait.
+  /// Whether reports from this node must be buffered.
   bool holds(node_id from) const { return marked_.contains(from); }
 
-  /// Has a report wait.
+  /// Buffers a report.
   void hold(std::function<void()> report) {
     waiting_.push_back(std::move(report));
   }
 
   void mark(const state_mark& x) {
     if (x.number <= opened_)
-      return; // it was given up
+      return; // that snapshot was abandoned
     number_ = x.number;
     marked_.insert(x.stamp.source);
   }
 
-  /// Of the state whose marks have come last.
+  /// Snapshot number of the latest marker.
   int64_t number() const noexcept { return number_; }
 
-  /// The node has said its last word.
+  /// Stops expecting markers from a finished node.
   void leave(node_id from) {
     if (from != no_node)
       gone_.insert(from);
   }
 
-  /// Whether no mark of a state is still to come.
+  /// Whether all markers of the current snapshot have arrived.
   bool is_complete() const {
     return !marked_.empty() && marked_.size() + gone_.size() >= nodes_;
   }
 
-  /// Lets everything in that waits, whatever marks are still to come.
+  /// Releases all buffered reports, even if markers are missing.
   void open() {
     opened_ = number_;
     marked_.clear();
@@ -59,9 +59,9 @@ public:
 private:
   size_t nodes_ = 0;
   int64_t number_ = 0;
-  /// Of the last one that nothing waits for.
+  /// Number of the last completed or abandoned snapshot.
   int64_t opened_ = 0;
-  /// Not those that are gone.
+  /// Nodes whose marker has arrived, excluding finished nodes.
   std::set<node_id> marked_;
   std::set<node_id> gone_;
   std::vector<std::function<void()>> waiting_;

@@ -11,7 +11,7 @@ namespace caps {
 
 namespace {
 
-/// The numbers of a row, to be filled in and taken out again in one order.
+/// The fields of a row, packed and unpacked in the same order.
 struct numbers {
   std::vector<int64_t> integers;
   std::vector<double> reals;

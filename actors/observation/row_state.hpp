@@ -7,7 +7,7 @@
 
 namespace caps {
 
-// Rows as state: their numbers, bit for bit.
+// Saves and restores metrics rows bit-exactly through a `state_visitor`.
 
 void visit_value(state_visitor& visitor, std::string_view name,
                  metrics_row& value);

@@ -13,35 +13,35 @@
 
 namespace caps {
 
-/// Loss and accuracy on one set of samples; the accuracy is empty for
-/// regression, both are when the set is.
+/// Loss and accuracy on a set of samples. The accuracy is empty for regression;
+/// both are empty for an empty set.
 struct quality {
   std::optional<double> loss;
   std::optional<double> accuracy;
 };
 
-/// One node at the end of one epoch, or where it ends itself: a line of
+/// A node's metrics at the end of an epoch or of its training: a line of
 /// metrics.csv.
 struct metrics_row {
   node_id node = no_node;
-  /// Counts from 1; each row of a node has another one.
+  /// Starts at 1; unique among a node's rows.
   int64_t epoch = 0;
   int64_t step = 0;
-  /// Seconds on the run's clock.
+  /// Simulated or elapsed time in seconds.
   double time = 0;
   quality train;
   quality validation;
   quality test;
-  /// Mean over the nodes that live of the distance to the mean of all their
-  /// parameters, at this epoch; empty for an epoch that nobody has ended.
+  /// Mean distance of the live nodes' parameters from their average; empty if
+  /// no node completed the epoch.
   std::optional<double> consensus_distance;
-  /// Test accuracy of that mean, at this epoch; empty where it is not wanted.
+  /// Test accuracy of the average model; empty if disabled.
   std::optional<double> mean_model_accuracy;
-  /// Of the last step; empty for a node that steps with none.
+  /// Learning rate of the last step; empty if the node applies no optimizer.
   std::optional<double> learning_rate;
   uint64_t bytes_sent = 0;
   uint64_t messages_sent = 0;
-  /// Whether the node crashed here: its parameters are gone.
+  /// Whether the node crashed here and lost its parameters.
   bool crashed = false;
   /// Number of samples that `train` averages over; 0 in results of versions
   /// that did not record it.
@@ -53,48 +53,48 @@ struct edge_row {
   int64_t epoch = 0;
   node_id from = no_node;
   node_id to = no_node;
-  /// Distance of the parameters of the two ends; empty where one of them has
-  /// none, as workers and nodes that crashed.
+  /// Distance between the endpoints' parameters; empty if either is a worker or
+  /// has crashed.
   std::optional<double> distance;
   uint64_t bytes_sent = 0;
   uint64_t messages_sent = 0;
-  /// Messages on this edge that did not come in time.
+  /// Messages on this edge that timed out.
   uint64_t missed = 0;
 };
 
 /// All nodes after one round: a line of rounds.csv.
 struct round_row {
   int64_t step = 0;
-  /// Seconds on the run's clock, of the last node to get there.
+  /// Simulated or elapsed seconds when the last node completed the round.
   double time = 0;
   double consensus_distance = 0;
 };
 
-/// Who takes part from a moment on: a line of views.csv.
+/// A membership view: a line of views.csv.
 struct view_row {
   int64_t number = 0;
-  /// On the run's clock: when all were told, and when the first of what made it
-  /// necessary was noticed.
+  /// When the view was committed and when its first cause was detected, since
+  /// training started.
   std::chrono::nanoseconds time{0};
   std::chrono::nanoseconds caused{0};
-  /// The update from which it holds; -1: at once.
+  /// The step at which the view takes effect; -1 for immediately.
   int64_t from_step = -1;
-  std::vector<node_id> living;
-  /// One line.
+  std::vector<node_id> live_nodes;
+  /// One-line reason for the view change.
   std::string cause;
-  /// Of those who live, who is new or back in this view.
+  /// Members that join or rejoin in this view.
   std::vector<node_id> begun{};
-  /// Who waits for the state of whom.
+  /// The state donor of each joining node.
   std::map<node_id, node_id> donors{};
-  /// When that first one happened, as far as it is known: what is gone was
-  /// there until then.
+  /// When the first cause occurred; for a failure, the last time the node was
+  /// known to be alive.
   std::chrono::nanoseconds happened{0};
   /// Whether a failure is among the causes, not only planned joins and leaves.
   bool after_failure = false;
 };
 
-/// What a node has sent.
-struct sent_account {
+/// A node's cumulative outgoing traffic.
+struct traffic_counters {
   uint64_t bytes = 0;
   uint64_t messages = 0;
   std::vector<edge_record> edges;
@@ -125,8 +125,8 @@ constexpr const char* run_status(exit_code code, bool degraded = false) {
   }
 }
 
-/// Whoever wants to know what happens in a run: files, progress bar, tests.
-/// Called by the coordinator and the evaluator, which may live in different
+/// Receives the progress and results of a run, for output files, the progress
+/// bar and tests. The coordinator and the evaluator may call it from different
 /// threads.
 class run_observer {
 public:
@@ -135,12 +135,12 @@ public:
   /// Training has begun.
   virtual void on_start() {}
 
-  /// The run goes on from the state of another one, and what was told so far
-  /// happened there.
+  /// The run resumes from a snapshot; all earlier callbacks replayed the
+  /// original run.
   virtual void on_resumed() {}
 
-  /// This process is the head of a run that another one was the head of, and
-  /// that began so long ago; what was told so far, that one has told.
+  /// This process became the head `since_start` into the run; all earlier
+  /// callbacks replayed the previous head's reports.
   virtual void on_taken_over(std::chrono::nanoseconds /*since_start*/) {}
 
   /// A node has made `step` steps.
@@ -156,43 +156,42 @@ public:
 
   virtual void on_round(const round_row&) {}
 
-  /// Nothing more is to come of the epochs and rounds up to these, unless a
-  /// node is late.
+  /// Epochs and rounds up to these are complete, except for late reports.
   virtual void on_closed(int64_t /*epoch*/, int64_t /*round*/) {}
 
-  /// A node has lost its account of what it sent: it had sent this before.
-  virtual void on_forgotten(node_id, const sent_account&) {}
+  /// A node's traffic counters were reset; the argument holds the previous
+  /// totals.
+  virtual void on_forgotten(node_id, const traffic_counters&) {}
 
-  /// All who live are told of the next view.
+  /// A new membership view is committed.
   virtual void on_view(const view_row&) {}
 
-  /// What has passed between processes so far, of some edges.
+  /// Cumulative traffic statistics of some inter-process edges.
   virtual void on_links(const link_report&) {}
 
-  /// Something worth a line in the log.
+  /// A node wrote a log line.
   virtual void on_event(const node_event&) {}
 
-  /// A node is gone and the run goes on without it: it crashed, or its process
-  /// is no more. `stamp.step` is what is known of its steps.
+  /// A node crashed or lost its process, and the run continues without it.
+  /// `stamp.step` is its last known step.
   virtual void on_lost(const node_event&) {}
 
-  /// A node cannot go on, which ends the run. `stamp.step` is what is known of
-  /// its steps.
+  /// A node failed, which ends the run. `stamp.step` is its last known step.
   virtual void on_failed(const node_event&) {}
 
-  /// What a node's protocol measured up to the end of an epoch.
+  /// A node's protocol metrics up to the end of an epoch.
   virtual void on_metrics(const node_metrics&) {}
 
-  /// A node at the end of an epoch, or (`final`) at the end of training.
-  /// The parts of several parameter servers come as one, from the first.
+  /// A node's snapshot at the end of an epoch or (`final`) of training.
+  /// Parameter server shards are merged and attributed to the first server.
   virtual void on_snapshot(const node_snapshot&) {}
 
-  /// The same, as soon as it has been measured. The row is not yet complete:
-  /// `on_row` comes once the others are there to compare it with. A run that
-  /// goes on does not tell this again.
+  /// A snapshot has been evaluated. The row lacks the cross-node columns;
+  /// `on_row` follows once the other nodes have reported. Not replayed on
+  /// resume.
   virtual void on_measured(const node_snapshot&, const metrics_row&) {}
 
-  /// Nothing follows. All rows and snapshots have been delivered.
+  /// The last callback; all rows and snapshots have been delivered.
   virtual void on_end(const run_end&) {}
 };
 

@@ -6,22 +6,22 @@
 
 namespace caps {
 
-/// A whole run as it is between two events: everything that another one of the
-/// same plan needs to go on in its place, on whichever clock.
-struct run_state {
-  /// The event after which it is so.
+/// A snapshot of a whole run between two events: all state needed to resume it
+/// with the same plan, on either clock.
+struct run_snapshot {
+  /// Sequence number of the last event included.
   int64_t position = 0;
-  /// Of a part that one process keeps: which state it is a part of, from 1; 0
-  /// for a whole one.
+  /// In one process's shard of a snapshot, the snapshot number, from 1; 0 in a
+  /// complete snapshot.
   int64_t number = 0;
-  /// The clock, what is on its way, links, coordinator and evaluator: a
+  /// The clock, in-flight messages, links, coordinator and evaluator, as a
   /// safetensors file.
   std::string run;
-  /// By id (empty for those of other processes), as they show themselves
-  /// (`node::visit_state`): safetensors files.
+  /// Node states (`node::visit_state`) as safetensors files, by id; empty for
+  /// nodes of other processes.
   std::vector<std::string> nodes;
-  /// What was measured before, piece by piece: safetensors files. Of a state
-  /// that was just taken, what was measured since the one before alone.
+  /// The metrics history as a sequence of safetensors files. A newly taken
+  /// snapshot holds only the metrics since the previous one.
   std::vector<std::string> observed;
 
   size_t size_bytes() const noexcept {

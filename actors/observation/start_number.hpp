@@ -4,9 +4,9 @@
 
 namespace caps {
 
-/// The number (that of a message otherwise) of the event with which a node
-/// starts that is away at first: it is new, or its process has been started
-/// again. Others have 0.
-inline constexpr uint64_t start_of_absent = 1;
+/// The `message_stamp::sequence` of the start event of a node that starts
+/// offline, because it joins late or its process restarted. Other start events
+/// have 0.
+inline constexpr uint64_t offline_start_sequence = 1;
 
 } // namespace caps

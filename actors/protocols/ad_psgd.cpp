@@ -23,9 +23,9 @@ class ad_psgd_protocol final : public protocol {
 public:
   ad_psgd_protocol(node_context& context, int64_t attempts)
     : context_(context), attempts_(attempts),
-      deadline_(context, context.swaps().timeout) {
-    for (const auto& x : context.in_neighbours())
-      peers_.emplace_back(x.id, context.swaps());
+      deadline_(context, context.communication().timeout) {
+    for (const auto& x : context.in_neighbors())
+      peers_.emplace_back(x.id, context.communication());
   }
 
   caf::behavior behavior() override {
@@ -39,15 +39,15 @@ public:
       [this](start_training) { begin_step(); },
       [this](deadline_tick) {
         if (deadline_.passed())
-          ask_again();
+          retry_request();
       },
     };
   }
 
   std::vector<waiting> waits() const override {
-    if (asked_ == no_node)
+    if (pending_peer_ == no_node)
       return {};
-    return {{asked_, "an answer to its request", since_}};
+    return {{pending_peer_, "a reply to its averaging request", since_}};
   }
 
   std::vector<metric_value> metrics() override {
@@ -58,19 +58,19 @@ public:
   void stop_waiting_for(node_id gone) override {
     if (auto x = find(gone))
       x->finished = true;
-    if (asked_ == gone)
+    if (pending_peer_ == gone)
       end_request();
   }
 
-  /// What was asked of those who are gone, and by them, is void.
-  bool neighbours_changed(const edge_changes& x) override {
-    const auto& now = context_.in_neighbours();
-    edge_changes::carry(peers_, x.in, [&](size_t i) {
-      return peer{now[i].id, context_.swaps()};
+  /// Cancels pending requests to and from removed neighbors.
+  bool neighbors_changed(const edge_changes& x) override {
+    const auto& now = context_.in_neighbors();
+    edge_changes::remap(peers_, x.in, [&](size_t i) {
+      return peer{now[i].id, context_.communication()};
     });
-    if (asked_ != no_node) {
-      auto asked = find(asked_);
-      if (asked == nullptr || !asked->is_asked)
+    if (pending_peer_ != no_node) {
+      auto asked = find(pending_peer_);
+      if (asked == nullptr || !asked->reply_pending)
         end_request();
     }
     return true;
@@ -78,24 +78,24 @@ public:
 
   bool visit_state(state_visitor& visitor) override {
     visit_nested(visitor, "deadline", deadline_);
-    visit_value(visitor, "asked", asked_);
+    visit_value(visitor, "asked", pending_peer_);
     visit_value(visitor, "number", number_);
     visit_value(visitor, "since", since_);
     visit_value(visitor, "tries", tries_);
-    visit_value(visitor, "silences", silences_);
+    visit_value(visitor, "silences", timeouts_);
     visit_value(visitor, "has_gradient", has_gradient_);
     visit_value(visitor, "averaged", averaged_);
     visit_value(visitor, "refused", refused_);
     for (auto& x : peers_) {
       visitor.enter(fmt::format("peer {}", x.id));
-      x.worth.visit_state(visitor);
-      visit_value(visitor, "is_asked", x.is_asked);
+      x.reply_timeout.visit_state(visitor);
+      visit_value(visitor, "is_asked", x.reply_pending);
       visit_value(visitor, "finished", x.finished);
       visit_added(visitor, "liveness",
                   [&] { visit_value(visitor, "given_up", x.given_up); });
       visit_value(visitor, "waits", x.waits);
-      context_.visit_as_sent(visitor, "request", x.request);
-      context_.visit_as_sent(visitor, "answer", x.answer);
+      context_.visit_serialized(visitor, "request", x.request);
+      context_.visit_serialized(visitor, "answer", x.answer);
       visitor.leave();
     }
     return true;
@@ -106,22 +106,22 @@ private:
   static constexpr uint64_t probe_number = 0;
 
   struct peer {
-    peer(node_id x, const swap_plan& swaps) : id(x), worth(swaps) {}
+    peer(node_id x, const exchange_plan& communication) : id(x), reply_timeout(communication) {}
 
     node_id id;
-    /// How long its answers take.
-    patience worth;
-    /// This node waits for its answer.
-    bool is_asked = false;
-    /// It answers no more.
+    /// Timeout estimated from this peer's reply latencies.
+    adaptive_timeout reply_timeout;
+    /// This node is waiting for the peer's reply.
+    bool reply_pending = false;
+    /// The peer has finished or is unresponsive.
     bool finished = false;
     /// It timed out, and is only probed until it answers again.
     bool given_up = false;
-    /// Its request waits until this node need not wait any more.
+    /// The peer's request is queued until this node's own request completes.
     bool waits = false;
-    /// The request that waits.
+    /// The queued request.
     pair_request request;
-    /// What its newest request was answered with, in case that is lost.
+    /// Reply to the peer's latest request, kept for retransmission.
     pair_answer answer;
   };
 
@@ -134,13 +134,12 @@ private:
     auto result = find(stamp.source);
     if (result == nullptr)
       context_.fail(error_code::unknown_sender,
-                    fmt::format("node {} received a message from node {}, "
-                                "which is no neighbour of it",
+                    fmt::format("node {} received a message from node {}, which is not its neighbor",
                                 context_.id(), stamp.source));
     return result;
   }
 
-  // -- asking -----------------------------------------------------------------
+  // -- requests ---------------------------------------------------------------
 
   void begin_step() {
     tries_ = 0;
@@ -153,7 +152,7 @@ private:
     ask();
   }
 
-  /// One of those who answer, at random.
+  /// Sends a request to a random active peer.
   void ask() {
     std::vector<peer*> known;
     for (auto& x : peers_)
@@ -162,23 +161,23 @@ private:
     if (known.empty())
       return;
     auto& to = *known[context_.stream().below(known.size())];
-    to.is_asked = true;
-    asked_ = to.id;
+    to.reply_pending = true;
+    pending_peer_ = to.id;
     ++number_;
     ++tries_;
-    silences_ = 0;
+    timeouts_ = 0;
     since_ = context_.now();
-    auto usual = to.worth.limit({});
-    deadline_.arm(std::min(usual + usual / 2, context_.swaps().timeout));
+    auto usual = to.reply_timeout.limit({});
+    deadline_.arm(std::min(usual + usual / 2, context_.communication().timeout));
     send_request();
   }
 
   void send_request() {
     pair_request x;
     x.number = number_;
-    x.weights = context_.lend_weights();
-    x.buffers = lend_buffers();
-    context_.send(asked_, std::move(x));
+    x.weights = context_.weights_payload();
+    x.buffers = buffers_payload();
+    context_.send(pending_peer_, std::move(x));
   }
 
   void receive(const pair_answer& x) {
@@ -191,14 +190,14 @@ private:
       context_.note(fmt::format("node {} hears from node {} again",
                                 context_.id(), from->id));
     auto is_due
-      = asked_ == from->id
+      = pending_peer_ == from->id
         && (x.number == number_ || x.outcome == pair_outcome::finished);
     if (!is_due)
       return;
-    from->worth.came(context_.now() - since_);
+    from->reply_timeout.add_sample(context_.now() - since_);
     if (x.outcome == pair_outcome::averaged) {
       ++averaged_;
-      if (!take_over(x))
+      if (!adopt_average(x))
         return;
     } else {
       ++refused_;
@@ -207,8 +206,8 @@ private:
     end_request(again);
   }
 
-  /// The mean is this node's, too.
-  bool take_over(const pair_answer& x) {
+  /// Replaces the local parameters and buffers with the average in the reply.
+  bool adopt_average(const pair_answer& x) {
     auto weights = context_.accept(x.stamp, x.weights);
     if (!weights.defined())
       return false;
@@ -224,12 +223,12 @@ private:
     return true;
   }
 
-  /// Nothing is waited for any more. Those who were made to wait are answered,
-  /// and then another one is asked, if it is to be.
+  /// Completes the pending request and serves the queued ones. Sends a new
+  /// request if `again` is set.
   void end_request(bool again = false) {
-    if (auto x = find(asked_))
-      x->is_asked = false;
-    asked_ = no_node;
+    if (auto x = find(pending_peer_))
+      x->reply_pending = false;
+    pending_peer_ = no_node;
     deadline_.disarm();
     for (auto& x : peers_)
       if (std::exchange(x.waits, false))
@@ -239,24 +238,23 @@ private:
     step_if_ready();
   }
 
-  void ask_again() {
-    context_.count_missed(asked_);
-    const auto& plan = context_.swaps();
-    // An adaptive deadline that was too short says nothing yet.
-    auto counts = deadline_.arm_again(plan.timeout);
-    if (!counts || ++silences_ <= plan.missed_max) {
+  void retry_request() {
+    context_.count_missed(pending_peer_);
+    const auto& plan = context_.communication();
+    // Only full-length timeouts count toward the retry limit.
+    auto counts = deadline_.arm_with_backoff(plan.timeout);
+    if (!counts || ++timeouts_ <= plan.missed_max) {
       send_request();
       return;
     }
-    context_.degrade(fmt::format("node {} asks node {} no more: it has not "
-                                 "answered for {:.3f} s",
-                                 context_.id(), asked_,
+    context_.degrade(fmt::format("node {} stops sending requests to node {}: no reply for {:.3f} s",
+                                 context_.id(), pending_peer_,
                                  to_seconds(context_.now() - since_)));
-    find(asked_)->given_up = true;
+    find(pending_peer_)->given_up = true;
     end_request();
   }
 
-  // -- answering --------------------------------------------------------------
+  // -- replies ----------------------------------------------------------------
 
   void receive(const pair_request& x) {
     auto from = sender_of(x.stamp);
@@ -269,11 +267,11 @@ private:
     if (from == nullptr || x.number < from->answer.number
         || (from->waits && x.number <= from->request.number))
       return;
-    // Who asks is there.
+    // A request proves that the peer is active.
     from->finished = false;
     if (x.number == from->answer.number) {
       context_.send(from->id, from->answer);
-    } else if (asked_ == no_node) {
+    } else if (pending_peer_ == no_node) {
       average_with(*from, x);
     } else if (from->id < context_.id()) {
       from->waits = true;
@@ -301,8 +299,8 @@ private:
         return;
       average_both(own.buffers(), buffers);
     }
-    mean.weights = context_.lend_weights();
-    mean.buffers = lend_buffers();
+    mean.weights = context_.weights_payload();
+    mean.buffers = buffers_payload();
     ++averaged_;
     answer(from, std::move(mean));
   }
@@ -318,7 +316,7 @@ private:
     context_.send(to.id, std::move(x));
   }
 
-  tensor_payload lend_buffers() {
+  tensor_payload buffers_payload() {
     return context_.averages_buffers()
              ? to_payload(context_.parameters().buffers().read())
              : tensor_payload{};
@@ -327,22 +325,22 @@ private:
   // -- updates ----------------------------------------------------------------
 
   void step_if_ready() {
-    if (!has_gradient_ || asked_ != no_node)
+    if (!has_gradient_ || pending_peer_ != no_node)
       return;
     has_gradient_ = false;
     auto& own = context_.parameters();
     caps::update(context_.optimizer(), own.weights(), own.gradient().read());
     if (context_.step() + 1 == context_.steps_total())
-      say_goodbye();
+      announce_finished();
     if (context_.finish_step())
       begin_step();
   }
 
-  /// Who has finished hears nothing any more.
-  void say_goodbye() {
+  /// Notifies the neighbors, because a finished node no longer replies.
+  void announce_finished() {
     pair_answer last;
     last.outcome = pair_outcome::finished;
-    for (auto to : context_.out_neighbours())
+    for (auto to : context_.out_neighbors())
       context_.send(to, last);
   }
 
@@ -350,53 +348,51 @@ private:
   int64_t attempts_;
   deadline deadline_;
   std::vector<peer> peers_;
-  /// Whose answer is waited for; nobody's.
-  node_id asked_ = no_node;
+  /// Target of the pending request, or `no_node`.
+  node_id pending_peer_ = no_node;
   uint64_t number_ = 0;
   node_context::duration since_{0};
-  /// Partners asked in this step, and how often the last in vain.
+  /// Requests in this step, and timeouts of the latest request.
   int64_t tries_ = 0;
-  int64_t silences_ = 0;
+  int64_t timeouts_ = 0;
   bool has_gradient_ = false;
   int64_t averaged_ = 0;
   int64_t refused_ = 0;
 };
 
-class ad_psgd_recipe final : public protocol_recipe {
+class ad_psgd_factory final : public protocol_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.integer(
       "attempts", attempts_, {.min = 1, .max = 100},
-      "neighbours that a node asks in a step, one after the other "
-      "while they are busy");
+      "maximum averaging requests per step; a node retries when the chosen neighbor is busy");
   }
 
-  used_settings uses(const swap_plan&) const override {
-    return {.mixing = false, .swaps = false, .buffers = true};
+  used_settings uses(const exchange_plan&) const override {
+    return {.mixing = false, .communication = false, .buffers = true};
   }
 
   std::vector<communication_mode> modes() const override {
     return {communication_mode::async};
   }
 
-  /// A request, or its answer, would be waited for.
-  bool bears_loss() const override { return false; }
+  /// A dropped request or reply stalls the requester.
+  bool tolerates_drops() const override { return false; }
 
   std::unique_ptr<protocol> make(node_context& node) const override {
     return std::make_unique<ad_psgd_protocol>(node, attempts_);
   }
 
   round_cost cost(const node_setting& node) const override {
-    // Each asks, and is asked as often on average.
-    if (node.out_neighbours.empty())
+    // On average, a node sends one request and one reply per step.
+    if (node.out_neighbors.empty())
       return {};
     return {.steps = 1, .messages = 2, .vectors = 2};
   }
 
   void check(const node_setting& node) const override {
     if (node.directed)
-      throw input_error("ad_psgd averages both ways, but the edges of this "
-                        "topology lead one way");
+      throw input_error("ad_psgd requires an undirected topology, but this one is directed");
   }
 
 private:
@@ -405,8 +401,8 @@ private:
 
 } // namespace
 
-std::unique_ptr<protocol_recipe> ad_psgd() {
-  return std::make_unique<ad_psgd_recipe>();
+std::unique_ptr<protocol_factory> ad_psgd() {
+  return std::make_unique<ad_psgd_factory>();
 }
 
 } // namespace caps

@@ -4,23 +4,22 @@
 
 namespace caps {
 
-/// Asynchronous decentralized parallel SGD (Lian, Zhang, Zhang and Liu, ICML
-/// 2018): nobody waits for a round. With each gradient that a node begins it
-/// asks one neighbour at random to average,
+/// Asynchronous decentralized parallel SGD (AD-PSGD: Lian, Zhang, Zhang and
+/// Liu, ICML 2018). There is no round barrier. When a node starts a gradient
+/// computation, it requests a pairwise average from a random neighbor:
 ///
 ///     w_i, w_j = (w_i + w_j)/2
 ///
-/// which is done at once at the asked node, whatever it computes meanwhile;
-/// then the node steps with the gradient, which is of its parameters before.
+/// The neighbor averages immediately, even while it computes a gradient. The
+/// requester then applies its gradient, which was computed on the parameters
+/// from before the average.
 ///
-/// No two averages overlap: from its request to the answer a node's parameters
-/// stay as they are. Deadlocks of nodes that wait for each other in a circle
-/// cannot be, on any graph (the paper demands a bipartite one): a node that
-/// waits lets requests of smaller ids wait as well, and turns those of larger
-/// ids away, who then ask another one.
+/// Averages are atomic: a node's parameters do not change between its request
+/// and the reply. The protocol is deadlock-free on any graph (the paper
+/// requires a bipartite one): a waiting node queues requests from lower ids and
+/// rejects those from higher ids, which may then try another neighbor.
 ///
-/// Cost per node and step: about one message of the size of the parameters to a
-/// neighbour, and as much back.
-std::unique_ptr<protocol_recipe> ad_psgd();
+/// Cost per node and step: about one parameter vector in each direction.
+std::unique_ptr<protocol_factory> ad_psgd();
 
 } // namespace caps

@@ -19,7 +19,7 @@ namespace caps {
 namespace {
 
 struct async_diloco_options {
-  serving_options serving{.servers = 1,
+  parameter_server_options serving{.servers = 1,
                           .min_workers = 1,
                           .asynchronous = true,
                           .workers_update = true};
@@ -28,7 +28,7 @@ struct async_diloco_options {
   node_context::duration grace{0};
 };
 
-/// Makes as many updates in a round as the server says.
+/// A worker whose number of local steps is set by the server.
 class paced_worker final : public round_worker {
 public:
   paced_worker(node_context& node, const async_diloco_options& options,
@@ -60,23 +60,23 @@ public:
   async_diloco_server(node_context& node, const async_diloco_options& options,
                       std::unique_ptr<optimizer> outer)
     : parameter_server(node, options.serving), options_(options),
-      // Several servers hear the same; one of them is enough to answer.
+      // All servers see the same pushes, so only the first sets round lengths.
       sets_pace_(options.dynamic_steps
                  && node.servers().front().server == node.id()),
       outer_(std::move(outer)),
       paces_(clients().size(), {.length = options.local_steps}) {}
 
   caf::behavior behavior() override {
-    // Of this server to itself: the grace of those who wait is over.
+    // A `round_length` sent to itself marks the end of the grace period.
     return caf::message_handler{
-      [this](const round_length&) { answer_waiting(); }}
+      [this](const round_length&) { send_deferred_replies(); }}
       .or_else(parameter_server::behavior());
   }
 
   bool visit_state(state_visitor& visitor) override {
     parameter_server::visit_state(visitor);
     visitor.enter("outer");
-    visit_memory(visitor, *outer_);
+    visit_state_except_lr(visitor, *outer_);
     visitor.leave();
     for (size_t i = 0; i < paces_.size(); ++i) {
       auto& x = paces_[i];
@@ -92,54 +92,55 @@ public:
   }
 
 private:
-  /// What is known of a worker's rounds.
+  /// Speed and round length of one worker.
   struct pace {
-    /// Its last update before the round, and when it was answered.
+    /// The worker's last step before this round, and the time of the reply.
     int64_t step = -1;
     node_context::duration since{0};
-    /// Updates a second in its last round, the way there and back included.
+    /// Steps per second in the last round, including communication time.
     double speed = 0;
-    /// Updates in a round, as it was told last.
+    /// Round length last sent to the worker.
     int64_t length = 1;
-    /// It is answered when the grace is over.
+    /// The reply is deferred until the grace period ends.
     bool waits = false;
   };
 
   void take(client& from, const gradient& x, at::Tensor values) override {
     auto& own = pace_of(from);
-    // A server that has lost its memory knows no step before this round.
+    // Cap the count: a restarted server does not know the previous step.
     auto steps = std::min(x.stamp.step - own.step, options_.local_steps);
     if (auto time = to_seconds(context().now() - own.since); time > 0)
       own.speed = static_cast<double>(steps) / time;
     if (!update(weighted(from, values), 1, steps)) {
       for (auto& each : paces_)
-        each.waits = false; // all have been told
+        each.waits = false; // all workers were notified
       return;
     }
-    from.done = x.stamp.step + 1 >= steps_of_worker();
+    from.done = x.stamp.step + 1 >= steps_per_worker();
     if (sets_pace_ && !from.done)
       set_pace(from, own, steps);
     if (options_.grace.count() > 0 && !from.done)
-      let_wait(own);
+      defer_reply(own);
     else
       answer(from);
-    finish_if_alone();
+    finish_if_workers_done();
   }
 
-  void let_wait(pace& x) {
+  void defer_reply(pace& x) {
     if (std::ranges::none_of(paces_, &pace::waits))
       context().after(options_.grace, round_length{});
     x.waits = true;
   }
 
-  void answer_waiting() {
+  void send_deferred_replies() {
     for (size_t i = 0; i < paces_.size(); ++i)
       if (std::exchange(paces_[i].waits, false))
         answer(clients()[i]);
   }
 
-  /// @param made updates of its last round: other than it was told, if it has
-  /// not heard that, or forgotten it
+  /// Adapts a worker's round length to its speed.
+  /// @param made steps in the worker's last round; differs from the assigned
+  ///   length if that message was dropped or the worker restarted
   void set_pace(const client& to, pace& own, int64_t made) {
     double fastest = 0;
     for (size_t i = 0; i < paces_.size(); ++i)
@@ -161,7 +162,7 @@ private:
     own.since = context().now();
   }
 
-  void go_on_without(client&) override { finish_if_alone(); }
+  void on_worker_lost(client&) override { finish_if_workers_done(); }
 
   caps::optimizer& rule() override { return *outer_; }
 
@@ -175,29 +176,26 @@ private:
   std::vector<pace> paces_;
 };
 
-class async_diloco_recipe final : public protocol_recipe {
+class async_diloco_factory final : public protocol_factory {
 public:
   void describe(option_visitor& visitor) override {
     describe_local_steps(visitor, options_.local_steps);
     visitor.boolean("dynamic_steps", options_.dynamic_steps,
-                    "slower workers make fewer updates in a round, in "
-                    "proportion to their speed; local_steps are those of the "
-                    "fastest");
+                    "scale each worker's local steps by its speed; the fastest worker takes local_steps");
     visitor.time(
       "grace", options_.grace,
-      "how long the server waits for others after a worker has come: "
-      "all that come by then go on from the same parameters");
+      "time the server waits for more workers after a push; all that push in this window receive the same parameters");
     outer_.describe(visitor);
     options_.serving.describe(visitor);
     if (options_.local_steps == 1)
-      visitor.idle("dynamic_steps", "a round has one update");
+      visitor.idle("dynamic_steps", "local_steps is 1");
   }
 
-  server_demand servers() const override { return options_.serving.demand(); }
+  server_requirements servers() const override { return options_.serving.demand(); }
 
   int64_t local_steps() const override { return options_.local_steps; }
 
-  used_settings uses(const swap_plan&) const override {
+  used_settings uses(const exchange_plan&) const override {
     return used_with_servers();
   }
 
@@ -218,7 +216,7 @@ public:
   }
 
   round_cost cost(const node_setting& node) const override {
-    auto result = serving_cost(options_.serving, node);
+    auto result = parameter_server_cost(options_.serving, node);
     result.steps = options_.local_steps;
     return result;
   }
@@ -232,8 +230,8 @@ private:
 
 } // namespace
 
-std::unique_ptr<protocol_recipe> async_diloco() {
-  return std::make_unique<async_diloco_recipe>();
+std::unique_ptr<protocol_factory> async_diloco() {
+  return std::make_unique<async_diloco_factory>();
 }
 
 } // namespace caps

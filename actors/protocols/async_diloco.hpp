@@ -4,19 +4,18 @@
 
 namespace caps {
 
-/// DiLoCo without rounds of all (Liu et al., "Asynchronous local-SGD training
-/// for language modeling", 2024): workers make H updates with an optimizer of
-/// their own, and the server makes a step of the outer optimizer with what
-/// these have changed as it comes, however many steps it has made meanwhile.
-/// The outer optimizer is made for that: its momentum changes with every N-th
-/// step alone (`delayed_nesterov`).
+/// Asynchronous DiLoCo (Liu et al., "Asynchronous local-SGD training for
+/// language modeling", 2024). Each worker takes H steps with its inner
+/// optimizer. The server applies each pseudo-gradient on arrival, regardless of
+/// staleness. The default outer optimizer, `delayed_nesterov`, is designed for
+/// this and updates its momentum only every N steps.
 ///
-/// With `dynamic_steps` slower workers make fewer updates, in proportion to the
-/// speed that the server sees, so that what comes of all is equally old:
-/// H_i = H speed_i / speed of the fastest, to the nearest.
+/// With `dynamic_steps`, slower workers take fewer local steps, so that all
+/// pseudo-gradients are about equally stale: H_i = round(H speed_i / max
+/// speed), using the speeds that the server observes.
 ///
-/// Cost per worker and H steps: what they have changed to the servers, and the
-/// parameters back.
-std::unique_ptr<protocol_recipe> async_diloco();
+/// Cost per worker and H steps: one pseudo-gradient sent and one parameter
+/// vector received.
+std::unique_ptr<protocol_factory> async_diloco();
 
 } // namespace caps

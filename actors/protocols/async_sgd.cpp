@@ -19,7 +19,7 @@ namespace caps {
 namespace {
 
 struct async_options {
-  serving_options serving{.servers = 1, .min_workers = 1, .asynchronous = true};
+  parameter_server_options serving{.servers = 1, .min_workers = 1, .asynchronous = true};
   /// Steps a worker may be ahead of the slowest; infinite for no bound.
   double max_staleness = std::numeric_limits<double>::infinity();
   std::string staleness_rate = "constant";
@@ -34,7 +34,7 @@ class async_server final : public parameter_server {
 public:
   async_server(node_context& node, const async_options& options)
     : parameter_server(node, options.serving), options_(options),
-      accounts_(clients().size()) {}
+      records_(clients().size()) {}
 
   std::vector<metric_value> metrics() override {
     auto result = parameter_server::metrics();
@@ -43,17 +43,17 @@ public:
         result.push_back({name, std::to_string(clients()[i].from.id()), at,
                           static_cast<double>(count)});
     };
-    for (size_t i = 0; i < accounts_.size(); ++i) {
-      add("staleness", i, accounts_[i].staleness);
-      add("steps_ahead", i, accounts_[i].ahead);
+    for (size_t i = 0; i < records_.size(); ++i) {
+      add("staleness", i, records_[i].staleness);
+      add("steps_ahead", i, records_[i].ahead);
     }
     return result;
   }
 
   bool visit_state(state_visitor& visitor) override {
     parameter_server::visit_state(visitor);
-    for (size_t i = 0; i < accounts_.size(); ++i) {
-      auto& x = accounts_[i];
+    for (size_t i = 0; i < records_.size(); ++i) {
+      auto& x = records_[i];
       visitor.enter(fmt::format("account {}", clients()[i].from.id()));
       visit_value(visitor, "pulled", x.pulled);
       visit_value(visitor, "version", x.version);
@@ -66,59 +66,59 @@ public:
   }
 
 private:
-  /// What the server keeps of one worker.
-  struct account {
-    /// What the worker was sent last, where compensation needs it: the very
-    /// version, which nobody writes to while it is held.
+  /// Server-side state of one worker.
+  struct worker_record {
+    /// Parameters last sent to the worker, for delay compensation. Holding this
+    /// reference keeps that version immutable.
     at::Tensor pulled;
     uint64_t version = 0;
-    /// Waits until it is not too far ahead any more.
+    /// The worker is blocked by the staleness bound.
     bool held = false;
     histogram staleness;
     histogram ahead;
   };
 
   void take(client& from, const gradient& x, at::Tensor values) override {
-    auto& own = account_of(from);
+    auto& own = record_for(from);
     auto staleness = context().step() - static_cast<int64_t>(x.stamp.version);
     ++own.staleness[staleness];
     ++own.ahead[x.stamp.step - std::min(slowest(), x.stamp.step)];
     if (!apply(from, x, staleness, values))
       return;
-    from.done = x.stamp.step + 1 >= steps_of_worker();
+    from.done = x.stamp.step + 1 >= steps_per_worker();
     own.held = true;
     release();
-    finish_if_alone();
+    finish_if_workers_done();
   }
 
   void answered(client& to) override {
-    auto& own = account_of(to);
+    auto& own = record_for(to);
     own.held = false;
     own.version = static_cast<uint64_t>(context().step());
     if (options_.compensation > 0)
-      own.pulled = as_known_to(to);
+      own.pulled = weights_seen_by(to);
   }
 
-  /// An answer that it waits for still comes, should it be there again.
-  void go_on_without(client&) override {
+  /// A deferred reply to the lost worker is still sent, in case it returns.
+  void on_worker_lost(client&) override {
     release();
-    finish_if_alone();
+    finish_if_workers_done();
   }
 
-  account& account_of(const client& x) {
-    return accounts_[static_cast<size_t>(&x - clients().data())];
+  worker_record& record_for(const client& x) {
+    return records_[static_cast<size_t>(&x - clients().data())];
   }
 
   bool apply(const client& from, const gradient& x, int64_t staleness,
              const at::Tensor& values) {
     auto slow_down = options_.staleness_rate == "inverse" && staleness > 1;
-    return update(weighted(from, compensated(account_of(from), x, values)),
+    return update(weighted(from, compensated(record_for(from), x, values)),
                   slow_down ? 1 / static_cast<double>(staleness) : 1);
   }
 
-  at::Tensor compensated(const account& from, const gradient& x,
+  at::Tensor compensated(const worker_record& from, const gradient& x,
                          const at::Tensor& values) {
-    // A worker that was answered twice may have used the other answer.
+    // A worker that received two replies may have used the other version.
     if (options_.compensation == 0 || from.version != x.stamp.version
         || !from.pulled.defined())
       return values;
@@ -130,50 +130,47 @@ private:
     return corrected.read();
   }
 
-  /// Gradients taken from the worker that is furthest behind.
+  /// Returns the number of steps completed by the slowest active worker.
   int64_t slowest() const {
-    auto result = steps_of_worker();
+    auto result = steps_per_worker();
     for (const auto& x : clients())
       if (!x.lost && !x.done)
         result = std::min(result, x.newest_step + 1);
     return result;
   }
 
-  /// Answers the workers that need not wait.
+  /// Replies to all blocked workers that are within the staleness bound.
   void release() {
     auto limit = static_cast<double>(slowest()) + options_.max_staleness;
     for (auto& x : clients())
-      if (account_of(x).held
+      if (record_for(x).held
           && (x.done || static_cast<double>(x.newest_step + 1) <= limit))
         answer(x);
   }
 
   async_options options_;
-  std::vector<account> accounts_;
+  std::vector<worker_record> records_;
 };
 
-class async_sgd_recipe final : public protocol_recipe {
+class async_sgd_factory final : public protocol_factory {
 public:
   void describe(option_visitor& visitor) override {
     options_.serving.describe(visitor);
     visitor.real("max_staleness", options_.max_staleness,
                  {.min = 0, .max = std::numeric_limits<double>::infinity()},
-                 "steps a worker may be ahead of the slowest one before it "
-                 "waits; inf: nobody waits");
+                 "maximum steps a worker may be ahead of the slowest one (stale synchronous parallel); inf: unbounded");
     visitor.choice("staleness_rate", options_.staleness_rate,
                    {"constant", "inverse"},
-                   "learning rate of a stale gradient: constant, or inverse "
-                   "to its staleness");
+                   "learning rate for stale gradients: constant, or divided by the staleness (inverse)");
     visitor.real("compensation", options_.compensation, non_negative(),
-                 "lambda of the delay compensation g + lambda g g (w - w_old); "
-                 "0 for none");
+                 "lambda of DC-ASGD delay compensation, g + lambda g g (w - w_old); 0 disables it");
     if (options_.max_staleness == 0)
-      visitor.idle("shared_steps", "nobody gets ahead of the slowest worker");
+      visitor.idle("shared_steps", "max_staleness is 0");
   }
 
-  server_demand servers() const override { return options_.serving.demand(); }
+  server_requirements servers() const override { return options_.serving.demand(); }
 
-  used_settings uses(const swap_plan&) const override {
+  used_settings uses(const exchange_plan&) const override {
     return used_with_servers();
   }
 
@@ -187,13 +184,12 @@ public:
     caps::check(options_.serving, node, "async_sgd");
     auto bound = options_.max_staleness;
     if (std::isfinite(bound) && bound != std::floor(bound))
-      throw input_error(fmt::format("async_sgd: max_staleness counts steps, "
-                                    "but is {}",
+      throw input_error(fmt::format("async_sgd: max_staleness must be an integer or inf, but is {}",
                                     to_text(bound)));
   }
 
   round_cost cost(const node_setting& node) const override {
-    return serving_cost(options_.serving, node);
+    return parameter_server_cost(options_.serving, node);
   }
 
 private:
@@ -202,8 +198,8 @@ private:
 
 } // namespace
 
-std::unique_ptr<protocol_recipe> async_sgd() {
-  return std::make_unique<async_sgd_recipe>();
+std::unique_ptr<protocol_factory> async_sgd() {
+  return std::make_unique<async_sgd_factory>();
 }
 
 } // namespace caps

@@ -12,11 +12,11 @@
 
 namespace caps {
 
-bias_correction::bias_correction(node_context& node, swap_order order)
-  : swapping(node, order), edges_(node.in_neighbours().size()) {}
+bias_correction::bias_correction(node_context& node, exchange_order order)
+  : peer_protocol(node, order), edges_(node.in_neighbors().size()) {}
 
 bool bias_correction::visit_state(state_visitor& visitor) {
-  swapping::visit_state(visitor);
+  peer_protocol::visit_state(visitor);
   visit_added(visitor, "flows", [&] {
     for (size_t i = 0; i < edges_.size(); ++i) {
       auto& x = edges_[i];
@@ -33,11 +33,11 @@ bool bias_correction::visit_state(state_visitor& visitor) {
 }
 
 /// Every node restarts its correction from zero in a new view.
-bool bias_correction::neighbours_changed(const edge_changes& x) {
-  edge_changes::carry_or(edges_, x.in, edge{});
+bool bias_correction::neighbors_changed(const edge_changes& x) {
+  edge_changes::remap_or(edges_, x.in, edge{});
   for (auto& kept : edges_)
     kept = {.received = kept.received};
-  return swapping::neighbours_changed(x);
+  return peer_protocol::neighbors_changed(x);
 }
 
 void bias_correction::record_flows(const at::Tensor& own,
@@ -72,8 +72,8 @@ void bias_correction::update() {
         shift_correction(std::exchange(x.flow, {}).neg());
       x.inconsistent = true;
       x.repairing = false;
-    } else if (context().swaps().mode == communication_mode::sync
-               && (heard_step() >= 0 || !context().same_start())) {
+    } else if (context().communication().mode == communication_mode::sync
+               && (expected_step() >= 0 || !context().same_start())) {
       reconcile(x);
     }
     x.remote_flow.reset();

@@ -24,13 +24,13 @@ namespace caps {
 ///   message is missed in turn, the other end repeats the repair.
 ///
 /// Requires an undirected graph and an exchange in every step.
-class bias_correction : public swapping {
+class bias_correction : public peer_protocol {
 public:
   bool visit_state(state_visitor& visitor) override;
-  bool neighbours_changed(const edge_changes& x) override;
+  bool neighbors_changed(const edge_changes& x) override;
 
 protected:
-  bias_correction(node_context& node, swap_order order);
+  bias_correction(node_context& node, exchange_order order);
 
   /// Like `handlers_for`, with the repair messages added.
   template <class Message, class Function>

@@ -21,19 +21,17 @@
 
 namespace caps {
 
-registry<protocol_recipe> built_in_protocols() {
-  registry<protocol_recipe> result{"protocol"};
+registry<protocol_factory> built_in_protocols() {
+  registry<protocol_factory> result{"protocol"};
   result.add({"dsgd",
               "decentralized SGD: local update, then average with all "
-              "neighbours (Lian et al. 2017)",
+              "neighbors (Lian et al. 2017)",
               dsgd});
   result.add({"gossip_sgd",
-              "gossip SGD: local update, then average with one neighbour after "
-              "the other (Niwa et al. 2020)",
+              "gossip SGD: local update, then pairwise averaging with each neighbor in turn (Niwa et al. 2020)",
               gossip_sgd});
   result.add({"pdmm_sgd",
-              "primal-dual method of multipliers, swaps dual variables (Niwa "
-              "et al. 2020)",
+              "primal-dual method of multipliers; exchanges dual variables (Niwa et al. 2020)",
               pdmm_sgd});
   result.add({"admm_sgd",
               "pdmm_sgd with averaged dual variables (Niwa et al. 2020)",
@@ -54,59 +52,46 @@ registry<protocol_recipe> built_in_protocols() {
               "2019)",
               push_sum});
   result.add({"choco_sgd",
-              "CHOCO-SGD: compressed differences to public copies (Koloskova "
-              "et al. 2019)",
+              "CHOCO-SGD: gossip with compressed parameter deltas (Koloskova et al. 2019)",
               choco_sgd});
   result.add({"d_squared",
-              "D^2: takes out the difference between the nodes' data (Tang et "
-              "al. 2018)",
+              "D^2: decentralized SGD with a correction for non-IID data (Tang et al. 2018)",
               d_squared});
   result.add({"exact_diffusion",
-              "adapt, correct, combine: D^2 on every undirected graph (Yuan et "
-              "al. 2019)",
+              "exact diffusion: a variant of D^2 for any undirected graph (Yuan et al. 2019)",
               exact_diffusion});
   result.add({"gradient_tracking",
-              "steps along a tracker of the mean gradient (Nedic et al. 2017)",
+              "gradient tracking: steps along an estimate of the global mean gradient (Nedic et al. 2017)",
               gradient_tracking});
   result.add({"local_sgd",
-              "local SGD: rounds of local updates, then an average (Stich "
-              "2019); with a server federated averaging (McMahan et al. 2017)",
+              "local SGD: local steps with periodic averaging (Stich 2019); FedAvg when run with a server (McMahan et al. 2017)",
               local_sgd});
   result.add({"diloco",
-              "DiLoCo: rounds of local updates, whose mean is a step of an "
-              "outer optimizer (Douillard et al. 2023)",
+              "DiLoCo: local steps, then an outer optimizer step on the mean pseudo-gradient (Douillard et al. 2023)",
               diloco});
   result.add({"slowmo",
-              "SlowMo: rounds of local updates, averaged, and a slow momentum "
-              "over them (Wang et al. 2020)",
+              "SlowMo: local SGD with slow outer momentum (Wang et al. 2020)",
               slowmo});
   result.add({"sparta",
-              "sparse parameter averaging: of another random part in each step "
-              "(Beton et al. 2025)",
+              "SPARTA: averages a random subset of the parameters in each step (Beton et al. 2025)",
               sparta});
   result.add({"ad_psgd",
-              "AD-PSGD: averages with one neighbour at random while gradients "
-              "are computed (Lian et al. 2018)",
+              "AD-PSGD: asynchronous averaging with a random neighbor, overlapped with computation (Lian et al. 2018)",
               ad_psgd});
   result.add({"sync_sgd",
-              "parameter server: one update with the average of all workers' "
-              "gradients",
+              "parameter server: synchronous SGD on the mean gradient of all workers",
               sync_sgd});
   result.add({"async_sgd",
-              "parameter server: an update with every gradient as it comes",
+              "parameter server: asynchronous SGD, applies each gradient on arrival",
               async_sgd});
   result.add({"async_diloco",
-              "parameter server: a step of an outer optimizer with what each "
-              "worker's round has changed, as it comes (Liu et al. 2024)",
+              "parameter server: asynchronous DiLoCo, applies each pseudo-gradient on arrival (Liu et al. 2024)",
               async_diloco});
   result.add({"streaming_diloco",
-              "parameter servers: DiLoCo whose parameters are synchronized a "
-              "fragment at a time, while workers train on (Douillard et al. "
-              "2025)",
+              "parameter servers: DiLoCo that synchronizes one fragment at a time, overlapped with training (Douillard et al. 2025)",
               streaming_diloco});
   result.add({"easgd",
-              "parameter server: workers and a center pull each other as they "
-              "meet (Zhang et al. 2015)",
+              "parameter server: elastic averaging between workers and a center variable (Zhang et al. 2015)",
               easgd});
   return result;
 }

@@ -13,7 +13,7 @@ namespace {
 class c_admm_protocol final : public bias_correction {
 public:
   c_admm_protocol(node_context& node, const c_admm_options& options)
-    : bias_correction(node, swap_order::update_then_swap), options_(options) {}
+    : bias_correction(node, exchange_order::update_then_exchange), options_(options) {}
 
   caf::behavior behavior() override {
     return handlers_with_repair<parameters>(
@@ -30,19 +30,19 @@ public:
 private:
   void begin() override {
     const auto& start = context().parameters().weights().read();
-    received_.assign(context().in_neighbours().size(), start);
+    received_.assign(context().in_neighbors().size(), start);
     multiplier_ = at::zeros_like(start);
   }
 
   void send_regular(size_t index) override {
-    send(index, parameters{{}, context().lend_weights()});
+    send(index, parameters{{}, context().weights_payload()});
   }
 
-  /// The multipliers of all nodes sum to zero, as at the beginning: without
-  /// those who are gone they would not.
+  /// Resets the multiplier, so that the multipliers of the remaining nodes sum
+  /// to zero again.
   bool edges_changed(const edge_changes& x) override {
     const auto& own = context().parameters().weights().read();
-    edge_changes::carry_or(received_, x.in, own);
+    edge_changes::remap_or(received_, x.in, own);
     multiplier_ = at::zeros_like(own);
     return true;
   }
@@ -62,31 +62,30 @@ private:
   }
 
   c_admm_options options_;
-  /// What each neighbour sent last.
+  /// Latest parameters of each neighbor.
   std::vector<at::Tensor> received_;
   at::Tensor multiplier_;
 };
 
-class c_admm_recipe final : public protocol_recipe {
+class c_admm_factory final : public protocol_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.real("rho", options_.rho, positive(),
                  "weight of the consensus constraint");
     visitor.real("mu", options_.mu, positive(),
-                 "inverse step size; must be large against the curvature of "
-                 "the losses");
+                 "inverse step size; must be large relative to the curvature of the losses");
   }
 
   std::unique_ptr<protocol> make(node_context& node) const override {
     return std::make_unique<c_admm_protocol>(node, options_);
   }
 
-  used_settings uses(const swap_plan&) const override {
+  used_settings uses(const exchange_plan&) const override {
     return {.mixing = false, .optimizer = false, .buffers = true};
   }
 
-  /// The multipliers of an edge cancel out only if both ends hear the same.
-  bool bears_loss() const override { return false; }
+  /// An edge's multiplier terms cancel only if both ends receive every message.
+  bool tolerates_drops() const override { return false; }
 
   /// With stale parameters the multipliers no longer sum to zero.
   std::vector<communication_mode> modes() const override {
@@ -94,7 +93,7 @@ public:
   }
 
   round_cost cost(const node_setting& node) const override {
-    return swap_cost(node, 1);
+    return exchange_cost(node, 1);
   }
 
   void check(const node_setting& node) const override {
@@ -109,8 +108,8 @@ private:
 
 } // namespace
 
-std::unique_ptr<protocol_recipe> c_admm() {
-  return std::make_unique<c_admm_recipe>();
+std::unique_ptr<protocol_factory> c_admm() {
+  return std::make_unique<c_admm_factory>();
 }
 
 } // namespace caps

@@ -4,12 +4,12 @@
 
 namespace caps {
 
-/// C-ADMM: linearized decentralized consensus ADMM (Ling et al. 2015), in
-/// which every node keeps one multiplier and sends its parameters. Needs the
-/// neighbours' parameters of the same step, hence every edge in every step.
+/// Linearized decentralized consensus ADMM (C-ADMM: Ling et al. 2015). Each
+/// node keeps one multiplier and sends its parameters. The update needs the
+/// neighbors' parameters from the same step, so every edge must exchange in
+/// every step.
 ///
-/// Cost per node and step: one message of the size of the parameters per
-/// neighbour.
-std::unique_ptr<protocol_recipe> c_admm();
+/// Cost per node and step: one parameter vector per neighbor.
+std::unique_ptr<protocol_factory> c_admm();
 
 } // namespace caps

@@ -20,16 +20,16 @@ namespace {
 struct choco_options {
   double step_size = 0.5;
   std::string compressor = "top_k";
-  /// The chosen compressor's own options.
-  std::shared_ptr<compressor_recipe> recipe
-    = built_in_compressors().at("top_k").recipe();
+  /// Factory and options of the selected compressor.
+  std::shared_ptr<compressor_factory> factory
+    = built_in_compressors().at("top_k").factory();
 };
 
-class choco_protocol final : public swapping {
+class choco_protocol final : public peer_protocol {
 public:
   choco_protocol(node_context& node, const choco_options& options)
-    : swapping(node, swap_order::swap_within_update),
-      step_size_(options.step_size), compressor_(options.recipe->make()),
+    : peer_protocol(node, exchange_order::exchange_within_update),
+      step_size_(options.step_size), compressor_(options.factory->make()),
       sync_(node) {}
 
   caf::behavior behavior() override {
@@ -39,12 +39,12 @@ public:
   }
 
   bool visit_state(state_visitor& visitor) override {
-    swapping::visit_state(visitor);
+    peer_protocol::visit_state(visitor);
     visit_value(visitor, "public_copy", public_copy_);
     visit_value(visitor, "copies", copies_);
     visit_value(visitor, "difference", difference_);
     sync_.visit_state(visitor);
-    context().visit_as_sent(visitor, "change", change_);
+    context().visit_serialized(visitor, "change", change_);
     return true;
   }
 
@@ -58,11 +58,11 @@ private:
     for (size_t i = 0; i < mixing().size(); ++i)
       copies_.push_back(copy());
     difference_ = at::empty_like(start);
-    sync_.begin(0, begins_among_others());
+    sync_.begin(0, is_late_joiner());
   }
 
   bool edges_changed(const edge_changes& x) override {
-    edge_changes::carry(copies_, x.in,
+    edge_changes::remap(copies_, x.in,
                         [&](size_t) { return at::zeros_like(public_copy_); });
     sync_.edges_changed(x);
     return true;
@@ -91,7 +91,7 @@ private:
       copies_[i] = copy.clone();
   }
 
-  /// The local update, and what it changes in the public copy.
+  /// Takes the local step and applies its compressed delta to the public copy.
   void prepare() override {
     auto& weights = context().parameters().weights();
     caps::update(context().optimizer(), weights,
@@ -99,7 +99,7 @@ private:
     difference(weights.read(), public_copy_, difference_);
     auto change = compressor_->compress(difference_, context().stream());
     add_decompressed(change, 1, public_copy_);
-    // An exact "compression" shares the memory it was given.
+    // The output of a lossless compressor aliases its input.
     if (compressor_->is_exact())
       difference_ = at::empty_like(difference_);
     change_ = to_payload(change);
@@ -129,46 +129,45 @@ private:
 
   double step_size_;
   std::unique_ptr<compressor> compressor_;
-  /// This node's parameters as its neighbours know them.
+  /// This node's parameters as replicated at its neighbors.
   at::Tensor public_copy_;
-  /// Those of the neighbours.
+  /// Public copies of the in-neighbors.
   std::vector<at::Tensor> copies_;
   at::Tensor difference_;
   compressed_payload change_;
   replica_sync sync_;
 };
 
-class choco_recipe final : public protocol_recipe {
+class choco_factory final : public protocol_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.real("step_size", options_.step_size,
                  {.min = 0, .max = 1, .min_open = true},
-                 "gamma, how far a step goes towards the neighbours' public "
-                 "copies; smaller for stronger compression");
+                 "consensus step size gamma; use smaller values for stronger compression");
     auto known = built_in_compressors();
     auto names = known.names();
     auto before = options_.compressor;
     visitor.choice("compressor", options_.compressor,
                    {names.begin(), names.end()},
-                   "what makes the differences smaller");
+                   "compressor for the parameter deltas");
     if (options_.compressor != before)
-      options_.recipe = known.at(options_.compressor).recipe();
-    options_.recipe->describe(visitor);
+      options_.factory = known.at(options_.compressor).factory();
+    options_.factory->describe(visitor);
   }
 
   std::unique_ptr<protocol> make(node_context& node) const override {
     return std::make_unique<choco_protocol>(node, options_);
   }
 
-  used_settings uses(const swap_plan&) const override {
+  used_settings uses(const exchange_plan&) const override {
     return {.buffers = true};
   }
 
-  /// A copy that misses a difference stays wrong.
-  bool bears_loss() const override { return false; }
+  /// A dropped delta leaves a public copy permanently out of sync.
+  bool tolerates_drops() const override { return false; }
 
   round_cost cost(const node_setting& node) const override {
-    return swap_cost(node, 1);
+    return exchange_cost(node, 1);
   }
 
   void check(const node_setting& node) const override {
@@ -182,8 +181,8 @@ private:
 
 } // namespace
 
-std::unique_ptr<protocol_recipe> choco_sgd() {
-  return std::make_unique<choco_recipe>();
+std::unique_ptr<protocol_factory> choco_sgd() {
+  return std::make_unique<choco_factory>();
 }
 
 } // namespace caps

@@ -4,11 +4,12 @@
 
 namespace caps {
 
-/// CHOCO-SGD (Koloskova et al. 2019): neighbours hold a public copy of each
-/// other's parameters and send only a compressed difference to it; what
-/// compression leaves out is sent later.
+/// CHOCO-SGD (Koloskova et al. 2019): decentralized SGD with compressed
+/// communication. Neighbors hold a public copy of each other's parameters and
+/// send only compressed deltas. The compression error carries over to later
+/// deltas.
 ///
-/// Cost per node and swap: one message of a compressed parameter vector.
-std::unique_ptr<protocol_recipe> choco_sgd();
+/// Cost per node and exchange: one compressed parameter vector.
+std::unique_ptr<protocol_factory> choco_sgd();
 
 } // namespace caps

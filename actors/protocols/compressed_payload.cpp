@@ -16,8 +16,8 @@ at::Tensor unwrap(const tensor_payload& x) {
   return x.empty() ? at::Tensor{} : to_tensor(x);
 }
 
-/// A tensor without elements may have travelled as no tensor.
-at::Tensor or_nothing(const at::Tensor& x, at::ScalarType type) {
+/// An empty tensor may arrive as an undefined one.
+at::Tensor or_empty_tensor(const at::Tensor& x, at::ScalarType type) {
   return x.defined() ? x : at::empty({0}, type);
 }
 
@@ -43,8 +43,8 @@ compressed_vector to_compressed(const compressed_payload& x, int64_t numel,
                            x.block,
                            x.seed};
   if (result.kind == compression_kind::parts) {
-    result.values = or_nothing(result.values, type);
-    result.indices = or_nothing(result.indices, at::kByte);
+    result.values = or_empty_tensor(result.values, type);
+    result.indices = or_empty_tensor(result.indices, at::kByte);
   }
   check(result, numel, type);
   return result;

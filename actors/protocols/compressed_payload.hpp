@@ -5,12 +5,12 @@
 
 namespace caps {
 
-/// A compressed vector as the content of a message, without copying.
+/// Wraps a compressed vector as a message payload without copying.
 compressed_payload to_payload(const compressed_vector& x);
 
-/// The content of a message as a compressed vector, without copying. Throws
-/// `error` saying what is wrong unless it stands for a vector of `numel`
-/// elements of `type`.
+/// Validates a message payload and wraps it as a compressed vector without
+/// copying.
+/// @throws error unless it encodes `numel` elements of `type`
 compressed_vector to_compressed(const compressed_payload& x, int64_t numel,
                                 at::ScalarType type);
 

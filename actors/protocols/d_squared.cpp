@@ -13,9 +13,9 @@ namespace {
 
 class d_squared_protocol final : public bias_correction {
 public:
-  /// @param kept share of its own that a node keeps before it averages the rest
+  /// @param kept laziness: the protocol mixes with kept I + (1 - kept) W
   d_squared_protocol(node_context& node, double kept)
-    : bias_correction(node, swap_order::swap_within_update), kept_(kept) {}
+    : bias_correction(node, exchange_order::exchange_within_update), kept_(kept) {}
 
   caf::behavior behavior() override {
     return handlers_with_repair<parameters>(
@@ -38,7 +38,7 @@ private:
     local_ = at::empty_like(start);
   }
 
-  /// Makes the half step that is averaged.
+  /// Computes the half step that is then averaged.
   void prepare() override {
     auto& weights = context().parameters().weights();
     context().optimizer().step(
@@ -49,14 +49,14 @@ private:
   }
 
   void send_regular(size_t index) override {
-    send(index, parameters{{}, context().lend_weights()});
+    send(index, parameters{{}, context().weights_payload()});
   }
 
-  /// The difference that the last step took out was one among the neighbours
-  /// of that step: the next one is a plain step again, as the first.
+  /// Resets the correction, which is valid only for the old neighbors. The next
+  /// step is uncorrected, like the first.
   bool edges_changed(const edge_changes& x) override {
     const auto& own = context().parameters().weights().read();
-    edge_changes::carry_or(received_, x.in, own);
+    edge_changes::remap_or(received_, x.in, own);
     memory_ = own.clone();
     return true;
   }
@@ -79,25 +79,25 @@ private:
   }
 
   double kept_;
-  /// What each neighbour sent last.
+  /// Latest half step of each neighbor.
   std::vector<at::Tensor> received_;
-  /// The local update of the step before.
+  /// Local update of the previous step.
   at::Tensor memory_;
   at::Tensor local_;
 };
 
-class d_squared_recipe : public protocol_recipe {
+class d_squared_factory : public protocol_factory {
 public:
   std::unique_ptr<protocol> make(node_context& node) const override {
     return std::make_unique<d_squared_protocol>(node, 0);
   }
 
-  used_settings uses(const swap_plan&) const override {
+  used_settings uses(const exchange_plan&) const override {
     return {.buffers = true};
   }
 
-  /// What one update misses, every later one repeats.
-  bool bears_loss() const override { return false; }
+  /// The error from a dropped message recurs in every later update.
+  bool tolerates_drops() const override { return false; }
 
   /// The correction term needs the neighbors' parameters of the same step.
   std::vector<communication_mode> modes() const override {
@@ -105,26 +105,26 @@ public:
   }
 
   round_cost cost(const node_setting& node) const override {
-    return swap_cost(node, 1);
+    return exchange_cost(node, 1);
   }
 
   void check(const node_setting& node) const override {
     require_undirected(node, name());
     require_every_step(node, name());
-    // The weights are the same for all nodes; one look is enough.
+    // All nodes share the mixing matrix, so check it once.
     if (node.id == 0 && node.mixing != nullptr)
-      check_weights_of_all(*node.mixing);
+      check_mixing(*node.mixing);
   }
 
 private:
   virtual std::string_view name() const { return "d_squared"; }
 
-  virtual void check_weights_of_all(const mixing_matrix& weights) const {
+  virtual void check_mixing(const mixing_matrix& weights) const {
     check_d_squared(weights);
   }
 };
 
-class exact_diffusion_recipe final : public d_squared_recipe {
+class exact_diffusion_factory final : public d_squared_factory {
 public:
   std::unique_ptr<protocol> make(node_context& node) const override {
     return std::make_unique<d_squared_protocol>(node, 0.5);
@@ -133,7 +133,7 @@ public:
 private:
   std::string_view name() const override { return "exact_diffusion"; }
 
-  void check_weights_of_all(const mixing_matrix& weights) const override {
+  void check_mixing(const mixing_matrix& weights) const override {
     check_doubly_stochastic(weights);
     check_symmetric(weights);
   }
@@ -141,12 +141,12 @@ private:
 
 } // namespace
 
-std::unique_ptr<protocol_recipe> d_squared() {
-  return std::make_unique<d_squared_recipe>();
+std::unique_ptr<protocol_factory> d_squared() {
+  return std::make_unique<d_squared_factory>();
 }
 
-std::unique_ptr<protocol_recipe> exact_diffusion() {
-  return std::make_unique<exact_diffusion_recipe>();
+std::unique_ptr<protocol_factory> exact_diffusion() {
+  return std::make_unique<exact_diffusion_factory>();
 }
 
 } // namespace caps

@@ -7,10 +7,10 @@
 
 namespace caps {
 
-/// The longest time a protocol waits for its partners. One timer serves any
-/// number of waits: a tick that comes while the current wait is younger than
-/// the limit sets the next one, so waits that end in time cost nothing, unless
-/// each may last less long than the one before.
+/// A restartable timeout for protocols that wait for messages. One timer serves
+/// any number of waits: a tick that fires before the current deadline schedules
+/// the next tick. Waits that end in time therefore need no extra timer, unless
+/// their deadline precedes the pending tick.
 class deadline {
 public:
   using duration = node_context::duration;
@@ -18,13 +18,13 @@ public:
   deadline(node_context& context, duration limit)
     : context_(context), limit_(limit) {}
 
-  /// A wait begins now.
+  /// Starts a wait with the current timeout.
   void arm() { arm(limit_); }
 
-  /// One that may last so long begins now.
+  /// Starts a wait that expires after `limit`.
   void arm(duration limit) { arm(limit, context_.now()); }
 
-  /// One that may last so long has begun before.
+  /// Starts a wait that expires at `since + limit`.
   void arm(duration limit, duration since) {
     limit_ = limit;
     since_ = since;
@@ -34,30 +34,30 @@ public:
       tick_after(left);
   }
 
-  /// Nothing came: another wait begins now, twice as long but not longer than
-  /// `longest`. Returns whether the last one was as long as that.
-  bool arm_again(duration longest) {
+  /// Restarts the wait with twice the timeout, capped at `longest`. Returns
+  /// whether the previous timeout had already reached the cap.
+  bool arm_with_backoff(duration longest) {
     auto last = limit_;
-    // Twice as long as no time at all would never end.
+    // Doubling zero would never reach the cap.
     arm(std::min(last > duration::zero() ? 2 * last : longest / 1024, longest));
     return last >= longest;
   }
 
-  /// The wait is over.
+  /// Cancels the wait.
   void disarm() noexcept { armed_ = false; }
 
   bool armed() const noexcept { return armed_; }
 
-  /// How long the current wait may last, or the last one.
+  /// Timeout of the current or most recent wait.
   duration limit() const noexcept { return limit_; }
 
   /// When the current wait began.
   duration since() const noexcept { return since_; }
 
-  /// Handles a `deadline_tick`; returns whether the current wait has lasted
-  /// too long.
+  /// Handles a `deadline_tick` and returns whether the current wait has
+  /// expired.
   bool passed() {
-    // An earlier one may have been set since.
+    // This tick may have been superseded by another one.
     if (context_.now() >= tick_at_)
       ticking_ = false;
     if (!armed_)
@@ -89,7 +89,7 @@ private:
   duration limit_;
   duration since_{0};
   bool armed_ = false;
-  /// A tick is on its way, and comes then.
+  /// Whether a tick is scheduled, and for when.
   bool ticking_ = false;
   duration tick_at_{0};
 };

@@ -37,16 +37,16 @@ private:
   outer_step outer_;
 };
 
-class diloco_recipe final : public local_rounds_recipe {
+class diloco_factory final : public local_rounds_factory {
 public:
   void describe(option_visitor& visitor) override {
-    local_rounds_recipe::describe(visitor);
+    local_rounds_factory::describe(visitor);
     outer_.describe(visitor);
   }
 
   void check(const node_setting& node) const override {
-    local_rounds_recipe::check(node);
-    // The same for all nodes; one look is enough.
+    local_rounds_factory::check(node);
+    // All nodes share these options, so check them once.
     if (node.id == 0)
       outer_.check();
   }
@@ -73,8 +73,8 @@ private:
 
 } // namespace
 
-std::unique_ptr<protocol_recipe> diloco() {
-  return std::make_unique<diloco_recipe>();
+std::unique_ptr<protocol_factory> diloco() {
+  return std::make_unique<diloco_factory>();
 }
 
 } // namespace caps

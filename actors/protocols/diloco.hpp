@@ -5,20 +5,19 @@
 namespace caps {
 
 /// DiLoCo (Douillard et al., "DiLoCo: distributed low-communication training of
-/// language models", 2023): H inner updates of each node by itself, with an
-/// optimizer whose memory stays there, then one step of an outer optimizer
-/// along the mean of what the round has changed. As published the inner
-/// optimizer is AdamW and the outer one SGD with Nesterov momentum 0.9 and rate
-/// 0.7, of which one has a part at each peer, or the server has it.
+/// language models", 2023). Each node takes H steps with an inner optimizer
+/// whose state stays local. An outer optimizer then applies the mean
+/// pseudo-gradient. The paper uses AdamW as the inner optimizer, and SGD with
+/// Nesterov momentum 0.9 and learning rate 0.7 as the outer one. The outer
+/// optimizer runs on the servers or on every peer.
 ///
-/// Between peers each node averages parameters with its neighbours and steps
-/// from its own start of the round; on a full graph, where all begin and
-/// average the same, all stay equal, as published. Who begins among others
-/// takes over start of the round and outer optimizer.
+/// Without servers, each node averages with its neighbors and takes the outer
+/// step from its own round-start parameters. On a complete graph with shared
+/// initial weights, all nodes stay identical, as in the paper. A late joiner
+/// receives the round-start parameters and the outer optimizer state.
 ///
-/// Cost per node and H steps: one message of the size of the parameters per
-/// neighbour; with servers, what a round has changed to them and the parameters
-/// back.
-std::unique_ptr<protocol_recipe> diloco();
+/// Cost per node and H steps: one parameter vector per neighbor; with servers,
+/// one pseudo-gradient sent and one parameter vector received.
+std::unique_ptr<protocol_factory> diloco();
 
 } // namespace caps

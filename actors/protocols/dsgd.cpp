@@ -23,20 +23,20 @@ namespace {
 
 struct dsgd_options {
   std::string mix = "last";
-  /// What is left out of the parameters that are sent.
-  reducer_choice reduction;
+  /// Compression of outgoing parameters.
+  compressor_choice compression;
 
-  swap_order order() const {
-    return mix == "fresh" ? swap_order::swap_within_update
-                          : swap_order::update_then_swap;
+  exchange_order order() const {
+    return mix == "fresh" ? exchange_order::exchange_within_update
+                          : exchange_order::update_then_exchange;
   }
 };
 
-class dsgd_protocol final : public swapping {
+class dsgd_protocol final : public peer_protocol {
 public:
   dsgd_protocol(node_context& node, const dsgd_options& options)
-    : swapping(node, options.order()), order_(options.order()),
-      reduction_(options.reduction.recipe().make(node.parameters().layout(),
+    : peer_protocol(node, options.order()), order_(options.order()),
+      compression_(options.compression.factory().make(node.parameters().layout(),
                                                  node.stream())),
       sync_(node) {}
 
@@ -47,23 +47,23 @@ public:
   }
 
   bool visit_state(state_visitor& visitor) override {
-    swapping::visit_state(visitor);
+    peer_protocol::visit_state(visitor);
     visit_value(visitor, "received", received_);
     visit_value(visitor, "fresh", fresh_);
-    if (!reduction_)
+    if (!compression_)
       return true;
-    visit_nested(visitor, "reduction", *reduction_);
+    visit_nested(visitor, "reduction", *compression_);
     auto update = update_.value_or(partial_parameters{});
     auto has_update = update_.has_value();
     visit_value(visitor, "has_update", has_update);
-    context().visit_as_sent(visitor, "update", update);
+    context().visit_serialized(visitor, "update", update);
     if (has_update)
       update_ = std::move(update);
     visit_value(visitor, "last_sent", last_sent_);
     sync_.visit_state(visitor);
-    const patchwork none{context().parameters().weights().read()};
+    const replica none{context().parameters().weights().read()};
     visit_list(visitor, "copies", copies_, none,
-               [&](const std::string& index, patchwork& x) {
+               [&](const std::string& index, replica& x) {
                  visit_nested(visitor, index, x);
                });
     for (size_t i = 0; i < copies_.size(); ++i)
@@ -73,33 +73,34 @@ public:
 
   std::vector<metric_value> metrics() override {
     std::vector<metric_value> result;
-    if (reduction_)
-      add_metrics(reduction_->record(), result);
+    if (compression_)
+      add_metrics(compression_->record(), result);
     return result;
   }
 
 private:
   void begin() override {
-    // Until a neighbour is heard, it is thought to be where this node began.
+    // Until its first message, assume a neighbor has this node's initial
+    // weights.
     const auto& start = context().parameters().weights().read();
-    received_.assign(context().in_neighbours().size(), start);
+    received_.assign(context().in_neighbors().size(), start);
     fresh_.assign(received_.size(), false);
-    if (!reduction_)
+    if (!compression_)
       return;
-    reduction_->start(start);
+    compression_->start(start);
     for (auto& x : received_)
       x = copies_.emplace_back(start).whole();
-    sync_.begin(order_ == swap_order::update_then_swap ? 1 : 0,
-                begins_among_others());
+    sync_.begin(order_ == exchange_order::update_then_exchange ? 1 : 0,
+                is_late_joiner());
   }
 
   bool edges_changed(const edge_changes& x) override {
     const auto& own = context().parameters().weights().read();
-    edge_changes::carry_or(received_, x.in, own);
-    edge_changes::carry(fresh_, x.in, [](size_t) { return false; });
-    if (!reduction_)
+    edge_changes::remap_or(received_, x.in, own);
+    edge_changes::remap(fresh_, x.in, [](size_t) { return false; });
+    if (!compression_)
       return true;
-    edge_changes::carry(copies_, x.in, [&](size_t) { return patchwork{own}; });
+    edge_changes::remap(copies_, x.in, [&](size_t) { return replica{own}; });
     for (size_t i = 0; i < copies_.size(); ++i)
       received_[i] = copies_[i].whole();
     sync_.edges_changed(x);
@@ -107,20 +108,20 @@ private:
   }
 
   bool is_usable(size_t index) const override {
-    return !reduction_ || sync_.is_valid(index);
+    return !compression_ || sync_.is_valid(index);
   }
 
-  bool needs_every_message() const override { return reduction_ != nullptr; }
+  bool needs_every_message() const override { return compression_ != nullptr; }
 
   void take(const parameters& x) {
     auto i = index_of(x.stamp.source);
-    if (reduction_ && !sync_.receive(i, x))
+    if (compression_ && !sync_.receive(i, x))
       return;
     auto weights = context().accept(x.stamp, x.weights);
     if (!weights.defined())
       return;
-    if (reduction_) { // all of what comes in parts from here on
-      copies_[i] = patchwork{weights};
+    if (compression_) { // the base for later partial updates
+      copies_[i] = replica{weights};
       weights = copies_[i].whole();
     }
     received_[i] = std::move(weights);
@@ -138,16 +139,16 @@ private:
   }
 
   void send_to(size_t index) override {
-    if (!reduction_) {
-      send(index, parameters{{}, context().lend_weights()});
+    if (!compression_) {
+      send(index, parameters{{}, context().weights_payload()});
       return;
     }
-    // All neighbours get the same.
+    // Compress once for all neighbors.
     if (!update_) {
       update_ = partial_parameters{
         {},
         last_sent_,
-        to_payload(reduction_->reduce_parameters(
+        to_payload(compression_->encode_parameters(
           context().parameters().weights().read(), context().stream()))};
       last_sent_ = static_cast<uint64_t>(context().step());
     }
@@ -156,7 +157,7 @@ private:
         send(index, *update_);
         break;
       case replica_sync::content::full_copy:
-        send(index, parameters{{}, to_payload(reduction_->copy().clone())});
+        send(index, parameters{{}, to_payload(compression_->copy().clone())});
         break;
       case replica_sync::content::request:
         send(index, parameters{});
@@ -165,15 +166,15 @@ private:
   }
 
   void observe(const gradient_ready& x) override {
-    if (reduction_)
-      reduction_->observe(x.loss, accuracy(x.correct, x.samples));
+    if (compression_)
+      compression_->observe(x.loss, accuracy(x.correct, x.samples));
   }
 
   void prepare() override { local_update(); }
 
   void update() override {
     update_.reset();
-    if (order_ == swap_order::update_then_swap)
+    if (order_ == exchange_order::update_then_exchange)
       local_update();
     auto& weights = context().parameters().weights();
     weights.renew([&](const at::Tensor& next) {
@@ -182,7 +183,7 @@ private:
     fresh_.assign(fresh_.size(), false);
   }
 
-  void average_buffers(const at::Tensor& own, const heard_buffers& heard,
+  void average_buffers(const at::Tensor& own, const received_buffers& heard,
                        const at::Tensor& next) override {
     mix(own, heard.last, heard.fresh, next);
   }
@@ -194,72 +195,68 @@ private:
 
   void mix(const at::Tensor& own, const std::vector<at::Tensor>& received,
            const std::vector<bool>& fresh, const at::Tensor& next) {
-    if (!context().swaps().schedule->in_groups()) {
+    if (!context().communication().schedule->averages_in_groups()) {
       average_active(own, received, next);
       return;
     }
-    average_heard(context(), heard_step(), own, received, fresh, next);
+    average_received(context(), expected_step(), own, received, fresh, next);
   }
 
-  swap_order order_;
-  /// Null if parameters are sent whole.
-  std::unique_ptr<reducer> reduction_;
-  /// What is sent after this update, once it is known.
+  exchange_order order_;
+  /// Null without compression.
+  std::unique_ptr<stream_compressor> compression_;
+  /// Cached compressed message of the current step.
   std::optional<partial_parameters> update_;
-  /// The version sent before.
+  /// The previously sent version.
   uint64_t last_sent_ = 0;
-  /// What each in-neighbour sent last, or what is known of its parameters.
+  /// Latest known parameters of each in-neighbor.
   std::vector<at::Tensor> received_;
-  /// Behind `received_` if parameters are not sent whole.
-  std::deque<patchwork> copies_;
-  /// Whether it came since the last update.
+  /// Storage behind `received_` when compression is enabled.
+  std::deque<replica> copies_;
+  /// Per in-neighbor: whether a message arrived since the last update.
   std::vector<bool> fresh_;
   replica_sync sync_;
 };
 
-class dsgd_recipe final : public protocol_recipe {
+class dsgd_factory final : public protocol_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.choice("mix", options_.mix, {"last", "fresh"},
-                   "average with what neighbours sent last, as published, or "
-                   "with their fresh updates of the same step");
-    options_.reduction.describe(visitor);
+                   "neighbor parameters to average: the last received, as published, or fresh ones from the same step");
+    options_.compression.describe(visitor);
   }
 
   std::unique_ptr<protocol> make(node_context& node) const override {
     return std::make_unique<dsgd_protocol>(node, options_);
   }
 
-  used_settings uses(const swap_plan& swaps) const override {
-    // With one partner at a time both take the mean.
-    return {.mixing = !swaps.schedule->in_groups(), .buffers = true};
+  used_settings uses(const exchange_plan& communication) const override {
+    // Group schedules define their own averaging weights.
+    return {.mixing = !communication.schedule->averages_in_groups(), .buffers = true};
   }
 
-  /// A copy that misses a difference stays wrong.
-  bool bears_loss() const override { return options_.reduction.none(); }
+  /// A dropped delta leaves a replica permanently out of sync.
+  bool tolerates_drops() const override { return options_.compression.none(); }
 
   /// A compressor sends deltas, which each neighbor must apply exactly once.
   std::vector<communication_mode> modes() const override {
-    return options_.reduction.none() ? all_communication_modes()
-                                     : protocol_recipe::modes();
+    return options_.compression.none() ? all_communication_modes()
+                                     : protocol_factory::modes();
   }
 
   round_cost cost(const node_setting& node) const override {
-    return swap_cost(node, 1);
+    return exchange_cost(node, 1);
   }
 
   void check(const node_setting& node) const override {
-    options_.reduction.recipe().check();
-    if (options_.reduction.none())
+    options_.compression.factory().check();
+    if (options_.compression.none())
       return;
-    if (options_.reduction.recipe().sums_gradients())
-      throw input_error("dsgd sends parameters, and ef21 is about gradients; "
-                        "leave it out");
+    if (options_.compression.factory().sums_gradients())
+      throw input_error("ef21 applies to gradients, but dsgd sends parameters; remove ef21");
     require_every_step(node, "dsgd with a compressor");
     if (!node.same_start)
-      throw input_error("dsgd with a compressor sends changes alone: all nodes "
-                        "must start from the same parameters, "
-                        "training.same_start = true");
+      throw input_error("dsgd with a compressor sends only deltas and requires identical initial weights; set training.same_start = true");
   }
 
 private:
@@ -268,8 +265,8 @@ private:
 
 } // namespace
 
-std::unique_ptr<protocol_recipe> dsgd() {
-  return std::make_unique<dsgd_recipe>();
+std::unique_ptr<protocol_factory> dsgd() {
+  return std::make_unique<dsgd_factory>();
 }
 
 } // namespace caps

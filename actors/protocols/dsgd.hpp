@@ -4,18 +4,16 @@
 
 namespace caps {
 
-/// Decentralized SGD (Lian et al. 2017). As published by Niwa et al., every
-/// node makes a local update and averages the result with what its neighbours
-/// sent last; with `mix = "fresh"` it waits for the neighbours' updates of the
-/// same step instead, so that an average holds everybody's newest update.
+/// Decentralized SGD (D-SGD: Lian et al. 2017). As in the implementation by
+/// Niwa et al., each node takes a local step and averages the result with the
+/// parameters last received from its neighbors. With `mix = "fresh"`, it waits
+/// for their updates from the same step instead.
 ///
-/// With a `compressor` only what changed is sent: neighbours hold a copy of
-/// each other's parameters and bring it up to date (see `reducer`). Averages
-/// are still taken with the copies, so strong compression needs CHOCO-SGD
-/// instead.
+/// With a `compressor`, nodes hold replicas of their neighbors' parameters and
+/// exchange only updates to them (see `stream_compressor`). Averaging uses
+/// these replicas directly, so prefer CHOCO-SGD for strong compression.
 ///
-/// Cost per node and swap: one message of the size of the parameters, or what
-/// is left of it.
-std::unique_ptr<protocol_recipe> dsgd();
+/// Cost per node and exchange: one parameter vector, optionally compressed.
+std::unique_ptr<protocol_factory> dsgd();
 
 } // namespace caps

@@ -10,15 +10,15 @@
 
 namespace caps {
 
-dual_swapping::dual_swapping(node_context& node, const traits& how)
-  : swapping(node, swap_order::update_then_swap), how_(how) {}
+primal_dual_protocol::primal_dual_protocol(node_context& node, const traits& how)
+  : peer_protocol(node, exchange_order::update_then_exchange), traits_(how) {}
 
-caf::behavior dual_swapping::behavior() {
+caf::behavior primal_dual_protocol::behavior() {
   return handlers_for<dual>([this](const dual& x) { take(x); });
 }
 
-bool dual_swapping::visit_state(state_visitor& visitor) {
-  swapping::visit_state(visitor);
+bool primal_dual_protocol::visit_state(state_visitor& visitor) {
+  peer_protocol::visit_state(visitor);
   visit_list(visitor, "edges", edges_, {},
              [&](const std::string& index, dual_edge& x) {
                visitor.enter(index);
@@ -34,50 +34,50 @@ bool dual_swapping::visit_state(state_visitor& visitor) {
   return true;
 }
 
-void dual_swapping::begin() {
+void primal_dual_protocol::begin() {
   const auto& start = context().parameters().weights().read();
-  for (const auto& x : context().in_neighbours()) {
+  for (const auto& x : context().in_neighbors()) {
     edges_.push_back(new_edge(x.id));
     prepared_.emplace_back(start.numel(), start.options());
   }
 }
 
-dual_edge dual_swapping::new_edge(node_id other) {
+dual_edge primal_dual_protocol::new_edge(node_id other) {
   const auto& own = context().parameters().weights().read();
   dual_edge result;
-  result.sign = how_.sign(context().id(), other);
+  result.sign = traits_.sign(context().id(), other);
   result.received = at::zeros_like(own);
   result.average = own.clone();
   result.parameters = own;
   return result;
 }
 
-/// The dual of an edge that is no more goes with it; that of a new one is zero
+/// Discards the duals of removed edges. The dual of a new edge starts at zero
 /// at both ends.
-bool dual_swapping::edges_changed(const edge_changes& x) {
+bool primal_dual_protocol::edges_changed(const edge_changes& x) {
   const auto& own = context().parameters().weights().read();
-  edge_changes::carry(edges_, x.in, [&](size_t i) {
-    return new_edge(context().in_neighbours()[i].id);
+  edge_changes::remap(edges_, x.in, [&](size_t i) {
+    return new_edge(context().in_neighbors()[i].id);
   });
-  edge_changes::carry(prepared_, x.out, [&](size_t) {
+  edge_changes::remap(prepared_, x.out, [&](size_t) {
     return flat_buffer{own.numel(), own.options()};
   });
   return true;
 }
 
-void dual_swapping::take(const dual& x) {
+void primal_dual_protocol::take(const dual& x) {
   auto received = context().accept(x.stamp, x.dual_vector);
   if (!received.defined())
     return;
   auto& edge = edges_[index_of(x.stamp.source)];
-  if (how_.sends_weights) {
+  if (traits_.sends_weights) {
     auto weights = context().accept(x.stamp, x.weights);
     if (!weights.defined())
       return;
     edge.parameters = std::move(weights);
   }
   // Out of place: both tensors may share memory with a message.
-  if (auto theta = context().swaps().dual_relaxation; theta < 1) {
+  if (auto theta = context().communication().dual_relaxation; theta < 1) {
     auto relaxed = at::empty_like(received);
     average(edge.received, 1 - theta, {&received, 1}, {&theta, 1}, relaxed);
     received = std::move(relaxed);
@@ -85,11 +85,11 @@ void dual_swapping::take(const dual& x) {
   edge.received = std::move(received);
 }
 
-void dual_swapping::send_to(size_t index) {
+void primal_dual_protocol::send_to(size_t index) {
   dual content;
   content.dual_vector = to_payload(prepared_[index].read());
-  if (how_.sends_weights)
-    content.weights = context().lend_weights();
+  if (traits_.sends_weights)
+    content.weights = context().weights_payload();
   send(index, std::move(content));
 }
 
@@ -97,13 +97,13 @@ void dual_swapping::send_to(size_t index) {
 /// dual prepared from it is neutral too, so the edge restarts smoothly.
 /// Removing the edge instead would change the node's degree, by which the rules
 /// weight its loss.
-void dual_swapping::neutralize(dual_edge& edge) {
+void primal_dual_protocol::neutralize(dual_edge& edge) {
   edge.parameters = context().parameters().weights().read();
   edge.received = edge.parameters.mul(edge.sign);
   edge.average.copy_(edge.received);
 }
 
-void dual_swapping::update() {
+void primal_dual_protocol::update() {
   for (size_t i = 0; i < edges_.size(); ++i) {
     if (!is_active(i))
       neutralize(edges_[i]);
@@ -117,7 +117,7 @@ void dual_swapping::update() {
     prepared_[i].commit(std::exchange(edges_[i].prepared, {}));
 }
 
-at::Tensor dual_swapping::rule_gradient() {
+at::Tensor primal_dual_protocol::rule_gradient() {
   const auto& gradient = context().parameters().gradient().read();
   if (context().optimizer().is_plain())
     return gradient;

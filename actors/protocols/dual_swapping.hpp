@@ -8,26 +8,26 @@
 
 namespace caps {
 
-/// The common part of the protocols that reach consensus through a dual
-/// variable per edge (PDMM and ADMM, with SGD or ISVR): keeps the duals of
-/// both directions and swaps them. A derived class only names its rule.
-class dual_swapping : public swapping {
+/// Base class for protocols that reach consensus through one dual variable per
+/// edge (PDMM and ADMM, with SGD or ISVR). It stores and exchanges the duals of
+/// both directions; a subclass supplies the update rule.
+class primal_dual_protocol : public peer_protocol {
 public:
   caf::behavior behavior() override;
   bool visit_state(state_visitor& visitor) override;
 
 protected:
   struct traits {
-    /// a_ij by the ids of the two ends.
+    /// Returns the edge sign a_ij for two node ids.
     double (*sign)(int64_t own, int64_t other) = nullptr;
-    /// Whether messages also carry the parameters (a proximity term).
+    /// Whether messages also carry the parameters, for a proximal term.
     bool sends_weights = false;
   };
 
-  dual_swapping(node_context& node, const traits& how);
+  primal_dual_protocol(node_context& node, const traits& how);
 
-  /// One step of the rule: from `weights` and `gradient` to `next`, preparing
-  /// the duals of all edges.
+  /// Writes the updated parameters to `next` and the outgoing duals to `edges`.
+  /// All tensors have shape [P].
   virtual void apply_rule(const at::Tensor& weights, const at::Tensor& gradient,
                           std::span<const dual_edge> edges,
                           const at::Tensor& next)
@@ -42,12 +42,13 @@ private:
   void neutralize(dual_edge& edge);
   void take(const dual& x);
 
-  /// The gradient the rule works with: the optimizer's view of the node's.
+  /// Returns the gradient as transformed by the optimizer (see
+  /// `step_direction`).
   at::Tensor rule_gradient();
 
-  traits how_;
+  traits traits_;
   std::vector<dual_edge> edges_;
-  /// The duals for each neighbour.
+  /// Outgoing dual for each neighbor.
   std::vector<flat_buffer> prepared_;
   /// Holds the optimizer's direction when it is not the gradient itself.
   at::Tensor direction_;

@@ -20,16 +20,16 @@ namespace caps {
 namespace {
 
 struct easgd_options {
-  serving_options serving{.servers = 1,
+  parameter_server_options serving{.servers = 1,
                           .min_workers = 1,
-                          .reduces = false,
+                          .supports_compression = false,
                           .asynchronous = true,
                           .workers_update = true};
   int64_t local_steps = 10;
   /// beta, alpha times the number of workers.
   double moving_rate = 0.9;
 
-  /// @param nodes workers and servers
+  /// @param nodes total number of workers and servers
   double alpha(node_id nodes) const {
     return moving_rate / static_cast<double>(nodes - serving.servers);
   }
@@ -64,8 +64,9 @@ private:
     all.gradient().adopt(own_);
   }
 
-  /// The center has moved; so does the worker, who began at it.
-  void renewed() override {
+  /// Applies the worker's elastic update. After the initial pull, the worker
+  /// simply starts from the center.
+  void on_weights_pulled() override {
     if (!own_.defined())
       return;
     auto& all = context().parameters();
@@ -84,7 +85,7 @@ private:
 
   double alpha_;
   std::string weighting_;
-  /// Parameters and gradient while the center is asked; else undefined.
+  /// Parameters and gradient saved during an exchange; otherwise undefined.
   at::Tensor own_;
   at::Tensor gradient_;
 };
@@ -103,40 +104,38 @@ private:
       difference(context().parameters().weights().read(), values, next);
     });
     auto scale = center_scale(client_weights(), from.from.id());
-    // A server that has lost its memory knows no step before this round.
+    // Cap the count: a restarted server does not know the previous step.
     if (!update(gap.read(), scale, std::min(from.steps, local_steps_)))
       return;
-    from.done = x.stamp.step + 1 >= steps_of_worker();
+    from.done = x.stamp.step + 1 >= steps_per_worker();
     answer(from);
-    finish_if_alone();
+    finish_if_workers_done();
   }
 
-  void go_on_without(client&) override { finish_if_alone(); }
+  void on_worker_lost(client&) override { finish_if_workers_done(); }
 
   caps::optimizer& rule() override { return pull_; }
 
   int64_t local_steps_;
-  /// Plain, so nothing to remember.
+  /// Stateless, so snapshots omit it.
   sgd pull_;
 };
 
-class easgd_recipe final : public protocol_recipe {
+class easgd_factory final : public protocol_factory {
 public:
   void describe(option_visitor& visitor) override {
     describe_local_steps(visitor, options_.local_steps);
     visitor.real(
       "moving_rate", options_.moving_rate, positive(),
-      "beta, how far the center would move towards the mean of all "
-      "workers: each meeting moves both by alpha = beta / workers of "
-      "what they are apart");
+      "moving rate beta; each exchange moves the worker and the center by alpha = beta / workers of their difference");
     options_.serving.describe(visitor);
   }
 
-  server_demand servers() const override { return options_.serving.demand(); }
+  server_requirements servers() const override { return options_.serving.demand(); }
 
   int64_t local_steps() const override { return options_.local_steps; }
 
-  used_settings uses(const swap_plan&) const override {
+  used_settings uses(const exchange_plan&) const override {
     return used_with_servers();
   }
 
@@ -150,7 +149,7 @@ public:
     caps::check(options_.serving, node, "easgd");
     if (node.role != node_role::parameter_server)
       return;
-    auto workers = static_cast<double>(node.in_neighbours.size());
+    auto workers = static_cast<double>(node.in_neighbors.size());
     if (options_.moving_rate >= workers)
       throw input_error(
         fmt::format("easgd: moving_rate is {}, but must be below "
@@ -159,7 +158,7 @@ public:
   }
 
   round_cost cost(const node_setting& node) const override {
-    auto result = serving_cost(options_.serving, node);
+    auto result = parameter_server_cost(options_.serving, node);
     result.steps = options_.local_steps;
     return result;
   }
@@ -170,8 +169,8 @@ private:
 
 } // namespace
 
-std::unique_ptr<protocol_recipe> easgd() {
-  return std::make_unique<easgd_recipe>();
+std::unique_ptr<protocol_factory> easgd() {
+  return std::make_unique<easgd_factory>();
 }
 
 } // namespace caps

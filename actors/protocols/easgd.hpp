@@ -20,6 +20,6 @@ namespace caps {
 ///
 /// Cost per worker and tau steps: its parameters to the servers, and the center
 /// back.
-std::unique_ptr<protocol_recipe> easgd();
+std::unique_ptr<protocol_factory> easgd();
 
 } // namespace caps

@@ -5,26 +5,27 @@
 
 namespace caps {
 
-/// When fragments of the parameters are synchronized: each after every
-/// `steps`-th update, and all of them evenly spread over these. Workers and
-/// servers go by the same.
+/// Synchronization schedule of Streaming DiLoCo, shared by workers and servers.
+/// Each fragment is synchronized every `steps` updates, at evenly staggered
+/// offsets.
 ///
-/// Every fragment has a last time with the last update of a run, so that
-/// nothing is lost; a round that would leave less than another whole one until
-/// then lasts as long.
-struct fragment_rounds {
-  /// Fragments, P.
+/// Every fragment is also synchronized at the final update, so that no progress
+/// is lost. A round that would leave less than a full round is extended to the
+/// end of the run.
+struct fragment_schedule {
+  /// Number of fragments, P.
   int64_t fragments = 1;
-  /// H, updates between two times of a fragment.
+  /// Updates between two synchronizations of a fragment, H.
   int64_t steps = 1;
-  /// Updates of a run.
+  /// Total updates in the run.
   int64_t total = 1;
 
-  /// After how many updates a fragment is synchronized that was so after
-  /// `updates`, or never since the start (0). @pre updates < total
+  /// Returns the update count at which `fragment` is next synchronized.
+  /// @param updates update count at its previous synchronization, or 0
+  /// @pre updates < total
   int64_t next(size_t fragment, int64_t updates) const noexcept {
     auto place = (static_cast<int64_t>(fragment) + 1) * steps / fragments;
-    // The first number above `updates` that leaves the rest `place`.
+    // The first number above `updates` congruent to `place` modulo `steps`.
     auto ahead = (place - updates) % steps;
     auto result = updates + (ahead > 0 ? ahead : ahead + steps);
     return result + steps > total ? total : result;

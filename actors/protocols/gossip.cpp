@@ -11,17 +11,17 @@ namespace caps {
 
 namespace {
 
-class gossip_protocol final : public swapping {
+class gossip_protocol final : public peer_protocol {
 public:
   explicit gossip_protocol(node_context& node)
-    : swapping(node, swap_order::update_then_swap) {}
+    : peer_protocol(node, exchange_order::update_then_exchange) {}
 
   caf::behavior behavior() override {
     return handlers_for_parameters(received_);
   }
 
   bool visit_state(state_visitor& visitor) override {
-    swapping::visit_state(visitor);
+    peer_protocol::visit_state(visitor);
     visit_value(visitor, "received", received_);
     visit_buffers(visitor, "sent", sent_,
                   context().parameters().weights().read());
@@ -34,12 +34,12 @@ public:
 private:
   void begin() override {
     const auto& start = context().parameters().weights().read();
-    auto neighbours = context().in_neighbours().size();
-    received_.assign(neighbours, start);
-    sent_ = copies_of(start, neighbours);
+    auto neighbors = context().in_neighbors().size();
+    received_.assign(neighbors, start);
+    sent_ = copies_of(start, neighbors);
     if (context().averages_buffers())
       buffers_sent_
-        = copies_of(context().parameters().buffers().read(), neighbours);
+        = copies_of(context().parameters().buffers().read(), neighbors);
   }
 
   static std::vector<flat_buffer> copies_of(const at::Tensor& x, size_t count) {
@@ -55,18 +55,18 @@ private:
 
   bool edges_changed(const edge_changes& x) override {
     const auto& own = context().parameters().weights().read();
-    edge_changes::carry_or(received_, x.in, own);
-    carry_copies(sent_, x.out, own);
+    edge_changes::remap_or(received_, x.in, own);
+    remap_copies(sent_, x.out, own);
     if (context().averages_buffers())
-      carry_copies(buffers_sent_, x.out,
+      remap_copies(buffers_sent_, x.out,
                    context().parameters().buffers().read());
     return true;
   }
 
-  static void carry_copies(std::vector<flat_buffer>& copies,
+  static void remap_copies(std::vector<flat_buffer>& copies,
                            const edge_changes::positions& from,
                            const at::Tensor& fresh) {
-    edge_changes::carry(copies, from, [&](size_t) {
+    edge_changes::remap(copies, from, [&](size_t) {
       return std::move(copies_of(fresh, 1).front());
     });
   }
@@ -84,7 +84,7 @@ private:
     return to_payload(buffers_sent_[index].read());
   }
 
-  void average_buffers(const at::Tensor& own, const heard_buffers& heard,
+  void average_buffers(const at::Tensor& own, const received_buffers& heard,
                        const at::Tensor& next) override {
     mix(own, heard.last, buffers_sent_, next);
   }
@@ -101,21 +101,21 @@ private:
     }
   }
 
-  /// What each neighbour sent last.
+  /// Latest parameters of each neighbor.
   std::vector<at::Tensor> received_;
-  /// What is for each neighbour: the parameters right after its turn.
+  /// Outgoing parameters per neighbor: the result of averaging with it.
   std::vector<flat_buffer> sent_;
-  /// The same of the buffers, if they are averaged.
+  /// Outgoing buffers per neighbor, if buffers are averaged.
   std::vector<flat_buffer> buffers_sent_;
 };
 
-class gossip_recipe final : public protocol_recipe {
+class gossip_factory final : public protocol_factory {
 public:
   std::unique_ptr<protocol> make(node_context& node) const override {
     return std::make_unique<gossip_protocol>(node);
   }
 
-  used_settings uses(const swap_plan&) const override {
+  used_settings uses(const exchange_plan&) const override {
     return {.mixing = false, .buffers = true};
   }
 
@@ -124,7 +124,7 @@ public:
   }
 
   round_cost cost(const node_setting& node) const override {
-    return swap_cost(node, 1);
+    return exchange_cost(node, 1);
   }
 
   void check(const node_setting& node) const override {
@@ -134,8 +134,8 @@ public:
 
 } // namespace
 
-std::unique_ptr<protocol_recipe> gossip_sgd() {
-  return std::make_unique<gossip_recipe>();
+std::unique_ptr<protocol_factory> gossip_sgd() {
+  return std::make_unique<gossip_factory>();
 }
 
 } // namespace caps

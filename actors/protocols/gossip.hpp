@@ -4,11 +4,11 @@
 
 namespace caps {
 
-/// Gossip SGD as published by Niwa et al. (KDD 2020): after a local update a
-/// node averages pairwise with one neighbour after the other, by what each
-/// sent last, and sends to each the parameters right after its turn.
+/// Gossip SGD as published by Niwa et al. (KDD 2020). After a local step, a
+/// node averages pairwise with the latest parameters of each neighbor in turn.
+/// Each neighbor receives the intermediate result of its own average.
 ///
-/// Cost per node and swap: one message of the size of the parameters.
-std::unique_ptr<protocol_recipe> gossip_sgd();
+/// Cost per node and exchange: one parameter vector.
+std::unique_ptr<protocol_factory> gossip_sgd();
 
 } // namespace caps

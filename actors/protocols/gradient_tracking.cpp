@@ -15,7 +15,7 @@ namespace {
 class gradient_tracking_protocol final : public bias_correction {
 public:
   explicit gradient_tracking_protocol(node_context& node)
-    : bias_correction(node, swap_order::swap_within_update),
+    : bias_correction(node, exchange_order::exchange_within_update),
       tracker_(node.parameters().weights().read().numel(),
                node.parameters().weights().read().options()) {}
 
@@ -51,7 +51,7 @@ private:
     trackers_received_[i] = std::move(tracker);
   }
 
-  /// Brings the tracker up to date and steps along it.
+  /// Updates the tracker and steps along it.
   void prepare() override {
     tracker_.renew([&](const at::Tensor& tracker) {
       track_gradient(tracker_.read(), context().parameters().gradient().read(),
@@ -63,16 +63,16 @@ private:
 
   void send_regular(size_t index) override {
     send(index, tracked_parameters{
-                  {}, context().lend_weights(), to_payload(tracker_.read())});
+                  {}, context().weights_payload(), to_payload(tracker_.read())});
   }
 
-  /// All trackers begin anew, so that their sum is that of the gradients of
-  /// those who live.
+  /// Resets the tracker, so that the trackers again sum to the gradients of the
+  /// live nodes.
   bool edges_changed(const edge_changes& x) override {
     const auto& own = context().parameters().weights().read();
-    edge_changes::carry_or(weights_received_, x.in, own);
+    edge_changes::remap_or(weights_received_, x.in, own);
     previous_ = at::zeros_like(own);
-    edge_changes::carry_or(trackers_received_, x.in, previous_);
+    edge_changes::remap_or(trackers_received_, x.in, previous_);
     tracker_ = flat_buffer{own.numel(), own.options()};
     return true;
   }
@@ -96,25 +96,25 @@ private:
 
   /// The tracker of the mean gradient, averaged after every step.
   flat_buffer tracker_;
-  /// The gradient of the step before.
+  /// Gradient of the previous step.
   at::Tensor previous_;
-  /// What each neighbour sent last.
+  /// Latest parameters and tracker of each neighbor.
   std::vector<at::Tensor> weights_received_;
   std::vector<at::Tensor> trackers_received_;
 };
 
-class gradient_tracking_recipe final : public protocol_recipe {
+class gradient_tracking_factory final : public protocol_factory {
 public:
   std::unique_ptr<protocol> make(node_context& node) const override {
     return std::make_unique<gradient_tracking_protocol>(node);
   }
 
-  used_settings uses(const swap_plan&) const override {
+  used_settings uses(const exchange_plan&) const override {
     return {.buffers = true};
   }
 
-  /// The sum of the trackers would not be that of the gradients any more.
-  bool bears_loss() const override { return false; }
+  /// After a drop, the trackers would no longer sum to the gradients.
+  bool tolerates_drops() const override { return false; }
 
   /// Mixing stale trackers does not preserve their sum.
   std::vector<communication_mode> modes() const override {
@@ -122,7 +122,7 @@ public:
   }
 
   round_cost cost(const node_setting& node) const override {
-    return swap_cost(node, 2);
+    return exchange_cost(node, 2);
   }
 
   void check(const node_setting& node) const override {
@@ -133,8 +133,8 @@ public:
 
 } // namespace
 
-std::unique_ptr<protocol_recipe> gradient_tracking() {
-  return std::make_unique<gradient_tracking_recipe>();
+std::unique_ptr<protocol_factory> gradient_tracking() {
+  return std::make_unique<gradient_tracking_factory>();
 }
 
 } // namespace caps

@@ -4,10 +4,11 @@
 
 namespace caps {
 
-/// Gradient tracking (Nedic et al. 2017): steps along a tracker of the mean
-/// gradient of all nodes. Needs every edge in every step.
+/// Gradient tracking (Nedic et al. 2017): each node steps along an estimate of
+/// the mean gradient of all nodes. Every edge must exchange in every step.
 ///
-/// Cost per node and step: one message of two parameter vectors per neighbour.
-std::unique_ptr<protocol_recipe> gradient_tracking();
+/// Cost per node and step: two parameter-sized vectors per neighbor, in one
+/// message.
+std::unique_ptr<protocol_factory> gradient_tracking();
 
 } // namespace caps

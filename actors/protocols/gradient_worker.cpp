@@ -16,23 +16,23 @@
 namespace caps {
 
 gradient_worker::gradient_worker(node_context& context,
-                                 const serving_options& options)
-  : context_(context), reduction_(options.reduction),
+                                 const parameter_server_options& options)
+  : context_(context), compression_(options.compression),
     shared_steps_(options.shared_steps),
-    deadline_(context, context.swaps().timeout) {
+    deadline_(context, context.communication().timeout) {
   for (const auto& x : context.servers())
     sources_.push_back({x.server,
                         x.part,
                         {},
                         {},
                         false,
-                        patience{context.swaps()},
-                        reducer_for(x.part)});
+                        adaptive_timeout{context.communication()},
+                        compressor_for(x.part)});
 }
 
-std::unique_ptr<reducer>
-gradient_worker::reducer_for(const element_range& part) {
-  return reduction_.recipe().make(
+std::unique_ptr<stream_compressor>
+gradient_worker::compressor_for(const element_range& part) {
+  return compression_.factory().make(
     part_of(context_.parameters().layout(), part.offset, part.numel),
     context_.stream());
 }
@@ -46,13 +46,13 @@ caf::behavior gradient_worker::behavior() {
         return context_.accept(x.stamp, x.weights, from.part.numel);
       });
     },
-    [this](const pull& x) { remind(x.stamp.source); },
+    [this](const pull& x) { send_recovery_state(x.stamp.source); },
     [this](const partial_parameters& x) {
       take(x.stamp, [&](const source& from) { return updated(from, x); });
     },
     [this](deadline_tick) {
       if (deadline_.passed())
-        ask_again();
+        retry_request();
     },
   };
 }
@@ -67,38 +67,38 @@ std::vector<waiting> gradient_worker::waits() const {
   return result;
 }
 
-/// Servers are always the same; what went to one that could not be reached, and
-/// its answer, are lost.
-bool gradient_worker::neighbours_changed(const edge_changes& x) {
+/// Resends pending requests to servers that became reachable again. The set of
+/// servers never changes.
+bool gradient_worker::neighbors_changed(const edge_changes& x) {
   if (!waiting_)
     return true;
-  silences_ = 0;
+  timeouts_ = 0;
   for (size_t i = 0; i < x.in.size(); ++i) {
-    auto server = std::ranges::find(sources_, context_.in_neighbours()[i].id,
+    auto server = std::ranges::find(sources_, context_.in_neighbors()[i].id,
                                     &source::server);
     if (!x.in[i] && server != sources_.end() && !server->answered)
-      ask(*server);
+      send_request(*server);
   }
   return true;
 }
 
 bool gradient_worker::reaches(node_id server) const {
-  return has_neighbour(context_.in_neighbours(), server);
+  return has_neighbor(context_.in_neighbors(), server);
 }
 
 std::vector<metric_value> gradient_worker::metrics() {
   std::vector<metric_value> result{
     {"waiting_seconds", "", 0, to_seconds(waited_)}};
-  if (sources_.front().reduction) {
-    reduction_record all;
+  if (sources_.front().compression) {
+    compression_stats all;
     for (const auto& x : sources_)
-      all += x.reduction->record();
+      all += x.compression->record();
     add_metrics(all, result);
   }
   return result;
 }
 
-void gradient_worker::remind(node_id server) {
+void gradient_worker::send_recovery_state(node_id server) {
   auto from = std::ranges::find(sources_, server, &source::server);
   if (from == sources_.end())
     return;
@@ -106,10 +106,10 @@ void gradient_worker::remind(node_id server) {
   if (from->weights.defined())
     known.weights = to_payload(from->weights);
   context_.send(server, std::move(known), from->version.value_or(0));
-  if (!reduction_.recipe().sums_gradients())
+  if (!compression_.factory().sums_gradients())
     return;
-  // The server has lost the sum that gradients are told apart from.
-  from->reduction = reducer_for(from->part);
+  // The server lost its EF21 accumulator, so reset the compressor too.
+  from->compression = compressor_for(from->part);
   if (pushed_ || from->ahead)
     reduce(*from);
 }
@@ -117,8 +117,8 @@ void gradient_worker::remind(node_id server) {
 void gradient_worker::start_waiting() {
   waiting_ = true;
   since_ = context_.now();
-  silences_ = 0;
-  deadline_.arm(longest_wait());
+  timeouts_ = 0;
+  deadline_.arm(wait_timeout());
 }
 
 void gradient_worker::stop_waiting() {
@@ -126,83 +126,85 @@ void gradient_worker::stop_waiting() {
   deadline_.disarm();
 }
 
-/// Of what was pushed ahead something was answered: the rest may take as long
-/// as usual since it was sent, however long this one took.
-void gradient_worker::wait_for_others() {
+/// After a reply to a non-blocking push, restarts the timeout from the send
+/// time of the oldest pending request.
+void gradient_worker::rearm_deadline() {
   auto first = context_.now();
   for (const auto& x : sources_)
     if (!x.answered)
       first = std::min(first, x.ahead ? x.ahead->sent : since_);
-  deadline_.arm(longest_wait(), first);
+  deadline_.arm(wait_timeout(), first);
 }
 
 void gradient_worker::begin_wait() {
   start_waiting();
   for (auto& x : sources_) {
     x.answered = false;
-    ask(x);
+    send_request(x);
   }
 }
 
-void gradient_worker::push_ahead(size_t index, const gradient_ready& told,
+void gradient_worker::push_async(size_t index, const gradient_ready& told,
                                  at::Tensor values) {
   auto& to = sources_[index];
   to.ahead = {told, std::move(values), context_.now(), context_.now()};
-  if (to.reduction)
+  if (to.compression)
     reduce(to);
-  // Those before it have been waited for since then.
+  // Keep the timeout of earlier pending pushes.
   if (!waiting_)
     start_waiting();
   to.answered = false;
-  ask(to);
+  send_request(to);
 }
 
-/// As long as it is worth waiting for the last of all servers, and a half more.
-/// One who was never heard is soon asked again: that costs little.
-node_context::duration gradient_worker::longest_wait() const {
-  auto longest = context_.swaps().timeout;
+/// Returns 1.5 times the largest server timeout, capped at the configured one.
+/// Servers without latency samples get a short timeout, because retries are
+/// cheap.
+node_context::duration gradient_worker::wait_timeout() const {
+  auto longest = context_.communication().timeout;
   node_context::duration result{0};
-  auto goes_on = std::ranges::any_of(
+  auto has_async_push = std::ranges::any_of(
     sources_, [](const source& x) { return x.ahead.has_value(); });
   for (const auto& x : sources_) {
-    if (goes_on && !x.ahead)
-      continue; // nothing is on its way there
-    auto usual = x.worth.guesses() ? longest / 128 : x.worth.limit({});
-    // It may have to be sent several times before the server gives up.
-    if (x.ahead && !x.worth.knows())
+    if (has_async_push && !x.ahead)
+      continue; // no pending request
+    auto usual = x.reply_timeout.lacks_samples() ? longest / 128 : x.reply_timeout.limit({});
+    // Leave time for several retries before the server drops this worker.
+    if (x.ahead && !x.reply_timeout.is_calibrated())
       usual = std::min(usual, longest / 16);
     result = std::max(result, usual + usual / 2);
   }
   return std::min(result, longest);
 }
 
-/// The server's part of the gradient at hand, or what it alone was pushed.
-at::Tensor gradient_worker::pushed_to(const source& to) {
+/// Returns the values of the pending non-blocking push, or else the server's
+/// shard of the current gradient.
+at::Tensor gradient_worker::values_for(const source& to) {
   if (to.ahead)
     return to.ahead->values;
   const auto& all = context_.parameters().gradient().read();
   return all.narrow(0, to.part.offset, to.part.numel);
 }
 
-void gradient_worker::ask(const source& from) {
+void gradient_worker::send_request(const source& from) {
   if (!reaches(from.server))
-    return; // it is asked when it can be
+    return; // resent when the server is reachable
   if (!pushed_ && !from.ahead) {
     context_.send(from.server, pull{});
     return;
   }
-  if (from.reduction) {
+  if (from.compression) {
     compressed_gradient content;
     content.values = from.reduced;
     push(from, std::move(content));
     return;
   }
   gradient content;
-  content.values = to_payload(pushed_to(from));
+  content.values = to_payload(values_for(from));
   push(from, std::move(content));
 }
 
-/// Sends a gradient that holds its values to its server.
+/// Adds batch metrics and buffers to a gradient message and sends it.
 template <class Gradient>
 void gradient_worker::push(const source& to, Gradient content) {
   const auto& told = to.ahead ? to.ahead->told : *pushed_;
@@ -215,23 +217,23 @@ void gradient_worker::push(const source& to, Gradient content) {
   context_.send(to.server, std::move(content), to.version);
 }
 
-/// Leaves out of a new gradient what need not be sent.
+/// Compresses the values to push to a server.
 void gradient_worker::reduce(source& to) {
-  auto values = pushed_to(to);
+  auto values = values_for(to);
   auto weights = context_.parameters().weights().read().narrow(
     0, to.part.offset, to.part.numel);
   const auto& told = to.ahead ? to.ahead->told : *pushed_;
-  to.reduction->observe(told.loss, accuracy(told.correct, told.samples));
-  to.reduced = to_payload(to.reduction->reduce_gradient(
-    {values, weights, rate_of_push()}, context_.stream()));
+  to.compression->observe(told.loss, accuracy(told.correct, told.samples));
+  to.reduced = to_payload(to.compression->encode_gradient(
+    {values, weights, server_learning_rate()}, context_.stream()));
 }
 
 void gradient_worker::take_gradient(const gradient_ready& x) {
-  pushed_ = use(x);
+  pushed_ = process_gradient(x);
   if (!pushed_)
     return;
   for (auto& server : sources_)
-    if (server.reduction)
+    if (server.compression)
       reduce(server);
   begin_wait();
 }
@@ -242,20 +244,19 @@ void gradient_worker::take(
   auto from = std::ranges::find(sources_, stamp.source, &source::server);
   if (from == sources_.end()) {
     context_.fail(error_code::unknown_sender,
-                  fmt::format("worker {} received parameters from node {}, "
-                              "which is no server",
+                  fmt::format("worker {} received parameters from node {}, which is not a server",
                               context_.id(), stamp.source));
     return;
   }
-  // Only a newer version answers a gradient: the server has dealt with it.
+  // Only a newer version shows that the server has processed the gradient.
   if (from->version && stamp.version <= *from->version) {
-    silences_ = 0;
+    timeouts_ = 0;
     return;
   }
   if (!waiting_) {
-    // It answers a question that was asked twice, or nothing that was asked.
-    if (stamp.version == last_version) {
-      from->version = last_version;
+    // A duplicate or unsolicited reply.
+    if (stamp.version == final_version) {
+      from->version = final_version;
       if (is_over())
         context_.finish();
     }
@@ -267,32 +268,32 @@ void gradient_worker::take(
   from->version = stamp.version;
   from->weights = std::move(next);
   from->answered = true;
-  // What was lost on the way was not late.
-  from->worth.came(context_.now() - (from->ahead ? from->ahead->sent : since_));
+  // Time spent on a dropped transmission does not count as latency.
+  from->reply_timeout.add_sample(context_.now() - (from->ahead ? from->ahead->sent : since_));
   auto was_ahead = std::exchange(from->ahead, std::nullopt).has_value();
   if (std::ranges::all_of(sources_, &source::answered))
     stop_waiting();
   else if (was_ahead)
-    wait_for_others();
-  heard(static_cast<size_t>(from - sources_.begin()));
+    rearm_deadline();
+  on_reply(static_cast<size_t>(from - sources_.begin()));
 }
 
-void gradient_worker::heard(size_t) {
+void gradient_worker::on_reply(size_t) {
   if (!waiting_)
     proceed();
 }
 
-/// This worker's copy of the server's parameters, brought up to date. A part
-/// of parameters that are not known here is no answer: the server sends all of
-/// them when it is asked again.
+/// Applies a partial update to a copy of the server's shard. Returns an
+/// undefined tensor if the base version differs; the server then sends the full
+/// shard on retry.
 at::Tensor gradient_worker::updated(const source& from,
                                     const partial_parameters& x) {
-  if (x.stamp.version == last_version)
+  if (x.stamp.version == final_version)
     return from.weights;
   if (from.version != x.base)
     return {};
   auto next = at::clone(from.weights);
-  bring_up_to_date(to_compressed(x.content, next.numel(), next.scalar_type()),
+  apply_to_replica(to_compressed(x.content, next.numel(), next.scalar_type()),
                    next);
   return next;
 }
@@ -300,10 +301,10 @@ at::Tensor gradient_worker::updated(const source& from,
 void gradient_worker::proceed() {
   waited_ += context_.now() - since_;
   assemble();
-  go_on(pushed_.has_value());
+  next_step(pushed_.has_value());
 }
 
-void gradient_worker::go_on(bool updated) {
+void gradient_worker::next_step(bool updated) {
   if (updated && !context_.finish_step())
     return;
   if (is_over())
@@ -314,39 +315,39 @@ void gradient_worker::go_on(bool updated) {
 
 bool gradient_worker::is_over() const {
   return std::ranges::any_of(
-    sources_, [](const source& x) { return x.version == last_version; });
+    sources_, [](const source& x) { return x.version == final_version; });
 }
 
 void gradient_worker::assemble() {
   if (auto made = *sources_.front().version;
-      shared_steps_ && made != last_version)
-    context_.run_is_at(static_cast<int64_t>(made) / workers());
-  std::vector<vector_part> parts;
+      shared_steps_ && made != final_version)
+    context_.set_global_step(static_cast<int64_t>(made) / workers());
+  std::vector<vector_shard> parts;
   for (const auto& x : sources_)
     parts.push_back({x.part, x.weights});
   caps::assemble(parts, context_.parameters().weights());
-  renewed();
+  on_weights_pulled();
 }
 
-void gradient_worker::ask_again() {
-  auto limit = context_.swaps().missed_max + 2;
+void gradient_worker::retry_request() {
+  auto limit = context_.communication().missed_max + 2;
   auto all_reached = std::ranges::all_of(
     sources_, [this](const source& x) { return reaches(x.server); });
-  // An adaptive deadline that was too short says nothing yet.
-  auto counts = deadline_.arm_again(context_.swaps().timeout) && all_reached;
-  if (!counts || ++silences_ < limit) {
+  // Only full-length timeouts count toward the retry limit.
+  auto counts = deadline_.arm_with_backoff(context_.communication().timeout) && all_reached;
+  if (!counts || ++timeouts_ < limit) {
     for (auto& x : sources_)
       if (!x.answered && reaches(x.server)) {
         context_.count_missed(x.server);
         if (x.ahead)
           x.ahead->sent = context_.now();
-        ask(x);
+        send_request(x);
       }
     return;
   }
   stop_waiting();
   auto silent = std::ranges::find(sources_, false, &source::answered);
-  // Whoever answered nothing but the end has ended.
+  // If only the final reply is missing, assume that the server has finished.
   if ((pushed_ || silent->ahead)
       && context_.step() + 1 == context_.steps_total()) {
     context_.degrade(
@@ -358,10 +359,9 @@ void gradient_worker::ask_again() {
   context_.fail(
     error_code::deadline_passed,
     fmt::format(
-      "worker {} has waited {:.3f} s for the parameters of server {} and asked "
-      "{} times, each time longer than communication.timeout ({})",
+      "worker {} timed out after {:.3f} s waiting for parameters from server {}: {} requests each exceeded communication.timeout ({})",
       context_.id(), to_seconds(context_.now() - since_), silent->server, limit,
-      to_text(context_.swaps().timeout)));
+      to_text(context_.communication().timeout)));
 }
 
 } // namespace caps

@@ -15,147 +15,144 @@
 
 namespace caps {
 
-/// What was pushed to one server while the worker goes on.
-struct pushed_ahead {
+/// A non-blocking push to one server that awaits its reply.
+struct pending_push {
   gradient_ready told;
   at::Tensor values;
   node_context::duration since{0};
-  /// When it was sent last.
+  /// Time of the latest transmission.
   node_context::duration sent{0};
 };
 
-/// The worker of every protocol with parameter servers:
+/// Worker side of all parameter server protocols:
 ///
 ///   pull ──parameters of all servers──> compute ──gradient_ready──> push the
 ///                 ^                                                 gradient
 ///                 └─────────────────────────────────────────────────────┘
 ///
-/// What a server does not answer within `communication.timeout` is sent again,
-/// in case it was lost on its way; servers tell copies. With adaptive deadlines
-/// that is sooner, and twice as long each time, up to the longest. After
-/// `communication.max_missed` + 2 of these without an answer the run ends with
-/// an error that names the server. (A server itself waits
-/// `communication.timeout` for other workers before it answers this one, so a
-/// first silence says nothing.) A server that cannot be reached in the view at
-/// hand is asked once it can be again.
+/// A request without a reply is resent after `communication.timeout`; servers
+/// detect duplicates. Adaptive timeouts start shorter and double up to that
+/// limit. After `communication.max_missed` + 2 full timeouts, the run fails
+/// with an error that names the server. (One timeout is inconclusive, because
+/// the server may itself wait that long for other workers.) Requests to a
+/// server that is unreachable in the current view are deferred until it is
+/// reachable.
 class gradient_worker : public protocol {
 public:
-  gradient_worker(node_context& context, const serving_options& options);
+  gradient_worker(node_context& context, const parameter_server_options& options);
 
   caf::behavior behavior() override;
   std::vector<waiting> waits() const override;
   std::vector<metric_value> metrics() override;
 
-  bool neighbours_changed(const edge_changes& x) override;
+  bool neighbors_changed(const edge_changes& x) override;
 
-  /// A derived class that remembers more overrides it and calls it first.
+  /// Overrides must call this implementation first.
   bool visit_state(state_visitor& visitor) override;
 
 protected:
   node_context& context() noexcept { return context_; }
 
-  // -- what makes another worker ----------------------------------------------
+  // -- subclass hooks ---------------------------------------------------------
 
-  /// A gradient has been computed. Returns what is told of it to the servers,
-  /// which get what the node's gradient is now; nothing if they get nothing
-  /// yet, and the worker goes on by itself.
-  virtual std::optional<gradient_ready> use(const gradient_ready& x) {
+  /// Called for each computed gradient. Returns the batch metrics to push along
+  /// with the node's gradient buffer, or `nullopt` to skip the push, in which
+  /// case the subclass must continue training.
+  virtual std::optional<gradient_ready> process_gradient(const gradient_ready& x) {
     return x;
   }
 
-  /// The node's parameters are those of the servers.
-  virtual void renewed() {}
+  /// Called after the node's parameters were replaced with the servers'.
+  virtual void on_weights_pulled() {}
 
-  /// The `index`-th server has answered.
-  virtual void heard(size_t index);
+  /// Called when server `index` replies.
+  virtual void on_reply(size_t index);
 
-  /// Whether the servers that have finished leave nothing to do.
+  /// Whether the servers have signaled the end of training.
   virtual bool is_over() const;
 
-  /// The learning rate at which servers step along what is pushed.
-  virtual double rate_of_push() { return context_.optimizer().learning_rate(); }
+  /// Learning rate that the servers apply to pushed values.
+  virtual double server_learning_rate() { return context_.optimizer().learning_rate(); }
 
-  // -- for those who go on while servers answer -------------------------------
+  // -- non-blocking pushes ----------------------------------------------------
 
-  /// Pushes `values` to the `index`-th server alone, without waiting for the
-  /// answer: `heard` says that it came.
-  void push_ahead(size_t index, const gradient_ready& told, at::Tensor values);
+  /// Pushes `values` to server `index` without blocking. `on_reply` is called
+  /// when the reply arrives.
+  void push_async(size_t index, const gradient_ready& told, at::Tensor values);
 
-  /// Whether the `index`-th server has answered all it was sent.
+  /// Whether server `index` has replied to all requests.
   bool answered(size_t index) const { return sources_[index].answered; }
 
-  /// The newest parameters of the `index`-th server, and their version.
+  /// Latest parameter shard of server `index`, and its version.
   const at::Tensor& newest(size_t index) const {
     return sources_[index].weights;
   }
   uint64_t version(size_t index) const { return *sources_[index].version; }
 
-  /// Computes the next gradient unless an update was the run's last one.
-  ///
-  /// @param updated an update was made that is not counted yet
-  void go_on(bool updated);
+  /// Starts the next gradient computation unless training is complete.
+  /// @param updated whether to count a completed step first
+  void next_step(bool updated);
 
-  /// How many there are, with this one.
+  /// Total number of workers.
   int64_t workers() const {
     return context_.nodes() - std::ssize(context_.servers());
   }
 
-  /// Adds to the time that is reported as waited.
-  void count_wait(node_context::duration x) { waited_ += x; }
+  /// Adds to the `waiting_seconds` metric.
+  void add_wait_time(node_context::duration x) { waited_ += x; }
 
 private:
-  /// One server and the newest part of the parameters it sent.
+  /// A server and its latest parameter shard.
   struct source {
     node_id server = no_node;
     element_range part;
     std::optional<uint64_t> version;
     at::Tensor weights;
     bool answered = false;
-    patience worth;
-    /// Null if gradients are sent whole.
-    std::unique_ptr<reducer> reduction{};
-    /// What is sent of the gradient that waits for its answer.
+    adaptive_timeout reply_timeout;
+    /// Null without compression.
+    std::unique_ptr<stream_compressor> compression{};
+    /// Compressed gradient of the pending push.
     compressed_payload reduced{};
-    std::optional<pushed_ahead> ahead{};
+    std::optional<pending_push> ahead{};
   };
 
-  std::unique_ptr<reducer> reducer_for(const element_range& part);
-  /// Tells a server that has lost everything what it sent last.
-  void remind(node_id server);
+  std::unique_ptr<stream_compressor> compressor_for(const element_range& part);
+  /// Returns the last received shard to a server that restarted without state.
+  void send_recovery_state(node_id server);
   void begin_wait();
   void start_waiting();
   void stop_waiting();
-  void wait_for_others();
-  /// Takes the parameters that `weights` reads from a message; undefined ones
-  /// cannot be used.
+  void rearm_deadline();
+  /// Handles a server's reply. `weights` decodes the shard and returns an
+  /// undefined tensor if it is unusable.
   void take(const message_stamp& stamp,
             const std::function<at::Tensor(const source&)>& weights);
   at::Tensor updated(const source& from, const partial_parameters& x);
   void take_gradient(const gradient_ready& x);
-  at::Tensor pushed_to(const source& to);
-  void ask(const source& from);
+  at::Tensor values_for(const source& to);
+  void send_request(const source& from);
   void reduce(source& to);
   template <class Gradient>
   void push(const source& to, Gradient content);
   void proceed();
   void assemble();
-  void ask_again();
-  node_context::duration longest_wait() const;
+  void retry_request();
+  node_context::duration wait_timeout() const;
   bool reaches(node_id server) const;
 
   node_context& context_;
-  reducer_choice reduction_;
-  /// Whether the updates of all workers belong to all.
+  compressor_choice compression_;
+  /// Whether all workers share one step budget.
   bool shared_steps_;
   deadline deadline_;
   std::vector<source> sources_;
-  /// The gradient that waits for its answer; unset while pulling.
+  /// Batch metrics of the pending push; unset during the initial pull.
   std::optional<gradient_ready> pushed_;
   bool waiting_ = false;
-  /// When the first question of this wait was asked, and how often it went
-  /// unanswered.
+  /// Start time and timeout count of the current wait.
   node_context::duration since_{0};
-  int64_t silences_ = 0;
+  int64_t timeouts_ = 0;
   node_context::duration waited_{0};
 };
 
@@ -163,6 +160,6 @@ void visit_value(state_visitor& visitor, std::string_view name,
                  gradient_ready& x);
 
 void visit_value(state_visitor& visitor, std::string_view name,
-                 pushed_ahead& x);
+                 pending_push& x);
 
 } // namespace caps

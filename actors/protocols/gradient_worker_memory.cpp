@@ -1,4 +1,4 @@
-// What a worker remembers, for states of its run.
+// Snapshot support for `gradient_worker`.
 
 #include "actors/protocols/gradient_worker.hpp"
 
@@ -20,7 +20,7 @@ void visit_value(state_visitor& visitor, std::string_view name,
 }
 
 void visit_value(state_visitor& visitor, std::string_view name,
-                 pushed_ahead& x) {
+                 pending_push& x) {
   visitor.enter(name);
   visit_value(visitor, "told", x.told);
   visit_value(visitor, "values", x.values);
@@ -36,10 +36,10 @@ bool gradient_worker::visit_state(state_visitor& visitor) {
     visit_value(visitor, "version", x.version);
     visit_value(visitor, "weights", x.weights);
     visit_value(visitor, "answered", x.answered);
-    x.worth.visit_state(visitor);
-    if (x.reduction) {
-      visit_nested(visitor, "reduction", *x.reduction);
-      context_.visit_as_sent(visitor, "reduced", x.reduced);
+    x.reply_timeout.visit_state(visitor);
+    if (x.compression) {
+      visit_nested(visitor, "reduction", *x.compression);
+      context_.visit_serialized(visitor, "reduced", x.reduced);
     }
     visit_value(visitor, "ahead", x.ahead);
     visitor.leave();
@@ -47,7 +47,7 @@ bool gradient_worker::visit_state(state_visitor& visitor) {
   visit_value(visitor, "pushed", pushed_);
   visit_value(visitor, "waiting", waiting_);
   visit_value(visitor, "since", since_);
-  visit_value(visitor, "silences", silences_);
+  visit_value(visitor, "silences", timeouts_);
   visit_value(visitor, "waited", waited_);
   return true;
 }

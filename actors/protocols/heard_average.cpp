@@ -10,24 +10,24 @@ namespace caps {
 
 namespace {
 
-/// The shares of a group's average by who was heard.
-class group_shares {
+/// Collects the averaging weights of the group members whose message arrived.
+class group_mixing_weights {
 public:
-  group_shares(const node_context& context, int64_t step)
+  group_mixing_weights(const node_context& context, int64_t step)
     : context_(context), step_(step), equal_(step < 0) {}
 
-  /// The `index`-th in-neighbour was heard.
+  /// Includes in-neighbor `index`.
   void add(size_t index) {
-    auto from = context_.in_neighbours()[index].id;
+    auto from = context_.in_neighbors()[index].id;
     auto share
       = equal_ ? std::nullopt
-               : context_.swaps().schedule->share(step_, from, context_.id());
-    // Who is late belongs to another group.
+               : context_.communication().schedule->share(step_, from, context_.id());
+    // A late message belongs to another group: fall back to uniform weights.
     equal_ = !share || *share <= 0;
     result_.push_back(share.value_or(0));
   }
 
-  /// What the node keeps has the rest of 1.
+  /// Returns the neighbors' weights. The self weight is 1 minus their sum.
   std::vector<double> take() {
     if (equal_)
       result_.assign(result_.size(),
@@ -44,13 +44,13 @@ private:
 
 } // namespace
 
-void average_heard(const node_context& context, int64_t step,
+void average_received(const node_context& context, int64_t step,
                    const at::Tensor& own,
                    const std::vector<at::Tensor>& received,
                    const std::vector<bool>& fresh, const at::Tensor& next) {
-  const auto& all = context.in_neighbours();
-  auto in_groups = context.swaps().schedule->in_groups();
-  group_shares of_group{context, step};
+  const auto& all = context.in_neighbors();
+  auto averages_in_groups = context.communication().schedule->averages_in_groups();
+  group_mixing_weights of_group{context, step};
   std::vector<at::Tensor> heard;
   std::vector<double> shares;
   size_t place = 0;
@@ -58,16 +58,16 @@ void average_heard(const node_context& context, int64_t step,
     if (!fresh[i])
       continue;
     heard.push_back(received[i]);
-    if (in_groups)
+    if (averages_in_groups)
       of_group.add(i);
     else
       shares.push_back(all[i].weight);
     if (all[i].id < context.id())
       place = heard.size();
   }
-  if (in_groups)
+  if (averages_in_groups)
     shares = of_group.take();
-  auto kept = !in_groups && heard.size() == all.size()
+  auto kept = !averages_in_groups && heard.size() == all.size()
                 ? context.self_weight()
                 : 1 - std::accumulate(shares.begin(), shares.end(), 0.0);
   average_in_order(own, kept, heard, shares, place, next);

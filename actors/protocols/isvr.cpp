@@ -7,10 +7,10 @@ namespace caps {
 
 namespace {
 
-class isvr_protocol final : public dual_swapping {
+class isvr_protocol final : public primal_dual_protocol {
 public:
   isvr_protocol(node_context& node, const isvr_options& options, bool averaging)
-    : dual_swapping(node, {isvr_sign, false}), options_(options),
+    : primal_dual_protocol(node, {isvr_sign, false}), options_(options),
       averaging_(averaging) {}
 
 private:
@@ -28,27 +28,25 @@ private:
   bool averaging_;
 };
 
-class isvr_recipe final : public protocol_recipe {
+class isvr_factory final : public protocol_factory {
 public:
-  explicit isvr_recipe(bool averaging) : averaging_(averaging) {
+  explicit isvr_factory(bool averaging) : averaging_(averaging) {
     options_.piw = averaging ? 2 : 1;
   }
 
   void describe(option_visitor& visitor) override {
     visitor.real("piw", options_.piw, positive(),
-                 "p, weight of the dual variables; below K (E + 1)/E for K "
-                 "steps a round and E neighbours");
+                 "weight p of the dual variables; must be below K (E + 1)/E for K steps per round and E neighbors");
     visitor.boolean("use_gcoef", options_.use_gcoef,
-                    "scale gradients so that nodes with different numbers of "
-                    "neighbours agree on the minimizer of the sum");
+                    "scale gradients so that nodes of different degree converge to the minimizer of the total loss");
   }
 
   std::unique_ptr<protocol> make(node_context& node) const override {
-    return std::make_unique<isvr_protocol>(node, options_of(node.swaps()),
+    return std::make_unique<isvr_protocol>(node, options_of(node.communication()),
                                            averaging_);
   }
 
-  used_settings uses(const swap_plan&) const override {
+  used_settings uses(const exchange_plan&) const override {
     return {.mixing = false, .buffers = true, .duals = true};
   }
 
@@ -57,19 +55,19 @@ public:
   }
 
   round_cost cost(const node_setting& node) const override {
-    return swap_cost(node, 1);
+    return exchange_cost(node, 1);
   }
 
   void check(const node_setting& node) const override {
     require_undirected(node, averaging_ ? "admm_isvr" : "pdmm_isvr");
-    isvr_eta(options_of(*node.swaps), node.learning_rate,
-             node.in_neighbours.size());
+    isvr_eta(options_of(*node.communication), node.learning_rate,
+             node.in_neighbors.size());
   }
 
 private:
-  isvr_options options_of(const swap_plan& swaps) const {
+  isvr_options options_of(const exchange_plan& communication) const {
     auto result = options_;
-    result.steps_per_round = swaps.schedule->round();
+    result.steps_per_round = communication.schedule->round();
     return result;
   }
 
@@ -79,12 +77,12 @@ private:
 
 } // namespace
 
-std::unique_ptr<protocol_recipe> pdmm_isvr() {
-  return std::make_unique<isvr_recipe>(false);
+std::unique_ptr<protocol_factory> pdmm_isvr() {
+  return std::make_unique<isvr_factory>(false);
 }
 
-std::unique_ptr<protocol_recipe> admm_isvr() {
-  return std::make_unique<isvr_recipe>(true);
+std::unique_ptr<protocol_factory> admm_isvr() {
+  return std::make_unique<isvr_factory>(true);
 }
 
 } // namespace caps

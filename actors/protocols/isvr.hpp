@@ -5,13 +5,13 @@
 namespace caps {
 
 /// PDMM-ISVR (Niwa et al., ICML 2021): implicit stochastic variance reduction
-/// through the dual variables of the edges, in rounds of K local steps.
+/// through per-edge dual variables, in rounds of K local steps.
 ///
-/// Cost per node and swap: one message of the size of the parameters.
-std::unique_ptr<protocol_recipe> pdmm_isvr();
+/// Cost per node and exchange: one parameter-sized vector.
+std::unique_ptr<protocol_factory> pdmm_isvr();
 
-/// ADMM-ISVR: the same with the running mean of the duals. (The published
-/// program averages only at piw = 2; this one always does.)
-std::unique_ptr<protocol_recipe> admm_isvr();
+/// ADMM-ISVR: PDMM-ISVR with a running mean of the duals. The reference
+/// implementation averages only at piw = 2; this one always does.
+std::unique_ptr<protocol_factory> admm_isvr();
 
 } // namespace caps

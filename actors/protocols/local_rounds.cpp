@@ -11,14 +11,14 @@
 namespace caps {
 
 local_rounds::local_rounds(node_context& node, int64_t steps)
-  : swapping(node, swap_order::swap_within_update), steps_(steps) {}
+  : peer_protocol(node, exchange_order::exchange_within_update), steps_(steps) {}
 
 caf::behavior local_rounds::behavior() {
   return handlers_for<parameters>([this](const parameters& x) { take(x); });
 }
 
 bool local_rounds::visit_state(state_visitor& visitor) {
-  swapping::visit_state(visitor);
+  peer_protocol::visit_state(visitor);
   visit_value(visitor, "received", received_);
   visit_value(visitor, "fresh", fresh_);
   return true;
@@ -47,56 +47,56 @@ void local_rounds::prepare() {
 }
 
 void local_rounds::send_to(size_t index) {
-  send(index, parameters{{}, context().lend_weights()});
+  send(index, parameters{{}, context().weights_payload()});
 }
 
 void local_rounds::update() {
   if ((context().step() + 1) % steps_ != 0)
     return;
   auto& weights = context().parameters().weights();
-  // Held, so that the sum is written elsewhere.
+  // Holding this reference makes `target` return a separate tensor.
   auto own = weights.read();
   auto next = weights.target();
-  average_heard(context(), heard_step(), own, received_, fresh_, next);
+  average_received(context(), expected_step(), own, received_, fresh_, next);
   weights.commit(std::move(next));
   fresh_.assign(fresh_.size(), false);
   end_round();
 }
 
 bool local_rounds::edges_changed(const edge_changes& x) {
-  edge_changes::carry_or(received_, x.in,
+  edge_changes::remap_or(received_, x.in,
                          context().parameters().weights().read());
-  edge_changes::carry(fresh_, x.in, [](size_t) { return false; });
+  edge_changes::remap(fresh_, x.in, [](size_t) { return false; });
   return true;
 }
 
-// -- before a run -------------------------------------------------------------
+// -- configuration ------------------------------------------------------------
 
 void describe_local_steps(option_visitor& visitor, int64_t& steps) {
   visitor.integer("local_steps", steps, {.min = 1, .max = 1'000'000},
-                  "H, updates of a node by itself between two averages");
+                  "local steps H between two synchronizations");
 }
 
-used_settings used_in_local_rounds(const swap_plan& swaps) {
-  return {.mixing = !swaps.schedule->in_groups(), .buffers = true};
+used_settings used_in_local_rounds(const exchange_plan& communication) {
+  return {.mixing = !communication.schedule->averages_in_groups(), .buffers = true};
 }
 
-void local_rounds_recipe::describe(option_visitor& visitor) {
+void local_rounds_factory::describe(option_visitor& visitor) {
   describe_local_steps(visitor, options_.local_steps);
   options_.serving.describe(visitor);
 }
 
-server_demand local_rounds_recipe::servers() const {
+server_requirements local_rounds_factory::servers() const {
   return options_.serving.demand();
 }
 
-used_settings local_rounds_recipe::uses(const swap_plan& swaps) const {
+used_settings local_rounds_factory::uses(const exchange_plan& communication) const {
   if (options_.serving.servers > 0)
     return used_with_servers();
-  return used_in_local_rounds(swaps);
+  return used_in_local_rounds(communication);
 }
 
-std::unique_ptr<protocol> local_rounds_recipe::make(node_context& node) const {
+std::unique_ptr<protocol> local_rounds_factory::make(node_context& node) const {
   auto outer = [&] {
     const auto& all = node.parameters();
     return make_outer(node.parameters().layout_ptr(),
@@ -115,15 +115,15 @@ std::unique_ptr<protocol> local_rounds_recipe::make(node_context& node) const {
   return make_peer(node);
 }
 
-round_cost local_rounds_recipe::cost(const node_setting& node) const {
+round_cost local_rounds_factory::cost(const node_setting& node) const {
   if (options_.serving.servers == 0)
-    return swap_cost(node, 1);
-  auto result = serving_cost(options_.serving, node);
+    return exchange_cost(node, 1);
+  auto result = parameter_server_cost(options_.serving, node);
   result.steps = options_.local_steps;
   return result;
 }
 
-void local_rounds_recipe::check(const node_setting& node) const {
+void local_rounds_factory::check(const node_setting& node) const {
   caps::check(options_.serving, node, name());
 }
 

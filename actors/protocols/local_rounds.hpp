@@ -10,35 +10,34 @@
 
 namespace caps {
 
-/// What peers have in common that train by themselves for a round and then
-/// average their parameters:
+/// Base class for peers that take H local steps and then average their
+/// parameters:
 ///
 ///   compute, update ──┐ ×(H - 1)
 ///         ^───────────┘
-///   compute, update, send parameters ──> average with what came, end_round
+///   compute, update, send parameters ──> average, end_round
 ///
-/// A neighbour from whom nothing came since the last average does not count in
-/// this one: what it was a round ago is worth less than what the others are.
-/// Averages are summed in the order of ids, so on a full graph all nodes get
-/// the same bits.
-class local_rounds : public swapping {
+/// Neighbors that sent nothing since the last average are excluded, because
+/// their parameters are a round old. Sums run in node id order, so all nodes of
+/// a complete graph get bit-identical results.
+class local_rounds : public peer_protocol {
 public:
-  /// @param steps local updates of a round
+  /// @param steps local steps per round
   local_rounds(node_context& node, int64_t steps);
 
   caf::behavior behavior() final;
 
-  /// A derived class that remembers more overrides it and calls it first.
+  /// Overrides must call this implementation first.
   bool visit_state(state_visitor& visitor) override;
 
 protected:
-  /// The first round begins, with the parameters at hand.
+  /// Called once before the first round.
   virtual void begin_rounds() {}
 
-  /// A round begins, with the first of its updates.
+  /// Called before the first update of each round.
   virtual void begin_round() {}
 
-  /// A round ends: the node's parameters are the average.
+  /// Called after the node's parameters were replaced with the average.
   virtual void end_round() {}
 
 private:
@@ -50,35 +49,35 @@ private:
   bool edges_changed(const edge_changes& x) final;
 
   int64_t steps_;
-  /// What each neighbour sent last.
+  /// Latest parameters of each neighbor.
   std::vector<at::Tensor> received_;
-  /// Whether it came since the last average.
+  /// Per neighbor: whether a message arrived since the last average.
   std::vector<bool> fresh_;
 };
 
-/// The option of all protocols with rounds of local updates.
+/// Declares the `local_steps` option.
 void describe_local_steps(option_visitor& visitor, int64_t& steps);
 
-/// What peers with rounds of local updates make use of.
-used_settings used_in_local_rounds(const swap_plan& swaps);
+/// Returns the scenario settings that local-update peers use.
+used_settings used_in_local_rounds(const exchange_plan& communication);
 
-/// Options of those that can have servers as well.
+/// Options of local-update protocols that run with or without servers.
 struct local_rounds_options {
   int64_t local_steps = 10;
-  /// Servers that average instead of the nodes; none between peers.
-  serving_options serving{
+  /// Zero servers selects peer-to-peer averaging.
+  parameter_server_options serving{
     .servers = 0, .servers_min = 0, .workers_update = true};
 };
 
-/// Makes protocols with rounds of local updates, between peers or with
-/// parameter servers. At a server the mean of what a round has changed at the
-/// workers is the gradient of an outer optimizer.
-class local_rounds_recipe : public protocol_recipe {
+/// Base factory for local-update protocols, peer-to-peer or with parameter
+/// servers. A server passes the workers' mean pseudo-gradient to an outer
+/// optimizer.
+class local_rounds_factory : public protocol_factory {
 public:
   void describe(option_visitor& visitor) override;
-  server_demand servers() const final;
+  server_requirements servers() const final;
   int64_t local_steps() const final { return options_.local_steps; }
-  used_settings uses(const swap_plan& swaps) const final;
+  used_settings uses(const exchange_plan& communication) const final;
   std::unique_ptr<protocol> make(node_context& node) const final;
   round_cost cost(const node_setting& node) const final;
   void check(const node_setting& node) const override;

@@ -7,13 +7,13 @@ namespace caps {
 
 namespace {
 
-class local_sgd_recipe final : public local_rounds_recipe {
+class local_sgd_factory final : public local_rounds_factory {
 private:
   std::unique_ptr<protocol> make_peer(node_context& node) const override {
     return std::make_unique<local_rounds>(node, local_steps());
   }
 
-  /// Which steps from the parameters that all began with to the mean.
+  /// SGD with learning rate 1 yields the mean of the workers' parameters.
   std::unique_ptr<optimizer>
   make_outer(std::shared_ptr<const parameter_layout> layout,
              at::TensorOptions) const override {
@@ -25,8 +25,8 @@ private:
 
 } // namespace
 
-std::unique_ptr<protocol_recipe> local_sgd() {
-  return std::make_unique<local_sgd_recipe>();
+std::unique_ptr<protocol_factory> local_sgd() {
+  return std::make_unique<local_sgd_factory>();
 }
 
 } // namespace caps

@@ -5,14 +5,13 @@
 namespace caps {
 
 /// Local SGD (Stich, "Local SGD converges fast and communicates little", ICLR
-/// 2019), with a server federated averaging (McMahan et al., AISTATS 2017): H
-/// updates of each node by itself, then all take the average of their
-/// parameters. Between peers averages are those of the graph; on a full one the
-/// exact mean. The optimizer's memory stays at the node.
+/// 2019), or FedAvg (McMahan et al., AISTATS 2017) when run with a server.
+/// Nodes average their parameters every H local steps. Peers use the mixing
+/// matrix, which gives the exact mean on a complete graph. Optimizer state
+/// stays local.
 ///
-/// Cost per node and H steps: one message of the size of the parameters per
-/// neighbour; with servers, what a round has changed to them and the parameters
-/// back.
-std::unique_ptr<protocol_recipe> local_sgd();
+/// Cost per node and H steps: one parameter vector per neighbor; with servers,
+/// one pseudo-gradient sent and one parameter vector received.
+std::unique_ptr<protocol_factory> local_sgd();
 
 } // namespace caps

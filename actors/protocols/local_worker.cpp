@@ -7,7 +7,7 @@
 namespace caps {
 
 local_worker::local_worker(node_context& context,
-                           const serving_options& options, int64_t steps)
+                           const parameter_server_options& options, int64_t steps)
   : gradient_worker(context, options), steps_(steps),
     shared_steps_(options.shared_steps) {}
 
@@ -22,7 +22,7 @@ void local_worker::update() {
   caps::update(context().optimizer(), own.weights(), own.gradient().read());
 }
 
-std::optional<gradient_ready> local_worker::use(const gradient_ready& x) {
+std::optional<gradient_ready> local_worker::process_gradient(const gradient_ready& x) {
   tally_.add(x);
   if (!ends_round(tally_.updates()) && tally_.updates() < share()
       && context().step() + 1 < context().steps_total()) {

@@ -5,46 +5,47 @@
 
 namespace caps {
 
-/// A worker that makes H updates with its own optimizer between two talks with
-/// its servers:
+/// Base class for workers that take H local optimizer steps between two
+/// exchanges with the servers:
 ///
 ///   pull ──> (compute, update) ×(H - 1) ──> compute, end_round ──> push
 ///                 ^                                                 │
-///                 └── renewed <──parameters of all servers──────────┘
+///                 └──────────── parameters of all servers ──────────┘
 ///
-/// Rounds end where the number of updates is a multiple of H, unless a derived
-/// class says where; the last one of a run is as long as there are updates
-/// left, and where these belong to all, none is longer than its share of them.
+/// By default, a round ends when the step count is a multiple of H or the run
+/// ends. With a shared step budget, a round is also limited to the worker's
+/// share of the remaining steps.
 class local_worker : public gradient_worker {
 public:
-  /// A derived class that remembers more overrides it and calls it first.
+  /// Overrides must call this implementation first.
   bool visit_state(state_visitor& visitor) override;
 
 protected:
-  /// @param steps H
-  local_worker(node_context& context, const serving_options& options,
+  /// @param steps local steps per round, H
+  local_worker(node_context& context, const parameter_server_options& options,
                int64_t steps);
 
-  /// Makes one update with the gradient at hand.
+  /// Takes one optimizer step with the current gradient.
   void update();
 
-  /// The gradient of the last update of a round has come: puts what is pushed
-  /// in its place.
+  /// Called with the last gradient of a round. Must replace the gradient with
+  /// the vector to push.
   virtual void end_round() = 0;
 
-  /// Whether the round ends with the update at hand, its `made`-th.
+  /// Whether the round ends with the current step, number `made` counting from
+  /// 1.
   virtual bool ends_round(int64_t made);
 
 private:
-  std::optional<gradient_ready> use(const gradient_ready& x) final;
+  std::optional<gradient_ready> process_gradient(const gradient_ready& x) final;
 
-  /// Updates that it may make before it talks with its servers again, where
-  /// they belong to all: those that are left, divided among all.
+  /// Maximum round length. With a shared budget, this is the remaining steps
+  /// divided by the number of workers.
   int64_t share();
 
   int64_t steps_;
   bool shared_steps_;
-  round_tally tally_;
+  round_metrics tally_;
 };
 
 } // namespace caps

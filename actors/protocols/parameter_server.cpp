@@ -23,7 +23,7 @@ namespace caps {
 
 namespace {
 
-/// Those too that do not take part yet, by id.
+/// Returns all worker ids, including those that join later.
 std::set<node_id> all_workers(const node_context& context) {
   std::set<node_id> result;
   for (node_id id = 0; id < context.nodes(); ++id)
@@ -36,20 +36,20 @@ std::set<node_id> all_workers(const node_context& context) {
 } // namespace
 
 parameter_server::parameter_server(node_context& context,
-                                   const serving_options& options)
+                                   const parameter_server_options& options)
   : context_(context),
-    sums_gradients_(options.reduction.recipe().sums_gradients()),
+    sums_gradients_(options.compression.factory().sums_gradients()),
     shared_steps_(options.shared_steps), min_workers_(options.min_workers),
     weighting_(options.weighting) {
   for (auto id : all_workers(context)) {
     auto& added = clients_.emplace_back(id);
-    // One that is to join later is heard for the first time then.
-    added.lost = !has_neighbour(context.in_neighbours(), id);
-    if (options.reduce_pulls)
-      added.reduction = options.reduction.recipe().make(
+    // A late joiner counts as lost until its first message.
+    added.lost = !has_neighbor(context.in_neighbors(), id);
+    if (options.compress_pulls)
+      added.compression = options.compression.factory().make(
         context.parameters().layout(), context.stream());
   }
-  // All who begin must stay, if nobody says how many.
+  // By default, all initial workers are required.
   if (min_workers_ == 0)
     min_workers_ = std::ranges::count(clients_, false, &client::lost);
 }
@@ -57,23 +57,23 @@ parameter_server::parameter_server(node_context& context,
 caf::behavior parameter_server::behavior() {
   return {
     [this](const start_training& x) { start(x.elapsed > 0); },
-    [this](const parameters& x) { recall(x); },
-    [this](const pull& x) { once_known(x); },
-    [this](const gradient& x) { once_known(x); },
-    [this](const compressed_gradient& x) { once_known(x); },
+    [this](const parameters& x) { handle_recovery_reply(x); },
+    [this](const pull& x) { receive_or_defer(x); },
+    [this](const gradient& x) { receive_or_defer(x); },
+    [this](const compressed_gradient& x) { receive_or_defer(x); },
     [this](const worker_lost& x) {
       if (auto gone = find(x.worker))
-        lose(*gone, x.text, error_code::node_lost);
+        handle_worker_loss(*gone, x.text, error_code::node_lost);
     },
-    [this](deadline_tick) { look_for_the_lost(); },
+    [this](deadline_tick) { check_worker_timeouts(); },
   };
 }
 
 std::vector<waiting> parameter_server::waits() const {
   std::vector<waiting> result;
   for (const auto& x : clients_)
-    if (x.owes_since && !x.lost)
-      result.push_back({x.from.id(), "a gradient", *x.owes_since});
+    if (x.awaited_since && !x.lost)
+      result.push_back({x.from.id(), "a gradient", *x.awaited_since});
   return result;
 }
 
@@ -91,24 +91,23 @@ std::vector<metric_value> parameter_server::metrics() {
   for (const auto& x : clients_)
     if (x.lost)
       result.push_back({"lost", std::to_string(x.from.id()), 0, 1});
-  if (clients_.front().reduction) {
-    reduction_record all;
+  if (clients_.front().compression) {
+    compression_stats all;
     for (const auto& x : clients_)
-      all += x.reduction->record();
+      all += x.compression->record();
     add_metrics(all, result);
   }
   return result;
 }
 
-/// Its workers stay in their places, those who are gone as lost ones: whoever
-/// comes back asks for parameters and is heard again. So it is for the
-/// membership to say whether enough are left.
-bool parameter_server::neighbours_changed(const edge_changes&) {
+/// Marks workers outside the view as lost but keeps their entries; they rejoin
+/// with a pull. The membership layer decides whether enough workers remain.
+bool parameter_server::neighbors_changed(const edge_changes&) {
   for (auto& x : clients_)
-    if (!has_neighbour(context_.in_neighbours(), x.from.id())) {
+    if (!has_neighbor(context_.in_neighbors(), x.from.id())) {
       if (!x.lost && !x.done && !over_)
-        leave_out(x, "it takes no part, or is out of reach");
-      forget_silent(x.from.id());
+        exclude_worker(x, "it is not a member or is unreachable");
+      complete_recovery_from(x.from.id());
     }
   return true;
 }
@@ -121,62 +120,61 @@ bool parameter_server::visit_state(state_visitor& visitor) {
     x.from.visit_state(visitor);
     visit_value(visitor, "lost", x.lost);
     visit_value(visitor, "done", x.done);
-    visit_value(visitor, "owes_since", x.owes_since);
+    visit_value(visitor, "owes_since", x.awaited_since);
     visit_value(visitor, "newest_step", x.newest_step);
-    visit_value(visitor, "newest_of", x.newest_of);
+    visit_value(visitor, "newest_of", x.newest_version);
     visit_value(visitor, "buffers", x.buffers);
     visit_value(visitor, "sum", x.sum);
-    if (x.reduction)
-      visit_nested(visitor, "reduction", *x.reduction);
+    if (x.compression)
+      visit_nested(visitor, "reduction", *x.compression);
     visit_value(visitor, "sent", x.sent);
     visitor.leave();
   }
   return true;
 }
 
-/// Handles a message, once the server has its parameters. A change of a sum
-/// that it has lost is of no use: the worker sends all of it when it is asked
-/// again.
+/// Handles a message, or defers it during recovery. EF21 deltas are dropped
+/// during recovery, because their accumulator is lost; the worker resets its
+/// compressor and resends.
 template <class Message>
-void parameter_server::once_known(const Message& x) {
-  if (silent_.empty())
+void parameter_server::receive_or_defer(const Message& x) {
+  if (recovery_pending_.empty())
     receive(x);
   else if (!std::is_same_v<Message, compressed_gradient> || !sums_gradients_)
     held_.emplace_back([this, x] { receive(x); });
 }
 
 void parameter_server::start(bool again) {
-  // Workers owe their first sign of life.
+  // Start the timeout for each worker's first message.
   for (auto& x : clients_)
     if (!x.lost)
-      x.owes_since = context_.now();
-  context_.after(context_.swaps().timeout, deadline_tick{});
+      x.awaited_since = context_.now();
+  context_.after(context_.communication().timeout, deadline_tick{});
   if (!again)
     return;
-  for (const auto& x : context_.in_neighbours())
-    silent_.insert(x.id);
-  for (auto id : silent_)
+  for (const auto& x : context_.in_neighbors())
+    recovery_pending_.insert(x.id);
+  for (auto id : recovery_pending_)
     context_.send(id, pull{});
 }
 
-void parameter_server::recall(const parameters& x) {
-  if (!silent_.contains(x.stamp.source))
+void parameter_server::handle_recovery_reply(const parameters& x) {
+  if (!recovery_pending_.contains(x.stamp.source))
     return;
-  auto is_over = x.stamp.version == last_version;
+  auto is_over = x.stamp.version == final_version;
   if (!is_over && x.weights.numel() > 0
       && x.stamp.version > static_cast<uint64_t>(context_.step()))
     if (auto weights = context_.accept(x.stamp, x.weights); weights.defined())
       context_.recover(static_cast<int64_t>(x.stamp.version), weights);
-  forget_silent(x.stamp.source);
+  complete_recovery_from(x.stamp.source);
   if (is_over)
     finish();
 }
 
-void parameter_server::forget_silent(node_id worker) {
-  if (silent_.erase(worker) == 0 || !silent_.empty())
+void parameter_server::complete_recovery_from(node_id worker) {
+  if (recovery_pending_.erase(worker) == 0 || !recovery_pending_.empty())
     return;
-  context_.note(fmt::format("server {} goes on at version {}, as its workers "
-                            "know it",
+  context_.note(fmt::format("server {} recovered version {} from its workers",
                             context_.id(), context_.step()));
   for (const auto& f : std::exchange(held_, {}))
     f();
@@ -188,32 +186,31 @@ parameter_server::client* parameter_server::find(node_id worker) {
   return i == clients_.end() ? nullptr : &*i;
 }
 
-/// The sender of a message, unless the message is a copy or nobody sent it.
-parameter_server::client* parameter_server::hear(const message_stamp& stamp) {
+/// Returns the sending worker, or null for a duplicate or an unknown sender.
+parameter_server::client* parameter_server::accept_sender(const message_stamp& stamp) {
   auto result = find(stamp.source);
   if (result == nullptr) {
     context_.fail(error_code::unknown_sender,
-                  fmt::format("server {} received a message from node {}, "
-                              "which is no worker",
+                  fmt::format("server {} received a message from node {}, which is not a worker",
                               context_.id(), stamp.source));
     return nullptr;
   }
   if (!result->from.is_new(stamp))
     return nullptr;
   if (std::exchange(result->lost, false))
-    context_.note(fmt::format("server {} hears from worker {} again",
+    context_.note(fmt::format("server {}: worker {} is responding again",
                               context_.id(), stamp.source));
   return result;
 }
 
 void parameter_server::receive(const pull& x) {
-  auto from = hear(x.stamp);
+  auto from = accept_sender(x.stamp);
   if (from == nullptr)
     return;
   from->newest_step = x.stamp.step - 1;
-  from->newest_of.reset();
+  from->newest_version.reset();
   from->done = false;
-  from->sum.reset(); // it begins anew, and so does what it sends
+  from->sum.reset(); // the worker's compressor has restarted too
   answer(*from, true);
 }
 
@@ -230,7 +227,7 @@ at::Tensor parameter_server::decompressed(const compressed_gradient& x) {
   else
     result.zero_();
   add_decompressed(content, 1, result);
-  sum = result; // whoever takes it only reads it
+  sum = result; // safe to alias: callers only read it
   return result;
 }
 
@@ -245,55 +242,55 @@ void parameter_server::receive(const compressed_gradient& x) {
 
 void parameter_server::receive(const gradient& x,
                                const std::function<at::Tensor()>& values) {
-  auto from = hear(x.stamp);
+  auto from = accept_sender(x.stamp);
   if (from == nullptr)
     return;
-  // Who goes on meanwhile makes more steps, but has the same version still.
-  if (x.stamp.step <= from->newest_step || x.stamp.version == from->newest_of) {
-    // Sent again: either the answer was lost, or it will come in time.
-    if (from->owes_since || from->done)
+  // A retry by a non-blocking worker has a later step but the same version.
+  if (x.stamp.step <= from->newest_step || x.stamp.version == from->newest_version) {
+    // A retransmission: the reply was either dropped or is not due yet.
+    if (from->awaited_since || from->done)
       answer(*from, true);
     return;
   }
   auto content = values();
   if (!content.defined())
     return;
-  if (from->reduction)
-    from->reduction->observe(x.loss, accuracy(x.correct, x.samples));
+  if (from->compression)
+    from->compression->observe(x.loss, accuracy(x.correct, x.samples));
   if (!x.buffers.empty())
     from->buffers = context_.accept(
       x.stamp, x.buffers, context_.parameters().layout().buffer_numel());
   from->steps = x.stamp.step - from->newest_step;
   from->newest_step = x.stamp.step;
-  from->newest_of = x.stamp.version;
-  from->owes_since.reset();
+  from->newest_version = x.stamp.version;
+  from->awaited_since.reset();
   context_.count_gradient(x);
   take(*from, x, std::move(content));
 }
 
 void parameter_server::answer(client& to, bool all) {
-  to.owes_since.reset();
+  to.awaited_since.reset();
   if (!to.done && !over_)
-    to.owes_since = context_.now();
-  auto version = over_ ? last_version : static_cast<uint64_t>(context_.step());
+    to.awaited_since = context_.now();
+  auto version = over_ ? final_version : static_cast<uint64_t>(context_.step());
   const auto& weights = context_.parameters().weights().read();
-  if (to.reduction && to.sent && !all) {
-    auto content = to.reduction->reduce_parameters(weights, context_.stream());
+  if (to.compression && to.sent && !all) {
+    auto content = to.compression->encode_parameters(weights, context_.stream());
     context_.send(to.from.id(),
                   partial_parameters{{}, *to.sent, to_payload(content)},
                   version);
   } else {
-    if (to.reduction)
-      to.reduction->start(weights);
-    context_.send(to.from.id(), parameters{{}, context_.lend_weights()},
+    if (to.compression)
+      to.compression->start(weights);
+    context_.send(to.from.id(), parameters{{}, context_.weights_payload()},
                   version);
   }
   to.sent = version;
   answered(to);
 }
 
-at::Tensor parameter_server::as_known_to(const client& x) {
-  return x.reduction ? at::clone(x.reduction->copy())
+at::Tensor parameter_server::weights_seen_by(const client& x) {
+  return x.compression ? at::clone(x.compression->copy())
                      : context_.parameters().weights().read();
 }
 
@@ -324,10 +321,10 @@ bool parameter_server::update(const at::Tensor& gradient, double rate_factor,
   std::vector<at::Tensor> newest;
   for (const auto& x : clients_)
     newest.push_back(x.lost ? at::Tensor{} : x.buffers);
-  average_known(newest, client_weights(), own.buffers());
+  average_defined(newest, client_weights(), own.buffers());
   for (int64_t i = 0; i < steps; ++i)
     if (!context_.finish_step()) {
-      tell_that_it_is_over();
+      broadcast_finished();
       return false;
     }
   return true;
@@ -335,48 +332,47 @@ bool parameter_server::update(const at::Tensor& gradient, double rate_factor,
 
 void parameter_server::finish() {
   context_.finish();
-  tell_that_it_is_over();
+  broadcast_finished();
 }
 
-void parameter_server::finish_if_alone() {
-  auto may_say_more = [](const client& x) { return !x.done && !x.lost; };
-  // If none is done, they may all come back.
-  if (std::ranges::none_of(clients_, may_say_more)
+void parameter_server::finish_if_workers_done() {
+  auto is_active = [](const client& x) { return !x.done && !x.lost; };
+  // If all workers are lost, they may still rejoin.
+  if (std::ranges::none_of(clients_, is_active)
       && std::ranges::any_of(clients_, &client::done))
     finish();
 }
 
-/// Even those that are busy with an old version, or were thought lost.
-void parameter_server::tell_that_it_is_over() {
+/// Notifies all unfinished workers, including busy and lost ones.
+void parameter_server::broadcast_finished() {
   over_ = true;
   for (auto& x : clients_)
     if (!x.done)
       answer(x);
 }
 
-void parameter_server::look_for_the_lost() {
-  for (auto id : silent_) // the question may have been lost
+void parameter_server::check_worker_timeouts() {
+  for (auto id : recovery_pending_) // the request may have been dropped
     context_.send(id, pull{});
-  auto limit = context_.swaps().timeout;
+  auto limit = context_.communication().timeout;
   auto now = context_.now();
   auto wake = now + limit;
   for (auto& x : clients_) {
-    if (!x.owes_since || x.lost)
+    if (!x.awaited_since || x.lost)
       continue;
-    if (*x.owes_since + limit > now) {
-      wake = std::min(wake, *x.owes_since + limit);
+    if (*x.awaited_since + limit > now) {
+      wake = std::min(wake, *x.awaited_since + limit);
       continue;
     }
-    lose(x,
-         fmt::format("no gradient of it for {:.3f} s, longer than "
-                     "communication.timeout ({})",
-                     to_seconds(now - *x.owes_since), to_text(limit)),
+    handle_worker_loss(x,
+         fmt::format("no gradient received for {:.3f} s, exceeding communication.timeout ({})",
+                     to_seconds(now - *x.awaited_since), to_text(limit)),
          error_code::deadline_passed);
   }
   context_.after(wake - now, deadline_tick{});
 }
 
-void parameter_server::lose(client& x, const std::string& why,
+void parameter_server::handle_worker_loss(client& x, const std::string& why,
                             error_code code) {
   if (x.lost || x.done || over_)
     return;
@@ -384,26 +380,24 @@ void parameter_server::lose(client& x, const std::string& why,
   if (left < min_workers_) {
     x.lost = true;
     context_.fail(code,
-                  fmt::format("server {} cannot go on at version {} without "
-                              "worker {} ({}): {} of {} workers are left, "
-                              "protocol.min_workers is {}",
+                  fmt::format("server {} cannot continue at version {} without worker {} ({}): {} of {} workers are left, protocol.min_workers is {}",
                               context_.id(), context_.step(), x.from.id(), why,
                               left, clients_.size(), min_workers_));
     return;
   }
-  leave_out(x, why);
+  exclude_worker(x, why);
 }
 
-void parameter_server::leave_out(client& x, const std::string& why) {
+void parameter_server::exclude_worker(client& x, const std::string& why) {
   x.lost = true;
-  auto text = fmt::format("server {} goes on without worker {}: {}",
+  auto text = fmt::format("server {} continues without worker {}: {}",
                           context_.id(), x.from.id(), why);
   // If a view removed the worker, that view says whether it was a failure.
-  if (has_neighbour(context_.in_neighbours(), x.from.id()))
+  if (has_neighbor(context_.in_neighbors(), x.from.id()))
     context_.degrade(text);
   else
     context_.note(text);
-  go_on_without(x);
+  on_worker_lost(x);
 }
 
 } // namespace caps

@@ -14,29 +14,28 @@
 
 namespace caps {
 
-/// What protocols with parameter servers have in common at the server: knows
-/// of each worker whether it owes a gradient, since when, and whether it is
-/// still there. Every worker that owes one longer than `communication.timeout`
-/// is lost: the run goes on without it as long as `min_workers` are left. A
-/// lost worker that is heard again takes part again.
+/// Base class for the server side of parameter server protocols. It tracks each
+/// worker's liveness and outstanding gradient. A worker whose gradient takes
+/// longer than `communication.timeout` is marked lost, and training continues
+/// while at least `min_workers` remain. A lost worker rejoins with its next
+/// message.
 ///
-/// A server that has lost everything asks its workers what it sent them last,
-/// and goes on from the newest of that: whoever was answered last has it. What
-/// its optimizer remembered is gone; what comes meanwhile waits.
+/// A server that restarts without state requests the parameters it last sent to
+/// each worker and resumes from the newest version. Its optimizer state is
+/// lost. Messages that arrive during recovery are deferred.
 ///
-/// Parameters are lent, never written to once they were sent, so what a worker
-/// pulls is one version of them, whole. With several servers that holds for
-/// each part; parts may then be of different versions if updates are
-/// asynchronous.
+/// Sent parameters are shared by reference and never modified, so a pull always
+/// returns one consistent version. With several servers this holds per shard;
+/// under asynchronous updates, shards may differ in version.
 class parameter_server : public protocol {
 public:
   caf::behavior behavior() override;
   std::vector<waiting> waits() const override;
   std::vector<metric_value> metrics() override;
-  bool neighbours_changed(const edge_changes& x) override;
+  bool neighbors_changed(const edge_changes& x) override;
 
-  /// Shows what all such servers remember. A derived class overrides it and
-  /// calls it first.
+  /// Visits the common server state. Overrides must call this implementation
+  /// first.
   bool visit_state(state_visitor& visitor) override;
 
 protected:
@@ -44,49 +43,50 @@ protected:
     explicit client(node_id worker) : from(worker) {}
 
     partner from;
-    /// No answer in time, or gone for good.
+    /// The worker timed out or left.
     bool lost = false;
-    /// Its last gradient was answered.
+    /// The worker's final gradient was processed.
     bool done = false;
-    /// Set while a gradient of this worker is under way.
-    std::optional<node_context::duration> owes_since;
-    /// The number of its newest gradient.
+    /// Set while the server waits for a gradient from this worker.
+    std::optional<node_context::duration> awaited_since;
+    /// Step of the worker's latest gradient.
     int64_t newest_step = -1;
-    /// Updates that it tells of: those since the one before.
+    /// Local steps covered by that gradient.
     int64_t steps = 1;
-    /// The version that it was computed on.
-    std::optional<uint64_t> newest_of{};
+    /// Parameter version that it was computed on.
+    std::optional<uint64_t> newest_version{};
     at::Tensor buffers;
-    /// Of what it sent of its gradients, where they come as changes.
+    /// EF21 accumulator: the sum of the received gradient deltas.
     at::Tensor sum{};
-    /// Null if the worker is sent all parameters every time.
-    std::unique_ptr<reducer> reduction{};
-    /// The version it was sent last.
+    /// Null if pulls are uncompressed.
+    std::unique_ptr<stream_compressor> compression{};
+    /// Version last sent to the worker.
     std::optional<uint64_t> sent{};
   };
 
-  parameter_server(node_context& context, const serving_options& options);
+  parameter_server(node_context& context, const parameter_server_options& options);
 
   node_context& context() noexcept { return context_; }
   std::vector<client>& clients() noexcept { return clients_; }
   const std::vector<client>& clients() const noexcept { return clients_; }
 
-  /// Sends the newest parameters to a worker, which owes a gradient from then
-  /// on unless it was its last one. All of them if the worker may not have
-  /// received what it was sent before.
+  /// Sends the latest parameters to a worker and, unless it is done, starts
+  /// waiting for its next gradient.
+  /// @param all bypass compression, because an earlier reply may have been
+  ///   dropped
   void answer(client& to, bool all = false);
 
-  /// Updates each worker makes, where they go at their own pace; at most, where
-  /// these belong to all.
-  int64_t steps_of_worker() const {
+  /// Steps per worker in an asynchronous run; an upper bound if the step budget
+  /// is shared.
+  int64_t steps_per_worker() const {
     return shared_steps_
              ? context_.steps_total()
              : context_.steps_total() / static_cast<int64_t>(clients_.size());
   }
 
-  /// The newest parameters as the worker knows them once it is answered: with
-  /// `compress_pulls` parts of them are older. Nobody writes to them.
-  at::Tensor as_known_to(const client& x);
+  /// Returns an immutable tensor with the parameters that the worker holds
+  /// after a reply. With `compress_pulls`, they may lag behind the server's.
+  at::Tensor weights_seen_by(const client& x);
 
   /// Unnormalized aggregation weights, in the order of `clients`.
   std::vector<int64_t> client_weights() const {
@@ -99,52 +99,49 @@ protected:
   /// @pre `from` is not lost
   at::Tensor weighted(const client& from, const at::Tensor& gradient) const;
 
-  /// Makes a new version of the parameters with `gradient`, at `rate_factor`
-  /// times the learning rate. Returns false if it was the last of the run and
-  /// all workers have been told so.
-  ///
-  /// @param steps updates that it stands for: versions count these
+  /// Applies `gradient` at `rate_factor` times the learning rate. Returns false
+  /// if this was the final update; all workers have then been notified.
+  /// @param steps number of steps by which the version advances
   [[nodiscard]] bool update(const at::Tensor& gradient, double rate_factor = 1,
                             int64_t steps = 1);
 
-  /// Ends the run although updates are left, since no worker is.
+  /// Ends training early and notifies the workers.
   void finish();
 
-  /// The same if no worker has updates left.
-  void finish_if_alone();
+  /// Ends training if all workers are done or lost, and at least one is done.
+  void finish_if_workers_done();
 
-  // -- what makes a protocol --------------------------------------------------
+  // -- subclass hooks ---------------------------------------------------------
 
-  /// Takes a new gradient of a worker.
+  /// Handles a new gradient from a worker.
   virtual void take(client& from, const gradient& x, at::Tensor values) = 0;
 
-  /// The newest parameters are on their way to a worker.
+  /// Called after parameters were sent to a worker.
   virtual void answered(client&) {}
 
-  /// Goes on without a worker.
-  virtual void go_on_without(client&) {}
+  /// Called when training continues without a worker.
+  virtual void on_worker_lost(client&) {}
 
-  /// What makes an update of a gradient; the scenario's optimizer, if it is the
-  /// server that has it.
+  /// The optimizer that `update` uses; defaults to the scenario's.
   virtual caps::optimizer& rule() { return context_.optimizer(); }
 
 private:
   void start(bool again);
-  void recall(const parameters& x);
-  void forget_silent(node_id worker);
+  void handle_recovery_reply(const parameters& x);
+  void complete_recovery_from(node_id worker);
   client* find(node_id worker);
-  client* hear(const message_stamp& stamp);
+  client* accept_sender(const message_stamp& stamp);
   template <class Message>
-  void once_known(const Message& x);
+  void receive_or_defer(const Message& x);
   void receive(const pull& x);
   void receive(const gradient& x);
   void receive(const compressed_gradient& x);
   void receive(const gradient& x, const std::function<at::Tensor()>& values);
   at::Tensor decompressed(const compressed_gradient& x);
-  void look_for_the_lost();
-  void lose(client& x, const std::string& why, error_code code);
-  void leave_out(client& x, const std::string& why);
-  void tell_that_it_is_over();
+  void check_worker_timeouts();
+  void handle_worker_loss(client& x, const std::string& why, error_code code);
+  void exclude_worker(client& x, const std::string& why);
+  void broadcast_finished();
 
   node_context& context_;
   bool sums_gradients_;
@@ -153,11 +150,11 @@ private:
   std::string weighting_;
   bool over_ = false;
   std::vector<client> clients_;
-  /// Of the last update, for its norm.
+  /// Kept for the `gradient_norm` metric.
   at::Tensor last_gradient_;
-  /// Workers that have not said yet what the server sent them before it lost
-  /// it, and what waits for them.
-  std::set<node_id> silent_;
+  /// Workers whose recovery reply is outstanding, and the messages deferred
+  /// until recovery completes.
+  std::set<node_id> recovery_pending_;
   std::vector<std::function<void()>> held_;
 };
 

@@ -17,7 +17,7 @@ bool partner::is_new(const message_stamp& stamp) {
   if (has_seen(stamp))
     return false;
   seen_[next_seen_] = stamp.sequence;
-  next_seen_ = (next_seen_ + 1) % remembered;
+  next_seen_ = (next_seen_ + 1) % window_size;
   return true;
 }
 
@@ -39,10 +39,10 @@ void partner::visit_state(state_visitor& visitor) {
   std::vector<int64_t> seen{seen_.begin(), seen_.end()};
   visitor.integers("seen", seen);
   if (seen.size() != seen_.size())
-    throw input_error("the state of a partner has another size");
+    throw input_error("invalid snapshot: a neighbor's deduplication window has the wrong size");
   std::ranges::copy(seen, seen_.begin());
   visit_value(visitor, "next_seen", next_seen_);
-  next_seen_ %= remembered;
+  next_seen_ %= window_size;
   visit_value(visitor, "missed_in_a_row", missed_in_a_row_);
   visit_value(visitor, "down", down_);
 }

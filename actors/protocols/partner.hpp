@@ -10,8 +10,8 @@ namespace caps {
 
 class state_visitor;
 
-/// Keeps account of the messages due from one in-neighbour: which have come,
-/// which are late, and whether it is still worth waiting for.
+/// Detects duplicate messages from one in-neighbor, and marks the neighbor as
+/// down after consecutive timeouts.
 class partner {
 public:
   explicit partner(node_id id) : id_(id) {}
@@ -21,30 +21,30 @@ public:
   /// Whether `is_new` has already accepted this message.
   bool has_seen(const message_stamp& stamp) const;
 
-  /// Whether the message is new: links may deliver one twice.
+  /// Records the message and returns false if it is a duplicate.
   bool is_new(const message_stamp& stamp);
 
-  /// A message came. Returns whether the partner had been given up.
+  /// Records an arrival. Returns whether the neighbor was marked down.
   bool answered() noexcept;
 
-  /// A message did not come. Returns whether the partner is given up with it.
+  /// Records a timeout. Returns whether this marks the neighbor as down.
   bool missed(int64_t missed_max) noexcept;
 
   /// Gives the partner up. Returns false if it had been given up already.
   bool give_up() noexcept;
 
-  /// Nobody waits for this partner.
+  /// Whether the node has stopped waiting for this neighbor.
   bool down() const noexcept { return down_; }
 
   void visit_state(state_visitor& visitor);
 
 private:
-  /// Sequence numbers remembered to tell copies; a copy that comes later than
-  /// this many messages is taken for new.
-  static constexpr size_t remembered = 16;
+  /// Size of the deduplication window. A duplicate that arrives more than this
+  /// many messages later counts as new.
+  static constexpr size_t window_size = 16;
 
   node_id id_;
-  std::array<uint64_t, remembered> seen_{};
+  std::array<uint64_t, window_size> seen_{};
   size_t next_seen_ = 0;
   int64_t missed_in_a_row_ = 0;
   bool down_ = false;

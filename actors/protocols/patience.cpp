@@ -9,34 +9,35 @@ namespace caps {
 
 namespace {
 
-constexpr size_t remembered = 32;
-/// For a normal distribution these are 2.7 standard deviations.
+constexpr size_t timeout_samples_max = 32;
+/// Median absolute deviations; 2.7 standard deviations of a normal
+/// distribution.
 constexpr int64_t deviations = 4;
 
 } // namespace
 
-void patience::came(duration late) {
-  if (!plan_->adapts)
+void adaptive_timeout::add_sample(duration late) {
+  if (!plan_->adaptive)
     return;
   late = std::max(late, duration::zero());
-  if (seen_.size() < remembered)
+  if (seen_.size() < timeout_samples_max)
     seen_.push_back(late);
   else
     seen_[next_] = late;
-  next_ = (next_ + 1) % remembered;
+  next_ = (next_ + 1) % timeout_samples_max;
 }
 
-patience::duration patience::limit(duration allowance) const {
+adaptive_timeout::duration adaptive_timeout::limit(duration allowance) const {
   if (seen_.empty())
     return plan_->timeout;
-  auto usual = seen_.size() < enough
+  auto usual = seen_.size() < samples_min
                  ? 4 * (std::ranges::max(seen_) + allowance)
-                 : usual_time_at_most(seen_, deviations) + allowance;
+                 : median_plus_mad(seen_, deviations) + allowance;
   return std::min(usual, plan_->timeout);
 }
 
-void patience::visit_state(state_visitor& visitor) {
-  if (!plan_->adapts)
+void adaptive_timeout::visit_state(state_visitor& visitor) {
+  if (!plan_->adaptive)
     return;
   std::vector<int64_t> seen;
   for (auto x : seen_)
@@ -46,7 +47,7 @@ void patience::visit_state(state_visitor& visitor) {
   for (auto x : seen)
     seen_.emplace_back(x);
   visit_value(visitor, "next_late", next_);
-  next_ %= remembered;
+  next_ %= timeout_samples_max;
 }
 
 } // namespace caps

@@ -8,42 +8,41 @@
 
 namespace caps {
 
-/// How long it is worth waiting for one partner: as long as the swap plan says,
-/// or, with adaptive deadlines, as long as its last messages suggest. What has
-/// not come when most would have is lost, or not worth the wait.
-class patience {
+/// Computes the timeout for one neighbor. Adaptive timeouts are estimated from
+/// the median and median absolute deviation of recent wait times; otherwise the
+/// configured timeout applies.
+class adaptive_timeout {
 public:
   using duration = node_context::duration;
 
-  explicit patience(const swap_plan& plan) : plan_(&plan) {}
+  explicit adaptive_timeout(const exchange_plan& plan) : plan_(&plan) {}
 
-  /// What was waited for came so long after the wait began; not at all late if
-  /// it was there before.
-  void came(duration late);
+  /// Records the wait time of a message; zero if it arrived before the wait
+  /// began.
+  void add_sample(duration late);
 
-  /// Whether deadlines are adaptive and nothing is known of this partner yet.
-  bool guesses() const noexcept { return plan_->adapts && seen_.empty(); }
+  /// Whether the timeout is adaptive and has no samples yet.
+  bool lacks_samples() const noexcept { return plan_->adaptive && seen_.empty(); }
 
-  /// Whether it is known how long they usually take.
-  bool knows() const noexcept {
-    return !plan_->adapts || seen_.size() >= enough;
+  /// Whether the timeout is fixed or has enough samples for an estimate.
+  bool is_calibrated() const noexcept {
+    return !plan_->adaptive || seen_.size() >= samples_min;
   }
 
-  /// The longest wait: as long as the plan allows for who was never heard, and
-  /// generous for who was heard a few times.
-  ///
-  /// @param allowance how much later than usual is still in time, such as what
-  /// a gradient takes
+  /// Returns the timeout, at most the configured one. It equals the configured
+  /// one without samples, and is conservative with few samples.
+  /// @param allowance extra slack, such as the duration of a gradient
+  ///   computation
   duration limit(duration allowance) const;
 
   void visit_state(state_visitor& visitor);
 
 private:
-  /// Messages that tell what is usual.
-  static constexpr size_t enough = 5;
+  /// Samples required for an estimate.
+  static constexpr size_t samples_min = 5;
 
-  const swap_plan* plan_;
-  /// The last ones, in a ring; empty if deadlines are fixed.
+  const exchange_plan* plan_;
+  /// Ring buffer of recent wait times; empty if the timeout is fixed.
   std::vector<duration> seen_;
   size_t next_ = 0;
 };

@@ -7,11 +7,11 @@ namespace caps {
 
 namespace {
 
-class pdmm_sgd_protocol final : public dual_swapping {
+class pdmm_sgd_protocol final : public primal_dual_protocol {
 public:
   pdmm_sgd_protocol(node_context& node, const pdmm_sgd_options& options,
                     bool averaging)
-    : dual_swapping(node, {pdmm_sgd_sign, options.rho > 0}), options_(options),
+    : primal_dual_protocol(node, {pdmm_sgd_sign, options.rho > 0}), options_(options),
       averaging_(averaging) {}
 
 private:
@@ -30,25 +30,24 @@ private:
   bool averaging_;
 };
 
-class pdmm_sgd_recipe final : public protocol_recipe {
+class pdmm_sgd_factory final : public protocol_factory {
 public:
-  explicit pdmm_sgd_recipe(bool averaging) : averaging_(averaging) {}
+  explicit pdmm_sgd_factory(bool averaging) : averaging_(averaging) {}
 
   void describe(option_visitor& visitor) override {
     visitor.real("mu", options_.mu, positive(),
-                 "mu_0: the inverse learning rate that eta refers to");
+                 "reference inverse learning rate mu_0 for eta");
     visitor.real("eta", options_.eta, positive(),
-                 "weight of the dual variables at that learning rate");
+                 "weight of the dual variables at learning rate 1/mu");
     visitor.real("rho", options_.rho, non_negative(),
-                 "pull towards the neighbours' parameters; 0 for none, which "
-                 "halves the messages");
+                 "weight of the proximal term toward the neighbors' parameters; 0 disables it and halves the message size");
   }
 
   std::unique_ptr<protocol> make(node_context& node) const override {
     return std::make_unique<pdmm_sgd_protocol>(node, options_, averaging_);
   }
 
-  used_settings uses(const swap_plan&) const override {
+  used_settings uses(const exchange_plan&) const override {
     return {.mixing = false, .buffers = true, .duals = true};
   }
 
@@ -57,7 +56,7 @@ public:
   }
 
   round_cost cost(const node_setting& node) const override {
-    return swap_cost(node, options_.rho > 0 ? 2 : 1);
+    return exchange_cost(node, options_.rho > 0 ? 2 : 1);
   }
 
   void check(const node_setting& node) const override {
@@ -72,12 +71,12 @@ private:
 
 } // namespace
 
-std::unique_ptr<protocol_recipe> pdmm_sgd() {
-  return std::make_unique<pdmm_sgd_recipe>(false);
+std::unique_ptr<protocol_factory> pdmm_sgd() {
+  return std::make_unique<pdmm_sgd_factory>(false);
 }
 
-std::unique_ptr<protocol_recipe> admm_sgd() {
-  return std::make_unique<pdmm_sgd_recipe>(true);
+std::unique_ptr<protocol_factory> admm_sgd() {
+  return std::make_unique<pdmm_sgd_factory>(true);
 }
 
 } // namespace caps

@@ -4,15 +4,14 @@
 
 namespace caps {
 
-/// PDMM-SGD (Niwa et al., KDD 2020): edge-consensus learning. Every step is a
-/// primal-dual step; neighbours swap the dual variables of their edge, and
-/// with rho > 0 their parameters too.
+/// PDMM-SGD, or edge-consensus learning (Niwa et al., KDD 2020). Every step is
+/// a primal-dual update. Neighbors exchange the dual variables of their edge,
+/// and also their parameters if rho > 0.
 ///
-/// Cost per node and swap: one message of one (rho = 0) or two parameter
-/// vectors.
-std::unique_ptr<protocol_recipe> pdmm_sgd();
+/// Cost per node and exchange: one parameter-sized vector, or two if rho > 0.
+std::unique_ptr<protocol_factory> pdmm_sgd();
 
-/// ADMM-SGD: the same with the running mean of the duals.
-std::unique_ptr<protocol_recipe> admm_sgd();
+/// ADMM-SGD: PDMM-SGD with a running mean of the duals.
+std::unique_ptr<protocol_factory> admm_sgd();
 
 } // namespace caps

@@ -16,23 +16,23 @@ namespace caps {
 
 namespace {
 
-/// A node's y does not get smaller when steps are made on z: nodes that nobody
-/// sends to any more (the others have finished) would give away all they have.
+/// Lower bound on y when stepping on z. Otherwise y would decay to zero once
+/// all in-neighbors have finished.
 constexpr double smallest_weight = 1e-6;
 
 struct push_sum_options {
   std::string step_on = "sum";
 };
 
-class push_sum_protocol final : public swapping {
+class push_sum_protocol final : public peer_protocol {
 public:
   push_sum_protocol(node_context& node, const push_sum_options& options)
-    : swapping(node, swap_order::swap_within_update),
+    : peer_protocol(node, exchange_order::exchange_within_update),
       steps_on_ratio_(options.step_on == "ratio"),
       sum_(node.parameters().weights().read().numel(),
            node.parameters().weights().read().options()),
-      part_(sum_), weights_of_(node.in_neighbours().size()),
-      substitutes_(weights_of_.size()) {}
+      part_(sum_), neighbor_masses_(node.in_neighbors().size()),
+      substitutes_(neighbor_masses_.size()) {}
 
   caf::behavior behavior() override {
     return handlers_for<weighted_parameters>(
@@ -40,7 +40,7 @@ public:
   }
 
   bool visit_state(state_visitor& visitor) override {
-    swapping::visit_state(visitor);
+    peer_protocol::visit_state(visitor);
     auto visit_mass = [&](const std::string& name, push_sum_mass& x) {
       visit_value(visitor, name + " x", x.x);
       visit_value(visitor, name + " y", x.y);
@@ -50,7 +50,7 @@ public:
     visit_mass("kept", kept_);
     visit_list(visitor, "received", received_, {}, visit_mass);
     visit_added(visitor, "substitutes", [&] {
-      visit_value(visitor, "weights", weights_of_);
+      visit_value(visitor, "weights", neighbor_masses_);
       for (size_t i = 0; i < substitutes_.size(); ++i) {
         visit_value(visitor, fmt::format("{} step", i),
                     substitutes_[i].last_step);
@@ -72,20 +72,20 @@ private:
     double debt = 0;
   };
 
-  void begin() override { count_as_one(); }
+  void begin() override { reset_mass(); }
 
-  /// Those who are gone took something with them, and those who begin bring
-  /// more: everybody who lives counts as one again, with what it is at.
+  /// A membership change alters the total mass, so each node restarts from its
+  /// current parameters with y = 1.
   bool edges_changed(const edge_changes& x) override {
-    edge_changes::carry_or(weights_of_, x.in, 0.);
-    edge_changes::carry_or(substitutes_, x.in, substitute{});
+    edge_changes::remap_or(neighbor_masses_, x.in, 0.);
+    edge_changes::remap_or(substitutes_, x.in, substitute{});
     for (auto& kept : substitutes_)
       kept.debt = 0;
-    count_as_one();
+    reset_mass();
     return true;
   }
 
-  void count_as_one() {
+  void reset_mass() {
     sum_.writable().copy_(context().parameters().weights().read());
     weight_ = 1;
   }
@@ -98,8 +98,7 @@ private:
       return;
     if (!(x.weight > 0) || !std::isfinite(x.weight)) {
       context().fail(error_code::mismatched_payload,
-                     fmt::format("node {} received parameters of weight {} "
-                                 "from node {}",
+                     fmt::format("node {} received invalid push-sum weight {} from node {}",
                                  context().id(), x.weight, x.stamp.source));
       return;
     }
@@ -113,17 +112,17 @@ private:
       if (sends_in(k, i))
         from.debt = std::max(0., from.debt - substitute_weight(i));
     from.last_step = std::max(from.last_step, x.stamp.step);
-    weights_of_[i] = x.weight;
+    neighbor_masses_[i] = x.weight;
   }
 
   bool sends_in(int64_t step, size_t index) {
-    return context().swaps().schedule->due(
-      step, context().in_neighbours()[index].id, context().id());
+    return context().communication().schedule->due(
+      step, context().in_neighbors()[index].id, context().id());
   }
 
   double substitute_weight(size_t index) const {
-    return weights_of_[index] > 0 ? weights_of_[index]
-                                  : push_sum_fraction(weights_of_.size());
+    return neighbor_masses_[index] > 0 ? neighbor_masses_[index]
+                                  : push_sum_fraction(neighbor_masses_.size());
   }
 
   /// Adds weight for dropped neighbors, and gradually removes it again for
@@ -143,7 +142,7 @@ private:
       kept_ = {kept_.x.mul(weight / kept_.y), weight};
   }
 
-  /// The local update, and the division of the sums.
+  /// Takes the local step and splits the mass.
   void prepare() override {
     const auto& from
       = steps_on_ratio_ ? context().parameters().weights().read() : sum_.read();
@@ -160,9 +159,9 @@ private:
   }
 
   size_t receivers() {
-    const auto& schedule = *context().swaps().schedule;
+    const auto& schedule = *context().communication().schedule;
     return static_cast<size_t>(
-      std::ranges::count_if(context().out_neighbours(), [&](node_id to) {
+      std::ranges::count_if(context().out_neighbors(), [&](node_id to) {
         return schedule.due(context().step(), context().id(), to);
       }));
   }
@@ -183,48 +182,45 @@ private:
     kept_ = {};
   }
 
-  /// Buffers count as much as the sums that came with them.
-  void average_buffers(const at::Tensor& own, const heard_buffers& heard,
+  /// Weights each neighbor's buffers by the mass that arrived with them.
+  void average_buffers(const at::Tensor& own, const received_buffers& heard,
                        const at::Tensor& next) override {
-    average_masses(own, kept_.y, heard.last, heard.fresh, weights_of_, next);
+    average_masses(own, kept_.y, heard.last, heard.fresh, neighbor_masses_, next);
   }
 
   bool steps_on_ratio_;
-  /// The node's sums x and y; its parameters are x/y.
+  /// Push-sum numerator x and weight y; the parameters are x/y.
   flat_buffer sum_;
   double weight_ = 1;
-  /// What everybody gets, the node included.
+  /// The share of x for each receiver and for this node.
   flat_buffer part_;
   push_sum_mass kept_;
   std::vector<push_sum_mass> received_;
-  /// The weight in the last message of each in-neighbour.
-  std::vector<double> weights_of_;
+  /// The weight in the last message of each in-neighbor.
+  std::vector<double> neighbor_masses_;
   std::vector<substitute> substitutes_;
 };
 
-class push_sum_recipe final : public protocol_recipe {
+class push_sum_factory final : public protocol_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.choice("step_on", options_.step_on, {"sum", "ratio"},
-                   "what the local step is made on: the node's sum, as "
-                   "published, or the ratio of its sums, which bears lost "
-                   "messages and nodes of different speed");
+                   "variable that the local step updates: the numerator x (sum, as published), or x/y (ratio), which tolerates dropped messages and stragglers");
   }
 
   std::unique_ptr<protocol> make(node_context& node) const override {
     return std::make_unique<push_sum_protocol>(node, options_);
   }
 
-  used_settings uses(const swap_plan&) const override {
+  used_settings uses(const exchange_plan&) const override {
     return {.mixing = false, .buffers = true};
   }
 
-  /// What is lost takes its part of the sums with it: gradients count for more
-  /// or less than before from there on.
-  bool bears_loss() const override { return options_.step_on == "ratio"; }
+  /// Dropped mass permanently rescales steps taken on the numerator.
+  bool tolerates_drops() const override { return options_.step_on == "ratio"; }
 
   round_cost cost(const node_setting& node) const override {
-    return swap_cost(node, 1);
+    return exchange_cost(node, 1);
   }
 
 private:
@@ -233,8 +229,8 @@ private:
 
 } // namespace
 
-std::unique_ptr<protocol_recipe> push_sum() {
-  return std::make_unique<push_sum_recipe>();
+std::unique_ptr<protocol_factory> push_sum() {
+  return std::make_unique<push_sum_factory>();
 }
 
 } // namespace caps

@@ -4,12 +4,12 @@
 
 namespace caps {
 
-/// Stochastic gradient push (Assran et al. 2019): push-sum averaging, which
-/// needs no doubly stochastic weights and so works on directed graphs. A node
-/// divides its sums among itself and those it sends to, and trains at their
-/// quotient. A message that is lost takes its part of the sums with it.
+/// Stochastic gradient push (SGP: Assran et al. 2019). Push-sum averaging needs
+/// no doubly stochastic mixing matrix, so it works on directed graphs. Each
+/// node splits its mass (x, y) among itself and its out-neighbors, and computes
+/// gradients at x/y. The mass in a dropped message is lost.
 ///
-/// Cost per node and swap: one message of the size of the parameters.
-std::unique_ptr<protocol_recipe> push_sum();
+/// Cost per node and exchange: one parameter-sized vector.
+std::unique_ptr<protocol_factory> push_sum();
 
 } // namespace caps

@@ -2,7 +2,7 @@
 
 namespace caps {
 
-void add_metrics(const reduction_record& x,
+void add_metrics(const compression_stats& x,
                  std::vector<metric_value>& metrics) {
   metrics.push_back(
     {"bytes_saved", "", 0,

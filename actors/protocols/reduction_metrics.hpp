@@ -7,8 +7,8 @@
 
 namespace caps {
 
-/// Appends what a node's reducers left out, as metrics of its protocol:
-/// `bytes_saved`, `skipped_share` of each layer, `skip_threshold`.
-void add_metrics(const reduction_record& x, std::vector<metric_value>& metrics);
+/// Appends compression statistics as the protocol metrics `bytes_saved`,
+/// `skipped_share` (per layer) and `skip_threshold`.
+void add_metrics(const compression_stats& x, std::vector<metric_value>& metrics);
 
 } // namespace caps

@@ -12,8 +12,8 @@
 namespace caps {
 
 replica_sync::replica_sync(node_context& node)
-  : node_(node), sources_(node.in_neighbours().size()),
-    request_due_(node.out_neighbours().size()) {}
+  : node_(node), sources_(node.in_neighbors().size()),
+    request_due_(node.out_neighbors().size()) {}
 
 void replica_sync::begin(int64_t first_step, bool joins_late) {
   std::ranges::fill(sources_, joins_late ? without_replica()
@@ -22,9 +22,9 @@ void replica_sync::begin(int64_t first_step, bool joins_late) {
 }
 
 void replica_sync::edges_changed(const edge_changes& x) {
-  edge_changes::carry_or(sources_, x.in, without_replica());
-  edge_changes::carry_or(full_copy_due_, x.out, true);
-  edge_changes::carry_or(request_due_, x.out, false);
+  edge_changes::remap_or(sources_, x.in, without_replica());
+  edge_changes::remap_or(full_copy_due_, x.out, true);
+  edge_changes::remap_or(request_due_, x.out, false);
 }
 
 replica_sync::content replica_sync::next_message(size_t index) {
@@ -75,8 +75,8 @@ bool replica_sync::receive(size_t index, int64_t step, content kind) {
 }
 
 std::optional<size_t> replica_sync::reverse_edge(size_t index) const {
-  const auto& targets = node_.out_neighbours();
-  auto found = std::ranges::find(targets, node_.in_neighbours()[index].id);
+  const auto& targets = node_.out_neighbors();
+  auto found = std::ranges::find(targets, node_.in_neighbors()[index].id);
   if (found == targets.end())
     return std::nullopt;
   return static_cast<size_t>(found - targets.begin());
@@ -93,7 +93,7 @@ void replica_sync::recover(size_t index) {
     node_.degrade(fmt::format(
       "node {} lost a compressed update from node {} and cannot request a full "
       "copy over a one-way edge; use an undirected topology or no compressor",
-      node_.id(), node_.in_neighbours()[index].id));
+      node_.id(), node_.in_neighbors()[index].id));
   }
 }
 

@@ -4,19 +4,19 @@
 
 namespace caps {
 
-/// The server of protocols with rounds of local updates: an update is one step
-/// of an outer optimizer with the mean of what a round has changed at all
-/// workers, and counts for as many updates as each of them has made.
+/// Server for synchronous local-update protocols. Each update is one outer
+/// optimizer step on the workers' mean pseudo-gradient, and advances the
+/// version by the number of local steps.
 class round_server : public sync_server {
 public:
-  round_server(node_context& context, const serving_options& options,
+  round_server(node_context& context, const parameter_server_options& options,
                int64_t steps, std::unique_ptr<optimizer> outer);
 
   bool visit_state(state_visitor& visitor) override;
 
 protected:
-  /// As many as the longest round has, or as are left.
-  int64_t steps_of_update() override;
+  /// The round length, or the remaining steps if fewer.
+  int64_t steps_per_update() override;
 
 private:
   optimizer& rule() override { return *outer_; }

@@ -7,8 +7,8 @@
 
 namespace caps {
 
-/// What the batches of a round say together, for the one message at its end.
-class round_tally {
+/// Accumulates the batch metrics of a round for the push at its end.
+class round_metrics {
 public:
   void add(const gradient_ready& x) {
     sum_.loss += x.loss * static_cast<double>(x.samples);
@@ -20,7 +20,8 @@ public:
   /// Batches so far.
   int64_t updates() const noexcept { return updates_; }
 
-  /// The mean loss, and all samples; the next round begins. @pre updates() > 0
+  /// Returns the mean loss and the total counts, and resets them.
+  /// @pre updates() > 0
   gradient_ready take() {
     auto result = std::exchange(sum_, {});
     result.loss /= static_cast<double>(result.samples);

@@ -21,7 +21,7 @@ void round_worker::end_round() {
   });
 }
 
-void round_worker::renewed() {
+void round_worker::on_weights_pulled() {
   start_ = context().parameters().weights().read();
 }
 

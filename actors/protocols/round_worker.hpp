@@ -4,13 +4,13 @@
 
 namespace caps {
 
-/// The worker of local SGD and DiLoCo with servers: pushes how far a round took
-/// it from the parameters it was given, as a gradient that points back, and
-/// goes on from the parameters it gets.
+/// Worker for server-based local SGD and DiLoCo. It pushes the pseudo-gradient
+/// (round-start minus current parameters) and continues from the parameters in
+/// the reply.
 class round_worker : public local_worker {
 public:
-  /// @param outer_rate learning rate of the server's step with what is pushed
-  round_worker(node_context& context, const serving_options& options,
+  /// @param outer_rate learning rate of the server's outer optimizer
+  round_worker(node_context& context, const parameter_server_options& options,
                int64_t steps, double outer_rate)
     : local_worker(context, options, steps), outer_rate_(outer_rate) {}
 
@@ -18,11 +18,11 @@ public:
 
 private:
   void end_round() override;
-  void renewed() override;
-  double rate_of_push() override { return outer_rate_; }
+  void on_weights_pulled() override;
+  double server_learning_rate() override { return outer_rate_; }
 
   double outer_rate_;
-  /// The parameters that the round began with.
+  /// Parameters at the start of the round.
   at::Tensor start_;
 };
 

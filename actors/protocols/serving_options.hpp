@@ -11,42 +11,42 @@
 
 namespace caps {
 
-/// Options that all protocols with parameter servers have.
-struct serving_options {
-  /// Parameter servers that share the parameters.
+/// Options common to all parameter server protocols.
+struct parameter_server_options {
+  /// Number of servers that the parameters are sharded across.
   int64_t servers = 1;
-  /// Workers below which the run ends with an error; 0: all of them.
+  /// The run fails if fewer workers remain; 0 requires all of them.
   int64_t min_workers = 0;
-  /// What workers leave out of their gradients.
-  reducer_choice reduction{};
-  /// Servers leave it out of the parameters they send as well.
-  bool reduce_pulls = false;
-  /// 0 where nodes can do without servers.
+  /// Compression of pushed gradients.
+  compressor_choice compression{};
+  /// Whether servers also compress the parameters they send.
+  bool compress_pulls = false;
+  /// 0 if the protocol can also run peer-to-peer.
   int64_t servers_min = 1;
-  /// Whether messages can be made smaller.
-  bool reduces = true;
-  /// Whether each gradient is an update of its own, and no worker waits for
-  /// another one.
+  /// Whether the protocol offers the compression options.
+  bool supports_compression = true;
+  /// Whether each gradient is applied on arrival, without a barrier.
   bool asynchronous = false;
-  /// Whether workers train by themselves between two talks with the servers.
+  /// Whether workers take local steps between pushes.
   bool workers_update = false;
-  /// Of asynchronous ones: whether faster workers make updates in place of
-  /// slower ones.
+  /// Asynchronous protocols only: whether workers share one step budget, so
+  /// that faster workers take more steps.
   bool shared_steps = false;
   /// Aggregation weights of the workers: "samples" or "uniform".
   std::string weighting = "samples";
 
   void describe(option_visitor& visitor);
 
-  server_demand demand() const {
+  server_requirements demand() const {
     return {servers, asynchronous, servers > 0 ? min_workers : 0, shared_steps,
             workers_update};
   }
 };
 
-/// Throws `input_error` if more workers must stay than there are, or if a run
-/// has settings that only make sense between peers.
-void check(const serving_options& options, const node_setting& node,
+/// Validates the options for a server node.
+/// @throws input_error if `min_workers` exceeds the number of workers, or if
+///   options conflict
+void check(const parameter_server_options& options, const node_setting& node,
            std::string_view protocol);
 
 /// Unnormalized aggregation weights, indexed by worker id: the shard weights
@@ -54,15 +54,15 @@ void check(const serving_options& options, const node_setting& node,
 std::vector<int64_t> aggregation_weights(const node_context& node,
                                          std::string_view weighting);
 
-/// What all protocols with parameter servers make use of: such a run has a
-/// graph, messages and a start of its own.
+/// Returns the scenario settings that parameter server protocols use. They
+/// define their own topology, exchange schedule and initialization.
 used_settings used_with_servers();
 
-/// What a node costs in a step of all workers.
-round_cost serving_cost(const serving_options& options,
+/// Returns a node's communication cost when every worker takes one step.
+round_cost parameter_server_cost(const parameter_server_options& options,
                         const node_setting& node);
 
-/// The version of parameters that no update will follow: the run is over.
-constexpr auto last_version = std::numeric_limits<uint64_t>::max();
+/// Sentinel version that marks the end of training.
+constexpr auto final_version = std::numeric_limits<uint64_t>::max();
 
 } // namespace caps

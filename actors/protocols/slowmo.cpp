@@ -11,9 +11,9 @@ namespace {
 
 struct slowmo_options {
   int64_t local_steps = 10;
-  /// alpha
+  /// Slow learning rate alpha.
   double rate = 1;
-  /// beta
+  /// Slow momentum beta.
   double momentum = 0.7;
 };
 
@@ -44,7 +44,7 @@ private:
   }
 
   void end_round() override {
-    // At a rate of 0 nodes have not moved.
+    // The parameters did not change at learning rate 0.
     if (gamma_ == 0)
       return;
     auto& own = context().parameters();
@@ -54,25 +54,24 @@ private:
 
   slowmo_options options_;
   outer_step slow_;
-  /// The learning rate that the round began with.
+  /// Learning rate at the start of the round.
   double gamma_ = 0;
 };
 
-class slowmo_recipe final : public protocol_recipe {
+class slowmo_factory final : public protocol_factory {
 public:
   void describe(option_visitor& visitor) override {
     describe_local_steps(visitor, options_.local_steps);
     visitor.real("slow_lr", options_.rate, positive(),
-                 "alpha, rate of the slow step in units of the optimizer's");
+                 "slow learning rate alpha, relative to the inner learning rate");
     visitor.real("slow_momentum", options_.momentum, between_open(0, 1),
-                 "beta, share of the slow momentum kept from round to round; 0 "
-                 "and slow_lr = 1: local_sgd");
+                 "slow momentum beta; 0 with slow_lr = 1 equals local_sgd");
   }
 
   int64_t local_steps() const override { return options_.local_steps; }
 
-  used_settings uses(const swap_plan& swaps) const override {
-    return used_in_local_rounds(swaps);
+  used_settings uses(const exchange_plan& communication) const override {
+    return used_in_local_rounds(communication);
   }
 
   std::unique_ptr<protocol> make(node_context& node) const override {
@@ -80,7 +79,7 @@ public:
   }
 
   round_cost cost(const node_setting& node) const override {
-    return swap_cost(node, 1);
+    return exchange_cost(node, 1);
   }
 
 private:
@@ -89,8 +88,8 @@ private:
 
 } // namespace
 
-std::unique_ptr<protocol_recipe> slowmo() {
-  return std::make_unique<slowmo_recipe>();
+std::unique_ptr<protocol_factory> slowmo() {
+  return std::make_unique<slowmo_factory>();
 }
 
 } // namespace caps

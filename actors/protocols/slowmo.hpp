@@ -4,21 +4,19 @@
 
 namespace caps {
 
-/// SlowMo (Wang et al., "SlowMo: improving communication-efficient distributed
-/// SGD with slow momentum", ICLR 2020) over local SGD: after tau updates of
-/// each node by itself all average their parameters to xbar, and from x, where
-/// the round began at the learning rate gamma,
+/// SlowMo on top of local SGD (Wang et al., "SlowMo: improving
+/// communication-efficient distributed SGD with slow momentum", ICLR 2020).
+/// After tau local steps, nodes average their parameters to xbar. With x and
+/// gamma the parameters and learning rate at the start of the round:
 ///
 ///     u = beta u + (x - xbar) / gamma
 ///     x = x - alpha gamma u
 ///
-/// An outer step of SGD with momentum beta and rate alpha gamma, so that
-/// momentum means the same whatever a schedule does to gamma. The memory of the
-/// nodes' own optimizers is kept over the average (maintained, in the words of
-/// the paper).
+/// This is an outer SGD step with momentum beta and learning rate alpha gamma,
+/// which makes the momentum independent of the learning rate schedule. Inner
+/// optimizer state persists across rounds (the paper's "maintain" strategy).
 ///
-/// Cost per node and tau steps: one message of the size of the parameters per
-/// neighbour.
-std::unique_ptr<protocol_recipe> slowmo();
+/// Cost per node and tau steps: one parameter vector per neighbor.
+std::unique_ptr<protocol_factory> slowmo();
 
 } // namespace caps

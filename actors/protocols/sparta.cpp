@@ -18,27 +18,27 @@ namespace caps {
 
 namespace {
 
-class sparta_protocol final : public swapping {
+class sparta_protocol final : public peer_protocol {
 public:
   sparta_protocol(node_context& node, double share)
-    : swapping(node, swap_order::swap_within_update),
-      count_(share_of(share, node.parameters().layout().numel())) {}
+    : peer_protocol(node, exchange_order::exchange_within_update),
+      count_(count_for_ratio(share, node.parameters().layout().numel())) {}
 
   caf::behavior behavior() override {
     return handlers_for<parameters>([this](const parameters& x) { take(x); });
   }
 
 private:
-  /// What neighbours sent of one step's elements.
-  struct heard_part {
+  /// Values received from the neighbors for one step's subset.
+  struct received_subset {
     std::vector<at::Tensor> received;
     std::vector<bool> fresh;
   };
 
-  /// The elements that are averaged in a step.
+  /// Returns the indices that are averaged in `step`.
   at::Tensor elements_of(int64_t step) {
     const auto& weights = context().parameters().weights().read();
-    return drawn_elements(
+    return random_index_tensor(
       context().shared_seed(fmt::format("elements of step {}", step)), count_,
       weights.numel(), weights.device());
   }
@@ -47,7 +47,7 @@ private:
     auto& weights = context().parameters().weights();
     caps::update(context().optimizer(), weights,
                  context().parameters().gradient().read());
-    own_ = elements_at(weights.read(), elements_of(context().step()));
+    own_ = gather_elements(weights.read(), elements_of(context().step()));
   }
 
   void send_to(size_t index) override {
@@ -58,7 +58,7 @@ private:
     auto values = context().accept(x.stamp, x.weights, count_);
     if (!values.defined())
       return;
-    auto& part = heard_[x.stamp.step];
+    auto& part = incoming_[x.stamp.step];
     auto i = index_of(x.stamp.source);
     part.received.resize(mixing().size());
     part.fresh.resize(mixing().size(), false);
@@ -66,55 +66,55 @@ private:
     part.fresh[i] = true;
   }
 
-  /// What comes late is of the elements of its own step.
+  /// A late message is averaged at the indices of the step it was sent in.
   void update() override {
     auto& weights = context().parameters().weights();
-    for (const auto& [step, part] : std::exchange(heard_, {})) {
+    for (const auto& [step, part] : std::exchange(incoming_, {})) {
       auto elements = elements_of(step);
-      auto own = elements_at(weights.read(), elements);
+      auto own = gather_elements(weights.read(), elements);
       auto next = at::empty_like(own);
-      average_heard(context(), step, own, part.received, part.fresh, next);
-      put_elements(next, elements, weights.writable());
+      average_received(context(), step, own, part.received, part.fresh, next);
+      scatter_elements(next, elements, weights.writable());
     }
   }
 
   bool edges_changed(const edge_changes&) override { return true; }
 
-  /// Elements of a step.
+  /// Elements averaged per step.
   int64_t count_;
-  /// Those of this node, while they are sent.
+  /// This node's outgoing values.
   at::Tensor own_;
-  /// By step; of the update at hand.
-  std::map<int64_t, heard_part> heard_;
+  /// Values to apply in the current update, keyed by the sender's step.
+  std::map<int64_t, received_subset> incoming_;
 };
 
-class sparta_recipe final : public protocol_recipe {
+class sparta_factory final : public protocol_factory {
 public:
   void describe(option_visitor& visitor) override {
-    visitor.real("share", share_, {.min = 0, .max = 1, .min_open = true},
-                 "part of the parameters that is averaged in each step");
+    visitor.real("share", ratio_, {.min = 0, .max = 1, .min_open = true},
+                 "fraction of the parameters averaged in each step");
   }
 
   std::unique_ptr<protocol> make(node_context& node) const override {
-    return std::make_unique<sparta_protocol>(node, share_);
+    return std::make_unique<sparta_protocol>(node, ratio_);
   }
 
-  used_settings uses(const swap_plan& swaps) const override {
-    return {.mixing = !swaps.schedule->in_groups(), .buffers = true};
+  used_settings uses(const exchange_plan& communication) const override {
+    return {.mixing = !communication.schedule->averages_in_groups(), .buffers = true};
   }
 
   round_cost cost(const node_setting& node) const override {
-    return swap_cost(node, share_);
+    return exchange_cost(node, ratio_);
   }
 
 private:
-  double share_ = 0.005;
+  double ratio_ = 0.005;
 };
 
 } // namespace
 
-std::unique_ptr<protocol_recipe> sparta() {
-  return std::make_unique<sparta_recipe>();
+std::unique_ptr<protocol_factory> sparta() {
+  return std::make_unique<sparta_factory>();
 }
 
 } // namespace caps

@@ -4,14 +4,14 @@
 
 namespace caps {
 
-/// SPARTA, sparse parameter averaging (Beton et al., "Improving the efficiency
-/// of distributed training using sparse parameter averaging", 2025): after each
-/// local update all nodes average the same small random part of the parameters,
-/// another one in each step, drawn by all in the same way. What is not averaged
-/// stays the node's own, yet all keep near each other.
+/// SPARTA (Beton et al., "Improving the efficiency of distributed training
+/// using sparse parameter averaging", 2025). After each local step, all nodes
+/// average the same small random subset of the parameters, redrawn every step
+/// from a shared seed. The other parameters stay local, yet the models remain
+/// close.
 ///
-/// Cost per node and step: one message of `share` of the parameters per
-/// neighbour; which elements they are need not be sent.
-std::unique_ptr<protocol_recipe> sparta();
+/// Cost per node and step: the configured fraction of a parameter vector per
+/// neighbor. Indices are not sent.
+std::unique_ptr<protocol_factory> sparta();
 
 } // namespace caps

@@ -22,23 +22,23 @@ namespace caps {
 namespace {
 
 struct streaming_options {
-  /// One for each fragment.
-  serving_options serving{.servers = 4, .workers_update = true};
+  /// One server per fragment.
+  parameter_server_options serving{.servers = 4, .workers_update = true};
   int64_t local_steps = 10;
   int64_t overlap = 1;
   double mix = 0.5;
 };
 
-fragment_rounds rounds_of(const streaming_options& options,
+fragment_schedule rounds_of(const streaming_options& options,
                           const node_context& node) {
   return {options.serving.servers, options.local_steps, node.steps_total()};
 }
 
-/// Trains on while fragments are on their way:
+/// A worker that keeps training while fragments are in flight:
 ///
-///   pull ──> compute, update, push what is due ──> mix in what is due
-///               ^                                          │ as soon as it
-///               └──────────────────────────────────────────┘ has come
+///   pull ──> compute, update, push due fragments ──> merge due fragments
+///               ^                                          │ once they
+///               └──────────────────────────────────────────┘ have arrived
 class streaming_worker final : public gradient_worker {
 public:
   streaming_worker(node_context& node, const streaming_options& options,
@@ -50,7 +50,7 @@ public:
   bool visit_state(state_visitor& visitor) override {
     gradient_worker::visit_state(visitor);
     visit_value(visitor, "updates", updates_);
-    visit_value(visitor, "stands_since", stands_since_);
+    visit_value(visitor, "stands_since", blocked_since_);
     for (size_t i = 0; i < fragments_.size(); ++i) {
       visitor.enter(fmt::format("fragment {}", i));
       visit_value(visitor, "push_at", fragments_[i].push_at);
@@ -63,33 +63,32 @@ public:
 
 private:
   struct fragment {
-    /// After how many updates it is pushed next.
+    /// Update count at the next push.
     int64_t push_at = 0;
-    /// After how many the answer is mixed in; unset if none is on its way.
+    /// Update count at which to merge the reply; unset if no push is pending.
     std::optional<int64_t> mix_at;
-    round_tally tally;
+    round_metrics tally;
   };
 
   element_range part(size_t i) { return context().servers()[i].part; }
 
-  /// All servers have answered for the first time.
-  void renewed() override {
+  /// Called when the initial pull completes.
+  void on_weights_pulled() override {
     for (size_t i = 0; i < fragments_.size(); ++i)
       catch_up(i);
   }
 
-  /// Goes by the updates that the server's parameters stand for, or by its own
-  /// if those are more: a worker that was away for a while is where the others
-  /// are.
+  /// Advances the update count to at least the server's version, so that a
+  /// returning worker follows the same schedule as the others.
   void catch_up(size_t i) {
-    if (version(i) == last_version)
+    if (version(i) == final_version)
       return;
     auto made = static_cast<int64_t>(version(i));
     updates_ = std::max({updates_, made, context().step()});
     fragments_[i].push_at = rounds_.next(i, made);
   }
 
-  std::optional<gradient_ready> use(const gradient_ready& x) override {
+  std::optional<gradient_ready> process_gradient(const gradient_ready& x) override {
     auto& own = context().parameters();
     caps::update(context().optimizer(), own.weights(), own.gradient().read());
     ++updates_;
@@ -97,10 +96,10 @@ private:
       auto& own_part = fragments_[i];
       own_part.tally.add(x);
       if (!own_part.mix_at && updates_ >= own_part.push_at
-          && version(i) != last_version)
+          && version(i) != final_version)
         push(i);
     }
-    proceed_if_heard();
+    proceed_if_received();
     return std::nullopt;
   }
 
@@ -111,36 +110,36 @@ private:
                context().parameters().weights().read().narrow(0, offset, numel),
                way);
     fragments_[i].mix_at = std::min(updates_ + options_.overlap, rounds_.total);
-    push_ahead(i, fragments_[i].tally.take(), std::move(way));
+    push_async(i, fragments_[i].tally.take(), std::move(way));
   }
 
-  void heard(size_t i) override {
+  void on_reply(size_t i) override {
     if (!fragments_[i].mix_at) {
-      gradient_worker::heard(i); // the first parameters of all
+      gradient_worker::on_reply(i); // initial pull
       return;
     }
     catch_up(i);
-    if (stands_since_)
-      proceed_if_heard();
+    if (blocked_since_)
+      proceed_if_received();
   }
 
-  /// Waits for fragments that are due and have not come.
-  void proceed_if_heard() {
+  /// Merges the due fragments and continues, or blocks if one has not arrived.
+  void proceed_if_received() {
     auto is_due
       = [this](const fragment& x) { return x.mix_at && updates_ >= *x.mix_at; };
     for (size_t i = 0; i < fragments_.size(); ++i)
       if (is_due(fragments_[i]) && !answered(i)) {
-        if (!stands_since_)
-          stands_since_ = context().now();
+        if (!blocked_since_)
+          blocked_since_ = context().now();
         return;
       }
-    if (stands_since_)
-      count_wait(context().now() - *stands_since_);
-    stands_since_.reset();
+    if (blocked_since_)
+      add_wait_time(context().now() - *blocked_since_);
+    blocked_since_.reset();
     for (size_t i = 0; i < fragments_.size(); ++i)
       if (is_due(fragments_[i]))
         mix(i);
-    go_on(true);
+    next_step(true);
   }
 
   void mix(size_t i) {
@@ -152,28 +151,28 @@ private:
             std::array{1 - options_.mix}, own);
   }
 
-  /// Fragments end one after the other if some were made without this worker.
+  /// Servers can finish at different times if some updated without this worker.
   bool is_over() const override {
     for (size_t i = 0; i < fragments_.size(); ++i)
-      if (version(i) != last_version)
+      if (version(i) != final_version)
         return false;
     return true;
   }
 
-  double rate_of_push() override { return outer_rate_; }
+  double server_learning_rate() override { return outer_rate_; }
 
   streaming_options options_;
   double outer_rate_;
-  fragment_rounds rounds_;
-  /// Of this worker, or more if the others were faster.
+  fragment_schedule rounds_;
+  /// This worker's update count, advanced if it fell behind.
   int64_t updates_ = 0;
-  /// By server.
+  /// Indexed by server.
   std::vector<fragment> fragments_;
-  /// Set while it waits for a fragment that is due.
-  std::optional<node_context::duration> stands_since_;
+  /// Set while the worker waits for a due fragment.
+  std::optional<node_context::duration> blocked_since_;
 };
 
-/// Has one fragment, and makes a step with it when that is due.
+/// Holds one fragment and takes its outer steps.
 class fragment_server final : public round_server {
 public:
   fragment_server(node_context& node, const streaming_options& options,
@@ -182,41 +181,38 @@ public:
                    std::move(outer)),
       rounds_(rounds_of(options, node)),
       fragment_(static_cast<size_t>(
-        std::ranges::find(node.servers(), node.id(), &server_part::server)
+        std::ranges::find(node.servers(), node.id(), &server_shard::server)
         - node.servers().begin())) {}
 
 private:
-  int64_t steps_of_update() override {
+  int64_t steps_per_update() override {
     auto made = context().step();
     return rounds_.next(fragment_, made) - made;
   }
 
-  fragment_rounds rounds_;
+  fragment_schedule rounds_;
   size_t fragment_;
 };
 
-class streaming_recipe final : public protocol_recipe {
+class streaming_factory final : public protocol_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.integer("local_steps", options_.local_steps,
                     {.min = 1, .max = 1'000'000},
-                    "H, updates between two times that a fragment is "
-                    "synchronized; there is one for each server");
+                    "local steps H between two synchronizations of a fragment; each server holds one fragment");
     visitor.integer("overlap", options_.overlap, at_least(0),
-                    "tau, updates that workers make while a fragment is on its "
-                    "way; less than local_steps");
+                    "steps tau that workers take while a fragment is in flight; must be less than local_steps");
     visitor.real("mix", options_.mix, {.min = 0, .max = 1, .max_open = true},
-                 "alpha, share of a worker's own parameters when a fragment "
-                 "comes back; 0: what it has made meanwhile is dropped");
+                 "weight alpha of the local parameters when merging a fragment; 0 discards the steps taken during the overlap");
     outer_.describe(visitor);
     options_.serving.describe(visitor);
   }
 
-  server_demand servers() const override { return options_.serving.demand(); }
+  server_requirements servers() const override { return options_.serving.demand(); }
 
   int64_t local_steps() const override { return options_.local_steps; }
 
-  used_settings uses(const swap_plan&) const override {
+  used_settings uses(const exchange_plan&) const override {
     return used_with_servers();
   }
 
@@ -237,13 +233,12 @@ public:
     outer_.check();
     if (options_.overlap >= options_.local_steps)
       throw input_error(fmt::format(
-        "streaming_diloco: overlap is {}, but a fragment must be back before "
-        "it is sent again, after local_steps = {}",
+        "streaming_diloco: overlap is {}, but must be less than local_steps = {}",
         options_.overlap, options_.local_steps));
   }
 
   round_cost cost(const node_setting& node) const override {
-    auto result = serving_cost(options_.serving, node);
+    auto result = parameter_server_cost(options_.serving, node);
     result.steps = options_.local_steps;
     return result;
   }
@@ -256,8 +251,8 @@ private:
 
 } // namespace
 
-std::unique_ptr<protocol_recipe> streaming_diloco() {
-  return std::make_unique<streaming_recipe>();
+std::unique_ptr<protocol_factory> streaming_diloco() {
+  return std::make_unique<streaming_factory>();
 }
 
 } // namespace caps

@@ -5,21 +5,19 @@
 namespace caps {
 
 /// Streaming DiLoCo (Douillard et al., "Streaming DiLoCo with overlapping
-/// communication: towards a distributed free lunch", 2025): parameters are
-/// divided into fragments, each of which is synchronized after every H updates,
-/// at a time of its own. With what workers have changed of a fragment p its
-/// server makes a step of the outer optimizer; they train on meanwhile, and mix
-/// the result in `overlap` updates later:
+/// communication: towards a distributed free lunch", 2025). The parameters are
+/// split into fragments, each synchronized every H steps at its own offset. The
+/// server of fragment p takes an outer step on the workers' pseudo-gradients.
+/// Workers keep training and merge the result `overlap` steps later:
 ///
-///     after t updates      push theta_p - w_p
-///                          theta_p = outer(theta_p, mean of all that)
+///     after t steps        push delta_p = theta_p - w_p
+///                          theta_p = outer(theta_p, mean of delta_p)
 ///     after t + overlap    w_p = mix w_p + (1 - mix) theta_p
 ///
-/// A server is in charge of each fragment and has theta_p, so what is lost or
-/// rounded off on the way does not drive workers apart.
+/// Each theta_p lives on one server, so dropped messages and quantization do
+/// not make workers drift apart.
 ///
-/// Cost per worker and H steps: what they have changed to the servers, and the
-/// parameters back, as DiLoCo, but a fragment at a time.
-std::unique_ptr<protocol_recipe> streaming_diloco();
+/// The cost is that of DiLoCo with servers, sent one fragment at a time.
+std::unique_ptr<protocol_factory> streaming_diloco();
 
 } // namespace caps

@@ -12,19 +12,19 @@
 
 namespace caps {
 
-swapping::swapping(node_context& context, swap_order order)
+peer_protocol::peer_protocol(node_context& context, exchange_order order)
   : context_(context), order_(order),
-    deadline_(context, context.swaps().timeout) {
-  for (const auto& x : context.in_neighbours()) {
+    deadline_(context, context.communication().timeout) {
+  for (const auto& x : context.in_neighbors()) {
     inboxes_.push_back(
-      {partner{x.id}, {}, -1, false, patience{context.swaps()}});
+      {partner{x.id}, {}, -1, false, adaptive_timeout{context.communication()}});
     mixing_.push_back(x.weight);
   }
 }
 
-std::vector<waiting> swapping::waits() const {
+std::vector<waiting> peer_protocol::waits() const {
   std::vector<waiting> result;
-  if (swapping_)
+  if (awaiting_messages_)
     for (const auto& x : inboxes_)
       if (missing(x))
         result.push_back(
@@ -33,19 +33,19 @@ std::vector<waiting> swapping::waits() const {
   return result;
 }
 
-void swapping::stop_waiting_for(node_id gone) {
+void peer_protocol::stop_waiting_for(node_id gone) {
   auto i = index_of(gone);
   if (i == inboxes_.size())
     return;
   inboxes_[i].gone = true;
-  if (swapping_)
+  if (awaiting_messages_)
     proceed();
 }
 
-bool swapping::neighbours_changed(const edge_changes& x) {
-  const auto& now = context_.in_neighbours();
-  edge_changes::carry(inboxes_, x.in, [&](size_t i) {
-    return inbox{partner{now[i].id}, {}, -1, false, patience{context_.swaps()}};
+bool peer_protocol::neighbors_changed(const edge_changes& x) {
+  const auto& now = context_.in_neighbors();
+  edge_changes::remap(inboxes_, x.in, [&](size_t i) {
+    return inbox{partner{now[i].id}, {}, -1, false, adaptive_timeout{context_.communication()}};
   });
   mixing_.clear();
   for (size_t i = 0; i < now.size(); ++i) {
@@ -53,24 +53,24 @@ bool swapping::neighbours_changed(const edge_changes& x) {
     inboxes_[i].gone = false;
   }
   if (context_.averages_buffers())
-    edge_changes::carry_or(heard_.last, x.in,
+    edge_changes::remap_or(incoming_.last, x.in,
                            context_.parameters().buffers().read());
   // In async mode a view can remove the responder during a wait. The update
   // resumes from the timer, after the node has entered the view.
-  if (swapping_ && !must_wait())
+  if (awaiting_messages_ && !must_wait())
     deadline_.arm(node_context::duration::zero());
   return edges_changed(x);
 }
 
-bool swapping::visit_state(state_visitor& visitor) {
+bool peer_protocol::visit_state(state_visitor& visitor) {
   visit_nested(visitor, "deadline", deadline_);
-  visit_value(visitor, "swapping", swapping_);
+  visit_value(visitor, "swapping", awaiting_messages_);
   for (auto& x : inboxes_) {
     visitor.enter(fmt::format("from {}", x.from.id()));
     x.from.visit_state(visitor);
     visit_value(visitor, "newest", x.newest);
     visit_value(visitor, "gone", x.gone);
-    x.worth.visit_state(visitor);
+    x.reply_timeout.visit_state(visitor);
     visit_added(visitor, "liveness", [&] {
       x.silence.visit_state(visitor);
       visit_value(visitor, "dropped", x.dropped);
@@ -81,17 +81,17 @@ bool swapping::visit_state(state_visitor& visitor) {
     }
     visit_list(visitor, "arrivals", x.arrivals, {},
                [&](const std::string& index, arrival& y) {
-                 context_.visit_as_sent(visitor, index + " stamp", y.stamp);
-                 context_.visit_as_sent(visitor, index, y.content);
+                 context_.visit_serialized(visitor, index + " stamp", y.stamp);
+                 context_.visit_serialized(visitor, index, y.content);
                  if (context_.averages_buffers())
-                   context_.visit_as_sent(visitor, index + " buffers",
+                   context_.visit_serialized(visitor, index + " buffers",
                                           y.buffers);
                });
     visitor.leave();
   }
   if (context_.averages_buffers())
-    visit_value(visitor, "buffers", heard_.last);
-  if (context_.swaps().adapts) {
+    visit_value(visitor, "buffers", incoming_.last);
+  if (context_.communication().adaptive) {
     visit_value(visitor, "computing_since", computing_since_);
     visit_value(visitor, "gradient_time", gradient_time_);
     visit_map(visitor, "ready", ready_, [&](node_context::duration& x) {
@@ -101,7 +101,7 @@ bool swapping::visit_state(state_visitor& visitor) {
   return true;
 }
 
-const swapping::message_type* swapping::find_type(const caf::message& x) const {
+const peer_protocol::message_type* peer_protocol::find_type(const caf::message& x) const {
   const auto& content = x.content();
   auto type = content.size() == 1 ? content.type(0).second : nullptr;
   if (type == nullptr)
@@ -111,23 +111,23 @@ const swapping::message_type* swapping::find_type(const caf::message& x) const {
   return i != types_.end() ? &*i : nullptr;
 }
 
-bool swapping::on_gradient(const gradient_ready& x) {
+bool peer_protocol::on_gradient(const gradient_ready& x) {
   observe(x);
   take_gradient();
   return true;
 }
 
-bool swapping::keep(caf::message& x) {
+bool peer_protocol::keep(caf::message& x) {
   auto kind = find_type(x);
   if (kind != nullptr)
     kind->receive(x);
   return kind != nullptr;
 }
 
-caf::behavior swapping::handlers() {
+caf::behavior peer_protocol::handlers() {
   return {
     [this](const start_training& x) {
-      begins_among_others_ = x.elapsed > 0 || context_.step() > 0;
+      is_late_joiner_ = x.elapsed > 0 || context_.step() > 0;
       start();
     },
     [this](const exchange_request& x) { on_request(x); },
@@ -135,25 +135,25 @@ caf::behavior swapping::handlers() {
     [this](const exchange_closed& x) { on_closed(x); },
     [this](deadline_tick) {
       if (deadline_.passed())
-        give_up_waiting();
+        handle_timeout();
     },
   };
 }
 
 caf::behavior
-swapping::handlers_for_parameters(std::vector<at::Tensor>& received) {
+peer_protocol::handlers_for_parameters(std::vector<at::Tensor>& received) {
   return handlers_for<parameters>(
     [this, &received](const parameters& x) { store_parameters(x, received); });
 }
 
-void swapping::store_parameters(const parameters& x,
+void peer_protocol::store_parameters(const parameters& x,
                                 std::vector<at::Tensor>& received) {
   auto weights = context_.accept(x.stamp, x.weights);
   if (weights.defined())
     received.at(index_of(x.stamp.source)) = std::move(weights);
 }
 
-double swapping::active_self_weight() const {
+double peer_protocol::active_self_weight() const {
   auto result = context_.self_weight();
   for (size_t i = 0; i < mixing_.size(); ++i)
     if (!is_active(i))
@@ -161,32 +161,31 @@ double swapping::active_self_weight() const {
   return result;
 }
 
-void swapping::average_active(const at::Tensor& own,
+void peer_protocol::average_active(const at::Tensor& own,
                               const std::vector<at::Tensor>& received,
                               const at::Tensor& next) const {
   average(own, active_self_weight(), active_of(received), active_of(mixing_),
           next);
 }
 
-size_t swapping::index_of(node_id in_neighbour) const {
-  auto i = std::ranges::find(inboxes_, in_neighbour,
+size_t peer_protocol::index_of(node_id in_neighbor) const {
+  auto i = std::ranges::find(inboxes_, in_neighbor,
                              [](const inbox& x) { return x.from.id(); });
   return static_cast<size_t>(i - inboxes_.begin());
 }
 
-swapping::inbox* swapping::inbox_of(const message_stamp& stamp) {
+peer_protocol::inbox* peer_protocol::inbox_of(const message_stamp& stamp) {
   auto i = index_of(stamp.source);
   if (i < inboxes_.size())
     return &inboxes_[i];
   context_.fail(error_code::unknown_sender,
-                fmt::format("node {} received a message from node {}, which "
-                            "is no neighbour of it",
+                fmt::format("node {} received a message from node {}, which is not its neighbor",
                             context_.id(), stamp.source));
   return nullptr;
 }
 
-/// Takes account of a message of a neighbour and keeps it until its step.
-void swapping::receive(const message_stamp& stamp, caf::message&& content,
+/// Deduplicates a neighbor's message and queues it until its step.
+void peer_protocol::receive(const message_stamp& stamp, caf::message&& content,
                        const tensor_payload& buffers) {
   auto sender = inbox_of(stamp);
   if (sender == nullptr)
@@ -195,102 +194,103 @@ void swapping::receive(const message_stamp& stamp, caf::message&& content,
   if (!x.from.is_new(stamp))
     return;
   if (x.from.answered())
-    context_.note(fmt::format("node {} hears from node {} again", context_.id(),
+    context_.note(fmt::format("node {}: node {} is responding again", context_.id(),
                               stamp.source));
   if (mode() != communication_mode::async)
-    learn(x, stamp.step);
+    record_wait_time(x, stamp.step);
   x.silence.heard();
   auto& kept = x.arrivals.emplace_back();
   kept.stamp = stamp;
   kept.content = std::move(content);
   kept.buffers = buffers;
-  if (swapping_)
+  if (awaiting_messages_)
     proceed();
 }
 
-void swapping::start() {
+void peer_protocol::start() {
   if (context_.averages_buffers())
-    heard_.last.assign(inboxes_.size(), context_.parameters().buffers().read());
+    incoming_.last.assign(inboxes_.size(), context_.parameters().buffers().read());
   begin();
-  // Neighbours that start from elsewhere, or later, must know from where.
-  if (order_ == swap_order::update_then_swap
-      && (!context_.same_start() || begins_among_others_))
+  // Send the initial state unless all nodes start together from the same
+  // weights.
+  if (order_ == exchange_order::update_then_exchange
+      && (!context_.same_start() || is_late_joiner_))
     send_due(-1);
   compute();
 }
 
-void swapping::compute() {
+void peer_protocol::compute() {
   computing_since_ = context_.now();
   context_.compute();
 }
 
-void swapping::take_gradient() {
-  swapping_ = true;
-  if (context_.swaps().adapts) {
+void peer_protocol::take_gradient() {
+  awaiting_messages_ = true;
+  if (context_.communication().adaptive) {
     gradient_time_ = context_.now() - computing_since_;
     ready_[context_.step()] = context_.now();
-    if (constexpr size_t remembered = 32; ready_.size() > remembered)
+    if (constexpr size_t window_size = 32; ready_.size() > window_size)
       ready_.erase(ready_.begin());
   }
-  if (order_ == swap_order::swap_within_update) {
+  if (order_ == exchange_order::exchange_within_update) {
     prepare();
     send_due(context_.step());
   }
   proceed();
 }
 
-bool swapping::must_wait() const {
+bool peer_protocol::must_wait() const {
   return mode() != communication_mode::overlap
          && std::ranges::any_of(inboxes_,
                                 [this](const inbox& x) { return missing(x); });
 }
 
-void swapping::proceed() {
+void peer_protocol::proceed() {
   if (must_wait()) {
     if (!deadline_.armed())
-      deadline_.arm(longest_wait());
+      deadline_.arm(wait_timeout());
     return;
   }
   finish();
 }
 
-/// As long as it is worth waiting for the last of those who are missing. One
-/// who was never heard is given several times as long as the others.
-node_context::duration swapping::longest_wait() const {
+/// Returns the largest timeout among the missing neighbors. A neighbor without
+/// latency samples gets four times the largest known timeout.
+node_context::duration peer_protocol::wait_timeout() const {
   node_context::duration missed{0}, known{0};
-  auto guesses = false;
+  auto lacks_samples = false;
   for (const auto& x : inboxes_) {
-    if (x.worth.guesses()) {
-      guesses = guesses || missing(x);
+    if (x.reply_timeout.lacks_samples()) {
+      lacks_samples = lacks_samples || missing(x);
       continue;
     }
-    auto limit = x.worth.limit(gradient_time_);
+    auto limit = x.reply_timeout.limit(gradient_time_);
     known = std::max(known, limit);
     if (missing(x))
       missed = std::max(missed, limit);
   }
-  if (!guesses)
+  if (!lacks_samples)
     return missed;
-  auto longest = context_.swaps().timeout;
+  auto longest = context_.communication().timeout;
   return known.count() > 0 ? std::min(4 * known, longest) : longest;
 }
 
-/// A message came for the update after `step` local steps: how late?
-void swapping::learn(inbox& x, int64_t step) {
-  if (!context_.swaps().adapts)
+/// Records the wait time of a message for the update after `step` local steps.
+void peer_protocol::record_wait_time(inbox& x, int64_t step) {
+  if (!context_.communication().adaptive)
     return;
   auto ready = ready_.find(step);
   if (ready != ready_.end())
-    x.worth.came(context_.now() - ready->second);
+    x.reply_timeout.add_sample(context_.now() - ready->second);
   else if (step >= context_.step())
-    x.worth.came({}); // before it was needed
+    x.reply_timeout.add_sample({}); // arrived early
 }
 
-void swapping::finish() {
+void peer_protocol::finish() {
   deadline_.disarm();
-  swapping_ = false;
+  awaiting_messages_ = false;
   if (context_.averages_buffers())
-    heard_.fresh.assign(inboxes_.size(), false);
+    incoming_.fresh.assign(inboxes_.size(), false);
   for (auto& x : inboxes_) {
     x.reply_pending = false;
     apply_arrivals(x);
@@ -308,39 +308,39 @@ void swapping::finish() {
       close_exchanges();
     return;
   }
-  if (order_ == swap_order::update_then_swap)
+  if (order_ == exchange_order::update_then_exchange)
     send_due(step);
   compute();
 }
 
-int64_t swapping::heard_step() const {
-  auto is_before = order_ == swap_order::update_then_swap;
+int64_t peer_protocol::expected_step() const {
+  auto is_before = order_ == exchange_order::update_then_exchange;
   return context_.step() - (is_before ? 1 : 0);
 }
 
-bool swapping::due(const inbox& x) const {
-  auto step = heard_step();
+bool peer_protocol::due(const inbox& x) const {
+  auto step = expected_step();
   if (step < 0)
     return !context_.same_start();
-  return context_.swaps().schedule->due(step, x.from.id(), context_.id());
+  return context_.communication().schedule->due(step, x.from.id(), context_.id());
 }
 
-bool swapping::has_come(const inbox& x) const {
+bool peer_protocol::has_arrived(const inbox& x) const {
   return std::ranges::any_of(x.arrivals, [this](const arrival& y) {
     return y.stamp.step >= context_.step();
   });
 }
 
-bool swapping::missing(const inbox& x) const {
+bool peer_protocol::missing(const inbox& x) const {
   if (x.gone || x.from.down())
     return false;
   return mode() == communication_mode::async ? x.reply_pending
-                                             : due(x) && !has_come(x);
+                                             : due(x) && !has_arrived(x);
 }
 
-void swapping::apply_arrivals(inbox& x) {
-  // A partner may be ahead: in a synchronous run its next message waits for
-  // the next step, so that results do not depend on who is faster.
+void peer_protocol::apply_arrivals(inbox& x) {
+  // In sync mode, messages from a neighbor that is ahead stay queued, so that
+  // results do not depend on timing.
   auto last = mode() == communication_mode::sync
                 ? context_.step()
                 : std::numeric_limits<int64_t>::max();
@@ -350,64 +350,63 @@ void swapping::apply_arrivals(inbox& x) {
   auto i = x.arrivals.begin();
   for (; i != x.arrivals.end() && i->stamp.step <= last; ++i) {
     if (i->stamp.step < x.newest && !needs_every_message())
-      continue; // overtaken on its way
+      continue; // superseded by a newer message
     x.newest = i->stamp.step;
     x.dropped = false;
     if (auto kind = find_type(i->content))
       kind->apply(i->content);
     if (!i->buffers.empty())
-      take_buffers(static_cast<size_t>(&x - inboxes_.data()), *i);
+      store_buffers(static_cast<size_t>(&x - inboxes_.data()), *i);
   }
   x.arrivals.erase(x.arrivals.begin(), i);
 }
 
-void swapping::take_buffers(size_t index, const arrival& x) {
+void peer_protocol::store_buffers(size_t index, const arrival& x) {
   auto content = context_.accept(x.stamp, x.buffers,
                                  context_.parameters().layout().buffer_numel());
   if (!content.defined())
     return;
-  heard_.last[index] = std::move(content);
-  heard_.fresh[index] = true;
+  incoming_.last[index] = std::move(content);
+  incoming_.fresh[index] = true;
 }
 
-void swapping::mix_buffers() {
+void peer_protocol::mix_buffers() {
   auto& own = context_.parameters().buffers();
   own.renew(
-    [&](const at::Tensor& next) { average_buffers(own.read(), heard_, next); });
+    [&](const at::Tensor& next) { average_buffers(own.read(), incoming_, next); });
 }
 
-tensor_payload swapping::buffers_for(size_t) {
+tensor_payload peer_protocol::buffers_for(size_t) {
   return to_payload(context_.parameters().buffers().read());
 }
 
-void swapping::average_buffers(const at::Tensor& own,
-                               const heard_buffers& heard,
+void peer_protocol::average_buffers(const at::Tensor& own,
+                               const received_buffers& heard,
                                const at::Tensor& next) {
   average_fresh(own, heard.last, heard.fresh, mixing_, next);
 }
 
-void swapping::send_due(int64_t step) {
+void peer_protocol::send_due(int64_t step) {
   if (mode() == communication_mode::async) {
     initiate_exchanges(step);
     return;
   }
-  const auto& targets = context_.out_neighbours();
-  const auto& schedule = *context_.swaps().schedule;
+  const auto& targets = context_.out_neighbors();
+  const auto& schedule = *context_.communication().schedule;
   for (size_t i = 0; i < targets.size(); ++i)
     if (step < 0 || schedule.due(step, context_.id(), targets[i]))
       send_to(i);
 }
 
-void swapping::give_up_waiting() {
-  const auto& plan = context_.swaps();
+void peer_protocol::handle_timeout() {
+  const auto& plan = context_.communication();
   for (auto& x : inboxes_) {
     if (!missing(x))
       continue;
     if (plan.missed_max == 0) {
       context_.fail(
         error_code::deadline_passed,
-        fmt::format("node {} has waited {:.3f} s for the message of step {} "
-                    "from node {}, longer than communication.timeout ({})",
+        fmt::format("node {} timed out after {:.3f} s waiting for the message of step {} from node {}; check that node or increase communication.timeout ({})",
                     context_.id(),
                     to_seconds(context_.now() - deadline_.since()),
                     context_.step(), x.from.id(), to_text(deadline_.limit())));
@@ -416,18 +415,17 @@ void swapping::give_up_waiting() {
     context_.count_missed(x.from.id());
     if (x.from.missed(plan.missed_max))
       context_.degrade(
-        fmt::format("node {} waits for node {} no more: it missed "
-                    "{} swaps in a row",
+        fmt::format("node {} stops waiting for node {} after {} consecutive missed exchanges",
                     context_.id(), x.from.id(), plan.missed_max));
   }
   finish();
 }
 
-void swapping::detect_silence(inbox& x) {
+void peer_protocol::detect_silence(inbox& x) {
   // A neighbor that was heard in its last rounds has finished normally, even if
   // its very last messages were lost. Its final state stays in use.
   constexpr int64_t last_rounds = 8;
-  const auto& plan = context_.swaps();
+  const auto& plan = context_.communication();
   auto finished
     = x.newest + last_rounds * plan.schedule->round() >= context_.steps_total();
   if (finished || x.closed || x.gone || !due(x))
@@ -449,8 +447,8 @@ void swapping::detect_silence(inbox& x) {
 
 // The graph is undirected, so in-neighbors and out-neighbors share indices.
 
-void swapping::initiate_exchanges(int64_t step) {
-  const auto& schedule = *context_.swaps().schedule;
+void peer_protocol::initiate_exchanges(int64_t step) {
+  const auto& schedule = *context_.communication().schedule;
   for (size_t i = 0; i < inboxes_.size(); ++i) {
     auto& x = inboxes_[i];
     x.reply_pending = !x.closed
@@ -462,20 +460,20 @@ void swapping::initiate_exchanges(int64_t step) {
   }
 }
 
-void swapping::close_exchanges() {
+void peer_protocol::close_exchanges() {
   for (const auto& x : inboxes_)
     if (!x.closed)
       context_.send(x.from.id(), exchange_closed{});
 }
 
-void swapping::send_in_exchange(node_id to, caf::message content) {
+void peer_protocol::send_in_exchange(node_id to, caf::message content) {
   if (replying_to_)
     context_.send(to, exchange_reply{{}, *replying_to_, std::move(content)});
   else
     context_.send(to, exchange_request{{}, std::move(content)});
 }
 
-void swapping::receive_in_exchange(const message_stamp& stamp,
+void peer_protocol::receive_in_exchange(const message_stamp& stamp,
                                    const caf::message& content) {
   auto kind = find_type(content);
   if (kind == nullptr) {
@@ -489,7 +487,7 @@ void swapping::receive_in_exchange(const message_stamp& stamp,
   kind->receive(stamped);
 }
 
-void swapping::on_request(const exchange_request& request) {
+void peer_protocol::on_request(const exchange_request& request) {
   auto sender = inbox_of(request.stamp);
   if (sender == nullptr || sender->from.has_seen(request.stamp))
     return;
@@ -499,41 +497,41 @@ void swapping::on_request(const exchange_request& request) {
   receive_in_exchange(request.stamp, request.content);
 }
 
-void swapping::on_reply(const exchange_reply& reply) {
+void peer_protocol::on_reply(const exchange_reply& reply) {
   auto sender = inbox_of(reply.stamp);
   if (sender == nullptr || sender->from.has_seen(reply.stamp))
     return;
   // A reply that missed its timeout must not end the wait for a later one.
   if (reply.request_step == context_.step())
     sender->reply_pending = false;
-  learn(*sender, reply.request_step);
+  record_wait_time(*sender, reply.request_step);
   receive_in_exchange(reply.stamp, reply.content);
 }
 
-void swapping::on_closed(const exchange_closed& notice) {
+void peer_protocol::on_closed(const exchange_closed& notice) {
   auto sender = inbox_of(notice.stamp);
   if (sender == nullptr)
     return;
   sender->closed = true;
   sender->reply_pending = false;
-  if (swapping_)
+  if (awaiting_messages_)
     proceed();
 }
 
-// -- before a run -------------------------------------------------------------
+// -- configuration ------------------------------------------------------------
 
 std::vector<communication_mode> all_communication_modes() {
   return {communication_mode::sync, communication_mode::async,
           communication_mode::overlap};
 }
 
-round_cost swap_cost(const node_setting& node, double vectors) {
-  const auto& schedule = *node.swaps->schedule;
+round_cost exchange_cost(const node_setting& node, double vectors) {
+  const auto& schedule = *node.communication->schedule;
   round_cost result;
   result.steps = schedule.round();
   for (int64_t step = 0; step < result.steps; ++step)
-    for (auto to : node.out_neighbours)
-      if (node.swaps->mode == communication_mode::async) // requests and replies
+    for (auto to : node.out_neighbors)
+      if (node.communication->mode == communication_mode::async) // requests and replies
         result.messages += schedule.initiates(step, node.id, to, node.nodes)
                            + schedule.initiates(step, to, node.id, node.nodes);
       else if (schedule.due(step, node.id, to))
@@ -543,18 +541,16 @@ round_cost swap_cost(const node_setting& node, double vectors) {
 }
 
 void require_every_step(const node_setting& node, std::string_view protocol) {
-  if (node.swaps->schedule->round() != 1 || node.swaps->schedule->in_groups())
+  if (node.communication->schedule->round() != 1 || node.communication->schedule->averages_in_groups())
     throw input_error(
-      fmt::format("{} needs the messages of all neighbours in "
-                  "every step: communication.kind = \"every_step\"",
+      fmt::format("{} requires an exchange with all neighbors in every step; set communication.kind = \"every_step\"",
                   protocol));
 }
 
 void require_undirected(const node_setting& node, std::string_view protocol) {
   if (node.directed)
     throw input_error(fmt::format(
-      "{} exchanges messages both ways over every edge, but the edges of this "
-      "topology lead one way",
+      "{} requires an undirected topology, but this one is directed",
       protocol));
 }
 

@@ -21,31 +21,31 @@
 
 namespace caps {
 
-/// When a swap takes place relative to the update it belongs to.
-enum class swap_order : uint8_t {
-  /// Update k uses what neighbours sent after update k - 1, and messages
-  /// travel while the next gradient is computed (as published).
-  update_then_swap,
-  /// Update k uses what neighbours send in step k: local part, swap, rest.
-  swap_within_update,
+/// When an exchange takes place relative to its update.
+enum class exchange_order : uint8_t {
+  /// Update k uses the messages sent after update k - 1, so communication
+  /// overlaps with the next gradient computation (as published).
+  update_then_exchange,
+  /// Update k uses the messages of step k: `prepare`, exchange, `update`.
+  exchange_within_update,
 };
 
-/// The buffers of the in-neighbours, where nodes average them.
-struct heard_buffers {
-  /// What each sent last; this node's first ones until it is heard.
+/// Model buffers received from the in-neighbors, if buffers are averaged.
+struct received_buffers {
+  /// Latest buffers of each neighbor; initially this node's own.
   std::vector<at::Tensor> last;
-  /// Whether it came since the last update.
+  /// Whether they arrived since the last update.
   std::vector<bool> fresh;
 };
 
 /// The common part of all protocols in which peers swap messages along edges
-/// as the run's swap plan says. In the order `update_then_swap`:
+/// as the run's swap plan says. In the order `update_then_exchange`:
 ///
 ///   compute(k) ──gradient_ready──┐
 ///                                ├─> update(k), send what is due, compute(k+1)
 ///   messages due after k - 1 ────┘
 ///
-/// and in the order `swap_within_update`:
+/// and in the order `exchange_within_update`:
 ///
 ///   compute(k) ──gradient_ready──> prepare(k), send what is due ──┐
 ///                  messages due in step k ────────────────────────┴─>
@@ -68,47 +68,46 @@ struct heard_buffers {
 ///
 /// Where nodes average their buffers, `send` adds them to a message, and they
 /// are averaged just before `update`.
-class swapping : public protocol {
+class peer_protocol : public protocol {
 public:
   std::vector<waiting> waits() const override;
 
   void stop_waiting_for(node_id gone) override;
 
-  /// Keeps the messages that `handlers_for` was told of.
+  /// Queues messages of the types registered with `handlers_for`.
   bool keep(caf::message& x) override;
 
   bool on_gradient(const gradient_ready& x) override;
 
-  /// Takes over the new neighbours and weights, and has `edges_changed` do what
-  /// is left.
-  bool neighbours_changed(const edge_changes& x) override;
+  /// Installs the new neighbors and mixing weights, then calls `edges_changed`.
+  bool neighbors_changed(const edge_changes& x) override;
 
-  /// Shows what all such protocols remember. A derived class that remembers
-  /// more overrides it and calls it first.
+  /// Visits the common peer state. Overrides must call this implementation
+  /// first.
   bool visit_state(state_visitor& visitor) override;
 
 protected:
-  swapping(node_context& context, swap_order order);
+  peer_protocol(node_context& context, exchange_order order);
 
   node_context& context() noexcept { return context_; }
 
-  /// The handlers of a protocol whose neighbours send messages of these types.
-  /// A message is kept until it is its step's turn; then the function for its
-  /// type is called with it.
+  /// Returns the behavior of a protocol that receives `Messages`. Each message
+  /// is queued until its step and then passed to the matching function in
+  /// `apply`.
   template <class... Messages, class... Functions>
   caf::behavior handlers_for(Functions... apply) {
     static_assert(sizeof...(Messages) == sizeof...(Functions),
-                  "every type of message needs a function");
+                  "each message type needs a handler");
     types_.clear();
     (expect<Messages>(std::move(apply)), ...);
     return handlers();
   }
 
-  /// The same for messages that are parameters alone: the last of in-neighbour
-  /// i, once it is their turn, is `received[i]`, which outlives the behaviour.
+  /// Like `handlers_for<parameters>`, but stores the parameters of in-neighbor
+  /// i in `received[i]`. `received` must outlive the behavior.
   caf::behavior handlers_for_parameters(std::vector<at::Tensor>& received);
 
-  /// The weights of the in-neighbours' parameters in averages, in their order.
+  /// Mixing weights, indexed by in-neighbor.
   const std::vector<double>& mixing() const noexcept { return mixing_; }
 
   /// Stores the weights of `x` in its sender's element of `received`.
@@ -145,11 +144,11 @@ protected:
                       const std::vector<at::Tensor>& received,
                       const at::Tensor& next) const;
 
-  /// Sends a message to out-neighbour number `index`.
+  /// Sends a message to out-neighbor number `index`.
   template <class Message>
   void send(size_t index, Message&& content) {
     using type = std::remove_cvref_t<Message>;
-    auto to = context_.out_neighbours()[index];
+    auto to = context_.out_neighbors()[index];
     if (context_.averages_buffers())
       transmit(to, with_buffers<type>{std::forward<Message>(content),
                                       buffers_for(index)});
@@ -157,76 +156,76 @@ protected:
       transmit(to, std::forward<Message>(content));
   }
 
-  /// The local step after which neighbours sent what this update is to average;
-  /// negative if that was before the first one.
-  int64_t heard_step() const;
+  /// The local step after which the messages for this update were sent;
+  /// negative before the first step.
+  int64_t expected_step() const;
 
-  /// The position of an in-neighbour among `in_neighbours()`.
-  size_t index_of(node_id in_neighbour) const;
+  /// The position of an in-neighbor among `in_neighbors()`.
+  size_t index_of(node_id in_neighbor) const;
 
-  // -- what makes a protocol --------------------------------------------------
+  // -- subclass hooks ---------------------------------------------------------
 
-  /// Before the first gradient.
+  /// Called before the first gradient computation.
   virtual void begin() {}
 
-  /// Whether the others have trained already when this node begins: nobody
-  /// knows it then.
-  bool begins_among_others() const noexcept { return begins_among_others_; }
+  /// Whether this node joined a run in progress, so that its neighbors have no
+  /// state for it.
+  bool is_late_joiner() const noexcept { return is_late_joiner_; }
 
-  /// A gradient has been computed.
+  /// Called for each computed gradient.
   virtual void observe(const gradient_ready&) {}
 
-  /// Sends the message that is due to out-neighbour number `index`.
+  /// Sends this step's message to out-neighbor `index`.
   virtual void send_to(size_t index) = 0;
 
-  /// Order `swap_within_update`: the local part of the step, from the gradient.
+  /// Computes the local part of the step before the exchange. Called only for
+  /// `exchange_within_update`.
   virtual void prepare() {}
 
-  /// The update: from the gradient (order `update_then_swap`) or from what
-  /// `prepare` made, and what was received last. Writes the node's parameters.
+  /// Updates the node's parameters from the latest messages and either the
+  /// gradient (`update_then_exchange`) or the result of `prepare`.
   virtual void update() = 0;
 
-  /// The buffers that out-neighbour number `index` is to average.
+  /// Returns the buffers to send to out-neighbor `index`.
   virtual tensor_payload buffers_for(size_t index);
 
-  /// Writes the average of this node's buffers and those it heard to `next`,
-  /// which may be the same tensor as `own`. Unless a protocol averages its
-  /// parameters in another way: each that is fresh with the weight of its edge.
+  /// Writes the average of the local and received buffers to `next`, which may
+  /// alias `own`. The default applies the mixing weights to the fresh buffers;
+  /// override it if parameters are averaged differently.
   virtual void average_buffers(const at::Tensor& own,
-                               const heard_buffers& heard,
+                               const received_buffers& heard,
                                const at::Tensor& next);
 
-  /// The node has other neighbours: what is kept for each must follow them. Of
-  /// one with whom it begins anew nothing is known but what this node is.
-  /// Returns whether the protocol goes on with them; unless it says how, it
-  /// cannot.
+  /// Remaps per-neighbor state after a membership change. State for a new or
+  /// reset neighbor must be initialized from this node's own. Returns whether
+  /// the protocol supports the change; the default does not.
   virtual bool edges_changed(const edge_changes&) { return false; }
 
   /// Whether the state received from an in-neighbor, given by its index, is fit
   /// for the current update.
   virtual bool is_usable(size_t) const { return true; }
 
-  /// Whether a message that is older than one already applied still counts.
+  /// Whether to apply a message that is older than one already applied.
   virtual bool needs_every_message() const { return false; }
 
 private:
-  /// A message that waits for its turn.
+  /// A message queued until its step.
   struct arrival {
     message_stamp stamp{};
     caf::message content{};
-    /// Empty if nodes keep theirs to themselves.
+    /// Empty unless buffers are averaged.
     tensor_payload buffers{};
   };
 
-  /// One in-neighbour.
+  /// Receive state of one in-neighbor.
   struct inbox {
     partner from;
     std::vector<arrival> arrivals;
     /// Step of the newest message applied.
     int64_t newest = -1;
-    /// It says nothing any more.
+    /// The neighbor will send no more messages.
     bool gone = false;
-    patience worth;
+    adaptive_timeout reply_timeout;
     silence_detector silence{};
     /// Its last message is too old to be used.
     bool dropped = false;
@@ -236,12 +235,12 @@ private:
     bool closed = false;
   };
 
-  /// A type of message that neighbours send.
+  /// Handlers for one message type.
   struct message_type {
     const std::type_info* type;
-    /// What becomes of one that comes.
+    /// Called on arrival.
     std::function<void(caf::message&)> receive;
-    /// What becomes of it when it is its turn.
+    /// Called when the message's step is reached.
     std::function<void(const caf::message&)> apply;
     /// Returns a copy of a message with another stamp.
     caf::message (*restamp)(const caf::message&, const message_stamp&);
@@ -287,10 +286,10 @@ private:
                       restamp<with_buffers<Message>>});
   }
 
-  /// Null for a message of another type.
+  /// Returns null for an unregistered type.
   const message_type* find_type(const caf::message& x) const;
 
-  communication_mode mode() const { return context_.swaps().mode; }
+  communication_mode mode() const { return context_.communication().mode; }
 
   caf::behavior handlers();
   /// Fails the run and returns null if the sender is not an in-neighbor.
@@ -310,48 +309,49 @@ private:
   bool must_wait() const;
   void proceed();
   void finish();
-  node_context::duration longest_wait() const;
-  void learn(inbox& x, int64_t step);
+  node_context::duration wait_timeout() const;
+  void record_wait_time(inbox& x, int64_t step);
   void compute();
   bool due(const inbox& x) const;
-  bool has_come(const inbox& x) const;
+  bool has_arrived(const inbox& x) const;
   bool missing(const inbox& x) const;
   void apply_arrivals(inbox& x);
-  void take_buffers(size_t index, const arrival& x);
+  void store_buffers(size_t index, const arrival& x);
   void mix_buffers();
   void send_due(int64_t step);
-  void give_up_waiting();
+  void handle_timeout();
   void detect_silence(inbox& x);
 
   node_context& context_;
-  swap_order order_;
+  exchange_order order_;
   deadline deadline_;
   std::vector<double> mixing_;
   std::vector<message_type> types_;
   std::vector<inbox> inboxes_;
-  heard_buffers heard_;
+  received_buffers incoming_;
   /// The request's step, set only while `send_to` produces a reply.
   std::optional<int64_t> replying_to_;
-  /// The gradient has come and the update waits for messages.
-  bool swapping_ = false;
-  bool begins_among_others_ = false;
-  /// When the last gradient was asked for, and what it took.
+  /// The gradient is ready and the update is waiting for messages.
+  bool awaiting_messages_ = false;
+  bool is_late_joiner_ = false;
+  /// Start time and duration of the latest gradient computation.
   node_context::duration computing_since_{0};
   node_context::duration gradient_time_{0};
-  /// With adaptive deadlines, when the last updates began to wait, by step.
+  /// Start times of recent waits by step, for adaptive timeouts.
   std::map<int64_t, node_context::duration> ready_;
 };
 
-/// `protocol_recipe::modes` of a protocol that supports every mode.
+/// `protocol_factory::modes` of a protocol that supports every mode.
 std::vector<communication_mode> all_communication_modes();
 
-/// What a node costs that sends `vectors` parameter vectors in every message.
-round_cost swap_cost(const node_setting& node, double vectors);
+/// Returns a node's communication cost per round if each message carries
+/// `vectors` parameter vectors.
+round_cost exchange_cost(const node_setting& node, double vectors);
 
-/// Throws `input_error` unless every edge swaps after every step.
+/// Throws `input_error` unless every edge exchanges in every step.
 void require_every_step(const node_setting& node, std::string_view protocol);
 
-/// Throws `input_error` unless all edges lead both ways.
+/// Throws `input_error` if the topology is directed.
 void require_undirected(const node_setting& node, std::string_view protocol);
 
 } // namespace caps

@@ -8,7 +8,7 @@
 
 namespace caps {
 
-sync_server::sync_server(node_context& context, const serving_options& options,
+sync_server::sync_server(node_context& context, const parameter_server_options& options,
                          int64_t backup_workers)
   : parameter_server(context, options), backup_workers_(backup_workers),
     round_(clients().size()) {}
@@ -29,7 +29,7 @@ bool sync_server::visit_state(state_visitor& visitor) {
 
 void sync_server::take(client& from, const gradient& x, at::Tensor values) {
   if (x.stamp.version != static_cast<uint64_t>(context().step())) {
-    ++dropped_; // the update it belongs to was made without it
+    ++dropped_; // stale: its update was already applied
     answer(from);
     return;
   }
@@ -41,8 +41,8 @@ size_t sync_server::index_of(const client& x) {
   return static_cast<size_t>(&x - clients().data());
 }
 
-/// How many gradients an update waits for: those of the workers that are left,
-/// but for as many as there are backups.
+/// Returns the number of gradients required for an update: all but the backups,
+/// and at most one per live worker.
 int64_t sync_server::needed() {
   auto all = static_cast<int64_t>(round_.size());
   auto left = std::ranges::count(clients(), false, &client::lost);
@@ -51,14 +51,14 @@ int64_t sync_server::needed() {
 }
 
 void sync_server::proceed() {
-  int64_t come = 0;
+  int64_t arrived = 0;
   for (size_t i = 0; i < round_.size(); ++i)
-    come += round_[i].defined() && !clients()[i].lost ? 1 : 0;
-  if (come < needed())
+    arrived += round_[i].defined() && !clients()[i].lost ? 1 : 0;
+  if (arrived < needed())
     return;
   auto& mean = context().parameters().gradient();
-  average_known(round_, client_weights(), mean);
-  if (!update(mean.read(), 1, steps_of_update()))
+  average_defined(round_, client_weights(), mean);
+  if (!update(mean.read(), 1, steps_per_update()))
     return;
   for (size_t i = 0; i < round_.size(); ++i)
     if (std::exchange(round_[i], {}).defined())

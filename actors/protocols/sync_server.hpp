@@ -10,25 +10,25 @@ namespace caps {
 /// version then and dropped.
 class sync_server : public parameter_server {
 public:
-  sync_server(node_context& context, const serving_options& options,
+  sync_server(node_context& context, const parameter_server_options& options,
               int64_t backup_workers);
 
   std::vector<metric_value> metrics() override;
   bool visit_state(state_visitor& visitor) override;
 
 protected:
-  /// How many updates of each worker the next one of the server stands for.
-  virtual int64_t steps_of_update() { return 1; }
+  /// Number of worker steps that the next server update covers.
+  virtual int64_t steps_per_update() { return 1; }
 
 private:
   void take(client& from, const gradient& x, at::Tensor values) override;
-  void go_on_without(client&) override { proceed(); }
+  void on_worker_lost(client&) override { proceed(); }
   size_t index_of(const client& x);
   int64_t needed();
   void proceed();
 
   int64_t backup_workers_;
-  /// What has come for this update, by worker.
+  /// Gradients received for this update, indexed by worker.
   std::vector<at::Tensor> round_;
   int64_t dropped_ = 0;
 };

@@ -10,23 +10,22 @@ namespace caps {
 namespace {
 
 struct sync_options {
-  serving_options serving;
-  /// Gradients of a step that are not waited for.
+  parameter_server_options serving;
+  /// Number of slowest workers that a step does not wait for.
   int64_t backup_workers = 0;
 };
 
-class sync_sgd_recipe final : public protocol_recipe {
+class sync_sgd_factory final : public protocol_factory {
 public:
   void describe(option_visitor& visitor) override {
     options_.serving.describe(visitor);
     visitor.integer("backup_workers", options_.backup_workers, at_least(0),
-                    "gradients of a step that are not waited for; those that "
-                    "come late are dropped");
+                    "number of slowest workers that a step does not wait for; their gradients are dropped");
   }
 
-  server_demand servers() const override { return options_.serving.demand(); }
+  server_requirements servers() const override { return options_.serving.demand(); }
 
-  used_settings uses(const swap_plan&) const override {
+  used_settings uses(const exchange_plan&) const override {
     return used_with_servers();
   }
 
@@ -41,16 +40,15 @@ public:
     caps::check(options_.serving, node, "sync_sgd");
     if (node.role != node_role::parameter_server)
       return;
-    auto workers = static_cast<int64_t>(node.in_neighbours.size());
+    auto workers = static_cast<int64_t>(node.in_neighbors.size());
     if (options_.backup_workers >= workers)
       throw input_error(fmt::format(
-        "sync_sgd: backup_workers is {}, but there are only {} workers, and "
-        "a step needs the gradient of one at least",
+        "sync_sgd: backup_workers is {}, but must be less than the number of workers, {}",
         options_.backup_workers, workers));
   }
 
   round_cost cost(const node_setting& node) const override {
-    return serving_cost(options_.serving, node);
+    return parameter_server_cost(options_.serving, node);
   }
 
 private:
@@ -59,8 +57,8 @@ private:
 
 } // namespace
 
-std::unique_ptr<protocol_recipe> sync_sgd() {
-  return std::make_unique<sync_sgd_recipe>();
+std::unique_ptr<protocol_factory> sync_sgd() {
+  return std::make_unique<sync_sgd_factory>();
 }
 
 } // namespace caps

@@ -4,14 +4,14 @@
 
 namespace caps {
 
-/// Synchronous SGD with parameter servers: all workers compute a gradient on
-/// the same version of the parameters, and one update takes their average,
-/// summed up in the order of the workers' ids. With `backup_workers` = b of n
-/// workers the first n - b gradients make the update (Chen et al., "Revisiting
-/// distributed synchronous SGD", 2016); later ones are of an older version
-/// then, and dropped.
+/// Synchronous SGD with parameter servers. All workers compute a gradient on
+/// the same parameter version, and the server applies their mean, summed in
+/// worker id order. With n workers and `backup_workers` = b, it uses the first
+/// n - b gradients and drops later ones as stale (Chen et al., "Revisiting
+/// distributed synchronous SGD", 2016).
 ///
-/// Cost of a step: each worker sends one gradient and receives the parameters.
-std::unique_ptr<protocol_recipe> sync_sgd();
+/// Cost per worker and step: one gradient sent and one parameter vector
+/// received.
+std::unique_ptr<protocol_factory> sync_sgd();
 
 } // namespace caps

@@ -20,8 +20,8 @@ error refused(const char* what, const std::filesystem::path& path) {
     fmt::format("cannot {} {}: {}", what, path.string(), std::strerror(errno)));
 }
 
-/// Has the system sync a folder: its entries (a new name in it) with `fsync`.
-void sync_folder(const std::filesystem::path& folder, int (*sync)(int)) {
+/// Calls `sync` on a directory. `fsync` makes its entries durable.
+void sync_directory(const std::filesystem::path& folder, int (*sync)(int)) {
   auto path = folder.empty() ? std::filesystem::path{"."} : folder;
   auto descriptor = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (descriptor < 0)
@@ -35,7 +35,7 @@ void sync_folder(const std::filesystem::path& folder, int (*sync)(int)) {
 } // namespace
 
 void sync_file_system(const std::filesystem::path& folder) {
-  sync_folder(folder, ::syncfs);
+  sync_directory(folder, ::syncfs);
 }
 
 atomic_file::atomic_file(std::filesystem::path path)
@@ -64,15 +64,15 @@ void atomic_file::write(std::span<const std::byte> bytes) {
   }
 }
 
-void atomic_file::commit(on_disk when) {
-  if (when == on_disk::now && ::fsync(descriptor_) != 0)
+void atomic_file::commit(fsync_mode when) {
+  if (when == fsync_mode::now && ::fsync(descriptor_) != 0)
     throw refused("sync", temporary_);
   close();
   if (std::rename(temporary_.c_str(), path_.c_str()) != 0)
     throw refused("rename", temporary_);
   committed_ = true;
-  if (when == on_disk::now)
-    sync_folder(path_.parent_path(), ::fsync);
+  if (when == fsync_mode::now)
+    sync_directory(path_.parent_path(), ::fsync);
 }
 
 void atomic_file::close() noexcept {

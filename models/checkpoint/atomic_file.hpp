@@ -7,23 +7,22 @@
 
 namespace caps {
 
-/// When what is written has to be on the disk: `later` is for many files, which
-/// `sync_file_system` then sees to together.
-enum class on_disk : uint8_t { now, later };
+/// When to flush a file to disk. Use `later` for many files, followed by one
+/// `sync_file_system`.
+enum class fsync_mode : uint8_t { now, later };
 
-/// Waits until all that was written to the file system of a folder is on the
-/// disk. Throws `error` if it cannot be.
+/// Flushes the file system that contains `folder` to disk.
+/// @throws error on failure
 void sync_file_system(const std::filesystem::path& folder);
 
-/// A file that appears under its name complete or not at all: it is written
-/// under a temporary name beside it, synced to disk and renamed. After a crash
-/// or a full disk the name holds what it held before.
+/// Writes a file atomically: data goes to a temporary file in the same
+/// directory, which is synced and renamed. A crash or full disk leaves the
+/// previous contents intact.
 ///
-/// Throws `error` when the system refuses any step.
+/// All operations throw `error` if a system call fails.
 class atomic_file {
 public:
-  /// What the temporary name adds to the name; files that end so are remains
-  /// of a crash.
+  /// Suffix of the temporary file, which a crash may leave behind.
   static constexpr const char* temporary_suffix = ".tmp";
 
   /// Creates the temporary file; an older one is overwritten.
@@ -37,8 +36,8 @@ public:
 
   void write(std::span<const std::byte> bytes);
 
-  /// Makes what was written so far the contents of the file.
-  void commit(on_disk when = on_disk::now);
+  /// Replaces the destination with the data written so far.
+  void commit(fsync_mode when = fsync_mode::now);
 
 private:
   void close() noexcept;

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#define XXH_STATIC_LINKING_ONLY // shows the size of a state
+#define XXH_STATIC_LINKING_ONLY // exposes XXH3_state_t
 #include <xxhash.h>
 #ifdef CAPS_XXHASH_DISPATCHES
 #include <xxh_x86dispatch.h> // puts its variants in the place of XXH3

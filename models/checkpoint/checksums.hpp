@@ -9,14 +9,14 @@
 
 namespace caps {
 
-/// Bytes that share one checksum: small enough to tell where a file is
-/// damaged, large enough to cost next to nothing.
+/// Bytes per checksum: small enough to locate corruption, large enough for
+/// negligible overhead.
 inline constexpr size_t checksum_block_bytes = 65536;
 
 /// XXH3, 64 bits.
 uint64_t checksum(std::span<const std::byte> bytes);
 
-/// Cuts a stream of bytes into blocks and takes the checksum of each.
+/// Computes a checksum for each block of a byte stream.
 class block_checksums {
 public:
   block_checksums();
@@ -27,7 +27,7 @@ public:
 
   void update(std::span<const std::byte> bytes);
 
-  /// Closes the last, shorter block; @pre nothing is added afterwards.
+  /// Completes the final partial block. Do not call `update` afterward.
   void finish();
 
   /// The checksums of all blocks that are complete.

@@ -20,14 +20,14 @@
 
 namespace caps {
 
-// The format is little endian; tensors are written as they lie in memory.
+// The format is little-endian, and tensors are written without byte swapping.
 static_assert(std::endian::native == std::endian::little);
 
 namespace {
 
 constexpr const char* checksum_key = "caps.xxh3";
 
-/// What stands before the digits in a header that was written here.
+/// Text that precedes the checksum digits in the header.
 constexpr std::string_view checksum_prefix = R"("caps.xxh3":")";
 
 std::span<const std::byte> bytes_of(std::string_view text) {
@@ -47,18 +47,18 @@ uint64_t header_checksum(std::string text) {
   return checksum(bytes_of(text));
 }
 
-/// Bytes from front to back.
-class byte_source {
+/// A sequential byte stream.
+class safetensors_source {
 public:
-  virtual ~byte_source() = default;
+  virtual ~safetensors_source() = default;
 
   virtual uint64_t size() const = 0;
 
-  /// Reads up to so many bytes; 0 at the end.
+  /// Reads up to `bytes.size()` bytes and returns the count; 0 at the end.
   virtual size_t read(std::span<std::byte> bytes) = 0;
 };
 
-class file_source final : public byte_source {
+class file_source final : public safetensors_source {
 public:
   explicit file_source(const std::filesystem::path& path)
     : name_(path.string()),
@@ -111,7 +111,7 @@ private:
   uint64_t position_ = 0;
 };
 
-class memory_source final : public byte_source {
+class memory_source final : public safetensors_source {
 public:
   explicit memory_source(std::span<const std::string_view> pieces)
     : pieces_(pieces) {}
@@ -138,22 +138,22 @@ public:
 
 private:
   std::span<const std::string_view> pieces_;
-  /// In the first of those that are left.
+  /// Offset in the first remaining chunk.
   size_t position_ = 0;
 };
 
-/// Reads a file from front to back and checks all of it on the way.
+/// Reads a file sequentially and validates it.
 class reader {
 public:
-  /// `source` outlives the reader; `name` stands for it in messages.
-  reader(byte_source& source, std::string name, checksums how)
+  /// `source` must outlive the reader. `name` is used in errors.
+  reader(safetensors_source& source, std::string name, checksums how)
     : name_(std::move(name)), source_(source) {
     read_header(how);
   }
 
   const safetensors_header& header() const noexcept { return header_; }
 
-  /// The next bytes of the tensors.
+  /// Reads the next bytes of tensor data.
   void read_data(std::span<std::byte> bytes) {
     read(bytes);
     blocks_.update(bytes);
@@ -173,8 +173,7 @@ private:
   void read_header(checksums how) {
     auto size = source_.size();
     if (size < header_length_bytes)
-      throw data_error(fmt::format("{}: the file ends at byte {}, within the "
-                                   "{} bytes of the header's length",
+      throw data_error(fmt::format("{}: the file ends at byte {}, within the {}-byte header length",
                                    name_, size, header_length_bytes));
     std::array<std::byte, header_length_bytes> prefix{};
     read(prefix);
@@ -182,20 +181,18 @@ private:
     std::memcpy(&length, prefix.data(), prefix.size());
     auto rest = size - header_length_bytes;
     if (length > header_text_bytes_max || length > rest)
-      throw data_error(fmt::format("{}: byte 0: a header of {} bytes is "
-                                   "announced, but {} follow (at most {} are "
-                                   "accepted)",
+      throw data_error(fmt::format("{}: byte 0: the header length is {} bytes, but {} bytes follow (the limit is {})",
                                    name_, length, rest, header_text_bytes_max));
     std::string text(length, '\0');
     read(std::as_writable_bytes(std::span{text}));
     data_bytes_ = rest - length;
     data_start_ = header_length_bytes + length;
     header_ = parse_header(text, name_, data_bytes_);
-    take_checksums(text, how);
+    load_checksums(text, how);
   }
 
-  /// Checks that of the header and notes those of the blocks.
-  void take_checksums(const std::string& text, checksums how) {
+  /// Verifies the header checksum and stores the block checksums.
+  void load_checksums(const std::string& text, checksums how) {
     auto i = header_.metadata.find(checksum_key);
     if (i == header_.metadata.end()) {
       if (how == checksums::required)
@@ -211,8 +208,7 @@ private:
     if (digits.size() != (1 + blocks) * checksum_digits
         || !digits.starts_with(found))
       throw data_error(fmt::format(
-        "{}: bytes {} to {}, the header, are damaged: their checksum is {}, "
-        "expected {}",
+        "{}: the header (bytes {} to {}) is corrupt: its checksum is {}, expected {}",
         name_, header_length_bytes, data_start_ - 1, found,
         digits.substr(0, checksum_digits)));
     expected_ = digits.substr(checksum_digits);
@@ -230,7 +226,7 @@ private:
       auto end = std::min<uint64_t>(begin + checksum_block_bytes, data_bytes_);
       if (found != wanted)
         throw data_error(fmt::format(
-          "{}: bytes {} to {} are damaged: their checksum is {}, expected {}",
+          "{}: bytes {} to {} are corrupt: their checksum is {}, expected {}",
           name_, data_start_ + begin, data_start_ + end - 1, found, wanted));
     }
   }
@@ -248,20 +244,19 @@ private:
   }
 
   std::string name_;
-  byte_source& source_;
+  safetensors_source& source_;
   safetensors_header header_;
   uint64_t position_ = 0;
   uint64_t data_start_ = 0;
   uint64_t data_bytes_ = 0;
   block_checksums blocks_;
   size_t checked_ = 0;
-  /// Digits of the blocks; empty when the file has none.
+  /// Block checksums in hex; empty if the file has none.
   std::string expected_;
 };
 
-/// The tensors as they will lie in the file: in host memory, contiguous,
-/// wider types first.
-std::vector<named_tensor> arranged(const std::vector<named_tensor>& xs) {
+/// Returns contiguous host tensors, sorted by descending element size.
+std::vector<named_tensor> in_file_order(const std::vector<named_tensor>& xs) {
   std::vector<named_tensor> result;
   std::set<std::string_view> names;
   for (const auto& x : xs) {
@@ -277,7 +272,7 @@ std::vector<named_tensor> arranged(const std::vector<named_tensor>& xs) {
   return result;
 }
 
-/// Header of the tensors with all checksums in place.
+/// Returns the header text, including checksums.
 std::string checked_header(std::vector<named_tensor>& tensors,
                            std::map<std::string, std::string> metadata) {
   safetensors_header header;
@@ -302,16 +297,15 @@ std::string checked_header(std::vector<named_tensor>& tensors,
   return text;
 }
 
-/// Hands the number of bytes of a file to `begin` and the bytes to `write`,
-/// piece by piece; `name` stands for the file in messages.
+/// Serializes a file: calls `begin` with the total size, then `write` with each
+/// chunk. `name` is used in errors.
 template <class B, class F>
 void format(const tensor_file& contents, const std::string& name, B begin,
             F write) {
-  auto tensors = arranged(contents.tensors);
+  auto tensors = in_file_order(contents.tensors);
   auto header = checked_header(tensors, contents.metadata);
   if (header.size() > header_text_bytes_max)
-    throw input_error(fmt::format("cannot write {}: its header would have {} "
-                                  "bytes, at most {} are possible",
+    throw input_error(fmt::format("cannot write {}: its header would have {} bytes, but the limit is {}",
                                   name, header.size(), header_text_bytes_max));
   auto size = header_length_bytes + header.size();
   for (const auto& x : tensors)
@@ -339,7 +333,7 @@ tensor_file read_all(reader in) {
 } // namespace
 
 void write_safetensors(const std::filesystem::path& path,
-                       const tensor_file& contents, on_disk when) {
+                       const tensor_file& contents, fsync_mode when) {
   atomic_file file{path};
   format(
     contents, path.string(), [](size_t) {},

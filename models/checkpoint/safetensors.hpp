@@ -20,52 +20,52 @@ struct named_tensor {
   at::Tensor value;
 };
 
-/// What a safetensors file holds.
+/// The contents of a safetensors file.
 struct tensor_file {
   std::vector<named_tensor> tensors;
   std::map<std::string, std::string> metadata;
 };
 
-/// Whether a file must carry checksums. Files written here do, under the
-/// metadata key "caps.xxh3": XXH3 of the header (with these digits as zeros),
-/// then of each 64 KiB of the tensors, 16 hexadecimal digits each. Files of
-/// other programs do not, and the format itself has none.
+/// Whether a file must have checksums, which are a CaPS extension of the
+/// format. The metadata key "caps.xxh3" holds 16 hex digits per XXH3 value:
+/// first for the header (with its own digits zeroed), then for each 64 KiB of
+/// tensor data.
 enum class checksums : uint8_t { verified_if_present, required };
 
-/// Writes a file that appears complete or not at all (see `atomic_file`). The
-/// tensors may lie on any device; wider types come first, so that all are
-/// aligned, otherwise in the given order. Throws `error` when the system
-/// refuses to write and `input_error` for names that are there twice or types
-/// the format does not know.
+/// Writes a safetensors file atomically (see `atomic_file`). Tensors may be on
+/// any device, and are stably sorted by descending element size for alignment.
+/// @throws error if writing fails
+/// @throws input_error for duplicate names or unsupported dtypes
 void write_safetensors(const std::filesystem::path& path,
                        const tensor_file& contents,
-                       on_disk when = on_disk::now);
+                       fsync_mode when = fsync_mode::now);
 
-/// Reads a file completely into host memory. Throws `data_error` naming the
-/// file, the offset of the first thing wrong in it and what was expected, when
-/// it is missing, cut off or damaged.
+/// Reads a safetensors file into host memory.
+/// @throws data_error with the file name and byte offset if the file is
+///   missing, truncated or corrupt
 tensor_file read_safetensors(const std::filesystem::path& path,
                              checksums how = checksums::verified_if_present);
 
-/// A file of `contents` in memory. Throws `input_error` as
+/// Serializes `contents` in memory. Throws `input_error` like
 /// `write_safetensors`.
 std::string to_safetensors(const tensor_file& contents);
 
-/// Reads a file in memory. `name` stands for it in what is thrown: `data_error`
-/// as by `read_safetensors`.
+/// Parses a file in memory. Throws like `read_safetensors`, with `name` as the
+/// file name.
 tensor_file from_safetensors(std::string_view bytes, const std::string& name,
                              checksums how = checksums::required);
 
-/// The same where the bytes lie in several places, one after the other.
+/// Overload for data split into consecutive chunks.
 tensor_file from_safetensors(std::span<const std::string_view> pieces,
                              const std::string& name,
                              checksums how = checksums::required);
 
-/// Reads and checks the header alone.
+/// Reads and validates only the header.
 safetensors_header read_safetensors_header(const std::filesystem::path& path,
                                            checksums how);
 
-/// Checks everything `read_safetensors` checks, in little memory.
+/// Validates a file like `read_safetensors`, without loading its tensors into
+/// memory.
 void verify_safetensors(const std::filesystem::path& path, checksums how);
 
 } // namespace caps

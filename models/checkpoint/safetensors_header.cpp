@@ -29,12 +29,12 @@ constexpr std::array dtypes{
   dtype_entry{"U8", at::kByte},
 };
 
-/// LibTorch's own loops stop at 64 dimensions.
+/// LibTorch's kernels support at most 64 dimensions.
 constexpr size_t dimensions_max = 64;
 
 constexpr std::string_view metadata_key = "__metadata__";
 
-/// Reads the text; `slots` keep the offsets of their entries for messages.
+/// Parses the JSON, keeping each entry's offset for error messages.
 class header_parser {
 public:
   header_parser(std::string_view text, const std::string& file)
@@ -47,14 +47,14 @@ public:
     std::set<std::string> seen;
     members([&](const std::string& name, size_t offset) {
       if (!seen.insert(name).second)
-        json_.fail(offset, fmt::format("'{}' is there twice", name));
+        json_.fail(offset, fmt::format("duplicate key '{}'", name));
       if (name == metadata_key)
         read_metadata();
       else
         read_slot(name, offset);
     });
     json_.expect_end();
-    check_places(data_bytes);
+    check_offsets(data_bytes);
     safetensors_header result;
     for (auto& x : slots_)
       result.tensors.push_back(std::move(x.slot));
@@ -98,7 +98,7 @@ private:
   void read_metadata() {
     members([&](const std::string& name, size_t offset) {
       if (!metadata_.emplace(name, json_.string()).second)
-        json_.fail(offset, fmt::format("'{}' is there twice", name));
+        json_.fail(offset, fmt::format("duplicate key '{}'", name));
     });
   }
 
@@ -109,7 +109,7 @@ private:
     std::set<std::string> seen;
     members([&](const std::string& key, size_t at) {
       if (!seen.insert(key).second)
-        json_.fail(at, fmt::format("'{}' is there twice", key));
+        json_.fail(at, fmt::format("duplicate key '{}'", key));
       if (key == "dtype")
         x.dtype = read_dtype();
       else if (key == "shape")
@@ -126,8 +126,7 @@ private:
                                      "data_offsets",
                                      name));
     if (places.size() != 2 || places[0] > places[1])
-      json_.fail(offset, fmt::format("data_offsets of '{}' must be two numbers "
-                                     "in rising order",
+      json_.fail(offset, fmt::format("data_offsets of '{}' must be two integers in ascending order",
                                      name));
     x.begin = places[0];
     x.end = places[1];
@@ -155,8 +154,8 @@ private:
   }
 
   void check_size(const tensor_slot& x, size_t offset) const {
-    // Comparing with the limit before each product keeps it from
-    // overflowing, in tensors without elements too.
+    // Check before each multiplication to avoid overflow, even for empty
+    // tensors.
     auto size = x.end - x.begin;
     auto empty = std::find(x.shape.begin(), x.shape.end(), 0) != x.shape.end();
     auto limit = empty ? std::numeric_limits<int64_t>::max() : size;
@@ -173,7 +172,7 @@ private:
                              dtype_name(x.dtype), shape_text(x.shape), size));
   }
 
-  void check_places(uint64_t data_bytes) {
+  void check_offsets(uint64_t data_bytes) {
     std::stable_sort(slots_.begin(), slots_.end(),
                      [](const auto& a, const auto& b) {
                        return std::pair{a.slot.begin, a.slot.end}
@@ -239,8 +238,7 @@ std::string_view dtype_name(at::ScalarType dtype) {
   for (const auto& x : dtypes)
     if (x.dtype == dtype)
       return x.name;
-  throw input_error(fmt::format("safetensors files cannot hold numbers of type "
-                                "{}",
+  throw input_error(fmt::format("safetensors files do not support dtype {}",
                                 c10::toString(dtype)));
 }
 

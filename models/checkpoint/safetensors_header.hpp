@@ -10,44 +10,44 @@
 
 namespace caps {
 
-/// Where one tensor lies in a safetensors file.
+/// Header entry of one tensor in a safetensors file.
 struct tensor_slot {
   std::string name;
   at::ScalarType dtype = at::kFloat;
   std::vector<int64_t> shape;
-  /// First byte and byte after the last, counted from the end of the header.
+  /// Half-open byte range, relative to the end of the header.
   int64_t begin = 0;
   int64_t end = 0;
 };
 
-/// The header of a safetensors file (format of Hugging Face, 2022): eight
-/// bytes with the length of a JSON text (little endian), the text, padded
-/// with spaces, and then the tensors without gaps. The text maps names to
-/// dtype, shape and place, and `__metadata__` to a map of strings.
+/// The header of a safetensors file (Hugging Face, 2022). The file holds an
+/// 8-byte little-endian length, space-padded JSON, and the tensor data without
+/// gaps. The JSON maps names to dtype, shape and offsets, and `__metadata__` to
+/// a string map.
 struct safetensors_header {
-  /// In the order of their places.
+  /// Sorted by offset.
   std::vector<tensor_slot> tensors;
   std::map<std::string, std::string> metadata;
 };
 
-/// Bytes of the length in front of the text.
+/// Size of the length prefix.
 inline constexpr size_t header_length_bytes = 8;
 
-/// Longest text accepted, as in the format's own program.
+/// Maximum JSON size, as in the reference implementation.
 inline constexpr uint64_t header_text_bytes_max = 100'000'000;
 
-/// The text of a header, padded to a multiple of eight bytes.
+/// Returns the header's JSON, padded to a multiple of eight bytes.
 std::string format_header(const safetensors_header& x);
 
-/// Reads the text of a header that `data_bytes` bytes of tensors follow.
-/// Throws `data_error` naming `file`, the offset of what is wrong in it and
-/// what was expected: bad JSON, unknown or twice given names, sizes that do
-/// not agree, tensors that overlap, leave gaps or end elsewhere than the file.
+/// Parses a header that is followed by `data_bytes` of tensor data.
+/// @throws data_error naming `file` and the offset for invalid JSON, unknown or
+///   duplicate keys, inconsistent sizes, or tensors that do not cover the data
+///   exactly
 safetensors_header parse_header(std::string_view text, const std::string& file,
                                 uint64_t data_bytes);
 
-/// The format's name of a type ("F32"); throws `input_error` for a type that
-/// it does not know.
+/// Returns the safetensors name of a dtype, such as "F32".
+/// @throws input_error if the dtype is unsupported
 std::string_view dtype_name(at::ScalarType dtype);
 
 } // namespace caps

@@ -104,8 +104,7 @@ void state_reader::tensor(std::string_view name, at::Tensor& value) {
   if (saved.defined() && value.defined()
       && (saved.scalar_type() != value.scalar_type()
           || saved.sizes() != value.sizes()))
-    throw input_error(fmt::format("{} holds '{}' as {}, but this run has it "
-                                  "as {}",
+    throw input_error(fmt::format("{} stores '{}' as {}, but this run expects {}",
                                   origin_, full(name), kind_text(saved),
                                   kind_text(value)));
   if (saved.defined())
@@ -142,8 +141,7 @@ bool state_reader::holds_component(std::string_view name) const {
 void state_reader::finish() const {
   if (!tensors_.empty())
     throw input_error(fmt::format(
-      "{} holds '{}', which this run has no use for: it was written by "
-      "another configuration",
+      "{} has the unexpected field '{}': it was written by another configuration",
       origin_, tensors_.begin()->first));
 }
 
@@ -152,7 +150,7 @@ at::Tensor state_reader::take(const std::string& name, at::ScalarType dtype,
   auto x = take(name);
   if (!x.defined() || x.scalar_type() != dtype || x.dim() != dimensions)
     throw input_error(fmt::format(
-      "{} holds '{}' as {}, expected {} with {} dimensions", origin_, name,
+      "{} stores '{}' as {}, expected {} with {} dimensions", origin_, name,
       x.defined() ? kind_text(x) : "an undefined tensor", dtype_name(dtype),
       dimensions));
   return x;
@@ -162,7 +160,7 @@ at::Tensor state_reader::take(const std::string& name) {
   auto i = tensors_.find(name);
   if (i == tensors_.end())
     throw input_error(fmt::format(
-      "{} does not hold '{}': it was written by another configuration", origin_,
+      "{} is missing '{}': it was written by another configuration", origin_,
       name));
   auto result = std::move(i->second);
   tensors_.erase(i);

@@ -12,29 +12,28 @@
 
 namespace caps {
 
-// A component's state as the contents of a safetensors file, so that any
-// program that reads the format can look into it: tensors as they are,
-// integers and reals as tensors without dimensions (I64, F64), lists and bytes
-// as vectors (I64, U8). Tensors that are not there yet stand in the metadata.
+// Stores a component's state as safetensors, so that standard tools can inspect
+// it. Integers and reals become scalar tensors (I64, F64), and lists and bytes
+// become vectors (I64, U8). Undefined tensors are listed in the metadata.
 
-/// Keeps track of the names of nested components.
+/// A state visitor that tracks the name prefix of nested components.
 class scoped_visitor : public state_visitor {
 public:
   void enter(std::string_view name) override;
   void leave() override;
 
 protected:
-  /// `name` with the names of all components around it.
+  /// Returns the fully qualified form of `name`.
   std::string full(std::string_view name) const;
 
 private:
-  /// Ends of the outer prefixes.
+  /// Prefix lengths of the enclosing scopes.
   std::vector<size_t> ends_;
   std::string prefix_;
 };
 
-/// Collects everything that is visited. Holds the tensors themselves, not
-/// copies: write `contents()` to disk before the component goes on.
+/// Collects visited state. Tensors are not copied, so serialize `contents()`
+/// before the component changes them.
 class state_writer final : public scoped_visitor {
 public:
   void tensor(std::string_view name, at::Tensor& value) override;
@@ -51,16 +50,17 @@ private:
   std::vector<std::string> undefined_;
 };
 
-/// Restores everything that is visited, bit for bit. Visited tensors are
-/// replaced, never written into: whoever holds the old one keeps it unchanged.
+/// Restores visited state bit for bit. Tensors are replaced instead of
+/// overwritten, so other references to them are unaffected.
 ///
-/// Throws `input_error` when the archive does not hold what is asked for, or
-/// in another type or shape: it belongs to another configuration. The
-/// component is then half restored and good for nothing.
+/// Throws `input_error` if a field is missing or has another dtype or shape,
+/// which indicates a different configuration. The component is then partially
+/// restored and must be discarded.
 class state_reader final : public scoped_visitor {
 public:
-  /// `origin` names the archive in messages; tensors that the component has
-  /// not got yet are made on `device`, others stay on theirs.
+  /// @param origin name of the archive in errors
+  /// @param device device for currently undefined tensors; others keep their
+  ///   device
   state_reader(tensor_file contents, std::string origin,
                c10::Device device = at::kCPU);
 
@@ -70,15 +70,14 @@ public:
   void bytes(std::string_view name, std::string& value) override;
   void integers(std::string_view name, std::vector<int64_t>& value) override;
 
-  /// Throws `input_error` if the archive holds something nobody asked for.
+  /// Throws `input_error` if the archive has fields that were not visited.
   void finish() const;
 
   /// Whether the archive holds unread state of the nested component `name`.
   bool holds_component(std::string_view name) const;
 
 private:
-  /// Takes out the tensor of that name, which must have this type and number
-  /// of dimensions.
+  /// Removes and returns a tensor, checking its dtype and number of dimensions.
   at::Tensor take(const std::string& name, at::ScalarType dtype,
                   int64_t dimensions);
   at::Tensor take(const std::string& name);

@@ -28,7 +28,7 @@ void for_each_view(const parameter_layout& layout, const at::Tensor& weights,
   visit(layout.buffers(), buffer_views(layout, buffers));
 }
 
-/// Throws what is missing and what is too much, some of each.
+/// Throws an error that lists the first missing and unexpected keys, if any.
 void compare_names(const std::vector<std::string>& missing,
                    const std::vector<std::string>& surplus,
                    const std::string& origin) {
@@ -41,13 +41,13 @@ void compare_names(const std::vector<std::string>& missing,
   };
   if (!missing.empty())
     throw input_error(fmt::format(
-      "{} does not hold {}, which this net has{}", origin, list(missing),
+      "{} is missing {}, which the model requires{}", origin, list(missing),
       surplus.empty()
         ? ""
-        : fmt::format("; it holds {}, which this net does not have",
+        : fmt::format("; it has the unexpected tensors {}",
                       list(surplus))));
   if (!surplus.empty())
-    throw input_error(fmt::format("{} holds {}, which this net does not have",
+    throw input_error(fmt::format("{} contains {}, which the model does not have",
                                   origin, list(surplus)));
 }
 
@@ -57,7 +57,7 @@ tensor_file export_weights(const parameter_layout& layout,
                            const at::Tensor& weights,
                            const at::Tensor& buffers) {
   tensor_file result;
-  // Programs built on PyTorch ask for this before they load a file.
+  // PyTorch-based loaders require this entry.
   result.metadata["format"] = "pt";
   for_each_view(layout, weights, buffers,
                 [&](const auto& name, const auto&, const at::Tensor& view) {
@@ -86,7 +86,7 @@ void import_weights(const parameter_layout& layout, const tensor_file& contents,
       const auto& value = *i->second;
       if (!value.is_floating_point() || value.sizes() != view.sizes())
         throw input_error(fmt::format(
-          "{} holds '{}' as {} {}, but this net has it with shape {}", origin,
+          "{} stores '{}' as {} {}, but the model expects a floating-point tensor of shape {}", origin,
           name, dtype_name(value.scalar_type()),
           shape_text(value.sizes().vec()), shape_text(shape)));
       copies.emplace_back(view, &value);

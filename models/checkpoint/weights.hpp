@@ -9,20 +9,18 @@
 
 namespace caps {
 
-/// The parameters and buffers of a net under their own names, as
-/// safetensors.torch.load_file and a PyTorch state dictionary have them. The
-/// tensors are views of the flat vectors.
+/// Returns a model's parameters and buffers under their PyTorch `state_dict`
+/// names, compatible with `safetensors.torch.load_file`. The tensors are views
+/// of the flat vectors.
 tensor_file export_weights(const parameter_layout& layout,
                            const at::Tensor& weights,
                            const at::Tensor& buffers);
 
 /// Copies named tensors into the flat vectors, converting between
-/// floating-point types. PyTorch's counters "num_batches_tracked" are ignored.
-/// `origin` names the file in messages.
-///
-/// Throws `input_error` when a parameter or buffer is missing, has another
-/// shape or is not floating-point, or when the file holds a tensor the net
-/// does not have; nothing is copied then.
+/// floating-point types. Ignores PyTorch's "num_batches_tracked" counters.
+/// @param origin name of the file in errors
+/// @throws input_error before copying anything if a tensor is missing,
+///   unexpected, misshapen or not floating-point
 void import_weights(const parameter_layout& layout, const tensor_file& contents,
                     const std::string& origin, const at::Tensor& weights,
                     const at::Tensor& buffers);

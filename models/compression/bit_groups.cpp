@@ -17,15 +17,14 @@ constexpr int groups_max = 9;
 
 } // namespace
 
-group_reader::group_reader(const at::Tensor& bytes, std::string_view what)
+varint_reader::varint_reader(const at::Tensor& bytes, std::string_view what)
   : byte_(bytes.data_ptr<uint8_t>()), end_(byte_ + bytes.numel()), what_(what) {
 }
 
-int64_t group_reader::next() {
-  auto result = read_groups(byte_, end_, groups_max);
+int64_t varint_reader::next() {
+  auto result = read_leb128(byte_, end_, groups_max);
   if (!result)
-    throw error(fmt::format("the packed {} end or run wild in the middle of "
-                            "one",
+    throw error(fmt::format("truncated or overlong varint in the packed {}",
                             what_));
   return static_cast<int64_t>(*result);
 }

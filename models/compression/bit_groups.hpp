@@ -9,44 +9,45 @@
 
 namespace caps {
 
-// Numbers as groups of seven bits, one a byte, the lowest first: a set eighth
-// bit says that more follow (LEB128).
+// Unsigned LEB128 varints: seven bits per byte, least significant group first,
+// with the high bit as continuation flag.
 
-inline constexpr int bits_of_group = 7;
-inline constexpr uint64_t more_follow = 1U << bits_of_group;
+inline constexpr int varint_group_bits = 7;
+inline constexpr uint64_t varint_continuation = 1U << varint_group_bits;
 
-/// Calls `put(byte)` for every group of `x`.
+/// Encodes `x`, calling `put(byte)` for each byte.
 template <class F>
-void write_groups(uint64_t x, F put) {
-  for (; x >= more_follow; x >>= bits_of_group)
-    put(static_cast<uint8_t>(x | more_follow));
+void write_leb128(uint64_t x, F put) {
+  for (; x >= varint_continuation; x >>= varint_group_bits)
+    put(static_cast<uint8_t>(x | varint_continuation));
   put(static_cast<uint8_t>(x));
 }
 
-/// Reads a number and moves `byte` behind it. Nothing for one that is not over
-/// before `end`, or after `groups_max` groups, which hold less than 64 bits.
-inline std::optional<uint64_t> read_groups(const uint8_t*& byte,
+/// Decodes a varint and advances `byte` past it. Returns `nullopt` if it is
+/// truncated or longer than `groups_max` bytes.
+/// @pre 7 * groups_max < 64
+inline std::optional<uint64_t> read_leb128(const uint8_t*& byte,
                                            const uint8_t* end, int groups_max) {
   uint64_t result = 0;
   for (int group = 0;; ++group) {
     if (byte == end || group == groups_max)
       return std::nullopt;
-    result |= (*byte & (more_follow - 1)) << (group * bits_of_group);
-    if ((*byte++ & more_follow) == 0)
+    result |= (*byte & (varint_continuation - 1)) << (group * varint_group_bits);
+    if ((*byte++ & varint_continuation) == 0)
       return result;
   }
 }
 
-/// Reads the numbers of a Byte tensor, which outlives it, one after the other.
-class group_reader {
+/// Reads consecutive varints from a Byte tensor, which must outlive the reader.
+class varint_reader {
 public:
-  /// @param what the numbers are, for errors: "ranges"
-  group_reader(const at::Tensor& bytes, std::string_view what);
+  /// @param what name of the data in error messages, such as "ranges"
+  varint_reader(const at::Tensor& bytes, std::string_view what);
 
   bool at_end() const noexcept { return byte_ == end_; }
 
-  /// Not negative. Throws `error` if the bytes end in the middle of it, or it
-  /// has more than 63 bits.
+  /// Returns the next value, which is non-negative.
+  /// @throws error if it is truncated or exceeds 63 bits
   int64_t next();
 
 private:
@@ -55,7 +56,7 @@ private:
   std::string_view what_;
 };
 
-/// A flat Byte tensor of these.
+/// Copies `bytes` into a 1-D Byte tensor.
 at::Tensor byte_tensor(const std::vector<uint8_t>& bytes);
 
 } // namespace caps

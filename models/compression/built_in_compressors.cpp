@@ -26,20 +26,20 @@ public:
                              random_stream&) const override {
     auto here = host_vector(x);
     auto values = to_half(here);
-    // Error feedback goes on to write to its residual.
+    // Do not alias the input: error feedback modifies its residual in place.
     return {.numel = here.numel(),
             .values = values.is_same(here) ? at::clone(here) : values};
   }
 };
 
-class half_recipe final : public compressor_recipe {
+class half_factory final : public compressor_factory {
 public:
   std::unique_ptr<compressor> make() const override {
     return std::make_unique<half_compressor>();
   }
 };
 
-class no_compressor_recipe final : public compressor_recipe {
+class no_compressor_factory final : public compressor_factory {
 public:
   std::unique_ptr<compressor> make() const override {
     return std::make_unique<no_compressor>();
@@ -48,29 +48,25 @@ public:
 
 } // namespace
 
-registry<compressor_recipe> built_in_compressors() {
-  registry<compressor_recipe> result{"compressor"};
-  result.add({"none", "sends vectors as they are, without copying them",
-              [] { return std::make_unique<no_compressor_recipe>(); }});
+registry<compressor_factory> built_in_compressors() {
+  registry<compressor_factory> result{"compressor"};
+  result.add({"none", "no compression; sends vectors without copying",
+              [] { return std::make_unique<no_compressor_factory>(); }});
   result.add({"top_k",
-              "the elements largest in magnitude (Aji and Heafield "
-              "2017)",
+              "top-k sparsification by magnitude (Aji and Heafield 2017)",
               top_k});
   result.add({"random_k",
-              "a random subset of the elements (Stich et al. 2018); their "
-              "indices travel as a seed",
+              "random-k sparsification (Stich et al. 2018); sends a seed instead of indices",
               random_k});
-  result.add({"half", "16 bits an element (IEEE 754 half precision)",
-              [] { return std::make_unique<half_recipe>(); }});
+  result.add({"half", "16 bits per element (IEEE 754 half precision)",
+              [] { return std::make_unique<half_factory>(); }});
   result.add({"quantize8",
-              "8 bits an element and a scale per block (QSGD: Alistarh et al. "
-              "2017)",
+              "8-bit quantization with one scale per block (QSGD: Alistarh et al. 2017)",
               quantize8});
   result.add(
-    {"quantize4", "4 bits an element and a scale per block", quantize4});
+    {"quantize4", "4-bit quantization with one scale per block", quantize4});
   result.add({"sign",
-              "1 bit an element and the mean magnitude of each block "
-              "(EF-signSGD: Karimireddy et al. 2019)",
+              "1 bit per element and the mean magnitude of each block (EF-signSGD: Karimireddy et al. 2019)",
               signs});
   return result;
 }

@@ -6,9 +6,9 @@ namespace caps {
 
 namespace {
 
-class no_reducer_recipe final : public reducer_recipe {
+class no_stream_compressor_factory final : public stream_compressor_factory {
 public:
-  std::unique_ptr<reducer> make(const parameter_layout&,
+  std::unique_ptr<stream_compressor> make(const parameter_layout&,
                                 random_stream&) const override {
     return nullptr;
   }
@@ -16,24 +16,22 @@ public:
 
 } // namespace
 
-registry<reducer_recipe> built_in_reducers() {
-  registry<reducer_recipe> result{"compressor"};
+registry<stream_compressor_factory> built_in_stream_compressors() {
+  registry<stream_compressor_factory> result{"compressor"};
   auto compressors = built_in_compressors();
   for (const auto& x : compressors.entries()) {
     if (x.name == "none")
-      result.add({x.name, "sends everything",
-                  [] { return std::make_unique<no_reducer_recipe>(); }});
+      result.add({x.name, "no compression",
+                  [] { return std::make_unique<no_stream_compressor_factory>(); }});
     else
       result.add(
-        {x.name, x.doc, [make = x.recipe] { return compressing(make()); }});
+        {x.name, x.doc, [make = x.factory] { return with_error_feedback(make()); }});
   }
   result.add({"powersgd",
-              "matrices as products of two thin ones (PowerSGD: Vogels et al. "
-              "2019)",
+              "low-rank approximation of weight matrices (PowerSGD: Vogels et al. 2019)",
               powersgd});
   result.add({"caps",
-              "convergence-aware parameter skipping: leaves out layers, or "
-              "blocks of them, that have all but stopped changing (CaPS-Learn)",
+              "convergence-aware parameter skipping: omits layers or blocks that have nearly stopped changing (CaPS-Learn)",
               caps_skipping});
   return result;
 }

@@ -25,7 +25,7 @@ namespace {
 
 struct caps_options {
   std::string detection = "all";
-  /// Decimal digits compared; -1 for all there are.
+  /// Decimal digits to compare; negative for exact comparison.
   double round_factor = 4;
   double sample = 0.05;
   int64_t block = 0;
@@ -38,15 +38,15 @@ struct caps_options {
     return round_factor < 0 ? rounding_digits{} : round_factor;
   }
 
-  arrival arrives() const {
-    return values.rounds() ? arrival::half : arrival::exact;
+  wire_precision precision() const {
+    return values.rounds() ? wire_precision::half : wire_precision::exact;
   }
 };
 
-/// Decides which parts are sent.
-class part_selector {
+/// Selects the regions to send.
+class region_selector {
 public:
-  part_selector(const caps_options& options, const parameter_layout& layout,
+  region_selector(const caps_options& options, const parameter_layout& layout,
                 random_stream& stream)
     : options_(options), parts_(change_regions(layout, options.block)),
       numel_(layout.numel()), threshold_(options.threshold.unchange_rate) {
@@ -65,14 +65,14 @@ public:
     ++observed_;
   }
 
-  /// By what changed between two versions of the parameters.
+  /// Selects by comparing two parameter versions.
   std::vector<bool> select(const at::Tensor& now, const at::Tensor& before) {
-    return select(now, before, options_.arrives());
+    return select(now, before, options_.precision());
   }
 
   /// The same, with `now` rounded as `how` specifies.
   std::vector<bool> select(const at::Tensor& now, const at::Tensor& before,
-                           arrival how) {
+                           wire_precision how) {
     auto digits = options_.digits();
     auto unchanged = samples_.empty()
                        ? unchanged_percent(now, before, parts_, digits, how)
@@ -85,8 +85,8 @@ public:
     return regions_to_send(unchanged, threshold_);
   }
 
-  /// By what a step with all that is `unsent` and a new gradient, which it
-  /// adds to it, would change.
+  /// Adds the new gradient to `unsent` and selects by the effect of a step
+  /// along the sum.
   std::vector<bool> select(const at::Tensor& unsent, const unsent_step& step) {
     auto unchanged = add_unsent(unsent, step, parts_, options_.digits());
     if (options_.detection == "all")
@@ -96,7 +96,7 @@ public:
                [c = coefficient{-step.learning_rate}](auto w, auto r) {
                  return w + c * r;
                });
-    return select(after, step.weights, arrival::exact);
+    return select(after, step.weights, wire_precision::exact);
   }
 
   void visit_state(state_visitor& visitor) {
@@ -137,7 +137,7 @@ private:
   std::vector<double> metrics_;
 };
 
-/// The elements of `x` that are sent.
+/// Gathers `ranges` of `x` into a compressed vector.
 compressed_vector pack(const at::Tensor& x,
                        const std::vector<element_range>& ranges,
                        const value_format& format) {
@@ -157,16 +157,16 @@ compressed_vector pack(const at::Tensor& x,
           .indices = pack_ranges(ranges)};
 }
 
-class caps_reducer final : public reducer {
+class caps_compressor final : public stream_compressor {
 public:
-  caps_reducer(const caps_options& options, const parameter_layout& layout,
+  caps_compressor(const caps_options& options, const parameter_layout& layout,
                random_stream& stream)
     : selector_(options, layout, stream), format_(options.values),
       residual_(options.residual) {
     for (const auto& entry : layout.entries())
       layers_.push_back(
-        {{entry.offset, entry.numel}, &own_record().layers[entry.name]});
-    own_record().threshold = selector_.threshold();
+        {{entry.offset, entry.numel}, &mutable_record().layers[entry.name]});
+    mutable_record().threshold = selector_.threshold();
   }
 
   void start(const at::Tensor& weights) override {
@@ -179,7 +179,7 @@ public:
 
   void observe(double loss, double accuracy) override {
     selector_.observe(loss, accuracy);
-    own_record().threshold = selector_.threshold();
+    mutable_record().threshold = selector_.threshold();
   }
 
 private:
@@ -200,7 +200,7 @@ private:
   /// a decision applies to the next gradient.
   compressed_vector drop_frozen(const gradient_to_send& x) {
     auto active = previous_.defined()
-                    ? selector_.select(copy_, previous_, arrival::exact)
+                    ? selector_.select(copy_, previous_, wire_precision::exact)
                     : std::vector<bool>(selector_.parts().size(), true);
     previous_ = std::exchange(copy_, at::clone(x.weights));
     return pack(x.values, counted(active), format_);
@@ -213,12 +213,12 @@ private:
     auto result = pack(weights, sent, format_);
     place_decompressed(result, copy_);
     if (!residual_)
-      remember(weights);
+      save_previous(weights);
     return result;
   }
 
-  /// Keeps what the next step is compared with.
-  void remember(const at::Tensor& weights) {
+  /// Saves the weights for comparison in the next step.
+  void save_previous(const at::Tensor& weights) {
     if (format_.rounds())
       fused_pass(into(previous_), from(weights),
                  [](auto w) { return nearest_half(w); });
@@ -226,7 +226,7 @@ private:
       previous_.copy_(weights);
   }
 
-  /// The elements that are sent, once the record has those left out.
+  /// Updates the per-layer skip statistics and returns the ranges to send.
   std::vector<element_range> counted(const std::vector<bool>& sent) {
     auto result = chosen_ranges(selector_.parts(), sent);
     auto next = result.begin();
@@ -239,7 +239,7 @@ private:
         record->skipped
           -= std::min(end, last) - std::max(whole.offset, next->offset);
         if (last > end)
-          break; // goes on in the next layer
+          break; // the range extends into the next layer
       }
     }
     return result;
@@ -247,7 +247,7 @@ private:
 
   struct layer {
     element_range whole;
-    reduction_record::layer* record;
+    compression_stats::layer* record;
   };
 
   void visit_own_state(state_visitor& visitor) override {
@@ -257,11 +257,11 @@ private:
     visit_value(visitor, "previous", previous_);
   }
 
-  part_selector selector_;
+  region_selector selector_;
   value_format format_;
   bool residual_;
   std::vector<layer> layers_;
-  /// Of gradients: what is to be sent.
+  /// Accumulated unsent gradient.
   at::Tensor unsent_;
   /// The receiver's parameters as of the last message.
   at::Tensor copy_;
@@ -269,41 +269,35 @@ private:
   at::Tensor previous_;
 };
 
-class caps_recipe final : public reducer_recipe {
+class caps_factory final : public stream_compressor_factory {
 public:
   void describe(option_visitor& visitor) override {
     auto& x = options_;
     visitor.choice("detection", x.detection, {"all", "random", "history"},
-                   "elements of a part that are compared: all, a random "
-                   "sample, or those that changed most often so far");
+                   "elements to compare: all, a random sample, or the most frequently changed (history)");
     visitor.real("round_factor", x.round_factor, between(-1, 15),
-                 "decimal digits to which elements are compared, 3.3 for "
-                 "multiples of 0.0005; below 0: they must be equal");
+                 "decimal digits to round to before comparing (3.3: multiples of 0.0005); negative: exact comparison");
     visitor.real("sample", x.sample, {.min = 0, .max = 1, .min_open = true},
-                 "share of a part's elements in a sample");
+                 "fraction of each layer or block to sample");
     visitor.integer("block", x.block, at_least(0),
-                    "elements of a layer that are sent or left out as one; 0: "
-                    "all of a layer");
+                    "elements per block that is sent or skipped as a unit; 0: whole layers");
     visitor.real("unchange_rate", x.threshold.unchange_rate, between(0, 100),
-                 "percent of unchanged elements from which on a part is left "
-                 "out, at the start");
+                 "initial skip threshold: a layer or block is skipped if at least this percentage is unchanged");
     visitor.real("adjust_rate", x.threshold.adjust_rate, between(0, 100),
-                 "how far one adjustment moves it; 0: it stays");
+                 "threshold change per adjustment, in percentage points; 0: fixed threshold");
     visitor.real("lower_bound", x.threshold.lower_bound, between(0, 100),
-                 "it never goes below this one");
+                 "minimum skip threshold");
     visitor.real("max_bound", x.threshold.max_bound, between(0, 100),
-                 "it never goes above this one");
+                 "maximum skip threshold");
     visitor.integer("scheduling_freq", x.threshold.scheduling_freq, at_least(1),
-                    "messages from one adjustment to the next");
+                    "messages between threshold adjustments");
     visitor.integer("history_length", x.threshold.history_length, at_least(1),
-                    "metrics an adjustment looks at: down if none of them "
-                    "rose, else up");
+                    "number of recent metric values to check; the threshold falls if none increased, and rises otherwise");
     visitor.choice("metric", x.metric, {"loss", "accuracy"},
-                   "of training, the mean between two adjustments");
+                   "training metric that drives adjustments, averaged over each interval");
     x.values.describe(visitor);
     visitor.boolean("residual", x.residual,
-                    "send later what was left out; else it is lost, as "
-                    "published");
+                    "error feedback: send skipped values later; otherwise drop them, as published");
     if (x.detection == "all")
       visitor.idle("sample", "detection is \"all\"");
     if (x.threshold.adjust_rate == 0)
@@ -312,9 +306,9 @@ public:
         visitor.idle(name, "adjust_rate is 0");
   }
 
-  std::unique_ptr<reducer> make(const parameter_layout& layout,
+  std::unique_ptr<stream_compressor> make(const parameter_layout& layout,
                                 random_stream& stream) const override {
-    return std::make_unique<caps_reducer>(options_, layout, stream);
+    return std::make_unique<caps_compressor>(options_, layout, stream);
   }
 
   void check() const override {
@@ -323,8 +317,7 @@ public:
     if (x.adjust_rate > 0
         && !between(x.lower_bound, x.max_bound).contains(x.unchange_rate))
       throw input_error(fmt::format(
-        "caps: unchange_rate {} lies outside lower_bound {} to max_bound {}; "
-        "adjust_rate = 0 keeps it where it is",
+        "caps: unchange_rate {} lies outside lower_bound {} to max_bound {}; widen the bounds or set adjust_rate = 0",
         x.unchange_rate, x.lower_bound, x.max_bound));
   }
 
@@ -334,8 +327,8 @@ private:
 
 } // namespace
 
-std::unique_ptr<reducer_recipe> caps_skipping() {
-  return std::make_unique<caps_recipe>();
+std::unique_ptr<stream_compressor_factory> caps_skipping() {
+  return std::make_unique<caps_factory>();
 }
 
 } // namespace caps

@@ -28,6 +28,6 @@ namespace caps {
 /// those that changed most often so far (drawn anew whenever the threshold may
 /// move). Every `scheduling_freq` vectors the mean of the training loss or
 /// accuracy since the last time is one metric for `next_threshold`.
-std::unique_ptr<reducer_recipe> caps_skipping();
+std::unique_ptr<stream_compressor_factory> caps_skipping();
 
 } // namespace caps

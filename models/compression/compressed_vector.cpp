@@ -41,8 +41,7 @@ namespace {
 
 void check_type(at::ScalarType type) {
   if (type != at::kFloat && type != at::kDouble)
-    throw error(fmt::format("vectors of {} cannot be compressed, only of float "
-                            "and double",
+    throw error(fmt::format("cannot compress a vector of {}: expected float or double",
                             c10::toString(type)));
 }
 
@@ -82,19 +81,18 @@ size_t size_bytes(const compressed_vector& x) {
 namespace {
 
 [[noreturn]] void refuse(const compressed_vector& x, std::string_view text) {
-  throw error(fmt::format("a vector of {} elements compressed with {}: {}",
+  throw error(fmt::format("invalid vector of {} elements compressed with {}: {}",
                           x.numel, to_text(x.kind), text));
 }
 
-/// Refuses a part that is not flat, of `type` and in host memory.
+/// Throws unless `part` is a contiguous 1-D host tensor of `type`.
 void check_part(const compressed_vector& x, const char* name,
                 const at::Tensor& part, at::ScalarType type) {
   if (!part.defined())
     refuse(x, fmt::format("its {} are missing", name));
   if (part.dim() != 1 || !part.is_contiguous() || !part.device().is_cpu()
       || part.scalar_type() != type)
-    refuse(x, fmt::format("its {} are {} in {} dimensions on {}, not a flat "
-                          "vector of {} in host memory",
+    refuse(x, fmt::format("its {} are {} with {} dimensions on {}, expected a flat vector of {} in host memory",
                           name, c10::toString(part.scalar_type()), part.dim(),
                           part.device().str(), c10::toString(type)));
 }
@@ -102,22 +100,22 @@ void check_part(const compressed_vector& x, const char* name,
 void check_length(const compressed_vector& x, const char* name,
                   const at::Tensor& part, int64_t numel) {
   if (part.numel() != numel)
-    refuse(x, fmt::format("it has {} {}, not {}", part.numel(), name, numel));
+    refuse(x, fmt::format("it has {} {}, expected {}", part.numel(), name, numel));
 }
 
-/// Refuses values other than elements of `type` or of half precision.
+/// Throws unless the values have dtype `type` or Half.
 void check_elements(const compressed_vector& x, at::ScalarType type) {
   auto half = x.values.defined() && x.values.scalar_type() == at::kHalf;
   check_part(x, "values", x.values, half ? at::kHalf : type);
 }
 
-/// Refuses more values than elements.
+/// Throws if there are more values than elements.
 void check_selection(const compressed_vector& x, at::ScalarType type) {
   check_elements(x, type);
   if (x.values.numel() > x.numel)
-    refuse(x, fmt::format("it has {} values", x.values.numel()));
+    refuse(x, fmt::format("too many values ({})", x.values.numel()));
   if (x.numel > selection_numel_max)
-    refuse(x, "too long for indices");
+    refuse(x, "too long for 32-bit indices");
 }
 
 int64_t blocks_of(const compressed_vector& x) {
@@ -130,10 +128,10 @@ void check_scales(const compressed_vector& x) {
   for (int64_t b = 0; b < x.scales.numel(); ++b)
     if (!(scale[b] >= 0) || std::isinf(scale[b]))
       refuse(
-        x, fmt::format("scale {} is {}, not a number from 0 up", b, scale[b]));
+        x, fmt::format("scale {} is {}, expected a finite non-negative number", b, scale[b]));
 }
 
-/// Levels of `bits` bits each, those of a byte in one block.
+/// Validates levels of `bits` bits each. Blocks must be byte-aligned.
 void check_levels(const compressed_vector& x, int bits, at::ScalarType type) {
   check_part(x, "values", x.values, at::kByte);
   auto in_byte = 8 / bits;
@@ -141,7 +139,7 @@ void check_levels(const compressed_vector& x, int bits, at::ScalarType type) {
                x.numel / in_byte + (x.numel % in_byte == 0 ? 0 : 1));
   check_part(x, "scales", x.scales, type);
   if (x.block < 1 || x.block % in_byte != 0)
-    refuse(x, fmt::format("blocks of {} elements", x.block));
+    refuse(x, fmt::format("invalid block size {}", x.block));
   check_length(x, "scales", x.scales, blocks_of(x));
   if (type == at::kFloat)
     check_scales<float>(x);
@@ -167,13 +165,13 @@ void check_parts(const compressed_vector& x, at::ScalarType type) {
   check_length(x, "values", x.values, named);
 }
 
-/// What a level stands for, in units of scale/127.
+/// Returns the value of a level in units of scale/127.
 template <class T>
 T steps_of(uint8_t level) {
   return static_cast<T>(level) - T{128};
 }
 
-/// Calls `f(range, step)` for every block, with the value of one level.
+/// Calls `f(range, step)` for each block with its quantization step.
 template <class T, class F>
 void for_each_scale(const compressed_vector& x, F f) {
   auto scale = x.scales.data_ptr<T>();
@@ -184,7 +182,7 @@ void for_each_scale(const compressed_vector& x, F f) {
   }
 }
 
-/// target = weight * decompressed x, plus target if `add`, of few bits each.
+/// Like `decode`, for sub-byte quantization.
 template <int Bits, class T>
 void decode_few_bits(const compressed_vector& x, bool add, T weight,
                      T* target) {
@@ -193,9 +191,9 @@ void decode_few_bits(const compressed_vector& x, bool add, T weight,
   for (int64_t first = 0; first < x.numel; first += x.block, ++scale) {
     auto out = target + first;
     auto in = packed + first * Bits / 8;
-    auto unit = weight * (*scale / T{few_bits_top<Bits>});
+    auto unit = weight * (*scale / T{low_bit_max_level<Bits>});
     fused::loop(std::min(x.block, x.numel - first), [=](int64_t i) {
-      out[i] = (add ? out[i] : T{0}) + unit * few_bits_value<Bits, T>(in, i);
+      out[i] = (add ? out[i] : T{0}) + unit * low_bit_value<Bits, T>(in, i);
     });
   }
 }
@@ -209,14 +207,15 @@ void with_values(const compressed_vector& x, F f) {
     f(static_cast<const T*>(x.values.data_ptr<T>()));
 }
 
-/// The stretches that were sent; @pre `x` is of kind none or parts.
+/// Returns the transmitted ranges.
+/// @pre `x` is of kind `none` or `parts`
 std::vector<element_range> ranges_of(const compressed_vector& x) {
   if (x.kind == compression_kind::none)
     return {{0, x.numel}};
   return unpack_ranges(x.indices, x.numel);
 }
 
-/// Calls `f(range, value)` for every stretch that was sent, with its values.
+/// Calls `f(range, values)` for each transmitted range.
 template <class T, class F>
 void for_each_part(const compressed_vector& x, F f) {
   with_values<T>(x, [&](auto value) {
@@ -288,8 +287,8 @@ void decode(const compressed_vector& x, bool add, double weight,
     return decode(x, add, static_cast<float>(weight), p);
   if (auto p = view.elements<double>())
     return decode(x, add, weight, p);
-  // Another device: there are no loops over its memory here.
-  if (decode_there(x, add, weight, target))
+  // Device memory is not directly addressable.
+  if (decode_on_device(x, add, weight, target))
     return;
   auto here = at::empty({x.numel}, target.options().device(at::kCPU));
   decode(x, false, weight, here);
@@ -304,7 +303,7 @@ void decode(const compressed_vector& x, bool add, double weight,
 void check(const compressed_vector& x, int64_t numel, at::ScalarType type) {
   check_type(type);
   if (x.numel != numel)
-    refuse(x, fmt::format("expected one of {}", numel));
+    refuse(x, fmt::format("expected {} elements", numel));
   switch (x.kind) {
     case compression_kind::none:
       check_elements(x, type);
@@ -335,7 +334,7 @@ void check(const compressed_vector& x, int64_t numel, at::ScalarType type) {
       return;
   }
   refuse(x,
-         fmt::format("there is no such kind ({})", static_cast<int>(x.kind)));
+         fmt::format("unknown compression kind ({})", static_cast<int>(x.kind)));
 }
 
 std::vector<int32_t> indices_of(const compressed_vector& x) {
@@ -352,7 +351,7 @@ void place_decompressed(const compressed_vector& x, const at::Tensor& target) {
   flat_view view{target};
   check(x, view.numel(), target.scalar_type());
   if (x.kind != compression_kind::parts && x.kind != compression_kind::none)
-    refuse(x, "its values cannot take the place of others");
+    refuse(x, "this kind cannot overwrite elements in place");
   fused::mark_written(view);
   auto place = [&]<class T>(T* out) {
     for_each_part<T>(x, [=](element_range range, auto value) {

@@ -12,46 +12,45 @@ namespace caps {
 
 /// How a vector was compressed. The values are part of the wire format.
 enum class compression_kind : uint8_t {
-  /// `values` are all elements.
+  /// `values` holds all elements.
   none = 0,
-  /// `values` are those of the elements that `indices` names.
+  /// `values` holds the elements at `indices`.
   top_k = 1,
-  /// `values` are those of a random subset that `seed` names.
+  /// `values` holds a random subset determined by `seed`.
   random_k = 2,
-  /// `values` are levels, one byte an element, between -scale and +scale of
-  /// their block.
+  /// `values` holds one byte per element: a quantization level between -scale
+  /// and +scale of its block.
   quantize8 = 3,
-  /// `values` are those of the stretches that `indices` names.
+  /// `values` holds the ranges listed in `indices`.
   parts = 4,
-  /// As quantize8 with 15 levels, two in each byte (few_bits.hpp).
+  /// Like `quantize8` with 15 levels, two elements per byte (low_bit.hpp).
   quantize4 = 5,
-  /// `values` are signs, eight in each byte, and scales mean magnitudes.
+  /// `values` holds eight signs per byte, and `scales` the mean magnitudes.
   sign = 6,
-  /// `values` are the factors of the matrices that `indices` names, and whole
-  /// stretches between them (low_rank.hpp).
+  /// `values` holds the factors of the matrices described by `indices`, and the
+  /// uncompressed ranges between them (low_rank.hpp).
   low_rank = 7,
 };
 
-/// "none", "top_k", ...; "?" for a value that is no kind.
+/// Returns "none", "top_k", ..., or "?" for an invalid value.
 std::string_view to_text(compression_kind kind) noexcept;
 
-/// A vector on its way from one node to another, compressed. All tensors are
-/// 1-D, contiguous and in host memory; those a kind has no use for are
-/// undefined. Nobody writes to them: `none` shares the sender's memory.
+/// A flat vector compressed for transmission. All tensors are 1-D, contiguous
+/// and in host memory; those unused by `kind` are undefined. They are
+/// immutable, because `none` aliases the sender's memory.
 struct compressed_vector {
   compression_kind kind = compression_kind::none;
-  /// Length of the whole vector.
+  /// Length of the uncompressed vector.
   int64_t numel = 0;
-  /// Elements as float or double, or as Half, which stands for any of the two
-  /// (value_format.hpp), or levels as Byte, such as 128 + 127 x/scale.
+  /// Elements as float, double or Half (value_format.hpp), or quantization
+  /// levels as Byte, such as 128 + 127 x/scale.
   at::Tensor values{};
-  /// Byte: the gaps between ascending indices (packed_indices.hpp), the
-  /// stretches (packed_ranges.hpp), or the shapes of matrices (low_rank.hpp).
+  /// Byte-encoded indices (packed_indices.hpp), ranges (packed_ranges.hpp) or
+  /// matrix shapes (low_rank.hpp).
   at::Tensor indices{};
-  /// One per block, of the vector's own type: the largest magnitude in it, or
-  /// the mean one.
+  /// Maximum or mean magnitude of each block, in the vector's dtype.
   at::Tensor scales{};
-  /// Elements of a block; the last one may be shorter.
+  /// Elements per block; the last block may be shorter.
   int64_t block = 0;
   uint64_t seed = 0;
 };
@@ -59,40 +58,40 @@ struct compressed_vector {
 void visit_value(state_visitor& visitor, std::string_view name,
                  compressed_vector& value);
 
-/// Throws `error` unless `x` can be compressed: 1-D, contiguous, of float or
-/// double.
+/// Throws `error` unless `x` is a contiguous 1-D tensor of float or double.
 void check_vector(const at::Tensor& x);
 
-/// `x` in host memory, not copied if it lies there. Throws as `check_vector`
-/// does.
+/// Returns `x` in host memory, copying only if necessary. Throws like
+/// `check_vector`.
 at::Tensor host_vector(const at::Tensor& x);
 
-/// Bytes of all tensors, and of the seed where there is one.
+/// Total size of the tensors and, if used, the seed.
 size_t size_bytes(const compressed_vector& x);
 
-/// Throws `error` saying what is wrong unless `x` stands for a vector of
-/// `numel` elements of `type` (float or double): a known kind, the tensors it
-/// needs of matching types and lengths, indices ascending and in range, scales
-/// finite. What comes from another process must pass before it is used; costs
-/// one look at each index and scale.
+/// Validates the kind, dtypes, lengths, indices and scales of `x`, in time
+/// linear in the indices and scales. Data from another process must pass this
+/// check before use.
+/// @throws error unless `x` encodes `numel` elements of `type` (float or
+///   double)
 void check(const compressed_vector& x, int64_t numel, at::ScalarType type);
 
-/// The elements that `x` names, ascending; @pre `x` is valid and of kind top_k
-/// or random_k.
+/// Returns the indices of the transmitted elements in ascending order.
+/// @pre `x` is valid and of kind `top_k` or `random_k`
 std::vector<int32_t> indices_of(const compressed_vector& x);
 
-/// Writes the vector that `x` stands for into `target`: zeros where nothing was
-/// sent. `target` may lie on another device. Throws `error` as `check` does
-/// with the length and type of `target`.
+/// Decompresses `x` into `target`, which may be on any device. Omitted elements
+/// become zero.
+/// @throws error if `x` fails `check` for the length and dtype of `target`
 void decompress(const compressed_vector& x, const at::Tensor& target);
 
-/// Writes the elements that were sent into `target`, which keeps all others.
-/// Throws `error` as `decompress` does, and for kinds other than none and
-/// parts: their values are not those of the vector.
+/// Overwrites only the transmitted elements of `target`.
+/// @throws error like `decompress`, or if the kind is neither `none` nor
+///   `parts`
 void place_decompressed(const compressed_vector& x, const at::Tensor& target);
 
-/// target = target + factor * decompressed x, touching only the elements that
-/// were sent. Throws `error` as `decompress` does.
+/// Adds `factor` times the decompressed `x` to `target`, touching only the
+/// transmitted elements.
+/// @throws error like `decompress`
 void add_decompressed(const compressed_vector& x, double factor,
                       const at::Tensor& target);
 

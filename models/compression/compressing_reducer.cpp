@@ -12,17 +12,17 @@ namespace caps {
 
 namespace {
 
-/// What becomes of what a compressor leaves out.
+/// How the compression error is handled.
 struct feedback_options {
-  /// It is sent later.
+  /// Carry the error over to later messages.
   bool residual = true;
-  /// Receivers sum up what they are sent of gradients.
+  /// Receivers accumulate gradient deltas.
   bool ef21 = false;
 };
 
-class compressing_reducer final : public reducer {
+class feedback_compressor final : public stream_compressor {
 public:
-  compressing_reducer(std::shared_ptr<const compressor> inner,
+  feedback_compressor(std::shared_ptr<const compressor> inner,
                       const feedback_options& options)
     : inner_(std::move(inner)), feedback_(inner_), options_(options) {}
 
@@ -76,52 +76,47 @@ private:
   feedback_options options_;
   at::Tensor copy_;
   at::Tensor difference_;
-  /// Of what was sent of gradients, with `ef21`.
+  /// EF21 accumulator: the sum of all sent deltas.
   at::Tensor sum_;
 };
 
-class compressing_recipe final : public reducer_recipe {
+class feedback_compressor_factory final : public stream_compressor_factory {
 public:
-  explicit compressing_recipe(std::shared_ptr<compressor_recipe> inner)
+  explicit feedback_compressor_factory(std::shared_ptr<compressor_factory> inner)
     : inner_(std::move(inner)) {}
 
   void describe(option_visitor& visitor) override {
     inner_->describe(visitor);
     visitor.boolean("residual", options_.residual,
-                    "send later what was left out; else it is lost");
+                    "error feedback: add the compression error to later messages instead of dropping it");
     visitor.boolean("ef21", options_.ef21,
-                    "of gradients: send how they differ from the sum of what "
-                    "was sent before, which servers keep, instead of what was "
-                    "left out (Richtarik et al. 2021)");
+                    "use EF21 for gradients: send deltas against an estimate that the servers accumulate (Richtarik et al. 2021)");
   }
 
-  std::unique_ptr<reducer> make(const parameter_layout&,
+  std::unique_ptr<stream_compressor> make(const parameter_layout&,
                                 random_stream&) const override {
-    return std::make_unique<compressing_reducer>(inner_->make(), options_);
+    return std::make_unique<feedback_compressor>(inner_->make(), options_);
   }
 
   void check() const override {
     if (options_.ef21 && !options_.residual)
-      throw input_error("ef21 = true sends later what was left out: it needs "
-                        "residual = true");
+      throw input_error("ef21 = true is a form of error feedback and requires residual = true");
     if (options_.residual && !inner_->make()->is_contraction())
-      throw input_error("unbiased = true scales up what is sent, so that "
-                        "nothing is left to be sent later: it needs residual "
-                        "= false");
+      throw input_error("unbiased = true is incompatible with error feedback; set residual = false");
   }
 
   bool sums_gradients() const override { return options_.ef21; }
 
 private:
-  std::shared_ptr<compressor_recipe> inner_;
+  std::shared_ptr<compressor_factory> inner_;
   feedback_options options_;
 };
 
 } // namespace
 
-std::unique_ptr<reducer_recipe>
-compressing(std::shared_ptr<compressor_recipe> inner) {
-  return std::make_unique<compressing_recipe>(std::move(inner));
+std::unique_ptr<stream_compressor_factory>
+with_error_feedback(std::shared_ptr<compressor_factory> inner) {
+  return std::make_unique<feedback_compressor_factory>(std::move(inner));
 }
 
 } // namespace caps

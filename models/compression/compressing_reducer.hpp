@@ -5,15 +5,14 @@
 
 namespace caps {
 
-/// Sends what a compressor leaves of each vector, and with `residual` later
-/// what it left out: of gradients by error feedback, of parameters by
-/// compressing the difference to the receiver's copy (as CHOCO-SGD does:
-/// Koloskova et al. 2019). Without, a difference counts as sent whole, and what
-/// compression lost is lost. With `ef21` what is sent of gradients is the
-/// compressed difference to the sum of what was sent before (EF21: Richtarik,
-/// Sokolov and Fatkhullin, NeurIPS 2021). Options: those of the compressor,
-/// residual, ef21.
-std::unique_ptr<reducer_recipe>
-compressing(std::shared_ptr<compressor_recipe> inner);
+/// Wraps a stateless compressor as a `stream_compressor` with optional error
+/// feedback. Gradients use a residual; parameters are sent as compressed deltas
+/// against the receiver's replica (as in CHOCO-SGD: Koloskova et al. 2019).
+/// Without error feedback, the compression error is discarded. With `ef21`, a
+/// gradient is sent as a compressed delta against the sum of all earlier
+/// messages (EF21: Richtarik, Sokolov and Fatkhullin, NeurIPS 2021). The
+/// options of `inner` are exposed too.
+std::unique_ptr<stream_compressor_factory>
+with_error_feedback(std::shared_ptr<compressor_factory> inner);
 
 } // namespace caps

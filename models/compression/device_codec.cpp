@@ -15,10 +15,8 @@ namespace caps {
 
 namespace {
 
-/// Calls `f` with blocks as the rows of a matrix: those that are whole, and the
-/// last one if it is shorter.
-///
-/// @param f gets the elements of the vector, the first block and how many
+/// Calls `f(range, first_block, block_count)` once for all full blocks and once
+/// for a trailing partial block.
 template <class F>
 void for_each_matrix(int64_t numel, int64_t block, F f) {
   auto whole = numel / block;
@@ -32,12 +30,12 @@ at::Tensor rows_of(const at::Tensor& x, element_range range, int64_t rows) {
   return x.narrow(0, range.offset, range.numel).view({rows, -1});
 }
 
-/// One number for each row.
+/// Returns a slice of `x` with shape [rows, 1].
 at::Tensor column_of(const at::Tensor& x, int64_t first, int64_t rows) {
   return x.narrow(0, first, rows).unsqueeze(1);
 }
 
-/// What a level of one means, for each block; nothing if that is no number.
+/// Returns top/scale for each block, or `nullopt` if a value is not finite.
 template <class T>
 std::optional<at::Tensor> steps_of(const at::Tensor& scales, T top) {
   constexpr auto largest = std::numeric_limits<T>::max();
@@ -52,7 +50,7 @@ std::optional<at::Tensor> steps_of(const at::Tensor& scales, T top) {
   return result;
 }
 
-/// The values of one level, times `weight`.
+/// Returns each block's quantization step times `weight`.
 template <class T>
 at::Tensor units_of(const at::Tensor& scales, T weight) {
   auto result = at::empty_like(scales);
@@ -95,9 +93,9 @@ void decode_selection(const compressed_vector& x, bool add, double weight,
 } // namespace
 
 std::optional<compressed_vector>
-quantize8_there(const at::Tensor& x, int64_t block, double top,
+quantize8_on_device(const at::Tensor& x, int64_t block, double top,
                 const std::optional<stochastic_rounding::seeds>& seeds) {
-  if (seeds && kernels_of(x.device().type()) == nullptr)
+  if (seeds && kernel_compiler_for(x.device().type()) == nullptr)
     return std::nullopt;
   auto numel = x.numel();
   auto scales = at::empty({(numel + block - 1) / block}, x.options());
@@ -118,7 +116,7 @@ quantize8_there(const at::Tensor& x, int64_t block, double top,
   auto factors = steps->to(x.device());
   auto levels = at::empty({numel}, x.options().dtype(at::kByte));
   if (seeds)
-    round_there(x, block, factors, *seeds, levels);
+    round_on_device(x, block, factors, *seeds, levels);
   else
     for_each_matrix(
       numel, block, [&](element_range range, int64_t first, int64_t rows) {
@@ -129,7 +127,7 @@ quantize8_there(const at::Tensor& x, int64_t block, double top,
   return result;
 }
 
-bool decode_there(const compressed_vector& x, bool add, double weight,
+bool decode_on_device(const compressed_vector& x, bool add, double weight,
                   const at::Tensor& target) {
   if (x.kind == compression_kind::quantize8)
     decode_levels(x, add, weight, target);

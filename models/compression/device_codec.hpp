@@ -8,25 +8,24 @@
 #include <cstdint>
 #include <optional>
 
-/// Compression where vectors live on other devices, in tensor operations: only
-/// what is sent comes over, and only that goes back. The results are those of
-/// the loops in host memory, to the last bit.
+/// Compression and decompression of device tensors. Only compressed data moves
+/// between host and device. Results are bit-identical to the CPU
+/// implementation.
 namespace caps {
 
-/// The levels and scales of quantize8. Nothing if there is a block of which
-/// host memory alone knows what to make, one with NaN, infinity, or numbers too
-/// small, or if the device has no kernels to draw random numbers.
-///
-/// @param top the level of the largest magnitude of a block
-/// @param seeds for stochastic rounding; none to round to the nearest
+/// Quantizes `x` to 8 bits on its device. Returns `nullopt` if the CPU fallback
+/// is needed: a block has NaN, infinity or a tiny scale, or the device lacks
+/// kernels for stochastic rounding.
+/// @param top level of the largest magnitude in a block
+/// @param seeds seeds for stochastic rounding; `nullopt` rounds to nearest
 std::optional<compressed_vector>
-quantize8_there(const at::Tensor& x, int64_t block, double top,
+quantize8_on_device(const at::Tensor& x, int64_t block, double top,
                 const std::optional<stochastic_rounding::seeds>& seeds);
 
-/// target = weight * decompressed x, plus target if `add`; @pre `x` is valid.
-/// False, and nothing done, for the kinds of which most elements are sent or
-/// none as they are.
-bool decode_there(const compressed_vector& x, bool add, double weight,
+/// Sets target = weight * decompressed x, plus target if `add`. Returns false
+/// without effect unless the kind is `quantize8`, `top_k` or `random_k`.
+/// @pre `x` is valid
+bool decode_on_device(const compressed_vector& x, bool add, double weight,
                   const at::Tensor& target);
 
 } // namespace caps

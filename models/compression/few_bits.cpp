@@ -15,7 +15,7 @@ namespace caps {
 
 namespace {
 
-struct nearest_of_15 {
+struct int4_levels {
   static constexpr int bits = 4;
   static constexpr auto kind = compression_kind::quantize4;
 
@@ -24,14 +24,14 @@ struct nearest_of_15 {
     return largest_magnitude(x, n);
   }
 
-  /// Rounds half up, for there is nothing below level 1.
+  /// Rounds half up; truncation works because levels are positive.
   template <class T>
   static int level(T x, T scale) {
     return scale == 0 ? 8 : static_cast<int>(x / scale * T{7} + T{8.5});
   }
 };
 
-struct sign_of_each {
+struct sign_levels {
   static constexpr int bits = 1;
   static constexpr auto kind = compression_kind::sign;
 
@@ -50,9 +50,9 @@ struct sign_of_each {
 };
 
 template <class Levels>
-class few_bits_compressor final : public compressor {
+class low_bit_compressor final : public compressor {
 public:
-  explicit few_bits_compressor(int64_t block) : block_(block) {}
+  explicit low_bit_compressor(int64_t block) : block_(block) {}
 
   compressed_vector compress(const at::Tensor& x,
                              random_stream&) const override {
@@ -87,8 +87,7 @@ private:
       auto n = std::min(block_, result.numel - first);
       *scale = Levels::scale_of(in + first, n);
       if (!std::isfinite(*scale))
-        throw diverged_error(fmt::format("elements {} to {} of a vector to be "
-                                         "sent hold NaN or infinity",
+        throw diverged_error(fmt::format("cannot quantize: elements {} to {} contain NaN or infinity",
                                          first, first + n - 1));
       pack_block(in + first, n, *scale, out + first / in_byte);
     }
@@ -114,22 +113,22 @@ private:
 };
 
 template <class Levels>
-class few_bits_recipe final : public compressor_recipe {
+class low_bit_factory final : public compressor_factory {
 public:
-  explicit few_bits_recipe(std::string_view name) : name_(name) {}
+  explicit low_bit_factory(std::string_view name) : name_(name) {}
 
   void describe(option_visitor& visitor) override {
     visitor.integer("block", block_,
-                    {.min = few_bits_numel, .max = int64_t{1} << 40},
-                    "elements that share a scale, a multiple of 8");
+                    {.min = low_bit_block_multiple, .max = int64_t{1} << 40},
+                    "elements per quantization block; a multiple of 8");
   }
 
   std::unique_ptr<compressor> make() const override {
-    if (block_ % few_bits_numel != 0)
+    if (block_ % low_bit_block_multiple != 0)
       throw input_error(fmt::format("{}: block is {}, but must be a multiple "
                                     "of {}",
-                                    name_, block_, few_bits_numel));
-    return std::make_unique<few_bits_compressor<Levels>>(block_);
+                                    name_, block_, low_bit_block_multiple));
+    return std::make_unique<low_bit_compressor<Levels>>(block_);
   }
 
 private:
@@ -139,12 +138,12 @@ private:
 
 } // namespace
 
-std::unique_ptr<compressor_recipe> quantize4() {
-  return std::make_unique<few_bits_recipe<nearest_of_15>>("quantize4");
+std::unique_ptr<compressor_factory> quantize4() {
+  return std::make_unique<low_bit_factory<int4_levels>>("quantize4");
 }
 
-std::unique_ptr<compressor_recipe> signs() {
-  return std::make_unique<few_bits_recipe<sign_of_each>>("sign");
+std::unique_ptr<compressor_factory> signs() {
+  return std::make_unique<low_bit_factory<sign_levels>>("sign");
 }
 
 } // namespace caps

@@ -6,15 +6,15 @@
 
 namespace caps {
 
-// Levels of less than a byte an element, several in each byte, the first in its
-// lowest bits. A block is a multiple of 8 elements and so begins with a byte.
+// Sub-byte quantization. Levels are packed into bytes starting at the least
+// significant bit. Block sizes are multiples of 8, so blocks are byte-aligned.
 
-/// Elements that blocks of such levels are a multiple of.
-constexpr int64_t few_bits_numel = 8;
+/// The block size must be a multiple of this.
+constexpr int64_t low_bit_block_multiple = 8;
 
-/// What the level of element i stands for, in units of scale/`few_bits_top`.
+/// Returns element `i` in units of scale/`low_bit_max_level`.
 template <int Bits, class T>
-T few_bits_value(const uint8_t* packed, int64_t i) {
+T low_bit_value(const uint8_t* packed, int64_t i) {
   constexpr int in_byte = 8 / Bits;
   auto level
     = (packed[i / in_byte] >> (i % in_byte * Bits)) & ((1 << Bits) - 1);
@@ -22,17 +22,17 @@ T few_bits_value(const uint8_t* packed, int64_t i) {
 }
 
 template <int Bits>
-constexpr int few_bits_top = Bits == 1 ? 1 : (1 << (Bits - 1)) - 1;
+constexpr int low_bit_max_level = Bits == 1 ? 1 : (1 << (Bits - 1)) - 1;
 
-/// Sends every element as one of 15 levels, evenly spaced between minus and
-/// plus the largest magnitude of its block:
+/// 4-bit quantization with 15 uniform levels, scaled by the largest magnitude
+/// in each block:
 ///
 ///     level = 8 + round(7 x/scale),  x' = (level - 8) scale/7
 ///
-/// (DiLoCo's outer gradients lose nothing by 4 bits: Douillard et al. 2025.)
-/// Bytes per element: 1/2, and a scale per block. NaN and infinity throw
-/// `diverged_error`. Options: block.
-std::unique_ptr<compressor_recipe> quantize4();
+/// Four bits suffice for DiLoCo's pseudo-gradients (Douillard et al. 2025).
+/// Sends half a byte per element and one scale per block. Compressing NaN or
+/// infinity throws `diverged_error`. Options: block.
+std::unique_ptr<compressor_factory> quantize4();
 
 /// Sends the signs alone, and the mean magnitude of each block:
 ///
@@ -41,6 +41,6 @@ std::unique_ptr<compressor_recipe> quantize4();
 /// (1-bit SGD: Seide et al. 2014; with error feedback EF-signSGD: Karimireddy
 /// et al., ICML 2019). Bits per element: 1, and a scale per block. NaN and
 /// infinity throw `diverged_error`. Options: block.
-std::unique_ptr<compressor_recipe> signs();
+std::unique_ptr<compressor_factory> signs();
 
 } // namespace caps

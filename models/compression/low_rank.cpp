@@ -16,7 +16,7 @@ at::Tensor pack_shapes(std::span<const matrix_factors> matrices) {
   std::vector<uint8_t> bytes;
   for (const auto& x : matrices)
     for (auto number : {x.rows, x.columns, x.rank})
-      write_groups(static_cast<uint64_t>(number),
+      write_leb128(static_cast<uint64_t>(number),
                    [&](uint8_t group) { bytes.push_back(group); });
   return byte_tensor(bytes);
 }
@@ -25,15 +25,14 @@ std::vector<matrix_factors> unpack_shapes(const at::Tensor& bytes,
                                           int64_t numel) {
   std::vector<matrix_factors> result;
   int64_t end = 0;
-  for (group_reader reader{bytes, "shapes"}; !reader.at_end();) {
+  for (varint_reader reader{bytes, "shapes"}; !reader.at_end();) {
     auto rows = reader.next();
     auto columns = reader.next();
     auto rank = reader.next();
     auto left = numel - end;
     if (rows == 0 || columns == 0 || rows > left || columns > left / rows
         || rank > std::min(rows, columns))
-      throw error(fmt::format("packed matrix {} has {} rows, {} columns and "
-                              "rank {}, with {} elements left of {}",
+      throw error(fmt::format("invalid packed matrix {}: {} rows, {} columns and rank {}, with {} of {} elements remaining",
                               result.size(), rows, columns, rank, left, numel));
     result.push_back({rows, columns, rank});
     end += rows * columns;

@@ -7,8 +7,8 @@
 
 namespace caps {
 
-/// A stretch of a vector as it is sent: the matrix that it is, row by row, as
-/// the product of two thin ones, or, of rank 0, all its elements.
+/// Shape of a vector segment that is viewed as a row-major matrix and sent as
+/// two low-rank factors. Rank 0 means uncompressed.
 struct matrix_factors {
   int64_t rows = 1;
   int64_t columns = 0;
@@ -17,24 +17,24 @@ struct matrix_factors {
 
   int64_t numel() const noexcept { return rows * columns; }
 
-  /// Elements that are sent: the first factor column by column, then the second
-  /// row by row.
+  /// Number of transmitted elements: the first factor in column-major order,
+  /// then the second in row-major order.
   int64_t factors_numel() const noexcept {
     return rank == 0 ? numel() : rank * (rows + columns);
   }
 };
 
-/// Packs matrices that follow each other and leave nothing out, in groups of 7
-/// bits (bit_groups.hpp), into a Byte tensor.
+/// Encodes the shapes as varints in a Byte tensor. The matrices must be
+/// consecutive and cover the vector.
 at::Tensor pack_shapes(std::span<const matrix_factors> matrices);
 
-/// Reads the matrices of a vector of `numel` elements. Throws `error` if they
-/// are not those of one.
+/// Decodes the output of `pack_shapes`.
+/// @throws error if a shape is invalid or the sizes do not sum to `numel`
 std::vector<matrix_factors> unpack_shapes(const at::Tensor& bytes,
                                           int64_t numel);
 
-/// target = target + weight * the vector that `x` stands for. @pre `x` is valid
-/// and of kind low_rank, and T the type of its values
+/// Adds `weight` times the decompressed `x` to `target`.
+/// @pre `x` is valid, of kind `low_rank`, and has values of type `T`
 template <class T>
 void add_products(const compressed_vector& x, T weight, T* target);
 

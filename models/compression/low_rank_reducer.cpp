@@ -17,8 +17,7 @@ namespace caps {
 
 namespace {
 
-/// All stretches of a layout, those that are sent whole in one as far as they
-/// touch.
+/// Splits a layout into matrices, merging adjacent uncompressed segments.
 std::vector<matrix_factors> matrices_of(const parameter_layout& layout,
                                         int64_t rank) {
   std::vector<matrix_factors> result;
@@ -38,8 +37,8 @@ std::vector<matrix_factors> matrices_of(const parameter_layout& layout,
   return result;
 }
 
-/// Makes the rows of `x` orthonormal, one after the other; one that depends on
-/// those before it becomes nothing.
+/// Orthonormalizes the rows of `x` by Gram-Schmidt. Linearly dependent rows
+/// become zero.
 void orthonormalize(const at::Tensor& x) {
   auto length_of
     = [](const at::Tensor& y) { return y.norm().item().toDouble(); };
@@ -59,9 +58,9 @@ void orthonormalize(const at::Tensor& x) {
   }
 }
 
-class low_rank_reducer final : public reducer {
+class powersgd_compressor final : public stream_compressor {
 public:
-  explicit low_rank_reducer(std::vector<matrix_factors> matrices)
+  explicit powersgd_compressor(std::vector<matrix_factors> matrices)
     : matrices_(std::move(matrices)), shapes_(pack_shapes(matrices_)),
       second_(matrices_.size()) {
     for (const auto& x : matrices_)
@@ -122,8 +121,8 @@ private:
             .indices = shapes_};
   }
 
-  /// What is nothing stays nothing: each direction begins with a random one, at
-  /// first and after matrices that had none left for it.
+  /// Randomizes zero rows, which power iteration would leave at zero. They
+  /// occur initially and after a rank-deficient input.
   static void fill_empty_rows(const at::Tensor& x, random_stream& stream) {
     for (int64_t i = 0; i < x.size(0); ++i) {
       auto row = x.select(0, i);
@@ -136,8 +135,8 @@ private:
     }
   }
 
-  /// Writes both factors to `sent`; `second` is the last one's and becomes this
-  /// one's.
+  /// Writes both factors to `sent`. `second` is the warm start and receives the
+  /// new second factor.
   static void factorize(const matrix_factors& shape, const at::Tensor& matrix,
                         at::Tensor& second, const at::Tensor& sent) {
     auto split = shape.rank * shape.rows;
@@ -158,24 +157,23 @@ private:
   std::vector<matrix_factors> matrices_;
   at::Tensor shapes_;
   int64_t values_numel_ = 0;
-  /// The second factor of each, with which the next one begins; undefined
-  /// before the first.
+  /// Second factor of each matrix, for warm starts; initially undefined.
   std::vector<at::Tensor> second_;
   at::Tensor unsent_;
   at::Tensor copy_;
   at::Tensor difference_;
 };
 
-class powersgd_recipe final : public reducer_recipe {
+class powersgd_factory final : public stream_compressor_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.integer("rank", rank_, {.min = 1, .max = 1024},
-                    "columns of the factors that stand for a matrix");
+                    "rank of the approximation");
   }
 
-  std::unique_ptr<reducer> make(const parameter_layout& layout,
+  std::unique_ptr<stream_compressor> make(const parameter_layout& layout,
                                 random_stream&) const override {
-    return std::make_unique<low_rank_reducer>(matrices_of(layout, rank_));
+    return std::make_unique<powersgd_compressor>(matrices_of(layout, rank_));
   }
 
 private:
@@ -184,8 +182,8 @@ private:
 
 } // namespace
 
-std::unique_ptr<reducer_recipe> powersgd() {
-  return std::make_unique<powersgd_recipe>();
+std::unique_ptr<stream_compressor_factory> powersgd() {
+  return std::make_unique<powersgd_factory>();
 }
 
 } // namespace caps

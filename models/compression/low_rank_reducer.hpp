@@ -4,16 +4,16 @@
 
 namespace caps {
 
-/// Sends matrices as products of two thin ones (PowerSGD: Vogels, Karimireddy
-/// and Jaggi, NeurIPS 2019): of a gradient M and all that was lost before, by
-/// one step of a power iteration that goes on where the last one ended,
+/// Low-rank compression with error feedback (PowerSGD: Vogels, Karimireddy and
+/// Jaggi, NeurIPS 2019). Approximates M, the gradient plus the residual, with
+/// one warm-started power iteration:
 ///
 ///     P = orthonormal columns of M Q,  Q = M^T P,  M' = P Q^T
 ///
-/// and what M' lacks of M is sent later. Kernels of convolutions are matrices
-/// of a row per output. Biases, and matrices that would not become smaller, are
-/// sent whole. Of parameters it is the difference to the receiver's copy.
+/// M - M' is the new residual. For parameters, M is the delta against the
+/// receiver's replica. Convolution kernels are reshaped to one row per output
+/// channel. Biases and matrices that would not shrink are sent uncompressed.
 /// Options: rank.
-std::unique_ptr<reducer_recipe> powersgd();
+std::unique_ptr<stream_compressor_factory> powersgd();
 
 } // namespace caps

@@ -9,9 +9,8 @@
 
 namespace caps {
 
-/// The magnitude of a number as an integer: the same order, NaN above
-/// infinity. Comparing integers vectorizes where comparing floating-point
-/// numbers that may be NaN does not.
+/// Maps |x| to an order-preserving integer key, with NaN above infinity.
+/// Integer comparisons vectorize, unlike NaN-aware floating-point ones.
 inline uint32_t magnitude_key(float x) {
   return std::bit_cast<uint32_t>(x) & 0x7fff'ffffU;
 }
@@ -19,11 +18,11 @@ inline uint64_t magnitude_key(double x) {
   return std::bit_cast<uint64_t>(x) & 0x7fff'ffff'ffff'ffffULL;
 }
 
-/// What no key is above. As a signed integer a key is the same number.
+/// Upper bound of all keys. Keys also fit the signed integer type.
 template <class Key>
 constexpr Key magnitude_key_max = std::numeric_limits<Key>::max() >> 1;
 
-/// The magnitude itself.
+/// Converts a key back to a magnitude.
 inline float magnitude_of(uint32_t key) {
   return std::bit_cast<float>(key);
 }
@@ -34,7 +33,7 @@ inline double magnitude_of(uint64_t key) {
 template <class T>
 using magnitude_key_of = decltype(magnitude_key(T{}));
 
-/// That of the largest magnitude among `n` elements.
+/// Returns the largest key among `n` elements.
 template <class T>
 magnitude_key_of<T> largest_key(const T* x, int64_t n) {
   magnitude_key_of<T> result = 0;
@@ -43,7 +42,7 @@ magnitude_key_of<T> largest_key(const T* x, int64_t n) {
   return result;
 }
 
-/// The largest magnitude among `n` elements; NaN if one is.
+/// Returns the largest magnitude among `n` elements; propagates NaN.
 template <class T>
 T largest_magnitude(const T* x, int64_t n) {
   return magnitude_of(

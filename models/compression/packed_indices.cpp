@@ -22,23 +22,22 @@ namespace {
 /// Five groups hold 35 bits.
 constexpr int index_groups_max = 5;
 
-/// Indices that are written one by one when there is a long gap among them.
-constexpr std::ptrdiff_t some_indices = 32;
+/// Indices encoded by the scalar loop before the SIMD loop is retried.
+constexpr std::ptrdiff_t scalar_index_batch = 32;
 
-/// Bytes that are written behind the last one at most.
-constexpr int64_t bytes_too_many = 16;
+/// Maximum bytes that a SIMD store writes past the end.
+constexpr int64_t simd_overrun_bytes = 16;
 
-/// The most bytes that `count` indices below `numel` take: only so many gaps
-/// can be long.
-int64_t room_for(int64_t count, int64_t numel) {
+/// Upper bound on the encoded size of `count` indices below `numel`, which
+/// limits the number of long gaps.
+int64_t packed_size_max(int64_t count, int64_t numel) {
   auto result = count;
   for (auto long_gaps = numel; long_gaps > 0;)
-    result += long_gaps >>= bits_of_group;
+    result += long_gaps >>= varint_group_bits;
   return result;
 }
 
-/// Indices on their way to bytes: writes the gaps before those from `index` to
-/// `end`, of which the first is `next` or more.
+/// Encoder state for the indices in [index, end), which are at least `next`.
 struct index_writer {
   const int32_t* index;
   const int32_t* end;
@@ -48,7 +47,7 @@ struct index_writer {
   void write_until(const int32_t* last) {
     for (; index != last; ++index) {
       auto here = static_cast<uint32_t>(*index);
-      write_groups(here - next, [this](uint8_t group) { *to++ = group; });
+      write_leb128(here - next, [this](uint8_t group) { *to++ = group; });
       next = here + 1;
     }
   }
@@ -58,8 +57,8 @@ struct index_writer {
 
 constexpr std::ptrdiff_t gap_lanes = 8;
 
-/// For each set of lanes, as bits: of eight numbers of two bytes the first
-/// ones, and the second ones of those lanes.
+/// Builds a shuffle table indexed by lane mask. Each entry selects the low byte
+/// of all eight 16-bit lanes and the high byte of the masked lanes.
 constexpr auto make_byte_orders() {
   std::array<std::array<uint8_t, 2 * gap_lanes>, 1 << gap_lanes> result{};
   for (size_t set = 0; set < result.size(); ++set)
@@ -78,14 +77,14 @@ const Lanes* lanes_at(const void* first) {
   return static_cast<const Lanes*>(first);
 }
 
-/// Writes eight gaps of at most two groups and returns where they end.
+/// Encodes eight gaps of at most two bytes each and returns the end of the
+/// output.
 [[gnu::target("avx2,popcnt")]] uint8_t* write_lanes(__m256i gaps, uint8_t* to) {
-  auto high = _mm256_srli_epi32(gaps, bits_of_group);
+  auto high = _mm256_srli_epi32(gaps, varint_group_bits);
   auto is_long = _mm256_cmpgt_epi32(high, _mm256_setzero_si256());
-  // The lowest group, whether more follow, and the next group in a byte of its
-  // own.
-  auto low = _mm256_and_si256(gaps, _mm256_set1_epi32(more_follow - 1));
-  auto flag = _mm256_and_si256(is_long, _mm256_set1_epi32(more_follow));
+  // First byte: low 7 bits and continuation flag. Second byte: the next 7 bits.
+  auto low = _mm256_and_si256(gaps, _mm256_set1_epi32(varint_continuation - 1));
+  auto flag = _mm256_and_si256(is_long, _mm256_set1_epi32(varint_continuation));
   auto both
     = _mm256_or_si256(_mm256_or_si256(low, flag), _mm256_slli_epi32(high, 8));
   auto numbers = _mm_packus_epi32(_mm256_castsi256_si128(both),
@@ -98,7 +97,7 @@ const Lanes* lanes_at(const void* first) {
   return to + gap_lanes + _mm_popcnt_u32(set);
 }
 
-/// The gaps before eight indices; there is one before the first.
+/// Returns the gaps before eight indices. Reads `index[-1]`.
 [[gnu::target("avx2")]] __m256i gaps_at(const int32_t* index) {
   return _mm256_sub_epi32(
     _mm256_sub_epi32(_mm256_loadu_si256(lanes_at<__m256i>(index)),
@@ -106,30 +105,30 @@ const Lanes* lanes_at(const void* first) {
     _mm256_set1_epi32(1));
 }
 
-/// Whether no lane has a bit from this one on.
+/// Whether all lanes are below 2^bit.
 [[gnu::target("avx2")]] bool all_below(__m256i x, int bit) {
   return _mm256_testz_si256(x, _mm256_set1_epi32(-1 << bit)) != 0;
 }
 
-/// Writes the first gaps, many at a time, until there is a long one among them.
+/// Encodes gaps with AVX2 until a gap needs more than two bytes.
 [[gnu::target("avx2,popcnt")]] void write_short_gaps(index_writer& x) {
-  constexpr auto together = 4 * gap_lanes;
-  // Its gap is the one before it in another part.
+  constexpr auto batch_size = 4 * gap_lanes;
+  // The predecessor of the first index may be in an earlier batch.
   x.write_until(x.index + 1);
-  for (; x.end - x.index >= together; x.index += together) {
+  for (; x.end - x.index >= batch_size; x.index += batch_size) {
     auto a = gaps_at(x.index), b = gaps_at(x.index + gap_lanes);
     auto c = gaps_at(x.index + 2 * gap_lanes),
          d = gaps_at(x.index + 3 * gap_lanes);
     auto all = _mm256_or_si256(_mm256_or_si256(a, b), _mm256_or_si256(c, d));
-    if (all_below(all, bits_of_group)) {
+    if (all_below(all, varint_group_bits)) {
       auto bytes = _mm256_packus_epi16(_mm256_packus_epi32(a, b),
                                        _mm256_packus_epi32(c, d));
-      // Registers are packed half by half.
+      // AVX2 packs each 128-bit half separately.
       auto order = _mm256_setr_epi32(0, 4, 1, 5, 2, 6, 3, 7);
       _mm256_storeu_si256(static_cast<__m256i*>(static_cast<void*>(x.to)),
                           _mm256_permutevar8x32_epi32(bytes, order));
-      x.to += together;
-    } else if (all_below(all, 2 * bits_of_group)) {
+      x.to += batch_size;
+    } else if (all_below(all, 2 * varint_group_bits)) {
       x.to = write_lanes(a, x.to);
       x.to = write_lanes(b, x.to);
       x.to = write_lanes(c, x.to);
@@ -151,15 +150,13 @@ void for_each_index(const at::Tensor& bytes, int64_t count, int64_t numel,
   auto end = byte + bytes.numel();
   int64_t next = 0;
   for (int64_t k = 0; k < count; ++k) {
-    auto gap = read_groups(byte, end, index_groups_max);
+    auto gap = read_leb128(byte, end, index_groups_max);
     if (!gap)
-      throw error(fmt::format("the packed indices end or run wild at index "
-                              "{} of {}",
+      throw error(fmt::format("truncated or overlong varint at packed index {} of {}",
                               k, count));
     next += static_cast<int64_t>(*gap);
     if (next >= numel)
-      throw error(fmt::format("packed index {} of {} names element {} of a "
-                              "vector of {}",
+      throw error(fmt::format("packed index {} of {} is {}, out of range for a vector of {} elements",
                               k, count, next, numel));
     f(static_cast<int32_t>(next));
     ++next;
@@ -172,7 +169,7 @@ void for_each_index(const at::Tensor& bytes, int64_t count, int64_t numel,
 } // namespace
 
 index_packer::index_packer(int64_t count, int64_t numel)
-  : bytes_(at::empty({room_for(count, numel) + bytes_too_many}, at::kByte)),
+  : bytes_(at::empty({packed_size_max(count, numel) + simd_overrun_bytes}, at::kByte)),
     end_(bytes_.data_ptr<uint8_t>()) {}
 
 void index_packer::add(std::span<const int32_t> indices) {
@@ -182,7 +179,7 @@ void index_packer::add(std::span<const int32_t> indices) {
     if (fused::best_instruction_set() != fused::instruction_set::base)
       write_short_gaps(x);
 #endif
-    x.write_until(x.index + std::min(x.end - x.index, some_indices));
+    x.write_until(x.index + std::min(x.end - x.index, scalar_index_batch));
   }
   next_ = x.next;
   end_ = x.to;

@@ -8,27 +8,26 @@
 
 namespace caps {
 
-// Ascending indices as the gaps between them, because neighbouring ones are
-// close: the number of elements left out before each index, in groups of 7
-// bits, the lowest first, the highest bit of a byte saying that more follow.
-// One index in a hundred elements takes 1.3 bytes on average instead of 4.
+// Delta encoding of ascending indices. Each index is stored as a LEB128 varint
+// of the number of elements skipped before it. At 1% density, an index takes
+// 1.3 bytes on average instead of 4.
 
-/// Packs ascending indices that come one part after the other.
+/// Encodes ascending indices incrementally.
 class index_packer {
 public:
-  /// @param count as many come at most, all of them below `numel`
+  /// @param count maximum number of indices, all below `numel`
   index_packer(int64_t count, int64_t numel);
 
-  /// Takes the next ones.
+  /// Appends indices.
   void add(std::span<const int32_t> indices);
 
-  /// All that were taken, as a Byte tensor.
+  /// Returns the encoded indices as a Byte tensor.
   at::Tensor finish() const;
 
 private:
   at::Tensor bytes_;
   uint8_t* end_;
-  /// The first index that may come.
+  /// Smallest valid next index.
   uint32_t next_ = 0;
 };
 
@@ -36,8 +35,8 @@ private:
 /// tensor.
 at::Tensor pack_indices(std::span<const int32_t> indices);
 
-/// Reads `count` indices below `numel`. Throws `error` if the bytes hold more
-/// or fewer, or name an element beyond; gaps cannot name one twice.
+/// Decodes `count` indices. The encoding cannot represent duplicates.
+/// @throws error if the count differs or an index is not below `numel`
 std::vector<int32_t> unpack_indices(const at::Tensor& bytes, int64_t count,
                                     int64_t numel);
 

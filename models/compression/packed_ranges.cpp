@@ -10,7 +10,7 @@ namespace caps {
 namespace {
 
 void append(std::vector<uint8_t>& bytes, int64_t number) {
-  write_groups(static_cast<uint64_t>(number),
+  write_leb128(static_cast<uint64_t>(number),
                [&](uint8_t group) { bytes.push_back(group); });
 }
 
@@ -34,12 +34,11 @@ std::vector<element_range> unpack_ranges(const at::Tensor& bytes,
                                          int64_t numel) {
   std::vector<element_range> result;
   int64_t end = 0;
-  for (group_reader reader{bytes, "ranges"}; !reader.at_end();) {
+  for (varint_reader reader{bytes, "ranges"}; !reader.at_end();) {
     auto gap = reader.next();
     auto length = reader.next();
     if (length == 0 || gap > numel - end || length > numel - end - gap)
-      throw error(fmt::format("packed range {} begins {} elements after "
-                              "element {} and has {} of a vector of {}",
+      throw error(fmt::format("invalid packed range {}: gap {} after element {}, length {}, in a vector of {} elements",
                               result.size(), gap, end, length, numel));
     result.push_back({end + gap, length});
     end += gap + length;

@@ -10,17 +10,16 @@
 
 namespace caps {
 
-// A mask of the elements of a vector as the stretches that are in it: for each
-// the number of elements left out before it and its length, in groups of 7
-// bits, the lowest first, the highest bit of a byte saying that more follow. A
-// stretch takes 2 to 8 bytes, whatever the length of the vector.
+// Run-length encoding of an element mask. Each range is stored as two LEB128
+// varints: the gap before it and its length. A range typically takes 2 to 8
+// bytes.
 
-/// Packs `ranges`, which must be ascending and not overlap, into a Byte
-/// tensor; neighbours that touch become one.
+/// Encodes ascending, disjoint `ranges` into a Byte tensor, merging adjacent
+/// ones.
 at::Tensor pack_ranges(std::span<const element_range> ranges);
 
-/// Reads the ranges of a vector of `numel` elements. Throws `error` if the
-/// bytes end in the middle of one, hold an empty one, or go beyond the vector.
+/// Decodes the ranges of a vector of `numel` elements.
+/// @throws error if a range is truncated, empty or out of bounds
 std::vector<element_range> unpack_ranges(const at::Tensor& bytes,
                                          int64_t numel);
 

@@ -12,27 +12,27 @@ namespace caps {
 
 namespace {
 
-/// Messages that one may be overtaken by.
-constexpr size_t remembered = 8;
+/// Number of recent updates kept to handle reordering.
+constexpr size_t replica_reorder_window = 8;
 
 } // namespace
 
-patchwork::patchwork(const at::Tensor& start) : whole_(at::clone(start)) {}
+replica::replica(const at::Tensor& start) : whole_(at::clone(start)) {}
 
-void patchwork::apply(int64_t step, const compressed_vector& x) {
-  bring_up_to_date(x, whole_);
+void replica::apply(int64_t step, const compressed_vector& x) {
+  apply_to_replica(x, whole_);
   if (x.kind != compression_kind::parts)
-    return; // differences add up in any order
+    return; // deltas commute
   for (const auto& [newer, parts] : recent_)
     if (newer > step)
-      bring_up_to_date(parts, whole_);
+      apply_to_replica(parts, whole_);
   recent_.emplace_back(step, x);
   std::ranges::stable_sort(recent_, {}, [](const auto& y) { return y.first; });
-  if (recent_.size() > remembered)
+  if (recent_.size() > replica_reorder_window)
     recent_.pop_front();
 }
 
-void patchwork::visit_state(state_visitor& visitor) {
+void replica::visit_state(state_visitor& visitor) {
   visit_value(visitor, "whole", whole_);
   visit_list(visitor, "recent", recent_, {},
              [&](const std::string& index, auto& x) {

@@ -13,18 +13,19 @@ namespace caps {
 
 class state_visitor;
 
-/// A sender's parameters, put together from what it sends of them.
-class patchwork {
+/// A receiver's copy of a sender's parameters, maintained from compressed
+/// updates.
+class replica {
 public:
-  /// @param start what the sender starts from; copied
-  explicit patchwork(const at::Tensor& start);
+  /// @param start the sender's initial parameters, shape [P]; copied
+  explicit replica(const at::Tensor& start);
 
-  /// What is known of them; read-only. Stays in one place of memory, unless a
-  /// state is restored.
+  /// The current parameters; read-only. The storage changes only when a
+  /// snapshot is restored.
   const at::Tensor& whole() const noexcept { return whole_; }
 
-  /// Applies what was sent at `step`. Parts that were overtaken on their way,
-  /// by eight messages at most, take no newer ones' place.
+  /// Applies the update sent at `step`. A partial update that is reordered by
+  /// up to eight messages does not overwrite newer values.
   void apply(int64_t step, const compressed_vector& x);
 
   void visit_state(state_visitor& visitor);

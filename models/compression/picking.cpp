@@ -12,9 +12,9 @@ namespace caps {
 
 namespace {
 
-/// What is picked from, from where on, and what has been picked.
+/// Inputs, outputs and progress of a filter pass.
 template <class T>
-struct picking {
+struct filter_state {
   const int32_t* indices;
   const T* values;
   int64_t n;
@@ -26,9 +26,9 @@ struct picking {
   size_t count = 0;
 };
 
-/// Element by element, without a branch that depends on one.
+/// Filters the remaining elements without data-dependent branches.
 template <class T>
-void pick_rest(picking<T>& x) {
+void filter_scalar(filter_state<T>& x) {
   for (; x.next < x.n && x.count <= x.room; ++x.next) {
     auto value = x.values[x.next];
     auto key = magnitude_key(value);
@@ -43,10 +43,9 @@ void pick_rest(picking<T>& x) {
 
 constexpr int64_t lanes = 8;
 constexpr int64_t wide_lanes = 16;
-static_assert(wide_lanes <= picking_margin);
+static_assert(wide_lanes <= filter_padding);
 
-/// For each set of lanes, as bits, which ones these are; the rest of a row does
-/// not matter.
+/// Positions of the set bits of a lane mask; remaining entries are unused.
 using lane_row = std::array<int32_t, lanes>;
 
 constexpr std::array<lane_row, 1 << lanes> make_lane_rows() {
@@ -60,7 +59,7 @@ constexpr std::array<lane_row, 1 << lanes> make_lane_rows() {
 
 alignas(32) constexpr auto lane_rows = make_lane_rows();
 
-/// Where to load lanes from, or to store them to.
+/// Casts a pointer for SIMD loads and stores.
 const __m256i* lanes_at(const void* first) {
   return static_cast<const __m256i*>(first);
 }
@@ -68,19 +67,18 @@ __m256i* lanes_at(void* first) {
   return static_cast<__m256i*>(first);
 }
 
-/// Eight elements at a time: those picked move to the front of a register,
-/// which is written as a whole. Which ones these are is found for a block
-/// before any is written, which was measured to save a tenth.
+/// Filters eight elements at a time by permuting the matches to the front of a
+/// register. Computing a block's masks before any store measured 10% faster.
 template <bool HasIndices>
-[[gnu::target("avx2,popcnt")]] picking<float> pick_lanes(picking<float> x) {
+[[gnu::target("avx2,popcnt")]] filter_state<float> filter_avx2(filter_state<float> x) {
   auto magnitude = _mm256_set1_epi32(0x7fff'ffff);
-  // Counted from the least integer, what is below `low` is far above it.
+  // Bias by INT32_MIN, so that one signed comparison checks both bounds.
   constexpr auto least = uint32_t{1} << 31;
   auto low = _mm256_set1_epi32(static_cast<int32_t>(x.keys.low + least));
   auto end = _mm256_set1_epi32(
     static_cast<int32_t>(x.keys.high - x.keys.low + 1 + least));
   auto place = _mm256_setzero_si256();
-  // What is written might change `x`, as far as a compiler knows.
+  // Copy to locals: the compiler must assume that stores alias `x`.
   auto [indices, values, n, keys, room, to_indices, to_values, next, count] = x;
   std::array<uint32_t, 4> sets;
   constexpr auto block = static_cast<int64_t>(sets.size()) * lanes;
@@ -115,9 +113,9 @@ template <bool HasIndices>
   return x;
 }
 
-/// Sixteen at a time, which the processor itself moves to the front.
-[[gnu::target("avx512f,popcnt")]] picking<float>
-pick_wide_lanes(picking<float> x) {
+/// Filters sixteen elements at a time with the compress instruction.
+[[gnu::target("avx512f,popcnt")]] filter_state<float>
+filter_avx512(filter_state<float> x) {
   auto magnitude = _mm512_set1_epi32(0x7fff'ffff);
   auto low = _mm512_set1_epi32(static_cast<int32_t>(x.keys.low));
   auto width
@@ -129,7 +127,8 @@ pick_wide_lanes(picking<float> x) {
     read_ahead(x.values, x.next, x.next + wide_lanes);
     auto value = _mm512_loadu_si512(x.values + x.next);
     auto key = _mm512_and_si512(value, magnitude);
-    // Without a sign, what is below `low` is far above it.
+    // Keys below `low` wrap around, so one unsigned comparison checks both
+    // bounds.
     auto set = _mm512_cmple_epu32_mask(_mm512_sub_epi32(key, low), width);
     auto index
       = x.indices != nullptr ? _mm512_loadu_si512(x.indices + x.next) : places;
@@ -147,33 +146,33 @@ pick_wide_lanes(picking<float> x) {
 
 } // namespace
 
-size_t pick(const int32_t* indices, const float* values, int64_t n,
+size_t filter_by_magnitude(const int32_t* indices, const float* values, int64_t n,
             key_range<uint32_t> keys, size_t room, int32_t* picked_indices,
             float* picked_values) {
-  picking<float> x{indices,        values,       n, keys, room,
+  filter_state<float> x{indices,        values,       n, keys, room,
                    picked_indices, picked_values};
 #ifdef __x86_64__
   switch (fused::best_instruction_set()) {
     case fused::instruction_set::avx512:
-      x = pick_wide_lanes(x);
+      x = filter_avx512(x);
       break;
     case fused::instruction_set::avx2:
-      x = indices != nullptr ? pick_lanes<true>(x) : pick_lanes<false>(x);
+      x = indices != nullptr ? filter_avx2<true>(x) : filter_avx2<false>(x);
       break;
     case fused::instruction_set::base:
       break;
   }
 #endif
-  pick_rest(x);
+  filter_scalar(x);
   return x.count;
 }
 
-size_t pick(const int32_t* indices, const double* values, int64_t n,
+size_t filter_by_magnitude(const int32_t* indices, const double* values, int64_t n,
             key_range<uint64_t> keys, size_t room, int32_t* picked_indices,
             double* picked_values) {
-  picking<double> x{indices,        values,       n, keys, room,
+  filter_state<double> x{indices,        values,       n, keys, room,
                     picked_indices, picked_values};
-  pick_rest(x);
+  filter_scalar(x);
   return x.count;
 }
 

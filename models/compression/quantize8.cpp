@@ -21,8 +21,8 @@ namespace caps {
 
 namespace {
 
-/// The level of the largest magnitude of a block: 127, or so little less that
-/// no rounding ever leads beyond that.
+/// Level of a block's largest magnitude: just below 127, so that rounding
+/// cannot exceed 127.
 template <class T>
 constexpr T top_level = T{127} * (1 - std::numeric_limits<T>::epsilon());
 
@@ -37,7 +37,7 @@ struct nearest {
   }
 };
 
-/// Rounds a block of numbers so small that their steps are beyond all numbers.
+/// Quantizes a block whose scale is so small that 127/scale overflows.
 template <class T, class Rounding>
 void round_tiny(const T* x, int64_t n, T scale, Rounding& round,
                 uint8_t* level) {
@@ -51,9 +51,8 @@ void round_tiny(const T* x, int64_t n, T scale, Rounding& round,
   }
 }
 
-/// Rounds all blocks of a vector.
-///
-/// @param scale gets the largest magnitude of each
+/// Quantizes all blocks of a vector.
+/// @param scale receives the largest magnitude of each block
 template <class T, class Rounding>
 void round_blocks(const T* x, int64_t n, int64_t block, Rounding round,
                   T* scale, uint8_t* level) {
@@ -89,7 +88,7 @@ public:
     if (!x.is_cpu()) {
       auto top = x.scalar_type() == at::kFloat ? double{top_level<float>}
                                                : top_level<double>;
-      if (auto there = quantize8_there(x, block_, top, seeds))
+      if (auto there = quantize8_on_device(x, block_, top, seeds))
         return *std::move(there);
     }
     auto here = x.cpu();
@@ -127,8 +126,7 @@ private:
       return;
     auto first = (bad - blocks.begin()) * block_;
     throw diverged_error(
-      fmt::format("elements {} to {} of a vector to be sent hold NaN or "
-                  "infinity",
+      fmt::format("cannot quantize: elements {} to {} contain NaN or infinity",
                   first, std::min(first + block_, result.numel) - 1));
   }
 
@@ -136,14 +134,13 @@ private:
   bool stochastic_;
 };
 
-class quantize8_recipe final : public compressor_recipe {
+class quantize8_factory final : public compressor_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.integer("block", block_, at_least(1),
-                    "elements that share a scale");
+                    "elements per quantization block");
     visitor.choice("rounding", rounding_, {"nearest", "stochastic"},
-                   "nearest level, or up or down at random so that it is right "
-                   "on average");
+                   "rounding mode: nearest, or stochastic (unbiased)");
   }
 
   std::unique_ptr<compressor> make() const override {
@@ -158,8 +155,8 @@ private:
 
 } // namespace
 
-std::unique_ptr<compressor_recipe> quantize8() {
-  return std::make_unique<quantize8_recipe>();
+std::unique_ptr<compressor_factory> quantize8() {
+  return std::make_unique<quantize8_factory>();
 }
 
 } // namespace caps

@@ -4,17 +4,15 @@
 
 namespace caps {
 
-/// Sends every element as one of 255 levels, evenly spaced between minus and
-/// plus the largest magnitude of its block, which is sent along (as QSGD:
-/// Alistarh et al., NeurIPS 2017, with the maximum for the norm):
+/// 8-bit quantization with 255 uniform levels, scaled by the largest magnitude
+/// in each block (QSGD with the max norm: Alistarh et al., NeurIPS 2017):
 ///
 ///     level = 128 + round(127 x/scale),  x' = (level - 128) scale/127
 ///
-/// Rounding to the nearest level leaves an error of at most scale/254 an
-/// element; stochastic rounding goes up or down at random, so that x' is right
-/// on average, at an error below scale/127. Bytes per element: 1, and a scale
-/// per block. NaN and infinity throw `diverged_error`. Options: block,
-/// rounding.
-std::unique_ptr<compressor_recipe> quantize8();
+/// The error per element is at most scale/254 when rounding to nearest.
+/// Stochastic rounding is unbiased, with an error below scale/127. Sends one
+/// byte per element and one scale per block. Compressing NaN or infinity throws
+/// `diverged_error`. Options: block, rounding.
+std::unique_ptr<compressor_factory> quantize8();
 
 } // namespace caps

@@ -4,7 +4,7 @@
 
 namespace caps {
 
-reduction_record& reduction_record::operator+=(const reduction_record& x) {
+compression_stats& compression_stats::operator+=(const compression_stats& x) {
   bytes += x.bytes;
   bytes_sent += x.bytes_sent;
   for (const auto& [name, y] : x.layers) {
@@ -17,7 +17,7 @@ reduction_record& reduction_record::operator+=(const reduction_record& x) {
   return *this;
 }
 
-void reducer::visit_state(state_visitor& visitor) {
+void stream_compressor::visit_state(state_visitor& visitor) {
   visitor.enter("record");
   visit_value(visitor, "bytes", record_.bytes);
   visit_value(visitor, "bytes_sent", record_.bytes_sent);
@@ -32,45 +32,44 @@ void reducer::visit_state(state_visitor& visitor) {
   visit_own_state(visitor);
 }
 
-compressed_vector reducer::reduce_gradient(const gradient_to_send& x,
+compressed_vector stream_compressor::encode_gradient(const gradient_to_send& x,
                                            random_stream& stream) {
   auto result = compress_gradient(x, stream);
   count(x.values, result);
   return result;
 }
 
-compressed_vector reducer::reduce_parameters(const at::Tensor& weights,
+compressed_vector stream_compressor::encode_parameters(const at::Tensor& weights,
                                              random_stream& stream) {
   auto result = compress_parameters(weights, stream);
   count(weights, result);
   return result;
 }
 
-void reducer::count(const at::Tensor& whole, const compressed_vector& sent) {
+void stream_compressor::count(const at::Tensor& whole, const compressed_vector& sent) {
   record_.bytes += whole.nbytes();
   record_.bytes_sent += size_bytes(sent);
 }
 
-void bring_up_to_date(const compressed_vector& x, const at::Tensor& copy) {
+void apply_to_replica(const compressed_vector& x, const at::Tensor& copy) {
   if (x.kind == compression_kind::parts)
     place_decompressed(x, copy);
   else
     add_decompressed(x, 1, copy);
 }
 
-reducer_choice::reducer_choice()
-  : recipe_(built_in_reducers().at(name_).recipe()) {}
+compressor_choice::compressor_choice()
+  : factory_(built_in_stream_compressors().at(name_).factory()) {}
 
-void reducer_choice::describe(option_visitor& visitor) {
-  auto known = built_in_reducers();
+void compressor_choice::describe(option_visitor& visitor) {
+  auto known = built_in_stream_compressors();
   auto names = known.names();
   auto before = name_;
   visitor.choice("compressor", name_, {names.begin(), names.end()},
-                 "what makes messages smaller; `caps_runtime list "
-                 "compressors` shows all");
+                 "message compressor; see `caps_runtime list compressors`");
   if (name_ != before)
-    recipe_ = known.at(name_).recipe();
-  recipe_->describe(visitor);
+    factory_ = known.at(name_).factory();
+  factory_->describe(visitor);
 }
 
 } // namespace caps

@@ -16,24 +16,25 @@
 
 namespace caps {
 
-/// What one sender left out so far.
-struct reduction_record {
-  /// Elements of a layer in all vectors, and those of them left out.
+/// Cumulative compression statistics of one sender.
+struct compression_stats {
+  /// Total and skipped elements of a layer, summed over all vectors.
   struct layer {
     int64_t elements = 0;
     int64_t skipped = 0;
   };
 
-  /// Bytes of all vectors, and what was sent in their place.
+  /// Bytes before and after compression.
   uint64_t bytes = 0;
   uint64_t bytes_sent = 0;
-  /// By name, for reducers that skip layers or parts of them.
+  /// Keyed by layer name; filled only by compressors that skip layers or
+  /// blocks.
   std::map<std::string, layer> layers;
-  /// Percent of unchanged elements from which on a part is skipped.
+  /// Current skip threshold, in percent of unchanged elements.
   std::optional<double> threshold;
 
-  /// Adds what another sender left out of other parts of the same vectors.
-  reduction_record& operator+=(const reduction_record& x);
+  /// Merges the statistics of another stream, such as another shard's.
+  compression_stats& operator+=(const compression_stats& x);
 };
 
 /// A gradient to be sent.
@@ -41,45 +42,44 @@ struct gradient_to_send {
   const at::Tensor& values;
   /// The parameters it was computed on.
   const at::Tensor& weights;
-  /// That of the step it is for.
+  /// Learning rate that the receiver will apply.
   double learning_rate = 0;
 };
 
-/// Leaves something out of what one node sends to another, or to several that
-/// get the same: either gradients, which the receiver adds up, or parameters,
-/// of which the receiver holds a copy. Remembers what was left out, to send it
-/// later. Belongs to one node; not thread-safe.
-class reducer {
+/// Stateful compressor for a stream of gradients or parameters. Receivers apply
+/// gradients additively, or maintain a replica of the parameters. The
+/// compression error is kept for later messages. One instance serves all
+/// receivers that get identical messages; not thread-safe.
+class stream_compressor {
 public:
-  virtual ~reducer() = default;
+  virtual ~stream_compressor() = default;
 
-  /// The receiver holds `weights`, a copy of the parameters.
+  /// Resets the receiver's replica to `weights`.
   virtual void start(const at::Tensor& weights) = 0;
 
-  /// What is sent of a gradient; `decompress` gives what the receiver takes
-  /// for it.
-  compressed_vector reduce_gradient(const gradient_to_send& x,
+  /// Compresses a gradient. The receiver decodes it with `decompress`.
+  compressed_vector encode_gradient(const gradient_to_send& x,
                                     random_stream& stream);
 
-  /// What is sent to bring the receiver's copy up to date, which does so with
-  /// `bring_up_to_date`. @pre `start` was called
-  compressed_vector reduce_parameters(const at::Tensor& weights,
+  /// Returns an update that the receiver passes to `apply_to_replica`.
+  /// @pre `start` was called
+  compressed_vector encode_parameters(const at::Tensor& weights,
                                       random_stream& stream);
 
-  /// The receiver's copy as this side knows it; read-only.
+  /// The sender's copy of the receiver's replica; read-only.
   virtual const at::Tensor& copy() const = 0;
 
-  /// Training loss and accuracy of the batch before what is sent next: what is
-  /// left out may depend on them.
+  /// Reports the latest batch's training loss and accuracy, for adaptive
+  /// compressors.
   virtual void observe(double /*loss*/, double /*accuracy*/) {}
 
-  const reduction_record& record() const noexcept { return record_; }
+  const compression_stats& record() const noexcept { return record_; }
 
-  /// What it must remember to go on where it is, the record included.
+  /// Saves or restores the state, including statistics.
   void visit_state(state_visitor& visitor);
 
 protected:
-  reduction_record& own_record() noexcept { return record_; }
+  compression_stats& mutable_record() noexcept { return record_; }
 
 private:
   virtual compressed_vector compress_gradient(const gradient_to_send& x,
@@ -94,45 +94,46 @@ private:
 
   void count(const at::Tensor& whole, const compressed_vector& sent);
 
-  reduction_record record_;
+  compression_stats record_;
 };
 
-/// Applies what `reduce_parameters` made to the receiver's copy: parts take
-/// the place of what was there, anything else is a difference. Throws `error`
-/// unless both fit together.
-void bring_up_to_date(const compressed_vector& x, const at::Tensor& copy);
+/// Applies the result of `encode_parameters` to a replica. Kind `parts`
+/// overwrites its ranges; all other kinds are added as deltas.
+/// @throws error if `x` does not match the length and dtype of `copy`
+void apply_to_replica(const compressed_vector& x, const at::Tensor& copy);
 
-/// Makes a reducer for vectors of a layout; null if everything is sent.
-class reducer_recipe : public recipe<std::unique_ptr<reducer>,
+/// Creates a `stream_compressor` for a layout, or null for no compression.
+class stream_compressor_factory : public factory<std::unique_ptr<stream_compressor>,
                                      const parameter_layout&, random_stream&> {
 public:
-  /// Throws `input_error` for options that do not fit together.
+  /// Throws `input_error` if options conflict.
   virtual void check() const {}
 
-  /// Whether a gradient is the sum of all that was sent for it and those before
-  /// it, which the receiver keeps.
+  /// Whether the receiver must accumulate all messages to reconstruct a
+  /// gradient (EF21).
   virtual bool sums_gradients() const { return false; }
 };
 
-/// All reducers: none, the compressors with error feedback, powersgd and caps.
-registry<reducer_recipe> built_in_reducers();
+/// The built-in stream compressors: none, each `compressor` with error
+/// feedback, powersgd and caps.
+registry<stream_compressor_factory> built_in_stream_compressors();
 
-/// The choice of a reducer among the options of a protocol: `compressor` and
-/// the options of the one so named.
-class reducer_choice {
+/// A protocol's `compressor` option, together with the options of the selected
+/// compressor.
+class compressor_choice {
 public:
-  reducer_choice();
+  compressor_choice();
 
   void describe(option_visitor& visitor);
 
-  /// Whether everything is sent.
+  /// Whether compression is disabled.
   bool none() const { return name_ == "none"; }
 
-  const reducer_recipe& recipe() const noexcept { return *recipe_; }
+  const stream_compressor_factory& factory() const noexcept { return *factory_; }
 
 private:
   std::string name_ = "none";
-  std::shared_ptr<reducer_recipe> recipe_;
+  std::shared_ptr<stream_compressor_factory> factory_;
 };
 
 } // namespace caps

@@ -22,12 +22,11 @@ namespace {
 
 void check_count(int64_t count, int64_t numel) {
   if (numel > selection_numel_max)
-    throw error(fmt::format("selection from {} elements: at most {} are "
-                            "possible",
+    throw error(fmt::format("cannot select from {} elements: the maximum is {}",
                             numel, selection_numel_max));
   if (count < 0 || count > numel)
     throw error(
-      fmt::format("selection of {} elements out of {}", count, numel));
+      fmt::format("cannot select {} elements out of {}", count, numel));
 }
 
 template <class T>
@@ -38,9 +37,9 @@ std::vector<magnitude_key_of<T>> keys_of(std::span<const T> values) {
   return result;
 }
 
-/// Keys that are looked at to guess where the bounds lie, at most...
+/// Target sample size for estimating the threshold.
 constexpr size_t sample_max = 1 << 13;
-/// ...and one in so many elements.
+/// Minimum distance between sampled elements.
 constexpr size_t sample_stride_min = 16;
 
 size_t sample_stride(size_t numel) {
@@ -57,23 +56,23 @@ std::vector<magnitude_key_of<T>> sample_of(std::span<const T> x) {
   return result;
 }
 
-/// A vector of T on another device.
+/// A vector of `T` in device memory.
 template <class T>
-struct elements_there {
+struct device_elements {
   const at::Tensor& all;
 
   size_t size() const { return static_cast<size_t>(all.numel()); }
 };
 
 template <class T>
-std::vector<magnitude_key_of<T>> sample_of(const elements_there<T>& x) {
+std::vector<magnitude_key_of<T>> sample_of(const device_elements<T>& x) {
   auto stride = static_cast<int64_t>(sample_stride(x.size()));
   auto here = x.all.slice(0, 0, x.all.numel(), stride).contiguous().cpu();
   return keys_of(std::span<const T>{here.template data_ptr<T>(),
                                     static_cast<size_t>(here.numel())});
 }
 
-/// Elements of a vector, ascending, and their values.
+/// Ascending indices of selected elements, and their values.
 template <class T>
 class picked_elements {
 public:
@@ -81,19 +80,21 @@ public:
 
   explicit picked_elements(size_t room)
     : room_(room), indices_(std::make_unique_for_overwrite<int32_t[]>(
-                     room + picking_margin)),
-      values_(at::empty({static_cast<int64_t>(room + picking_margin)},
+                     room + filter_padding)),
+      values_(at::empty({static_cast<int64_t>(room + filter_padding)},
                         c10::CppTypeToScalarType<T>::value)) {}
 
-  /// Holds those with a magnitude within `keys`. False if they are too many.
+  /// Selects the elements with a magnitude within `keys`. Returns false if they
+  /// exceed the capacity.
   bool take(std::span<const T> x, key_range<key> keys) {
-    count_ = pick(nullptr, x.data(), std::ssize(x), keys, room_, indices_.get(),
+    count_ = filter_by_magnitude(nullptr, x.data(), std::ssize(x), keys, room_, indices_.get(),
                   values_.template data_ptr<T>());
     return count_ <= room_;
   }
 
-  /// The same for a vector elsewhere; @pre no key is above `keys`.
-  bool take(const elements_there<T>& x, key_range<key> keys) {
+  /// Overload for device tensors.
+  /// @pre no key exceeds `keys.high`
+  bool take(const device_elements<T>& x, key_range<key> keys) {
     auto places = x.all.abs()
                     .lt(static_cast<double>(magnitude_of(keys.low)))
                     .logical_not()
@@ -126,14 +127,14 @@ private:
   at::Tensor values_;
 };
 
-/// A key of some rank, and how many after it are equal.
+/// The key at a given rank, and the number of ties ranked after it.
 template <class Key>
 struct ranked_key {
   Key key;
   size_t equals_after;
 };
 
-/// The least and the largest of some keys.
+/// Returns the minimum and maximum key.
 template <class Key>
 key_range<Key> range_of(const std::vector<Key>& keys) {
   auto x = keys.data();
@@ -148,9 +149,8 @@ key_range<Key> range_of(const std::vector<Key>& keys) {
   });
 }
 
-/// The key that is number `rank` (from 0) among `keys`, the largest first.
-/// Counts how many there are in each of equal parts of their range, and goes on
-/// with those in the right part.
+/// Returns the key at zero-based `rank` in descending order, by radix
+/// selection.
 template <class Key>
 ranked_key<Key> key_of_rank(std::vector<Key> keys, size_t rank) {
   constexpr int parts_log2 = 11;
@@ -177,8 +177,7 @@ ranked_key<Key> key_of_rank(std::vector<Key> keys, size_t rank) {
   }
 }
 
-/// Hardly more than the `count` largest elements of `x`, and the key of the
-/// last one of these.
+/// A small superset of the top-k elements, and the k-th largest key.
 template <class T>
 struct candidates {
   picked_elements<T> elements;
@@ -188,8 +187,8 @@ struct candidates {
 template <class T, class Vector>
 candidates<T> candidates_of(const Vector& x, size_t count);
 
-/// The key of the last one among the `count` largest of `x`; most of these have
-/// a key of `ceiling` or more.
+/// Returns the `count`-th largest key of `x`. Most larger keys are expected to
+/// be at least `ceiling`.
 template <class T>
 ranked_key<magnitude_key_of<T>>
 last_key(std::span<const T> x, magnitude_key_of<T> ceiling, size_t count) {
@@ -211,7 +210,7 @@ candidates<T> candidates_of(const Vector& x, size_t count) {
   auto size = static_cast<double>(sample.size());
   auto share = static_cast<double>(count) / static_cast<double>(x.size());
   auto rank = size * share;
-  // Three standard deviations of what a random sample would have.
+  // Three standard deviations of the rank in a random sample.
   auto slack = 3 * std::sqrt(rank + 1);
   auto key_at = [&](double r) {
     // Beyond the sample's end everything is a candidate.
@@ -225,7 +224,7 @@ candidates<T> candidates_of(const Vector& x, size_t count) {
     picked_elements<T> result{static_cast<size_t>(
       std::ceil(std::min(room / size, 1.0) * static_cast<double>(x.size())))};
     if (!result.take(x, {key_at(reach), top}))
-      continue; // the sample misled
+      continue; // too many candidates: retry with full capacity
     if (result.size() < count) {
       reach *= 4;
       continue;
@@ -235,9 +234,10 @@ candidates<T> candidates_of(const Vector& x, size_t count) {
   }
 }
 
-/// How many of `keys` there are before the last `surplus` ones equal to `key`.
+/// Returns the position of the first of the last `surplus` values whose key
+/// equals `key`.
 template <class T>
-size_t place_before(std::span<const T> values, magnitude_key_of<T> key,
+size_t tie_cutoff(std::span<const T> values, magnitude_key_of<T> key,
                     size_t surplus) {
   auto place = values.size();
   while (surplus > 0)
@@ -245,32 +245,32 @@ size_t place_before(std::span<const T> values, magnitude_key_of<T> key,
   return place;
 }
 
-/// @param x a span of T or `elements_there`
+/// @param x a span of T or `device_elements`
 template <class T, class Vector>
 selection largest_of(const Vector& x, int64_t count) {
-  // So many that their indices are in the nearest cache when they are packed.
-  constexpr size_t together = 4096;
+  // Small enough that the indices are still in L1 cache when they are packed.
+  constexpr size_t batch_size = 4096;
   auto found = candidates_of<T>(x, static_cast<size_t>(count));
   auto indices = found.elements.indices();
   auto values = found.elements.values();
   auto last = found.last.key;
-  std::array<int32_t, together + picking_margin> chosen;
+  std::array<int32_t, batch_size + filter_padding> chosen;
   index_packer packed{count, static_cast<int64_t>(x.size())};
-  // Those chosen move to the front: memory that is in a cache already.
+  // Compact in place, because this memory is already cached.
   auto result = found.elements.tensor();
   auto to = result.template data_ptr<T>();
   auto choose = [&](size_t first, size_t end, magnitude_key_of<T> least) {
-    for (; first < end; first += together) {
-      auto n = std::min(together, end - first);
-      auto size = pick(&indices[first], &values[first], static_cast<int64_t>(n),
+    for (; first < end; first += batch_size) {
+      auto n = std::min(batch_size, end - first);
+      auto size = filter_by_magnitude(&indices[first], &values[first], static_cast<int64_t>(n),
                        {least, magnitude_key_max<magnitude_key_of<T>>}, n,
                        chosen.data(), to);
       packed.add(std::span{chosen}.first(size));
       to += size;
     }
   };
-  // Among equals the first are the largest.
-  auto all_equals = place_before(values, last, found.last.equals_after);
+  // Ties favor lower indices.
+  auto all_equals = tie_cutoff(values, last, found.last.equals_after);
   choose(0, all_equals, last);
   choose(all_equals, values.size(), last + 1);
   return {packed.finish(), result.narrow(0, 0, count)};
@@ -278,7 +278,7 @@ selection largest_of(const Vector& x, int64_t count) {
 
 } // namespace
 
-int64_t share_of(double share, int64_t numel) {
+int64_t count_for_ratio(double share, int64_t numel) {
   auto count = std::llround(share * static_cast<double>(numel));
   return std::clamp<int64_t>(count, std::min<int64_t>(1, numel), numel);
 }
@@ -292,14 +292,13 @@ selection largest_elements(const at::Tensor& x, int64_t count) {
   auto choose = [&]<class T>(T) {
     if (auto here = vector.elements<T>())
       return largest_of<T>(std::span<const T>{here, size}, count);
-    return largest_of<T>(elements_there<T>{x}, count);
+    return largest_of<T>(device_elements<T>{x}, count);
   };
   if (x.scalar_type() == at::kFloat)
     return choose(float{});
   if (x.scalar_type() == at::kDouble)
     return choose(double{});
-  throw error(fmt::format("selection needs a vector of float or double, not of "
-                          "{}",
+  throw error(fmt::format("selection requires a vector of float or double, got {}",
                           c10::toString(x.scalar_type())));
 }
 

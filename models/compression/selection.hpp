@@ -7,39 +7,39 @@
 
 namespace caps {
 
-/// The most elements to select from: what indices of 32 bits can tell apart,
-/// with room for whole blocks.
+/// Maximum vector length for selection: the range of 32-bit indices, minus
+/// padding for a full block.
 constexpr int64_t selection_numel_max = INT32_MAX - 4096;
 
-/// How many of `numel` elements are a share of them, to the nearest: one at
-/// least, if there is one. @pre 0 < share <= 1
-int64_t share_of(double share, int64_t numel);
+/// Returns round(share * numel), but at least 1 if `numel` is positive.
+/// @pre 0 < share <= 1
+int64_t count_for_ratio(double share, int64_t numel);
 
-/// Some elements of a vector.
+/// A sparse subset of a vector.
 struct selection {
-  /// Their indices, packed (packed_indices.hpp).
+  /// Delta-encoded indices (packed_indices.hpp).
   at::Tensor indices;
-  /// As many, of the vector's type.
+  /// One value per index, in the vector's dtype.
   at::Tensor values;
 };
 
-/// The `count` elements of `x` that are largest in magnitude; among equals the
-/// first, and NaN counts as larger than infinity. `x` is a flat float or double
-/// vector of at most `selection_numel_max` elements. Throws `error` for any
-/// other vector or a count outside 0 to its length. The result is in host
-/// memory.
+/// Exact top-k: returns the `count` elements of largest magnitude, in host
+/// memory. Ties favor lower indices, and NaN ranks above infinity.
 ///
-/// Exact. One vectorized pass over `x` finds the elements above a bound that
-/// an even sample suggests, hardly more than `count`; selection runs among
-/// those (and again with a lower bound if the sample misled). Of a vector on
-/// another device, only those and the sample come over.
+/// A strided sample yields a threshold, and one vectorized pass collects the
+/// candidates above it, slightly more than `count`. The pass repeats with a
+/// lower threshold if there are too few. For device tensors, only the sample
+/// and the candidates are copied to the host.
+/// @param x 1-D float or double tensor of at most `selection_numel_max`
+///   elements
+/// @throws error if `x` is invalid or `count` is outside [0, x.numel()]
 selection largest_elements(const at::Tensor& x, int64_t count);
 
-/// `count` of `numel` elements, every subset equally likely, in ascending
-/// order: a function of `seed` alone, on every machine. Draws `count` numbers
-/// (Floyd's method: Bentley and Floyd, CACM 1987) and marks them in a bitmap.
-/// Throws `error` for a count outside 0 to numel, or more than
-/// `selection_numel_max` elements.
+/// Samples `count` of `numel` indices uniformly without replacement, in
+/// ascending order. The result for a `seed` is the same on every machine. Uses
+/// Floyd's algorithm with a bitmap (Bentley and Floyd, CACM 1987).
+/// @throws error if `count` is outside [0, numel] or `numel` exceeds
+///   `selection_numel_max`
 std::vector<int32_t> random_elements(uint64_t seed, int64_t count,
                                      int64_t numel);
 

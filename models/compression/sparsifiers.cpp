@@ -11,7 +11,7 @@ namespace caps {
 
 namespace {
 
-interval<double> share_range() {
+interval<double> ratio_range() {
   return {.min = 0, .max = 1, .min_open = true};
 }
 
@@ -37,12 +37,12 @@ at::Tensor gather(const at::Tensor& x, const std::vector<int32_t>& indices,
 class top_k_compressor final : public compressor {
 public:
   top_k_compressor(double share, value_format format)
-    : share_(share), format_(std::move(format)) {}
+    : ratio_(share), format_(std::move(format)) {}
 
   compressed_vector compress(const at::Tensor& x,
                              random_stream&) const override {
     check_vector(x);
-    auto chosen = largest_elements(x, share_of(share_, x.numel()));
+    auto chosen = largest_elements(x, count_for_ratio(ratio_, x.numel()));
     return {.kind = compression_kind::top_k,
             .numel = x.numel(),
             .values = format_.encode(chosen.values),
@@ -50,20 +50,20 @@ public:
   }
 
 private:
-  double share_;
+  double ratio_;
   value_format format_;
 };
 
 class random_k_compressor final : public compressor {
 public:
   random_k_compressor(double share, bool unbiased, value_format format)
-    : share_(share), unbiased_(unbiased), format_(std::move(format)) {}
+    : ratio_(share), unbiased_(unbiased), format_(std::move(format)) {}
 
   compressed_vector compress(const at::Tensor& x,
                              random_stream& stream) const override {
     check_vector(x);
     auto seed = stream.next();
-    auto count = share_of(share_, x.numel());
+    auto count = count_for_ratio(ratio_, x.numel());
     auto factor = unbiased_ && count > 0 ? static_cast<double>(x.numel())
                                              / static_cast<double>(count)
                                          : 1;
@@ -77,57 +77,56 @@ public:
   bool is_contraction() const noexcept override { return !unbiased_; }
 
 private:
-  double share_;
+  double ratio_;
   bool unbiased_;
   value_format format_;
 };
 
-class top_k_recipe final : public compressor_recipe {
+class top_k_factory final : public compressor_factory {
 public:
   void describe(option_visitor& visitor) override {
-    visitor.real("share", share_, share_range(),
-                 "part of the elements that is sent, the largest");
+    visitor.real("share", ratio_, ratio_range(),
+                 "fraction of elements to send, by largest magnitude");
     format_.describe(visitor);
   }
 
   std::unique_ptr<compressor> make() const override {
-    return std::make_unique<top_k_compressor>(share_, format_);
+    return std::make_unique<top_k_compressor>(ratio_, format_);
   }
 
 private:
-  double share_ = 0.01;
+  double ratio_ = 0.01;
   value_format format_;
 };
 
-class random_k_recipe final : public compressor_recipe {
+class random_k_factory final : public compressor_factory {
 public:
   void describe(option_visitor& visitor) override {
-    visitor.real("share", share_, share_range(),
-                 "part of the elements that is sent, at random");
+    visitor.real("share", ratio_, ratio_range(),
+                 "fraction of elements to send, chosen at random");
     visitor.boolean("unbiased", unbiased_,
-                    "scale what is sent so that it is right on average; not "
-                    "together with error feedback");
+                    "rescale values to give an unbiased estimate; incompatible with error feedback");
     format_.describe(visitor);
   }
 
   std::unique_ptr<compressor> make() const override {
-    return std::make_unique<random_k_compressor>(share_, unbiased_, format_);
+    return std::make_unique<random_k_compressor>(ratio_, unbiased_, format_);
   }
 
 private:
-  double share_ = 0.01;
+  double ratio_ = 0.01;
   bool unbiased_ = false;
   value_format format_;
 };
 
 } // namespace
 
-std::unique_ptr<compressor_recipe> top_k() {
-  return std::make_unique<top_k_recipe>();
+std::unique_ptr<compressor_factory> top_k() {
+  return std::make_unique<top_k_factory>();
 }
 
-std::unique_ptr<compressor_recipe> random_k() {
-  return std::make_unique<random_k_recipe>();
+std::unique_ptr<compressor_factory> random_k() {
+  return std::make_unique<random_k_factory>();
 }
 
 } // namespace caps

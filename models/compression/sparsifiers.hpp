@@ -4,16 +4,15 @@
 
 namespace caps {
 
-/// Sends the elements that are largest in magnitude (Aji and Heafield 2017),
-/// exactly that many and the first among equals. Bytes per element sent: its
-/// value and 1 to 2 for its index. Options: share; values.
-std::unique_ptr<compressor_recipe> top_k();
+/// Top-k sparsification (Aji and Heafield 2017): sends exactly the configured
+/// fraction of elements with the largest magnitude. Ties favor lower indices.
+/// Each element costs its value plus 1 to 2 index bytes.
+std::unique_ptr<compressor_factory> top_k();
 
-/// Sends a random subset of the elements; a seed stands for their indices.
-/// Options: share; values; unbiased, which multiplies what is sent by
-/// numel/sent, so that the decompressed vector is right on average. That suits
-/// averaging over many vectors; with error feedback or a public copy, which
-/// send later what is missing, it makes errors grow.
-std::unique_ptr<compressor_recipe> random_k();
+/// Random-k sparsification: sends a random subset of the elements, with a seed
+/// in place of the indices. The `unbiased` option scales values by numel/k.
+/// This suits averaging over many vectors, but amplifies errors when combined
+/// with error feedback or a public copy.
+std::unique_ptr<compressor_factory> random_k();
 
 } // namespace caps

@@ -14,49 +14,49 @@ namespace caps {
 
 namespace {
 
-/// What some draws make of a generator's state, which is linear in its bits: of
-/// each bit, what it adds.
-using leap = std::array<uint32_t, 32>;
+/// A matrix over GF(2) that advances a generator by some number of draws; one
+/// column per state bit.
+using jump_matrix = std::array<uint32_t, 32>;
 
-uint32_t apply(const leap& x, uint32_t state) {
+uint32_t apply(const jump_matrix& x, uint32_t state) {
   uint32_t result = 0;
   for (size_t i = 0; i < x.size(); ++i)
     result ^= (state >> i & 1) != 0 ? x[i] : 0;
   return result;
 }
 
-/// First `x`, then `y`.
-leap leap_over_both(const leap& x, const leap& y) {
-  leap result;
+/// Returns the jump that applies `x`, then `y`.
+jump_matrix compose_jumps(const jump_matrix& x, const jump_matrix& y) {
+  jump_matrix result;
   std::ranges::transform(x, result.begin(),
                          [&](uint32_t state) { return apply(y, state); });
   return result;
 }
 
-leap leap_of(int64_t draws) {
-  leap result, power;
+jump_matrix jump_by(int64_t draws) {
+  jump_matrix result, power;
   for (size_t i = 0; i < result.size(); ++i) {
     result[i] = uint32_t{1} << i;
     power[i] = stochastic_rounding::next_of(result[i]);
   }
-  for (; draws > 0; draws /= 2, power = leap_over_both(power, power))
+  for (; draws > 0; draws /= 2, power = compose_jumps(power, power))
     if (draws % 2 != 0)
-      result = leap_over_both(result, power);
+      result = compose_jumps(result, power);
   return result;
 }
 
-/// Leaps over 1, 2, 4, ... blocks, for as many as there can be.
-std::vector<int64_t> leaps_over(int64_t block, int64_t blocks) {
-  constexpr auto together = stochastic_rounding::together;
+/// Returns the jump matrices for 1, 2, 4, ... blocks, up to `blocks`.
+std::vector<int64_t> block_jumps(int64_t block, int64_t blocks) {
+  constexpr auto batch_size = stochastic_rounding::batch_size;
   std::vector<int64_t> result;
-  auto next = leap_of((block + together - 1) / together);
-  for (; blocks > 0; blocks /= 2, next = leap_over_both(next, next))
+  auto next = jump_by((block + batch_size - 1) / batch_size);
+  for (; blocks > 0; blocks /= 2, next = compose_jumps(next, next))
     result.insert(result.end(), next.begin(), next.end());
   return result;
 }
 
-/// Threads i / 32 round a block together, each with one generator.
-std::string source_of_rounding() {
+/// Each block is rounded by 32 threads, one per generator.
+std::string rounding_kernel_source() {
   return fmt::format(R"(
 typedef unsigned char uint8;
 
@@ -92,15 +92,15 @@ extern "C" __global__ void compute(int64 numel, int64 block, const int64* leaps,
 
 } // namespace
 
-void round_there(const at::Tensor& x, int64_t block, const at::Tensor& steps,
+void round_on_device(const at::Tensor& x, int64_t block, const at::Tensor& steps,
                  const stochastic_rounding::seeds& first,
                  const at::Tensor& levels) {
-  static auto& kernel = *new written_kernel{source_of_rounding()};
+  static auto& kernel = *new jit_kernel{rounding_kernel_source()};
   auto numel = x.numel();
   auto there = [&](const std::vector<int64_t>& numbers) {
     return at::tensor(numbers).to(x.device());
   };
-  auto leaps = there(leaps_over(block, steps.numel()));
+  auto leaps = there(block_jumps(block, steps.numel()));
   auto seeds = there({first.begin(), first.end()});
   std::array vectors{leaps.data_ptr(), seeds.data_ptr(), x.data_ptr(),
                      steps.data_ptr(), levels.data_ptr()};

@@ -13,17 +13,17 @@
 
 namespace caps {
 
-/// Levels of quantize8 are 1 to 255, and 128 for 0.
+/// Truncates `y` to an 8-bit quantization level: 1 to 255, where 128 represents
+/// zero.
 template <class T>
 uint8_t level_of(T y) {
   return static_cast<uint8_t>(static_cast<int32_t>(y));
 }
 
-/// Rounds up with the probability that is left after rounding down. One random
-/// number after the other would take longer than all the rest: these come from
-/// as many generators side by side as fill some registers (xorshift32,
-/// Marsaglia 2003), and each is for two elements. How many are drawn depends on
-/// the number of elements alone.
+/// Vectorized stochastic rounding: rounds up with probability equal to the
+/// fractional part. A sequential generator would dominate the run time, so 32
+/// xorshift32 generators (Marsaglia 2003) run in parallel, and each draw serves
+/// two elements. The number of draws depends only on the element count.
 class stochastic_rounding {
 public:
   using seeds = std::array<uint32_t, 32>;
@@ -40,27 +40,27 @@ public:
   /// Sets `level[i]` to x[i] * steps + 128, rounded.
   template <class T>
   void operator()(const T* x, int64_t n, T steps, uint8_t* level) {
-    for (; n >= together; n -= together, x += together, level += together)
-      round_some(x, steps, level);
+    for (; n >= batch_size; n -= batch_size, x += batch_size, level += batch_size)
+      round_batch(x, steps, level);
     if (n == 0)
       return;
-    std::array<T, together> rest{};
-    std::array<uint8_t, together> rounded;
+    std::array<T, batch_size> rest{};
+    std::array<uint8_t, batch_size> rounded;
     std::copy_n(x, n, rest.begin());
-    round_some(rest.data(), steps, rounded.data());
+    round_batch(rest.data(), steps, rounded.data());
     std::copy_n(rounded.begin(), n, level);
   }
 
-  /// Draws as if `n` elements were rounded.
+  /// Advances the generators as if `n` elements were rounded.
   void skip(int64_t n) {
-    for (; n > 0; n -= together)
+    for (; n > 0; n -= batch_size)
       for (auto& x : numbers_)
         x = next_of(x);
   }
 
   static constexpr int64_t generators = std::ssize(seeds{});
   /// Elements for which each generator draws once.
-  static constexpr int64_t together = 2 * generators;
+  static constexpr int64_t batch_size = 2 * generators;
 
   static uint32_t next_of(uint32_t x) {
     x ^= x << 13;
@@ -71,7 +71,7 @@ public:
 
 private:
   template <class T>
-  void round_some(const T* x, T steps, uint8_t* level) {
+  void round_batch(const T* x, T steps, uint8_t* level) {
     CAPS_INDEPENDENT_ITERATIONS
     for (int64_t i = 0; i < generators; ++i) {
       auto random = next_of(numbers_[static_cast<size_t>(i)]);
@@ -82,22 +82,21 @@ private:
     }
   }
 
-  /// 128 + x / 65536, for x below that.
+  /// Returns 128 + x / 65536 for x < 65536.
   template <class T>
   static T above_128(uint32_t x) {
-    // The last bit of a float from 128 to 256 stands for that.
+    // One ulp of a float in [128, 256) is 1/65536.
     return std::bit_cast<float>(std::bit_cast<uint32_t>(128.F) | x);
   }
 
   seeds numbers_;
 };
 
-/// The same for a vector on a device with kernels, block by block; every thread
-/// there goes straight to where its block's numbers begin.
-///
-/// @param steps of each block
-/// @param levels bytes, as many as `x` has elements
-void round_there(const at::Tensor& x, int64_t block, const at::Tensor& steps,
+/// Device version of `stochastic_rounding`. Each thread jumps its generator
+/// ahead to the start of its block.
+/// @param steps scaling factor of each block
+/// @param levels output: a Byte tensor shaped like `x`
+void round_on_device(const at::Tensor& x, int64_t block, const at::Tensor& steps,
                  const stochastic_rounding::seeds& first,
                  const at::Tensor& levels);
 

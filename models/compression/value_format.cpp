@@ -26,7 +26,7 @@ at::Tensor to_half(const at::Tensor& x) {
 
 void value_format::describe(option_visitor& visitor) {
   visitor.choice("values", name_, {"full", "half"},
-                 "numbers as they are, or rounded to 16 bits");
+                 "precision of transmitted values: full, or half (float16)");
 }
 
 at::Tensor value_format::encode(const at::Tensor& x) const {

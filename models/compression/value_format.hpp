@@ -8,13 +8,12 @@
 
 namespace caps {
 
-/// `x`, a vector of float or double in host memory, rounded to 16 bits (IEEE
-/// 754 half precision, to the nearest), which leaves 11 bits of each number; or
-/// `x` itself if a number in it is beyond their range (65504).
+/// Rounds a float or double host vector to the nearest float16 (11 significant
+/// bits). Returns `x` unchanged if a value overflows the float16 range (65504).
 at::Tensor to_half(const at::Tensor& x);
 
-/// How the values of a compressed vector travel: as they are, or rounded to 16
-/// bits. Whoever rounds sends the rest later, as all that compression lost.
+/// Wire precision of compressed values: full or float16. Error feedback treats
+/// the rounding error like any other compression error.
 class value_format {
 public:
   /// Option: values.
@@ -22,7 +21,7 @@ public:
 
   bool rounds() const noexcept { return name_ == "half"; }
 
-  /// `x`, in host memory, as it travels.
+  /// Converts a host tensor to the wire precision.
   at::Tensor encode(const at::Tensor& x) const;
 
 private:

@@ -17,27 +17,27 @@ namespace caps {
 
 namespace {
 
-/// The terms of an average: those of the neighbours, and `own` at `place`.
+/// Returns the neighbors' terms with `own` inserted at index `place`.
 c10::SmallVector<linear_term, 4>
 terms_of(const linear_term& own, size_t place,
          std::span<const at::Tensor> received,
-         std::span<const double> neighbour_weights) {
-  if (received.size() != neighbour_weights.size())
+         std::span<const double> neighbor_weights) {
+  if (received.size() != neighbor_weights.size())
     throw error(fmt::format("averaging got {} vectors but {} weights",
-                            received.size(), neighbour_weights.size()));
+                            received.size(), neighbor_weights.size()));
   c10::SmallVector<linear_term, 4> result;
   result.reserve(received.size() + 1);
   for (size_t j = 0; j <= received.size(); ++j) {
     if (j == place)
       result.push_back(own);
     if (j < received.size())
-      result.push_back({neighbour_weights[j], received[j]});
+      result.push_back({neighbor_weights[j], received[j]});
   }
   return result;
 }
 
-/// What a node keeps for itself where all get the same share.
-double without_rounding(double self_weight, std::span<const double> shares) {
+/// Removes the rounding error from `self_weight` if all weights are uniform.
+double snap_self_weight(double self_weight, std::span<const double> shares) {
   constexpr auto rounding = 1e-12;
   auto is_own = [=](double x) { return std::abs(x - self_weight) < rounding; };
   return !shares.empty() && std::ranges::all_of(shares, is_own) ? shares.front()
@@ -48,18 +48,18 @@ double without_rounding(double self_weight, std::span<const double> shares) {
 
 void average(const at::Tensor& weights, double self_weight,
              std::span<const at::Tensor> received,
-             std::span<const double> neighbour_weights,
+             std::span<const double> neighbor_weights,
              const at::Tensor& next) {
   linear_sum(next,
-             terms_of({self_weight, weights}, 0, received, neighbour_weights));
+             terms_of({self_weight, weights}, 0, received, neighbor_weights));
 }
 
 void average_in_order(const at::Tensor& weights, double self_weight,
                       std::span<const at::Tensor> received,
-                      std::span<const double> neighbour_weights, size_t place,
+                      std::span<const double> neighbor_weights, size_t place,
                       const at::Tensor& next) {
-  linear_term own{without_rounding(self_weight, neighbour_weights), weights};
-  linear_sum(next, terms_of(own, place, received, neighbour_weights));
+  linear_term own{snap_self_weight(self_weight, neighbor_weights), weights};
+  linear_sum(next, terms_of(own, place, received, neighbor_weights));
 }
 
 void average_uniformly(const at::Tensor& weights,
@@ -73,26 +73,26 @@ void average_uniformly(const at::Tensor& weights,
 void average_fresh(const at::Tensor& weights,
                    std::span<const at::Tensor> received,
                    const std::vector<bool>& fresh,
-                   std::span<const double> neighbour_weights,
+                   std::span<const double> neighbor_weights,
                    const at::Tensor& next) {
-  auto shares = fresh_of(neighbour_weights, fresh);
+  auto shares = select_fresh(neighbor_weights, fresh);
   auto given = std::accumulate(shares.begin(), shares.end(), 0.);
-  average(weights, 1 - given, fresh_of(received, fresh), shares, next);
+  average(weights, 1 - given, select_fresh(received, fresh), shares, next);
 }
 
 void average_masses(const at::Tensor& weights, double mass,
                     std::span<const at::Tensor> received,
                     const std::vector<bool>& fresh,
                     std::span<const double> masses, const at::Tensor& next) {
-  auto heard = fresh_of(masses, fresh);
-  auto all = std::accumulate(heard.begin(), heard.end(), mass);
+  auto fresh_masses = select_fresh(masses, fresh);
+  auto all = std::accumulate(fresh_masses.begin(), fresh_masses.end(), mass);
   std::vector<double> shares;
   for (auto x : masses)
     shares.push_back(x / all);
   average_fresh(weights, received, fresh, shares, next);
 }
 
-void average_known(std::span<const at::Tensor> vectors,
+void average_defined(std::span<const at::Tensor> vectors,
                    std::span<const int64_t> weights, flat_buffer& mean) {
   std::vector<linear_term> terms;
   double total = 0;

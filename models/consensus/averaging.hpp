@@ -10,37 +10,38 @@
 
 namespace caps {
 
-/// D-SGD's averaging step (Lian et al., NeurIPS 2017): writes
+/// Applies one D-SGD mixing step (Lian et al., NeurIPS 2017) in one pass over
+/// memory:
 ///
-///     next = self_weight w + sum_j neighbour_weights[j] received[j]
+///     next = self_weight w + sum_j neighbor_weights[j] received[j]
 ///
-/// in one pass over memory. `next` may be the same tensor as `weights`, but
-/// none of `received`. Sums in the order given, so the result does not depend
-/// on how the pass is cut. Throws `error` unless every received vector has a
-/// weight and is like `weights`.
+/// Sums in the given order, so the result does not depend on blocking. All
+/// tensors have shape [P].
+/// @param next output; may alias `weights`, but none of `received`
+/// @throws error unless each received vector has a weight and matches `weights`
 void average(const at::Tensor& weights, double self_weight,
              std::span<const at::Tensor> received,
-             std::span<const double> neighbour_weights, const at::Tensor& next);
+             std::span<const double> neighbor_weights, const at::Tensor& next);
 
-/// The same sum in the order of the nodes' ids: `place` says how many of the
-/// received vectors come before the node's own. Nodes that average the same
-/// vectors with equal weights, as all do on a full graph, get the same bits,
-/// also where what a node keeps for itself, the rest of 1, differs from its
-/// neighbours' weights by rounding. `next` must be none of the vectors.
+/// Like `average`, but sums in node id order. Nodes that average the same
+/// vectors with uniform weights, as on a complete graph, get bit-identical
+/// results, even if `self_weight` has a rounding error.
+/// @param place number of received vectors that precede the node's own
+/// @param next output; must not alias an input
 void average_in_order(const at::Tensor& weights, double self_weight,
                       std::span<const at::Tensor> received,
-                      std::span<const double> neighbour_weights, size_t place,
+                      std::span<const double> neighbor_weights, size_t place,
                       const at::Tensor& next);
 
-/// The published uniform weights: next = (w + sum_j received[j]) / (E + 1),
-/// with E the number of received vectors.
+/// Averages with uniform weights: next = (w + sum_j received[j]) / (E + 1) for
+/// E received vectors.
 void average_uniformly(const at::Tensor& weights,
                        std::span<const at::Tensor> received,
                        const at::Tensor& next);
 
-/// Those of what belongs to neighbours that are fresh, in their order.
+/// Returns the entries of `all` whose `fresh` flag is set, in order.
 template <class T>
-std::vector<T> fresh_of(std::span<const T> all,
+std::vector<T> select_fresh(std::span<const T> all,
                         const std::vector<bool>& fresh) {
   std::vector<T> result;
   for (size_t j = 0; j < all.size(); ++j)
@@ -49,18 +50,20 @@ std::vector<T> fresh_of(std::span<const T> all,
   return result;
 }
 
-/// The average with those of the received vectors that are fresh:
-/// next = w + sum_j neighbour_weights[j] (received[j] - w) over these j. Like
-/// `average` else.
+/// Like `average`, but only over the j marked `fresh`:
+///
+///     next = w + sum_j neighbor_weights[j] (received[j] - w)
 void average_fresh(const at::Tensor& weights,
                    std::span<const at::Tensor> received,
                    const std::vector<bool>& fresh,
-                   std::span<const double> neighbour_weights,
+                   std::span<const double> neighbor_weights,
                    const at::Tensor& next);
 
-/// The average of vectors that stand for masses, as push-sum's z is one:
-/// next = (m w + sum_j masses[j] received[j]) / (m + sum_j masses[j]) over the
-/// fresh j. @pre `mass` is positive, the others are not negative
+/// Computes the mass-weighted average of push-sum over the j marked `fresh`:
+///
+///     next = (m w + sum_j masses[j] received[j]) / (m + sum_j masses[j])
+///
+/// @pre `mass` is positive and `masses` are non-negative
 void average_masses(const at::Tensor& weights, double mass,
                     std::span<const at::Tensor> received,
                     const std::vector<bool>& fresh,
@@ -71,7 +74,7 @@ void average_masses(const at::Tensor& weights, double mass,
 /// bits as `average_uniformly`.
 /// @param vectors each undefined, or of the shape and dtype of `mean`
 /// @param weights one positive count per vector; normalized here
-void average_known(std::span<const at::Tensor> vectors,
+void average_defined(std::span<const at::Tensor> vectors,
                    std::span<const int64_t> weights, flat_buffer& mean);
 
 } // namespace caps

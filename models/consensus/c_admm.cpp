@@ -30,35 +30,35 @@ void c_admm(const c_admm_options& options, const at::Tensor& weights,
   auto edges = static_cast<double>(received.size());
   auto rho = options.rho;
   auto denominator = options.mu + 2 * rho * edges;
-  // Differences first: two neighbours add exactly opposite amounts, so the
-  // multipliers go on summing to zero over the nodes.
+  // Subtract first, so that neighbors add exactly opposite amounts and the
+  // multipliers keep summing to zero.
   auto add = [c = coefficient{rho}](auto sum, auto w, auto other) {
     return sum + c * (w - other);
   };
-  auto of_own = (options.mu + rho * edges) / denominator;
-  auto of_slope = -1 / denominator;
-  auto of_other = rho / denominator;
+  auto own_factor = (options.mu + rho * edges) / denominator;
+  auto gradient_factor = -1 / denominator;
+  auto neighbor_factor = rho / denominator;
   auto in_one_pass = [&](auto count) {
     fused_pass(
       joined(into(alpha), into(target)),
       joined(from(own, gradient, alpha),
-             for_each_neighbour<count()>(
+             for_each_neighbor<count()>(
                [&](size_t j) { return flat_view{received[j]}; })),
-      [add, a = coefficient{of_own}, b = coefficient{of_slope},
-       d = coefficient{of_other}](auto w, auto g, auto sum, auto... others) {
+      [add, a = coefficient{own_factor}, b = coefficient{gradient_factor},
+       d = coefficient{neighbor_factor}](auto w, auto g, auto sum, auto... others) {
         ((sum = add(sum, w, others)), ...);
         auto result = a * w + b * g + b * sum;
         ((result = result + d * others), ...);
         return std::tuple{sum, result};
       });
   };
-  if (with_few_neighbours(received.size(), in_one_pass))
+  if (dispatch_degree(received.size(), in_one_pass))
     return;
   std::vector<flat_view> others(received.begin(), received.end());
   std::vector<linear_term> terms{
-    {of_own, own}, {of_slope, gradient}, {of_slope, alpha}};
+    {own_factor, own}, {gradient_factor, gradient}, {gradient_factor, alpha}};
   for (const auto& r : others)
-    terms.push_back({of_other, r});
+    terms.push_back({neighbor_factor, r});
   for_each_block(target, [&](element_range block) {
     for (const auto& r : others)
       fused_pass(block, into(alpha), from(alpha, own, r), add);

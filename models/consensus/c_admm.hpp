@@ -10,36 +10,33 @@ namespace caps {
 struct c_admm_options {
   /// Weight of the consensus constraint, the same for all nodes.
   double rho = 0.1;
-  /// 1/step size: how strongly a step holds on to w. Converges when large
-  /// against the curvature of the losses.
+  /// Inverse step size. Convergence requires it to be large relative to the
+  /// curvature of the losses.
   double mu = 200;
 };
 
 /// Throws `input_error` unless mu and rho are positive and finite.
 void check(const c_admm_options& options);
 
-/// Decentralized linearized ADMM (DLM: Ling, Shi, Wu and Ribeiro, "DLM:
-/// decentralized linearized alternating direction method of multipliers", IEEE
-/// TSP 2015), one step of a node with E neighbours:
+/// Applies one step of DLM (Ling, Shi, Wu and Ribeiro, "DLM: decentralized
+/// linearized alternating direction method of multipliers", IEEE TSP 2015) at a
+/// node with E neighbors:
 ///
 ///     alpha = alpha + rho sum_j (w - r_j)
 ///     w = (mu w - g - alpha + rho sum_j (w + r_j)) / (mu + 2 rho E)
 ///
-/// and the new w is sent to every neighbour. This is the published iteration
-/// with the multiplier brought up to date at the start of the step that uses
-/// it instead of after the exchange before it, so that one pass over memory
-/// does both.
-///
-/// `multiplier` is alpha, zeros at first, updated in place. `received` must
-/// be the neighbours' parameters of the same step as `weights`; in the first
-/// step, the node's own initial parameters. (With parameters of different steps
-/// the multipliers would no longer sum to zero over the nodes, and the nodes
-/// would agree on a point that is not the minimizer.) `next` may be the same
-/// tensor as `weights`.
-///
-/// At rest all nodes agree on the minimizer of the sum of the losses, on every
-/// connected undirected graph. Throws `input_error` for options out of range
-/// and `error` if the vectors do not fit together.
+/// The caller sends the new w to all neighbors. This is the paper's iteration
+/// with the multiplier update moved to the start of the next step, so that one
+/// pass over memory does both. On any connected undirected graph, the fixed
+/// point is consensus at the minimizer of the total loss. All tensors have
+/// shape [P].
+/// @param received the neighbors' parameters from the same step as `weights`;
+///   initially the node's own. With mixed steps, the multipliers no longer sum
+///   to zero and the fixed point is biased.
+/// @param multiplier alpha; initially zero, updated in place
+/// @param next output; may alias `weights`
+/// @throws input_error if an option is out of range
+/// @throws error if the tensors do not match
 void c_admm(const c_admm_options& options, const at::Tensor& weights,
             const at::Tensor& gradient, std::span<const at::Tensor> received,
             const at::Tensor& multiplier, const at::Tensor& next);

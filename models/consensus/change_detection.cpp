@@ -24,10 +24,10 @@ double rounding_scale(double digits) {
   return std::pow(10.0, digits);
 }
 
-/// Calls `f` with a predicate for pairs of elements (or tensors) of which the
-/// second equals what arrives of the first under `digits`.
+/// Calls `f` with an equality predicate on elements or tensors. It converts its
+/// first argument to the wire precision and rounds both to `digits`.
 template <class F>
-auto with_equality(rounding_digits digits, arrival how, F f) {
+auto with_equality(rounding_digits digits, wire_precision how, F f) {
   auto compare = [&](auto arriving) {
     if (!digits)
       return f([=](auto x, auto y) { return arriving(x) == y; });
@@ -35,7 +35,7 @@ auto with_equality(rounding_digits digits, arrival how, F f) {
       return nearbyint(c * arriving(x)) == nearbyint(c * y);
     });
   };
-  return how == arrival::half ? compare([](auto x) { return nearest_half(x); })
+  return how == wire_precision::half ? compare([](auto x) { return nearest_half(x); })
                               : compare([](auto x) { return x; });
 }
 
@@ -85,7 +85,7 @@ int64_t count_equal_at(const flat_view& x, const flat_view& y,
 size_t sample_size(const element_range& region, double share) {
   if (!(share >= 0 && share <= 1))
     throw input_error(
-      fmt::format("a sample of {} of a layer: must be from 0 to 1", share));
+      fmt::format("the sample fraction is {}, but must be from 0 to 1", share));
   return static_cast<size_t>(static_cast<double>(region.numel) * share);
 }
 
@@ -101,8 +101,7 @@ std::vector<element_range> change_regions(const parameter_layout& layout,
                                           int64_t block_numel) {
   if (block_numel < 0)
     throw input_error(
-      fmt::format("blocks of {} elements: must be 1 or more, or "
-                  "0 for whole layers",
+      fmt::format("the block size is {}, but must be positive, or 0 for whole layers",
                   block_numel));
   std::vector<element_range> result;
   for (const auto& entry : layout.entries()) {
@@ -116,7 +115,7 @@ std::vector<element_range> change_regions(const parameter_layout& layout,
 std::vector<double> unchanged_percent(const at::Tensor& now,
                                       const at::Tensor& before,
                                       std::span<const element_range> regions,
-                                      rounding_digits digits, arrival how) {
+                                      rounding_digits digits, wire_precision how) {
   return with_equality(digits, how, [&](auto equal) {
     return percents(regions, into(), from(now, before), equal);
   });
@@ -134,13 +133,13 @@ std::vector<double> add_unsent(const at::Tensor& unsent,
                       return std::tuple{r, equal(w + c * r, w)};
                     });
   };
-  return with_equality(digits, arrival::exact, add_and_count);
+  return with_equality(digits, wire_precision::exact, add_and_count);
 }
 
 std::vector<double> unchanged_percent(const at::Tensor& now,
                                       const at::Tensor& before,
                                       const element_samples& samples,
-                                      rounding_digits digits, arrival how) {
+                                      rounding_digits digits, wire_precision how) {
   flat_view x{now};
   flat_view y{before};
   fused::check({0, x.numel()}, x, &y, &y + 1);
@@ -172,7 +171,7 @@ element_samples random_samples(std::span<const element_range> regions,
 
 void count_changes(const at::Tensor& now, const at::Tensor& before,
                    rounding_digits digits, const at::Tensor& counts,
-                   arrival how) {
+                   wire_precision how) {
   flat_view x{now};
   flat_view y{before};
   auto n = x.numel();
@@ -180,8 +179,7 @@ void count_changes(const at::Tensor& now, const at::Tensor& before,
   flat_view totals{counts};
   if (totals.numel() != n || counts.scalar_type() != at::kInt
       || counts.device() != now.device())
-    throw error(fmt::format("the history of changes has {} elements of {} on "
-                            "{}, not {} of Int on {}",
+    throw error(fmt::format("the change counts have {} elements of {} on {}, expected {} of Int on {}",
                             totals.numel(), c10::toString(counts.scalar_type()),
                             counts.device().str(), n, now.device().str()));
   fused::mark_written(totals);
@@ -206,7 +204,7 @@ element_samples most_changed_samples(const at::Tensor& counts,
   auto here = counts.cpu();
   auto count = flat_view{here}.elements<int32_t>();
   if (count == nullptr)
-    throw error("the history of changes is no vector of Int");
+    throw error("the change counts must be a vector of Int");
   element_samples result;
   for (const auto& region : regions) {
     fused::check(region, here, nullptr, nullptr);
@@ -235,7 +233,7 @@ std::vector<bool> regions_to_send(std::span<const double> unchanged,
 std::vector<element_range> chosen_ranges(std::span<const element_range> regions,
                                          const std::vector<bool>& chosen) {
   if (regions.size() != chosen.size())
-    throw error(fmt::format("a mask of {} for {} regions", chosen.size(),
+    throw error(fmt::format("the mask has {} entries for {} regions", chosen.size(),
                             regions.size()));
   std::vector<element_range> result;
   for (size_t k = 0; k < regions.size(); ++k) {

@@ -12,97 +12,92 @@
 
 namespace caps {
 
-// CaPS, convergence-aware parameter skipping (the published program
-// CaPS-Learn): parts of the parameters that have all but stopped changing are
-// not sent. A part is unchanged by the share of its elements that equal those
-// of an older version of the parameters.
+// Change detection for convergence-aware parameter skipping (CaPS, after the
+// CaPS-Learn implementation), which skips regions of the parameters that have
+// nearly stopped changing. A region is scored by the percentage of its elements
+// that equal an older version.
 //
-// To lose nothing, compare with what the neighbours were last sent: a skipped
-// part is then sent in full as soon as enough of it differs from what they
-// hold, however slowly it got there. The published program compares with the
-// previous step and drops what skipped layers would have carried.
+// Comparing with the last sent version loses no updates: a region is sent in
+// full once it has drifted far enough, however slowly. CaPS-Learn instead
+// compares with the previous step and drops skipped updates.
 
-/// The parts of the parameters that are sent or skipped as one: the layers, or
-/// with a `block_numel` above 0 stretches of at most that many elements of a
-/// layer. Throws `input_error` if `block_numel` is negative.
+/// Returns the regions that are sent or skipped as a unit: whole layers, or
+/// blocks of up to `block_numel` elements within a layer if that is positive.
+/// @throws input_error if `block_numel` is negative
 std::vector<element_range> change_regions(const parameter_layout& layout,
                                           int64_t block_numel = 0);
 
-/// Two numbers count as equal if they are the same after rounding to this many
-/// decimal digits (as the published program: x 10^digits, to the nearest
-/// integer, ties to even, in the elements' own precision), of which there can
-/// be a fraction: 3.3 stand for multiples of 0.0005. If unset, only if they are
-/// equal exactly. NaN equals nothing.
+/// Decimal digits to round to before comparing; unset for exact comparison. As
+/// in CaPS-Learn, x 10^digits is rounded to the nearest integer, ties to even,
+/// in the tensor's dtype. Fractions are allowed: 3.3 rounds to multiples of
+/// 0.0005. NaN never compares equal.
 using rounding_digits = std::optional<double>;
 
-/// What would reach a receiver of `now`, and is compared: its elements, or the
-/// numbers of half precision that are nearest to them.
-enum class arrival : uint8_t { exact, half };
+/// Precision in which `now` would be transmitted, and is therefore compared.
+enum class wire_precision : uint8_t { exact, half };
 
-/// For each region 100 times the share of elements that are equal in `now` and
-/// `before`. One pass over both. Throws `error` if vectors and regions do not
-/// fit.
+/// Returns the percentage of equal elements in each region of `now` and
+/// `before`, in one pass.
+/// @throws error if the tensors or regions do not match
 std::vector<double> unchanged_percent(const at::Tensor& now,
                                       const at::Tensor& before,
                                       std::span<const element_range> regions,
                                       rounding_digits digits = {},
-                                      arrival how = arrival::exact);
+                                      wire_precision how = wire_precision::exact);
 
-/// What a step with a gradient, and all that was left out before, is made of.
+/// Inputs of the hypothetical SGD step in `add_unsent`.
 struct unsent_step {
   const at::Tensor& gradient;
   const at::Tensor& weights;
   double learning_rate = 0;
 };
 
-/// Adds a gradient to `unsent`, what was left out of those before, and returns
-/// for each region 100 times the share of parameters that a step with all of
-/// it, w - learning_rate * unsent, leaves unchanged. The regions must cover the
-/// vector; one pass over the three. Throws `error` if vectors and regions do
-/// not fit.
+/// Adds the gradient to the residual `unsent`. Returns for each region the
+/// percentage of parameters that w - learning_rate * unsent leaves unchanged.
+/// Makes one pass; the regions must cover the vector.
+/// @throws error if the tensors or regions do not match
 std::vector<double> add_unsent(const at::Tensor& unsent,
                                const unsent_step& step,
                                std::span<const element_range> regions,
                                rounding_digits digits = {});
 
-/// For each region the elements (indices into the whole vector) that stand for
-/// it.
+/// Sampled elements of each region, as indices into the whole vector.
 using element_samples = std::vector<std::vector<int64_t>>;
 
-/// The same, judging each region by the elements of `samples` alone. A region
-/// without any counts as changed: 0 percent.
+/// Estimates each region's unchanged percentage from `samples`. An empty sample
+/// yields 0.
 std::vector<double> unchanged_percent(const at::Tensor& now,
                                       const at::Tensor& before,
                                       const element_samples& samples,
                                       rounding_digits digits = {},
-                                      arrival how = arrival::exact);
+                                      wire_precision how = wire_precision::exact);
 
-/// A sample of `share` (0 to 1) of each region without repetition, drawn from
-/// `stream`, in ascending order; the number is rounded down as in the published
-/// program. Throws `input_error` for a share outside 0 to 1.
+/// Samples the fraction `share` of each region without replacement, in
+/// ascending order. The sample size is rounded down, as in CaPS-Learn.
+/// @throws input_error if `share` is outside [0, 1]
 element_samples random_samples(std::span<const element_range> regions,
                                double share, random_stream& stream);
 
-/// Adds 1 to `counts` (int32, as long as `now`) for every element that is not
-/// equal in `now` and `before`: the history that `most_changed_samples` draws
-/// from. One pass over the three.
+/// Increments `counts` (int32, shaped like `now`) wherever `now` and `before`
+/// differ, in one pass. The counts are the input of `most_changed_samples`.
 void count_changes(const at::Tensor& now, const at::Tensor& before,
                    rounding_digits digits, const at::Tensor& counts,
-                   arrival how = arrival::exact);
+                   wire_precision how = wire_precision::exact);
 
-/// The `share` (0 to 1) of each region's elements with the highest counts,
-/// rounded down, in ascending order; among equals the first. Throws
-/// `input_error` for a share outside 0 to 1.
+/// Returns the fraction `share` (rounded down) of each region with the highest
+/// counts, in ascending index order. Ties favor lower indices.
+/// @throws input_error if `share` is outside [0, 1]
 element_samples most_changed_samples(const at::Tensor& counts,
                                      std::span<const element_range> regions,
                                      double share);
 
-/// For each region whether it is sent: unchanged less than `threshold` percent.
+/// Returns a mask of the regions whose unchanged percentage is below
+/// `threshold`.
 std::vector<bool> regions_to_send(std::span<const double> unchanged,
                                   double threshold);
 
-/// The elements of the chosen ones among `regions`; neighbours that touch
-/// become one. Throws `error` unless there is a choice for every region.
+/// Returns the chosen regions, merging adjacent ones.
+/// @throws error if `chosen` and `regions` differ in size
 std::vector<element_range> chosen_ranges(std::span<const element_range> regions,
                                          const std::vector<bool>& chosen);
 

@@ -1,15 +1,14 @@
-// The second largest singular value and the smallest eigenvalue of averaging
-// weights W, for graphs of many thousands of nodes: Lanczos iteration with the
-// known largest one deflated.
+// Computes the second largest singular value and the smallest eigenvalue of a
+// mixing matrix W by deflated Lanczos iteration, for graphs with many thousands
+// of nodes.
 //
-// Let p be the long-run weight of each node (p W = p) and P = diag(p). Then
-// S = P^(1/2) W P^(-1/2) has the singular value 1 with the vector sqrt(p) on
-// both sides, and what it does to the space orthogonal to sqrt(p) is what an
-// averaging does to the distance from consensus. Lanczos runs on S^T S within
-// that space; projecting sqrt(p) out in every step keeps rounding from
-// bringing it back, and no other orthogonalization is needed for the largest
-// eigenvalue alone (Paige 1980). Where S is symmetric its smallest eigenvalue
-// is the largest of (I - S)/2, turned back.
+// Let p be the stationary distribution (p W = p) and P = diag(p). Then S =
+// P^(1/2) W P^(-1/2) has singular value 1 with left and right vector sqrt(p),
+// and its action on the orthogonal complement determines how mixing shrinks the
+// consensus distance. Lanczos runs on S^T S in that subspace. Projecting out
+// sqrt(p) in every step suppresses rounding errors; the largest eigenvalue
+// needs no other reorthogonalization (Paige 1980). For symmetric S, the
+// smallest eigenvalue follows from the largest of (I - S)/2.
 
 #include "models/consensus/mixing.hpp"
 #include "models/errors.hpp"
@@ -36,12 +35,12 @@ void add_scaled(numbers& y, double a, const numbers& x) {
     y[i] += a * x[i];
 }
 
-/// Calls f(i, j, weight) for every edge along which i takes from j.
+/// Calls `f(i, j, weight)` for each edge from j to i.
 template <class F>
 void for_each_weight(const mixing_matrix& w, F f) {
   for (size_t i = 0; i < w.graph.size(); ++i)
     for (size_t k = 0; k < w.graph[i].size(); ++k)
-      f(i, static_cast<size_t>(w.graph[i][k]), w.neighbours[i][k]);
+      f(i, static_cast<size_t>(w.graph[i][k]), w.neighbors[i][k]);
 }
 
 bool doubly_stochastic(const mixing_matrix& w) {
@@ -53,19 +52,20 @@ bool doubly_stochastic(const mixing_matrix& w) {
   }
 }
 
-/// The square roots of the nodes' long-run weights, as a unit vector.
-numbers root_of_long_run_weights(const mixing_matrix& w) {
+/// Returns the element-wise square root of the stationary distribution, a unit
+/// vector.
+numbers sqrt_stationary_distribution(const mixing_matrix& w) {
   auto n = w.graph.size();
   numbers p(n, 1.0);
   if (!doubly_stochastic(w)) {
-    // Detailed balance, p_i W_ij = p_j W_ji, spreads p from node 0.
+    // Propagate p from node 0 by detailed balance, p_i W_ij = p_j W_ji.
     std::fill(p.begin() + 1, p.end(), 0.0);
     std::vector<size_t> open{0};
     while (!open.empty()) {
       auto i = open.back();
       open.pop_back();
-      for (auto neighbour : w.graph[i]) {
-        auto j = static_cast<size_t>(neighbour);
+      for (auto neighbor : w.graph[i]) {
+        auto j = static_cast<size_t>(neighbor);
         auto back = weight_between(w, j, i);
         if (p[j] != 0 || back == 0)
           continue;
@@ -77,9 +77,7 @@ numbers root_of_long_run_weights(const mixing_matrix& w) {
       auto there = p[i] * x;
       auto back = p[j] * weight_between(w, j, i);
       if (!(std::abs(there - back) <= 1e-9 * there))
-        throw input_error("averaging weights that are neither doubly "
-                          "stochastic nor balanced between neighbours have no "
-                          "contraction factor");
+        throw input_error("cannot compute the contraction factor: the mixing matrix is neither doubly stochastic nor reversible");
     });
   }
   for (auto& x : p)
@@ -130,7 +128,7 @@ double largest_eigenvalue(const numbers& a, const numbers& b) {
   }
 }
 
-void normalize_off(const numbers& root, numbers& x, double& norm) {
+void project_out(const numbers& root, numbers& x, double& norm) {
   add_scaled(x, -dot(x, root), root);
   norm = std::sqrt(dot(x, x));
 }
@@ -139,16 +137,16 @@ void normalize_off(const numbers& root, numbers& x, double& norm) {
 /// whose eigenvalues lie in [0, 1], in the space orthogonal to `root`. Stops
 /// when `settled(last, now)` holds for two approximations some steps apart.
 template <class Apply, class Settled>
-double largest_eigenvalue_beside(const numbers& root, Apply apply,
+double largest_deflated_eigenvalue(const numbers& root, Apply apply,
                                  Settled settled) {
   auto n = root.size();
-  // Any start that leans towards every eigenvector will do; a fixed one gives
-  // the same bits every time.
+  // A random start has a component along every eigenvector; the fixed seed
+  // makes the result reproducible.
   random_stream stream{1};
   numbers q(n);
   std::generate(q.begin(), q.end(), [&] { return stream.normal(); });
   double norm = 0;
-  normalize_off(root, q, norm);
+  project_out(root, q, norm);
   numbers previous(n), next(n), diagonal, off_diagonal;
   double beta = 0;
   double result = 0;
@@ -161,9 +159,9 @@ double largest_eigenvalue_beside(const numbers& root, Apply apply,
     add_scaled(next, -beta, previous);
     auto alpha = dot(next, q);
     add_scaled(next, -alpha, q);
-    normalize_off(root, next, norm);
+    project_out(root, next, norm);
     diagonal.push_back(alpha);
-    // The space is exhausted: the eigenvalues are exact.
+    // The Krylov space is exhausted, so the eigenvalues are exact.
     auto done = norm < 1e-14;
     if (done || step == check_at) {
       auto last = result;
@@ -186,19 +184,18 @@ double contraction_factor(const mixing_matrix& w, int64_t work_max) {
   check_connected(w.graph);
   if (w.graph.size() < 2)
     return 0;
-  auto root = root_of_long_run_weights(w);
+  auto root = sqrt_stationary_distribution(w);
   numbers between(w.graph.size());
   auto pass = static_cast<int64_t>(w.graph.size());
   for (const auto& list : w.graph)
     pass += static_cast<int64_t>(list.size());
   int64_t work = 0;
-  auto square = largest_eigenvalue_beside(
+  auto square = largest_deflated_eigenvalue(
     root,
     [&](const numbers& x, numbers& y) {
       work += pass;
       if (work > work_max)
-        throw input_error(fmt::format("averages spread too slowly on this "
-                                      "graph of {} nodes to find out how fast",
+        throw input_error(fmt::format("cannot compute the spectral gap: this graph of {} nodes mixes too slowly",
                                       w.graph.size()));
       apply(w, root, x, between);
       apply_transposed(w, root, between, y);
@@ -216,9 +213,9 @@ double smallest_eigenvalue(const mixing_matrix& w) {
     return 1;
   if (doubly_stochastic(w))
     check_symmetric(w);
-  auto root = root_of_long_run_weights(w);
-  // Of (I - S)/2, which turns the spectrum round and into [0, 1].
-  auto largest = largest_eigenvalue_beside(
+  auto root = sqrt_stationary_distribution(w);
+  // (I - S)/2 reverses the spectrum and maps it into [0, 1].
+  auto largest = largest_deflated_eigenvalue(
     root,
     [&](const numbers& x, numbers& y) {
       apply(w, root, x, y);

@@ -18,12 +18,9 @@ void check_d_squared(const mixing_matrix& weights) {
   check_doubly_stochastic(weights);
   check_symmetric(weights);
   auto smallest = smallest_eigenvalue(weights);
-  // Ring weights of 1/3 have exactly -1/3 if the ring is even.
+  // An even ring with weights 1/3 has an eigenvalue of exactly -1/3.
   if (!(smallest > -1.0 / 3 + 1e-9))
-    throw input_error(fmt::format("the averaging weights have the eigenvalue "
-                                  "{:.6g}, but D^2 needs all above -1/3; half "
-                                  "of them plus half of the identity (lazy "
-                                  "weights) will do",
+    throw input_error(fmt::format("the mixing matrix has the eigenvalue {:.6g}, but D^2 requires all eigenvalues above -1/3; set topology.lazy = true to use (I + W)/2",
                                   smallest));
 }
 

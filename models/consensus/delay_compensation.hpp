@@ -4,17 +4,18 @@
 
 namespace caps {
 
-/// Delay compensation (DC-ASGD: Zheng et al., "Asynchronous stochastic
-/// gradient descent with delay compensation", ICML 2017): corrects a gradient
-/// that was computed on older parameters to first order,
+/// Corrects a stale gradient to first order (DC-ASGD: Zheng et al.,
+/// "Asynchronous stochastic gradient descent with delay compensation", ICML
+/// 2017), in one pass over tensors of shape [P]:
 ///
-///     compensated = g + lambda g g (w - w_old)     element by element,
+///     compensated = g + lambda g g (w - w_old)     element-wise
 ///
-/// with w the parameters it is about to be applied to and w_old those it was
-/// computed on: a copy that nobody has written to since. One pass over
-/// memory; `compensated` may be the same tensor as `gradient`. Throws
-/// `input_error` unless lambda is finite and not negative, and `error` if the
-/// vectors do not fit together.
+/// @param weights w, the current parameters
+/// @param old_weights w_old, an unmodified copy of the parameters that the
+///   gradient was computed on
+/// @param compensated output; may alias `gradient`
+/// @throws input_error unless `lambda` is finite and non-negative
+/// @throws error if the tensors do not match
 void compensate_delay(const at::Tensor& gradient, const at::Tensor& weights,
                       const at::Tensor& old_weights, double lambda,
                       const at::Tensor& compensated);

@@ -6,21 +6,21 @@
 
 namespace caps {
 
-/// The mean of vectors of one length and type, in double precision and summed
-/// in order; undefined for none.
+/// Returns the mean of vectors of equal length and dtype, summed in order in
+/// double precision. Returns an undefined tensor for empty input.
 at::Tensor mean_of(std::span<const at::Tensor> vectors);
 
-/// The consensus distance: mean over the nodes of the Euclidean distance
-/// between a node's parameters and the mean of all. Sums in double precision
-/// and in order, so the result depends on the values alone. All vectors are
-/// 1-D, of one length and type; no vectors give 0.
+/// Returns the mean Euclidean distance between each node's parameters and the
+/// global mean, or 0 for empty input. Sums in order in double precision, so the
+/// result is deterministic. All vectors have shape [P] and the same dtype.
 double consensus_distance(std::span<const at::Tensor> parameters);
 
-/// The same where their mean is known.
+/// Overload for a precomputed mean.
 double consensus_distance(std::span<const at::Tensor> parameters,
                           const at::Tensor& mean);
 
-/// The Euclidean distance of two vectors of one length and type.
+/// Returns the Euclidean distance between two vectors of equal length and
+/// dtype.
 double distance(const at::Tensor& a, const at::Tensor& b);
 
 } // namespace caps

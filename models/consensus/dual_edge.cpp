@@ -28,22 +28,22 @@ void prepare_duals(const dual_step& step, element_range block) {
                  });
 }
 
-/// All of `run` for one element, of a node with so many edges.
+/// The fused element-wise form of `run` for a node of degree `Edges`.
 template <size_t Edges, bool averaging, bool reads_parameters, bool prepares>
-struct rule_of_all {
+struct fused_dual_rule {
   coefficient weights, gradient, parameters;
   std::array<coefficient, Edges> duals, twice;
   coefficient half = 0.5;
 
-  /// @param xs of each edge the dual received, then of each the average and
-  ///        the parameters, where they are read
+  /// @param xs the received dual of each edge, followed by the averages and the
+  ///   parameters if they are used
   template <class T, class... More>
   auto operator()(const T& w, const T& g, const More&... xs) const {
     std::array<T, sizeof...(More)> x{xs...};
     auto next = weights * w + gradient * g;
     constexpr size_t averaged = averaging ? Edges : 0;
     constexpr size_t to_prepare = prepares ? Edges : 0;
-    auto means = for_each_neighbour<averaged>(
+    auto means = for_each_neighbor<averaged>(
       [&](size_t j) { return half * (x[Edges + j] + x[j]); });
     for (size_t j = 0; j < Edges; ++j)
       if constexpr (averaging)
@@ -53,7 +53,7 @@ struct rule_of_all {
     if constexpr (reads_parameters)
       for (size_t j = 0; j < Edges; ++j)
         next = next + parameters * x[x.size() - Edges + j];
-    auto prepared = for_each_neighbour<to_prepare>(
+    auto prepared = for_each_neighbor<to_prepare>(
       [&](size_t j) { return x[j] - twice[j] * next; });
     if constexpr (averaging || prepares)
       return std::tuple_cat(std::tuple{next}, means, prepared);
@@ -68,7 +68,7 @@ void run_in_one_pass(const dual_step& step, element_range range,
   auto vectors = [&]<bool wanted>(std::bool_constant<wanted>,
                                   at::Tensor dual_edge::*which) {
     constexpr size_t count = wanted ? Edges : 0;
-    return for_each_neighbour<count>(
+    return for_each_neighbor<count>(
       [&](size_t j) { return flat_view{step.edges[j].*which}; });
   };
   auto means = vectors(std::bool_constant<averaging>{}, &dual_edge::average);
@@ -80,15 +80,15 @@ void run_in_one_pass(const dual_step& step, element_range range,
       std::array{step.weights, step.gradient},
       vectors(std::true_type{}, &dual_edge::received), means,
       vectors(std::bool_constant<reads_parameters>{}, &dual_edge::parameters)),
-    rule_of_all<Edges, averaging, reads_parameters, prepares>{
+    fused_dual_rule<Edges, averaging, reads_parameters, prepares>{
       f.weights, f.gradient, f.parameters,
-      for_each_neighbour<Edges>(
+      for_each_neighbor<Edges>(
         [&](size_t j) { return coefficient{f.dual * step.edges[j].sign}; }),
-      for_each_neighbour<Edges>(
+      for_each_neighbor<Edges>(
         [&](size_t j) { return coefficient{2 * step.edges[j].sign}; })});
 }
 
-/// False if there is no such pass for this step.
+/// Returns false if no fused kernel covers this step.
 bool run_in_one_pass(const dual_step& step, element_range range,
                      const dual_factors& f) {
   auto prepared = std::ranges::count_if(
@@ -96,21 +96,21 @@ bool run_in_one_pass(const dual_step& step, element_range range,
   auto all = std::ssize(step.edges);
   if (prepared != 0 && prepared != all)
     return false;
-  return with_few_neighbours(step.edges.size(), [&](auto edges) {
+  return dispatch_degree(step.edges.size(), [&](auto edges) {
     auto with = [&](auto averaging, auto parameters, auto prepares) {
       run_in_one_pass<edges(), averaging(), parameters(), prepares()>(step,
                                                                       range, f);
     };
     std::true_type yes;
     std::false_type no;
-    auto go_on = [&](auto averaging, auto parameters) {
+    auto dispatch = [&](auto averaging, auto parameters) {
       prepared > 0 ? with(averaging, parameters, yes)
                    : with(averaging, parameters, no);
     };
     if (step.averaging)
-      f.parameters != 0 ? go_on(yes, yes) : go_on(yes, no);
+      f.parameters != 0 ? dispatch(yes, yes) : dispatch(yes, no);
     else
-      f.parameters != 0 ? go_on(no, yes) : go_on(no, no);
+      f.parameters != 0 ? dispatch(no, yes) : dispatch(no, no);
   });
 }
 

@@ -8,40 +8,37 @@
 
 namespace caps {
 
-/// What a node knows about one neighbour j, and prepares for it, in the
-/// methods that reach consensus through a dual variable per edge (PDMM and
-/// ADMM, with SGD or with ISVR). All vectors have the length of the
-/// parameters.
+/// State of the edge to neighbor j in the primal-dual methods (PDMM and ADMM,
+/// with SGD or ISVR). All tensors have shape [P].
 struct dual_edge {
   /// a_ij: +1 at one end of the edge, -1 at the other (see `pdmm_sgd_sign` and
   /// `isvr_sign`).
   double sign = 1;
-  /// z_ij, the dual last received from j; zeros before the first.
+  /// z_ij, the dual last received from j; initially zero.
   at::Tensor received;
-  /// The running mean of the duals received, which the ADMM rules use in place
-  /// of `received` and update in every step, whether or not a new dual came.
-  /// Starts as a copy of the initial parameters, as in the published programs.
-  /// The PDMM rules ignore it.
+  /// Running mean of the received duals. ADMM uses it instead of `received` and
+  /// updates it in every step, even without a new dual; PDMM ignores it. Starts
+  /// as a copy of the initial parameters, as in the reference implementations.
   at::Tensor average;
-  /// r_j, the parameters last received from j; the node's own initial ones
-  /// before the first. Used only by a rule with a proximity term (rho > 0).
+  /// r_j, the parameters last received from j; initially the node's own. Used
+  /// only for the proximal term (rho > 0).
   at::Tensor parameters;
-  /// Written: the dual to send to j at the next swap, z_ij - 2 a_ij w with the
-  /// new w. May be left undefined in a step no swap follows.
+  /// Output: the next dual to send to j, z_ij - 2 a_ij w with the updated w.
+  /// May be undefined if no exchange follows the step.
   at::Tensor prepared;
 };
 
-/// What the terms of one dual step are multiplied by.
+/// Coefficients of a primal-dual step.
 struct dual_factors {
   double weights = 1;
   double gradient = 0;
-  /// Of a_ij z_ij (or its average), for each neighbour.
+  /// Coefficient of each a_ij z_ij, or of its running mean.
   double dual = 0;
-  /// Of r_j, for each neighbour; the r_j are not read where this is 0.
+  /// Coefficient of each r_j. If 0, the r_j are not read.
   double parameters = 0;
 };
 
-/// The part of a node's vectors that every dual step reads and writes.
+/// Inputs and outputs of a primal-dual step.
 struct dual_step {
   flat_view weights;
   flat_view gradient;

@@ -5,17 +5,21 @@
 namespace caps {
 
 // Elastic averaging (Zhang, Choromanska and LeCun, "Deep learning with elastic
-// averaging SGD", NeurIPS 2015, algorithm 1). A node with parameters x meets
-// the center xc: both move towards each other by the same way,
+// averaging SGD", NeurIPS 2015, algorithm 1). A worker's parameters x and the
+// center xc move toward each other by the same amount:
 //
 //     d = alpha (x - xc),  x = x - d,  xc = xc + d
 //
-// The center's part is a plain step of rate alpha along xc - x.
+// The center's update is an SGD step with learning rate alpha and gradient xc -
+// x.
 
-/// Writes x - d into `next`, where `center` is the center after its own move:
-/// d = alpha / (1 - alpha) (x - center). `next` may be the same tensor as
-/// either. One pass over memory. Throws `input_error` unless alpha is above 0
-/// and below 1, and `error` if the vectors do not fit together.
+/// Writes the worker's update x - d to `next`, in one pass over tensors of
+/// shape [P].
+/// @param center the already updated center, so d = alpha / (1 - alpha) (x -
+///   center)
+/// @param next output; may alias either input
+/// @throws input_error if `alpha` is outside (0, 1)
+/// @throws error if the tensors do not match
 void elastic_pull(const at::Tensor& weights, const at::Tensor& center,
                   double alpha, const at::Tensor& next);
 

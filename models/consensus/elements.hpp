@@ -6,19 +6,18 @@
 
 namespace caps {
 
-// Averages of a few elements of vectors, the same at all nodes, as SPARTA takes
-// them.
+// Index sampling, gather and scatter for sparse parameter averaging (SPARTA).
 
-/// The positions of `count` of `numel` elements, drawn from `seed`: 1-D, whole
-/// numbers, ascending, on `device`.
-at::Tensor drawn_elements(uint64_t seed, int64_t count, int64_t numel,
+/// Samples `count` of `numel` indices from `seed`. Returns an ascending 1-D
+/// int64 tensor on `device`.
+at::Tensor random_index_tensor(uint64_t seed, int64_t count, int64_t numel,
                           at::Device device);
 
-/// The elements of `x` at `positions`, in their order.
-at::Tensor elements_at(const at::Tensor& x, const at::Tensor& positions);
+/// Returns `x[positions]`.
+at::Tensor gather_elements(const at::Tensor& x, const at::Tensor& positions);
 
-/// Writes `values` to the elements of `x` at `positions`.
-void put_elements(const at::Tensor& values, const at::Tensor& positions,
+/// Sets `x[positions] = values`.
+void scatter_elements(const at::Tensor& values, const at::Tensor& positions,
                   const at::Tensor& x);
 
 } // namespace caps

@@ -16,20 +16,20 @@ namespace {
 
 using numbers = std::vector<double>;
 
-constexpr int improvements = 1000;
-constexpr int improvements_between_looks = 20;
-/// How often an eigenvector is brought nearer after each step.
-constexpr int passes_per_improvement = 4;
+constexpr int subgradient_steps = 1000;
+constexpr int subgradient_check_interval = 20;
+/// Power iterations per eigenvector and subgradient step.
+constexpr int power_iterations_per_step = 4;
 
-/// How much one of the last weights counts in their mean.
-constexpr double forgetting = 0.02;
+/// Update rate of the weights' exponential moving average.
+constexpr double weight_average_rate = 0.02;
 
 /// The weight of an undirected edge.
 struct weighted_edge {
   size_t a = 0;
   size_t b = 0;
   double weight = 0;
-  /// Of the last steps.
+  /// Moving average of `weight`.
   double mean = 0;
 };
 
@@ -45,36 +45,36 @@ public:
           continue;
         edges_at_[i].push_back(edges_.size());
         edges_at_[j].push_back(edges_.size());
-        auto weight = start.neighbours[i][k];
+        auto weight = start.neighbors[i][k];
         edges_.push_back({i, j, weight, weight});
       }
   }
 
-  /// One step against the slope of the largest absolute eigenvalue but 1.
+  /// Takes one subgradient step on the second largest absolute eigenvalue.
   void step(double length) {
-    auto high = follow(second_, 1);
-    auto low = follow(last_, -1);
-    // What one more unit on an edge does to it.
+    auto high = power_iterate(second_, 1);
+    auto low = power_iterate(last_, -1);
+    // Differentiate that eigenvalue with respect to each edge weight.
     const auto& x = high >= -low ? second_ : last_;
     auto sign = high >= -low ? 1.0 : -1.0;
-    numbers slope;
+    numbers subgradient;
     for (const auto& e : edges_)
-      slope.push_back(sign * (x[e.a] - x[e.b]) * (x[e.a] - x[e.b]));
-    auto steepness = std::sqrt(
-      std::inner_product(slope.begin(), slope.end(), slope.begin(), 0.0));
-    if (steepness == 0)
+      subgradient.push_back(sign * (x[e.a] - x[e.b]) * (x[e.a] - x[e.b]));
+    auto subgradient_norm = std::sqrt(
+      std::inner_product(subgradient.begin(), subgradient.end(), subgradient.begin(), 0.0));
+    if (subgradient_norm == 0)
       return;
     for (size_t i = 0; i < edges_.size(); ++i)
       edges_[i].weight
-        = std::max(0.0, edges_[i].weight + length * slope[i] / steepness);
+        = std::max(0.0, edges_[i].weight + length * subgradient[i] / subgradient_norm);
     for (const auto& at : edges_at_)
-      keep_within_one(at);
+      project_row(at);
     for (auto& e : edges_)
-      e.mean += forgetting * (e.weight - e.mean);
+      e.mean += weight_average_rate * (e.weight - e.mean);
   }
 
-  /// Writes the mean of the last weights over those of a matrix of the same
-  /// graph: steps go to and fro where several eigenvalues are the largest.
+  /// Writes the averaged weights to a matrix of the same graph. The raw
+  /// iterates oscillate when several eigenvalues are tied.
   void write(mixing_matrix& to) const {
     for (const auto& e : edges_) {
       set_weight(to, e.a, e.b, e.mean);
@@ -83,7 +83,7 @@ public:
   }
 
 private:
-  /// Any that leans towards every eigenvector.
+  /// Returns a random start vector for power iteration.
   numbers vector() const {
     random_stream stream{1};
     numbers result(nodes_);
@@ -91,11 +91,11 @@ private:
     return result;
   }
 
-  /// Brings `x` nearer to the eigenvector of the largest eigenvalue but 1, or,
-  /// with sign -1, of the smallest one; returns the eigenvalue.
-  double follow(numbers& x, double sign) const {
+  /// Refines `x` toward the eigenvector of the second largest eigenvalue, or of
+  /// the smallest if `sign` is -1. Returns the eigenvalue estimate.
+  double power_iterate(numbers& x, double sign) const {
     double value = 0;
-    for (int pass = 0; pass < passes_per_improvement; ++pass) {
+    for (int pass = 0; pass < power_iterations_per_step; ++pass) {
       auto mean = std::accumulate(x.begin(), x.end(), 0.0)
                   / static_cast<double>(nodes_);
       double square = 0;
@@ -119,9 +119,9 @@ private:
     return value;
   }
 
-  /// What the neighbours of a node give is at most all: takes the same from
-  /// each, as far as it goes.
-  void keep_within_one(const std::vector<size_t>& at) {
+  /// Lowers a node's edge weights equally, clamping at zero, until they sum to
+  /// at most 1.
+  void project_row(const std::vector<size_t>& at) {
     for (;;) {
       double sum = 0;
       double least = 1;
@@ -143,9 +143,9 @@ private:
 
   size_t nodes_;
   std::vector<weighted_edge> edges_;
-  /// For each node the places of its edges.
+  /// Edge indices of each node.
   std::vector<std::vector<size_t>> edges_at_;
-  /// Near the eigenvectors of the second largest and the smallest eigenvalue.
+  /// Eigenvector estimates for the second largest and the smallest eigenvalue.
   numbers second_;
   numbers last_;
 };
@@ -157,8 +157,7 @@ mixing_matrix fastest_mixing(adjacency graph) {
   for (const auto& x : graph)
     ends += static_cast<int64_t>(x.size());
   if (ends / 2 > fastest_mixing_edges_max)
-    throw input_error(fmt::format("the fastest weights are found for graphs of "
-                                  "up to {} edges, this one has {}",
+    throw input_error(fmt::format("fastest mixing supports graphs of up to {} edges, but this one has {}",
                                   fastest_mixing_edges_max, ends / 2));
   auto best = metropolis_hastings_mixing(std::move(graph));
   if (best.graph.size() < 3)
@@ -166,9 +165,9 @@ mixing_matrix fastest_mixing(adjacency graph) {
   auto factor = contraction_factor(best);
   auto now = best;
   weight_search x{best};
-  for (int k = 1; k <= improvements; ++k) {
+  for (int k = 1; k <= subgradient_steps; ++k) {
     x.step(0.05 / std::sqrt(static_cast<double>(k)));
-    if (k % improvements_between_looks != 0)
+    if (k % subgradient_check_interval != 0)
       continue;
     x.write(now);
     if (auto found = contraction_factor(now); found < factor) {

@@ -7,16 +7,15 @@
 #include <type_traits>
 #include <utility>
 
-/// Passes over the vectors of all neighbours at once. A rule that takes one
-/// neighbour after the other goes over blocks several times, which leaves the
-/// processor nothing to look ahead for: it was measured to take half as long
-/// again. But each number of neighbours needs a loop of its own.
+/// Helpers for fused kernels that read all neighbors' vectors in one pass.
+/// Processing neighbors one at a time defeats prefetching and measured 1.5
+/// times slower, but fusing requires one instantiation per node degree.
 namespace caps {
 
-/// Calls `f` with the number of neighbours as a constant. False, and nothing is
-/// done, if it has no loop.
+/// Calls `f` with `count` as a compile-time constant. Returns false without
+/// calling it unless `count` is 1, 2 or 3.
 template <class F>
-bool with_few_neighbours(size_t count, F f) {
+bool dispatch_degree(size_t count, F f) {
   switch (count) {
     case 1:
       f(std::integral_constant<size_t, 1>{});
@@ -32,16 +31,16 @@ bool with_few_neighbours(size_t count, F f) {
   }
 }
 
-/// {f(0), f(1), ...}
+/// Returns the array {f(0), ..., f(Count - 1)}.
 template <size_t Count, class F>
-auto for_each_neighbour(F f) {
+auto for_each_neighbor(F f) {
   return [&]<size_t... J>(std::index_sequence<J...>) {
     return std::array<decltype(f(size_t{0})), Count>{f(J)...};
   }
   (std::make_index_sequence<Count>{});
 }
 
-/// All elements of some arrays.
+/// Concatenates arrays.
 template <class T, size_t... Sizes>
 std::array<T, (Sizes + ...)> joined(const std::array<T, Sizes>&... xs) {
   return std::apply([](const auto&... x) { return std::array{x...}; },

@@ -14,7 +14,7 @@ namespace caps {
 void gossip(const at::Tensor& weights, std::span<const at::Tensor> received,
             std::span<const at::Tensor> sent, const at::Tensor& next) {
   if (received.size() != sent.size())
-    throw error(fmt::format("gossip got {} vectors from neighbours, but {} to "
+    throw error(fmt::format("gossip got {} vectors from neighbors, but {} to "
                             "send",
                             received.size(), sent.size()));
   flat_view own{weights};
@@ -22,10 +22,10 @@ void gossip(const at::Tensor& weights, std::span<const at::Tensor> received,
   auto middle
     = [half = coefficient{0.5}](auto w, auto r) { return half * (w + r); };
   auto in_one_pass = [&](auto count) {
-    fused_pass(joined(into(next), for_each_neighbour<count()>([&](size_t j) {
+    fused_pass(joined(into(next), for_each_neighbor<count()>([&](size_t j) {
                         return flat_view{sent[j]};
                       })),
-               joined(from(own), for_each_neighbour<count()>([&](size_t j) {
+               joined(from(own), for_each_neighbor<count()>([&](size_t j) {
                         return flat_view{received[j]};
                       })),
                [=](auto w, auto... others) {
@@ -34,7 +34,7 @@ void gossip(const at::Tensor& weights, std::span<const at::Tensor> received,
                });
   };
   if (std::ranges::all_of(sent, &at::Tensor::defined)
-      && with_few_neighbours(sent.size(), in_one_pass))
+      && dispatch_degree(sent.size(), in_one_pass))
     return;
   std::vector<flat_view> others(received.begin(), received.end());
   std::vector<std::optional<flat_view>> copies(sent.size());

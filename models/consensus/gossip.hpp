@@ -6,15 +6,14 @@
 
 namespace caps {
 
-/// Gossip SGD's averaging step (Niwa et al., KDD 2020, the published program):
-/// one neighbour after the other, w = (w + received[j]) / 2. Neighbour j is
-/// sent the parameters as they are after averaging with it, written to
-/// `sent[j]`; an undefined tensor there means that nobody wants them. The
-/// parameters after all neighbours are written to `next`, which may be the
-/// same tensor as `weights`.
-///
-/// One pass over memory. Throws `error` if `sent` and `received` differ in
-/// length or the vectors do not fit together.
+/// Applies the averaging step of gossip SGD (reference implementation of Niwa
+/// et al., KDD 2020): w = (w + received[j]) / 2 for each neighbor j in turn.
+/// Makes one pass over tensors of shape [P].
+/// @param sent `sent[j]` receives w after averaging with neighbor j; undefined
+///   tensors are skipped
+/// @param next receives the final w; may alias `weights`
+/// @throws error if `sent` and `received` differ in size or the tensors do not
+///   match
 void gossip(const at::Tensor& weights, std::span<const at::Tensor> received,
             std::span<const at::Tensor> sent, const at::Tensor& next);
 

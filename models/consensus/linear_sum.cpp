@@ -7,8 +7,8 @@ namespace caps {
 
 namespace {
 
-/// Terms summed in registers; further ones are added to the target, which is
-/// still in the nearest cache when the range is a block.
+/// Terms summed in registers. Further terms are added to the target, which
+/// stays in L1 cache if the range is one block.
 constexpr size_t terms_at_once = 4;
 
 void sum_at_once(element_range range, const flat_view& target,
@@ -43,7 +43,7 @@ void sum_at_once(element_range range, const flat_view& target,
 void linear_sum(element_range range, const flat_view& target,
                 std::span<const linear_term> terms) {
   if (terms.empty())
-    throw error("a sum of vectors needs at least one");
+    throw error("a linear combination requires at least one term");
   auto first = std::min(terms.size(), terms_at_once);
   sum_at_once(range, target, terms.first(first));
   terms = terms.subspan(first);

@@ -12,7 +12,7 @@ namespace caps {
 
 namespace {
 
-/// Whether all lists are in order, so that one can search in them.
+/// Whether all adjacency lists are sorted, which allows binary search.
 bool in_order(const adjacency& graph) {
   return std::all_of(graph.begin(), graph.end(), [](const auto& list) {
     return std::is_sorted(list.begin(), list.end());
@@ -29,7 +29,7 @@ size_t index(int64_t node) {
   return static_cast<size_t>(node);
 }
 
-/// The edges turned round.
+/// Returns the graph with all edges reversed.
 adjacency reversed(const adjacency& graph) {
   adjacency result(graph.size());
   for (size_t i = 0; i < graph.size(); ++i)
@@ -73,7 +73,7 @@ double weight_between(const mixing_matrix& weights, size_t i, size_t j) {
   auto k = std::find(list.begin(), list.end(), static_cast<int64_t>(j));
   return k == list.end()
            ? 0
-           : weights.neighbours[i][static_cast<size_t>(k - list.begin())];
+           : weights.neighbors[i][static_cast<size_t>(k - list.begin())];
 }
 
 void check_adjacency(const adjacency& graph) {
@@ -82,13 +82,13 @@ void check_adjacency(const adjacency& graph) {
   for (size_t i = 0; i < graph.size(); ++i) {
     for (auto j : graph[i]) {
       if (j < 0 || j >= nodes)
-        throw input_error(fmt::format("node {} has neighbour {}, but there are "
+        throw input_error(fmt::format("node {} has neighbor {}, but there are "
                                       "only {} nodes",
                                       i, j, nodes));
       if (index(j) == i)
-        throw input_error(fmt::format("node {} is its own neighbour", i));
+        throw input_error(fmt::format("node {} is its own neighbor", i));
       if (seen_by[index(j)] == i)
-        throw input_error(fmt::format("node {} has neighbour {} twice", i, j));
+        throw input_error(fmt::format("node {} has neighbor {} twice", i, j));
       seen_by[index(j)] = i;
     }
   }
@@ -98,8 +98,8 @@ void check_connected(const adjacency& graph) {
   check_adjacency(graph);
   if (graph.empty())
     return;
-  check_reached(graph, "sends nothing that reaches");
-  check_reached(reversed(graph), "hears nothing of");
+  check_reached(graph, "cannot reach");
+  check_reached(reversed(graph), "is unreachable from");
 }
 
 mixing_matrix uniform_mixing(adjacency graph) {
@@ -108,7 +108,7 @@ mixing_matrix uniform_mixing(adjacency graph) {
   for (const auto& list : graph) {
     auto share = 1.0 / static_cast<double>(list.size() + 1);
     result.self.push_back(share);
-    result.neighbours.emplace_back(list.size(), share);
+    result.neighbors.emplace_back(list.size(), share);
   }
   result.graph = std::move(graph);
   return result;
@@ -124,16 +124,14 @@ mixing_matrix metropolis_hastings_mixing(adjacency graph) {
     for (auto j : graph[i]) {
       const auto& other = graph[index(j)];
       if (!names(other, static_cast<int64_t>(i), ordered))
-        throw input_error(fmt::format("Metropolis-Hastings weights need an "
-                                      "undirected graph: node {} has neighbour "
-                                      "{}, but not the other way round",
+        throw input_error(fmt::format("Metropolis-Hastings weights require an undirected graph: node {} has neighbor {}, but not vice versa",
                                       i, j));
       auto degree = std::max(graph[i].size(), other.size());
       row.push_back(1.0 / static_cast<double>(degree + 1));
       rest -= row.back();
     }
     result.self.push_back(rest);
-    result.neighbours.push_back(std::move(row));
+    result.neighbors.push_back(std::move(row));
   }
   result.graph = std::move(graph);
   return result;
@@ -144,7 +142,7 @@ void set_weight(mixing_matrix& weights, size_t i, size_t j, double weight) {
   auto k = std::find(list.begin(), list.end(), static_cast<int64_t>(j));
   if (k == list.end())
     throw input_error(fmt::format("node {} does not send to node {}", j, i));
-  auto& row = weights.neighbours[i];
+  auto& row = weights.neighbors[i];
   row[static_cast<size_t>(k - list.begin())] = weight;
   weights.self[i] = 1 - std::accumulate(row.begin(), row.end(), 0.0);
 }
@@ -152,15 +150,14 @@ void set_weight(mixing_matrix& weights, size_t i, size_t j, double weight) {
 void check_weights(const mixing_matrix& weights, double tolerance) {
   for (size_t i = 0; i < weights.self.size(); ++i)
     if (!(weights.self[i] >= -tolerance))
-      throw input_error(fmt::format("what node {} takes of its neighbours "
-                                    "weighs {} together, more than 1",
+      throw input_error(fmt::format("the neighbor weights of node {} sum to {}, more than 1",
                                     i, 1 - weights.self[i]));
 }
 
 mixing_matrix lazy_mixing(mixing_matrix weights) {
   for (auto& x : weights.self)
     x = (1 + x) / 2;
-  for (auto& row : weights.neighbours)
+  for (auto& row : weights.neighbors)
     for (auto& x : row)
       x /= 2;
   return weights;
@@ -171,8 +168,8 @@ void check_doubly_stochastic(const mixing_matrix& weights, double tolerance) {
   auto columns = weights.self;
   for (size_t i = 0; i < weights.graph.size(); ++i) {
     for (size_t k = 0; k < weights.graph[i].size(); ++k) {
-      rows[i] += weights.neighbours[i][k];
-      columns[index(weights.graph[i][k])] += weights.neighbours[i][k];
+      rows[i] += weights.neighbors[i][k];
+      columns[index(weights.graph[i][k])] += weights.neighbors[i][k];
     }
   }
   auto check = [&](const std::vector<double>& sums, const char* what) {
@@ -180,8 +177,7 @@ void check_doubly_stochastic(const mixing_matrix& weights, double tolerance) {
       = [](double x, double y) { return std::abs(x - 1) < std::abs(y - 1); };
     auto worst = std::max_element(sums.begin(), sums.end(), worse);
     if (worst != sums.end() && !(std::abs(*worst - 1) <= tolerance))
-      throw input_error(fmt::format("the averaging weights are not doubly "
-                                    "stochastic: {} {} sums to {}, not 1",
+      throw input_error(fmt::format("the mixing matrix is not doubly stochastic: {} {} sums to {}, not 1",
                                     what, worst - sums.begin(), *worst));
   };
   check(rows, "row");
@@ -192,12 +188,10 @@ void check_symmetric(const mixing_matrix& weights, double tolerance) {
   for (size_t i = 0; i < weights.graph.size(); ++i) {
     for (size_t k = 0; k < weights.graph[i].size(); ++k) {
       auto j = weights.graph[i][k];
-      auto there = weights.neighbours[i][k];
+      auto there = weights.neighbors[i][k];
       auto back = weight_between(weights, index(j), i);
       if (!(std::abs(there - back) <= tolerance))
-        throw input_error(fmt::format("the averaging weights are not "
-                                      "symmetric: node {} takes {} of node {}, "
-                                      "which takes {} of it",
+        throw input_error(fmt::format("the mixing matrix is not symmetric: node {} gives weight {} to node {}, but the reverse weight is {}",
                                       i, there, j, back));
     }
   }

@@ -6,87 +6,81 @@
 
 namespace caps {
 
-/// For each node the nodes it averages with, itself excluded. A list names a
-/// node at most once; lists need not be sorted, and in a directed graph j may
-/// stand in the list of i without i standing in that of j.
+/// The in-neighbors of each node, without self-loops or duplicates. Lists need
+/// not be sorted, and are asymmetric in a directed graph.
 using adjacency = std::vector<std::vector<int64_t>>;
 
-/// Averaging weights on a graph: node i keeps `self[i]` of its own parameters
-/// and takes `neighbours[i][k]` of those of node `graph[i][k]`.
+/// A sparse mixing matrix W for decentralized averaging. Node i weights its own
+/// parameters by `self[i]` and those of node `graph[i][k]` by
+/// `neighbors[i][k]`.
 struct mixing_matrix {
   adjacency graph;
   std::vector<double> self;
-  std::vector<std::vector<double>> neighbours;
+  std::vector<std::vector<double>> neighbors;
 };
 
-/// The published D-SGD weights: 1/(E + 1) for each of a node's E neighbours
-/// and itself. Doubly stochastic only if all nodes have equally many
-/// neighbours.
+/// Returns the published D-SGD weights: 1/(E + 1) for a node and each of its E
+/// neighbors. Doubly stochastic only on regular graphs.
 mixing_matrix uniform_mixing(adjacency graph);
 
-/// 1/(1 + max(E_i, E_j)) for neighbours, the rest for the node itself (Xiao
+/// 1/(1 + max(E_i, E_j)) for neighbors, the rest for the node itself (Xiao
 /// and Boyd 2004): symmetric and doubly stochastic on every undirected graph.
 /// Throws `input_error` if the graph is directed.
 mixing_matrix metropolis_hastings_mixing(adjacency graph);
 
-/// Lets node i take `weight`, from 0 to 1, of the parameters of node j, and
-/// the rest that its neighbours leave of its own. Throws `input_error` if they
-/// are no neighbours. Neighbours may leave less than nothing until the last
-/// weight is set: see `check_weights`.
+/// Sets W_ij to `weight` in [0, 1] and adjusts W_ii so that the row sums to 1.
+/// W_ii may become negative; call `check_weights` after setting all weights.
+/// @throws input_error if there is no edge from j to i
 void set_weight(mixing_matrix& weights, size_t i, size_t j, double weight);
 
-/// Throws `input_error` naming a node whose neighbours leave less than nothing
-/// of its own parameters.
+/// Throws `input_error` naming a node whose self weight is negative.
 void check_weights(const mixing_matrix& weights, double tolerance = 1e-9);
 
-/// (I + W)/2: a node keeps half of its own parameters and averages the other
-/// half. Takes twice as long to the same consensus, but has no negative
-/// eigenvalue, as D^2 needs it, if W is symmetric.
+/// Returns the lazy matrix (I + W)/2. It mixes half as fast, but has no
+/// negative eigenvalues if W is symmetric, which suits D^2.
 mixing_matrix lazy_mixing(mixing_matrix weights);
 
-/// What node i takes of the parameters of node j, another one; 0 if they are
-/// no neighbours.
+/// Returns W_ij for i != j, or 0 if there is no such edge.
 double weight_between(const mixing_matrix& weights, size_t i, size_t j);
 
-/// Which nodes a walk from `start` reaches, itself included; @pre the lists
-/// name nodes that exist.
+/// Returns a mask of the nodes reachable from `start`, including itself.
+/// @pre all node ids in `graph` are valid
 std::vector<bool> reached_from(const adjacency& graph, int64_t start);
 
-/// Throws `input_error` if a list names a node that does not exist, the node
-/// itself, or a node twice.
+/// Throws `input_error` for an invalid node id, a self-loop or a duplicate
+/// edge.
 void check_adjacency(const adjacency& graph);
 
-/// Throws `input_error` naming a node unless every node hears of every other
-/// (along the edges, in a directed graph).
+/// Throws `input_error` naming a node unless the graph is strongly connected.
 void check_connected(const adjacency& graph);
 
-/// Throws `input_error` naming the worst row or column unless all of them sum
-/// to 1 within `tolerance`. Only then does averaging keep the mean of all
-/// nodes, and D-SGD minimize the sum of their losses.
+/// Throws `input_error` naming the worst row or column unless all sum to 1
+/// within `tolerance`. Only then does mixing preserve the global mean, so that
+/// D-SGD minimizes the total loss.
 void check_doubly_stochastic(const mixing_matrix& weights,
                              double tolerance = 1e-9);
 
-/// Throws `input_error` naming two nodes unless any two average with the same
-/// weight for each other within `tolerance`.
+/// Throws `input_error` naming two nodes unless W is symmetric within
+/// `tolerance`.
 void check_symmetric(const mixing_matrix& weights, double tolerance = 1e-9);
 
-/// By what factor one averaging reduces the distance from consensus at least,
-/// measured in the norm that weights each node as the long-run average does
-/// (equally, if the weights are doubly stochastic): the second largest
-/// absolute eigenvalue for symmetric weights and for uniform ones on an
-/// undirected graph, the second largest singular value for other doubly
-/// stochastic ones. 0 for one node. Throws `input_error` if the weights are
-/// none of these.
+/// Returns the worst-case factor by which one mixing step shrinks the consensus
+/// distance, in the norm weighted by the stationary distribution. This is the
+/// second largest absolute eigenvalue for symmetric weights and for uniform
+/// weights on an undirected graph, and the second largest singular value for
+/// other doubly stochastic matrices. Returns 0 for a single node.
 ///
-/// Lanczos iteration, about the square root of 1/spectral_gap steps of one
-/// pass over the edges each. The same weights give the same bits. Throws
-/// `input_error` if that takes more than `work_max` visits of nodes and edges,
-/// by default some ten seconds: a ring of more than some 30,000 nodes.
+/// Uses deterministic Lanczos iteration with about sqrt(1/spectral_gap) passes
+/// over the edges.
+/// @param work_max limit on node and edge visits; the default allows about ten
+///   seconds, or a ring of 30,000 nodes
+/// @throws input_error for any other kind of matrix, or if `work_max` is
+///   exceeded
 double contraction_factor(const mixing_matrix& weights,
                           int64_t work_max = 2'000'000'000);
 
-/// 1 - contraction_factor: 1 when one averaging reaches consensus, near 0 when
-/// news travels slowly.
+/// Returns 1 - `contraction_factor`: 1 if one step reaches consensus, near 0 if
+/// mixing is slow.
 double spectral_gap(const mixing_matrix& weights);
 
 /// The smallest eigenvalue, from -1 to 1, at the cost of `contraction_factor`.

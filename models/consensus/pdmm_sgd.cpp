@@ -14,8 +14,8 @@ void require(bool holds, const char* name, double value, const char* what) {
       fmt::format("pdmm_sgd: {} is {}, but must be {}", name, value, what));
 }
 
-/// Calls f(range, fan_in) for stretches of parameters of equal fan-in, such as
-/// a weight and its bias.
+/// Calls `f(range, fan_in)` for each run of parameters with equal fan-in, such
+/// as a weight and its bias.
 template <class F>
 void for_each_fan_in(const parameter_layout& layout, F f) {
   element_range range;
@@ -37,10 +37,10 @@ void step_with(const pdmm_sgd_options& options, double learning_rate,
                const parameter_layout& layout, const dual_step& step) {
   check(options, learning_rate);
   if (layout.numel() != step.next.numel())
-    throw error(fmt::format("pdmm_sgd got {} parameters for a net of {}",
+    throw error(fmt::format("pdmm_sgd got {} parameters, but the model has {}",
                             step.next.numel(), layout.numel()));
   auto mu = 1 / learning_rate;
-  auto neighbours = static_cast<double>(step.edges.size());
+  auto neighbors = static_cast<double>(step.edges.size());
   auto pull = step.edges.empty() ? 0 : mu * (options.eta / options.mu);
   auto proximity = step.edges.empty() ? 0 : options.rho;
   for_each_fan_in(layout, [&](element_range range, int64_t fan_in) {
@@ -49,8 +49,8 @@ void step_with(const pdmm_sgd_options& options, double learning_rate,
     run(step, range,
         {.weights = mu / denominator,
          .gradient = -1 / denominator,
-         .dual = scale * pull / neighbours / denominator,
-         .parameters = scale * proximity / neighbours / denominator});
+         .dual = scale * pull / neighbors / denominator,
+         .parameters = scale * proximity / neighbors / denominator});
   });
 }
 

@@ -7,13 +7,13 @@ namespace caps {
 
 /// Options of `pdmm_sgd` and `admm_sgd`; the defaults are the published ones.
 struct pdmm_sgd_options {
-  /// 1/learning rate at the start: how strongly a step holds on to w.
+  /// Reference inverse learning rate, mu_0.
   double mu = 200;
-  /// Weight of the duals at that learning rate; it grows with 1/learning rate
-  /// as mu does.
+  /// Weight of the duals at learning rate 1/mu. The effective weight scales
+  /// with the inverse learning rate.
   double eta = 1;
-  /// Weight of the pull towards the neighbours' parameters; 0 for none, and
-  /// then the neighbours need not send them.
+  /// Weight of the proximal term. If 0, neighbors need not send their
+  /// parameters.
   double rho = 0.1;
 };
 
@@ -21,32 +21,33 @@ struct pdmm_sgd_options {
 /// negative, all finite.
 void check(const pdmm_sgd_options& options, double learning_rate);
 
-/// a_ij of these rules: +1 for i < j, else -1.
+/// Edge sign a_ij: +1 for i < j, else -1.
 constexpr double pdmm_sgd_sign(int64_t i, int64_t j) {
   return i < j ? 1 : -1;
 }
 
-/// PDMM-SGD (Niwa et al., "Edge-consensus learning: deep learning on P2P
-/// networks with nonhomogeneous data", KDD 2020), one step of a node with E
-/// neighbours and learning rate lr:
+/// Applies one step of PDMM-SGD (Niwa et al., "Edge-consensus learning: deep
+/// learning on P2P networks with nonhomogeneous data", KDD 2020) at a node with
+/// E neighbors:
 ///
 ///     m = 1/lr,  e = m eta/mu,  s = sqrt(fan_in) of each parameter
 ///     w = (m w - g + sum_j (s e/E) a_ij z_ij + sum_j (s rho/E) r_j)
 ///         / (m + s (e + rho))
 ///
-/// and then prepares z_ij - 2 a_ij w for each neighbour. The neighbours are
-/// also sent w itself when rho > 0. A node without neighbours does an SGD
-/// step. One pass over memory. `next` may be the same tensor as `weights`.
-///
-/// Throws `input_error` for options out of range or a learning rate that is
-/// not positive, and `error` if the vectors do not fit the layout.
+/// Also writes the outgoing dual z_ij - 2 a_ij w of each edge. If rho > 0, the
+/// caller must send w too. Without neighbors, this is an SGD step. Makes one
+/// pass over tensors of shape [P].
+/// @param next output; may alias `weights`
+/// @throws input_error if an option is out of range or the learning rate is not
+///   positive
+/// @throws error if the tensors do not match the layout
 void pdmm_sgd(const pdmm_sgd_options& options, double learning_rate,
               const parameter_layout& layout, const at::Tensor& weights,
               const at::Tensor& gradient, std::span<const dual_edge> edges,
               const at::Tensor& next);
 
-/// ADMM-SGD: the same with the averaged duals in place of z_ij in the sum. The
-/// dual prepared is still made from z_ij.
+/// Like `pdmm_sgd`, but sums the averaged duals instead of z_ij. Outgoing duals
+/// still use z_ij.
 void admm_sgd(const pdmm_sgd_options& options, double learning_rate,
               const parameter_layout& layout, const at::Tensor& weights,
               const at::Tensor& gradient, std::span<const dual_edge> edges,

@@ -11,7 +11,7 @@ namespace caps {
 namespace {
 
 double checked(double y) {
-  // A subnormal y has lost the digits that x is divided by.
+  // A subnormal y is too imprecise to divide by.
   if (!(y > 0) || !std::isnormal(y))
     throw error(fmt::format("push-sum got the weight {}, which is not positive "
                             "and finite",
@@ -21,22 +21,22 @@ double checked(double y) {
 
 } // namespace
 
-double push_sum_fraction(size_t out_neighbours) {
-  return 1 / static_cast<double>(out_neighbours + 1);
+double push_sum_fraction(size_t out_neighbors) {
+  return 1 / static_cast<double>(out_neighbors + 1);
 }
 
-push_sum_mass push_sum_share(const push_sum_mass& own, size_t out_neighbours,
+push_sum_mass push_sum_share(const push_sum_mass& own, size_t out_neighbors,
                              const at::Tensor& part) {
-  auto p = push_sum_fraction(out_neighbours);
+  auto p = push_sum_fraction(out_neighbors);
   fused_pass(into(part), from(own.x),
              [c = coefficient{p}](auto x) { return c * x; });
   return {part, p * checked(own.y)};
 }
 
 push_sum_mass push_sum_share_ratio(const at::Tensor& z, double y,
-                                   size_t out_neighbours,
+                                   size_t out_neighbors,
                                    const at::Tensor& part) {
-  auto p = push_sum_fraction(out_neighbours);
+  auto p = push_sum_fraction(out_neighbors);
   fused_pass(into(part), from(z),
              [c = coefficient{p * checked(y)}](auto x) { return c * x; });
   return {part, p * y};

@@ -6,65 +6,63 @@
 
 namespace caps {
 
-// Push-sum (Kempe, Dobra and Gehrke, FOCS 2003), the averaging of stochastic
-// gradient push (SGP: Assran, Loizou, Ballas and Rabbat, "Stochastic gradient
-// push for distributed deep learning", ICML 2019), for directed graphs.
+// Push-sum averaging for directed graphs (Kempe, Dobra and Gehrke, FOCS 2003),
+// as used by SGP (Assran, Loizou, Ballas and Rabbat, "Stochastic gradient push
+// for distributed deep learning", ICML 2019).
 //
-// A sender need not know what its receivers hear from others: it divides what
-// it has among them, so that the nodes' sums of x and of y stay what they are,
-// and x/y of every node tends to (sum x)/(sum y), the mean of all, on every
-// strongly connected graph, also one that changes from round to round. One
-// step of a node:
+// A sender needs only its out-degree. It splits its mass (x, y) among its
+// receivers, which conserves the sums of x and y. Each z = x/y converges to the
+// global mean on any strongly connected graph, even a time-varying one. One
+// step:
 //
 //     x = optimizer step from x with the gradient at z
-//     part = push_sum_share(x, y)       to every out-neighbour and to itself
+//     part = push_sum_share(x, y)       to every out-neighbor and to itself
 //     x, y, z = push_sum_gather(part, received parts)
 //
-// A part that is lost takes x and y with it: z remains a weighted mean of the
-// nodes, with less weight on those whose parts were lost. But the smaller y
-// gets, the further a step on x moves z = x/y. Where parts are lost, or pile up
-// at a node that is slower than the others, nodes step from z instead (AsySPA
-// scales its steps for the same reason: Zhang and You, "AsySPA: an exact
-// asynchronous algorithm for convex optimization over digraphs", 2019):
+// A dropped message loses mass. z remains a weighted mean, with less weight on
+// the sender, but a smaller y amplifies each step on x. If mass is dropped or
+// accumulates at a straggler, step on z instead (AsySPA scales its steps for
+// the same reason: Zhang and You, "AsySPA: an exact asynchronous algorithm for
+// convex optimization over digraphs", 2019):
 //
 //     z = optimizer step from z with the gradient at z
 //     part = push_sum_share_ratio(z, y)
 //
-// While all y are 1 (no losses, as many edges out of every node as into it) the
-// two are the same; on other graphs only the first finds the minimizer of the
-// sum of all losses, the second weights the nodes by their y.
+// The variants are equivalent while all y are 1 (no drops, equal in- and
+// out-degrees). Otherwise, only the first minimizes the total loss; the second
+// weights each node's loss by its y.
 
-/// A part of the nodes' sums.
+/// A push-sum numerator x of shape [P] and its weight y.
 struct push_sum_mass {
   at::Tensor x;
   /// Starts as 1 at every node.
   double y = 1;
 };
 
-/// p = 1/(E + 1), what each of E out-neighbours is sent and the node keeps.
-double push_sum_fraction(size_t out_neighbours);
+/// Returns p = 1/(E + 1), the fraction of mass for the node and each of its E
+/// out-neighbors.
+double push_sum_fraction(size_t out_neighbors);
 
-/// Writes p x into `part`, which may be the same tensor as `own.x`, and
-/// returns it with p y. Throws `error` if the vectors do not fit together.
-push_sum_mass push_sum_share(const push_sum_mass& own, size_t out_neighbours,
+/// Writes p x to `part`, which may alias `own.x`, and returns it with weight p
+/// y.
+/// @throws error if the tensors do not match
+push_sum_mass push_sum_share(const push_sum_mass& own, size_t out_neighbors,
                              const at::Tensor& part);
 
-/// The same of a node that made its step on z: its x is y z, and p y z is
-/// written into `part`.
+/// Like `push_sum_share` for a node that stepped on z, with x = y z.
 push_sum_mass push_sum_share_ratio(const at::Tensor& z, double y,
-                                   size_t out_neighbours,
+                                   size_t out_neighbors,
                                    const at::Tensor& part);
 
-/// Adds up what a node kept and what it received,
+/// Sums the kept and received mass in order, in one pass over memory, and
+/// returns (x, y):
 ///
 ///     x = kept.x + sum_j received[j].x
 ///     y = kept.y + sum_j received[j].y
 ///     z = x/y
 ///
-/// into `x` and `z` in one pass over memory, and returns x with y. Sums in the
-/// order given. `x` may be the same tensor as `kept.x`, but none of the
-/// received, and not `z`. Throws `error` if a y is not positive and finite or
-/// the vectors do not fit together.
+/// @param x output; may alias `kept.x`, but not `z` or a received tensor
+/// @throws error if a y is not positive and finite, or the tensors do not match
 push_sum_mass push_sum_gather(const push_sum_mass& kept,
                               std::span<const push_sum_mass> received,
                               const at::Tensor& x, const at::Tensor& z);

@@ -5,21 +5,21 @@
 
 namespace caps {
 
-/// How CaPS moves the threshold at or above which a layer is skipped, in
-/// percent of unchanged elements. The defaults are those of the published
-/// program; the start is that of its published run.
+/// Options of the adaptive CaPS skip threshold: the percentage of unchanged
+/// elements at or above which a layer is skipped. Defaults follow CaPS-Learn;
+/// the initial value is that of its published run.
 struct skip_threshold_options {
-  /// The threshold at the start.
+  /// Initial threshold.
   double unchange_rate = 10;
-  /// How far one adjustment moves it.
+  /// Change per adjustment, in percentage points.
   double adjust_rate = 1;
-  /// It never goes below this one...
+  /// Minimum threshold.
   double lower_bound = 5;
-  /// ...nor above this one.
+  /// Maximum threshold.
   double max_bound = 50;
-  /// Steps from one adjustment to the next.
+  /// Steps between adjustments.
   int64_t scheduling_freq = 1000;
-  /// Metrics that an adjustment looks at, the latest ones.
+  /// Number of recent metric values that an adjustment considers.
   int64_t history_length = 10;
 };
 
@@ -27,16 +27,15 @@ struct skip_threshold_options {
 /// wrong order, and a frequency or length below 1.
 void check(const skip_threshold_options& options);
 
-/// Whether the threshold is adjusted before step `step` (from 0, which never
-/// is).
+/// Whether the threshold is adjusted before the zero-based `step`. False for
+/// step 0.
 bool adjusts_at(const skip_threshold_options& options, int64_t step);
 
-/// The threshold after an adjustment. If none of the last `history_length` of
-/// `metrics` (the oldest first, such as a validation accuracy per epoch) is
-/// above the one before it, training has stopped getting better and the
-/// threshold goes down by `adjust_rate`, so that more is skipped; else it goes
-/// up. With fewer than two metrics none rose, and NaN counts as a rise, as in
-/// the published program.
+/// Returns the adjusted threshold. If the last `history_length` metrics never
+/// increase, training has plateaued and the threshold falls by `adjust_rate`,
+/// so that more is skipped. Otherwise it rises. As in CaPS-Learn, fewer than
+/// two metrics count as a plateau and NaN as an increase.
+/// @param metrics oldest first, such as validation accuracy per epoch
 double next_threshold(const skip_threshold_options& options, double threshold,
                       std::span<const double> metrics);
 

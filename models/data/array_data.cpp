@@ -1,4 +1,4 @@
-// Datasets of arrays: .npz, folders of .npy files, safetensors.
+// Datasets from .npz files, directories of .npy files, and safetensors files.
 
 #include "models/data/file_data.hpp"
 #include "models/data/recipes.hpp"
@@ -44,11 +44,11 @@ labeled_samples read_label_array(const file_array& y, bool regression) {
   return result;
 }
 
-class array_recipe final : public dataset_recipe {
+class array_factory final : public dataset_factory {
 public:
   using reader = std::function<file_arrays(const std::string&)>;
 
-  explicit array_recipe(reader read) : read_(std::move(read)) {}
+  explicit array_factory(reader read) : read_(std::move(read)) {}
 
   void describe(option_visitor& visitor) override {
     options_.describe(visitor);
@@ -59,16 +59,13 @@ public:
       visitor.contradicts("classes", "regression has no classes");
     visitor.choice(
       "channels", channels_, {"auto", "first", "last"},
-      "where pictures [n, ., ., .] have their channels; auto: last "
-      "if there are up to 4 of them there and more in front");
+      "image layout: first (NCHW) or last (NHWC); auto: last if dimension 3 has size 4 or less and dimension 1 is larger than 4");
   }
 
   dataset_pair make(const data_source& source) const override {
     if (source.path.empty())
       throw input_error(
-        "data.path: is not set, expected a file with the arrays "
-        "x_train and y_train, and x_test and y_test if there "
-        "are test samples");
+        "data.path: is not set, expected a file with the arrays x_train and y_train, and optionally x_test and y_test");
     auto arrays = read_(source.path);
     raw_data data;
     data.integer_labels = true;
@@ -148,12 +145,12 @@ private:
 
 } // namespace
 
-std::unique_ptr<dataset_recipe> make_npz_recipe() {
-  return std::make_unique<array_recipe>(read_numpy);
+std::unique_ptr<dataset_factory> make_npz_factory() {
+  return std::make_unique<array_factory>(read_numpy);
 }
 
-std::unique_ptr<dataset_recipe> make_safetensors_recipe() {
-  return std::make_unique<array_recipe>(map_safetensors);
+std::unique_ptr<dataset_factory> make_safetensors_factory() {
+  return std::make_unique<array_factory>(map_safetensors);
 }
 
 } // namespace caps

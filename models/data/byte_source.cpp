@@ -19,7 +19,7 @@ namespace {
 
 constexpr size_t buffer_size = size_t{1} << 18;
 
-/// No deflate stream grows by more than this when it is decompressed.
+/// Maximum compression ratio of deflate.
 constexpr int64_t inflate_ratio_max = 1032;
 
 constexpr int gzip_window = 15 + 16; // largest window, gzip wrapper
@@ -29,7 +29,7 @@ constexpr int gzip_window = 15 + 16; // largest window, gzip wrapper
 struct byte_source::inflater {
   inflater() {
     if (inflateInit2(&stream, gzip_window) != Z_OK)
-      throw error("zlib does not start: out of memory");
+      throw error("cannot initialize zlib: out of memory");
   }
 
   ~inflater() { inflateEnd(&stream); }
@@ -45,7 +45,7 @@ byte_source::byte_source(std::string path)
   : path_(std::move(path)), buffer_(buffer_size) {
   std::error_code failure;
   if (!std::filesystem::is_regular_file(path_, failure))
-    throw data_error(fmt::format("'{}' is no file", path_));
+    throw data_error(fmt::format("'{}' is not a regular file", path_));
   file_size_ = static_cast<int64_t>(std::filesystem::file_size(path_, failure));
   file_.reset(std::fopen(path_.c_str(), "rb"));
   if (failure || file_ == nullptr)
@@ -63,13 +63,11 @@ void byte_source::expect(int64_t count, std::string_view what) const {
   auto left = file_size_ - file_offset_ + static_cast<int64_t>(input_.size());
   if (inflater_ == nullptr && count > left)
     throw data_error(
-      fmt::format("'{}' is cut off: {} of {} bytes should follow byte {}, but "
-                  "the file ends at byte {}",
+      fmt::format("'{}' is truncated: {} of {} bytes should follow byte {}, but the file ends at byte {}",
                   path_, what, count, position_, file_size_));
   if (inflater_ != nullptr && count / inflate_ratio_max > file_size_)
     throw data_error(
-      fmt::format("'{}' is cut off or its header is damaged: {} of {} bytes "
-                  "cannot come from {} compressed bytes",
+      fmt::format("'{}' is truncated or its header is corrupt: {} of {} bytes cannot come from {} compressed bytes",
                   path_, what, count, file_size_));
 }
 
@@ -79,8 +77,7 @@ void byte_source::read(std::span<uint8_t> out, std::string_view what) {
     auto count = read_some(out.subspan(done));
     if (count == 0)
       throw data_error(fmt::format(
-        "'{}' is cut off: {} should take {} bytes from byte {} on, but the "
-        "data ends at byte {}",
+        "'{}' is truncated: {} needs {} bytes at offset {}, but the data ends at byte {}",
         path_, what, out.size(), position_,
         position_ + static_cast<int64_t>(done)));
     done += count;
@@ -93,7 +90,7 @@ void byte_source::expect_end() {
   uint8_t extra = 0;
   if (read_some({&extra, 1}) != 0)
     throw data_error(fmt::format(
-      "'{}' goes on after its last value, from byte {} on{}", path_, position_,
+      "'{}' has unexpected trailing data at byte {}{}", path_, position_,
       inflater_ != nullptr ? " of its decompressed data" : ""));
 }
 
@@ -121,16 +118,14 @@ size_t byte_source::inflate_some(std::span<uint8_t> out) {
         return 0;
       if (input_[0] != 0x1f)
         throw data_error(
-          fmt::format("'{}' goes on after the end of its compressed data, "
-                      "from byte {} on",
+          fmt::format("'{}' has trailing data after the gzip stream, at byte {}",
                       path_, offset()));
-      inflateReset(&stream); // gzip files may be joined
+      inflateReset(&stream); // gzip members may be concatenated
       inflater_->ended = false;
     }
     if (!has_input)
       throw data_error(
-        fmt::format("'{}' is cut off: the compressed data breaks off at byte "
-                    "{} of the file",
+        fmt::format("'{}' is truncated: the gzip stream ends unexpectedly at byte {}",
                     path_, offset()));
     stream.next_in = const_cast<Bytef*>(input_.data()); // zlib only reads
     stream.avail_in = static_cast<uInt>(input_.size());
@@ -142,7 +137,7 @@ size_t byte_source::inflate_some(std::span<uint8_t> out) {
       inflater_->ended = true;
     else if (status != Z_OK && status != Z_BUF_ERROR)
       throw data_error(fmt::format(
-        "'{}' is damaged: zlib says \"{}\" at byte {} of the file", path_,
+        "'{}' is corrupt: zlib reports \"{}\" at byte {} of the file", path_,
         stream.msg != nullptr ? stream.msg : "error", offset()));
     if (stream.avail_out < wanted)
       return wanted - stream.avail_out;

@@ -10,11 +10,10 @@
 
 namespace caps {
 
-/// Reads a data file from front to back. A gzip file (told by its first two
-/// bytes, not by its name) is decompressed on the way; its checksums are
-/// verified where its data ends.
+/// Reads a data file sequentially. A gzip file, detected by its magic bytes, is
+/// decompressed transparently, and its checksums are verified at the end.
 ///
-/// Every error is a `data_error` that names the file and the first bad byte.
+/// Failures throw `data_error` with the file name and byte offset.
 class byte_source {
 public:
   /// Opens the file.
@@ -27,7 +26,7 @@ public:
 
   const std::string& path() const noexcept { return path_; }
 
-  /// Bytes of the file as it lies on the disk.
+  /// Size of the file on disk, in bytes.
   int64_t file_size() const noexcept { return file_size_; }
 
   /// Decoded bytes read so far.
@@ -36,16 +35,15 @@ public:
   /// CRC-32 of the decoded bytes read so far.
   uint32_t checksum() const noexcept { return checksum_; }
 
-  /// Throws if the file is too small to hold `count` more decoded bytes of
-  /// `what`. Call it before allocating what a header announces: a gzip file
-  /// is trusted with at most the best ratio the format can reach.
+  /// Throws if the file is too small for `count` more decoded bytes of `what`.
+  /// Call this before allocating a size read from a header. Assumes the maximum
+  /// compression ratio for gzip.
   void expect(int64_t count, std::string_view what) const;
 
   /// Fills `out`; throws if the data of `what` ends early.
   void read(std::span<uint8_t> out, std::string_view what);
 
-  /// Throws if anything follows what was read, or if the checksum at the end
-  /// of a gzip file is wrong.
+  /// Throws if there is trailing data or the gzip checksum is wrong.
   void expect_end();
 
 private:
@@ -59,7 +57,7 @@ private:
   size_t read_some(std::span<uint8_t> out);
   size_t inflate_some(std::span<uint8_t> out);
 
-  /// Makes `input_` hold unread bytes; returns false at the end of the file.
+  /// Refills `input_`; returns false at the end of the file.
   bool refill();
 
   std::string path_;

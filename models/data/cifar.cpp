@@ -26,13 +26,13 @@ struct label_kind {
 };
 
 struct cifar_layout {
-  data_wanted wanted;
+  dataset_search wanted;
   /// The bytes before the pixels, in order.
   std::vector<label_kind> labels;
   std::vector<std::string> class_names;
   std::vector<std::string> train_files;
   std::string test_file;
-  /// Records of the published files.
+  /// Records per file in the official dataset.
   int64_t train_records;
   int64_t test_records;
 
@@ -41,20 +41,20 @@ struct cifar_layout {
   }
 };
 
-/// Number of records in a file; a `data_error` unless it is whole.
+/// Returns the number of records; throws `data_error` if the last is
+/// incomplete.
 int64_t count_records(const byte_source& source, const cifar_layout& layout) {
   auto size = source.file_size();
   auto record = layout.record_bytes();
   if (size == 0 || size % record != 0)
     throw data_error(fmt::format(
-      "'{}' is cut off or no {} file: its {} bytes are no whole "
-      "number of records of {}; record {} breaks off at byte {}",
+      "'{}' is truncated or not a {} file: its size, {} bytes, is not a positive multiple of {}; record {} ends early at byte {}",
       source.path(), layout.wanted.dataset, size, record, size / record, size));
   return size / record;
 }
 
 /// Appends the records of a file, with the label of kind `label`.
-void append(picture_set& pictures, byte_source& source, int64_t count,
+void append(image_set& images, byte_source& source, int64_t count,
             const cifar_layout& layout, size_t label) {
   std::vector<uint8_t> record(static_cast<size_t>(layout.record_bytes()));
   for (int64_t i = 0; i < count; ++i) {
@@ -62,21 +62,21 @@ void append(picture_set& pictures, byte_source& source, int64_t count,
     for (size_t k = 0; k < layout.labels.size(); ++k)
       if (record[k] >= layout.labels[k].classes)
         throw data_error(fmt::format(
-          "'{}' holds {} label {} at byte {}; labels go from 0 to {}",
+          "'{}' has {} label {} at byte {}, expected 0 to {}",
           source.path(), layout.labels[k].name, record[k],
           source.position() - layout.record_bytes() + static_cast<int64_t>(k),
           layout.labels[k].classes - 1));
-    pictures.labels.push_back(record[label]);
-    pictures.pixels.insert(pictures.pixels.end(), record.end() - pixel_bytes,
+    images.labels.push_back(record[label]);
+    images.pixels.insert(images.pixels.end(), record.end() - pixel_bytes,
                            record.end());
   }
   source.expect_end();
 }
 
-picture_set load(const data_folder& folder, const cifar_layout& layout,
+image_set load(const data_directory& folder, const cifar_layout& layout,
                  const std::vector<std::string>& files,
                  int64_t published_records, size_t label) {
-  picture_set result{channels, side, side, layout.labels[label].classes,
+  image_set result{channels, side, side, layout.labels[label].classes,
                      {},       {}};
   auto files_left = static_cast<int64_t>(files.size());
   for (const auto& name : files) {
@@ -84,8 +84,7 @@ picture_set load(const data_folder& folder, const cifar_layout& layout,
     auto count = count_records(source, layout);
     if (!folder.chosen && count != published_records)
       throw data_error(fmt::format(
-        "'{}' holds {} pictures, {}'s has {}; name the folder in "
-        "data.path to use it all the same",
+        "'{}' has {} images, but the official {} file has {}; set data.path to its directory to use it anyway",
         source.path(), count, layout.wanted.dataset, published_records));
     // The other files are most likely of the same size.
     auto expected = static_cast<size_t>(result.size() + files_left * count);
@@ -104,25 +103,23 @@ dataset_pair load(const data_source& source, const cifar_layout& layout,
     = load(folder, layout, layout.train_files, layout.train_records, label);
   auto test
     = load(folder, layout, {layout.test_file}, layout.test_records, label);
-  return make_picture_datasets(std::move(train), std::move(test),
+  return make_image_datasets(std::move(train), std::move(test),
                                source.saved.get(), layout.class_names);
 }
 
-data_wanted wanted(const std::string& dataset, const std::string& archive,
-                   std::vector<std::string> subfolders,
+dataset_search wanted(const std::string& dataset, const std::string& archive,
+                   std::vector<std::string> subdirectories,
                    const std::string& probe) {
-  data_wanted result;
+  dataset_search result;
   result.dataset = dataset;
-  result.subfolders = std::move(subfolders);
+  result.subdirectories = std::move(subdirectories);
   result.probe = {probe};
-  result.hint = fmt::format("unpack {} (https://www.cs.toronto.edu/~kriz/"
-                            "cifar.html) and name its folder in data.path or "
-                            "CAPS_DATA_DIR",
+  result.hint = fmt::format("unpack {} (https://www.cs.toronto.edu/~kriz/cifar.html) and set data.path or CAPS_DATA_DIR to its directory",
                             archive);
   return result;
 }
 
-class cifar10_recipe : public dataset_recipe {
+class cifar10_factory : public dataset_factory {
 public:
   dataset_pair make(const data_source& source) const override {
     cifar_layout layout;
@@ -141,11 +138,11 @@ public:
   }
 };
 
-class cifar100_recipe : public dataset_recipe {
+class cifar100_factory : public dataset_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.choice("labels", labels_, {"fine", "coarse"},
-                   "100 fine classes or the 20 coarse ones they form");
+                   "label set: 100 fine classes or 20 coarse superclasses");
   }
 
   dataset_pair make(const data_source& source) const override {
@@ -166,12 +163,12 @@ private:
 
 } // namespace
 
-std::unique_ptr<dataset_recipe> make_cifar10_recipe() {
-  return std::make_unique<cifar10_recipe>();
+std::unique_ptr<dataset_factory> make_cifar10_factory() {
+  return std::make_unique<cifar10_factory>();
 }
 
-std::unique_ptr<dataset_recipe> make_cifar100_recipe() {
-  return std::make_unique<cifar100_recipe>();
+std::unique_ptr<dataset_factory> make_cifar100_factory() {
+  return std::make_unique<cifar100_factory>();
 }
 
 } // namespace caps

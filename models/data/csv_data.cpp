@@ -14,7 +14,7 @@ namespace caps {
 
 namespace {
 
-class csv_recipe final : public dataset_recipe {
+class csv_factory final : public dataset_factory {
 public:
   void describe(option_visitor& visitor) override {
     table_.describe(visitor);
@@ -75,8 +75,8 @@ private:
 
 } // namespace
 
-std::unique_ptr<dataset_recipe> make_csv_recipe() {
-  return std::make_unique<csv_recipe>();
+std::unique_ptr<dataset_factory> make_csv_factory() {
+  return std::make_unique<csv_factory>();
 }
 
 } // namespace caps

@@ -11,11 +11,11 @@ namespace caps {
 
 namespace {
 
-std::vector<data_folder> places(const data_source& source,
-                                const data_wanted& wanted) {
-  std::vector<data_folder> result;
+std::vector<data_directory> places(const data_source& source,
+                                const dataset_search& wanted) {
+  std::vector<data_directory> result;
   auto add = [&](const std::filesystem::path& base, bool chosen) {
-    for (const auto& subfolder : wanted.subfolders)
+    for (const auto& subfolder : wanted.subdirectories)
       result.push_back({(base / subfolder).string(), chosen});
     result.push_back({base.string(), chosen});
   };
@@ -25,14 +25,14 @@ std::vector<data_folder> places(const data_source& source,
   }
   if (auto folder = std::getenv("CAPS_DATA_DIR"); folder && *folder != '\0')
     add(folder, false);
-  if (!wanted.system_folder.empty())
-    result.push_back({wanted.system_folder, false});
+  if (!wanted.system_directory.empty())
+    result.push_back({wanted.system_directory, false});
   return result;
 }
 
 } // namespace
 
-data_folder find_data(const data_source& source, const data_wanted& wanted) {
+data_directory find_data(const data_source& source, const dataset_search& wanted) {
   auto candidates = places(source, wanted);
   for (const auto& place : candidates)
     if (find_file(place.path, wanted.probe))
@@ -49,7 +49,7 @@ data_folder find_data(const data_source& source, const data_wanted& wanted) {
 
 std::optional<std::string> find_file(const std::string& folder,
                                      const std::vector<std::string>& names) {
-  std::error_code ignored; // an unreadable place is searched in vain
+  std::error_code ignored; // skip unreadable directories
   for (const auto& name : names) {
     auto path = std::filesystem::path{folder} / name;
     if (std::filesystem::is_regular_file(path, ignored))
@@ -62,7 +62,7 @@ std::string require_file(const std::string& folder,
                          const std::vector<std::string>& names) {
   if (auto path = find_file(folder, names))
     return *path;
-  throw data_error(fmt::format("'{}' lacks {}", folder, names.front()));
+  throw data_error(fmt::format("'{}' does not contain {}", folder, names.front()));
 }
 
 } // namespace caps

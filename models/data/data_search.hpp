@@ -8,38 +8,38 @@
 
 namespace caps {
 
-/// What to look for and where.
-struct data_wanted {
+/// Describes how to locate a dataset's files.
+struct dataset_search {
   /// Name of the dataset in messages.
   std::string dataset;
-  /// Subfolders tried in each place before the place itself.
-  std::vector<std::string> subfolders;
-  /// A file that tells the right folder, under any of these names.
+  /// Subdirectories to try before each search directory itself.
+  std::vector<std::string> subdirectories;
+  /// Alternative names of a file that identifies the directory.
   std::vector<std::string> probe;
-  /// Where a package of the system puts the files; may be empty.
-  std::string system_folder;
+  /// Install directory of the system package; may be empty.
+  std::string system_directory;
   /// How to get the data, for the error message.
   std::string hint;
 };
 
-/// A folder that holds the data.
-struct data_folder {
+/// A directory that contains the dataset.
+struct data_directory {
   std::string path;
-  /// Named by the scenario: it may hold any data of the right layout. Elsewhere
-  /// the files as they were published are expected.
+  /// Whether the scenario set the path. If so, any data in the right format is
+  /// accepted; otherwise it must match the official files.
   bool chosen = false;
 };
 
-/// Finds the data: in `source.path` if that is set, otherwise in the folder
-/// named by the environment variable CAPS_DATA_DIR, then in the system's
-/// folder. Throws `data_error` listing the places searched.
-data_folder find_data(const data_source& source, const data_wanted& wanted);
+/// Locates a dataset in `source.path` if set, and otherwise in
+/// `$CAPS_DATA_DIR`, then in the system directory.
+/// @throws data_error listing the searched directories
+data_directory find_data(const data_source& source, const dataset_search& wanted);
 
 /// The first of `names` that is a file in `folder`.
 std::optional<std::string> find_file(const std::string& folder,
                                      const std::vector<std::string>& names);
 
-/// As `find_file`; throws `data_error` naming the folder when there is none.
+/// Like `find_file`, but throws `data_error` if there is no match.
 std::string require_file(const std::string& folder,
                          const std::vector<std::string>& names);
 

@@ -18,10 +18,10 @@ batch dataset::gather_on(c10::Device device, std::span<const int64_t> indices,
                          random_stream* stream) const {
   if (device.is_cpu())
     return gather(indices, dtype, change, stream);
-  auto copy = is_at_hand() ? copies_->find(*this, dtype, device) : nullptr;
-  // What samples cannot do is said where they are gathered here.
+  auto copy = is_decoded() ? copies_->find(*this, dtype, device) : nullptr;
+  // Leave invalid augmentation to the host path, which reports the error.
   if (copy != nullptr
-      && (!change.enabled() || (stream != nullptr && copy->has_pictures()))) {
+      && (!change.enabled() || (stream != nullptr && copy->has_images()))) {
     for (auto i : indices)
       check_sample(i);
     return copy->gather(indices, change, stream);
@@ -49,7 +49,7 @@ uint64_t dataset::digest() const {
 
 void dataset::check_sample(int64_t i) const {
   if (i < 0 || i >= size())
-    throw error(fmt::format("sample {} of a dataset of {}", i, size()));
+    throw error(fmt::format("sample index {} is out of range for a dataset of size {}", i, size()));
 }
 
 } // namespace caps

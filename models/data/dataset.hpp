@@ -18,7 +18,7 @@ namespace caps {
 class device_copies;
 struct preprocessing;
 
-/// Samples ready for a net.
+/// A batch of model inputs and targets.
 struct batch {
   /// [n, sample...], floating point, normalized.
   at::Tensor input;
@@ -26,19 +26,19 @@ struct batch {
   at::Tensor target;
 };
 
-/// Changes a training sample at random before it is used.
+/// Random data augmentation for training images.
 struct augmentation {
-  /// Zero pixels added on each side before a crop of the original size at a
-  /// random place; 0 for no crop.
+  /// Zero padding on each side before a random crop to the original size; 0
+  /// disables cropping.
   int64_t crop_padding = 0;
-  /// Mirror left and right with probability one half.
+  /// Flip horizontally with probability 0.5.
   bool flip = false;
 
   bool enabled() const noexcept { return crop_padding > 0 || flip; }
 };
 
-/// An immutable set of labelled samples. One object serves all nodes of a
-/// process: a node's shard is a list of indices, and batches are gathered.
+/// An immutable set of labeled samples, shared by all nodes of a process. A
+/// node's shard is a list of indices from which batches are gathered.
 class dataset {
 public:
   dataset();
@@ -63,20 +63,18 @@ public:
     return gather(indices, dtype, {}, nullptr);
   }
 
-  /// The same batch on a device. Others than the CPU keep a copy of all samples
-  /// from the first call on, if they are at hand and not too many, and gather
-  /// from that.
+  /// Gathers a batch on `device`. The first call for a non-CPU device caches
+  /// the whole dataset there, if it is decoded and small enough.
   batch gather_on(c10::Device device, std::span<const int64_t> indices,
                   at::ScalarType dtype, const augmentation& change = {},
                   random_stream* stream = nullptr) const;
 
-  /// What a crop fills in from outside, by channel and as batches have it;
-  /// empty where samples are no pictures.
+  /// Normalized value of a black padding pixel per channel; empty for non-image
+  /// data.
   virtual std::vector<double> black() const { return {}; }
 
-  /// Whether samples need no work (decoding, for example) before they can be
-  /// read.
-  virtual bool is_at_hand() const { return true; }
+  /// Whether samples can be read without decoding or other preprocessing.
+  virtual bool is_decoded() const { return true; }
 
   /// A hash of every sample and target, in order. The default gathers them all.
   virtual uint64_t digest() const;
@@ -86,14 +84,14 @@ public:
   virtual std::string origin() const { return {}; }
 
 protected:
-  /// Throws `error` unless there is such a sample.
+  /// Throws `error` if index `i` is out of range.
   void check_sample(int64_t i) const;
 
 private:
   std::shared_ptr<device_copies> copies_;
 };
 
-/// A dataset as it is shipped: disjoint training and test samples.
+/// The disjoint training and test splits of a dataset.
 struct dataset_pair {
   std::shared_ptr<const dataset> train;
   std::shared_ptr<const dataset> test;
@@ -105,25 +103,24 @@ struct dataset_pair {
 
 /// Where a run looks for data files.
 struct data_source {
-  /// Folder named by the scenario (`data.path`); empty to search
-  /// CAPS_DATA_DIR and the system's dataset folder.
+  /// The scenario's `data.path`; if empty, `CAPS_DATA_DIR` and the system
+  /// directory are searched.
   std::string path;
-  /// Seed of the run, for data that is generated.
+  /// Seed of the run, for synthetic data.
   uint64_t seed = 0;
   /// The preprocessing of the initial weights, or null. The parts that fit the
   /// data are reused instead of being fitted again.
   std::shared_ptr<const preprocessing> saved{};
 };
 
-/// Loads one kind of dataset; throws `data_error` for missing or damaged
-/// files.
-class dataset_recipe : public recipe<dataset_pair, const data_source&> {
+/// Loads one kind of dataset. Throws `data_error` for missing or corrupt files.
+class dataset_factory : public factory<dataset_pair, const data_source&> {
 public:
-  /// Whether it looks for files, so that `data_source::path` says where.
+  /// Whether the dataset uses `data_source::path`.
   virtual bool reads_files() const { return true; }
 };
 
 /// The built-in datasets.
-registry<dataset_recipe> built_in_datasets();
+registry<dataset_factory> built_in_datasets();
 
 } // namespace caps

@@ -47,18 +47,18 @@ batch device_samples::gather(std::span<const int64_t> indices,
                   {place.down, place.right, place.mirrored ? 1 : 0});
   }
   result.input
-    = placed(result.input, at::tensor(places).view({-1, 3}).to(device));
+    = crop_and_flip(result.input, at::tensor(places).view({-1, 3}).to(device));
   return result;
 }
 
-at::Tensor device_samples::placed(const at::Tensor& pictures,
+at::Tensor device_samples::crop_and_flip(const at::Tensor& images,
                                   const at::Tensor& places) const {
-  auto count = pictures.size(0);
-  auto channels = pictures.size(1);
-  auto height = pictures.size(2);
-  auto width = pictures.size(3);
+  auto count = images.size(0);
+  auto channels = images.size(1);
+  auto height = images.size(2);
+  auto width = images.size(3);
   auto whole = places.options();
-  // Where each row and column of a result is in its picture.
+  // Source row and column of each output pixel.
   auto row = at::arange(height, whole) + places.narrow(1, 0, 1);
   auto column = at::arange(width, whole).expand({count, width});
   column = at::where(places.narrow(1, 2, 1) == 1, width - 1 - column, column)
@@ -69,11 +69,11 @@ at::Tensor device_samples::placed(const at::Tensor& pictures,
                + column.clamp(0, width - 1).unsqueeze(1);
   auto plane = height * width;
   auto moved
-    = pictures.reshape({count, channels, plane})
+    = images.reshape({count, channels, plane})
         .gather(2,
                 pixel.view({count, 1, plane}).expand({count, channels, plane}));
   return at::where(is_inside.view({count, 1, plane}), moved, black_)
-    .view(pictures.sizes());
+    .view(images.sizes());
 }
 
 const device_samples* device_copies::find(const dataset& samples,

@@ -12,43 +12,42 @@
 
 namespace caps {
 
-/// All samples of a dataset on a device, where batches are gathered and
-/// changed. They are the same, to the last bit, as those that `dataset::gather`
-/// makes.
+/// A dataset cached on a device, with on-device gathering and augmentation.
+/// Batches are bit-identical to those of `dataset::gather`.
 class device_samples {
 public:
-  /// Of more bytes there is no copy: a GPU needs its memory for nets.
+  /// Larger datasets are not cached, to leave GPU memory for models.
   static constexpr int64_t bytes_max = int64_t{4} << 30;
 
-  /// @param type that of the batches
+  /// @param type dtype of the batches
   device_samples(const dataset& samples, at::ScalarType type,
                  c10::Device device);
 
-  /// What such a copy takes.
+  /// Device memory that the cached inputs would need.
   static int64_t bytes(const dataset& samples, at::ScalarType type);
 
-  /// Whether they can be cropped and mirrored.
-  bool has_pictures() const noexcept { return black_.defined(); }
+  /// Whether the samples are images, as augmentation requires.
+  bool has_images() const noexcept { return black_.defined(); }
 
-  /// As `dataset::gather`, with indices that are known to be valid; a change
-  /// needs pictures.
+  /// Like `dataset::gather`.
+  /// @pre the indices are valid, and augmentation is enabled only for images
   batch gather(std::span<const int64_t> indices, const augmentation& change,
                random_stream* stream) const;
 
 private:
-  /// Moves and mirrors each picture as it was drawn.
-  /// @param places [n, 3]: down, right, mirrored
-  at::Tensor placed(const at::Tensor& pictures, const at::Tensor& places) const;
+  /// Shifts and flips each image.
+  /// @param places shape [n, 3]: row offset, column offset, flip
+  at::Tensor crop_and_flip(const at::Tensor& images, const at::Tensor& places) const;
 
   batch all_;
-  /// [channels, 1]: a pixel from outside; undefined if these are no pictures.
+  /// Padding value of shape [channels, 1]; undefined for non-image data.
   at::Tensor black_;
 };
 
-/// The copies of one dataset, made when they are first asked for.
+/// Lazily created copies of one dataset, per device and dtype.
 class device_copies {
 public:
-  /// Null if there is none, because it would be too large.
+  /// Returns the copy, or null if the dataset is too large.
   const device_samples* find(const dataset& samples, at::ScalarType type,
                              c10::Device device);
 

@@ -16,7 +16,7 @@ namespace caps {
 
 namespace {
 
-/// A value for each channel, of which one may stand for all.
+/// Returns one value per channel, broadcasting a single value.
 std::vector<double> spread(const std::vector<double>& given,
                            size_t channel_count, const char* name) {
   if (given.size() == channel_count)
@@ -155,18 +155,14 @@ void compare_distributions(raw_data& data, const preprocessing& transform,
 
 void file_data_options::describe(option_visitor& visitor) {
   visitor.integer("classes", classes, at_least(0),
-                  "labels are 0 to classes - 1; 0: as many as there are, and "
-                  "labels that do not begin at 0 are numbered in their order");
-  visitor.real("test_share", test_share, {0, 1, true, true},
-               "samples that become test samples where the data has none of "
-               "its own");
+                  "number of classes, for labels 0 to classes - 1; 0: infer it, and renumber labels that do not start at 0");
+  visitor.real("test_share", test_fraction, {0, 1, true, true},
+               "fraction of samples held out for testing if the data has no test split");
   visitor.reals("mean", mean, {},
-                "taken away from each channel or feature, bytes being 0 to 1; "
-                "one for all, or each its own; empty: of the training samples");
+                "normalization mean: one value, or one per channel or feature (uint8 is first scaled to [0, 1]); empty: computed from the training set");
   visitor.reals(
     "deviation", deviation, positive(),
-    "by which the rest is divided; empty: the standard deviation of "
-    "the training samples");
+    "normalization standard deviation; empty: computed from the training set");
 }
 
 bool is_exact_integer(double x) {
@@ -176,15 +172,15 @@ bool is_exact_integer(double x) {
 split_rows split_samples(const raw_data& data, const file_data_options& options,
                          const data_source& source) {
   if (data.test) {
-    if (options.test_share != file_data_options{}.test_share)
+    if (options.test_fraction != file_data_options{}.test_fraction)
       throw input_error(fmt::format(
-        "data.test_share: {} has test samples of its own; leave it out",
+        "data.test_share: {} already has a test split; remove this key",
         source.path));
     return {all_rows(data.train), all_rows(*data.test)};
   }
   auto size = std::ssize(data.train);
   auto count = std::max<int64_t>(
-    1, std::llround(options.test_share * static_cast<double>(size)));
+    1, std::llround(options.test_fraction * static_cast<double>(size)));
   if (count >= size)
     throw input_error(fmt::format("data.test_share: holding out {} of the {} "
                                   "samples of {} leaves none for training",

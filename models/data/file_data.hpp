@@ -34,7 +34,7 @@ struct raw_data {
 /// The options that all file datasets share.
 struct file_data_options {
   int64_t classes = 0;
-  double test_share = 0.1;
+  double test_fraction = 0.1;
   std::vector<double> mean;
   std::vector<double> deviation;
 

@@ -15,13 +15,13 @@
 
 namespace caps {
 
-/// Where the numbers of a channel are in a sample.
-struct channel_walk {
+/// Offset and stride of each channel within a sample.
+struct channel_strides {
   int64_t channels;
   int64_t plane;
   bool last;
 
-  explicit channel_walk(const sample_source& source)
+  explicit channel_strides(const sample_source& source)
     : channels(sample_shape(source).front()), last(source.channels_last()) {
     auto shape = sample_shape(source);
     plane = std::accumulate(shape.begin() + 1, shape.end(), int64_t{1},
@@ -129,9 +129,9 @@ channel_summary summarize_values(std::span<const double> values) {
 
 std::vector<channel_summary> summarize_channels(const sample_source& source,
                                                 std::span<const int64_t> rows) {
-  channel_walk walk{source};
+  channel_strides walk{source};
   auto channel_count = static_cast<size_t>(walk.channels);
-  auto most = static_cast<size_t>(source.measured_max());
+  auto most = static_cast<size_t>(source.statistics_samples_max());
   auto stride = std::max<size_t>(1, (rows.size() + most - 1) / most);
   std::vector<std::byte> room;
   auto for_each_number = [&](auto type, auto&& f) {
@@ -194,8 +194,7 @@ batch file_dataset::gather(std::span<const int64_t> indices,
                            random_stream* stream) const {
   if (change.enabled() && shape_.sample.size() != 3)
     throw input_error(
-      fmt::format("crop and flip need pictures, but the samples "
-                  "have the shape {}",
+      fmt::format("crop and flip require images, but the samples have shape {}",
                   shape_text(shape_.sample)));
   if (change.enabled() && stream == nullptr)
     throw error("augmentation needs a random stream");
@@ -233,16 +232,16 @@ void file_dataset::gather_into(Real* out, std::span<const int64_t> indices,
                                const byte_tables<Real>& tables,
                                const augmentation& change,
                                random_stream* stream) const {
-  channel_walk walk{*source_};
+  channel_strides walk{*source_};
   auto height = shape_.sample.size() == 3 ? shape_.sample[1] : 1;
   auto width = shape_.sample.size() == 3 ? shape_.sample[2] : walk.plane;
   std::vector<std::byte> room;
-  auto fill = [&](int64_t c, Real black, const placement& where,
+  auto fill = [&](int64_t c, Real black, const crop_flip& where,
                   const auto& value) {
     auto first = walk.first(c);
     auto step = walk.step();
     if (change.enabled())
-      place_pixels(out, height, width, black, where,
+      apply_crop_flip(out, height, width, black, where,
                    [&](int64_t pixel) { return value(first + pixel * step); });
     else if (step == 1)
       for (int64_t k = 0; k < walk.plane; ++k)
@@ -254,7 +253,7 @@ void file_dataset::gather_into(Real* out, std::span<const int64_t> indices,
   };
   for (auto i : indices) {
     auto begin = source_->read(rows_[static_cast<size_t>(i)], room);
-    auto where = change.enabled() ? draw(change, *stream) : placement{};
+    auto where = change.enabled() ? draw(change, *stream) : crop_flip{};
     if (!tables.empty()) {
       auto bytes = reinterpret_cast<const uint8_t*>(begin);
       for (int64_t c = 0; c < walk.channels; ++c) {

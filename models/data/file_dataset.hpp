@@ -10,7 +10,7 @@
 
 namespace caps {
 
-/// What belongs to each sample of a file: a class, or a number to be predicted.
+/// Per-sample class labels or regression targets.
 struct sample_targets {
   /// Empty for regression.
   std::vector<int64_t> classes;
@@ -19,13 +19,13 @@ struct sample_targets {
   int64_t class_count = 0;
 };
 
-/// Samples that stay in their files, or in the memory that these are mapped to.
-/// Pictures of bytes are normalized as those of `picture_dataset`, others by
-/// (x - mean) / deviation.
+/// A dataset that reads samples on demand from files or memory maps. uint8
+/// images are normalized as in `image_dataset`, and other data as (x - mean) /
+/// standard deviation.
 class file_dataset final : public dataset {
 public:
-  /// @param rows which samples of the source are in this set, in its order
-  /// @param statistics one entry for each channel, or for each feature of a row
+  /// @param rows indices into `source` of this dataset's samples
+  /// @param statistics one entry per channel or feature
   file_dataset(std::shared_ptr<const sample_source> source,
                std::vector<int64_t> rows, const sample_targets& targets,
                const std::vector<channel_statistics>& statistics);
@@ -44,7 +44,7 @@ public:
 
   std::vector<double> black() const override;
 
-  bool is_at_hand() const override { return source_->is_at_hand(); }
+  bool is_decoded() const override { return source_->is_decoded(); }
 
   uint64_t digest() const override;
 
@@ -62,13 +62,13 @@ private:
   std::vector<int64_t> classes_;
   std::vector<double> numbers_;
   std::vector<channel_statistics> statistics_;
-  /// Of bytes alone.
+  /// Normalization tables; empty unless the data is uint8.
   byte_tables<float> floats_;
   byte_tables<double> doubles_;
 };
 
-/// The shape of one sample as a net sees it: pictures [channels, height,
-/// width], with one channel if the file has none.
+/// Returns the model input shape of one sample. Images are [channels, height,
+/// width]; 2-D samples get one channel.
 std::vector<int64_t> sample_shape(const sample_source& source);
 
 /// The distribution of one channel or feature.
@@ -82,7 +82,7 @@ struct channel_summary {
 };
 
 /// Summarizes each channel or feature over `rows`, or over an evenly spaced
-/// subset of `measured_max()` rows. uint8 values are divided by 255.
+/// subset of `statistics_samples_max()` rows. uint8 values are divided by 255.
 /// @pre `rows` is not empty
 std::vector<channel_summary> summarize_channels(const sample_source& source,
                                                 std::span<const int64_t> rows);

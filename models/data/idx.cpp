@@ -36,8 +36,7 @@ idx_content read_idx(const std::string& path, size_t dimensions) {
   if (magic[0] != 0 || magic[1] != 0 || magic[2] != type_byte
       || magic[3] != dimensions)
     throw data_error(fmt::format(
-      "'{}' does not start as an IDX file of bytes in {} dimensions: expected "
-      "00 00 08 {:02x} at byte 0, found {:02x} {:02x} {:02x} {:02x}",
+      "'{}' is not a uint8 IDX file with {} dimensions: expected 00 00 08 {:02x} at byte 0, found {:02x} {:02x} {:02x} {:02x}",
       path, dimensions, dimensions, magic[0], magic[1], magic[2], magic[3]));
   idx_content result;
   int64_t size = 1;
@@ -45,8 +44,7 @@ idx_content read_idx(const std::string& path, size_t dimensions) {
     auto extent = read_extent(source);
     if (size > std::numeric_limits<int64_t>::max() / extent)
       throw data_error(
-        fmt::format("'{}' announces more bytes than a machine can hold in "
-                    "dimension {} of its header",
+        fmt::format("'{}' has an invalid header: the size overflows at dimension {}",
                     path, i));
     size *= extent;
     result.extents.push_back(extent);
@@ -59,13 +57,13 @@ idx_content read_idx(const std::string& path, size_t dimensions) {
   return result;
 }
 
-picture_set join_idx(idx_content images, const idx_content& labels,
+image_set join_idx(idx_content images, const idx_content& labels,
                      const std::string& labels_path, int64_t classes) {
   if (images.extents[0] != labels.extents[0])
     throw data_error(
-      fmt::format("'{}' holds {} labels, but there are {} pictures",
+      fmt::format("'{}' has {} labels, but there are {} images",
                   labels_path, labels.extents[0], images.extents[0]));
-  picture_set result;
+  image_set result;
   result.channels = 1;
   result.height = images.extents[1];
   result.width = images.extents[2];
@@ -75,8 +73,7 @@ picture_set join_idx(idx_content images, const idx_content& labels,
   for (auto label : labels.bytes) {
     if (label >= classes)
       throw data_error(
-        fmt::format("'{}' holds label {} for picture {}; labels go from 0 to "
-                    "{}",
+        fmt::format("'{}' has label {} for image {}, expected 0 to {}",
                     labels_path, label, result.labels.size(), classes - 1));
     result.labels.push_back(label);
   }

@@ -8,9 +8,9 @@
 
 namespace caps {
 
-/// The contents of an IDX file of bytes (the format of MNIST, LeCun 1998): a
-/// big-endian header 00 00 08 <dimensions>, one 32-bit extent a dimension, then
-/// the values.
+/// The contents of a uint8 IDX file (the MNIST format, LeCun 1998): the header
+/// 00 00 08 <dimensions>, one big-endian 32-bit size per dimension, then the
+/// values.
 struct idx_content {
   std::vector<int64_t> extents;
   std::vector<uint8_t> bytes;
@@ -18,16 +18,15 @@ struct idx_content {
   uint32_t checksum = 0;
 };
 
-/// Reads an IDX file, plain or gzip. Throws `data_error` for a wrong magic
-/// number or number of dimensions, an empty dimension, a file that is cut off,
-/// goes on too long or is damaged.
+/// Reads a plain or gzipped IDX file.
+/// @throws data_error for a wrong magic number or rank, an empty dimension,
+///   trailing data, or a truncated or corrupt file
 idx_content read_idx(const std::string& path, size_t dimensions);
 
-/// Joins pictures [n, h, w] (read from `images`) with labels [n] (read from
-/// `labels`, which also names the file in errors) to pictures of one channel.
-/// Throws `data_error` when the counts differ or a label is not below
-/// `classes`.
-picture_set join_idx(idx_content images, const idx_content& labels,
+/// Combines images [n, h, w] and labels [n] into a single-channel image set.
+/// @throws data_error naming `labels_path` if the counts differ or a label is
+///   not below `classes`
+image_set join_idx(idx_content images, const idx_content& labels,
                      const std::string& labels_path, int64_t classes);
 
 } // namespace caps

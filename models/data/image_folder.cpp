@@ -140,7 +140,7 @@ private:
   std::vector<std::string> nested_;
 };
 
-class image_folder_recipe final : public dataset_recipe {
+class image_folder_factory final : public dataset_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.integer(
@@ -170,8 +170,8 @@ private:
 
 } // namespace
 
-std::unique_ptr<dataset_recipe> make_image_folder_recipe() {
-  return std::make_unique<image_folder_recipe>();
+std::unique_ptr<dataset_factory> make_image_folder_factory() {
+  return std::make_unique<image_folder_factory>();
 }
 
 } // namespace caps

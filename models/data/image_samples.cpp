@@ -113,7 +113,7 @@ const std::byte* image_samples::read(int64_t sample,
   return buffer.data();
 }
 
-int64_t image_samples::measured_max() const {
+int64_t image_samples::statistics_samples_max() const {
   constexpr size_t bytes_max = size_t{256} << 20;
   constexpr size_t images_min = 256;
   return static_cast<int64_t>(std::max(images_min, bytes_max / size_.bytes()));

@@ -22,9 +22,9 @@ public:
   const std::byte* read(int64_t sample,
                         std::vector<std::byte>& buffer) const override;
 
-  bool is_at_hand() const override { return false; }
+  bool is_decoded() const override { return false; }
 
-  int64_t measured_max() const override;
+  int64_t statistics_samples_max() const override;
 
   uint64_t digest() const override;
 

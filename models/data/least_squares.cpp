@@ -7,20 +7,19 @@ namespace caps {
 
 namespace {
 
-/// b = A x_g + noise in every group g of rows, A standard normal. The
-/// solutions x_g of the groups lie `spread` apart in each coordinate.
-class least_squares_recipe : public dataset_recipe {
+/// Generates b = A x_g + noise for each group g of rows, with standard normal
+/// A. The solutions x_g vary around a common one with standard deviation
+/// `spread`.
+class least_squares_factory : public dataset_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.integer("rows", rows_, at_least(1),
-                    "training samples of each group");
+                    "training samples per group");
     visitor.integer("test_rows", test_rows_, at_least(1),
-                    "test samples of each group");
+                    "test samples per group");
     visitor.integer("groups", groups_, at_least(1),
-                    "groups of rows that follow each other, each with a "
-                    "solution of its own; partition \"contiguous\" gives each "
-                    "of as many nodes one group");
-    visitor.integer("features", features_, at_least(1), "length of a row");
+                    "consecutive groups of rows, each with its own solution; with as many nodes, partition \"contiguous\" assigns one group to each");
+    visitor.integer("features", features_, at_least(1), "features per sample");
     visitor.real("spread", spread_, non_negative(),
                  "standard deviation of the groups' solutions around the "
                  "common one");
@@ -37,7 +36,7 @@ public:
   }
 
 private:
-  /// One solution a group, one after the other.
+  /// Returns the solutions, flattened from [groups, features].
   std::vector<double> draw_solutions(random_stream stream) const {
     std::vector<double> common;
     for (int64_t i = 0; i < features_; ++i)
@@ -79,8 +78,8 @@ private:
 
 } // namespace
 
-std::unique_ptr<dataset_recipe> make_least_squares_recipe() {
-  return std::make_unique<least_squares_recipe>();
+std::unique_ptr<dataset_factory> make_least_squares_factory() {
+  return std::make_unique<least_squares_factory>();
 }
 
 } // namespace caps

@@ -13,7 +13,7 @@ namespace {
 
 constexpr int64_t mnist_classes = 10;
 
-/// One of the four files: its name and what it holds as published.
+/// Name and official shape of one of the four files.
 struct part {
   std::string name;
   std::vector<int64_t> extents;
@@ -27,17 +27,17 @@ const part train_labels{"train-labels-idx1-ubyte", {60'000}, 0x741a4657u};
 const part test_images{"t10k-images-idx3-ubyte", {10'000, 28, 28}, 0x678fe0b1u};
 const part test_labels{"t10k-labels-idx1-ubyte", {10'000}, 0x80142c1fu};
 
-/// The names one file goes by: downloads are compressed or not, and some
-/// unpackers put a dot before "idx".
+/// Returns the name variants of a file: with or without ".gz", and with a dot
+/// before "idx" as some extractors write it.
 std::vector<std::string> names_of(const part& x) {
   auto dotted = x.name;
   dotted[dotted.rfind("-idx")] = '.';
   return {x.name + ".gz", x.name, dotted + ".gz", dotted};
 }
 
-class mnist_recipe : public dataset_recipe {
+class mnist_factory : public dataset_factory {
 public:
-  mnist_recipe(data_wanted wanted, bool fashion)
+  mnist_factory(dataset_search wanted, bool fashion)
     : wanted_(std::move(wanted)), fashion_(fashion) {
     wanted_.probe = names_of(train_images);
   }
@@ -50,12 +50,12 @@ public:
     if (fashion_)
       class_names = {"T-shirt", "Trouser", "Pullover", "Dress", "Coat",
                      "Sandal",  "Shirt",   "Sneaker",  "Bag",   "Ankle boot"};
-    return make_picture_datasets(std::move(train), std::move(test),
+    return make_image_datasets(std::move(train), std::move(test),
                                  source.saved.get(), std::move(class_names));
   }
 
 private:
-  picture_set load(const data_folder& folder, const part& images,
+  image_set load(const data_directory& folder, const part& images,
                    const part& labels) const {
     auto labels_path = require_file(folder.path, names_of(labels));
     auto content = read(folder, images);
@@ -63,14 +63,14 @@ private:
                     mnist_classes);
   }
 
-  idx_content read(const data_folder& folder, const part& x) const {
+  idx_content read(const data_directory& folder, const part& x) const {
     auto path = require_file(folder.path, names_of(x));
     auto result = read_idx(path, x.extents.size());
     // The two datasets use the same file names; mixing them up would show
     // only as odd accuracies.
     if (!fashion_ && result.checksum == x.fashion_checksum)
       throw data_error(
-        fmt::format("'{}' is Fashion-MNIST's, not MNIST's", path));
+        fmt::format("'{}' belongs to Fashion-MNIST, not MNIST", path));
     if (!folder.chosen)
       check_published(path, x, result);
     return result;
@@ -80,40 +80,36 @@ private:
                        const idx_content& content) const {
     if (content.extents != x.extents)
       throw data_error(fmt::format(
-        "'{}' holds {} values, {} has {}; name the folder in data.path to use "
-        "it all the same",
+        "'{}' has shape {}, but {} has {}; set data.path to its directory to use it anyway",
         path, shape_text(content.extents), wanted_.dataset,
         shape_text(x.extents)));
     if (fashion_ && content.checksum != x.fashion_checksum)
       throw data_error(fmt::format(
-        "'{}' is not the published file: its checksum is {:08x}, "
-        "{}'s is {:08x}; name the folder in data.path to use it "
-        "all the same",
+        "'{}' is not the official file: its checksum is {:08x}, {}'s is {:08x}; set data.path to its directory to use it anyway",
         path, content.checksum, wanted_.dataset, x.fashion_checksum));
   }
 
-  data_wanted wanted_;
+  dataset_search wanted_;
   bool fashion_;
 };
 
 } // namespace
 
-std::unique_ptr<dataset_recipe> make_mnist_recipe() {
-  data_wanted wanted;
+std::unique_ptr<dataset_factory> make_mnist_factory() {
+  dataset_search wanted;
   wanted.dataset = "MNIST";
-  wanted.subfolders = {"mnist", "MNIST"};
-  wanted.hint = "put its four IDX files into a folder and name that in "
-                "data.path or CAPS_DATA_DIR";
-  return std::make_unique<mnist_recipe>(std::move(wanted), false);
+  wanted.subdirectories = {"mnist", "MNIST"};
+  wanted.hint = "set data.path or CAPS_DATA_DIR to a directory with its four IDX files";
+  return std::make_unique<mnist_factory>(std::move(wanted), false);
 }
 
-std::unique_ptr<dataset_recipe> make_fashion_mnist_recipe() {
-  data_wanted wanted;
+std::unique_ptr<dataset_factory> make_fashion_mnist_factory() {
+  dataset_search wanted;
   wanted.dataset = "Fashion-MNIST";
-  wanted.subfolders = {"fashion_mnist", "fashion-mnist", "FashionMNIST"};
-  wanted.system_folder = "/usr/share/datasets/fashion-mnist";
+  wanted.subdirectories = {"fashion_mnist", "fashion-mnist", "FashionMNIST"};
+  wanted.system_directory = "/usr/share/datasets/fashion-mnist";
   wanted.hint = "install it with: apt-get install dataset-fashion-mnist";
-  return std::make_unique<mnist_recipe>(std::move(wanted), true);
+  return std::make_unique<mnist_factory>(std::move(wanted), true);
 }
 
 } // namespace caps

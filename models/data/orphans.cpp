@@ -6,38 +6,38 @@
 
 namespace caps {
 
-std::vector<int64_t> inherited_samples(const shards& all,
-                                       std::span<const int64_t> living,
-                                       int64_t heir) {
+std::vector<int64_t> reassigned_samples(const shards& all,
+                                       std::span<const int64_t> live_nodes,
+                                       int64_t recipient) {
   auto nodes = static_cast<int64_t>(all.size());
-  living = living.first(static_cast<size_t>(
-    std::ranges::lower_bound(living, nodes) - living.begin()));
-  auto place = std::ranges::lower_bound(living, heir);
+  live_nodes = live_nodes.first(static_cast<size_t>(
+    std::ranges::lower_bound(live_nodes, nodes) - live_nodes.begin()));
+  auto place = std::ranges::lower_bound(live_nodes, recipient);
   std::vector<int64_t> result;
-  if (place == living.end() || *place != heir)
+  if (place == live_nodes.end() || *place != recipient)
     return result;
-  auto heirs = static_cast<int64_t>(living.size());
-  auto turn = place - living.begin();
-  int64_t dealt = 0;
+  auto recipient_count = static_cast<int64_t>(live_nodes.size());
+  auto turn = place - live_nodes.begin();
+  int64_t assigned = 0;
   for (int64_t node = 0; node < nodes; ++node) {
-    if (std::ranges::binary_search(living, node))
+    if (std::ranges::binary_search(live_nodes, node))
       continue;
     for (auto sample : all[static_cast<size_t>(node)])
-      if (dealt++ % heirs == turn)
+      if (assigned++ % recipient_count == turn)
         result.push_back(sample);
   }
   return result;
 }
 
 std::vector<int64_t> redistributed_sizes(std::vector<int64_t> sizes,
-                                         std::span<const int64_t> living) {
-  std::span heirs{living.begin(),
-                  std::ranges::lower_bound(living, std::ssize(sizes))};
+                                         std::span<const int64_t> live_nodes) {
+  std::span recipient_count{live_nodes.begin(),
+                  std::ranges::lower_bound(live_nodes, std::ssize(sizes))};
   auto orphans = std::reduce(sizes.begin(), sizes.end());
-  for (auto id : heirs)
+  for (auto id : recipient_count)
     orphans -= sizes[static_cast<size_t>(id)];
-  auto count = std::ssize(heirs);
-  for (int64_t rank = 0; auto id : heirs)
+  auto count = std::ssize(recipient_count);
+  for (int64_t rank = 0; auto id : recipient_count)
     sizes[static_cast<size_t>(id)]
       += orphans / count + (rank++ < orphans % count ? 1 : 0);
   return sizes;

@@ -8,23 +8,21 @@
 
 namespace caps {
 
-/// The samples that `heir` trains on besides its own while `living` take part:
-/// its part of those of all others, dealt one by one to all who live, so that
-/// each gets as many (one more at most) and a mixture of them. Who lives alone
-/// decides, not how it came to that; all nodes find the same.
+/// Returns the extra samples that `recipient` takes over from absent nodes, or
+/// none if it is absent itself. Samples are assigned round-robin, so all live
+/// nodes get a similar mix, and counts differ by at most one. The result
+/// depends only on the current membership, so all nodes agree.
 ///
-/// @param all the samples of each node
-/// @param living who takes part, by ascending id; ids beyond `all`
-///   (parameter servers) neither leave samples nor get any
-/// @returns nothing for an heir that does not live
-std::vector<int64_t> inherited_samples(const shards& all,
-                                       std::span<const int64_t> living,
-                                       int64_t heir);
+/// `all` holds each node's shard. The live node ids must be ascending; ids
+/// beyond `all` (parameter servers) are ignored.
+std::vector<int64_t> reassigned_samples(const shards& all,
+                                       std::span<const int64_t> live_nodes,
+                                       int64_t recipient);
 
-/// Adds the number of `inherited_samples` to the shard size of each node.
+/// Adds the number of `reassigned_samples` to the shard size of each node.
 /// @param sizes shard sizes, indexed by node id
-/// @param living as for `inherited_samples`
+/// @param living as for `reassigned_samples`
 std::vector<int64_t> redistributed_sizes(std::vector<int64_t> sizes,
-                                         std::span<const int64_t> living);
+                                         std::span<const int64_t> live_nodes);
 
 } // namespace caps

@@ -11,7 +11,7 @@ namespace caps {
 
 namespace {
 
-/// Of samples in a random order those from `first` up to `last`.
+/// Holds out positions [first, last) of the shuffled `order`.
 held_out without(std::vector<int64_t> order, int64_t first, int64_t last) {
   held_out result;
   result.validation.assign(order.begin() + first, order.begin() + last);
@@ -46,8 +46,7 @@ held_out hold_out_fold(int64_t size, int64_t folds, int64_t fold,
                        random_stream& stream) {
   if (folds < 2 || folds > size || fold < 0 || fold >= folds)
     throw input_error(
-      fmt::format("cannot hold out fold {} of {} of {} training "
-                  "samples",
+      fmt::format("cannot hold out fold {} of {} from {} training samples",
                   fold, folds, size));
   auto order = all_of(size);
   stream.shuffle(std::span{order});

@@ -1,4 +1,4 @@
-// Partitions that look at no label and give each node as much as the others.
+// Label-independent partitions with equal shard sizes.
 
 #include "models/data/partition_schemes.hpp"
 
@@ -6,27 +6,27 @@ namespace caps {
 
 namespace {
 
-class iid_partition : public partition_recipe {
+class iid_partition : public partition_factory {
 public:
   shards make(const partition_request& request,
               random_stream& stream) const override {
     require_samples(request, request.nodes, "iid");
     std::vector<int64_t> order{request.samples.begin(), request.samples.end()};
     stream.shuffle(std::span{order});
-    return cut_evenly(order, request.nodes);
+    return split_evenly(order, request.nodes);
   }
 };
 
-class contiguous_partition : public partition_recipe {
+class contiguous_partition : public partition_factory {
 public:
   shards make(const partition_request& request, random_stream&) const override {
     require_samples(request, request.nodes, "contiguous");
-    return cut_evenly(request.samples, request.nodes);
+    return split_evenly(request.samples, request.nodes);
   }
 };
 
-/// Every node trains on all samples, each in an order of its own.
-class shared_partition : public partition_recipe {
+/// Every node trains on all samples, shuffled independently.
+class shared_partition : public partition_factory {
 public:
   shards make(const partition_request& request, random_stream&) const override {
     require_samples(request, 1, "shared");
@@ -38,15 +38,15 @@ public:
 
 } // namespace
 
-std::unique_ptr<partition_recipe> make_iid_partition() {
+std::unique_ptr<partition_factory> make_iid_partition() {
   return std::make_unique<iid_partition>();
 }
 
-std::unique_ptr<partition_recipe> make_shared_partition() {
+std::unique_ptr<partition_factory> make_shared_partition() {
   return std::make_unique<shared_partition>();
 }
 
-std::unique_ptr<partition_recipe> make_contiguous_partition() {
+std::unique_ptr<partition_factory> make_contiguous_partition() {
   return std::make_unique<contiguous_partition>();
 }
 

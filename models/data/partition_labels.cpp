@@ -11,10 +11,10 @@ namespace caps {
 
 namespace {
 
-/// Gives every node classes of its own: the classes are shuffled and dealt
-/// round-robin. With `equal_sizes` all shards are cut, at random, to the size
-/// of the smallest (the published parameter-server programs).
-class labels_partition : public partition_recipe {
+/// Assigns disjoint classes to the nodes, round-robin after a shuffle.
+/// `equal_sizes` subsamples all shards to the smallest size, as in the
+/// published parameter server experiments.
+class labels_partition : public partition_factory {
 public:
   explicit labels_partition(bool equal_sizes) : equal_sizes_(equal_sizes) {}
 
@@ -23,11 +23,11 @@ public:
     auto scheme = equal_sizes_ ? "labels" : "labels_unscaled";
     require_classes(request, scheme);
     require_samples(request, request.nodes, scheme);
-    auto members = samples_of_classes(request);
+    auto members = samples_by_class(request);
     auto nodes = static_cast<size_t>(request.nodes);
     if (members.size() % nodes != 0)
       throw input_error(
-        fmt::format("partition '{}' cannot deal {} classes evenly to {} nodes",
+        fmt::format("partition '{}' cannot divide {} classes evenly among {} nodes",
                     scheme, members.size(), nodes));
     stream.shuffle(std::span{members});
     shards result(nodes);
@@ -35,14 +35,14 @@ public:
       auto& shard = result[i % nodes];
       shard.insert(shard.end(), members[i].begin(), members[i].end());
     }
-    require_filled(result, scheme);
+    require_nonempty_shards(result, scheme);
     if (equal_sizes_)
-      cut_to_smallest(result, stream);
+      truncate_to_smallest(result, stream);
     return result;
   }
 
 private:
-  static void cut_to_smallest(shards& xs, random_stream& stream) {
+  static void truncate_to_smallest(shards& xs, random_stream& stream) {
     auto smallest = xs.front().size();
     for (const auto& x : xs)
       smallest = std::min(smallest, x.size());
@@ -55,28 +55,26 @@ private:
   bool equal_sizes_;
 };
 
-/// The published peer-to-peer rule: the classes are shuffled, and node k holds
-/// `classes_per_node` of them from place k * `shift` on, wrapping around. A
-/// class in several windows is divided among their nodes with weights
-/// 1 - u * `lambda`, u uniform; one in no window is left out.
-class class_windows_partition : public partition_recipe {
+/// The partition of the published peer-to-peer experiments. After shuffling the
+/// classes, node k gets `classes_per_node` of them starting at k * `shift`,
+/// with wraparound. A class in several windows is split with weights 1 - u *
+/// `lambda`, for uniform u. A class in no window is unused.
+class class_windows_partition : public partition_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.integer("classes_per_node", classes_per_node_, at_least(1),
-                    "classes a node holds (published: node_per_classes)");
+                    "classes per node (node_per_classes in the reference code)");
     visitor.integer("shift", shift_, at_least(0),
-                    "classes between the windows of two successive nodes "
-                    "(published: nshift_of_nodes)");
+                    "offset between the class windows of consecutive nodes (nshift_of_nodes in the reference code)");
     visitor.real("lambda", lambda_, between_open(0, 1),
-                 "how unevenly a class is divided among its nodes; 0 for "
-                 "equal parts");
+                 "imbalance when a class is split among nodes; 0: equal parts");
   }
 
   shards make(const partition_request& request,
               random_stream& stream) const override {
     require_classes(request, "class_windows");
     require_samples(request, request.nodes, "class_windows");
-    auto members = samples_of_classes(request);
+    auto members = samples_by_class(request);
     if (std::cmp_greater(classes_per_node_, members.size()))
       throw input_error(
         fmt::format("partition 'class_windows' cannot give a node {} of {} "
@@ -92,12 +90,12 @@ public:
       for (size_t i = 0; i < nodes.size(); ++i)
         weights.push_back(1 - stream.uniform() * lambda_);
       stream.shuffle(std::span{members[place]});
-      auto parts = cut_by_weights(members[place], weights);
+      auto parts = split_by_weights(members[place], weights);
       for (size_t i = 0; i < nodes.size(); ++i)
         result[nodes[i]].insert(result[nodes[i]].end(), parts[i].begin(),
                                 parts[i].end());
     }
-    require_filled(result, "class_windows");
+    require_nonempty_shards(result, "class_windows");
     return result;
   }
 
@@ -124,15 +122,15 @@ private:
 
 } // namespace
 
-std::unique_ptr<partition_recipe> make_labels_partition() {
+std::unique_ptr<partition_factory> make_labels_partition() {
   return std::make_unique<labels_partition>(true);
 }
 
-std::unique_ptr<partition_recipe> make_labels_unscaled_partition() {
+std::unique_ptr<partition_factory> make_labels_unscaled_partition() {
   return std::make_unique<labels_partition>(false);
 }
 
-std::unique_ptr<partition_recipe> make_class_windows_partition() {
+std::unique_ptr<partition_factory> make_class_windows_partition() {
   return std::make_unique<class_windows_partition>();
 }
 

@@ -11,7 +11,7 @@
 
 namespace caps {
 
-shards cut_evenly(std::span<const int64_t> samples, int64_t parts) {
+shards split_evenly(std::span<const int64_t> samples, int64_t parts) {
   auto count = static_cast<size_t>(parts);
   shards result;
   size_t first = 0;
@@ -24,7 +24,7 @@ shards cut_evenly(std::span<const int64_t> samples, int64_t parts) {
   return result;
 }
 
-shards cut_by_weights(std::span<const int64_t> samples,
+shards split_by_weights(std::span<const int64_t> samples,
                       const std::vector<double>& weights) {
   auto total = std::accumulate(weights.begin(), weights.end(), 0.0);
   auto size = static_cast<double>(samples.size());
@@ -44,7 +44,7 @@ shards cut_by_weights(std::span<const int64_t> samples,
 }
 
 std::vector<std::vector<int64_t>>
-samples_of_classes(const partition_request& request) {
+samples_by_class(const partition_request& request) {
   auto labels = request.data.labels();
   std::vector<std::vector<int64_t>> result(
     static_cast<size_t>(request.data.shape().classes));
@@ -61,19 +61,18 @@ void require_samples(const partition_request& request, int64_t parts,
                                   scheme, request.nodes));
   if (std::cmp_less(request.samples.size(), parts))
     throw input_error(
-      fmt::format("partition '{}' cannot make {} shards of {} samples", scheme,
+      fmt::format("partition '{}' cannot make {} shards from {} samples", scheme,
                   parts, request.samples.size()));
 }
 
 void require_classes(const partition_request& request,
                      std::string_view scheme) {
   if (request.data.labels().empty())
-    throw input_error(fmt::format("partition '{}' needs data with classes; "
-                                  "these samples have none",
+    throw input_error(fmt::format("partition '{}' requires class labels, but the dataset has none",
                                   scheme));
 }
 
-void require_filled(const shards& xs, std::string_view scheme) {
+void require_nonempty_shards(const shards& xs, std::string_view scheme) {
   for (size_t i = 0; i < xs.size(); ++i)
     if (xs[i].empty())
       throw input_error(fmt::format("partition '{}' leaves node {} of {} "

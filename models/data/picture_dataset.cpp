@@ -15,7 +15,7 @@
 namespace caps {
 
 channel_statistics statistics_of_bytes(const std::array<int64_t, 256>& counts) {
-  // Whole numbers, hence exact up to 2^53.
+  // Integer sums convert to double exactly up to 2^53.
   int64_t count = 0;
   int64_t sum = 0;
   int64_t squares = 0;
@@ -37,15 +37,15 @@ channel_statistics statistics_of_bytes(const std::array<int64_t, 256>& counts) {
   return result;
 }
 
-std::vector<channel_statistics> measure(const picture_set& pictures) {
-  // Four counters a byte value: neighbouring pixels are often equal, and one
-  // counter would wait for its own last increment.
+std::vector<channel_statistics> measure(const image_set& images) {
+  // Use four histograms: adjacent pixels are often equal, which would serialize
+  // the increments of a single counter.
   using histogram = std::array<std::array<int64_t, 256>, 4>;
-  auto channels = static_cast<size_t>(pictures.channels);
-  auto plane = static_cast<size_t>(pictures.plane());
+  auto channels = static_cast<size_t>(images.channels);
+  auto plane = static_cast<size_t>(images.plane());
   std::vector<histogram> counts(channels, histogram{});
-  auto in = pictures.pixels.data();
-  for (int64_t i = 0; i < pictures.size(); ++i)
+  auto in = images.pixels.data();
+  for (int64_t i = 0; i < images.size(); ++i)
     for (auto& count : counts) {
       size_t k = 0;
       for (; k + 4 <= plane; k += 4)
@@ -65,28 +65,28 @@ std::vector<channel_statistics> measure(const picture_set& pictures) {
   return result;
 }
 
-picture_dataset::picture_dataset(
-  picture_set pictures, const std::vector<channel_statistics>& statistics)
-  : pictures_(std::move(pictures)), floats_(byte_values<float>(statistics)),
+image_dataset::image_dataset(
+  image_set images, const std::vector<channel_statistics>& statistics)
+  : images_(std::move(images)), floats_(byte_values<float>(statistics)),
     doubles_(byte_values<double>(statistics)) {}
 
-data_shape picture_dataset::shape() const {
-  return {{pictures_.channels, pictures_.height, pictures_.width},
-          pictures_.classes};
+data_shape image_dataset::shape() const {
+  return {{images_.channels, images_.height, images_.width},
+          images_.classes};
 }
 
-std::vector<double> picture_dataset::black() const {
+std::vector<double> image_dataset::black() const {
   std::vector<double> result;
   for (const auto& table : doubles_)
     result.push_back(table[0]);
   return result;
 }
 
-uint64_t picture_dataset::digest() const {
-  return hash_ranges(pictures_.pixels, pictures_.labels, shape().sample);
+uint64_t image_dataset::digest() const {
+  return hash_ranges(images_.pixels, images_.labels, shape().sample);
 }
 
-batch picture_dataset::gather(std::span<const int64_t> indices,
+batch image_dataset::gather(std::span<const int64_t> indices,
                               at::ScalarType dtype, const augmentation& change,
                               random_stream* stream) const {
   if (change.enabled() && stream == nullptr)
@@ -94,7 +94,7 @@ batch picture_dataset::gather(std::span<const int64_t> indices,
   auto count = static_cast<int64_t>(indices.size());
   batch result;
   result.input
-    = at::empty({count, pictures_.channels, pictures_.height, pictures_.width},
+    = at::empty({count, images_.channels, images_.height, images_.width},
                 dtype == at::kDouble ? at::kDouble : at::kFloat);
   result.target = at::empty({count}, at::kLong);
   if (dtype == at::kDouble)
@@ -106,23 +106,23 @@ batch picture_dataset::gather(std::span<const int64_t> indices,
   result.input = result.input.to(dtype); // nothing to do for float and double
   auto target = result.target.data_ptr<int64_t>();
   for (auto i : indices)
-    *target++ = pictures_.labels[static_cast<size_t>(i)];
+    *target++ = images_.labels[static_cast<size_t>(i)];
   return result;
 }
 
 template <class Real>
-void picture_dataset::gather_into(Real* out, std::span<const int64_t> indices,
+void image_dataset::gather_into(Real* out, std::span<const int64_t> indices,
                                   const byte_tables<Real>& values,
                                   const augmentation& change,
                                   random_stream* stream) const {
-  auto plane = pictures_.plane();
+  auto plane = images_.plane();
   for (auto i : indices) {
     check_sample(i);
-    auto in = pictures_.pixels.data() + i * pictures_.channels * plane;
-    auto where = change.enabled() ? draw(change, *stream) : placement{};
+    auto in = images_.pixels.data() + i * images_.channels * plane;
+    auto where = change.enabled() ? draw(change, *stream) : crop_flip{};
     for (const auto& table : values) {
       if (change.enabled())
-        place_pixels(out, pictures_.height, pictures_.width, table[0], where,
+        apply_crop_flip(out, images_.height, images_.width, table[0], where,
                      [&](int64_t pixel) { return table[in[pixel]]; });
       else
         std::transform(in, in + plane, out,
@@ -133,13 +133,13 @@ void picture_dataset::gather_into(Real* out, std::span<const int64_t> indices,
   }
 }
 
-dataset_pair make_picture_datasets(picture_set train, picture_set test,
+dataset_pair make_image_datasets(image_set train, image_set test,
                                    const preprocessing* saved,
                                    std::vector<std::string> class_names) {
   if (train.channels != test.channels || train.height != test.height
       || train.width != test.width)
     throw data_error(fmt::format(
-      "training pictures are {} x {} x {}, test pictures {} x {} x {}",
+      "training images are {} x {} x {}, but test images are {} x {} x {}",
       train.channels, train.height, train.width, test.channels, test.height,
       test.width));
   auto transform = std::make_shared<preprocessing>();
@@ -149,8 +149,8 @@ dataset_pair make_picture_datasets(picture_set train, picture_set test,
   transform->class_names
     = class_names.empty() ? index_names(train.classes) : std::move(class_names);
   const auto& statistics = transform->statistics;
-  return {std::make_shared<picture_dataset>(std::move(train), statistics),
-          std::make_shared<picture_dataset>(std::move(test), statistics),
+  return {std::make_shared<image_dataset>(std::move(train), statistics),
+          std::make_shared<image_dataset>(std::move(test), statistics),
           transform};
 }
 

@@ -9,15 +9,15 @@
 
 namespace caps {
 
-/// Labelled pictures as files hold them: one byte a pixel.
-struct picture_set {
+/// Labeled uint8 images.
+struct image_set {
   int64_t channels = 0;
   int64_t height = 0;
   int64_t width = 0;
   int64_t classes = 0;
-  /// [size, channels, height, width] in one block.
+  /// Contiguous, with shape [size, channels, height, width].
   std::vector<uint8_t> pixels;
-  /// A class below `classes` for each picture.
+  /// One label in [0, classes) per image.
   std::vector<int64_t> labels;
 
   int64_t size() const noexcept { return static_cast<int64_t>(labels.size()); }
@@ -26,8 +26,8 @@ struct picture_set {
   int64_t plane() const noexcept { return height * width; }
 };
 
-/// What each byte of a channel becomes, one table a channel: a lookup costs
-/// less than the arithmetic and rounds only once.
+/// Per-channel lookup tables from byte to normalized value. A lookup is faster
+/// than the arithmetic and rounds only once.
 template <class Real>
 using byte_tables = std::vector<std::array<Real, 256>>;
 
@@ -41,29 +41,29 @@ byte_tables<Real> byte_values(const std::vector<channel_statistics>& xs) {
   return result;
 }
 
-/// Of a channel in which each byte is there so often.
+/// Computes channel statistics from a histogram of byte values.
 channel_statistics statistics_of_bytes(const std::array<int64_t, 256>& counts);
 
-/// Measures every channel in one pass over the bytes.
-std::vector<channel_statistics> measure(const picture_set& pictures);
+/// Computes the statistics of all channels in one pass.
+std::vector<channel_statistics> measure(const image_set& images);
 
-/// A dataset of pictures in memory, kept as bytes and normalized when a batch
-/// is gathered: value = (byte / 255 - mean) / deviation of the channel. A crop
-/// fills what it moves in from outside with black (byte 0), and comes before
-/// the flip.
-class picture_dataset : public dataset {
+/// An in-memory dataset of uint8 images. Batches are normalized per channel as
+/// (byte / 255 - mean) / standard deviation. Random crops pad with black (byte
+/// 0) and precede the flip.
+class image_dataset : public dataset {
 public:
-  /// @pre `statistics` has one entry a channel, `pictures` is consistent.
-  picture_dataset(picture_set pictures,
+  /// @pre `statistics` has one entry per channel, and the image set is
+  ///   consistent
+  image_dataset(image_set images,
                   const std::vector<channel_statistics>& statistics);
 
   using dataset::gather;
 
-  int64_t size() const override { return pictures_.size(); }
+  int64_t size() const override { return images_.size(); }
 
   data_shape shape() const override;
 
-  std::span<const int64_t> labels() const override { return pictures_.labels; }
+  std::span<const int64_t> labels() const override { return images_.labels; }
 
   batch gather(std::span<const int64_t> indices, at::ScalarType dtype,
                const augmentation& change,
@@ -73,8 +73,8 @@ public:
 
   uint64_t digest() const override;
 
-  /// The pictures as they were loaded.
-  const picture_set& pictures() const noexcept { return pictures_; }
+  /// The raw images.
+  const image_set& images() const noexcept { return images_; }
 
 private:
   template <class Real>
@@ -82,7 +82,7 @@ private:
                    const byte_tables<Real>& values, const augmentation& change,
                    random_stream* stream) const;
 
-  picture_set pictures_;
+  image_set images_;
   byte_tables<float> floats_;
   byte_tables<double> doubles_;
 };
@@ -91,7 +91,7 @@ private:
 /// and otherwise with those of the training images.
 /// @param class_names empty if the classes only have indices
 /// @throws data_error if the splits differ in shape
-dataset_pair make_picture_datasets(picture_set train, picture_set test,
+dataset_pair make_image_datasets(image_set train, image_set test,
                                    const preprocessing* saved = nullptr,
                                    std::vector<std::string> class_names = {});
 

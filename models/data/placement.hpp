@@ -7,16 +7,16 @@
 
 namespace caps {
 
-/// Where a crop lies against the picture, and whether it is mirrored.
-struct placement {
+/// Crop offset and horizontal flip of one augmented image.
+struct crop_flip {
   int64_t down = 0;
   int64_t right = 0;
   bool mirrored = false;
 };
 
-/// Draws one as an augmentation wants it.
-inline placement draw(const augmentation& change, random_stream& stream) {
-  placement result;
+/// Samples a random crop offset and flip.
+inline crop_flip draw(const augmentation& change, random_stream& stream) {
+  crop_flip result;
   if (change.crop_padding > 0) {
     auto places = static_cast<uint64_t>(2 * change.crop_padding + 1);
     result.down
@@ -29,12 +29,12 @@ inline placement draw(const augmentation& change, random_stream& stream) {
   return result;
 }
 
-/// out(y, x) = in(y + down, x + right), black outside, then mirrored.
-///
-/// @param value the number of a pixel, counted row by row
+/// Writes one channel: out(y, x) = in(y + down, x + right), padded with
+/// `black`, then flipped if requested.
+/// @param value returns the input pixel at a row-major index
 template <class Real, class Value>
-void place_pixels(Real* out, int64_t height, int64_t width, Real black,
-                  const placement& where, const Value& value) {
+void apply_crop_flip(Real* out, int64_t height, int64_t width, Real black,
+                  const crop_flip& where, const Value& value) {
   auto first = std::clamp<int64_t>(-where.right, 0, width);
   auto last = std::clamp<int64_t>(width - where.right, first, width);
   for (int64_t y = 0; y < height; ++y, out += width) {

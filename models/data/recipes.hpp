@@ -6,17 +6,17 @@
 
 namespace caps {
 
-// The recipes behind `built_in_datasets()`, each in a file of its own.
+// Factories for `built_in_datasets()`.
 
-std::unique_ptr<dataset_recipe> make_mnist_recipe();
-std::unique_ptr<dataset_recipe> make_fashion_mnist_recipe();
-std::unique_ptr<dataset_recipe> make_cifar10_recipe();
-std::unique_ptr<dataset_recipe> make_cifar100_recipe();
-std::unique_ptr<dataset_recipe> make_synthetic_recipe();
-std::unique_ptr<dataset_recipe> make_least_squares_recipe();
-std::unique_ptr<dataset_recipe> make_npz_recipe();
-std::unique_ptr<dataset_recipe> make_safetensors_recipe();
-std::unique_ptr<dataset_recipe> make_csv_recipe();
-std::unique_ptr<dataset_recipe> make_image_folder_recipe();
+std::unique_ptr<dataset_factory> make_mnist_factory();
+std::unique_ptr<dataset_factory> make_fashion_mnist_factory();
+std::unique_ptr<dataset_factory> make_cifar10_factory();
+std::unique_ptr<dataset_factory> make_cifar100_factory();
+std::unique_ptr<dataset_factory> make_synthetic_factory();
+std::unique_ptr<dataset_factory> make_least_squares_factory();
+std::unique_ptr<dataset_factory> make_npz_factory();
+std::unique_ptr<dataset_factory> make_safetensors_factory();
+std::unique_ptr<dataset_factory> make_csv_factory();
+std::unique_ptr<dataset_factory> make_image_folder_factory();
 
 } // namespace caps

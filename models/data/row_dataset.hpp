@@ -6,14 +6,14 @@
 
 namespace caps {
 
-/// Regression data in memory: each sample is a row of numbers and the target
-/// that belongs to it. Kept in double precision and not normalized, so that a
-/// least-squares problem is exactly the one given.
+/// An in-memory regression dataset of feature rows and targets. Values are
+/// stored in double precision without normalization, which preserves a
+/// least-squares problem exactly.
 class row_dataset : public dataset {
 public:
-  /// @param rows [n, features]
-  /// @param targets [n]
-  /// Any floating-point type; throws `input_error` for other shapes.
+  /// @param rows shape [n, features], any floating-point dtype
+  /// @param targets shape [n]
+  /// @throws input_error for other shapes
   row_dataset(const at::Tensor& rows, const at::Tensor& targets);
 
   using dataset::gather;
@@ -26,7 +26,7 @@ public:
 
   std::span<const int64_t> labels() const override { return {}; }
 
-  /// Throws `input_error` if augmentation is enabled: rows are no pictures.
+  /// Throws `input_error` if augmentation is enabled, which requires images.
   batch gather(std::span<const int64_t> indices, at::ScalarType dtype,
                const augmentation& change,
                random_stream* stream) const override;

@@ -8,28 +8,28 @@
 
 namespace caps {
 
-/// Samples as files have them. Shared by all threads.
+/// Random access to raw, unnormalized samples. Shared by all threads.
 class sample_source {
 public:
   virtual ~sample_source() = default;
 
-  /// Type and shape of all samples: [n, ...]. Its bytes are unused.
+  /// Dtype and shape [n, ...] of the samples. Use `read` to access the data.
   const file_array& numbers() const noexcept { return numbers_; }
 
-  /// Whether the channels of a picture come last, pixel by pixel.
+  /// Whether images are stored channels-last (HWC).
   bool channels_last() const noexcept { return channels_last_; }
 
-  /// The bytes of a sample; `room` may be where they are, until the next call
-  /// with it.
+  /// Returns the bytes of a sample. They may be stored in the scratch buffer
+  /// `room`, and then stay valid until it is reused.
   virtual const std::byte* read(int64_t sample,
                                 std::vector<std::byte>& room) const
     = 0;
 
-  /// As `dataset::is_at_hand`.
-  virtual bool is_at_hand() const { return true; }
+  /// See `dataset::is_decoded`.
+  virtual bool is_decoded() const { return true; }
 
   /// The largest number of samples from which statistics are computed.
-  virtual int64_t measured_max() const { return numbers_.size(); }
+  virtual int64_t statistics_samples_max() const { return numbers_.size(); }
 
   /// A hash of the content of all samples.
   virtual uint64_t digest() const = 0;
@@ -43,7 +43,7 @@ private:
   bool channels_last_;
 };
 
-/// Samples that are one array.
+/// Samples stored in a single array.
 class array_samples final : public sample_source {
 public:
   /// @throws data_error if the array is empty or has a non-finite value

@@ -43,7 +43,7 @@ sampler::sampler(std::vector<int64_t> shard, const sampler_options& options,
 
 std::span<const int64_t> sampler::next() {
   auto step = steps_ % steps_per_epoch();
-  if (at_epoch() && steps_ > 0) {
+  if (at_epoch_start() && steps_ > 0) {
     epoch_stream_ = stream_.save();
     shuffle();
   }
@@ -55,8 +55,8 @@ std::span<const int64_t> sampler::next() {
 }
 
 void sampler::visit_state(state_visitor& visitor) {
-  // An order is a function of the stream before the shuffle, and a thousand
-  // times larger.
+  // Store the generator state instead of the much larger permutation that it
+  // determines.
   std::vector<int64_t> words;
   for (auto word : epoch_stream_)
     words.push_back(static_cast<int64_t>(word));
@@ -64,8 +64,7 @@ void sampler::visit_state(state_visitor& visitor) {
   visitor.integers("stream", words);
   random_stream::state restored{};
   if (steps_ < 0 || words.size() != restored.size())
-    throw input_error(fmt::format("no position of a sampler: step {}, {} words "
-                                  "of random state",
+    throw input_error(fmt::format("invalid sampler state: step {}, {} words of random state",
                                   steps_, words.size()));
   std::transform(words.begin(), words.end(), restored.begin(),
                  [](int64_t word) { return static_cast<uint64_t>(word); });

@@ -9,13 +9,12 @@
 
 namespace caps {
 
-/// How a node walks over its shard.
+/// Options of `sampler`.
 struct sampler_options {
   /// Samples in a mini-batch; 0 for the whole epoch in one batch.
   int64_t batch_size = 32;
-  /// Samples a node trains on; 0 for its whole shard. Fewer than the shard
-  /// holds are drawn from it once, before the first epoch, and stay the same
-  /// ones ever after, as in the published peer-to-peer programs.
+  /// Samples to train on; 0 for the whole shard. A smaller subset is drawn once
+  /// and then fixed, as in the published peer-to-peer experiments.
   int64_t train_length = 0;
   /// Skips the incomplete last batch of each epoch. A shard that is smaller
   /// than `batch_size` still forms one batch.
@@ -25,13 +24,13 @@ struct sampler_options {
   bool merge_single_sample = false;
 };
 
-/// What a node's walk over its shard draws from.
+/// Returns the random stream for a node's sampler.
 random_stream shuffle_stream(uint64_t seed, int64_t node);
 
-/// A node's endless walk over its shard in mini-batches. Every epoch visits
-/// each sample once, in a new random order; its last batch may be smaller. A
-/// walk with one batch an epoch keeps the order of the shard, since nothing
-/// but the rounding of a sum would depend on it.
+/// Yields mini-batch indices from a node's shard indefinitely. Each epoch
+/// visits every sample once in a new random order; its last batch may be
+/// smaller. Full-batch epochs are not shuffled, because the order would affect
+/// only rounding.
 class sampler {
 public:
   /// Throws `input_error` for an empty shard or negative options.
@@ -46,7 +45,7 @@ public:
   /// Samples in every batch but the last of an epoch.
   int64_t batch_size() const noexcept { return batch_size_; }
 
-  /// What an epoch visits, in the order of the shard.
+  /// The samples of an epoch, before shuffling.
   std::span<const int64_t> samples() const noexcept { return samples_; }
 
   int64_t samples_per_epoch() const noexcept {
@@ -57,13 +56,13 @@ public:
   int64_t steps() const noexcept { return steps_; }
 
   /// Whether the next step is the first one of an epoch.
-  bool at_epoch() const noexcept { return steps_ % steps_per_epoch() == 0; }
+  bool at_epoch_start() const noexcept { return steps_ % steps_per_epoch() == 0; }
 
   /// Epochs completed.
   int64_t epochs() const noexcept { return steps_ / steps_per_epoch(); }
 
-  /// The position in the walk. A sampler made with the same arguments goes on
-  /// from there exactly.
+  /// Saves or restores the position. A sampler constructed with the same
+  /// arguments resumes exactly.
   void visit_state(state_visitor& visitor);
 
 private:
@@ -75,7 +74,7 @@ private:
   int64_t last_batch_size_;
   int64_t steps_per_epoch_;
   random_stream stream_;              // after the shuffle of this epoch
-  random_stream::state epoch_stream_; // before it
+  random_stream::state epoch_stream_; // before that shuffle
   int64_t steps_ = 0;
 };
 

@@ -10,14 +10,15 @@ namespace caps {
 namespace {
 
 constexpr double grey = 127.5;
-/// Standard deviation of a pixel in grey levels: four of them stay within a
+/// Pixel standard deviation in gray levels; four standard deviations fit in a
 /// byte.
 constexpr double contrast = 31;
-/// Pixels between the knots of the class means, which are smooth so that
-/// convolutions find something to hold on to.
+/// Grid spacing of the class means, in pixels. Smooth means give convolutions
+/// spatial structure to learn.
 constexpr int64_t knot_distance = 4;
 
-/// A smooth random plane: normal values on a coarse grid, bilinear between.
+/// Appends a smooth random channel: normal values on a coarse grid,
+/// interpolated bilinearly.
 void add_smooth_plane(std::vector<double>& out, int64_t height, int64_t width,
                       random_stream& stream) {
   auto columns = width / knot_distance + 2;
@@ -37,33 +38,30 @@ void add_smooth_plane(std::vector<double>& out, int64_t height, int64_t width,
     }
 }
 
-/// Pictures of a class are normal around the class's mean, independently in
-/// every pixel. With the mean distance of two classes being 2, each pixel has
-/// standard deviation `noise`: the best possible classifier confuses two
-/// classes that far apart with probability Phi(-1 / noise), whatever the size
-/// of the pictures.
-class synthetic_recipe : public dataset_recipe {
+/// Generates images as a class mean plus independent Gaussian pixel noise with
+/// standard deviation `noise`. Class means are on average 2 apart, so the Bayes
+/// error between two classes is about Phi(-1 / noise) for any image size.
+class synthetic_factory : public dataset_factory {
 public:
   void describe(option_visitor& visitor) override {
-    visitor.integer("train", train_, at_least(1), "training pictures");
-    visitor.integer("test", test_, at_least(1), "test pictures");
+    visitor.integer("train", train_, at_least(1), "number of training images");
+    visitor.integer("test", test_, at_least(1), "number of test images");
     visitor.integer("classes", classes_, at_least(1),
-                    "classes, all of (nearly) the same size");
+                    "number of classes, balanced in size");
     visitor.integer("channels", channels_, at_least(1), "channels");
-    visitor.integer("height", height_, at_least(1), "rows of pixels");
-    visitor.integer("width", width_, at_least(1), "pixels in a row");
+    visitor.integer("height", height_, at_least(1), "image height in pixels");
+    visitor.integer("width", width_, at_least(1), "image width in pixels");
     visitor.real("noise", noise_, non_negative(),
-                 "spread of a class against half the mean distance of two "
-                 "classes; 0.3 is easy, 1 hard");
+                 "noise standard deviation, relative to half the distance between class means; 0.3 is easy, 1 is hard");
   }
 
   bool reads_files() const override { return false; }
 
   dataset_pair make(const data_source& source) const override {
     auto means = draw_means({source.seed, -1, "data means"});
-    return make_picture_datasets(
-      draw_pictures(train_, means, {source.seed, -1, "data train"}),
-      draw_pictures(test_, means, {source.seed, -1, "data test"}),
+    return make_image_datasets(
+      draw_images(train_, means, {source.seed, -1, "data train"}),
+      draw_images(test_, means, {source.seed, -1, "data test"}),
       source.saved.get());
   }
 
@@ -72,8 +70,8 @@ private:
     return static_cast<size_t>(channels_ * height_ * width_);
   }
 
-  /// The class means, one after the other, around zero and scaled so that the
-  /// mean squared distance of two classes is 4.
+  /// Returns the concatenated class means, centered and scaled to a mean
+  /// squared pairwise distance of 4.
   std::vector<double> draw_means(random_stream stream) const {
     std::vector<double> result;
     for (int64_t i = 0; i < classes_ * channels_; ++i)
@@ -95,9 +93,9 @@ private:
     return result;
   }
 
-  picture_set draw_pictures(int64_t count, const std::vector<double>& means,
+  image_set draw_images(int64_t count, const std::vector<double>& means,
                             random_stream stream) const {
-    picture_set result{channels_, height_, width_, classes_, {}, {}};
+    image_set result{channels_, height_, width_, classes_, {}, {}};
     for (int64_t i = 0; i < count; ++i)
       result.labels.push_back(i % classes_);
     stream.shuffle(std::span{result.labels});
@@ -126,8 +124,8 @@ private:
 
 } // namespace
 
-std::unique_ptr<dataset_recipe> make_synthetic_recipe() {
-  return std::make_unique<synthetic_recipe>();
+std::unique_ptr<dataset_factory> make_synthetic_factory() {
+  return std::make_unique<synthetic_factory>();
 }
 
 } // namespace caps

@@ -9,7 +9,7 @@
 
 namespace caps {
 
-/// Something for each type of devices, or null.
+/// A table with one optional `T` per device type.
 template <class T>
 class by_device_type {
 public:

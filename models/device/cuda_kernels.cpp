@@ -1,5 +1,5 @@
-// Kernels are compiled at run time (NVRTC). They run in the stream that
-// LibTorch uses in the thread, so they keep the order of its operations.
+// Compiles kernels at run time with NVRTC. They run on the thread's current
+// LibTorch stream, so they are ordered with its tensor operations.
 
 #include "models/device/kernel_source.hpp"
 #include "models/device/kernels.hpp"
@@ -22,8 +22,8 @@ namespace caps {
 
 namespace {
 
-/// What `kernel_source` leaves to the device.
-constexpr auto beginning = R"(
+/// Backend definitions that `kernel_source` requires.
+constexpr auto cuda_preamble = R"(
 typedef {} real;
 typedef long long int64;
 typedef unsigned long long uint64;
@@ -38,14 +38,13 @@ static __device__ void add_to_count(uint64* count, unsigned counted) {{
 }}
 )";
 
-/// A function of a library by its name, and of the type that it is declared
-/// with.
+/// A `dlsym` result that converts to any function pointer type.
 class library_function {
 public:
   library_function(void* library, const char* name)
     : address_(library == nullptr ? nullptr : ::dlsym(library, name)) {
     if (address_ == nullptr)
-      throw error(fmt::format("the GPU's driver has no {}", name));
+      throw error(fmt::format("cannot find {} in the CUDA driver (libcuda.so.1)", name));
   }
 
   template <class F>
@@ -57,8 +56,8 @@ private:
   void* address_;
 };
 
-/// What is used of the driver, which is there where a GPU is and not where this
-/// is built.
+/// CUDA driver functions, loaded dynamically because build machines may lack
+/// the driver.
 struct driver {
   void* library = ::dlopen("libcuda.so.1", RTLD_NOW);
   decltype(::cuGetErrorString)* text_of
@@ -77,13 +76,13 @@ struct driver {
     return result;
   }
 
-  /// Throws `error` with the driver's words unless all went well.
+  /// Throws `error` with the driver's message on failure.
   void check(CUresult x) const {
     if (x == CUDA_SUCCESS)
       return;
     const char* words = nullptr;
     text_of(x, &words);
-    throw error(fmt::format("the GPU's driver refuses an update rule: {}",
+    throw error(fmt::format("CUDA driver error in an update kernel: {}",
                             words == nullptr ? "unknown error" : words));
   }
 };
@@ -109,7 +108,7 @@ public:
   }
 
 private:
-  /// A thread that has not used the GPU before has no context of it.
+  /// Initializes this thread's CUDA context if necessary.
   static void enter() {
     CUcontext context = nullptr;
     const auto& gpu = driver::instance();
@@ -129,7 +128,7 @@ void check(nvrtcResult x) {
                             ::nvrtcGetErrorString(x)));
 }
 
-/// A program while NVRTC has it.
+/// Owns an NVRTC program.
 class compilation {
 public:
   explicit compilation(const std::string& source) {
@@ -142,9 +141,9 @@ public:
   compilation(const compilation&) = delete;
   compilation& operator=(const compilation&) = delete;
 
-  /// Returns it in the language that all later GPUs understand.
+  /// Compiles the program to PTX.
   std::string run(const std::string& architecture) {
-    // As on the CPU, products and sums are rounded one by one.
+    // Disable fused multiply-add to match the CPU's rounding.
     std::array options{architecture.c_str(), "--fmad=false", "--std=c++17"};
     auto problem = ::nvrtcCompileProgram(
       program_, static_cast<int>(options.size()), options.data());
@@ -169,15 +168,15 @@ private:
   nvrtcProgram program_ = nullptr;
 };
 
-class cuda_kernel_maker final : public kernel_maker {
+class cuda_kernel_compiler final : public kernel_compiler {
 public:
   std::unique_ptr<kernel> make(c10::Device device, const char* real,
                                const std::string& source) const override {
     const auto* gpu = at::cuda::getDeviceProperties(device.index());
-    // What later ones have more is of no use here, and an older CUDA does not
-    // know them.
+    // Cap at compute_80: newer features are unused, and older toolkits reject
+    // newer targets.
     auto version = std::min(gpu->major * 10 + gpu->minor, 80);
-    compilation program{fmt::format(beginning, real) + source};
+    compilation program{fmt::format(cuda_preamble, real) + source};
     return std::make_unique<cuda_kernel>(
       device,
       program.run(fmt::format("--gpu-architecture=compute_{}", version)));
@@ -186,8 +185,8 @@ public:
 
 } // namespace
 
-std::unique_ptr<kernel_maker> make_cuda_kernels() {
-  return std::make_unique<cuda_kernel_maker>();
+std::unique_ptr<kernel_compiler> make_cuda_kernels() {
+  return std::make_unique<cuda_kernel_compiler>();
 }
 
 } // namespace caps

@@ -18,9 +18,9 @@ namespace {
 
 using c10::cuda::CUDAGuard;
 
-class cuda_memory_elsewhere final : public memory_elsewhere {
+class cuda_ipc_mapping final : public device_ipc_mapping {
 public:
-  cuda_memory_elsewhere(c10::Device device, const device_memory_name& name)
+  cuda_ipc_mapping(c10::Device device, const device_ipc_handle& name)
     : device_(device) {
     CUDAGuard here{device_};
     C10_CUDA_CHECK(cudaIpcOpenMemHandle(&data_,
@@ -28,14 +28,14 @@ public:
                                         cudaIpcMemLazyEnablePeerAccess));
   }
 
-  ~cuda_memory_elsewhere() override {
+  ~cuda_ipc_mapping() override {
     CUDAGuard here{device_};
-    // It may have gone with the other process.
+    // The exporting process may have exited.
     C10_CUDA_IGNORE_ERROR(cudaIpcCloseMemHandle(data_));
   }
 
-  cuda_memory_elsewhere(const cuda_memory_elsewhere&) = delete;
-  cuda_memory_elsewhere& operator=(const cuda_memory_elsewhere&) = delete;
+  cuda_ipc_mapping(const cuda_ipc_mapping&) = delete;
+  cuda_ipc_mapping& operator=(const cuda_ipc_mapping&) = delete;
 
   void copy_to(const at::Tensor& to) const override {
     CUDAGuard here{device_};
@@ -63,21 +63,21 @@ public:
     C10_CUDA_CHECK(cudaMalloc(&data, static_cast<size_t>(bytes)));
     auto release = [device](void* x) {
       CUDAGuard there{device};
-      C10_CUDA_IGNORE_ERROR(cudaFree(x)); // at the end CUDA may be gone
+      C10_CUDA_IGNORE_ERROR(cudaFree(x)); // CUDA may be shut down
     };
     shared_memory result;
     result.memory = at::from_blob(data, {bytes}, release,
                                   at::device(device).dtype(at::kByte));
     cudaIpcMemHandle_t name;
     C10_CUDA_CHECK(cudaIpcGetMemHandle(&name, data));
-    result.name = std::bit_cast<device_memory_name>(name);
+    result.name = std::bit_cast<device_ipc_handle>(name);
     return result;
   }
 
-  std::unique_ptr<memory_elsewhere> open(c10::Device device,
-                                         const device_memory_name& name,
+  std::unique_ptr<device_ipc_mapping> open(c10::Device device,
+                                         const device_ipc_handle& name,
                                          int64_t) const override {
-    return std::make_unique<cuda_memory_elsewhere>(device, name);
+    return std::make_unique<cuda_ipc_mapping>(device, name);
   }
 };
 

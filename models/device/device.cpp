@@ -21,7 +21,7 @@ namespace {
 
 constexpr std::string_view cuda = "cuda";
 
-/// N of "cuda:N", 0 of "cuda"; nothing for another name.
+/// Returns N for "cuda:N", 0 for "cuda", and `nullopt` otherwise.
 std::optional<int> gpu_number(std::string_view name) {
   if (!name.starts_with(cuda))
     return std::nullopt;
@@ -39,15 +39,15 @@ std::optional<int> gpu_number(std::string_view name) {
   return result;
 }
 
-std::string what_there_is() {
+std::string describe_gpus() {
   if (!at::hasCUDA())
-    return "this build of LibTorch computes on the CPU alone, or finds no GPU";
+    return "LibTorch was built without CUDA or found no GPU";
   return fmt::format("this machine has {} GPU{}", count_gpus(),
                      count_gpus() == 1 ? "" : "s");
 }
 
-c10::Device repeatable(c10::Device x) {
-  // cuBLAS reads this when it starts; without it sums may change their order.
+c10::Device with_deterministic_kernels(c10::Device x) {
+  // cuBLAS reads this at startup and needs it for deterministic reductions.
   ::setenv("CUBLAS_WORKSPACE_CONFIG", ":4096:8", 0);
   auto& settings = at::globalContext();
   settings.setBenchmarkCuDNN(false);
@@ -56,12 +56,13 @@ c10::Device repeatable(c10::Device x) {
   return x;
 }
 
-/// A device by LibTorch's own name, if numbers can be put there and read again.
+/// Resolves a LibTorch device name if a test tensor can be created and read
+/// there.
 std::optional<c10::Device> other_device(const std::string& name) {
   try {
     auto there = at::zeros({1}, c10::Device{name});
     there.item();
-    return there.device(); // with its number
+    return there.device(); // includes the device index
   } catch (const c10::Error&) {
     return std::nullopt;
   }
@@ -69,7 +70,7 @@ std::optional<c10::Device> other_device(const std::string& name) {
 
 } // namespace
 
-bool copies_compute_gradients() {
+bool autograd_is_fork_safe() {
   return std::ranges::all_of(
     c10::impl::device_guard_impl_registry, [](const auto& entry) {
       const auto* device = entry.load();
@@ -91,16 +92,14 @@ c10::Device find_device(const std::string& name) {
   auto number = name == "auto" ? 0 : gpu_number(name);
   if (!number) {
     if (auto other = other_device(name))
-      return repeatable(*other);
-    throw input_error(fmt::format("there is no device \"{}\"; expected auto, "
-                                  "cpu, cuda or cuda:N",
+      return with_deterministic_kernels(*other);
+    throw input_error(fmt::format("unknown device \"{}\"; expected auto, cpu, cuda or cuda:N",
                                   name));
   }
   if (*number >= count_gpus())
-    throw input_error(fmt::format("there is no GPU {}: {}; \"auto\" takes a "
-                                  "GPU where there is one",
-                                  *number, what_there_is()));
-  return repeatable({c10::kCUDA, static_cast<c10::DeviceIndex>(*number)});
+    throw input_error(fmt::format("GPU {} is not available: {}; use \"auto\" to select an available device",
+                                  *number, describe_gpus()));
+  return with_deterministic_kernels({c10::kCUDA, static_cast<c10::DeviceIndex>(*number)});
 }
 
 } // namespace caps

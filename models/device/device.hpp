@@ -6,22 +6,18 @@
 
 namespace caps {
 
-/// The device a user named: "cpu"; "cuda" or "cuda:N", the first or another
-/// GPU; "auto", the first GPU if there is one and else the CPU; or another that
-/// this build of LibTorch computes on, as LibTorch calls it ("xpu", "mps").
-/// They are set to kernels that give the same result every time, as far as
-/// LibTorch has them.
-///
-/// Throws `input_error`, naming what there is, for another name or a device
-/// that this machine or this build of LibTorch does not have.
+/// Resolves a device name and enables LibTorch's deterministic algorithms where
+/// available.
+/// @param name "cpu", "cuda", "cuda:N", "auto" (the first GPU if any, else the
+///   CPU), or another LibTorch device such as "xpu" or "mps"
+/// @throws input_error if the name is unknown or the device is unavailable
 c10::Device find_device(const std::string& name);
 
-/// Whether copies of this process (fork) can compute gradients: where LibTorch
-/// knows of other devices than the CPU, its first gradient starts threads for
-/// them, which a copy has not.
-bool copies_compute_gradients();
+/// Whether forked children can run autograd. If LibTorch has non-CPU devices,
+/// the first backward pass starts threads that do not survive a fork.
+bool autograd_is_fork_safe();
 
-/// How many GPUs this machine and this build of LibTorch have.
+/// Number of GPUs available to LibTorch.
 int count_gpus();
 
 } // namespace caps

@@ -6,7 +6,7 @@
 
 #include <ATen/ops/empty.h>
 
-#define XXH_STATIC_LINKING_ONLY // shows what is in a state
+#define XXH_STATIC_LINKING_ONLY // exposes XXH3_state_t
 #include <xxhash.h>
 
 #include <fmt/format.h>
@@ -22,29 +22,28 @@ namespace caps {
 
 namespace {
 
-/// XXH3 takes long inputs in blocks of 16 stripes, each a number of 64 bits for
-/// each of 8 sums. Only after a block are the sums stirred, so what it adds to
-/// them does not depend on those before it.
+/// XXH3 processes long inputs in blocks of 16 stripes, each with one 64-bit
+/// word for each of 8 accumulators. Accumulators are scrambled only between
+/// blocks, so block sums can be computed in parallel.
 constexpr int64_t sums_numel = 8;
 constexpr int64_t stripes = 16;
 constexpr int64_t block_bytes = stripes * sums_numel * 8;
 
-/// These last bytes are left to the library, which looks at the end of its
-/// input in a way of its own. Its buffer holds fewer.
+/// Minimum tail left to the library, which treats the end of the input
+/// specially. Exceeds its internal buffer.
 constexpr int64_t rest_min = block_bytes;
 
-/// The numbers that XXH3 mixes its input with: those for a block, then those
-/// for stirring.
-struct secret_numbers {
+/// The XXH3 secret words for accumulation and for scrambling.
+struct xxh3_secret {
   std::array<uint64_t, stripes + sums_numel - 1> block;
-  std::array<uint64_t, sums_numel> stirring;
+  std::array<uint64_t, sums_numel> scramble;
 };
 
-secret_numbers secret_of(const XXH3_state_t& fresh) {
-  secret_numbers result;
+xxh3_secret secret_of(const XXH3_state_t& fresh) {
+  xxh3_secret result;
   std::memcpy(result.block.data(), fresh.extSecret, sizeof result.block);
-  std::memcpy(result.stirring.data(), fresh.extSecret + fresh.secretLimit,
-              sizeof result.stirring);
+  std::memcpy(result.scramble.data(), fresh.extSecret + fresh.secretLimit,
+              sizeof result.scramble);
   return result;
 }
 
@@ -54,9 +53,9 @@ XXH3_state_t fresh_state() {
   return result;
 }
 
-/// compute(int64 numel, const uint64* from, uint64* sums): thread i makes sum
-/// i % 8 of block i / 8.
-std::string source_of_sums() {
+/// Returns the kernel in which thread i computes accumulator i % 8 of block i /
+/// 8.
+std::string checksum_kernel_source() {
   std::string numbers;
   for (auto x : secret_of(fresh_state()).block)
     fmt::format_to(std::back_inserter(numbers), "{:#x}ull, ", x);
@@ -80,9 +79,9 @@ extern "C" __global__ void compute(int64 numel, const uint64* from, uint64* sums
                      numbers, kernel_threads);
 }
 
-/// What each of the first `blocks` blocks adds to the sums.
-at::Tensor add_up(const at::Tensor& x, int64_t blocks) {
-  static auto& kernel = *new written_kernel{source_of_sums()};
+/// Returns the accumulator increments of the first `blocks` blocks.
+at::Tensor accumulate_blocks(const at::Tensor& x, int64_t blocks) {
+  static auto& kernel = *new jit_kernel{checksum_kernel_source()};
   auto numel = blocks * sums_numel;
   auto sums = at::empty({numel}, x.options().dtype(at::kLong));
   auto from = x.data_ptr();
@@ -93,16 +92,16 @@ at::Tensor add_up(const at::Tensor& x, int64_t blocks) {
   return sums.cpu();
 }
 
-/// The checksum of blocks with these sums and of what comes after them.
+/// Combines the block sums and the tail into the checksum.
 uint64_t finish(std::span<const int64_t> sums,
                 std::span<const std::byte> rest) {
   auto state = fresh_state();
-  static const auto stirring = secret_of(state).stirring;
+  static const auto scramble = secret_of(state).scramble;
   for (size_t i = 0; i < sums.size(); ++i) {
     auto lane = i % sums_numel;
     auto& sum = state.acc[lane];
     sum += static_cast<uint64_t>(sums[i]);
-    sum = (sum ^ (sum >> 47) ^ stirring[lane]) * 0x9e3779b1U;
+    sum = (sum ^ (sum >> 47) ^ scramble[lane]) * 0x9e3779b1U;
   }
   state.totalLen = sums.size() / sums_numel * block_bytes;
   XXH3_64bits_update(&state, rest.data(), rest.size());
@@ -121,12 +120,12 @@ uint64_t checksum_of(const at::Tensor& x) {
   auto size = static_cast<int64_t>(x.nbytes());
   auto blocks = (size - rest_min) / block_bytes;
   auto is_aligned = std::bit_cast<uintptr_t>(x.data_ptr()) % 8 == 0;
-  if (blocks <= 0 || !is_aligned || kernels_of(x.device().type()) == nullptr)
+  if (blocks <= 0 || !is_aligned || kernel_compiler_for(x.device().type()) == nullptr)
     return checksum(bytes_of(x.cpu()));
   auto width = static_cast<int64_t>(x.element_size());
   auto numel = blocks * block_bytes / width;
   auto rest = x.view({-1}).narrow(0, numel, x.numel() - numel).cpu();
-  auto sums = add_up(x, blocks);
+  auto sums = accumulate_blocks(x, blocks);
   return finish({sums.data_ptr<int64_t>(), static_cast<size_t>(sums.numel())},
                 bytes_of(rest));
 }

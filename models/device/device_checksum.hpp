@@ -6,9 +6,9 @@
 
 namespace caps {
 
-/// `checksum` (checkpoint/checksums.hpp) of the bytes of a contiguous tensor. A
-/// device with kernels adds them up where they are, so that a sixteenth of them
-/// comes over; of others all do.
+/// Returns the XXH3 `checksum` of a contiguous tensor's bytes. Devices with
+/// kernel support compute partial sums, so only 1/16 of the data is copied to
+/// the host; other devices copy all of it.
 uint64_t checksum_of(const at::Tensor& x);
 
 } // namespace caps

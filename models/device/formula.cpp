@@ -8,7 +8,7 @@ namespace caps {
 
 symbol formula::next(step x) {
   if (steps_.size() == std::numeric_limits<uint16_t>::max())
-    throw error("an update rule has more than 65535 steps");
+    throw error("an update rule has more than 65535 operations");
   steps_.push_back(x);
   return {this, static_cast<uint16_t>(steps_.size() - 1)};
 }

@@ -8,22 +8,20 @@
 #include <optional>
 #include <vector>
 
-/// No loop of ours reaches the memory of a GPU. There the rule of a fused pass
-/// is run once with symbols in place of elements, which writes down what it
-/// does: that is made a kernel (`kernel_source`). So each rule is written once
-/// for all devices, those of plug-ins as well.
+/// Tracing of fused rules for GPUs. A rule runs once on symbolic operands, and
+/// `kernel_source` turns the trace into a kernel. Rules, including those in
+/// plugins, are therefore written once for all devices.
 namespace caps {
 
 class formula;
 
-/// Stands in for an element where a rule is written down: one of the values
-/// that come about in it.
+/// A symbolic operand: a reference to a value in a `formula`.
 struct symbol {
   formula* of;
   uint16_t value;
 };
 
-/// What a rule does with an element of each input, step by step.
+/// The trace of an element-wise rule, in static single assignment form.
 class formula {
 public:
   enum class action : uint8_t {
@@ -41,7 +39,7 @@ public:
     unequal,
   };
 
-  /// Value n comes about in step n, from those of earlier ones.
+  /// Step n defines value n from earlier values.
   struct step {
     action what;
     uint16_t x = 0;
@@ -54,7 +52,7 @@ public:
   formula(const formula&) = delete;
   formula& operator=(const formula&) = delete;
 
-  /// The element of the next input.
+  /// Adds an input.
   symbol input();
 
   symbol constant(coefficient x);
@@ -62,20 +60,20 @@ public:
   symbol apply(action what, symbol x, symbol y);
   symbol apply(action what, symbol x) { return apply(what, x, x); }
 
-  /// Makes `x` the element of the next output.
+  /// Adds `x` as an output.
   void output(symbol x) { outputs_.push_back(x.value); }
 
-  /// Has the elements counted for which `x`, a comparison, holds.
+  /// Counts the elements for which the comparison `x` is true.
   void count(symbol x) { counted_ = x.value; }
 
   const std::vector<step>& steps() const noexcept { return steps_; }
   const std::vector<uint16_t>& outputs() const noexcept { return outputs_; }
   size_t inputs() const noexcept { return inputs_; }
 
-  /// What is counted, if anything is.
+  /// The counted predicate, if any.
   std::optional<uint16_t> counted() const noexcept { return counted_; }
 
-  /// The values of the steps that are coefficients, in their order.
+  /// Coefficient values, in trace order.
   const std::vector<coefficient>& coefficients() const noexcept {
     return coefficients_;
   }

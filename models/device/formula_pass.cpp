@@ -13,7 +13,7 @@ namespace caps {
 
 namespace {
 
-/// All that decides what a kernel looks like.
+/// Cache key of a compiled kernel.
 struct kernel_key {
   int device;
   at::ScalarType real;
@@ -24,8 +24,8 @@ struct kernel_key {
   auto operator<=>(const kernel_key&) const = default;
 };
 
-/// The kernel of a rule, made when it is first needed; lives as long as the
-/// process, as the device forgets its kernels only then.
+/// Returns a rule's kernel, compiling it on first use. Kernels stay loaded
+/// until the process exits.
 const kernel& kernel_of(const formula& rule, const at::Tensor& like) {
   static std::mutex mutex;
   static auto& known = *new std::map<kernel_key, std::unique_ptr<const kernel>>;
@@ -45,7 +45,7 @@ const kernel& kernel_of(const formula& rule, const at::Tensor& like) {
 bool runs_formulas(const at::Tensor& like) noexcept {
   auto type = like.scalar_type();
   return (type == at::kFloat || type == at::kDouble) && !like.is_cpu()
-         && kernels_of(like.device().type()) != nullptr;
+         && kernel_compiler_for(like.device().type()) != nullptr;
 }
 
 void run_formula(const formula& rule, element_range range,

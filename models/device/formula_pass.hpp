@@ -11,22 +11,20 @@
 
 namespace caps {
 
-/// Whether formulas run on vectors like this one: floats or doubles on a
-/// device with kernels.
+/// Whether `like` is a float or double tensor on a device with kernel support.
 bool runs_formulas(const at::Tensor& like) noexcept;
 
-/// Sets element i of `outs` to what `rule` makes of element i of `ins`, for
-/// every i of `range`. The vectors are flat, contiguous and alike. Compiles a
-/// rule that the device has not seen, which takes a tenth of a second.
-///
-/// @param count where the elements that the rule counts are added: one int64 on
-///        the same device; null for a rule that counts none
+/// Runs a traced rule as a device kernel over `range`. All tensors must be 1-D,
+/// contiguous and of equal length, dtype and device. The first use of a rule on
+/// a device compiles it, which takes about 0.1 s.
+/// @param count int64 device counter for the rule's predicate; null if it has
+///   none
 void run_formula(const formula& rule, element_range range,
                  std::span<const at::Tensor* const> outs,
                  std::span<const at::Tensor* const> ins,
                  const at::Tensor* count = nullptr);
 
-/// Counters on a device, from 0.
+/// Zero-initialized counters on a device.
 class element_counts {
 public:
   element_counts(size_t size, c10::Device device);
@@ -34,7 +32,7 @@ public:
   /// Counter k, for `run_formula`.
   at::Tensor of(size_t k) const;
 
-  /// All of them, once the device has come to this.
+  /// Synchronizes with the device and returns all counters.
   std::vector<int64_t> read() const;
 
 private:

@@ -8,7 +8,7 @@ namespace caps {
 
 namespace {
 
-/// As `max` of the standard library and `nearest_half` (nearest_half.hpp) are.
+/// Device equivalents of `std::max` and `nearest_half`.
 constexpr auto helpers = R"(
 static __device__ real larger(real x, real y) { return x < y ? y : x; }
 
@@ -26,7 +26,7 @@ static __device__ real nearest_half(real wide) {
 }
 )";
 
-/// The step in the language of CUDA, {0} and {1} being what it works on.
+/// Returns the CUDA expression of an operation, with {0} and {1} as operands.
 const char* form_of(formula::action x) {
   using enum formula::action;
   switch (x) {

@@ -12,53 +12,52 @@
 
 namespace caps {
 
-/// A kernel that is ready to run on one device.
+/// A compiled kernel, loaded on one device.
 class kernel {
 public:
   virtual ~kernel() = default;
 
-  /// Runs it in `blocks` blocks of `kernel_threads` threads, after what this
-  /// thread had the device do before; returns before it is done.
-  ///
-  /// @param arguments addresses of what the kernel takes, in its order
+  /// Launches `blocks` blocks of `kernel_threads` threads asynchronously on the
+  /// current stream.
+  /// @param arguments pointers to the kernel's arguments, in order
   virtual void launch(int64_t blocks, void** arguments) const = 0;
 };
 
-/// Makes kernels for devices of one type.
-class kernel_maker {
+/// Compiles kernels at run time for one device type.
+class kernel_compiler {
 public:
-  virtual ~kernel_maker() = default;
+  virtual ~kernel_compiler() = default;
 
-  /// Compiles a function `compute`, such as `kernel_source` writes, with `real`
-  /// as "float" or "double". Throws `error` with the compiler's words.
+  /// Compiles source that defines `compute` (see `kernel_source`).
+  /// @param real "float" or "double"
+  /// @throws error with the compiler's log
   virtual std::unique_ptr<kernel> make(c10::Device device, const char* real,
                                        const std::string& source) const = 0;
 };
 
-/// Has devices of a type use kernels from here on; without a maker they run
-/// rules as tensor operations. Not while such devices are in use.
-void use_kernels(c10::DeviceType type, std::unique_ptr<kernel_maker> maker);
+/// Registers the compiler for a device type. Without one, rules run as tensor
+/// operations. Must not be called while such devices are in use.
+void set_kernel_compiler(c10::DeviceType type, std::unique_ptr<kernel_compiler> maker);
 
-/// Those of a type; null if it has none.
-const kernel_maker* kernels_of(c10::DeviceType type) noexcept;
+/// Returns the compiler for a device type, or null.
+const kernel_compiler* kernel_compiler_for(c10::DeviceType type) noexcept;
 
-/// Makes a kernel for a device whose type has a maker; `real` is float or
-/// double.
+/// Compiles a kernel with `real` as float or double.
+/// @pre the device type has a compiler
 std::unique_ptr<const kernel> make_kernel(c10::Device device,
                                           c10::ScalarType real,
                                           const std::string& source);
 
-/// A kernel that is written out: a function `compute` in the language of CUDA,
-/// which finds what `kernel_source` finds. Compiled for a device when it is
-/// first asked for there. Lives as long as the program, as the device forgets
-/// its kernels only then. Thread-safe.
-class written_kernel {
+/// A handwritten CUDA function `compute`, compiled on first use per device with
+/// the same definitions as `kernel_source`. Must live until the process exits,
+/// because kernels are never unloaded. Thread-safe.
+class jit_kernel {
 public:
-  explicit written_kernel(std::string source) : source_(std::move(source)) {}
+  explicit jit_kernel(std::string source) : source_(std::move(source)) {}
 
-  /// @pre `kernels_of` has a maker for the device
-  ///
-  /// @param real what the source's `real` is
+  /// Returns the kernel compiled for `device`.
+  /// @param real dtype of `real` in the source
+  /// @pre the device type has a compiler
   const kernel& on(c10::Device device, c10::ScalarType real = c10::kFloat);
 
 private:
@@ -69,7 +68,7 @@ private:
     made_;
 };
 
-/// Makes kernels for GPUs of NVIDIA; null in a build without CUDA.
-std::unique_ptr<kernel_maker> make_cuda_kernels();
+/// Returns the NVRTC compiler, or null in a build without CUDA.
+std::unique_ptr<kernel_compiler> make_cuda_kernels();
 
 } // namespace caps

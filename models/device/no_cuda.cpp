@@ -3,7 +3,7 @@
 
 namespace caps {
 
-std::unique_ptr<kernel_maker> make_cuda_kernels() {
+std::unique_ptr<kernel_compiler> make_cuda_kernels() {
   return nullptr;
 }
 

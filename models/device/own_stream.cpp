@@ -12,9 +12,8 @@ namespace caps {
 
 namespace {
 
-/// The stream in which this thread has the device do its own work, the same
-/// each time: memory is used again within a stream. Nothing if LibTorch has
-/// none for such a device.
+/// Returns this thread's stream, or `nullopt` if the device has no stream pool.
+/// The stream is fixed because the allocator reuses memory per stream.
 std::optional<c10::Stream> stream_of_thread(c10::Device device) {
   thread_local std::map<std::pair<c10::DeviceType, c10::DeviceIndex>,
                         std::optional<c10::Stream>>
@@ -26,13 +25,13 @@ std::optional<c10::Stream> stream_of_thread(c10::Device device) {
       c10::impl::VirtualGuardImpl guard{device.type()};
       place->second = guard.getStreamFromGlobalPool(device);
     } catch (const c10::Error&) {
-      // It stays without.
+      // The device has no stream pool.
     }
   }
   return place->second;
 }
 
-/// While it lives, this thread has a device do everything in another stream.
+/// Sets the thread's current stream for the lifetime of the object.
 class stream_switch {
 public:
   explicit stream_switch(c10::Stream to)
@@ -50,7 +49,7 @@ private:
 
 } // namespace
 
-std::function<void()> in_own_stream(c10::Device device,
+std::function<void()> on_thread_stream(c10::Device device,
                                     std::function<void()> work) {
   if (device.is_cpu() || !stream_of_thread(device))
     return work;
@@ -64,7 +63,7 @@ std::function<void()> in_own_stream(c10::Device device,
     try {
       work();
     } catch (...) {
-      // What it held is given back next, and may be under way.
+      // Queued kernels may still use tensors that are about to be freed.
       stream.synchronize();
       throw;
     }

@@ -6,14 +6,14 @@
 
 namespace caps {
 
-/// Work that `device` does beside what other threads have it do: in a stream of
-/// the thread that runs it, after all that the caller has had the device do so
-/// far. It has been done once the work returns. On the CPU, and on devices
-/// whose LibTorch knows no such streams, the work itself.
-std::function<void()> in_own_stream(c10::Device device,
+/// Wraps `work` to run on the executing thread's own device stream,
+/// concurrently with other threads. The wrapper waits for operations that the
+/// caller has already queued, and synchronizes before it returns. Returns
+/// `work` unchanged for the CPU and devices without streams.
+std::function<void()> on_thread_stream(c10::Device device,
                                     std::function<void()> work);
 
-/// Returns once `device` has done all that this thread has had it do.
+/// Synchronizes the calling thread's current stream on `device`.
 void wait_for(c10::Device device);
 
 } // namespace caps

@@ -15,7 +15,7 @@ by_device_type<memory_sharing>& all_sharing() noexcept {
 
 } // namespace
 
-void share_memory_by(c10::DeviceType type,
+void set_memory_sharing(c10::DeviceType type,
                      std::unique_ptr<memory_sharing> how) {
   all_sharing()[type] = std::move(how);
 }

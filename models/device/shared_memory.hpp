@@ -7,54 +7,57 @@
 #include <cstdint>
 #include <memory>
 
-/// Processes of one host that compute on one device reach into each other's
-/// memory there, so nothing they send each other has to come over.
+/// Device memory IPC. Processes that share a device exchange tensors without
+/// copying them through host memory.
 namespace caps {
 
-/// By what another process finds a piece of a device's memory.
-using device_memory_name = std::array<std::byte, 64>;
+/// Opaque handle by which another process opens a device allocation.
+using device_ipc_handle = std::array<std::byte, 64>;
 
-/// Memory of a device that other processes find.
+/// A device allocation exported to other processes.
 struct shared_memory {
-  /// Bytes.
+  /// A Byte tensor.
   at::Tensor memory;
-  device_memory_name name{};
+  device_ipc_handle name{};
 };
 
-/// Such memory of another process. That one keeps it until all have let go.
-class memory_elsewhere {
+/// A mapping of another process's allocation. The exporter must keep the
+/// allocation until all mappings are closed.
+class device_ipc_mapping {
 public:
-  virtual ~memory_elsewhere() = default;
+  virtual ~device_ipc_mapping() = default;
 
-  /// Copies its first bytes to `to`, a flat tensor of bytes on the same device.
-  /// They are there on return.
+  /// Synchronously copies the leading bytes into `to`, a 1-D Byte tensor on the
+  /// same device.
   virtual void copy_to(const at::Tensor& to) const = 0;
 };
 
-/// How processes share the memory of devices of one type.
+/// The IPC backend for one device type.
 class memory_sharing {
 public:
   virtual ~memory_sharing() = default;
 
-  /// Tells a device from all others of the host, in each of its processes.
+  /// Returns a device id that is unique on this host and equal in all
+  /// processes.
   virtual uint64_t identity(c10::Device device) const = 0;
 
   virtual shared_memory make(c10::Device device, int64_t bytes) const = 0;
 
-  /// Throws `error` if there is none of that name.
-  virtual std::unique_ptr<memory_elsewhere> open(c10::Device device,
-                                                 const device_memory_name& name,
+  /// Maps an exported allocation.
+  /// @throws error if the handle is invalid
+  virtual std::unique_ptr<device_ipc_mapping> open(c10::Device device,
+                                                 const device_ipc_handle& name,
                                                  int64_t bytes) const = 0;
 };
 
-/// Has devices of a type share memory from here on. Not while such devices are
-/// in use.
-void share_memory_by(c10::DeviceType type, std::unique_ptr<memory_sharing> how);
+/// Registers the IPC backend for a device type. Must not be called while such
+/// devices are in use.
+void set_memory_sharing(c10::DeviceType type, std::unique_ptr<memory_sharing> how);
 
-/// How those of a type do; null if they do not.
+/// Returns the IPC backend for a device type, or null.
 const memory_sharing* sharing_of(c10::DeviceType type) noexcept;
 
-/// How GPUs of NVIDIA do (CUDA IPC); null in a build without CUDA.
+/// Returns the CUDA IPC backend, or null in a build without CUDA.
 std::unique_ptr<memory_sharing> make_cuda_sharing();
 
 } // namespace caps

@@ -14,18 +14,18 @@
 
 namespace caps {
 
-/// Numbers as a file has them: little endian, the last dimension first, at any
-/// address.
+/// An array backed by file contents: little-endian, row-major and possibly
+/// unaligned.
 struct file_array {
   /// File and name, for messages: "cats.npz: x_train".
   std::string origin;
   at::ScalarType type = at::kFloat;
   std::vector<int64_t> shape;
   std::span<const std::byte> bytes;
-  /// Whatever holds the bytes.
+  /// Keeps `bytes` alive.
   std::shared_ptr<const void> owner;
 
-  /// Entries of the first dimension.
+  /// Size of the first dimension.
   int64_t size() const { return shape.empty() ? 0 : shape.front(); }
 
   int64_t numel() const;
@@ -46,7 +46,7 @@ T element_at(const std::byte* begin, int64_t index) {
   return result;
 }
 
-/// Calls `f(T{})` with the C++ type of an array's numbers.
+/// Calls `f(T{})` with the array's element type.
 template <class F>
 auto with_type_of(const file_array& x, F&& f) {
   switch (x.type) {
@@ -72,13 +72,12 @@ auto with_type_of(const file_array& x, F&& f) {
   }
 }
 
-/// The arrays of an .npz file, as numpy.savez and savez_compressed write it, or
-/// of a folder of .npy files. What is not compressed stays in the file until it
-/// is needed. Throws `data_error` naming the file, the array and what was
-/// expected.
+/// Reads the arrays of an .npz file (`numpy.savez` or `savez_compressed`) or a
+/// directory of .npy files. Uncompressed arrays are memory-mapped.
+/// @throws data_error naming the file and array if either is invalid
 file_arrays read_numpy(const std::string& path);
 
-/// The same of a safetensors file.
+/// Memory-maps the arrays of a safetensors file. Throws like `read_numpy`.
 file_arrays map_safetensors(const std::string& path);
 
 /// The array in the .npy file `content`. Copies it if it is in Fortran order,

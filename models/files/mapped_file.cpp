@@ -19,7 +19,7 @@ mapped_file::mapped_file(const std::string& path) {
     return data_error(
       fmt::format("{}: cannot be read: {}", path, std::strerror(code)));
   };
-  // A pipe would wait for somebody who writes.
+  // Without O_NONBLOCK, opening a FIFO would wait for a writer.
   auto file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
   if (file < 0)
     throw problem(errno);

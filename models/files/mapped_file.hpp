@@ -7,8 +7,8 @@
 
 namespace caps {
 
-/// The bytes of a file, read where they are needed. The file must not become
-/// shorter while they are there.
+/// A read-only memory map of a file. The file must not be truncated while it is
+/// mapped.
 class mapped_file {
 public:
   /// Throws `data_error` for a file that cannot be read.

@@ -1,5 +1,5 @@
-// The format of NumPy: a magic string, a version, the length of a header and
-// the header, a dictionary as Python writes it; then the numbers.
+// NumPy's .npy format: magic string, version, header length, a Python dict
+// literal as header, then the data.
 
 #include "models/errors.hpp"
 #include "models/files/array.hpp"
@@ -26,12 +26,12 @@ constexpr std::string_view npy_magic{"\x93NUMPY"};
   throw data_error(fmt::format("{}: {}", origin, what));
 }
 
-/// What follows a key of the dictionary.
+/// Returns the header text that follows `key`.
 std::string_view value_of(std::string_view header, std::string_view key,
                           const std::string& origin) {
   auto at = header.find(fmt::format("'{}':", key));
   if (at == std::string_view::npos)
-    fail_npy(origin, fmt::format("its header does not say '{}'", key));
+    fail_npy(origin, fmt::format("the header is missing '{}'", key));
   header.remove_prefix(at + key.size() + 3);
   auto first = header.find_first_not_of(' ');
   header.remove_prefix(std::min(first, header.size()));
@@ -124,7 +124,7 @@ std::vector<int64_t> shape_from(std::string_view text,
                                 const std::string& origin) {
   std::vector<int64_t> result;
   if (!text.starts_with('('))
-    fail_npy(origin, "its shape cannot be understood");
+    fail_npy(origin, "cannot parse the shape");
   for (text.remove_prefix(1);;) {
     while (!text.empty() && (text[0] == ' ' || text[0] == ','))
       text.remove_prefix(1);
@@ -134,7 +134,7 @@ std::vector<int64_t> shape_from(std::string_view text,
     auto [end, problem]
       = std::from_chars(text.data(), text.data() + text.size(), extent);
     if (problem != std::errc{} || extent < 0)
-      fail_npy(origin, "its shape cannot be understood");
+      fail_npy(origin, "cannot parse the shape");
     result.push_back(extent);
     text.remove_prefix(static_cast<size_t>(end - text.data()));
     if (text.starts_with('L')) // Written by Python 2.
@@ -142,7 +142,7 @@ std::vector<int64_t> shape_from(std::string_view text,
   }
 }
 
-/// The bytes that so many numbers take; nothing if no file has as many.
+/// Returns the array's size in bytes, or `nullopt` on overflow.
 std::optional<size_t> size_of(const std::vector<int64_t>& shape,
                               size_t element_size) {
   auto result = element_size;
@@ -164,7 +164,7 @@ file_array parse_npy(std::span<const std::byte> content, std::string origin,
   std::string_view text{reinterpret_cast<const char*>(content.data()),
                         content.size()};
   if (!text.starts_with(npy_magic) || text.size() < 12)
-    fail_npy(origin, "is no NumPy array");
+    fail_npy(origin, "is not a NumPy array");
   // Version 1 has two bytes for the length of the header, later ones four.
   size_t width = text[6] == 1 ? 2 : 4;
   size_t length = 0;
@@ -172,7 +172,7 @@ file_array parse_npy(std::span<const std::byte> content, std::string origin,
     length |= static_cast<size_t>(content[8 + i]) << (8 * i);
   auto begin = 8 + width + length;
   if (begin > text.size())
-    fail_npy(origin, "is cut off within its header");
+    fail_npy(origin, "the header is truncated");
   auto header = text.substr(8 + width, length);
   file_array result;
   auto descr = value_of(header, "descr", origin);
@@ -185,7 +185,7 @@ file_array parse_npy(std::span<const std::byte> content, std::string origin,
   auto size = size_of(result.shape, dtype.size);
   if (!size || *size != text.size() - begin)
     fail_npy(origin,
-             fmt::format("is damaged: {} of {} take {} bytes, it has {}",
+             fmt::format("is corrupt: shape {} of {} needs {} bytes, found {}",
                          shape_text(result.shape), at::toString(result.type),
                          size ? std::to_string(*size) : "too many",
                          text.size() - begin));

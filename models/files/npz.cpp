@@ -19,8 +19,7 @@ namespace {
 
 constexpr std::string_view npy_suffix = ".npy";
 
-/// Compressed arrays may grow by this factor at most, which deflate cannot
-/// reach.
+/// Upper bound on the compression ratio of deflate.
 constexpr uint64_t deflate_ratio_max = 1032;
 
 class npz_reader : public std::enable_shared_from_this<npz_reader> {
@@ -29,7 +28,7 @@ public:
     : path_(path), map_(std::make_shared<mapped_file>(path)),
       archive_(unzOpen64(path.c_str())) {
     if (archive_ == nullptr)
-      fail("is no .npz file, expected what numpy.savez writes");
+      fail("is not an .npz file; create one with numpy.savez");
   }
 
   ~npz_reader() { unzClose(archive_); }
@@ -47,7 +46,7 @@ public:
           || unzGetCurrentFileInfo64(archive_, &facts, text.data(),
                                      text.size() - 1, nullptr, 0, nullptr, 0)
                != UNZ_OK)
-        fail("is damaged: its list of arrays cannot be read");
+        fail("is corrupt: cannot read the ZIP directory");
       std::string name = text.data();
       if (name.ends_with(npy_suffix))
         name.resize(name.size() - npy_suffix.size());
@@ -70,7 +69,7 @@ private:
                          ZPOS64_T offset) {
     auto origin = fmt::format("{}: {}", path_, name);
     auto damaged = [&] {
-      return data_error(fmt::format("{}: is damaged or cut off", origin));
+      return data_error(fmt::format("{}: is corrupt or truncated", origin));
     };
     if (unzSetOffset64(archive_, offset) != UNZ_OK)
       throw damaged();
@@ -95,7 +94,7 @@ private:
   file_array inflate_member(const std::string& origin,
                             const unz_file_info64& facts) {
     if (facts.uncompressed_size / deflate_ratio_max > facts.compressed_size)
-      throw data_error(fmt::format("{}: is damaged: it cannot have {} bytes",
+      throw data_error(fmt::format("{}: is corrupt: impossible uncompressed size of {} bytes",
                                    origin, facts.uncompressed_size));
     auto content
       = std::make_shared<std::vector<std::byte>>(facts.uncompressed_size);
@@ -109,9 +108,9 @@ private:
       good = count > 0;
       done += good ? static_cast<size_t>(count) : 0;
     }
-    // Closing compares the checksum.
+    // Closing verifies the checksum.
     if (unzCloseCurrentFile(archive_) != UNZ_OK || !good)
-      throw data_error(fmt::format("{}: is damaged or cut off", origin));
+      throw data_error(fmt::format("{}: is corrupt or truncated", origin));
     std::span<const std::byte> bytes{*content};
     return parse_npy(bytes, origin, std::move(content));
   }
@@ -139,7 +138,7 @@ file_arrays read_numpy(const std::string& path) {
   }
   if (result.empty())
     throw data_error(
-      fmt::format("{}: has no .npy files, and is no .npz file", path));
+      fmt::format("{}: the directory has no .npy files", path));
   return result;
 }
 

@@ -10,7 +10,7 @@ file_arrays map_safetensors(const std::string& path) {
   verify_safetensors(path, checksums::verified_if_present);
   auto header = read_safetensors_header(path, checksums::verified_if_present);
   auto file = std::make_shared<mapped_file>(path);
-  // The tensors end where the file does.
+  // Tensor data extends to the end of the file.
   auto end = header.tensors.empty() ? 0 : header.tensors.back().end;
   auto data = file->bytes().last(static_cast<size_t>(end));
   file_arrays result;

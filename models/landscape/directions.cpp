@@ -23,11 +23,11 @@ namespace caps {
 
 namespace {
 
-/// Elements that are turned into doubles at a time.
+/// Elements converted to double per chunk.
 constexpr int64_t numel_at_once = int64_t{1} << 16;
 
-/// What is that much smaller than the largest is rounding.
-constexpr double nothing = 1e-12;
+/// Relative magnitude below which a value counts as rounding error.
+constexpr double rank_tolerance = 1e-12;
 
 double inner_product(const at::Tensor& x, const at::Tensor& y) {
   double result = 0;
@@ -40,7 +40,7 @@ double inner_product(const at::Tensor& x, const at::Tensor& y) {
   return result;
 }
 
-/// Draws a filter as long as that of the origin; `Real` is the type of both.
+/// Draws a Gaussian filter with the same norm as `origin`.
 template <class Real>
 void draw_filter(const Real* origin, Real* to, int64_t n,
                  random_stream& stream) {
@@ -61,7 +61,7 @@ void draw(const parameter_layout& layout, const at::Tensor& origin,
   for (const auto& entry : layout.entries()) {
     if (entry.kind != parameter_kind::weight || entry.numel == 0)
       continue;
-    // A vector is the weights of one output.
+    // A 1-D weight is a single filter.
     auto filters = entry.shape.size() > 1 ? entry.shape[0] : 1;
     auto size = entry.numel / filters;
     for (int64_t i = 0; i < filters; ++i) {
@@ -72,8 +72,8 @@ void draw(const parameter_layout& layout, const at::Tensor& origin,
   }
 }
 
-/// Calls `f(first, rows)` for the elements from `first` on, some at a time, a
-/// row of doubles for each point.
+/// Calls `f(first, rows)` for each chunk of elements. `rows` has one row of
+/// doubles per point.
 template <class F>
 void for_each_part(std::span<const at::Tensor> points, F f) {
   auto numel = points.front().numel();
@@ -86,7 +86,7 @@ void for_each_part(std::span<const at::Tensor> points, F f) {
   }
 }
 
-at::Tensor inner_products(std::span<const at::Tensor> points) {
+at::Tensor gram_matrix(std::span<const at::Tensor> points) {
   auto n = static_cast<int64_t>(points.size());
   auto result = at::zeros({n, n}, at::kDouble);
   for_each_part(points, [&](int64_t, const at::Tensor& rows) {
@@ -116,7 +116,7 @@ plane_point project(const parameter_plane& plane, const at::Tensor& weights) {
   auto y = inner_product(plane.second, way);
   auto determinant = xx * yy - xy * xy;
   plane_point result;
-  if (determinant > nothing * xx * yy) {
+  if (determinant > rank_tolerance * xx * yy) {
     result.a = (x * yy - y * xy) / determinant;
     result.b = (y * xx - x * xy) / determinant;
   } else if (xx > 0) {
@@ -143,30 +143,29 @@ at::Tensor random_direction(const parameter_layout& layout,
 principal_directions
 principal_directions_of(std::span<const at::Tensor> points) {
   auto refuse = [] {
-    return input_error("all parameters lie on a line: there are no two "
-                       "principal directions");
+    return input_error("cannot compute two principal directions: the parameter vectors are collinear");
   };
   if (points.size() < 3)
     throw refuse();
-  // Around their mean: what rows and columns have in common is taken off.
-  auto products = inner_products(points);
+  // Double-center the Gram matrix.
+  auto products = gram_matrix(points);
   auto means = products.mean(0);
-  auto centred
+  auto centered
     = products - means.unsqueeze(0) - means.unsqueeze(1) + means.mean();
-  auto parts = at::linalg_eigh(centred, "L");
+  auto parts = at::linalg_eigh(centered, "L");
   const auto& values = std::get<0>(parts);
   const auto& vectors = std::get<1>(parts);
-  auto total = centred.trace().item<double>();
+  auto total = centered.trace().item<double>();
   auto last = values.numel() - 1; // ascending
   principal_directions result;
   auto direction = [&](int64_t which, double& explained) {
     auto value = values[which].item<double>();
-    // Written so that NaN is refused as well.
-    if (!(value > nothing * total) || !(total > 0))
+    // The negated comparisons also reject NaN.
+    if (!(value > rank_tolerance * total) || !(total > 0))
       throw refuse();
     explained = value / total;
     auto shares = vectors.select(1, which);
-    // That of the first point is the sign of its place.
+    // Give the first point a positive coordinate.
     if (shares[0].item<double>() < 0)
       shares = shares.neg();
     shares = (shares - shares.mean()) / std::sqrt(value);

@@ -10,8 +10,8 @@
 
 namespace caps {
 
-/// A plane through the parameters of a net: origin + a * first + b * second.
-/// All are flat vectors of one length and type in host memory.
+/// A plane in parameter space for loss landscape plots: origin + a * first + b
+/// * second. All are host tensors of shape [P] and equal dtype.
 struct parameter_plane {
   at::Tensor origin;
   at::Tensor first;
@@ -21,38 +21,38 @@ struct parameter_plane {
 /// The parameters at a point of the plane.
 at::Tensor point_of(const parameter_plane& plane, double a, double b);
 
-/// Where on a plane parameters lie.
+/// Coordinates of a parameter vector projected onto a plane.
 struct plane_point {
   double a = 0;
   double b = 0;
-  /// How far off the plane they are.
+  /// Euclidean distance from the plane.
   double distance = 0;
 };
 
-/// The point of the plane that is nearest to `weights` (least squares). A
-/// direction that is zero, or the other's multiple, gets none of it.
+/// Projects `weights` onto the plane by least squares. A zero or linearly
+/// dependent direction gets coordinate 0.
 plane_point project(const parameter_plane& plane, const at::Tensor& weights);
 
-/// A random direction with filter normalization (Li et al. 2018, section 4):
-/// normal numbers, of which each filter (the weights of an output) is as long
-/// as that of `origin`. Biases and normalization layers stay as they are.
+/// Returns a Gaussian direction with filter normalization (Li et al. 2018,
+/// section 4): each filter is scaled to the norm of the same filter in
+/// `origin`. Biases and normalization layers get zeros.
 at::Tensor random_direction(const parameter_layout& layout,
                             const at::Tensor& origin, random_stream& stream);
 
-/// The two directions in which points lie apart most.
+/// The first two principal components of a set of parameter vectors.
 struct principal_directions {
-  /// Of length 1, at right angles to each other. The first point lies on the
-  /// positive side of both.
+  /// Orthonormal, and oriented so that the first point has positive
+  /// coordinates.
   at::Tensor first;
   at::Tensor second;
-  /// Shares of the variance of all points along them.
+  /// Explained variance ratios.
   std::array<double, 2> explained{};
 };
 
-/// The first two principal components of the points (Li et al. 2018, section 7)
-/// around their mean, by the matrix of their inner products: n points take
-/// n^2 products of vectors, and no matrix of parameters. Throws `input_error`
-/// for points that all lie on a line.
+/// Computes the first two principal components (Li et al. 2018, section 7) from
+/// the centered Gram matrix. This takes n^2 dot products for n points and no P
+/// x P matrix.
+/// @throws input_error if the points are collinear
 principal_directions
 principal_directions_of(std::span<const at::Tensor> points);
 

@@ -90,7 +90,7 @@ std::vector<lane_net::stage> lane_net::stages_of(const layered_net& model) {
   const auto& sample = model.sample();
   std::vector<stage> result;
   // Of what the next stage takes.
-  picture in{1, 1, 1};
+  image_shape in{1, 1, 1};
   if (sample.size() == 3)
     in = {sample[0], sample[1], sample[2]};
   else if (sample.size() == 1)

@@ -16,7 +16,7 @@ void add_sample(std::span<const float> scores, int64_t classes, size_t lane,
   auto score = [&](int64_t i) {
     return scores[static_cast<size_t>(i * lane_count) + lane];
   };
-  // As `argmax`: of equal scores the first, and NaN is the largest.
+  // As in `argmax`, the first maximum wins and NaN is largest.
   int64_t best = 0;
   for (int64_t i = 1; i < classes; ++i)
     if (score(i) > score(best)

@@ -15,21 +15,20 @@
 
 namespace caps {
 
-/// The losses of a net on a plane through its parameters, over samples that
-/// are made ready once. Small nets of convolutions and matrix products are
-/// computed as a `lane_net`, all others pass forward in LibTorch. Buffers
-/// (BatchNorm statistics) are the same everywhere on the plane.
+/// Evaluates a model's loss on a plane in parameter space, using batches that
+/// are prepared once. Small convolutional and fully connected models use
+/// `lane_net`; others use LibTorch. Buffers (BatchNorm statistics) are fixed
+/// across the plane.
 class plane_losses {
 public:
-  /// How a net may be computed: in the fastest way, or as nodes are measured.
+  /// Backend: the fastest available, or the one that evaluates nodes.
   enum class way : uint8_t { fastest, as_measured };
 
   plane_losses(std::shared_ptr<const net> model, parameter_plane plane,
                at::Tensor buffers, const dataset& data,
                std::span<const int64_t> indices, way how = way::fastest);
 
-  /// Evaluates the samples with the parameters at (a, b). May be called by
-  /// several threads at a time; does not depend on who else calls.
+  /// Evaluates the parameters at (a, b). Thread-safe and deterministic.
   evaluation_sum at(double a, double b) const;
 
   /// Whether it is computed as a `lane_net`.
@@ -41,15 +40,15 @@ private:
   void take_back(std::unique_ptr<lane_net::memory> x) const;
 
   std::shared_ptr<const net> model_;
-  /// Packed, where it is computed in lanes.
+  /// Packed if `lane_net` is used.
   parameter_plane plane_;
   at::Tensor buffers_;
   std::unique_ptr<const lane_net> lanes_;
-  /// The samples, ready for either way.
+  /// Samples prepared for the selected backend.
   std::vector<batch> batches_;
   std::vector<at::Tensor> lane_samples_;
   std::vector<int64_t> classes_;
-  /// Of threads that are not at it now.
+  /// Pool of idle scratch memory.
   mutable std::mutex mutex_;
   mutable std::vector<std::unique_ptr<lane_net::memory>> spare_;
 };

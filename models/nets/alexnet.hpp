@@ -14,13 +14,12 @@ struct alexnet_options {
   void describe(option_visitor& visitor);
 };
 
-/// AlexNet (Krizhevsky et al. 2012, channels of Krizhevsky 2014) cut down to
-/// small pictures: the same five convolutions and three matrix products, but
-/// 3 x 3 kernels and 2 x 2 pooling, and a first stride of 2 instead of 4, so
-/// that 32 x 32 pixels end as 2 x 2. 23,272,266 parameters for three
-/// channels of that size and 10 classes.
-///
-/// Throws `input_error` for data that is not pictures of 15 x 15 or more.
+/// AlexNet (Krizhevsky et al. 2012, with the channels of Krizhevsky 2014) for
+/// small images. It keeps five convolutions and three linear layers, but uses 3
+/// x 3 kernels, 2 x 2 pooling and a first stride of 2 instead of 4, so a 32 x
+/// 32 input gives 2 x 2 feature maps. 23,272,266 parameters for 3 x 32 x 32
+/// inputs and 10 classes.
+/// @throws input_error unless the samples are images of at least 15 x 15
 std::shared_ptr<const net> make_alexnet(const data_shape& data,
                                         const alexnet_options& options);
 

@@ -18,14 +18,14 @@ namespace caps {
 namespace {
 
 using net_ptr = std::shared_ptr<const net>;
-using make_recipe = std::function<std::unique_ptr<net_recipe>()>;
+using make_factory = std::function<std::unique_ptr<net_factory>()>;
 
-/// A net without options.
-class plain_recipe final : public net_recipe {
+/// Factory for a model without options.
+class plain_factory final : public net_factory {
 public:
   using maker = std::function<net_ptr(const data_shape&)>;
 
-  explicit plain_recipe(maker f) : make_(std::move(f)) {}
+  explicit plain_factory(maker f) : make_(std::move(f)) {}
 
   net_ptr make(const data_shape& data) const override { return make_(data); }
 
@@ -33,13 +33,13 @@ private:
   maker make_;
 };
 
-/// A net with options.
+/// Factory for a model with options.
 template <class Options>
-class option_recipe final : public net_recipe {
+class option_factory final : public net_factory {
 public:
   using maker = std::function<net_ptr(const data_shape&, const Options&)>;
 
-  explicit option_recipe(maker f) : make_(std::move(f)) {}
+  explicit option_factory(maker f) : make_(std::move(f)) {}
 
   void describe(option_visitor& visitor) override {
     options_.describe(visitor);
@@ -54,35 +54,35 @@ private:
   Options options_;
 };
 
-make_recipe plain(const plain_recipe::maker& f) {
-  return [f] { return std::make_unique<plain_recipe>(f); };
+make_factory plain(const plain_factory::maker& f) {
+  return [f] { return std::make_unique<plain_factory>(f); };
 }
 
 template <class Options>
-make_recipe with_options(const typename option_recipe<Options>::maker& f) {
-  return [f] { return std::make_unique<option_recipe<Options>>(f); };
+make_factory with_options(const typename option_factory<Options>::maker& f) {
+  return [f] { return std::make_unique<option_factory<Options>>(f); };
 }
 
-make_recipe resnet(const std::string& name, const resnet_depth& depth) {
+make_factory resnet(const std::string& name, const resnet_depth& depth) {
   return plain(
     [=](const data_shape& data) { return make_resnet(name, depth, data); });
 }
 
-make_recipe group_resnet(const std::string& name, const resnet_depth& depth) {
+make_factory group_resnet(const std::string& name, const resnet_depth& depth) {
   return with_options<group_resnet_options>(
     [=](const data_shape& data, const group_resnet_options& options) {
       return make_group_resnet(name, depth, data, options);
     });
 }
 
-make_recipe vgg(const std::string& name, const vgg_depth& depth) {
+make_factory vgg(const std::string& name, const vgg_depth& depth) {
   return with_options<vgg_options>(
     [=](const data_shape& data, const vgg_options& options) {
       return make_vgg(name, depth, data, options);
     });
 }
 
-make_recipe least_squares() {
+make_factory least_squares() {
   return with_options<least_squares_options>(
     [](const data_shape& data, const least_squares_options& options) {
       return make_least_squares(data, options);
@@ -91,18 +91,18 @@ make_recipe least_squares() {
 
 } // namespace
 
-registry<net_recipe> built_in_nets() {
-  registry<net_recipe> nets{"model"};
-  auto add = [&](const char* name, const char* doc, const make_recipe& recipe) {
-    nets.add({name, doc, recipe});
+registry<net_factory> built_in_nets() {
+  registry<net_factory> nets{"model"};
+  auto add = [&](const char* name, const char* doc, const make_factory& factory) {
+    nets.add({name, doc, factory});
   };
   add("logistic", "multinomial logistic regression", plain(make_logistic));
   add("mlp", "multi-layer perceptron with ReLU",
       with_options<mlp_options>(make_mlp));
-  add("lenet5", "LeNet-5 with ReLU and maximum pooling (LeCun et al. 1998)",
+  add("lenet5", "LeNet-5 with ReLU and max pooling (LeCun et al. 1998)",
       plain(make_lenet5));
   add("cnn1", "CNN of PyTorch's MNIST example", plain(make_cnn1));
-  add("cnn2", "the same adapted to CIFAR (EPFL OptML project)",
+  add("cnn2", "cnn1 adapted to CIFAR (EPFL OptML project)",
       plain(make_cnn2));
   add("resnet18", "ResNet-18 for CIFAR, batch norm (He et al. 2016)",
       resnet("resnet18", resnet18_depth));
@@ -114,7 +114,7 @@ registry<net_recipe> built_in_nets() {
       group_resnet("resnet18_gn", resnet18_depth));
   add("resnet34_gn", "ResNet-34, group norm, dropout (ETRI, NTT)",
       group_resnet("resnet34_gn", resnet34_depth));
-  add("resnet32", "the name resnet34_gn was published under (ETRI)",
+  add("resnet32", "alias of resnet34_gn, as named in the ETRI code",
       group_resnet("resnet32", resnet34_depth));
   add("resnet50_gn", "ResNet-50, group norm, dropout (ETRI, NTT)",
       group_resnet("resnet50_gn", resnet50_depth));
@@ -126,10 +126,10 @@ registry<net_recipe> built_in_nets() {
       vgg("vgg13", vgg13_depth));
   add("vgg16", "VGG-16 for 32 x 32 pixels (Simonyan and Zisserman 2015)",
       vgg("vgg16", vgg16_depth));
-  add("least_squares", "linear least squares, whose minimizer is known",
+  add("least_squares", "linear least squares, a convex problem with a known minimizer",
       least_squares());
-  nets.add({"torchscript", "a net of your own, from a file that PyTorch writes",
-            make_script_recipe});
+  nets.add({"torchscript", "a custom model from a TorchScript file",
+            make_script_factory});
   return nets;
 }
 

@@ -11,9 +11,9 @@ namespace caps {
 
 namespace {
 
-/// Draws one parameter in host memory. The bounds of `uniform_fan_in` are
-/// those of LibTorch's layers, whose Kaiming initialization with a = sqrt(5)
-/// comes to 1/sqrt(fan_in).
+/// Initializes one parameter in host memory. `uniform_fan_in` matches
+/// LibTorch's layers, whose Kaiming initialization with a = sqrt(5) has the
+/// bound 1/sqrt(fan_in).
 void draw(const parameter_entry& entry, initialization how,
           const at::Generator& generator, at::Tensor& x) {
   auto fan_in = static_cast<double>(entry.fan_in);
@@ -46,8 +46,8 @@ void draw(const parameter_entry& entry, initialization how,
 void initialize(const parameter_layout& layout, initialization how,
                 const at::Generator& generator, const at::Tensor& weights,
                 const at::Tensor& buffers) {
-  if (!generator.defined()) // LibTorch would draw from its global one
-    throw error("parameters cannot be drawn without a random generator");
+  if (!generator.defined()) // LibTorch would use its global generator
+    throw error("cannot initialize parameters without a random generator");
   at::NoGradGuard no_grad;
   auto host = [](const at::Tensor& like) {
     return at::empty(like.sizes(), like.options().device(at::kCPU));

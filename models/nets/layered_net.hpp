@@ -12,8 +12,8 @@
 
 namespace caps {
 
-// What the layers of a net do in evaluation. Numbers of parameters are places
-// in its layout.
+// Descriptions of layers in evaluation mode. `weight` and `bias` are indices
+// into the parameter layout.
 
 struct conv_step {
   window kernel;
@@ -40,9 +40,8 @@ struct other_step {};
 using layer_step = std::variant<conv_step, linear_step, pool_step, relu_step,
                                 flatten_step, other_step>;
 
-/// A net that passes its input through one layer after another and says what
-/// they are, for those who compute it in a way of their own. Its loss is the
-/// mean cross entropy.
+/// A sequential model that exposes its layers to alternative inference
+/// backends. Its loss is the mean cross entropy.
 class layered_net : public net {
 public:
   layered_net(std::shared_ptr<const parameter_layout> layout,
@@ -53,7 +52,7 @@ public:
   /// Shape of one sample.
   const std::vector<int64_t>& sample() const noexcept { return sample_; }
 
-  /// First to last. Dropout is none: nothing is dropped in evaluation.
+  /// The layers in order, without dropout, which is inactive in evaluation.
   const std::vector<layer_step>& steps() const noexcept { return steps_; }
 
 private:

@@ -19,7 +19,7 @@ namespace {
 
 constexpr double norm_epsilon = 1e-5;
 
-/// Share of the new batch in BatchNorm's running statistics.
+/// Weight of the new batch in BatchNorm's running statistics.
 constexpr double norm_momentum = 0.1;
 
 /// cuDNN's kernels for normalization are not deterministic in every version.
@@ -27,7 +27,7 @@ constexpr bool with_cudnn = false;
 
 } // namespace
 
-std::string to_text(const picture& x) {
+std::string to_text(const image_shape& x) {
   return fmt::format("{} x {} x {}", x.channels, x.height, x.width);
 }
 
@@ -49,7 +49,7 @@ at::Tensor linear::operator()(const forward_pass& pass,
 }
 
 conv2d::conv2d(parameter_layout& layout, const std::string& name,
-               const picture& in, const options& how)
+               const image_shape& in, const options& how)
   : kernel_(how.kernel), out_{how.filters, kernel_.positions(in.height),
                               kernel_.positions(in.width)},
     weight_(layout.add(name + ".weight",
@@ -81,8 +81,7 @@ at::Tensor batch_norm::operator()(const forward_pass& pass,
                                   const at::Tensor& x) const {
   if (pass.training && x.numel() == x.size(1))
     throw input_error(fmt::format(
-      "batch normalization cannot train on one value per channel: the batch "
-      "is {}; expected more than one sample or larger pictures",
+      "batch normalization cannot train on one value per channel: the input has shape {}; use a larger batch or larger images",
       shape_text(x.sizes().vec())));
   return at::batch_norm(x, pass.parameters[weight_], pass.parameters[bias_],
                         pass.buffers[running_mean_], pass.buffers[running_var_],
@@ -114,7 +113,8 @@ at::Tensor dropout::operator()(const forward_pass& pass,
   auto shape = x.sizes().vec();
   if (unit_ == unit::channel)
     std::fill(shape.begin() + 2, shape.end(), 1);
-  // Drawn where the generator is, so that no device changes what is dropped.
+  // Sample on the generator's device, so that the mask is the same for all
+  // devices.
   auto mask = at::empty(shape, x.options().device(pass.generator.device()));
   mask.bernoulli_(keep, pass.generator).div_(keep);
   return at::mul(x, mask.to(x.device()));

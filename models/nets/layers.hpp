@@ -11,13 +11,13 @@
 
 namespace caps {
 
-// The layers nets are made of. Each is a small value: it registers its
-// parameters and buffers in a layout when it is made (under the names of a
-// PyTorch state dictionary) and from then on only computes from a
-// `forward_pass`. All are device-generic and never modify their input.
+// Stateless layers for the built-in models. A layer registers its parameters
+// and buffers in a layout under their PyTorch `state_dict` names, and reads
+// their values from a `forward_pass`. Layers work on any device and never
+// modify their input.
 
-/// The shape of one sample inside a net that works on pictures.
-struct picture {
+/// Shape of one image or feature map.
+struct image_shape {
   int64_t channels = 0;
   int64_t height = 0;
   int64_t width = 0;
@@ -26,23 +26,23 @@ struct picture {
 };
 
 /// "3 x 32 x 32".
-std::string to_text(const picture& x);
+std::string to_text(const image_shape& x);
 
-/// A square window sliding over a picture.
+/// A square convolution or pooling window.
 struct window {
   int64_t size = 1;
   int64_t stride = 1;
-  /// Pixels added on each side (zeros; minus infinity for a maximum).
+  /// Padding on each side: zeros, or negative infinity for max pooling.
   int64_t padding = 0;
 
-  /// Positions of this window along `extent` pixels; 0 when it does not fit.
+  /// Output size for an input of size `extent`; 0 if the window does not fit.
   int64_t positions(int64_t extent) const noexcept;
 };
 
-/// Halves both extents of a picture.
-inline constexpr window halves{.size = 2, .stride = 2};
+/// Halves height and width.
+inline constexpr window pool_2x2{.size = 2, .stride = 2};
 
-/// A matrix product, y = x Wᵀ + b, on [n, inputs].
+/// A linear layer, y = x Wᵀ + b, on [n, inputs].
 class linear {
 public:
   linear(parameter_layout& layout, const std::string& name, int64_t inputs,
@@ -50,11 +50,11 @@ public:
 
   at::Tensor operator()(const forward_pass& pass, const at::Tensor& x) const;
 
-  /// Places in the layout, here and below.
+  /// Index in the parameter layout.
   size_t weight() const noexcept { return weight_; }
   size_t bias() const noexcept { return bias_; }
 
-  /// Per sample, here and below.
+  /// Multiply-adds per sample.
   int64_t multiply_adds() const noexcept { return multiply_adds_; }
 
 private:
@@ -70,21 +70,21 @@ public:
     /// Output channels.
     int64_t filters = 1;
     window kernel;
-    /// Off where a normalization layer follows, which takes the mean away.
+    /// Disable before a normalization layer, which cancels the bias.
     bool bias = true;
   };
 
   /// @pre the kernel fits into `in`
-  conv2d(parameter_layout& layout, const std::string& name, const picture& in,
+  conv2d(parameter_layout& layout, const std::string& name, const image_shape& in,
          const options& how);
 
   at::Tensor operator()(const forward_pass& pass, const at::Tensor& x) const;
 
-  const picture& out() const noexcept { return out_; }
+  const image_shape& out() const noexcept { return out_; }
 
   size_t weight() const noexcept { return weight_; }
 
-  /// Nothing without a bias.
+  /// Layout index of the bias, if there is one.
   std::optional<size_t> bias() const noexcept {
     return has_bias_ ? std::optional{bias_} : std::nullopt;
   }
@@ -93,23 +93,22 @@ public:
 
 private:
   window kernel_;
-  picture out_;
+  image_shape out_;
   size_t weight_;
   size_t bias_;
   bool has_bias_;
   int64_t multiply_adds_;
 };
 
-/// Batch normalization over the samples and pixels of each channel (Ioffe and
-/// Szegedy 2015), as LibTorch's defaults have it: epsilon 1e-5, running
-/// statistics with momentum 0.1 from the unbiased variance.
+/// Batch normalization (Ioffe and Szegedy 2015) with LibTorch's defaults:
+/// epsilon 1e-5, and running statistics with momentum 0.1 and unbiased
+/// variance.
 class batch_norm {
 public:
   batch_norm(parameter_layout& layout, const std::string& name,
              int64_t channels);
 
-  /// Throws `input_error` when training on one value per channel, whose
-  /// variance does not exist.
+  /// Throws `input_error` when training on a single value per channel.
   at::Tensor operator()(const forward_pass& pass, const at::Tensor& x) const;
 
 private:
@@ -134,17 +133,17 @@ private:
   int64_t groups_;
 };
 
-/// Dropout (Srivastava et al. 2014): in training each unit becomes 0 with
-/// probability `rate`, the others grow by 1 / (1 - rate). Draws from the
-/// generator of the pass and from nothing else.
+/// Dropout (Srivastava et al. 2014). In training, zeroes each unit with
+/// probability `rate` and scales the others by 1 / (1 - rate). Uses only the
+/// generator of the forward pass.
 class dropout {
 public:
-  /// What is dropped at once.
+  /// Granularity of the mask.
   enum class unit : uint8_t {
-    /// Single numbers.
+    /// Individual elements.
     number,
-    /// Whole channels of a sample, whose pixels carry much the same (Tompson
-    /// et al. 2015; PyTorch's Dropout2d).
+    /// Whole channels, whose pixels are strongly correlated (Tompson et al.
+    /// 2015; PyTorch's Dropout2d).
     channel,
   };
 
@@ -152,7 +151,7 @@ public:
   explicit dropout(double rate, unit what = unit::number)
     : rate_(rate), unit_(what) {}
 
-  /// Throws `error` when it must draw and the pass has no generator.
+  /// Throws `error` if dropout is active and the pass has no generator.
   at::Tensor operator()(const forward_pass& pass, const at::Tensor& x) const;
 
 private:

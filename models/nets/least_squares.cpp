@@ -47,13 +47,11 @@ private:
 
 void expect_regression_rows(const data_shape& data, int64_t features) {
   if (data.classes != 0)
-    throw input_error(fmt::format("model 'least_squares' fits real targets; "
-                                  "the data has {} classes",
+    throw input_error(fmt::format("model 'least_squares' requires regression targets, but the data has {} classes",
                                   data.classes));
   if (data.sample.size() != 1 || data.sample[0] != features)
     throw input_error(fmt::format(
-      "model 'least_squares' has {} unknowns and takes rows [{}]; a sample of "
-      "the data is {}",
+      "model 'least_squares' has {} parameters and requires samples of shape [{}], got {}",
       features, features, shape_text(data.sample)));
 }
 

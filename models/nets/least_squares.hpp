@@ -8,15 +8,14 @@
 
 namespace caps {
 
-/// Linear least squares, the convex problem with a known minimizer that update
-/// rules are proved on. All parameters, strung together to one vector x, are
-/// the unknowns: a row a of the data is mapped to a · x, and the loss is half
-/// the sum (not the mean) of squared residuals, so that the gradient of a
-/// batch (A, b) is Aᵀ(Ax - b).
-///
-/// The layout only cuts x into parameters, for rules that scale by fan-in or
-/// by layer. Throws `input_error` for data that is not rows of
-/// `layout->numel()` numbers with real targets.
+/// Linear least squares, a convex problem with a known minimizer for testing
+/// update rules. With x the flat parameter vector, a row a maps to a · x. The
+/// loss is half the sum (not the mean) of squared residuals, so the gradient of
+/// a batch (A, b) is Aᵀ(Ax - b).
+/// @param layout splits x into tensors, for rules that scale by fan-in or by
+///   layer
+/// @throws input_error unless the data has `layout->numel()` features and
+///   regression targets
 std::shared_ptr<const net>
 make_least_squares(const data_shape& data,
                    std::shared_ptr<const parameter_layout> layout);

@@ -9,7 +9,7 @@ namespace caps {
 std::shared_ptr<const net> make_lenet5(const data_shape& data) {
   constexpr int64_t field = 32;
   net_builder b{"lenet5", data};
-  b.expect_pictures(12);
+  b.expect_images(12);
   auto padding = std::min(data.sample[1], data.sample[2]) < field ? 2 : 0;
   b.conv("conv1", {.filters = 6, .kernel = {.size = 5, .padding = padding}});
   b.relu().max_pool({.size = 2, .stride = 2});

@@ -13,10 +13,11 @@ namespace caps {
 
 namespace {
 
-/// With more parameters, matrix products are worth what it takes to call them.
+/// Above this parameter count, matrix kernels outweigh their dispatch overhead.
 constexpr int64_t small_max = 1024;
 
-/// The flat parameters: for each class its weights, then the bias of each.
+/// Accumulates the softmax cross-entropy gradient. The flat layout is the
+/// weights [classes, features], then the biases.
 template <class T>
 class softmax_gradient {
 public:
@@ -25,29 +26,29 @@ public:
     : features_(features),
       classes_(static_cast<size_t>(weights.numel()) / (features + 1)),
       weights_(values_of(weights)), gradient_(values_of(gradient)),
-      scores_(classes_) {
+      logits_(classes_) {
     std::ranges::fill(gradient_, T{0});
   }
 
-  /// Adds a sample of this weight.
+  /// Adds one sample's loss and gradient, scaled by `weight`.
   void add(std::span<const T> sample, size_t target, T weight,
            gradient_summary& to) {
     for (size_t c = 0; c < classes_; ++c) {
       auto sum = bias(weights_)[c];
       for (size_t i = 0; i < features_; ++i)
         sum += row(weights_, c)[i] * sample[i];
-      scores_[c] = sum;
+      logits_[c] = sum;
     }
-    auto highest = std::ranges::max_element(scores_) - scores_.begin();
-    auto shift = scores_[static_cast<size_t>(highest)];
-    auto own = scores_[target] - shift;
+    auto highest = std::ranges::max_element(logits_) - logits_.begin();
+    auto shift = logits_[static_cast<size_t>(highest)];
+    auto own = logits_[target] - shift;
     T sum = 0;
-    for (auto& x : scores_)
+    for (auto& x : logits_)
       sum += x = std::exp(x - shift);
     to.loss += static_cast<double>(weight * (std::log(sum) - own));
     to.correct += static_cast<size_t>(highest) == target ? 1 : 0;
     for (size_t c = 0; c < classes_; ++c) {
-      auto error = weight * (scores_[c] / sum - (c == target ? 1 : 0));
+      auto error = weight * (logits_[c] / sum - (c == target ? 1 : 0));
       for (size_t i = 0; i < features_; ++i)
         row(gradient_, c)[i] += error * sample[i];
       bias(gradient_)[c] += error;
@@ -66,7 +67,7 @@ private:
   size_t classes_;
   std::span<T> weights_;
   std::span<T> gradient_;
-  std::vector<T> scores_;
+  std::vector<T> logits_;
 };
 
 template <class T>
@@ -99,7 +100,7 @@ public:
   int64_t multiply_adds() const override { return general_->multiply_adds(); }
 
   std::optional<gradient_summary>
-  gradient_by_formula(const at::Tensor& weights, const at::Tensor& input,
+  analytic_gradient(const at::Tensor& weights, const at::Tensor& input,
                       const at::Tensor& target,
                       const at::Tensor& gradient) const override {
     if (!weights.is_cpu() || !input.is_contiguous() || target.size(0) == 0)

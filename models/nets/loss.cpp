@@ -10,7 +10,7 @@ namespace caps {
 
 namespace {
 
-/// Another net in everything but its loss.
+/// Wraps a model and replaces its loss.
 class net_with_loss final : public net {
 public:
   net_with_loss(std::shared_ptr<const net> model, loss_options options,
@@ -37,10 +37,10 @@ public:
 
   int64_t multiply_adds() const override { return model_->multiply_adds(); }
 
-  const start_values* start() const override { return model_->start(); }
+  const preset_weights* start() const override { return model_->start(); }
 
 private:
-  /// 1 for the class of a sample, 0 for all others.
+  /// Returns one-hot targets shaped like `output`.
   static at::Tensor one_hot(const at::Tensor& output,
                             const at::Tensor& target) {
     return at::zeros_like(output.detach()).scatter_(1, target.unsqueeze(1), 1);
@@ -56,14 +56,11 @@ private:
 void loss_options::describe(option_visitor& visitor) {
   visitor.choice("loss", kind,
                  {"default", "cross_entropy", "binary_cross_entropy", "mse"},
-                 "default: the net's own, cross entropy for classes; "
-                 "binary_cross_entropy: of each class against all others; mse: "
-                 "mean squared error, of classes against 0 and 1");
+                 "loss function; default: the model's (cross entropy for classification); binary_cross_entropy: one-vs-rest; mse: mean squared error, with one-hot targets for classes");
   visitor.real("label_smoothing", label_smoothing, between_open(0, 1),
-               "share of each target that is spread over all classes (Szegedy "
-               "et al. 2016)");
+               "label smoothing factor (Szegedy et al. 2016)");
   if (kind == "mse" || kind == "binary_cross_entropy")
-    visitor.contradicts("label_smoothing", "it belongs to cross entropy");
+    visitor.contradicts("label_smoothing", "it applies only to cross entropy");
 }
 
 std::shared_ptr<const net> with_loss(std::shared_ptr<const net> model,
@@ -72,8 +69,7 @@ std::shared_ptr<const net> with_loss(std::shared_ptr<const net> model,
   if (options.kind == "default" && options.label_smoothing == 0)
     return model;
   if (data.classes == 0 && options.kind != "mse")
-    throw input_error(fmt::format("training.loss: cross entropy needs classes, "
-                                  "and the data has none; expected \"mse\""));
+    throw input_error(fmt::format("training.loss: cross entropy requires class labels, but the data has none; use \"mse\""));
   return std::make_shared<net_with_loss>(std::move(model), options,
                                          data.classes);
 }

@@ -15,26 +15,26 @@ namespace caps {
 
 namespace {
 
-/// Sizes of a stack of pictures [n, c, h, w] whose sides are halved. An odd
-/// last row or column belongs to no window.
-struct halving {
+/// Input and output sizes of 2 x 2 pooling on [n, c, h, w]. An odd last row or
+/// column is ignored.
+struct pool_2x2_sizes {
   int64_t planes;
   int64_t height;
   int64_t width;
   int64_t rows;
   int64_t columns;
 
-  explicit halving(at::IntArrayRef in)
+  explicit pool_2x2_sizes(at::IntArrayRef in)
     : planes(in[0] * in[1]), height(in[2]), width(in[3]), rows(height / 2),
       columns(width / 2) {}
 };
 
-/// As wide as the numbers, so that one vector holds as many of both.
+/// Index type as wide as `Real`, so that both have the same number of SIMD
+/// lanes.
 template <class Real>
 using place = std::conditional_t<sizeof(Real) == 4, int32_t, int64_t>;
 
-// Loops of a few iterations become vectors only where they are not unrolled
-// before.
+// Short loops vectorize only if they are not unrolled first.
 #ifdef __clang__
 #define CAPS_ONE_VECTOR CAPS_INDEPENDENT_ITERATIONS
 #else
@@ -43,8 +43,8 @@ using place = std::conditional_t<sizeof(Real) == 4, int32_t, int64_t>;
   _Pragma("GCC unroll 1")
 #endif
 
-/// Calls `body(i)` for every i below `n`, some of them twice: rows are short,
-/// and a last block that reaches back costs less than what is left over.
+/// Calls `body(i)` for i in [0, n), possibly twice. For short rows, an
+/// overlapping last block is cheaper than a scalar tail.
 template <class Body>
 void for_row(int64_t n, Body body) {
   auto in_blocks = [&]<int64_t Size>(std::integral_constant<int64_t, Size>) {
@@ -63,10 +63,10 @@ void for_row(int64_t n, Body body) {
     in_blocks(std::integral_constant<int64_t, 1>{});
 }
 
-/// Calls `body(first, upper)` for every row of windows: where its results
-/// begin, and where the upper of the two rows of pixels begins.
+/// Calls `body(first, upper)` for each output row, with its offset and that of
+/// its upper input row.
 template <class Body>
-void for_each_row(const halving& x, Body body) {
+void for_each_row(const pool_2x2_sizes& x, Body body) {
   fused::with_best_instructions([=] {
     for (int64_t plane = 0; plane < x.planes; ++plane)
       for (int64_t row = 0; row < x.rows; ++row)
@@ -75,11 +75,10 @@ void for_each_row(const halving& x, Body body) {
   });
 }
 
-/// Sets `out` to the largest of each window and `choice` to where that is: 0
-/// and 1 in the upper row, 2 and 3 in the lower. Of equal numbers the first is
-/// the largest, and NaN is larger than any number, the last NaN largest.
+/// Writes each window's maximum to `out` and its row-major position (0 to 3) to
+/// `choice`. The first of equal values wins, but the last NaN wins over all.
 template <class Real>
-void pool(const halving& x, const Real* in, Real* out, place<Real>* choice) {
+void pool(const pool_2x2_sizes& x, const Real* in, Real* out, place<Real>* choice) {
   for_each_row(x, [=](int64_t first, int64_t top) {
     auto upper = in + top;
     auto lower = upper + x.width;
@@ -100,9 +99,9 @@ void pool(const halving& x, const Real* in, Real* out, place<Real>* choice) {
   });
 }
 
-/// The derivative: what belongs to a window goes to its largest number.
+/// Backward pass: routes each gradient to its window's maximum.
 template <class Real>
-void unpool(const halving& x, const Real* in, const place<Real>* choice,
+void unpool(const pool_2x2_sizes& x, const Real* in, const place<Real>* choice,
             Real* out) {
   if (x.height != 2 * x.rows || x.width != 2 * x.columns)
     std::fill_n(out, x.planes * x.height * x.width, Real{0});
@@ -112,7 +111,7 @@ void unpool(const halving& x, const Real* in, const place<Real>* choice,
     for_row(x.columns, [=](int64_t i) {
       auto bits = std::bit_cast<place<Real>>(in[first + i]);
       auto where = choice[first + i];
-      // In bits, since a choice between two numbers becomes a branch.
+      // Use a bit mask, because a conditional compiles to a branch.
       auto if_at = [=](place<Real> here) {
         return std::bit_cast<Real>(bits & -place<Real>{where == here});
       };
@@ -124,27 +123,27 @@ void unpool(const halving& x, const Real* in, const place<Real>* choice,
   });
 }
 
-/// Calls `f` with a value of the type of the numbers.
+/// Calls `f` with a value of the tensor's element type.
 template <class F>
-void with_numbers(const at::Tensor& x, F f) {
+void dispatch_real(const at::Tensor& x, F f) {
   if (x.scalar_type() == at::kFloat)
     f(float{});
   else
     f(double{});
 }
 
-class halving_pool : public torch::autograd::Function<halving_pool> {
+class max_pool_2x2 : public torch::autograd::Function<max_pool_2x2> {
 public:
   using context = torch::autograd::AutogradContext;
 
   static at::Tensor forward(context* memory, const at::Tensor& x) {
     auto in = x.contiguous();
-    halving sizes{in.sizes()};
+    pool_2x2_sizes sizes{in.sizes()};
     auto out = at::empty({in.size(0), in.size(1), sizes.rows, sizes.columns},
                          in.options());
     auto is_float = in.scalar_type() == at::kFloat;
     auto choice = at::empty(out.sizes(), is_float ? at::kInt : at::kLong);
-    with_numbers(in, [&]<class Real>(Real) {
+    dispatch_real(in, [&]<class Real>(Real) {
       pool(sizes, in.data_ptr<Real>(), out.data_ptr<Real>(),
            choice.data_ptr<place<Real>>());
     });
@@ -159,8 +158,8 @@ public:
     auto choice = memory->get_saved_variables().front();
     auto out
       = at::empty(memory->saved_data["shape"].toIntVector(), in.options());
-    with_numbers(in, [&]<class Real>(Real) {
-      unpool(halving{out.sizes()}, in.data_ptr<Real>(),
+    dispatch_real(in, [&]<class Real>(Real) {
+      unpool(pool_2x2_sizes{out.sizes()}, in.data_ptr<Real>(),
              choice.data_ptr<place<Real>>(), out.data_ptr<Real>());
     });
     return {out};
@@ -173,7 +172,7 @@ at::Tensor max_pool(const at::Tensor& x, const window& how) {
   auto type = x.scalar_type();
   if (how.size == 2 && how.stride == 2 && how.padding == 0
       && x.device().is_cpu() && (type == at::kFloat || type == at::kDouble))
-    return halving_pool::apply(x);
+    return max_pool_2x2::apply(x);
   return at::max_pool2d(x, {how.size, how.size}, {how.stride, how.stride},
                         {how.padding, how.padding});
 }

@@ -6,11 +6,10 @@
 
 namespace caps {
 
-/// The largest value of each channel in every position of the window, on
-/// [n, c, h, w]: what `at::max_pool2d` computes, value and derivative, to the
-/// last bit. Windows of 2 x 2 that do not overlap, of floats or doubles in
-/// host memory, have a loop of their own: LibTorch compares numbers one by one
-/// and branches on each, which took a third of a LeNet-5 gradient.
+/// Max pooling on [n, c, h, w], bit-identical to `at::max_pool2d` in the
+/// forward and backward pass. Non-overlapping 2 x 2 windows on float or double
+/// CPU tensors use a vectorized kernel, because LibTorch's branching scalar
+/// loop took a third of a LeNet-5 gradient.
 at::Tensor max_pool(const at::Tensor& x, const window& how);
 
 } // namespace caps

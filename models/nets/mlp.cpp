@@ -38,9 +38,9 @@ private:
 
 void mlp_options::describe(option_visitor& visitor) {
   visitor.integers("hidden", hidden, at_least(1),
-                   "units of each hidden layer, first to last");
+                   "hidden layer sizes");
   visitor.real("dropout", dropout, between_open(0, 1),
-               "share of hidden units dropped in training");
+               "dropout probability after each hidden layer");
   visitor.boolean("batch_norm", batch_norm,
                   "batch normalization before each ReLU (Ioffe and Szegedy "
                   "2015)");

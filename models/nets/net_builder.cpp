@@ -17,7 +17,7 @@
 
 namespace caps {
 
-/// A net that passes its input through one layer after another.
+/// A sequential model.
 class net_builder::chain final : public layered_net {
 public:
   chain(std::shared_ptr<const parameter_layout> layout,
@@ -49,21 +49,18 @@ net_builder::net_builder(std::string model, const data_shape& data,
                   model_));
   if (classes_ == 1)
     throw input_error(fmt::format(
-      "model '{}' tells classes apart and needs at least 2 of them; the data "
-      "has {}",
+      "model '{}' is a classifier and requires at least 2 classes, but the data has {}",
       model_, classes_));
   for (auto extent : shape_)
     if (extent < 1)
-      throw input_error(fmt::format("model '{}' cannot take empty samples: "
-                                    "the data has {}",
+      throw input_error(fmt::format("model '{}' requires non-empty samples, got shape {}",
                                     model_, shape_text(shape_)));
 }
 
-net_builder& net_builder::expect_pictures(int64_t side_min) {
+net_builder& net_builder::expect_images(int64_t side_min) {
   if (shape_.size() != 3 || shape_[1] < side_min || shape_[2] < side_min)
     throw input_error(fmt::format(
-      "model '{0}' takes pictures [channels, height, width] of at least "
-      "{1} x {1} pixels; a sample of the data is {2}",
+      "model '{0}' requires images [channels, height, width] of at least {1} x {1} pixels, got shape {2}",
       model_, side_min, shape_text(shape_)));
   return *this;
 }
@@ -88,8 +85,7 @@ net_builder& net_builder::group_norm(std::string_view name,
   auto size = std::min(group_channels, channels());
   if (channels() % size != 0)
     throw input_error(fmt::format(
-      "model '{}' cannot normalize {} in groups of {}: {} channels are no "
-      "multiple of that",
+      "model '{}' cannot normalize {} in groups of {}: {} channels are not a multiple of the group size",
       model_, name, group_channels, channels()));
   return append(caps::group_norm{*layout_, std::string{name}, channels(),
                                  channels() / size},
@@ -111,8 +107,7 @@ net_builder& net_builder::max_pool(const window& how) {
   expect_fit("max pooling", how);
   shape_[1] = how.positions(shape_[1]);
   shape_[2] = how.positions(shape_[2]);
-  // The largest of the ReLUs is the ReLU of the largest, and there are fewer
-  // of the latter to compute.
+  // ReLU commutes with max pooling and is cheaper on the pooled output.
   auto then_relu = after_relu_;
   if (then_relu) {
     layers_.pop_back();
@@ -207,7 +202,7 @@ net_builder& net_builder::append(layer x, bool fresh,
   return *this;
 }
 
-picture net_builder::in() const {
+image_shape net_builder::in() const {
   assert(shape_.size() == 3);
   return {shape_[0], shape_[1], shape_[2]};
 }

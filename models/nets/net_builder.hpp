@@ -13,12 +13,12 @@
 
 namespace caps {
 
-/// Builds a net layer by layer, following the shape of one sample from the
-/// data to the scores. Each call appends a layer; names are those of a PyTorch
-/// state dictionary. A layer that does not fit throws `input_error`.
+/// Builds a model layer by layer with shape inference. Each call appends a
+/// layer under its PyTorch `state_dict` name, and throws `input_error` if the
+/// shapes do not match.
 class net_builder {
 public:
-  /// Fills in one branch of a sum.
+  /// Builds one branch of a residual sum.
   using branch = std::function<void(net_builder&)>;
 
   /// Starts from samples as the data has them. `model` names the net in
@@ -27,24 +27,26 @@ public:
   net_builder(std::string model, const data_shape& data,
               bool supports_regression = false);
 
-  /// Refuses samples that are not pictures of at least `side_min` pixels in
-  /// both directions; @pre nothing was appended yet.
-  net_builder& expect_pictures(int64_t side_min);
+  /// Throws unless the samples are images of at least `side_min` x `side_min`.
+  /// @pre no layer was appended yet
+  net_builder& expect_images(int64_t side_min);
 
   net_builder& conv(std::string_view name, const conv2d::options& how);
   net_builder& batch_norm(std::string_view name);
 
-  /// Groups of `group_channels` channels each; fewer channels than that form
-  /// one group. Throws `input_error` when the channels cannot be divided so.
+  /// Appends group normalization with `group_channels` channels per group, or
+  /// one group if there are fewer channels.
+  /// @throws input_error if the channel count is not divisible by the group
+  ///   size
   net_builder& group_norm(std::string_view name, int64_t group_channels);
 
   net_builder& relu();
 
-  /// Takes the place of a ReLU right before it, which then follows: that
-  /// changes no number.
+  /// Appends max pooling. A directly preceding ReLU is moved after it, which
+  /// gives identical results.
   net_builder& max_pool(const window& how);
 
-  /// Averages each channel over all its pixels; samples are flat afterwards.
+  /// Appends global average pooling, which flattens the samples.
   net_builder& global_average();
   net_builder& flatten();
   net_builder& dropout(double rate);
@@ -55,18 +57,17 @@ public:
   /// @pre samples are flat
   net_builder& linear(std::string_view name, int64_t outputs);
 
-  /// The sum of two branches that both start here; parameters are registered
-  /// in the order body, shortcut. A shortcut without layers passes its input
-  /// on unchanged.
+  /// Appends the sum of two branches. The body's parameters are registered
+  /// first. An empty shortcut is the identity.
   net_builder& sum(const branch& body, const branch& shortcut);
 
-  /// Channels of the picture, or features of the flat sample, at this point.
+  /// Current number of channels or features.
   int64_t channels() const noexcept { return shape_.front(); }
 
   /// Number of classes of the data.
   int64_t classes() const noexcept { return classes_; }
 
-  /// The net built so far; the builder is used up.
+  /// Returns the model. The builder must not be used afterward.
   std::shared_ptr<const net> finish();
 
 private:
@@ -79,22 +80,23 @@ private:
   static at::Tensor apply(const layers& xs, const forward_pass& pass,
                           at::Tensor x);
 
-  /// `step`: what the layer does in evaluation; nothing if that is nothing.
+  /// @param step the layer's description in evaluation mode; `nullopt` for the
+  ///   identity
   net_builder& append(layer x, bool fresh, std::optional<layer_step> step);
-  picture in() const;
+  image_shape in() const;
   void expect_fit(const std::string& what, const window& how) const;
 
   std::string model_;
   std::shared_ptr<parameter_layout> layout_;
-  /// Of one sample at this point: [channels, height, width] or [features].
+  /// Current sample shape: [channels, height, width] or [features].
   std::vector<int64_t> shape_;
   int64_t classes_;
   int64_t multiply_adds_ = 0;
   layers layers_;
   std::vector<int64_t> sample_;
   std::vector<layer_step> steps_;
-  /// Whether the last layer's result is a new tensor that nobody reads again,
-  /// in value or in a derivative, and that the next layer may overwrite.
+  /// Whether the next layer may run in place: no other layer or backward pass
+  /// reads the last output.
   bool fresh_ = false;
   /// Whether the last layer is a ReLU.
   bool after_relu_ = false;

@@ -8,21 +8,20 @@
 
 namespace caps {
 
-/// What a net costs, for listings and for the check of a scenario.
+/// Size and compute cost of a model, for listings and scenario checks.
 struct net_summary {
-  /// Trainable numbers.
+  /// Number of trainable parameters.
   int64_t parameters = 0;
-  /// Numbers that are kept but not trained (BatchNorm statistics).
+  /// Number of buffer elements (BatchNorm statistics).
   int64_t buffers = 0;
-  /// Memory of one copy of both; a message that carries the parameters alone
-  /// has `parameter_bytes`.
+  /// Size of parameters and buffers. `parameter_bytes` excludes the buffers.
   int64_t bytes = 0;
   int64_t parameter_bytes = 0;
-  /// Of one sample's forward pass.
+  /// Per sample, in the forward pass.
   int64_t multiply_adds = 0;
 };
 
-/// The cost of `x` when its numbers are of type `dtype`.
+/// Summarizes `x` for parameters of type `dtype`.
 net_summary summarize(const net& x, at::ScalarType dtype);
 
 } // namespace caps

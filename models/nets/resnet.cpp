@@ -13,13 +13,13 @@ namespace {
 
 constexpr int64_t stem_channels = 64;
 
-/// Output channels of a bottleneck block per channel inside.
+/// Ratio of output to inner channels in a bottleneck block.
 constexpr int64_t expansion = 4;
 
 /// Appends a normalization layer of that name.
 using normalizer = std::function<void(net_builder&, const std::string& name)>;
 
-/// What the two families of residual nets do differently inside the stages.
+/// Differences between the stages of the two ResNet families.
 struct stage_style {
   normalizer normalize;
   /// Name of a block's shortcut, whose convolution is .0 and normalization .1.
@@ -28,11 +28,12 @@ struct stage_style {
 
 void conv(net_builder& b, const std::string& name, int64_t filters,
           const window& kernel) {
-  // The normalization that follows takes any bias away again.
+  // The following normalization makes a bias redundant.
   b.conv(name, {.filters = filters, .kernel = kernel, .bias = false});
 }
 
-/// One residual block: `channels` inside, the first 3 x 3 convolution strides.
+/// Appends a residual block of inner width `channels`. Its first 3 x 3
+/// convolution has the stride.
 void block(net_builder& b, const std::string& name, int64_t channels,
            int64_t stride, bool bottleneck, const stage_style& style) {
   auto out = bottleneck ? expansion * channels : channels;
@@ -87,7 +88,7 @@ std::shared_ptr<const net> make_resnet(const std::string& model,
                                        const resnet_depth& depth,
                                        const data_shape& data) {
   net_builder b{model, data};
-  b.expect_pictures(1);
+  b.expect_images(1);
   stage_style style{
     [](net_builder& x, const std::string& name) { x.batch_norm(name); },
     "shortcut"};
@@ -101,18 +102,18 @@ std::shared_ptr<const net> make_resnet(const std::string& model,
 
 void group_resnet_options::describe(option_visitor& visitor) {
   visitor.integer("group_channels", group_channels, at_least(1),
-                  "channels normalized together");
+                  "channels per normalization group");
   visitor.real("drop_rate", drop_rate, between_open(0, 1),
-               "share of channels dropped between the stages in training");
+               "channel dropout probability before each stage");
   visitor.real("last_drop_rate", last_drop_rate, between_open(0, 1),
-               "share of features dropped before the last layer in training");
+               "dropout probability before the last layer");
 }
 
 std::shared_ptr<const net>
 make_group_resnet(const std::string& model, const resnet_depth& depth,
                   const data_shape& data, const group_resnet_options& options) {
   net_builder b{model, data};
-  b.expect_pictures(1);
+  b.expect_images(1);
   stage_style style{[&](net_builder& x, const std::string& name) {
                       x.group_norm(name, options.group_channels);
                     },

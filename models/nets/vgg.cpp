@@ -18,11 +18,11 @@ void vgg_options::describe(option_visitor& visitor) {
   visitor.choice("norm", norm, {"batch", "group", "none"},
                  "normalization after each convolution");
   visitor.integer("group_channels", group_channels, at_least(1),
-                  "channels normalized together when norm is group");
+                  "channels per group when norm is group");
   visitor.integers("hidden", hidden, at_least(1),
-                   "units of hidden layers before the scores");
+                   "hidden layer sizes of the classifier");
   visitor.real("dropout", dropout, between_open(0, 1),
-               "share of hidden units dropped in training");
+               "dropout probability after each hidden layer");
   if (norm != "group")
     visitor.idle("group_channels", "norm is not \"group\"");
   if (hidden.empty())
@@ -34,8 +34,8 @@ std::shared_ptr<const net> make_vgg(const std::string& model,
                                     const data_shape& data,
                                     const vgg_options& options) {
   net_builder b{model, data};
-  b.expect_pictures(32);
-  // Numbered as in a PyTorch module list, where ReLU and pooling count too.
+  b.expect_images(32);
+  // Indices follow `nn.Sequential`, which also counts ReLU and pooling.
   auto name = [i = 0](int step) mutable {
     auto result = fmt::format("features.{}", i);
     i += step;

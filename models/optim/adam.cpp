@@ -68,35 +68,35 @@ void adam::visit_state(state_visitor& visitor) {
   visitor.tensor("largest_square", largest_square_);
 }
 
-adam_recipe::adam_recipe(bool decoupled_decay) {
+adam_factory::adam_factory(bool decoupled_decay) {
   options_.decoupled_decay = decoupled_decay;
   if (decoupled_decay)
     options_.weight_decay = 0.01;
 }
 
-void adam_recipe::describe(option_visitor& visitor) {
+void adam_factory::describe(option_visitor& visitor) {
   visitor.real("lr", options_.learning_rate, non_negative(),
-               "step size (learning rate)");
+               "learning rate");
   visitor.real("beta1", options_.beta1, between_open(0, 1),
-               "share of the gradient's running mean kept in a step");
+               "decay rate of the first moment estimate");
   visitor.real("beta2", options_.beta2, between_open(0, 1),
-               "share of the running mean of its square kept in a step");
+               "decay rate of the second moment estimate");
   visitor.real("eps", options_.eps, positive(),
-               "added to the root of the mean square before dividing by it");
+               "term added to the denominator for numerical stability");
   visitor.real("weight_decay", options_.weight_decay, non_negative(),
                options_.decoupled_decay
-                 ? "share of the weights taken off in a step, times lr"
-                 : "pull of the weights towards 0 (l2)");
+                 ? "decoupled weight decay coefficient"
+                 : "weight decay (L2 penalty)");
   visitor.boolean("decay_weights_only", options_.decay_weights_only,
-                  "leave biases and normalization layers out of weight decay");
+                  "exclude biases and normalization layers from weight decay");
   visitor.boolean("amsgrad", options_.amsgrad,
-                  "divide by the largest mean square so far");
+                  "use the AMSGrad variant");
   if (options_.weight_decay == 0)
     visitor.contradicts("decay_weights_only", "weight_decay is 0");
 }
 
 std::unique_ptr<optimizer>
-adam_recipe::make(std::shared_ptr<const parameter_layout> layout,
+adam_factory::make(std::shared_ptr<const parameter_layout> layout,
                   at::TensorOptions) const {
   return std::make_unique<adam>(options_, *layout);
 }

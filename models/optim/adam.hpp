@@ -8,16 +8,16 @@ namespace caps {
 /// Options of `adam` and `adamw`.
 struct adam_options {
   double learning_rate = 1e-3;
-  /// Share of the running mean of the gradient kept in a step.
+  /// Decay rate of the first moment estimate.
   double beta1 = 0.9;
-  /// Share of the running mean of its square kept in a step.
+  /// Decay rate of the second moment estimate.
   double beta2 = 0.999;
-  /// Keeps the division from exploding where gradients vanish.
+  /// Added to the denominator for numerical stability.
   double eps = 1e-8;
   double weight_decay = 0;
-  /// Leaves biases and normalization layers out of weight decay.
+  /// Excludes biases and normalization layers from weight decay.
   bool decay_weights_only = false;
-  /// Divides by the largest mean square so far (Reddi et al. 2018).
+  /// Uses the running maximum of the second moment (Reddi et al. 2018).
   bool amsgrad = false;
   /// Shrinks the weights directly instead of adding to the gradient: AdamW.
   bool decoupled_decay = false;
@@ -35,7 +35,7 @@ struct adam_options {
 /// over memory.
 class adam : public optimizer {
 public:
-  /// The parameters must be those of `layout`.
+  /// Creates an optimizer for the parameters of `layout`.
   adam(const adam_options& options, const parameter_layout& layout);
 
   void step(const at::Tensor& weights, const at::Tensor& gradient,
@@ -47,19 +47,19 @@ private:
   adam_options options_;
   std::vector<decay_range> ranges_;
   int64_t steps_ = 0;
-  /// Running means; undefined before the first step.
+  /// Moment estimates; undefined before the first step.
   at::Tensor mean_;
   at::Tensor square_;
   /// The largest `square_` so far; only with amsgrad.
   at::Tensor largest_square_;
 };
 
-/// Makes `adam` or `adamw`; options lr, beta1, beta2, eps, weight_decay,
+/// Factory for Adam and AdamW. Options: lr, beta1, beta2, eps, weight_decay,
 /// decay_weights_only, amsgrad.
-class adam_recipe : public optimizer_recipe {
+class adam_factory : public optimizer_factory {
 public:
-  /// `decoupled_decay` makes AdamW, whose weight decay is 0.01 by default.
-  explicit adam_recipe(bool decoupled_decay);
+  /// `decoupled_decay` selects AdamW, with a default weight decay of 0.01.
+  explicit adam_factory(bool decoupled_decay);
 
   void describe(option_visitor& visitor) override;
 

@@ -7,15 +7,15 @@
 
 namespace caps {
 
-/// A stretch of the parameters, and whether weight decay pulls at it.
+/// A range of the parameter vector, and whether weight decay applies to it.
 struct decay_range {
   element_range range;
   bool decays = true;
 };
 
-/// Cuts the parameters into the fewest such stretches: one if everything
-/// decays, else alternating between the weights of convolutions and linear
-/// layers, which decay, and biases and normalization layers, which do not.
+/// Splits the parameters into maximal ranges with and without weight decay.
+/// With `weights_only`, convolution and linear weights decay, but biases and
+/// normalization layers do not. Otherwise there is a single range.
 std::vector<decay_range> decay_ranges(const parameter_layout& layout,
                                       bool weights_only);
 

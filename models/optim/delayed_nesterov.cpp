@@ -16,9 +16,7 @@ delayed_nesterov::delayed_nesterov(const delayed_nesterov_options& options,
                                    int64_t numel)
   : optimizer(options.learning_rate), options_(options), numel_(numel) {
   if (options.activation * static_cast<double>(options.delay) > 1)
-    throw input_error(fmt::format("delayed_nesterov: activation is {}, but the "
-                                  "{} steps between two changes of the "
-                                  "momentum can take 1/{} of it each at most",
+    throw input_error(fmt::format("delayed_nesterov: activation is {}, but with delay {} it must be at most 1/{}",
                                   options.activation, options.delay,
                                   options.delay));
 }
@@ -65,24 +63,21 @@ void delayed_nesterov::visit_state(state_visitor& visitor) {
   visit_value(visitor, "summed", summed_);
 }
 
-void delayed_nesterov_recipe::describe(option_visitor& visitor) {
+void delayed_nesterov_factory::describe(option_visitor& visitor) {
   visitor.real("lr", options_.learning_rate, non_negative(),
-               "step size (learning rate)");
+               "learning rate");
   visitor.real(
     "momentum", options_.momentum, between_open(0, 1),
-    "beta, share of the momentum kept from one of its changes to the "
-    "next");
+    "momentum factor beta");
   visitor.integer(
     "delay", options_.delay, {.min = 1, .max = 1'000'000},
-    "N, gradients between two changes of the momentum: as many as "
-    "there are workers");
+    "gradients N per momentum update; usually the number of workers");
   visitor.real("activation", options_.activation, between(0, 1),
-               "c, share of the momentum that each step between two changes "
-               "takes, at most 1/N; 0: the N-th takes all of it");
+               "fraction c of the momentum applied by each intermediate step, at most 1/N; 0: apply it only every N-th step");
 }
 
 std::unique_ptr<optimizer>
-delayed_nesterov_recipe::make(std::shared_ptr<const parameter_layout> layout,
+delayed_nesterov_factory::make(std::shared_ptr<const parameter_layout> layout,
                               at::TensorOptions) const {
   return std::make_unique<delayed_nesterov>(options_, layout->numel());
 }

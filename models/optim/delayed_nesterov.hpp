@@ -9,31 +9,29 @@ namespace caps {
 /// Options of `delayed_nesterov`.
 struct delayed_nesterov_options {
   double learning_rate = 0.01;
-  /// beta, share of the momentum kept from one of its changes to the next.
+  /// Momentum factor beta.
   double momentum = 0.9;
-  /// N, gradients between two changes of the momentum.
+  /// N, the gradients per momentum update.
   int64_t delay = 4;
-  /// c, share of the momentum that the steps between two changes take.
+  /// c, the fraction of the momentum applied by each intermediate step.
   double activation = 0;
 };
 
-/// Momentum for gradients that come one by one, and late, from N workers (Liu
-/// et al., "Asynchronous local-SGD training for language modeling", 2024): each
-/// is a small step of its own, but the momentum changes with the mean of N of
-/// them,
+/// Delayed Nesterov momentum for stale gradients from N asynchronous workers
+/// (Liu et al., "Asynchronous local-SGD training for language modeling", 2024).
+/// Each gradient is applied immediately, but the momentum is updated with the
+/// mean of N gradients:
 ///
 ///     s = s + g
 ///     every N-th:  m = beta m + s/N,  s = 0
 ///                  w = w - lr ((1 - c N + c) beta m + g/N)
 ///     others:      w = w - lr (c beta m + g/N)
 ///
-/// so that N steps are together one with momentum. With N = 1 it is SGD with
-/// Nesterov momentum.
+/// N steps add up to one momentum step. N = 1 gives SGD with Nesterov momentum.
 class delayed_nesterov final : public optimizer {
 public:
-  /// For vectors of any one length, or of `numel` elements. Throws
-  /// `input_error` if the steps between two changes would take more than there
-  /// is of the momentum.
+  /// @param numel vector length; 0 infers it at the first step
+  /// @throws input_error if `activation` exceeds 1/`delay`
   explicit delayed_nesterov(const delayed_nesterov_options& options,
                             int64_t numel = 0);
 
@@ -48,16 +46,16 @@ private:
   int64_t numel_;
   /// Undefined before the first step.
   at::Tensor momentum_;
-  /// Of the gradients since the momentum changed.
+  /// Sum of the gradients since the last momentum update.
   at::Tensor sum_;
   int64_t summed_ = 0;
 };
 
-/// Makes `delayed_nesterov`; options lr, momentum, delay, activation.
-class delayed_nesterov_recipe final : public optimizer_recipe {
+/// Factory for `delayed_nesterov`. Options: lr, momentum, delay, activation.
+class delayed_nesterov_factory final : public optimizer_factory {
 public:
-  /// The options are these unless a scenario gives others.
-  explicit delayed_nesterov_recipe(const delayed_nesterov_options& initial = {})
+  /// @param initial defaults that a scenario can override
+  explicit delayed_nesterov_factory(const delayed_nesterov_options& initial = {})
     : options_(initial) {}
 
   void describe(option_visitor& visitor) override;

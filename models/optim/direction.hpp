@@ -4,11 +4,10 @@
 
 namespace caps {
 
-/// What an optimizer makes of a gradient, as a gradient again: writes
-/// (w - w')/learning_rate to `direction`, with w' what a step of the
-/// optimizer leads to. Rules that take a step of their own (PDMM, ADMM) work
-/// so with momentum, weight decay or Adam. `direction` must be none of the
-/// others.
+/// Computes an optimizer's effective gradient (w - w')/learning_rate, where w'
+/// is the result of its step. This lets rules with their own step (PDMM, ADMM)
+/// use momentum, weight decay or Adam.
+/// @param direction output of shape [P]; must not alias an input
 void step_direction(optimizer& how, const at::Tensor& weights,
                     const at::Tensor& gradient, const at::Tensor& direction);
 

@@ -13,9 +13,8 @@ lars::lars(const lars_options& options,
   : optimizer(options.learning_rate), options_(options),
     layout_(std::move(layout)) {}
 
-bool lars::norms_hold(const at::Tensor& weights) const {
-  // A tensor that is gone leaves its address to no other as long as the weak
-  // pointer lives.
+bool lars::norms_cached_for(const at::Tensor& weights) const {
+  // The weak pointer prevents reuse of a destroyed tensor's address.
   return written_
          && written_->_unsafe_get_target() == weights.unsafeGetTensorImpl()
          && weights._version() == version_;
@@ -30,12 +29,12 @@ double lars::local_rate(double weights_norm, double gradient_norm) const {
   return usable ? local : 1;
 }
 
-double lars::step_over(const parameter_entry& entry, double local,
+double lars::step_parameter(const parameter_entry& entry, double local,
                        const flat_view& weights, const flat_view& gradient,
                        const flat_view& next) {
   coefficient momentum = options_.momentum;
   coefficient rate = learning_rate() * local;
-  coefficient decay = leaves_out(entry) ? 0 : options_.weight_decay;
+  coefficient decay = is_excluded(entry) ? 0 : options_.weight_decay;
   auto move = [=](auto w, auto g) { return rate * (g + decay * w); };
   element_range range{entry.offset, entry.numel};
   running_norm result{range};
@@ -65,11 +64,11 @@ void lars::step(const at::Tensor& weights, const at::Tensor& gradient,
   flat_view g{gradient};
   flat_view target{next};
   if (w.numel() != layout_->numel())
-    throw error(fmt::format("lars got {} parameters for a net of {}", w.numel(),
+    throw error(fmt::format("lars got {} parameters, but the model has {}", w.numel(),
                             layout_->numel()));
   if (options_.momentum != 0 && !velocity_.defined())
     velocity_ = at::zeros_like(weights);
-  auto known = norms_hold(weights);
+  auto known = norms_cached_for(weights);
   written_.reset();
   const auto& entries = layout_->entries();
   std::vector<double> gradient_norms;
@@ -88,10 +87,10 @@ void lars::step(const at::Tensor& weights, const at::Tensor& gradient,
     element_range range{entry.offset, entry.numel};
     auto before = known ? norms_[i] : norm(w, range);
     double local = 1;
-    if (!leaves_out(entry))
+    if (!is_excluded(entry))
       local = local_rate(before, gradient_norms.empty() ? norm(g, range)
                                                         : gradient_norms[i]);
-    norms_[i] = step_over(entry, local, w, g, target);
+    norms_[i] = step_parameter(entry, local, w, g, target);
   }
   if (target.element_wise()) {
     written_.emplace(next.getIntrusivePtr());
@@ -104,22 +103,21 @@ void lars::visit_state(state_visitor& visitor) {
   visitor.tensor("velocity", velocity_);
 }
 
-void lars_recipe::describe(option_visitor& visitor) {
+void lars_factory::describe(option_visitor& visitor) {
   visitor.real("lr", options_.learning_rate, non_negative(),
-               "step size (learning rate)");
+               "learning rate");
   visitor.real("momentum", options_.momentum, between_open(0, 1),
-               "share of the previous velocity kept in the next one");
+               "momentum factor");
   visitor.real("weight_decay", options_.weight_decay, non_negative(),
-               "pull of the weights towards 0 (l2)");
+               "weight decay (L2 penalty)");
   visitor.real("trust", options_.trust, positive(),
-               "how far a layer may move relative to its norm");
+               "trust coefficient: scales a layer's update relative to its weight norm");
   visitor.boolean("weights_only", options_.weights_only,
-                  "leave biases and normalization layers out of adaptation and "
-                  "weight decay");
+                  "exclude biases and normalization layers from adaptation and weight decay");
 }
 
 std::unique_ptr<optimizer>
-lars_recipe::make(std::shared_ptr<const parameter_layout> layout,
+lars_factory::make(std::shared_ptr<const parameter_layout> layout,
                   at::TensorOptions) const {
   return std::make_unique<lars>(options_, std::move(layout));
 }

@@ -11,23 +11,22 @@
 
 namespace caps {
 
-/// Turns gradients into parameter updates on whole flat vectors. Belongs to
-/// one node; not thread-safe.
+/// Interface for optimizers on flat parameter vectors. Each node owns its
+/// instance; not thread-safe.
 class optimizer {
 public:
   virtual ~optimizer() = default;
 
-  /// Writes the parameters after one update into `next`, which may be the
-  /// same tensor as `weights`. All three are 1-D of the layout's length and
-  /// of one dtype and device.
+  /// Writes the updated parameters to `next`, which may alias `weights`. All
+  /// three tensors have shape [P] and the same dtype and device.
   virtual void step(const at::Tensor& weights, const at::Tensor& gradient,
                     const at::Tensor& next)
     = 0;
 
-  /// Whether a step is w - learning_rate g and nothing else.
+  /// Whether a step is exactly w - learning_rate g.
   virtual bool is_plain() const noexcept { return false; }
 
-  /// Momentum and the like, for checkpoints; the learning rate included.
+  /// Saves or restores the optimizer state, including the learning rate.
   virtual void visit_state(state_visitor& visitor);
 
   /// The learning rate of the next step.
@@ -41,12 +40,12 @@ private:
   double learning_rate_;
 };
 
-using optimizer_recipe
-  = recipe<std::unique_ptr<optimizer>, std::shared_ptr<const parameter_layout>,
+using optimizer_factory
+  = factory<std::unique_ptr<optimizer>, std::shared_ptr<const parameter_layout>,
            at::TensorOptions /* of the parameters */>;
 
 /// The built-in optimizers: sgd, adam, adamw, lars,
 /// delayed_nesterov.
-registry<optimizer_recipe> built_in_optimizers();
+registry<optimizer_factory> built_in_optimizers();
 
 } // namespace caps

@@ -9,15 +9,15 @@ namespace caps {
 
 namespace {
 
-registry<optimizer_recipe> outer_optimizers(const sgd_options& initial) {
-  registry<optimizer_recipe> result{"outer optimizer"};
+registry<optimizer_factory> outer_optimizers(const sgd_options& initial) {
+  registry<optimizer_factory> result{"outer optimizer"};
   auto known = built_in_optimizers();
   for (auto x : known.entries()) {
     if (x.name == "sgd")
-      x.recipe = [initial] { return std::make_unique<sgd_recipe>(initial); };
+      x.factory = [initial] { return std::make_unique<sgd_factory>(initial); };
     if (x.name == "delayed_nesterov")
-      x.recipe = [initial] {
-        return std::make_unique<delayed_nesterov_recipe>(
+      x.factory = [initial] {
+        return std::make_unique<delayed_nesterov_factory>(
           delayed_nesterov_options{.learning_rate = initial.learning_rate,
                                    .momentum = initial.momentum});
       };
@@ -31,18 +31,17 @@ registry<optimizer_recipe> outer_optimizers(const sgd_options& initial) {
 outer_optimizer_choice::outer_optimizer_choice(const sgd_options& initial,
                                                std::string name)
   : known_(outer_optimizers(initial)), name_(std::move(name)),
-    recipe_(known_.at(name_).recipe()) {}
+    factory_(known_.at(name_).factory()) {}
 
 void outer_optimizer_choice::describe(option_visitor& visitor) {
   auto names = known_.names();
   auto before = name_;
   visitor.choice("outer", name_, {names.begin(), names.end()},
-                 "the outer optimizer, which takes what a round has changed "
-                 "for a gradient; `caps_runtime list optimizers` shows all");
+                 "outer optimizer, applied to the pseudo-gradient; see `caps_runtime list optimizers`");
   if (name_ != before)
-    recipe_ = known_.at(name_).recipe();
+    factory_ = known_.at(name_).factory();
   prefixed_options own{"outer_", visitor};
-  recipe_->describe(own);
+  factory_->describe(own);
 }
 
 void outer_optimizer_choice::check() const {
@@ -52,10 +51,10 @@ void outer_optimizer_choice::check() const {
 std::unique_ptr<optimizer>
 outer_optimizer_choice::make(std::shared_ptr<const parameter_layout> layout,
                              at::TensorOptions like) const {
-  return recipe_->make(std::move(layout), like);
+  return factory_->make(std::move(layout), like);
 }
 
-void visit_memory(state_visitor& visitor, optimizer& rule) {
+void visit_state_except_lr(state_visitor& visitor, optimizer& rule) {
   auto rate = rule.learning_rate();
   rule.visit_state(visitor);
   rule.learning_rate(rate);

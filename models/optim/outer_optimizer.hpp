@@ -7,19 +7,18 @@
 
 namespace caps {
 
-/// The choice of an outer optimizer among the options of a protocol: `outer`
-/// and, with `outer_` before their names, the options of the one so named. All
-/// optimizers of the program can be chosen.
+/// A protocol's `outer` option, which selects any built-in optimizer as the
+/// outer optimizer. That optimizer's options get the prefix `outer_`.
 class outer_optimizer_choice {
 public:
-  /// `sgd` is chosen, or the one named, with these options for defaults as far
-  /// as it has them.
+  /// @param initial default hyperparameters for `sgd` and `delayed_nesterov`
+  /// @param name the default optimizer
   explicit outer_optimizer_choice(const sgd_options& initial,
                                   std::string name = "sgd");
 
   void describe(option_visitor& visitor);
 
-  /// Throws `input_error` for options that do not fit together.
+  /// Throws `input_error` if options conflict.
   void check() const;
 
   std::unique_ptr<optimizer>
@@ -27,13 +26,13 @@ public:
        at::TensorOptions like) const;
 
 private:
-  registry<optimizer_recipe> known_;
+  registry<optimizer_factory> known_;
   std::string name_;
-  std::shared_ptr<optimizer_recipe> recipe_;
+  std::shared_ptr<optimizer_factory> factory_;
 };
 
-/// Visits what an optimizer without a schedule remembers: everything but its
-/// learning rate, which is that of its options.
-void visit_memory(state_visitor& visitor, optimizer& rule);
+/// Saves or restores the state of an optimizer without a schedule, keeping its
+/// configured learning rate.
+void visit_state_except_lr(state_visitor& visitor, optimizer& rule);
 
 } // namespace caps

@@ -25,7 +25,7 @@ void outer_step::step(flat_buffer& weights, flat_buffer& delta, double scale) {
 void outer_step::visit_state(state_visitor& visitor) {
   visitor.tensor("anchor", anchor_);
   visitor.enter("outer");
-  visit_memory(visitor, *rule_);
+  visit_state_except_lr(visitor, *rule_);
   visitor.leave();
 }
 

@@ -7,16 +7,16 @@
 
 namespace caps {
 
-/// Outer steps: what parameters have become in a round, averaged over the
-/// nodes, is no result but a direction. From theta, where all began the round,
+/// Applies an outer optimizer at the end of a round of local steps. With theta
+/// the parameters at the start of the round:
 ///
 ///     delta = theta - mean of all w         the pseudo-gradient
 ///     theta = outer(theta, delta)           a step of any optimizer
 ///
-/// (Reddi et al., "Adaptive federated optimization", ICLR 2021; with Nesterov
-/// momentum DiLoCo, Douillard et al. 2023; with heavy-ball momentum and the
-/// pseudo-gradient divided by the inner learning rate SlowMo, Wang et al.,
-/// ICLR 2020). Plain SGD of rate 1 leaves the mean as it is.
+/// See Reddi et al., "Adaptive federated optimization", ICLR 2021. Nesterov
+/// momentum gives DiLoCo (Douillard et al. 2023). Heavy-ball momentum, with
+/// delta divided by the inner learning rate, gives SlowMo (Wang et al., ICLR
+/// 2020). SGD with learning rate 1 gives plain averaging.
 class outer_step {
 public:
   explicit outer_step(std::unique_ptr<optimizer> rule)
@@ -24,21 +24,20 @@ public:
 
   optimizer& rule() noexcept { return *rule_; }
 
-  /// The first round begins at `start`, a version of the parameters, unless
-  /// another state was taken over.
+  /// Initializes theta to `start`, unless state was already restored.
   void begin(const at::Tensor& start);
 
-  /// Makes an outer step: `weights`, the mean, becomes theta of the next round.
-  ///
-  /// @param delta becomes the pseudo-gradient, times `scale`
+  /// Takes one outer step.
+  /// @param weights the mean on input, the new theta on output
+  /// @param delta receives the pseudo-gradient times `scale`
   void step(flat_buffer& weights, flat_buffer& delta, double scale = 1);
 
   void visit_state(state_visitor& visitor);
 
 private:
   std::unique_ptr<optimizer> rule_;
-  /// Theta, a version of the parameters that is held and so stays; undefined
-  /// before `begin`.
+  /// Theta; undefined before `begin`. Holding this reference keeps that version
+  /// immutable.
   at::Tensor anchor_;
 };
 

@@ -22,49 +22,47 @@ schedule_unit unit_named(std::string_view name) {
   for (size_t i = 0; i < std::size(unit_names); ++i)
     if (unit_names[i] == name)
       return static_cast<schedule_unit>(i);
-  throw input_error("unknown unit of a schedule: " + std::string{name});
+  throw input_error("unknown schedule unit: " + std::string{name});
 }
 
-/// What all built-in schedules share: unit and warm-up.
-class common_recipe : public schedule_recipe {
+/// Handles the unit and warm-up options of all built-in schedules.
+class schedule_factory_base : public schedule_factory {
 public:
   void describe(option_visitor& visitor) final {
     describe_curve(visitor);
     visitor.choice("unit", unit_,
                    {std::begin(unit_names), std::end(unit_names)},
-                   "what the schedule counts");
+                   "time unit of the schedule");
     visitor.integer("warmup", start_.length, at_least(0),
-                    "units over which the rate first rises");
+                    "length of the linear warm-up, in schedule units");
     visitor.real("warmup_start", start_.start, between(-1, 1),
-                 "share of the base rate it rises from; negative: 1/warmup, or "
-                 "1 with a warmup_multiplier");
+                 "initial learning rate factor; negative: 1/warmup, or 1 if warmup_multiplier is above 1");
     visitor.real("warmup_multiplier", start_.multiplier, {.min = 1},
-                 "how many times the base rate it rises to");
+                 "learning rate factor at the end of the warm-up");
     if (start_.length == 0) {
       visitor.idle("warmup_start", "warmup is 0");
       visitor.idle("warmup_multiplier", "warmup is 0");
     } else if (auto start = resolved(); start.start == start.multiplier) {
-      visitor.idle("warmup", "it rises from the rate to the rate; give a "
-                             "warmup_start below 1 or a warmup_multiplier");
+      visitor.idle("warmup", "the warm-up starts and ends at the same rate; set warmup_start below 1 or warmup_multiplier above 1");
     }
     if (start_.length == 0 && is_constant())
-      visitor.idle("unit", "the rate stays as it is");
+      visitor.idle("unit", "the learning rate is constant");
   }
 
   schedule make() const final {
-    std::vector<schedule_goal> goals;
+    std::vector<schedule_milestone> goals;
     if (start_.length > 0)
       goals.push_back({"warmup", start_.length});
-    if (auto goal = curve_goal(); !goal.option.empty())
+    if (auto goal = curve_milestone(); !goal.option.empty())
       goals.push_back({goal.option, start_.length + goal.position});
     return {unit_named(unit_), resolved(), make_curve(), std::move(goals)};
   }
 
 private:
-  /// The warm-up with what it leaves open.
+  /// Returns the warm-up with defaults resolved.
   warm_up resolved() const {
     if (start_.length == 0)
-      return {}; // there is nothing to multiply
+      return {}; // the multiplier applies only with a warm-up
     auto result = start_;
     if (result.start < 0)
       result.start = result.multiplier > 1
@@ -76,14 +74,15 @@ private:
   virtual bool is_constant() const { return false; }
   virtual void describe_curve(option_visitor&) {}
   virtual schedule::curve make_curve() const = 0;
-  /// Where the curve leads to, after the warm-up; nameless for nowhere.
-  virtual schedule_goal curve_goal() const { return {}; }
+  /// The curve's milestone, counted from the end of the warm-up; `option` is
+  /// empty if there is none.
+  virtual schedule_milestone curve_milestone() const { return {}; }
 
   std::string unit_ = "epoch";
   warm_up start_{.length = 0, .start = -1, .multiplier = 1};
 };
 
-class constant_recipe : public common_recipe {
+class constant_factory : public schedule_factory_base {
   bool is_constant() const override { return true; }
 
   schedule::curve make_curve() const override {
@@ -91,10 +90,10 @@ class constant_recipe : public common_recipe {
   }
 };
 
-class step_recipe : public common_recipe {
+class step_factory : public schedule_factory_base {
   void describe_curve(option_visitor& visitor) override {
-    visitor.integer("every", every_, at_least(1), "units between two drops");
-    visitor.real("gamma", gamma_, positive(), "factor of a drop");
+    visitor.integer("every", every_, at_least(1), "decay period, in schedule units");
+    visitor.real("gamma", gamma_, positive(), "multiplicative decay factor");
   }
 
   schedule::curve make_curve() const override {
@@ -103,17 +102,17 @@ class step_recipe : public common_recipe {
     };
   }
 
-  schedule_goal curve_goal() const override {
-    return {"every", every_ + 1}; // the first unit after a drop
+  schedule_milestone curve_milestone() const override {
+    return {"every", every_ + 1}; // the first decayed unit
   }
 
   int64_t every_ = 30;
   double gamma_ = 0.1;
 };
 
-class exponential_recipe : public common_recipe {
+class exponential_factory : public schedule_factory_base {
   void describe_curve(option_visitor& visitor) override {
-    visitor.real("gamma", gamma_, positive(), "factor per unit");
+    visitor.real("gamma", gamma_, positive(), "multiplicative decay factor per unit");
   }
 
   schedule::curve make_curve() const override {
@@ -125,19 +124,19 @@ class exponential_recipe : public common_recipe {
   double gamma_ = 0.95;
 };
 
-/// A fall from the base rate to a share of it over a given length.
-class falling_recipe : public common_recipe {
+/// Anneals from the base rate to a fraction of it over a given length.
+class annealing_factory : public schedule_factory_base {
 protected:
   void describe_curve(option_visitor& visitor) override {
     visitor.integer("length", length_, at_least(1),
-                    "units until the rate reaches its end");
+                    "length of the decay, in schedule units");
     visitor.real("end", end_, between(0, 1),
-                 "share of the base rate that is left at the end");
+                 "final learning rate as a fraction of the base rate");
   }
 
   /// `shape` maps 0...1 to 1...0.
   template <class Shape>
-  schedule::curve fall(Shape shape) const {
+  schedule::curve anneal(Shape shape) const {
     return [length = length_, end = end_, shape](int64_t t) {
       if (t >= length)
         return end;
@@ -147,53 +146,53 @@ protected:
   }
 
 private:
-  schedule_goal curve_goal() const override { return {"length", length_}; }
+  schedule_milestone curve_milestone() const override { return {"length", length_}; }
 
   int64_t length_ = 200;
   double end_ = 0;
 };
 
-class cosine_recipe : public falling_recipe {
+class cosine_factory : public annealing_factory {
   schedule::curve make_curve() const override {
-    return fall(
+    return anneal(
       [](double x) { return (1 + std::cos(std::numbers::pi * x)) / 2; });
   }
 };
 
-class polynomial_recipe : public falling_recipe {
+class polynomial_factory : public annealing_factory {
   void describe_curve(option_visitor& visitor) override {
-    falling_recipe::describe_curve(visitor);
-    visitor.real("power", power_, positive(), "exponent; 1 is a straight line");
+    annealing_factory::describe_curve(visitor);
+    visitor.real("power", power_, positive(), "exponent; 1 gives linear decay");
   }
 
   schedule::curve make_curve() const override {
-    return fall([power = power_](double x) { return std::pow(1 - x, power); });
+    return anneal([power = power_](double x) { return std::pow(1 - x, power); });
   }
 
   double power_ = 2;
 };
 
-template <class Recipe>
-std::unique_ptr<schedule_recipe> make_recipe() {
-  return std::make_unique<Recipe>();
+template <class Factory>
+std::unique_ptr<schedule_factory> make_factory() {
+  return std::make_unique<Factory>();
 }
 
 } // namespace
 
-registry<schedule_recipe> built_in_schedules() {
-  registry<schedule_recipe> result{"schedule"};
+registry<schedule_factory> built_in_schedules() {
+  registry<schedule_factory> result{"schedule"};
   result.add(
-    {"constant", "the base rate throughout", make_recipe<constant_recipe>});
-  result.add({"step", "drops by a factor every so many units, as StepLR",
-              make_recipe<step_recipe>});
-  result.add({"exponential", "drops by a factor every unit, as ExponentialLR",
-              make_recipe<exponential_recipe>});
+    {"constant", "constant learning rate", make_factory<constant_factory>});
+  result.add({"step", "decays by gamma at fixed intervals, as StepLR",
+              make_factory<step_factory>});
+  result.add({"exponential", "decays by gamma every unit, as ExponentialLR",
+              make_factory<exponential_factory>});
   result.add({"cosine",
-              "falls along half a cosine (Loshchilov and Hutter 2017)",
-              make_recipe<cosine_recipe>});
+              "cosine annealing (Loshchilov and Hutter 2017)",
+              make_factory<cosine_factory>});
   result.add({"polynomial",
-              "falls along a power of what is left, as published with LARS",
-              make_recipe<polynomial_recipe>});
+              "polynomial decay, as used with LARS",
+              make_factory<polynomial_factory>});
   return result;
 }
 

@@ -10,10 +10,10 @@
 
 namespace caps {
 
-/// What a schedule counts.
+/// Time unit of a learning rate schedule.
 enum class schedule_unit : uint8_t {
-  /// Passes over the node's shard, as every published program does (their
-  /// StepLR(410, 0.9) over 200 epochs never gets to its first drop).
+  /// Passes over the node's shard, as in all reference implementations (whose
+  /// StepLR(410, 0.9) never decays within their 200 epochs).
   epoch,
   /// Cycles of K local steps in which every edge exchanges once.
   round,
@@ -21,32 +21,32 @@ enum class schedule_unit : uint8_t {
   step,
 };
 
-/// A slow start before a schedule: the learning rate rises in equal steps from
-/// `start` times the base rate to `multiplier` times it over the first `length`
-/// units. From there the schedule runs from its beginning, with the risen rate
-/// as its base. A start of 1 is the gradual warm-up of Goyal et al. 2017 as
-/// programmed for PyTorch, a multiplier of 1 the usual one from near 0.
+/// Linear warm-up from `start` to `multiplier` times the base rate over
+/// `length` units. The schedule then starts at position 0, with the final
+/// warm-up rate as its base. `start` = 1 gives the gradual warm-up of Goyal et
+/// al. 2017 as implemented for PyTorch; `multiplier` = 1 gives the usual
+/// warm-up from near zero.
 struct warm_up {
   int64_t length = 0;
   double start = 1;
   double multiplier = 1;
 };
 
-/// A position that an option of a schedule leads to: a run that ends before it
-/// never gets there.
-struct schedule_goal {
+/// The position that a run must reach for a schedule option to take full
+/// effect.
+struct schedule_milestone {
   std::string option;
   int64_t position = 0;
 };
 
-/// Learning rates over the course of a run, a pure function of position.
+/// A learning rate schedule: a pure function of training progress.
 class schedule {
 public:
-  /// The share of the base rate after `position` whole units.
+  /// Returns the factor on the base rate after `position` completed units.
   using curve = std::function<double(int64_t position)>;
 
   schedule(schedule_unit unit, warm_up start, curve rest,
-           std::vector<schedule_goal> goals = {})
+           std::vector<schedule_milestone> goals = {})
     : unit_(unit),
       start_(start),
       rest_(std::move(rest)),
@@ -54,24 +54,25 @@ public:
 
   schedule_unit unit() const noexcept { return unit_; }
 
-  const std::vector<schedule_goal>& goals() const noexcept { return goals_; }
+  const std::vector<schedule_milestone>& goals() const noexcept { return goals_; }
 
-  /// The learning rate to use after `position` whole units have been finished:
-  /// 0 in the first epoch (round, step), 1 in the second. @pre position >= 0
+  /// Returns the learning rate after `position` completed units: 0 during the
+  /// first epoch, round or step.
+  /// @pre position >= 0
   double rate(double base_rate, int64_t position) const;
 
 private:
   schedule_unit unit_;
   warm_up start_;
   curve rest_;
-  std::vector<schedule_goal> goals_;
+  std::vector<schedule_milestone> goals_;
 };
 
-using schedule_recipe = recipe<schedule>;
+using schedule_factory = factory<schedule>;
 
 /// The built-in schedules. All have the options unit, warmup, warmup_start and
-/// warmup_multiplier; t is the position after the warm-up, r the share of the
-/// (risen) base rate:
+/// warmup_multiplier. With t the position after warm-up and r the factor on the
+/// base rate:
 ///
 ///     constant      r = 1
 ///     step          r = gamma^floor(t / every)
@@ -79,7 +80,7 @@ using schedule_recipe = recipe<schedule>;
 ///     cosine        r = end + (1 - end) (1 + cos(pi t / length)) / 2
 ///     polynomial    r = end + (1 - end) (1 - t / length)^power
 ///
-/// Cosine and polynomial stay at `end` from `length` on.
-registry<schedule_recipe> built_in_schedules();
+/// Cosine and polynomial stay at `end` for t >= `length`.
+registry<schedule_factory> built_in_schedules();
 
 } // namespace caps

@@ -9,7 +9,7 @@ sgd::sgd(const sgd_options& options)
   if (options.nesterov && options.momentum <= 0)
     throw input_error("sgd: nesterov needs a momentum above 0");
   if (options.nesterov && options.dampening != 0)
-    throw input_error("sgd: nesterov allows no dampening, which is "
+    throw input_error("sgd: nesterov requires zero dampening, but dampening is "
                       + to_text(options.dampening));
 }
 
@@ -69,27 +69,27 @@ void sgd::visit_state(state_visitor& visitor) {
   visitor.tensor("velocity", velocity_);
 }
 
-void sgd_recipe::describe(option_visitor& visitor) {
+void sgd_factory::describe(option_visitor& visitor) {
   visitor.real("lr", options_.learning_rate, non_negative(),
-               "step size (learning rate)");
+               "learning rate");
   visitor.real("momentum", options_.momentum, between_open(0, 1),
-               "share of the previous velocity kept in the next one");
+               "momentum factor");
   visitor.real("dampening", options_.dampening, between(0, 1),
-               "share of the gradient withheld from the velocity");
+               "dampening for momentum");
   visitor.real("weight_decay", options_.weight_decay, non_negative(),
-               "pull of the weights towards 0 (l2)");
+               "weight decay (L2 penalty)");
   visitor.boolean("decay_weights_only", options_.decay_weights_only,
-                  "leave biases and normalization layers out of weight decay");
+                  "exclude biases and normalization layers from weight decay");
   visitor.boolean("nesterov", options_.nesterov,
-                  "look one step ahead along the velocity");
+                  "use Nesterov momentum");
   if (options_.momentum == 0)
-    visitor.idle("dampening", "there is no momentum");
+    visitor.idle("dampening", "momentum is 0");
   if (options_.weight_decay == 0)
     visitor.contradicts("decay_weights_only", "weight_decay is 0");
 }
 
 std::unique_ptr<optimizer>
-sgd_recipe::make(std::shared_ptr<const parameter_layout> layout,
+sgd_factory::make(std::shared_ptr<const parameter_layout> layout,
                  at::TensorOptions) const {
   return std::make_unique<sgd>(options_, *layout);
 }

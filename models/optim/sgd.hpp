@@ -8,17 +8,15 @@ namespace caps {
 /// Options of `sgd`.
 struct sgd_options {
   double learning_rate = 0.01;
-  /// Share of the previous velocity kept in the next one.
+  /// Momentum factor.
   double momentum = 0;
-  /// Share of the gradient withheld from the velocity (not at the first
-  /// step, where the velocity is the gradient).
+  /// Dampening for momentum; not applied in the first step.
   double dampening = 0;
-  /// Added to the gradient: weight_decay times the weights.
+  /// L2 penalty: adds `weight_decay` times the weights to the gradient.
   double weight_decay = 0;
-  /// Leaves biases and normalization layers out of weight decay.
+  /// Excludes biases and normalization layers from weight decay.
   bool decay_weights_only = false;
-  /// Looks one step ahead along the velocity; needs momentum and no
-  /// dampening.
+  /// Enables Nesterov momentum; requires momentum and zero dampening.
   bool nesterov = false;
 };
 
@@ -31,11 +29,12 @@ struct sgd_options {
 /// and w = w - learning_rate d without momentum. One pass over memory.
 class sgd : public optimizer {
 public:
-  /// For vectors of any one length, all of which decays. Throws `input_error`
-  /// if the options do not fit together.
+  /// Infers the vector length at the first step and applies weight decay to all
+  /// elements.
+  /// @throws input_error if options conflict
   explicit sgd(const sgd_options& options);
 
-  /// For the parameters of `layout`.
+  /// Creates an optimizer for the parameters of `layout`.
   sgd(const sgd_options& options, const parameter_layout& layout);
 
   void step(const at::Tensor& weights, const at::Tensor& gradient,
@@ -61,12 +60,12 @@ private:
   at::Tensor velocity_;
 };
 
-/// Makes `sgd`; options lr, momentum, dampening, weight_decay,
+/// Factory for `sgd`. Options: lr, momentum, dampening, weight_decay,
 /// decay_weights_only, nesterov.
-class sgd_recipe : public optimizer_recipe {
+class sgd_factory : public optimizer_factory {
 public:
-  /// The options are these unless a scenario gives others.
-  explicit sgd_recipe(const sgd_options& initial = {}) : options_(initial) {}
+  /// @param initial defaults that a scenario can override
+  explicit sgd_factory(const sgd_options& initial = {}) : options_(initial) {}
 
   void describe(option_visitor& visitor) override;
 

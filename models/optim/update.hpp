@@ -5,8 +5,8 @@
 
 namespace caps {
 
-/// Makes the next version of `weights`: one step of `rule` along `gradient`, at
-/// `rate_factor` times its learning rate.
+/// Applies one optimizer step to `weights` at `rate_factor` times the learning
+/// rate.
 void update(optimizer& rule, flat_buffer& weights, const at::Tensor& gradient,
             double rate_factor = 1);
 

@@ -53,7 +53,7 @@ at::Tensor flat(const std::vector<script_file::entry>& xs,
   return at::cat(parts);
 }
 
-start_values start_of(const script_file& file) {
+preset_weights start_of(const script_file& file) {
   auto dtype = file.parameters[0].value.scalar_type() == at::kDouble
                  ? at::kDouble
                  : at::kFloat;
@@ -98,7 +98,7 @@ public:
 
   int64_t multiply_adds() const override { return multiply_adds_; }
 
-  const start_values* start() const override { return &start_; }
+  const preset_weights* start() const override { return &start_; }
 
 private:
   /// Leaves the parameters to be drawn, and has statistics begin with nothing;
@@ -172,14 +172,14 @@ private:
 
   std::string origin_;
   int64_t classes_;
-  start_values start_;
+  preset_weights start_;
   part training_;
   part evaluation_;
   mutable std::mutex mutex_;
   int64_t multiply_adds_;
 };
 
-class script_recipe final : public net_recipe {
+class script_factory final : public net_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.file("file", file_,
@@ -214,8 +214,8 @@ private:
 
 } // namespace
 
-std::unique_ptr<net_recipe> make_script_recipe() {
-  return std::make_unique<script_recipe>();
+std::unique_ptr<net_factory> make_script_factory() {
+  return std::make_unique<script_factory>();
 }
 
 } // namespace caps

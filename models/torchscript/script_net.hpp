@@ -8,6 +8,6 @@ namespace caps {
 
 /// A net from a TorchScript file, `model.name = "torchscript"`. Its parameters
 /// and floating-point buffers have the names and the values of the file.
-std::unique_ptr<net_recipe> make_script_recipe();
+std::unique_ptr<net_factory> make_script_factory();
 
 } // namespace caps

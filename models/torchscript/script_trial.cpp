@@ -40,7 +40,7 @@ std::string changed_entry(const Entries& entries, const at::Tensor& before,
 
 } // namespace
 
-int64_t try_net(const net& model, const start_values& start,
+int64_t try_net(const net& model, const preset_weights& start,
                 const data_shape& data, const std::string& origin) {
   // Other numbers of samples than an example that was traced may have had.
   constexpr int64_t trained = 3;

@@ -13,7 +13,7 @@ namespace caps {
 ///
 /// Throws `input_error`, which begins with `origin`, for a net that cannot take
 /// the data, gives no scores for it, or changes what is not its to change.
-int64_t try_net(const net& model, const start_values& start,
+int64_t try_net(const net& model, const preset_weights& start,
                 const data_shape& data, const std::string& origin);
 
 } // namespace caps

@@ -14,7 +14,7 @@ namespace caps {
 
 namespace {
 
-/// The smallest and the largest of numbers.
+/// A running minimum and maximum.
 struct extent {
   double min = std::numeric_limits<double>::infinity();
   double max = -std::numeric_limits<double>::infinity();
@@ -33,7 +33,7 @@ bool line_chart::empty() const {
   });
 }
 
-std::string line_chart::svg(picture_use use) const {
+std::string line_chart::svg(figure_target use) const {
   extent across, up;
   for (const auto& line : lines) {
     for (const auto& p : line.points)
@@ -50,7 +50,7 @@ std::string line_chart::svg(picture_use use) const {
     across.add(0);
     up.add(0);
   }
-  // Numbers that begin near zero are shown from there.
+  // Start the axis at zero if the data comes close to it.
   auto from_zero = y_scale != axis_scale::logarithmic && up.min > 0
                    && (up.min < 0.35 * up.max || y_scale == axis_scale::bytes);
   if (from_zero)
@@ -59,16 +59,16 @@ std::string line_chart::svg(picture_use use) const {
                  chart_axis{up.min, up.max, y_scale, 5}};
   auto bottom = area.box().bottom + 48;
   auto names = area.legend(lines, bottom);
-  auto result = picture_begin(area.box().picture_width(), bottom, title, use)
+  auto result = svg_begin(area.box().figure_width(), bottom, title, use)
                 + area.frame(title, y_label);
   for (const auto& line : lines)
     result += area.range(line);
   for (const auto& line : lines)
     result += area.line(line);
-  return result + area.foot(x_label) + names + std::string{picture_end};
+  return result + area.x_axis(x_label) + names + std::string{svg_end};
 }
 
-std::string bar_chart::svg(picture_use use) const {
+std::string bar_chart::svg(figure_target use) const {
   extent up;
   up.add(0);
   for (const auto& bar : bars)
@@ -78,9 +78,9 @@ std::string bar_chart::svg(picture_use use) const {
     chart_axis{-0.5, std::max(1., count) - 0.5, axis_scale::whole, 5},
     chart_axis{0, up.max, y_scale, 5}};
   const auto& box = area.box();
-  auto result = picture_begin(box.picture_width(), box.bottom + 48, title, use)
+  auto result = svg_begin(box.figure_width(), box.bottom + 48, title, use)
                 + area.frame(title, y_label);
-  // Names may be longer than their bars are wide.
+  // Skip labels, which may be wider than their bars.
   auto every = std::max<size_t>(1, (bars.size() + 19) / 20);
   for (size_t i = 0; i < bars.size(); ++i) {
     auto at = static_cast<double>(i);
@@ -93,13 +93,13 @@ std::string bar_chart::svg(picture_use use) const {
       coordinate(top), coordinate(area.x(at + 0.4) - left),
       coordinate(box.bottom - top));
     if (i % every == 0)
-      result += picture_text(area.x(at), box.bottom + 19, bars[i].name);
+      result += svg_text(area.x(at), box.bottom + 19, bars[i].name);
   }
   return result
          + fmt::format("<path class=\"frame\" d=\"M{} {}H{}\"/>\n",
                        coordinate(box.left), coordinate(box.bottom),
                        coordinate(box.right))
-         + area.caption(x_label) + std::string{picture_end};
+         + area.caption(x_label) + std::string{svg_end};
 }
 
 } // namespace caps

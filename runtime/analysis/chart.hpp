@@ -10,43 +10,44 @@
 
 namespace caps {
 
-/// A point of a line. What is not finite is not drawn.
+/// A data point of a line chart. Non-finite points are not drawn.
 struct chart_point {
   double x = 0;
   double y = 0;
 };
 
-/// From where to where the values of many lie at a place.
+/// The minimum and maximum of several series at `x`.
 struct chart_range {
   double x = 0;
   double low = 0;
   double high = 0;
 };
 
-/// How a line stands out.
+/// The visual emphasis of a line.
 enum class line_weight : uint8_t {
-  /// One of so many that none has a name.
+  /// One of many lines that are not labeled individually.
   thin,
   plain,
-  /// The mean of the others.
+  /// The mean of the other lines.
   mean,
 };
 
 struct chart_line {
-  /// In the legend, where the first of a name stands; empty for none.
+  /// Legend label, listed once per distinct name; empty for none.
   std::string name;
-  /// Below `picture_colours`; of a mean that has the colour of text: none.
-  size_t colour = 0;
-  bool in_text_colour = false;
+  /// Palette index, less than `palette_size`. Ignored if the line uses the text
+  /// color.
+  size_t color = 0;
+  bool in_text_color = false;
   line_weight weight = line_weight::plain;
   std::vector<chart_point> points;
-  /// Shaded; may be empty.
+  /// Shaded band around the line; may be empty.
   std::vector<chart_range> range;
 };
 
-/// Lines over one axis.
+/// A line chart that renders to SVG.
 struct line_chart {
-  /// Of the file if it becomes one: lower case, no spaces.
+  /// File stem for export: lowercase, without spaces.
   std::string file;
   std::string title;
   std::string x_label;
@@ -55,11 +56,11 @@ struct line_chart {
   axis_scale y_scale = axis_scale::linear;
   std::vector<chart_line> lines;
 
-  /// Whether there is a point to draw.
+  /// Whether there is no drawable point.
   bool empty() const;
 
-  /// The picture, an SVG element.
-  std::string svg(picture_use use) const;
+  /// Renders the chart as an SVG element.
+  std::string svg(figure_target use) const;
 };
 
 /// A bar.
@@ -68,7 +69,7 @@ struct chart_bar {
   double value = 0;
 };
 
-/// Bars beside each other, from 0 up.
+/// A bar chart whose value axis starts at 0.
 struct bar_chart {
   std::string file;
   std::string title;
@@ -77,7 +78,7 @@ struct bar_chart {
   axis_scale y_scale = axis_scale::linear;
   std::vector<chart_bar> bars;
 
-  std::string svg(picture_use use) const;
+  std::string svg(figure_target use) const;
 };
 
 } // namespace caps

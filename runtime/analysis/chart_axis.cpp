@@ -10,10 +10,10 @@ namespace caps {
 
 namespace {
 
-/// Numbers that are as far apart as that look all alike on a linear axis.
-constexpr double far_apart = 50;
+/// Minimum ratio of largest to smallest value for a logarithmic axis.
+constexpr double log_axis_ratio_min = 50;
 
-/// The next of 1, 2, 5, 10, ... times a power of ten.
+/// Rounds up to 1, 2 or 5 times a power of ten.
 double round_step(double x) {
   auto power = std::pow(10, std::floor(std::log10(x)));
   for (auto factor : {1., 2., 5.})
@@ -32,12 +32,12 @@ std::string power_text(int exponent) {
 
 chart_axis::chart_axis(double min, double max, axis_scale scale, int ticks)
   : min_(min), max_(max), scale_(scale) {
-  if (scale_ == axis_scale::logarithmic && !(min > 0 && max / min >= far_apart))
+  if (scale_ == axis_scale::logarithmic && !(min > 0 && max / min >= log_axis_ratio_min))
     scale_ = axis_scale::linear;
   if (scale_ == axis_scale::logarithmic)
-    mark_powers();
+    make_log_ticks();
   else
-    mark_steps(ticks);
+    make_linear_ticks(ticks);
 }
 
 double chart_axis::place(double x) const {
@@ -46,7 +46,7 @@ double chart_axis::place(double x) const {
   return (x - min_) / (max_ - min_);
 }
 
-void chart_axis::mark_powers() {
+void chart_axis::make_log_ticks() {
   auto first = static_cast<int>(std::floor(std::log10(min_) + 1e-9));
   auto last = static_cast<int>(std::ceil(std::log10(max_) - 1e-9));
   min_ = std::pow(10, first);
@@ -55,14 +55,14 @@ void chart_axis::mark_powers() {
   for (int i = first; i <= last; i += every) {
     auto power = std::pow(10, i);
     ticks_.push_back({power, power_text(i)});
-    // Between few powers there is room.
+    // Add minor ticks if the axis spans few decades.
     if (last - first <= 2 && i < last)
       for (auto factor : {2, 5})
         ticks_.push_back({factor * power, fmt::format("{:g}", factor * power)});
   }
 }
 
-void chart_axis::mark_steps(int ticks) {
+void chart_axis::make_linear_ticks(int ticks) {
   if (scale_ == axis_scale::bytes) {
     constexpr std::array units{"B", "kB", "MB", "GB", "TB", "PB"};
     size_t i = 0;
@@ -74,8 +74,8 @@ void chart_axis::mark_steps(int ticks) {
     divisor_ = 0.01;
     unit_ = "%";
   }
-  // One number alone, or as good as that, in the middle: no marks tell apart
-  // what differs in its last digits.
+  // Center a constant or nearly constant value: tick labels cannot resolve
+  // rounding differences.
   if (!(max_ - min_ > 1e-9 * std::max(std::abs(min_), std::abs(max_)))) {
     auto half = min_ == 0 ? 0.5 : std::abs(min_) / 2;
     if (scale_ == axis_scale::whole)

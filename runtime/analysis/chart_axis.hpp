@@ -6,55 +6,56 @@
 
 namespace caps {
 
-/// How the numbers on an axis are spread and written.
+/// How an axis scales and formats its values.
 enum class axis_scale : uint8_t {
   linear,
-  /// Linear, ending where the numbers do.
+  /// Linear, with limits equal to the data range.
   exact,
-  /// The same, from whole number to whole number.
+  /// Like `exact`, with integer ticks.
   whole,
-  /// Linear, as percent of 1.
+  /// Linear, showing fractions as percentages.
   percent,
-  /// Linear, with the unit of bytes that fits.
+  /// Linear, in a suitable byte unit.
   bytes,
-  /// By powers of ten, if all numbers are positive and far apart; else linear.
+  /// Base-10 logarithmic if the values are positive and span a wide range;
+  /// otherwise linear.
   logarithmic,
 };
 
-/// A mark of an axis.
+/// A tick and its label.
 struct axis_tick {
   double value = 0;
   std::string text;
 };
 
-/// One axis of a chart: from where to where, with marks at round numbers.
+/// Computes the limits of a chart axis and its ticks at round numbers.
 class chart_axis {
 public:
-  /// An axis that shows all numbers from `min` to `max`, with about `ticks`
-  /// marks. @pre min <= max, both finite
+  /// Covers [min, max] with approximately `ticks` ticks.
+  /// @pre min <= max, and both are finite
   chart_axis(double min, double max, axis_scale scale, int ticks);
 
-  /// Where a number lies: 0 at the one end, 1 at the other.
+  /// Maps a value to its position on the axis, from 0 to 1.
   double place(double x) const;
 
   const std::vector<axis_tick>& ticks() const noexcept { return ticks_; }
 
-  /// "GB"; empty for an axis without a unit of its own.
+  /// For example "GB"; empty if the scale implies no unit.
   const std::string& unit() const noexcept { return unit_; }
 
-  /// What the axis shows, with its unit if it has one: "sent (GB)".
-  std::string labelled(const std::string& label) const {
+  /// Appends the unit, if any, to `label`: "sent (GB)".
+  std::string labeled(const std::string& label) const {
     return unit_.empty() ? label : label + " (" + unit_ + ")";
   }
 
 private:
-  void mark_powers();
-  void mark_steps(int ticks);
+  void make_log_ticks();
+  void make_linear_ticks(int ticks);
 
   double min_;
   double max_;
   axis_scale scale_;
-  /// What numbers are divided by before they are written.
+  /// Divisor applied to values in tick labels.
   double divisor_ = 1;
   std::string unit_;
   std::vector<axis_tick> ticks_;

@@ -14,13 +14,13 @@ namespace caps {
 
 std::vector<classified_model> classify(const run_plan& plan,
                                        const finished_run& run,
-                                       const std::vector<last_model>& models,
+                                       const std::vector<final_model>& models,
                                        const classification_settings& how) {
   auto samples = test_samples(plan);
   if (samples.data == nullptr || samples.indices.empty()
       || samples.data->shape().classes == 0)
     return {};
-  std::vector<last_model> all;
+  std::vector<final_model> all;
   std::vector<classified_model> result;
   confusion_matrix none{samples.data->shape().classes};
   if (auto mean = mean_model(plan, run, models)) {
@@ -40,7 +40,7 @@ std::vector<classified_model> classify(const run_plan& plan,
   std::vector<confusion_matrix> parts(all.size() * chunks.size(), none);
   run_jobs(parts.size(), how.threads, nullptr, [&](size_t i) {
     const auto& model = all[i / chunks.size()];
-    parts[i] = confuse_chunk(*plan.model, model.weights, model.buffers,
+    parts[i] = confusion_of_chunk(*plan.model, model.weights, model.buffers,
                              *samples.data, chunks[i % chunks.size()]);
   });
   for (size_t i = 0; i < parts.size(); ++i)
@@ -48,38 +48,38 @@ std::vector<classified_model> classify(const run_plan& plan,
   return result;
 }
 
-figure_table classification_table(const confusion_matrix& counts,
+report_table classification_table(const confusion_matrix& counts,
                                   const std::vector<std::string>& names) {
-  figure_table result{"classification",
+  report_table result{"classification",
                       "Classification report",
                       {{"class", "class"},
                        {"precision", "precision"},
                        {"recall", "recall"},
                        {"F1", "f1"},
                        {"samples", "samples"}}};
-  auto add = [&](std::string name, const class_quality& x) {
+  auto add = [&](std::string name, const class_metrics& x) {
     result.add({cell_of(std::move(name)), cell_of(x.precision, 4),
                 cell_of(x.recall, 4), cell_of(x.f1, 4), cell_of(x.samples)});
   };
   for (int64_t i = 0; i < counts.classes(); ++i)
-    add(class_label(names, i), quality_of(counts, i));
-  add("mean of the classes", mean_quality(counts, false));
-  add("mean of the samples", mean_quality(counts, true));
+    add(class_label(names, i), class_metrics_of(counts, i));
+  add("mean of the classes", mean_class_metrics(counts, false));
+  add("mean of the samples", mean_class_metrics(counts, true));
   return result;
 }
 
-figure_table model_table(const std::vector<classified_model>& models) {
-  figure_table result{"models",
+report_table model_table(const std::vector<classified_model>& models) {
+  report_table result{"models",
                       "Classification by model",
                       {{"parameters", "parameters"},
                        {"samples", "samples"},
                        {"correct", "correct"},
                        {"accuracy %", "accuracy"},
-                       {"mean precision", "precision"},
-                       {"mean recall", "recall"},
-                       {"mean F1", "f1"}}};
+                       {"macro precision", "precision"},
+                       {"macro recall", "recall"},
+                       {"macro F1", "f1"}}};
   for (const auto& x : models) {
-    auto mean = mean_quality(x.counts, false);
+    auto mean = mean_class_metrics(x.counts, false);
     auto total = static_cast<double>(x.counts.total());
     result.add(
       {cell_of(x.name), cell_of(x.counts.total()), cell_of(x.counts.correct()),
@@ -90,8 +90,8 @@ figure_table model_table(const std::vector<classified_model>& models) {
   return result;
 }
 
-figure_table confusion_table(const std::vector<classified_model>& models) {
-  figure_table result{"confusion",
+report_table confusion_table(const std::vector<classified_model>& models) {
+  report_table result{"confusion",
                       "Confusion counts",
                       {{"parameters", "parameters"},
                        {"actual", "actual"},

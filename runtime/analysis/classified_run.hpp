@@ -13,9 +13,9 @@
 
 namespace caps {
 
-/// How the test samples of a run were classified by one set of parameters.
+/// The confusion matrix of one model on a run's test set.
 struct classified_model {
-  /// Nothing for the mean of all nodes' parameters.
+  /// `nullopt` for the model averaged over all nodes.
   std::optional<node_id> node;
   /// "mean of all parameters", "node 3".
   std::string name;
@@ -24,33 +24,32 @@ struct classified_model {
   std::vector<std::string> class_names{};
 };
 
-/// Whose predictions are counted.
+/// Selects the models that `classify` evaluates.
 struct classification_settings {
-  /// Each node's besides those of the mean of all.
+  /// Evaluate each node's model in addition to the averaged model.
   bool nodes = true;
   size_t threads = 1;
 };
 
-/// Classifies the test samples on which the run was measured, in the chunks in
-/// which it was: the same kernels count the same. The mean comes first; there
-/// is none of a single model. Nothing for a regression, or where there are no
-/// test samples.
+/// Computes confusion matrices on the run's test samples. Uses the run's
+/// evaluation batches, so that the same kernels reproduce its accuracy. With
+/// several models, the averaged model comes first. Empty for regression or
+/// without test samples.
 std::vector<classified_model> classify(const run_plan& plan,
                                        const finished_run& run,
-                                       const std::vector<last_model>& models,
+                                       const std::vector<final_model>& models,
                                        const classification_settings& how);
 
-/// Precision, recall, F1 and samples of each class, then their means.
-///
-/// @param names of the classes; may be empty
-figure_table classification_table(const confusion_matrix& counts,
+/// Tabulates precision, recall, F1 and support per class, followed by their
+/// macro and weighted averages.
+/// @param names class names; may be empty
+report_table classification_table(const confusion_matrix& counts,
                                   const std::vector<std::string>& names);
 
-/// A row per model: accuracy, mean precision, recall and F1.
-figure_table model_table(const std::vector<classified_model>& models);
+/// One row per model: accuracy and macro-averaged precision, recall and F1.
+report_table model_table(const std::vector<classified_model>& models);
 
-/// A row per model, class and class that was predicted for it, as far as there
-/// were any.
-figure_table confusion_table(const std::vector<classified_model>& models);
+/// One row per nonzero (model, actual class, predicted class) count.
+report_table confusion_table(const std::vector<classified_model>& models);
 
 } // namespace caps

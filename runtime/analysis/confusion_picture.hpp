@@ -8,7 +8,8 @@
 
 namespace caps {
 
-/// "3 Dress", or the number alone.
+/// Returns a label such as "3 Dress", or just the index if the class has no
+/// name.
 std::string class_label(const std::vector<std::string>& names, int64_t which);
 
 /// A confusion matrix as a picture: a row per actual class, the darker the
@@ -17,6 +18,6 @@ std::string class_label(const std::vector<std::string>& names, int64_t which);
 /// @param names the class names; may be empty
 std::string confusion_svg(const confusion_matrix& counts,
                           const std::vector<std::string>& names,
-                          const std::string& title, picture_use use);
+                          const std::string& title, figure_target use);
 
 } // namespace caps

@@ -26,12 +26,12 @@ csv_reader::csv_reader(std::filesystem::path file,
     records_(terminated_lines(text_), file_.string()) {
   if (!records_.next())
     throw data_error(
-      fmt::format("{}: cannot be read, or is empty", file_.string()));
+      fmt::format("{}: file is unreadable or empty", file_.string()));
   for (const auto& name : records_.fields())
     columns_.emplace(name, columns_.size());
   for (auto name : required)
     if (!columns_.contains(name))
-      fail(fmt::format("there is no column '{}'", name));
+      fail(fmt::format("missing column '{}'", name));
 }
 
 bool csv_reader::next() {
@@ -71,7 +71,7 @@ int64_t csv_reader::integer(std::string_view column) const {
 
 void csv_reader::fail(const std::string& what) const {
   throw data_error(
-    fmt::format("{}:{}: damaged: {}", file_.string(), records_.line(), what));
+    fmt::format("{}:{}: malformed CSV: {}", file_.string(), records_.line(), what));
 }
 
 } // namespace caps

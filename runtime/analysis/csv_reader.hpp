@@ -12,26 +12,27 @@
 
 namespace caps {
 
-/// Reads a CSV file of a run line by line, its columns by their names. A field
-/// in double quotes may hold commas. Whatever is wrong is a `data_error` that
-/// names the file and the line.
+/// Reads a run's CSV file row by row, with columns accessed by name.
+/// Double-quoted fields may contain commas. Malformed input throws `data_error`
+/// with the file and line.
 class csv_reader {
 public:
-  /// @param required columns without which it is no file of its kind; older
-  /// versions may lack others
+  /// @param required columns that must exist; files from older versions may
+  ///   lack others
   csv_reader(std::filesystem::path file,
              const std::vector<std::string_view>& required);
 
-  /// Goes to the next line; false after the last that has an end.
+  /// Advances to the next row. Returns false after the last newline-terminated
+  /// row.
   bool next();
 
-  /// Fields of the line; a column that is not there is an empty field.
+  /// Returns a field of the current row; empty if the column is missing.
   std::string text(std::string_view column) const;
 
-  /// Nothing for an empty field; may be NaN or infinite.
+  /// Returns `nullopt` for an empty field. The value may be NaN or infinite.
   std::optional<double> real(std::string_view column) const;
 
-  /// 0 for a column that is not there.
+  /// Returns 0 if the column is missing.
   int64_t integer(std::string_view column) const;
 
 private:

@@ -12,10 +12,10 @@ namespace caps {
 
 namespace {
 
-/// A dot chart while it is drawn.
-class dot_picture {
+/// Lays out and renders a dot chart.
+class dot_chart_renderer {
 public:
-  dot_picture(const dot_chart& x, double min, double max)
+  dot_chart_renderer(const dot_chart& x, double min, double max)
     : chart_(x), axis_(min, max, x.scale, 6) {
     for (const auto& row : x.rows)
       left_ = std::max(left_, text_width(name_of(row)) + 24);
@@ -23,22 +23,22 @@ public:
     bottom_ = top + row_height * static_cast<double>(x.rows.size());
     for (const auto& row : x.rows)
       for (const auto& dot : row.dots)
-        lacks_ = lacks_ || (dot && !std::isfinite(dot->value));
-    beside_ = right_ + 30 + text_width(x.without) / 2;
+        has_missing_ = has_missing_ || (dot && !std::isfinite(dot->value));
+    missing_x_ = right_ + 30 + text_width(x.without) / 2;
     width_
-      = lacks_ ? beside_ + text_width(x.without) / 2 + margin : right_ + margin;
+      = has_missing_ ? missing_x_ + text_width(x.without) / 2 + margin : right_ + margin;
   }
 
-  std::string svg(picture_use use) const {
+  std::string svg(figure_target use) const {
     std::string dots;
     for (size_t i = 0; i < chart_.rows.size(); ++i)
       dots += row(chart_.rows[i],
                   top + row_height * (static_cast<double>(i) + 0.5));
     auto end = bottom_ + 48;
     auto names = legend(end);
-    return picture_begin(width_, end, chart_.title, use)
-           + picture_text(12, 20, shortened(chart_.title, 74), "start", "title")
-           + frame() + dots + names + std::string{picture_end};
+    return svg_begin(width_, end, chart_.title, use)
+           + svg_text(12, 20, shortened(chart_.title, 74), "start", "title")
+           + frame() + dots + names + std::string{svg_end};
   }
 
 private:
@@ -48,7 +48,8 @@ private:
   static constexpr double margin = 26;
   static constexpr double legend_row = 18;
   static constexpr double radius = 3.2;
-  /// Between the dots of a row, which may be worth the same.
+  /// Vertical offset between the dots of a row, so that equal values stay
+  /// visible.
   static constexpr double apart = 2.4;
 
   static std::string name_of(const dot_chart::row& x) {
@@ -65,17 +66,17 @@ private:
       auto at = x(tick.value);
       grid += fmt::format("M{} {}V{}", coordinate(at), coordinate(top),
                           coordinate(bottom_));
-      result += picture_text(at, bottom_ + 17, tick.text);
+      result += svg_text(at, bottom_ + 17, tick.text);
     }
-    result += picture_text((left_ + right_) / 2, bottom_ + 36,
-                           axis_.labelled(chart_.label), "middle", "quiet");
-    if (lacks_)
-      result += picture_text(beside_, bottom_ + 17, chart_.without);
+    result += svg_text((left_ + right_) / 2, bottom_ + 36,
+                           axis_.labeled(chart_.label), "middle", "quiet");
+    if (has_missing_)
+      result += svg_text(missing_x_, bottom_ + 17, chart_.without);
     return fmt::format("<path class=\"grid\" d=\"{}\"/>\n", grid) + result;
   }
 
   std::string row(const dot_chart::row& what, double middle) const {
-    auto result = picture_text(left_ - 12, middle + 4, name_of(what), "end")
+    auto result = svg_text(left_ - 12, middle + 4, name_of(what), "end")
                   + fmt::format("<path class=\"grid\" d=\"M{} {}H{}\"/>\n",
                                 coordinate(left_), coordinate(middle),
                                 coordinate(right_));
@@ -102,31 +103,31 @@ private:
     return result;
   }
 
-  std::string dot(const chart_dot& what, size_t colour, double y) const {
+  std::string dot(const chart_dot& what, size_t color, double y) const {
     std::string result;
     if (what.other)
-      result += mark(x(*what.other), y, colour, true);
+      result += mark(x(*what.other), y, color, true);
     if (!std::isfinite(what.value))
-      return result + mark(beside_, y, colour, false);
+      return result + mark(missing_x_, y, color, false);
     if (what.spread > 0) {
-      // There may be no place for what is not positive.
+      // A logarithmic axis has no position for non-positive values.
       auto from = x(what.value - what.spread);
       from = std::isfinite(from) ? std::max(from, left_) : left_;
       auto to = std::min(x(what.value + what.spread), right_);
       result
         += fmt::format("<path class=\"line thin s{}\" d=\"M{} {}H{}\"/>",
-                       colour, coordinate(from), coordinate(y), coordinate(to));
+                       color, coordinate(from), coordinate(y), coordinate(to));
     }
-    return result + mark(x(what.value), y, colour, false);
+    return result + mark(x(what.value), y, color, false);
   }
 
-  static std::string mark(double x, double y, size_t colour, bool hollow) {
+  static std::string mark(double x, double y, size_t color, bool hollow) {
     return fmt::format("<circle class=\"{}{}\" cx=\"{}\" cy=\"{}\" r=\"{}\"/>",
-                       hollow ? "hollow s" : "f", colour, coordinate(x),
+                       hollow ? "hollow s" : "f", color, coordinate(x),
                        coordinate(y), radius);
   }
 
-  /// Names of the columns below all; sets `end` to where they end.
+  /// Draws the legend below the plot and sets `end` to its bottom edge.
   std::string legend(double& end) const {
     if (chart_.columns.size() < 2)
       return "";
@@ -141,7 +142,7 @@ private:
         y += legend_row;
       }
       result
-        += mark(at, y - 4, i, false) + picture_text(at + 9, y, name, "start");
+        += mark(at, y - 4, i, false) + svg_text(at + 9, y, name, "start");
       at += wide;
       end = y + 12;
     }
@@ -153,9 +154,9 @@ private:
   double left_ = 80;
   double right_ = 0;
   double bottom_ = 0;
-  /// Whether a dot stands beside the axis, and where.
-  bool lacks_ = false;
-  double beside_ = 0;
+  /// Whether any value is infinite, and the x position of such dots.
+  bool has_missing_ = false;
+  double missing_x_ = 0;
   double width_ = 0;
 };
 
@@ -168,7 +169,7 @@ bool dot_chart::empty() const {
   });
 }
 
-std::string dot_chart::svg(picture_use use) const {
+std::string dot_chart::svg(figure_target use) const {
   auto min = std::numeric_limits<double>::infinity();
   auto max = -min;
   auto add = [&](double x) {
@@ -185,7 +186,7 @@ std::string dot_chart::svg(picture_use use) const {
       }
   if (empty())
     add(0);
-  return dot_picture{*this, min, max}.svg(use);
+  return dot_chart_renderer{*this, min, max}.svg(use);
 }
 
 } // namespace caps

@@ -10,41 +10,41 @@
 
 namespace caps {
 
-/// A number in a row: where its dot is.
+/// A data point of a dot chart.
 struct chart_dot {
-  /// Infinite if there is none, which is seen beside the axis.
+  /// Infinite for a missing result, which is drawn beside the axis.
   double value = 0;
-  /// To both sides of it.
+  /// Half-width of the error bar.
   double spread = 0;
-  /// What somebody else found, as a hollow dot.
+  /// Reference value, drawn as a hollow dot.
   std::optional<double> other{};
 };
 
-/// A table of numbers as a picture: a row for each name, in it a dot for each
-/// column, all over one axis.
+/// A dot plot of a table: one line per row and one dot per column, on a shared
+/// axis.
 struct dot_chart {
   struct row {
     std::string name;
-    /// One a column; nothing where nothing is known.
+    /// One entry per column; `nullopt` if there is no data.
     std::vector<std::optional<chart_dot>> dots;
   };
 
-  /// Of the file if it becomes one: lower case, no spaces.
+  /// File stem for export: lowercase, without spaces.
   std::string file;
   std::string title;
   std::string label;
   axis_scale scale = axis_scale::logarithmic;
-  /// What infinite values are called, "never".
+  /// Label for infinite values, such as "never".
   std::string without;
-  /// Below `picture_colours`.
+  /// At most `palette_size` names.
   std::vector<std::string> columns;
   std::vector<row> rows;
 
-  /// Whether there is a dot to draw.
+  /// Whether there is no finite dot.
   bool empty() const;
 
-  /// The picture, an SVG element.
-  std::string svg(picture_use use) const;
+  /// Renders the chart as an SVG element.
+  std::string svg(figure_target use) const;
 };
 
 } // namespace caps

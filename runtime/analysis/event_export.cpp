@@ -23,8 +23,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// When a run began, as its recording says, or else when its scenario was
-/// written; in seconds since the beginning of 1970.
+/// Returns the start of a run in Unix seconds, from its recording or else from
+/// the scenario's modification time.
 double start_of(const finished_run& run) {
   tm parts{};
   if (auto end = strptime(run.started.c_str(), "%Y-%m-%dT%H:%M:%SZ", &parts);
@@ -41,7 +41,7 @@ double start_of(const finished_run& run) {
     .count();
 }
 
-/// The folder that a run was read from, or that its recording lies in.
+/// Returns the name of the run directory.
 std::string folder_name_of(const finished_run& run) {
   auto path = fs::weakly_canonical(run.source);
   if (!fs::is_directory(path))
@@ -49,8 +49,8 @@ std::string folder_name_of(const finished_run& run) {
   return path.has_filename() ? path.filename().string() : "run";
 }
 
-event_run event_run_of(const finished_run& run) {
-  event_run result;
+tensorboard_run_info event_run_of(const finished_run& run) {
+  tensorboard_run_info result;
   result.settings = hyperparameters_of(run.scenario, run.source.string());
   result.nodes = run.nodes;
   for (const auto& x : run.rows)
@@ -60,9 +60,9 @@ event_run event_run_of(const finished_run& run) {
   return result;
 }
 
-/// What was told at once is one event again.
-std::vector<event_numbers> numbers_of(const finished_run& run) {
-  std::vector<event_numbers> result;
+/// Regroups protocol metrics into one event per node and epoch.
+std::vector<protocol_metrics_row> numbers_of(const finished_run& run) {
+  std::vector<protocol_metrics_row> result;
   std::map<std::pair<node_id, int64_t>, size_t> places;
   for (const auto& x : run.numbers) {
     auto [place, is_new] = places.try_emplace({x.node, x.epoch}, result.size());
@@ -73,12 +73,12 @@ std::vector<event_numbers> numbers_of(const finished_run& run) {
   return result;
 }
 
-void export_run(const run_report& report, event_run about,
+void export_run(const run_report& report, tensorboard_run_info about,
                 const fs::path& folder) {
   const auto& run = report.run;
-  auto last = about.started + figures_of(run).seconds;
+  auto last = about.started + final_metrics_of(run).seconds;
   auto ended = run.wall_seconds ? about.started + *run.wall_seconds : last;
-  run_events to{folder, std::move(about)};
+  tensorboard_session to{folder, std::move(about)};
   for (const auto& x : run.rows)
     to.add(x);
   for (const auto& x : run.rounds)
@@ -93,14 +93,14 @@ void export_run(const run_report& report, event_run about,
 
 } // namespace
 
-void export_events(const std::vector<run_report>& all, output_folder& to) {
-  std::vector<event_run> runs;
+void export_tensorboard(const std::vector<run_report>& all, output_directory& to) {
+  std::vector<tensorboard_run_info> runs;
   std::vector<hyperparameters> sessions;
   for (const auto& x : all) {
     runs.push_back(event_run_of(x.run));
     sessions.push_back(runs.back().settings);
   }
-  auto started = std::ranges::min(runs, {}, &event_run::started).started;
+  auto started = std::ranges::min(runs, {}, &tensorboard_run_info::started).started;
   auto columns = event_file_name(started);
   to.claim({columns});
   event_file{to.path() / columns, started}.append_plugin(
@@ -117,7 +117,7 @@ void export_events(const std::vector<run_report>& all, output_folder& to) {
 
 std::map<int64_t, int64_t> staleness_in(const fs::path& folder) {
   auto run = read_run_folder(folder);
-  recorded_times times;
+  event_statistics times;
   if (!run.recording.empty()) {
     recording_file file{run.recording};
     times.staleness = read_staleness_counts(file);

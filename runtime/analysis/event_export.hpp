@@ -10,16 +10,16 @@
 
 namespace caps {
 
-/// Writes event files for TensorBoard of runs that are over, or as far as they
-/// have come, as runs write them themselves (see run_events): a folder for
-/// each, called like the folder it was read from. All runs are lines of one
-/// table in HPARAMS, whose columns are what any of them has. Throws `error`
-/// when they cannot be written.
-void export_events(const std::vector<run_report>& all, output_folder& to);
+/// Exports finished or partial runs as TensorBoard event files, in the format
+/// that `run_events` writes during a run. Each run gets a subdirectory named
+/// after its source directory, and a row in an HParams table that has the union
+/// of their keys.
+/// @throws error if a file cannot be written
+void export_tensorboard(const std::vector<run_report>& all, output_directory& to);
 
-/// How many messages of the run with results in a folder were how many updates
-/// old when they were used; nothing where that was not counted. Throws
-/// `data_error` if the results are damaged.
+/// Returns the staleness histogram (message count by staleness) of the run in
+/// `folder`; empty if staleness was not measured.
+/// @throws data_error if the results are corrupt
 std::map<int64_t, int64_t> staleness_in(const std::filesystem::path& folder);
 
 } // namespace caps

@@ -66,52 +66,52 @@ std::string latex_text(const std::string& text) {
 
 } // namespace
 
-figure_cell cell_of(std::string text) {
+report_cell cell_of(std::string text) {
   return {text, text, false};
 }
 
-figure_cell cell_of(int64_t x) {
+report_cell cell_of(int64_t x) {
   return {std::to_string(x), std::to_string(x), true};
 }
 
-figure_cell cell_of(const std::optional<double>& x, int digits, double scale) {
+report_cell cell_of(const std::optional<double>& x, int digits, double scale) {
   if (!x)
     return {"-", "", true};
   return {fmt::format("{:.{}f}", *x * scale, digits), to_text(*x), true};
 }
 
-figure_cell significant_cell(const std::optional<double>& x, int digits) {
+report_cell significant_cell(const std::optional<double>& x, int digits) {
   if (!x)
     return {"-", "", true};
   return {fmt::format("{:.{}g}", *x, digits), to_text(*x), true};
 }
 
-figure_cell bytes_cell(double bytes) {
+report_cell bytes_cell(double bytes) {
   return {human_bytes(bytes), to_text(bytes), true};
 }
 
-figure_cell seconds_cell(const std::optional<double>& x) {
+report_cell seconds_cell(const std::optional<double>& x) {
   if (!x)
     return {"-", "", true};
   return {human_seconds(*x), to_text(*x), true};
 }
 
-figure_table::figure_table(std::string file, std::string title,
-                           std::vector<figure_column> columns)
+report_table::report_table(std::string file, std::string title,
+                           std::vector<report_column> columns)
   : file_(std::move(file)), title_(std::move(title)),
     columns_(std::move(columns)) {}
 
-figure_table figure_table::called(std::string file) const {
+report_table report_table::with_file_name(std::string file) const {
   auto result = *this;
   result.file_ = std::move(file);
   return result;
 }
 
-void figure_table::add(std::vector<figure_cell> row) {
+void report_table::add(std::vector<report_cell> row) {
   rows_.push_back(std::move(row));
 }
 
-std::string figure_table::html() const {
+std::string report_table::html() const {
   std::string result = "<div class=\"table\"><table>\n<thead><tr>";
   for (size_t i = 0; i < columns_.size(); ++i) {
     auto number = !rows_.empty() && rows_[0][i].is_number;
@@ -129,7 +129,7 @@ std::string figure_table::html() const {
   return result + "</tbody>\n</table></div>\n";
 }
 
-std::string figure_table::csv() const {
+std::string report_table::csv() const {
   std::string result;
   for (size_t i = 0; i < columns_.size(); ++i)
     result += (i == 0 ? "" : ",") + csv_text(columns_[i].key);
@@ -142,7 +142,7 @@ std::string figure_table::csv() const {
   return result;
 }
 
-std::string figure_table::markdown() const {
+std::string report_table::markdown() const {
   std::string result = "|";
   for (const auto& x : columns_)
     result += fmt::format(" {} |", markdown_text(x.title));
@@ -157,7 +157,7 @@ std::string figure_table::markdown() const {
   return result + "\n";
 }
 
-std::string figure_table::latex() const {
+std::string report_table::latex() const {
   std::string result = "\\begin{tabular}{";
   for (size_t i = 0; i < columns_.size(); ++i)
     result += !rows_.empty() && rows_[0][i].is_number ? 'r' : 'l';

@@ -9,8 +9,8 @@
 
 namespace caps {
 
-final_figures figures_of(const finished_run& run) {
-  final_figures result;
+final_metrics final_metrics_of(const finished_run& run) {
+  final_metrics result;
   weighted_mean accuracy, test_loss, train_loss;
   for (const auto& x : last_rows(run)) {
     accuracy.add(x.test.accuracy);
@@ -34,7 +34,7 @@ final_figures figures_of(const finished_run& run) {
       result.consensus_distance = x.consensus_distance;
     if (x.mean_model_accuracy)
       result.mean_model_accuracy = x.mean_model_accuracy;
-    // Workers may make more than their own.
+    // Fast workers may complete more epochs than the run has.
     if (!served || run.is_server(x.node))
       result.epochs = std::max(result.epochs, x.epoch);
   }
@@ -75,9 +75,9 @@ std::vector<std::string> names_of(std::span<const finished_run> runs) {
   return result;
 }
 
-figure_table final_table(std::span<const finished_run> runs) {
-  figure_table result{"final",
-                      "Final figures",
+report_table final_table(std::span<const finished_run> runs) {
+  report_table result{"final",
+                      "Final metrics",
                       {{"run", "run"},
                        {"protocol", "protocol"},
                        {"nodes", "nodes"},
@@ -90,12 +90,12 @@ figure_table final_table(std::span<const finished_run> runs) {
                        {"train loss", "train_loss"},
                        {"consensus distance", "consensus_distance"},
                        {"sent", "bytes_sent"},
-                       {"run's clock", "virtual_seconds"},
+                       {"training time", "virtual_seconds"},
                        {"wall", "wall_seconds"},
                        {"status", "status"}}};
   auto names = names_of(runs);
   for (size_t i = 0; i < runs.size(); ++i) {
-    auto x = figures_of(runs[i]);
+    auto x = final_metrics_of(runs[i]);
     result.add(
       {cell_of(names[i]), cell_of(runs[i].protocol), cell_of(runs[i].nodes),
        cell_of(runs[i].seed), cell_of(x.epochs),
@@ -109,9 +109,9 @@ figure_table final_table(std::span<const finished_run> runs) {
   return result;
 }
 
-figure_table node_table(const finished_run& run) {
-  figure_table result{"nodes",
-                      "Nodes at the end",
+report_table node_table(const finished_run& run) {
+  report_table result{"nodes",
+                      "Final metrics by node",
                       {{"node", "node"},
                        {"epochs", "epochs"},
                        {"steps", "steps"},
@@ -121,7 +121,7 @@ figure_table node_table(const finished_run& run) {
                        {"test acc %", "test_acc"},
                        {"learning rate", "lr"},
                        {"sent", "bytes_sent"},
-                       {"run's clock", "virtual_seconds"}}};
+                       {"training time", "virtual_seconds"}}};
   for (const auto& x : last_rows(run))
     result.add(
       {cell_of(name_of(run, x.node)), cell_of(x.epoch), cell_of(x.step),

@@ -11,45 +11,45 @@
 
 namespace caps {
 
-/// What came out of a run, as summary.json has it.
-struct final_figures {
-  /// Over the nodes whose parameters were measured, at their last lines.
+/// The final metrics of a run, as in summary.json.
+struct final_metrics {
+  /// Over the last rows of all evaluated nodes.
   std::optional<double> mean_test_accuracy;
   std::optional<double> worst_test_accuracy;
   std::optional<double> mean_test_loss;
   /// Over the nodes that train.
   std::optional<double> mean_train_loss;
-  /// Of the last epoch that has them.
+  /// From the last epoch in which they were measured.
   std::optional<double> consensus_distance;
   std::optional<double> mean_model_accuracy;
   uint64_t bytes_sent = 0;
-  /// Of the nodes that train.
+  /// Total over the nodes that train.
   int64_t steps = 0;
-  /// The last that a node has ended.
+  /// The last epoch that any node completed.
   int64_t epochs = 0;
-  /// On the run's clock.
+  /// Simulated or elapsed time.
   double seconds = 0;
 };
 
-final_figures figures_of(const finished_run& run);
+final_metrics final_metrics_of(const finished_run& run);
 
-/// The last line of each node, by ascending id.
+/// Returns each node's last metrics row, by ascending ID.
 std::vector<metrics_row> last_rows(const finished_run& run);
 
-/// Whether there are nodes that only hold parameters.
+/// Whether the run has parameter servers.
 bool has_servers(const finished_run& run);
 
-/// "node 3", or "worker 3" and "server 5" where there are servers.
+/// Returns "node 3" or, in a run with servers, "worker 3" or "server 5".
 std::string name_of(const finished_run& run, node_id node);
 
-/// How runs are called beside each other: by their scenarios if these have
-/// different names, otherwise by where they come from as well.
+/// Returns display names for runs: the scenario name, plus the source path if
+/// the name is ambiguous.
 std::vector<std::string> names_of(std::span<const finished_run> runs);
 
-/// A row per run.
-figure_table final_table(std::span<const finished_run> runs);
+/// Tabulates the final metrics of each run.
+report_table final_table(std::span<const finished_run> runs);
 
-/// A row per node of a run.
-figure_table node_table(const finished_run& run);
+/// Tabulates the final metrics of each node.
+report_table node_table(const finished_run& run);
 
 } // namespace caps

@@ -11,12 +11,11 @@ namespace caps {
 
 namespace {
 
-/// Nobody shall be made to plan for nodes that were never there.
+/// Guards against building a plan for nodes that the recording does not have.
 void check_nodes(const scenario& x, const recording_file& recording) {
-  auto nodes = x.nodes + x.protocol.recipe()->servers().servers;
+  auto nodes = x.nodes + x.protocol.factory()->servers().servers;
   if (std::ssize(recording.nodes()) != nodes)
-    throw input_error(fmt::format("{}: of {} nodes, but its scenario makes {} "
-                                  "here",
+    throw input_error(fmt::format("{}: the recording has {} nodes, but its scenario defines {}",
                                   recording.path().string(),
                                   recording.nodes().size(), nodes));
 }
@@ -27,7 +26,7 @@ run_plan plan_of_finished(const finished_run& run, recording_file* recording,
                           const components& known,
                           const plugin_consent& may_load, setup_phase* setup) {
   if (setup != nullptr)
-    setup->begin(""); // somebody may be asked
+    setup->begin(""); // loading plugins may prompt the user
   auto loaded
     = load_recorded(run.scenario, run.source.string(), known, may_load);
   if (recording != nullptr)

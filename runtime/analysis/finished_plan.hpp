@@ -9,12 +9,11 @@
 
 namespace caps {
 
-/// Makes the plan of a run again from its scenario, on the CPU whatever it was
-/// computed on. Throws `error` where that cannot be: the data is missing, a
-/// plug-in may not be loaded, or the scenario makes other nodes than recorded.
-///
-/// @param recording of the run; null for none
-/// @param setup told what it is at; may be null
+/// Rebuilds the plan of a finished run from its scenario, always on the CPU.
+/// @param recording the run's recording; may be null
+/// @param setup receives progress; may be null
+/// @throws error if the dataset is missing, a plugin is not trusted, or the
+///   node count differs from the recording
 run_plan plan_of_finished(const finished_run& run, recording_file* recording,
                           const components& known,
                           const plugin_consent& may_load, setup_phase* setup);

@@ -81,15 +81,15 @@ void read_views(const fs::path& file, finished_run& to) {
     x.happened = nanoseconds_of(in.real("happened"));
     x.caused = nanoseconds_of(in.real("noticed"));
     x.from_step = in.integer("from_step");
-    std::istringstream living{in.text("living")};
-    for (node_id node = 0; living >> node;)
-      x.living.push_back(node);
+    std::istringstream live_nodes{in.text("living")};
+    for (node_id node = 0; live_nodes >> node;)
+      x.live_nodes.push_back(node);
     x.cause = in.text("cause");
     to.views.push_back(std::move(x));
   }
 }
 
-void read_numbers(const fs::path& file, finished_run& to) {
+void read_protocol_metrics(const fs::path& file, finished_run& to) {
   csv_reader in{file, {"node", "epoch", "name", "value"}};
   while (in.next())
     to.numbers.push_back(
@@ -98,7 +98,7 @@ void read_numbers(const fs::path& file, finished_run& to) {
        in.integer("at"), in.real("value").value_or(0)});
 }
 
-/// The nodes that a fault befalls.
+/// Adds the nodes that a fault targets.
 void read_nodes(const toml::table& x, std::set<node_id>& to) {
   auto add = [&](const toml::node& id) {
     to.insert(static_cast<node_id>(id.value_or(int64_t{no_node})));
@@ -110,10 +110,10 @@ void read_nodes(const toml::table& x, std::set<node_id>& to) {
       add(id);
 }
 
-/// What summary.json tells besides what all the other files do.
+/// Reads the fields that only summary.json has.
 void read_summary(const fs::path& file, finished_run& to) {
   if (!fs::exists(file)) {
-    to.problem = "the run goes on, or was cut off: there is no summary.json";
+    to.problem = "the run is in progress or was killed: summary.json is missing";
     return;
   }
   try {
@@ -122,7 +122,7 @@ void read_summary(const fs::path& file, finished_run& to) {
     to.wall_seconds = x.at("wall_seconds").get<double>();
     to.processes = x.value("processes", int64_t{1});
     if (x.contains("arithmetic"))
-      to.arithmetic = parse_arithmetic(x.at("arithmetic").dump()).text();
+      to.arithmetic = parse_cpu_kernels(x.at("arithmetic").dump()).text();
     auto code = x.at("exit_code").get<int>();
     to.ended = true;
     // Older versions wrote neither status nor warnings.
@@ -134,9 +134,9 @@ void read_summary(const fs::path& file, finished_run& to) {
       to.problem = fmt::format("the run ended with code {}: {}", code,
                                x.at("error").is_string()
                                  ? x.at("error").get<std::string>()
-                                 : "no reason is known");
+                                 : "unknown error");
   } catch (const nlohmann::json::exception& e) {
-    throw data_error(fmt::format("{}: damaged: {}", file.string(), e.what()));
+    throw data_error(fmt::format("{}: corrupt file: {}", file.string(), e.what()));
   }
 }
 
@@ -148,13 +148,13 @@ finished_run read_run_folder(const fs::path& folder) {
   auto needed = [&](const char* name) {
     auto file = folder / name;
     if (!fs::exists(file))
-      throw data_error(fmt::format("{}: no folder of a run: there is no {}",
+      throw data_error(fmt::format("{}: not a run directory: {} is missing",
                                    folder.string(), name));
     return file;
   };
   auto scenario = needed("scenario.toml");
   result.scenario = text_of_file(scenario);
-  read_scenario_facts(scenario.string(), result);
+  read_scenario_metadata(scenario.string(), result);
   auto metrics = needed("metrics.csv");
   read_summary(folder / "summary.json", result);
   read_rows(metrics, result);
@@ -166,13 +166,13 @@ finished_run read_run_folder(const fs::path& folder) {
   read("edges.csv", read_edges);
   read("rounds.csv", read_rounds);
   read("views.csv", read_views);
-  read("protocol.csv", read_numbers);
+  read("protocol.csv", read_protocol_metrics);
   if (fs::exists(folder / "run.caps"))
     result.recording = folder / "run.caps";
   return result;
 }
 
-void read_scenario_facts(const std::string& origin, finished_run& to) {
+void read_scenario_metadata(const std::string& origin, finished_run& to) {
   toml::table table;
   try {
     table = parse_recorded_toml(to.scenario, origin);

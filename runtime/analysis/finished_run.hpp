@@ -14,93 +14,94 @@ namespace caps {
 
 class recording_file;
 
-/// A number of a node's protocol at the end of an epoch: a line of
+/// A protocol-specific metric of a node at the end of an epoch: one row of
 /// protocol.csv.
-struct protocol_number {
+struct protocol_metric_row {
   node_id node = no_node;
   int64_t epoch = 0;
   int64_t step = 0;
-  /// Seconds on the run's clock.
+  /// Simulated or elapsed time in seconds.
   double time = 0;
   std::string name;
-  /// What it is about, such as a worker or a layer; empty for the node itself.
+  /// The metric's subject, such as a worker or a layer; empty for the node
+  /// itself.
   std::string of;
-  /// Place in a histogram; 0 otherwise.
+  /// Histogram bin; 0 for scalars.
   int64_t at = 0;
   double value = 0;
 };
 
-/// A run that is over, or as far as it has come, with what its files or its
-/// recording tell.
+/// The metadata and metrics of a finished or partial run, loaded from its
+/// directory or its recording.
 struct finished_run {
-  /// The folder or the recording that it was read from.
+  /// The directory or recording that was read.
   std::filesystem::path source;
-  /// Its recording; empty if there is none.
+  /// Path of the recording; empty if there is none.
   std::filesystem::path recording;
-  /// The whole scenario, TOML.
+  /// The resolved scenario as TOML.
   std::string scenario;
 
-  // What the scenario says, for those who do not read TOML.
+  // Selected scenario fields, parsed for convenience.
   std::string name;
   std::string protocol;
   std::string model;
   std::string data;
   std::string topology;
-  /// Of a graph that is a rectangle; 0 for the squarest.
+  /// Rows of a grid or torus; 0 for the most nearly square shape.
   int64_t topology_rows = 0;
   std::string clock;
   int64_t seed = 0;
-  /// Nodes that train.
+  /// Number of training nodes.
   int64_t nodes = 0;
   int64_t epochs = 0;
-  /// Those that joined later.
+  /// Nodes that joined after the start.
   std::set<node_id> joining;
 
-  /// Why it is not whole; empty for a run that came to a good end.
+  /// Why the run is incomplete; empty if it succeeded.
   std::string problem;
-  /// Whether it came to an end, good or not.
+  /// Whether the run has ended, successfully or not.
   bool ended = false;
   /// As in summary.json; empty until the run has ended.
   std::string status;
   std::vector<std::string> warnings;
 
-  /// Of the program that made it, with its libraries; may be empty.
+  /// Program and library versions; may be empty.
   std::string version;
-  /// What it was computed with, in words; may be empty.
+  /// Description of the CPU kernels; may be empty.
   std::string arithmetic;
-  /// When it began, UTC; may be empty.
+  /// Start time in UTC; may be empty.
   std::string started;
-  /// Of the machine; nothing where it is not known.
+  /// Wall-clock duration, if known.
   std::optional<double> wall_seconds;
   std::optional<int64_t> processes;
-  /// Whether settings changed in the course of the run: it is a fork.
-  bool changed_on_the_way = false;
+  /// Whether settings changed during the run, as in a fork.
+  bool has_scenario_changes = false;
 
-  /// In the order in which they were measured.
+  /// In measurement order.
   std::vector<metrics_row> rows;
   std::vector<edge_row> edges;
   std::vector<round_row> rounds;
   std::vector<view_row> views;
-  std::vector<protocol_number> numbers;
+  std::vector<protocol_metric_row> numbers;
 
-  /// Nodes that only hold parameters; they have the highest ids.
+  /// Parameter servers have the highest IDs.
   bool is_server(node_id x) const { return x >= nodes; }
 };
 
-/// Reads what a run has left in a folder. Throws `data_error` for a folder that
-/// no run has written to, and for damaged files.
+/// Reads a run directory.
+/// @throws data_error if it is not a run directory or a file is corrupt
 finished_run read_run_folder(const std::filesystem::path& folder);
 
-/// Reads what the recording of a run tells. Throws `data_error` if it is
-/// damaged, or holds no scenario.
+/// Reads a run from its recording.
+/// @throws data_error if the recording is corrupt or has no scenario
 finished_run read_recorded_run(recording_file& file);
 
-/// Fills in what the scenario of a run says; throws `data_error` naming
-/// `origin` for a text that is no scenario.
-void read_scenario_facts(const std::string& origin, finished_run& to);
+/// Fills in the scenario fields from `to.scenario`.
+/// @throws data_error naming `origin` if the scenario cannot be parsed
+void read_scenario_metadata(const std::string& origin, finished_run& to);
 
-/// What is known of the run by its recording alone: version, time, arithmetic,
-/// whether it changed on the way.
-void read_recorded_facts(recording_file& file, finished_run& to);
+/// Fills in the version, start time, CPU kernels and `has_scenario_changes`
+/// from a recording.
+void read_recorded_metadata(recording_file& file, finished_run& to);
 
 } // namespace caps

@@ -18,7 +18,7 @@ constexpr double graph_height = 420;
 constexpr double middle_x = graph_width / 2;
 constexpr double middle_y = graph_top + (graph_height - graph_top) / 2;
 
-/// More labels than this hide each other.
+/// More edge labels would overlap.
 constexpr size_t edge_labels_max = 36;
 
 struct place {
@@ -30,7 +30,7 @@ double radius_for(size_t nodes) {
   return nodes <= 16 ? 17 : nodes <= 30 ? 12 : nodes <= 64 ? 8 : 4;
 }
 
-std::vector<place> places_in_rows(size_t nodes, size_t columns) {
+std::vector<place> grid_node_positions(size_t nodes, size_t columns) {
   std::vector<place> result;
   auto rows = (nodes + columns - 1) / columns;
   auto apart = [](double room, size_t count) {
@@ -50,11 +50,12 @@ std::vector<place> places_in_rows(size_t nodes, size_t columns) {
   return result;
 }
 
-/// On a rim, beginning at the top; those in the middle on a small one.
+/// Places nodes on a ring, starting at the top, and central nodes on a small
+/// inner ring.
 std::vector<place>
-places_on_rims(const std::vector<graph_picture::node>& nodes) {
+circular_node_positions(const std::vector<graph_figure::node>& nodes) {
   auto central = static_cast<size_t>(
-    std::ranges::count(nodes, true, &graph_picture::node::central));
+    std::ranges::count(nodes, true, &graph_figure::node::central));
   auto outer = nodes.size() - central;
   auto wide = outer > 12;
   size_t in_middle = 0, on_rim = 0;
@@ -71,10 +72,10 @@ places_on_rims(const std::vector<graph_picture::node>& nodes) {
   return result;
 }
 
-/// A straight line, or a bow around the nodes that are in its way.
-std::string line_between(const place& from, const place& to, bool bow) {
+/// Returns a straight path, or an arc that avoids the nodes in between.
+std::string line_between(const place& from, const place& to, bool curved) {
   auto result = fmt::format("M{} {}", coordinate(from.x), coordinate(from.y));
-  if (bow)
+  if (curved)
     result += fmt::format(
       "Q{} {} ", coordinate((from.x + to.x) / 2 - 0.3 * (to.y - from.y)),
       coordinate((from.y + to.y) / 2 + 0.3 * (to.x - from.x)));
@@ -83,9 +84,9 @@ std::string line_between(const place& from, const place& to, bool bow) {
   return result + fmt::format("{} {}", coordinate(to.x), coordinate(to.y));
 }
 
-/// Whether others of a rectangle lie between two nodes in a row or column, as
-/// where the edges of a torus go around it.
-bool hides_behind_others(const graph_picture::edge& x, size_t columns) {
+/// Whether other grid nodes lie between the endpoints, as for the wraparound
+/// edges of a torus.
+bool passes_through_nodes(const graph_figure::edge& x, size_t columns) {
   if (columns == 0)
     return false;
   auto low = std::min(x.from, x.to);
@@ -95,8 +96,8 @@ bool hides_behind_others(const graph_picture::edge& x, size_t columns) {
   return (same_row && high - low > 1) || (same_column && high - low > columns);
 }
 
-std::string draw_edge(const graph_picture::edge& x, const place& from,
-                      const place& to, double radius, bool bow) {
+std::string draw_edge(const graph_figure::edge& x, const place& from,
+                      const place& to, double radius, bool curved) {
   auto length = std::hypot(to.x - from.x, to.y - from.y);
   if (length == 0)
     return "";
@@ -106,7 +107,7 @@ std::string draw_edge(const graph_picture::edge& x, const place& from,
     "<g><title>{}</title><path class=\"edge\" stroke-width=\"{}\" "
     "d=\"{}\"/>",
     escaped(x.about), coordinate(0.8 + 3.2 * x.strength),
-    line_between(from, to, bow));
+    line_between(from, to, curved));
   if (!x.both_ways) {
     auto tip_x = to.x - ux * (radius + 1);
     auto tip_y = to.y - uy * (radius + 1);
@@ -121,24 +122,24 @@ std::string draw_edge(const graph_picture::edge& x, const place& from,
   return result + "</g>\n";
 }
 
-/// Not in the middle where many lines cross there.
-std::string draw_edge_label(const graph_picture::edge& x, const place& from,
+/// In dense graphs, moves the label off the midpoint, where many edges cross.
+std::string draw_edge_label(const graph_figure::edge& x, const place& from,
                             const place& to, bool crowded) {
   auto along = !x.both_ways ? 0.62 : crowded ? 0.3 : 0.5;
-  return picture_text(from.x + along * (to.x - from.x),
+  return svg_text(from.x + along * (to.x - from.x),
                       from.y + along * (to.y - from.y) + 4, x.label, "middle",
                       "small halo");
 }
 
-std::string draw_node(const graph_picture::node& x, const place& at,
+std::string draw_node(const graph_figure::node& x, const place& at,
                       double radius) {
   auto result = fmt::format(
     "<g><title>{}</title><circle class=\"node f{}{}\" cx=\"{}\" cy=\"{}\" "
     "r=\"{}\"/>",
-    escaped(x.about), x.colour, x.gone ? " gone" : "", coordinate(at.x),
+    escaped(x.about), x.color, x.gone ? " gone" : "", coordinate(at.x),
     coordinate(at.y), coordinate(radius));
   if (radius >= 8)
-    result += picture_text(at.x, at.y + 4, x.label, "middle",
+    result += svg_text(at.x, at.y + 4, x.label, "middle",
                            x.gone         ? "small"
                            : radius >= 12 ? "on"
                                           : "small on");
@@ -147,15 +148,15 @@ std::string draw_node(const graph_picture::node& x, const place& at,
 
 } // namespace
 
-std::string graph_picture::svg(picture_use use) const {
-  auto result = picture_begin(graph_width, graph_height, title, use)
-                + picture_text(12, 20, shortened(title, 74), "start", "title");
-  auto at = columns > 0 ? places_in_rows(nodes.size(), columns)
-                        : places_on_rims(nodes);
+std::string graph_figure::svg(figure_target use) const {
+  auto result = svg_begin(graph_width, graph_height, title, use)
+                + svg_text(12, 20, shortened(title, 74), "start", "title");
+  auto at = columns > 0 ? grid_node_positions(nodes.size(), columns)
+                        : circular_node_positions(nodes);
   auto radius = radius_for(nodes.size());
   for (const auto& x : edges)
     result += draw_edge(x, at[x.from], at[x.to], radius,
-                        hides_behind_others(x, columns));
+                        passes_through_nodes(x, columns));
   if (edges.size() <= edge_labels_max)
     for (const auto& x : edges)
       if (!x.label.empty())
@@ -163,7 +164,7 @@ std::string graph_picture::svg(picture_use use) const {
                                   edges.size() > nodes.size());
   for (size_t i = 0; i < nodes.size(); ++i)
     result += draw_node(nodes[i], at[i], radius);
-  return result + std::string{picture_end};
+  return result + std::string{svg_end};
 }
 
 } // namespace caps

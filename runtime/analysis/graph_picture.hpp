@@ -8,33 +8,33 @@
 
 namespace caps {
 
-/// Nodes and the edges between them, as a picture.
-struct graph_picture {
+/// A node-link diagram that renders to SVG.
+struct graph_figure {
   struct node {
     std::string label;
-    /// Shown where the mouse rests.
+    /// Tooltip.
     std::string about;
-    /// Below `picture_colours`.
-    size_t colour = 0;
-    /// Drawn as one that is no more.
+    /// Palette index, less than `palette_size`.
+    size_t color = 0;
+    /// Draw the node faded, as no longer a member.
     bool gone = false;
-    /// In the middle instead of on the rim.
+    /// Place the node at the center instead of on the outer ring.
     bool central = false;
   };
 
   struct edge {
     size_t from = 0;
     size_t to = 0;
-    /// Else it has an arrow.
+    /// If false, the edge has an arrowhead.
     bool both_ways = true;
-    /// Beside the line; may be empty.
+    /// Drawn beside the edge; may be empty.
     std::string label;
     std::string about;
-    /// From 0, a thin line, to 1, a thick one.
+    /// Line width, from 0 (thin) to 1 (thick).
     double strength = 0;
   };
 
-  /// More than this make a picture of nothing.
+  /// Larger graphs are illegible.
   static constexpr size_t nodes_max = 500;
   static constexpr size_t edges_max = 3000;
 
@@ -42,10 +42,10 @@ struct graph_picture {
   std::string title;
   std::vector<node> nodes;
   std::vector<edge> edges;
-  /// Nodes in a row, for a graph that is a rectangle; 0 for nodes on a rim.
+  /// Columns of a grid layout; 0 for a circular layout.
   size_t columns = 0;
 
-  std::string svg(picture_use use) const;
+  std::string svg(figure_target use) const;
 };
 
 } // namespace caps

@@ -22,13 +22,14 @@ at::TensorOptions options_of(const run_plan& plan) {
   return plan.environment->options.device(at::kCPU);
 }
 
-last_model empty_model(const run_plan& plan, node_id node) {
+final_model empty_model(const run_plan& plan, node_id node) {
   const auto& layout = plan.model->layout();
   return {node, at::zeros({layout.numel()}, options_of(plan)),
           at::zeros({layout.buffer_numel()}, options_of(plan))};
 }
 
-/// The last snapshot of that kind of a node, if it has not made a step since.
+/// Returns a node's last snapshot of `kind`, unless the node has taken a step
+/// since.
 std::optional<at::Tensor> last_snapshot(recording_file& file, node_id node,
                                         const std::string& kind) {
   query q{file, "SELECT id, step, (SELECT max(step) FROM metric WHERE node = "
@@ -43,30 +44,29 @@ std::optional<at::Tensor> last_snapshot(recording_file& file, node_id node,
 void put(const recording_file& file, const at::Tensor& from, node_id node,
          const at::Tensor& to) {
   if (from.numel() != to.numel())
-    throw data_error(fmt::format("{}: damaged: {} elements of node {}, and its "
-                                 "net has {}",
+    throw data_error(fmt::format("{0}: corrupt recording: the snapshot of node {2} has {1} elements, but the model has {3}",
                                  file.path().string(), from.numel(), node,
                                  to.numel()));
   to.copy_(from);
 }
 
-/// Where nodes come and go, only those that live at the end count for the mean.
+/// With elastic membership, only the nodes in the last view are averaged.
 bool counts_for_mean(const finished_run& run, node_id node) {
   if (run.views.empty())
     return true;
-  const auto& living = run.views.back().living;
-  return std::ranges::find(living, node) != living.end();
+  const auto& live_nodes = run.views.back().live_nodes;
+  return std::ranges::find(live_nodes, node) != live_nodes.end();
 }
 
 } // namespace
 
-std::vector<last_model> read_last_models(const run_plan& plan,
+std::vector<final_model> read_final_models(const run_plan& plan,
                                          const std::filesystem::path& folder) {
-  std::vector<last_model> result;
+  std::vector<final_model> result;
   for (const auto& node : plan.nodes) {
     auto file = folder / fmt::format("{}.safetensors", node.id);
     if (!std::filesystem::exists(file))
-      continue; // a worker, a server but the first, one that crashed
+      continue; // a worker, a server other than the first, or a crashed node
     auto model = empty_model(plan, node.id);
     auto contents = read_safetensors(file);
     if (result.empty()) // All nodes have the same data.
@@ -79,9 +79,9 @@ std::vector<last_model> read_last_models(const run_plan& plan,
   return result;
 }
 
-std::vector<last_model> read_last_models(const run_plan& plan,
+std::vector<final_model> read_final_models(const run_plan& plan,
                                          recording_file& file) {
-  std::vector<last_model> result;
+  std::vector<final_model> result;
   const auto& servers = plan.environment->servers;
   std::vector<at::Tensor> parts;
   for (const auto& node : plan.nodes) {
@@ -108,9 +108,9 @@ std::vector<last_model> read_last_models(const run_plan& plan,
   return result;
 }
 
-std::optional<last_model> mean_model(const run_plan& plan,
+std::optional<final_model> mean_model(const run_plan& plan,
                                      const finished_run& run,
-                                     const std::vector<last_model>& models) {
+                                     const std::vector<final_model>& models) {
   std::vector<at::Tensor> weights, buffers;
   for (const auto& x : models)
     if (counts_for_mean(run, x.node)) {
@@ -120,7 +120,7 @@ std::optional<last_model> mean_model(const run_plan& plan,
   if (weights.size() < 2)
     return std::nullopt;
   auto type = plan.environment->options.dtype();
-  return last_model{no_node, mean_of(weights).to(type),
+  return final_model{no_node, mean_of(weights).to(type),
                     mean_of(buffers).to(type)};
 }
 

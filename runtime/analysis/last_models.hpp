@@ -13,29 +13,31 @@
 
 namespace caps {
 
-/// The parameters and buffers of a node at the end of a run, on the CPU. Those
-/// of parameter servers are whole, and belong to the first of them.
-struct last_model {
+/// A node's final parameters and buffers, as flat CPU tensors. Parameter server
+/// shards are concatenated and attributed to the first server.
+struct final_model {
   node_id node = no_node;
   at::Tensor weights;
   at::Tensor buffers;
 };
 
-/// From the files of a run's folder, by ascending node; nothing of nodes that
-/// have left none. Throws `data_error` for damaged files, `input_error` for
-/// those of another net.
-std::vector<last_model> read_last_models(const run_plan& plan,
+/// Loads the models from a run directory by ascending node ID, skipping nodes
+/// without a checkpoint.
+/// @throws data_error if a file is corrupt
+/// @throws input_error if a file belongs to another model
+std::vector<final_model> read_final_models(const run_plan& plan,
                                          const std::filesystem::path& folder);
 
-/// From the last snapshots in a recording, if those were taken at the nodes'
-/// last steps. Throws `data_error` where they are damaged, or of another net.
-std::vector<last_model> read_last_models(const run_plan& plan,
+/// Loads the models from the snapshots that a recording has of each node's
+/// final step.
+/// @throws data_error if a snapshot is corrupt or belongs to another model
+std::vector<final_model> read_final_models(const run_plan& plan,
                                          recording_file& file);
 
-/// The mean of these models, as far as their nodes live at the end of the run;
-/// nothing of a single one.
-std::optional<last_model> mean_model(const run_plan& plan,
+/// Averages the models of the nodes that were live at the end; `nullopt` if
+/// there are fewer than two.
+std::optional<final_model> mean_model(const run_plan& plan,
                                      const finished_run& run,
-                                     const std::vector<last_model>& models);
+                                     const std::vector<final_model>& models);
 
 } // namespace caps

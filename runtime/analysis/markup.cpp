@@ -10,7 +10,8 @@ namespace {
 
 constexpr std::string_view replacement = "\xef\xbf\xbd"; // U+FFFD
 
-/// Length of the character that begins at `i`; 0 if none does that XML takes.
+/// Returns the byte length of the character at `i`; 0 if it is not valid in
+/// XML.
 size_t character_at(std::string_view text, size_t i) {
   auto byte = [&](size_t k) {
     return k < text.size() ? static_cast<unsigned char>(text[k]) : 0U;
@@ -26,7 +27,8 @@ size_t character_at(std::string_view text, size_t i) {
       return 0;
   auto second = byte(i + 1);
   auto third = byte(i + 2);
-  // Longer than need be, of UTF-16 alone, beyond Unicode, or U+0080 to U+009F.
+  // Overlong encodings, surrogates, values beyond Unicode, and U+0080 to
+  // U+009F.
   if ((first == 0xe0 && second < 0xa0) || (first == 0xed && second > 0x9f)
       || (first == 0xf0 && second < 0x90) || (first == 0xf4 && second > 0x8f)
       || (first == 0xc2 && second < 0xa0))

@@ -5,18 +5,17 @@
 
 namespace caps {
 
-/// Text as it may stand in XML and HTML, between tags and in attributes: what
-/// has a meaning there is escaped, and what may not be there (control
-/// characters, bytes that are no UTF-8) becomes a replacement character.
+/// Escapes text for XML and HTML content and attributes. Replaces control
+/// characters and invalid UTF-8 with U+FFFD.
 std::string escaped(std::string_view text);
 
-/// At most `length` characters, of a longer text with "…" at the end.
+/// Truncates text to `length` characters, ending in "…" if it was longer.
 std::string shortened(const std::string& text, size_t length);
 
-/// Number of characters of a text in UTF-8.
+/// Counts the code points in UTF-8 text.
 size_t characters_in(std::string_view text);
 
-/// A number of a coordinate: two digits behind the point at most.
+/// Formats an SVG coordinate with at most two decimal places.
 std::string coordinate(double x);
 
 } // namespace caps

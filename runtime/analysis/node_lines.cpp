@@ -15,7 +15,7 @@ void add_node_lines(const finished_run& run, const node_points& nodes,
     chart_line line;
     if (nodes.size() <= named_nodes_max) {
       line.name = name_of(run, node);
-      line.colour = i++;
+      line.color = i++;
     } else {
       line.name = "nodes";
       line.weight = line_weight::thin;
@@ -30,10 +30,10 @@ void add_mean_line(chart_line mean, size_t nodes, line_chart& to) {
     return;
   mean.name = "mean of all nodes";
   if (nodes > drawn_nodes_max)
-    mean.name += " (shaded: smallest to largest)";
+    mean.name += " (shaded: min to max)";
   else
     mean.range.clear();
-  mean.in_text_colour = true;
+  mean.in_text_color = true;
   mean.weight = line_weight::mean;
   to.lines.push_back(std::move(mean));
 }

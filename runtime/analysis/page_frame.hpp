@@ -5,25 +5,24 @@
 
 namespace caps {
 
-/// A part of a page, with a title that its navigation leads to.
-struct page_part {
+/// A titled section of an HTML report.
+struct page_section {
   std::string id;
   std::string title;
-  /// HTML. One that is empty is left out.
+  /// HTML; the section is omitted if this is empty.
   std::string content;
 };
 
-/// The parts below each other, and before them the way to each.
-std::string joined(const std::vector<page_part>& parts);
+/// Renders a navigation bar followed by the sections.
+std::string joined(const std::vector<page_section>& parts);
 
-/// A whole page: HTML that is XML as well, with everything in it; it needs no
-/// script and asks for nothing.
-///
-/// @param title text
-/// @param subtitle text; may be empty
+/// Renders a self-contained HTML page that is also well-formed XML and uses no
+/// scripts or external resources.
+/// @param title plain text
+/// @param subtitle plain text; may be empty
 /// @param content HTML
-/// @param made_by the program, with its version
-std::string framed_page(const std::string& title, const std::string& subtitle,
+/// @param made_by program name and version
+std::string render_html_page(const std::string& title, const std::string& subtitle,
                         const std::string& content, const std::string& made_by);
 
 } // namespace caps

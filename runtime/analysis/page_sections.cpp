@@ -14,10 +14,10 @@ namespace caps {
 
 namespace {
 
-/// Longer tables are folded.
+/// Longer tables are collapsed.
 constexpr size_t open_rows_max = 24;
 
-std::string folded(const std::string& title, const std::string& content) {
+std::string collapsible(const std::string& title, const std::string& content) {
   return fmt::format("<details><summary>{}</summary>\n{}</details>\n",
                      escaped(title), content);
 }
@@ -26,7 +26,7 @@ std::string figure(const std::string& svg) {
   return "<figure>\n" + svg + "</figure>\n";
 }
 
-std::string tile(const std::string& name, const figure_cell& x,
+std::string tile(const std::string& name, const report_cell& x,
                  const std::string& unit = "") {
   if (x.exact.empty())
     return "";
@@ -34,7 +34,7 @@ std::string tile(const std::string& name, const figure_cell& x,
                      escaped(name), escaped(x.shown), unit);
 }
 
-/// A path as a word of a shell.
+/// Quotes a path for the shell if needed.
 std::string shell_word(const std::string& path) {
   constexpr auto plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
                          "0123456789_./-+=,:@%";
@@ -52,7 +52,7 @@ std::string confusion_of(const classified_model& model) {
          + classification_table(model.counts, names).html()
          + figure(confusion_svg(model.counts, names,
                                 "Confusion matrix: " + model.name,
-                                picture_use::page))
+                                figure_target::page))
          + "</div>\n";
 }
 
@@ -76,8 +76,7 @@ std::string subtitle_of(const finished_run& run) {
 std::string warnings_of(const run_report& x) {
   std::string result;
   if (!x.run.problem.empty())
-    result += fmt::format("<p class=\"problem\"><b>{}</b> is not whole: {}. "
-                          "What follows is as far as it came.</p>\n",
+    result += fmt::format("<p class=\"problem\"><b>{}</b> is incomplete: {}. The results below are partial.</p>\n",
                           escaped(x.run.name), escaped(x.run.problem));
   for (const auto& warning : x.run.warnings)
     result += fmt::format("<p class=\"remark\"><b>{}</b> ({}): {}</p>\n",
@@ -88,24 +87,24 @@ std::string warnings_of(const run_report& x) {
   return result;
 }
 
-std::string headline_figures(const finished_run& run) {
-  auto x = figures_of(run);
+std::string headline_metrics(const finished_run& run) {
+  auto x = final_metrics_of(run);
   return "<div class=\"tiles\">\n" + tile("status", cell_of(run.status))
          + tile("mean test accuracy", cell_of(x.mean_test_accuracy, 2, 100),
                 " %")
          + tile("worst node", cell_of(x.worst_test_accuracy, 2, 100), " %")
-         + tile("mean of all parameters",
+         + tile("averaged model",
                 cell_of(x.mean_model_accuracy, 2, 100), " %")
          + tile("test loss", cell_of(x.mean_test_loss, 4))
          + tile("consensus distance", significant_cell(x.consensus_distance, 4))
          + tile("sent", bytes_cell(static_cast<double>(x.bytes_sent)))
          + tile("epochs",
                 cell_of(fmt::format("{} of {}", x.epochs, run.epochs)))
-         + tile("run's clock", seconds_cell(x.seconds))
+         + tile("training time", seconds_cell(x.seconds))
          + tile("wall clock", seconds_cell(run.wall_seconds)) + "</div>\n";
 }
 
-std::string picture_grid(const std::vector<std::string>& pictures) {
+std::string figure_grid(const std::vector<std::string>& pictures) {
   std::string result = "<div class=\"charts\">\n";
   for (const auto& x : pictures)
     result += figure(x);
@@ -116,17 +115,17 @@ std::string chart_grid(const std::vector<line_chart>& charts,
                        const std::optional<bar_chart>& bars) {
   std::vector<std::string> pictures;
   for (const auto& x : charts)
-    pictures.push_back(x.svg(picture_use::page));
+    pictures.push_back(x.svg(figure_target::page));
   if (bars)
-    pictures.push_back(bars->svg(picture_use::page));
-  return picture_grid(pictures);
+    pictures.push_back(bars->svg(figure_target::page));
+  return figure_grid(pictures);
 }
 
-std::string titled_table(const figure_table& x) {
+std::string titled_table(const report_table& x) {
   if (x.empty())
     return "";
   if (x.size() > open_rows_max)
-    return folded(fmt::format("{} ({} rows)", x.title(), x.size()), x.html());
+    return collapsible(fmt::format("{} ({} rows)", x.title(), x.size()), x.html());
   return fmt::format("<h3>{}</h3>\n{}", escaped(x.title()), x.html());
 }
 
@@ -137,7 +136,7 @@ std::string graph_section(const run_graph& x) {
         : fmt::format("<p>{}.</p>\n",
                       escaped(fmt::format("{}", fmt::join(x.facts, "; "))));
   if (x.picture)
-    result += figure(x.picture->svg(picture_use::page));
+    result += figure(x.picture->svg(figure_target::page));
   return result + titled_table(x.edges);
 }
 
@@ -152,20 +151,17 @@ std::string classification_section(const run_report& x) {
       result += fmt::format("<h3>{}</h3>\n{}", escaped(model.name),
                             confusion_of(model));
     else
-      result += folded(model.name, confusion_of(model));
+      result += collapsible(model.name, confusion_of(model));
   }
   return result
-         + "<p class=\"quiet\">Precision: the share of the samples taken for "
-           "a class that are of it; recall: the share of the samples of a "
-           "class that were taken for it; F1: their harmonic mean. A class "
-           "that was never predicted counts as 0 in the means.</p>\n";
+         + "<p class=\"quiet\">Precision: fraction of the predictions of a class that are correct. Recall: fraction of the samples of a class that are predicted correctly. F1: their harmonic mean. A class that was never predicted counts as 0 in the averages.</p>\n";
 }
 
 std::string views_section(const finished_run& run) {
   if (run.views.empty())
     return "";
-  figure_table table{"views",
-                     "Who took part",
+  report_table table{"views",
+                     "Membership views",
                      {{"view", "view"},
                       {"at", "virtual_time"},
                       {"from step", "from_step"},
@@ -175,11 +171,11 @@ std::string views_section(const finished_run& run) {
     table.add(
       {cell_of(x.number),
        seconds_cell(std::chrono::duration<double>(x.time).count()),
-       x.from_step < 0 ? cell_of(std::string{"at once"}) : cell_of(x.from_step),
-       cell_of(static_cast<int64_t>(x.living.size())), cell_of(x.cause)});
+       x.from_step < 0 ? cell_of(std::string{"immediately"}) : cell_of(x.from_step),
+       cell_of(static_cast<int64_t>(x.live_nodes.size())), cell_of(x.cause)});
   auto served = std::ranges::any_of(
     run.rows, [&](const metrics_row& x) { return run.is_server(x.node); });
-  attendance all{run.nodes, run.joining, served};
+  availability all{run.nodes, run.joining, served};
   for (const auto& x : run.views)
     all.on_view(x);
   for (const auto& x : run.rows)
@@ -195,15 +191,15 @@ std::string scenario_section(const finished_run& run) {
   return "<pre>" + escaped(run.scenario) + "</pre>\n";
 }
 
-std::string repeat_section(const finished_run& run) {
+std::string reproduction_section(const finished_run& run) {
   std::string commands;
   auto add = [&](const std::string& line) { commands += escaped(line) + "\n"; };
   auto of_recording = run.source == run.recording;
-  if (run.changed_on_the_way)
-    add("# Its settings changed in its course; the recording has them.");
+  if (run.has_scenario_changes)
+    add("# Settings changed during this run; the changes are stored in the recording.");
   else if (of_recording)
     add("# With the scenario above as scenario.toml:");
-  if (!run.changed_on_the_way) {
+  if (!run.has_scenario_changes) {
     auto scenario = of_recording ? std::filesystem::path{"scenario.toml"}
                                  : run.source / "scenario.toml";
     auto more = run.processes.value_or(1) > 1
@@ -218,16 +214,14 @@ std::string repeat_section(const finished_run& run) {
     add("caps_runtime replay --verify " + shell_word(run.recording.string()));
   add("caps_runtime report --force " + shell_word(run.source.string()));
   auto exact = run.clock == "virtual"
-                 ? "On the virtual clock the same scenario and seed give the "
-                   "same bytes, with the same kernels."
-                 : "On the real clock the order of events is another one each "
-                   "time; running the recording again keeps it.";
+                 ? "On the virtual clock, the same scenario, seed and CPU kernels give bit-identical results."
+                 : "On the real clock, the event order varies between runs; replaying the recording preserves it.";
   return fmt::format(
     "<pre>{}</pre>\n<p>{}</p>\n<div class=\"table\"><table "
     "class=\"facts\">\n<tbody>\n{}</tbody>\n</table></div>\n",
     commands, exact,
-    row("run", run.source.string()) + row("began (UTC)", run.started)
-      + row("made by", run.version) + row("kernels", run.arithmetic));
+    row("run", run.source.string()) + row("started (UTC)", run.started)
+      + row("version", run.version) + row("kernels", run.arithmetic));
 }
 
 } // namespace caps

@@ -8,7 +8,7 @@ namespace caps {
 
 namespace {
 
-// No custom properties: programs that turn SVG into pixels do not know them.
+// Avoids CSS custom properties, which SVG rasterizers do not support.
 constexpr std::string_view style = R"(
 .picture text{font:12px system-ui,"DejaVu Sans",Helvetica,Arial,sans-serif;fill:#24292f}
 .picture .title{font-size:14px;font-weight:600}
@@ -74,18 +74,18 @@ constexpr std::string_view style = R"(
 
 } // namespace
 
-std::string_view picture_style() {
+std::string_view figure_css() {
   return style;
 }
 
-std::string picture_begin(double width, double height, const std::string& what,
-                          picture_use use) {
+std::string svg_begin(double width, double height, const std::string& what,
+                          figure_target use) {
   auto result = fmt::format(
     "<svg xmlns=\"http://www.w3.org/2000/svg\" class=\"picture\" "
     "viewBox=\"0 0 {0} {1}\" width=\"{0}\" height=\"{1}\" role=\"img\" "
     "aria-label=\"{2}\">\n",
     coordinate(width), coordinate(height), escaped(what));
-  if (use == picture_use::file)
+  if (use == figure_target::file)
     result += fmt::format("<style>{}</style>\n<rect class=\"paper\" "
                           "width=\"100%\" height=\"100%\"/>\n",
                           style);
@@ -96,7 +96,7 @@ double text_width(std::string_view text) {
   return 6.6 * static_cast<double>(characters_in(text));
 }
 
-std::string picture_text(double x, double y, std::string_view text,
+std::string svg_text(double x, double y, std::string_view text,
                          std::string_view anchor, std::string_view kind) {
   return fmt::format("<text x=\"{}\" y=\"{}\" text-anchor=\"{}\" "
                      "class=\"{}\">{}</text>\n",

@@ -7,37 +7,36 @@
 
 namespace caps {
 
-/// Number of line colours: those of Okabe and Ito, which colour-blind people
-/// tell apart as well, but for yellow, and lighter where the page is dark.
-inline constexpr size_t picture_colours = 7;
+/// Number of line colors: the colorblind-safe Okabe-Ito palette without yellow,
+/// lightened in dark mode.
+inline constexpr size_t palette_size = 7;
 
-/// A picture on its own feet, or within a page that has the style of pictures
-/// already.
-enum class picture_use : uint8_t { page, file };
+/// Whether a figure is embedded in a page that provides its CSS, or is a
+/// standalone file.
+enum class figure_target : uint8_t { page, file };
 
-/// Shades from that of the paper, about, to that of a thing: their classes are
-/// "h0", "h1", ...
-inline constexpr size_t picture_shades = 10;
+/// Number of steps in the sequential color scale, starting near the background
+/// color. The CSS classes are "h0", "h1", ...
+inline constexpr size_t shade_count = 10;
 
-/// How the parts of pictures look, on light and dark pages: CSS for the page
-/// that they stand in.
-std::string_view picture_style();
+/// Returns the CSS for embedded figures, in light and dark mode.
+std::string_view figure_css();
 
-/// The beginning of a picture of that size in pixels, which a page may scale.
-/// A file gets the style and a background with it.
-///
-/// @param what it shows, for those who do not see it
-std::string picture_begin(double width, double height, const std::string& what,
-                          picture_use use);
+/// Opens a scalable SVG element of the given size in pixels. A standalone file
+/// also gets the CSS and a background.
+/// @param what accessible description (aria-label)
+std::string svg_begin(double width, double height, const std::string& what,
+                          figure_target use);
 
-inline constexpr std::string_view picture_end = "</svg>\n";
+inline constexpr std::string_view svg_end = "</svg>\n";
 
-/// Width of a text in a picture, about.
+/// Estimates the rendered width of text in pixels.
 double text_width(std::string_view text);
 
-/// A text at a place. `anchor`: start, middle or end; `kind`: a class of the
-/// style.
-std::string picture_text(double x, double y, std::string_view text,
+/// Returns an SVG text element.
+/// @param anchor "start", "middle" or "end"
+/// @param kind CSS class
+std::string svg_text(double x, double y, std::string_view text,
                          std::string_view anchor = "middle",
                          std::string_view kind = "label");
 

@@ -14,17 +14,17 @@ namespace {
 
 constexpr double legend_row = 18;
 
-/// Lines with fewer points than this show each of them.
+/// Lines with at most this many points get markers.
 constexpr size_t dots_max = 30;
 
-/// More points than a line can show are averaged.
+/// Longer series are downsampled by averaging.
 constexpr size_t line_points_max = 800;
 
-/// Besides its colour, a line has a pattern.
-constexpr std::array<std::string_view, picture_colours> dashes{
+/// The dash pattern for each color.
+constexpr std::array<std::string_view, palette_size> dashes{
   "", "7 3", "2 3", "9 3 2 3", "4 2", "12 4", "1 4"};
 
-std::vector<chart_point> thinned(const std::vector<chart_point>& all) {
+std::vector<chart_point> downsample_points(const std::vector<chart_point>& all) {
   auto width = (all.size() + line_points_max - 1) / line_points_max;
   if (width <= 1)
     return all;
@@ -42,14 +42,14 @@ std::vector<chart_point> thinned(const std::vector<chart_point>& all) {
   return result;
 }
 
-std::string colour_of(const chart_line& x) {
-  return x.in_text_colour ? "m" : std::to_string(x.colour);
+std::string color_of(const chart_line& x) {
+  return x.in_text_color ? "m" : std::to_string(x.color);
 }
 
 std::string pattern_of(const chart_line& x) {
-  auto dash = x.in_text_colour || x.weight == line_weight::thin
+  auto dash = x.in_text_color || x.weight == line_weight::thin
                 ? std::string_view{}
-                : dashes[x.colour % dashes.size()];
+                : dashes[x.color % dashes.size()];
   return dash.empty() ? "" : fmt::format(" stroke-dasharray=\"{}\"", dash);
 }
 
@@ -63,7 +63,7 @@ std::string line_attributes(const chart_line& x) {
   auto weight = x.weight == line_weight::mean   ? " mean"
                 : x.weight == line_weight::thin ? " thin"
                                                 : "";
-  return fmt::format("class=\"line s{}{}\"{}", colour_of(x), weight,
+  return fmt::format("class=\"line s{}{}\"{}", color_of(x), weight,
                      pattern_of(x));
 }
 
@@ -73,27 +73,27 @@ std::string plot_area::at(const chart_point& p) const {
 
 std::string plot_area::frame(const std::string& title,
                              const std::string& label) const {
-  auto result = picture_text(12, 20, shortened(title, 74), "start", "title");
+  auto result = svg_text(12, 20, shortened(title, 74), "start", "title");
   std::string grid;
   for (const auto& tick : y_.ticks()) {
     auto at = y(tick.value);
     grid += fmt::format("M{} {}H{}", coordinate(box_.left), coordinate(at),
                         coordinate(box_.right));
-    result += picture_text(box_.left - 7, at + 4, tick.text, "end");
+    result += svg_text(box_.left - 7, at + 4, tick.text, "end");
   }
   result += fmt::format("<path class=\"grid\" d=\"{}\"/>\n", grid);
   return result
-         + picture_text(12, box_.top - 10, y_.labelled(label), "start",
+         + svg_text(12, box_.top - 10, y_.labeled(label), "start",
                         "quiet");
 }
 
-std::string plot_area::foot(const std::string& label) const {
+std::string plot_area::x_axis(const std::string& label) const {
   std::string marks;
   auto result = caption(label);
   for (const auto& tick : x_.ticks()) {
     marks += fmt::format("M{} {}v5", coordinate(x(tick.value)),
                          coordinate(box_.bottom));
-    result += picture_text(x(tick.value), box_.bottom + 19, tick.text);
+    result += svg_text(x(tick.value), box_.bottom + 19, tick.text);
   }
   return result
          + fmt::format("<path class=\"frame\" d=\"M{} {}H{}{}\"/>\n",
@@ -102,8 +102,8 @@ std::string plot_area::foot(const std::string& label) const {
 }
 
 std::string plot_area::caption(const std::string& label) const {
-  return picture_text((box_.left + box_.right) / 2, box_.bottom + 38,
-                      x_.labelled(label), "middle", "quiet");
+  return svg_text((box_.left + box_.right) / 2, box_.bottom + 38,
+                      x_.labeled(label), "middle", "quiet");
 }
 
 std::string plot_area::range(const chart_line& x) const {
@@ -115,13 +115,13 @@ std::string plot_area::range(const chart_line& x) const {
     }
   if (path.empty())
     return "";
-  return fmt::format("<path class=\"band f{}\" d=\"{}{}Z\"/>\n", colour_of(x),
+  return fmt::format("<path class=\"band f{}\" d=\"{}{}Z\"/>\n", color_of(x),
                      path, back);
 }
 
 std::string plot_area::line(const chart_line& x) const {
   std::string path, dots;
-  auto points = thinned(x.points);
+  auto points = downsample_points(x.points);
   auto open = false;
   for (const auto& p : points) {
     if (!drawable(p)) {
@@ -143,7 +143,7 @@ std::string plot_area::line(const chart_line& x) const {
                      "<path {} d=\"{}\"/>"
                      "<g class=\"f{}\">{}</g></g>\n",
                      escaped(name), fmt::format("{:.6g}", last.y),
-                     line_attributes(x), path, colour_of(x), dots);
+                     line_attributes(x), path, color_of(x), dots);
 }
 
 std::string plot_area::legend(const std::vector<chart_line>& lines,
@@ -158,13 +158,13 @@ std::string plot_area::legend(const std::vector<chart_line>& lines,
       continue;
     auto text = shortened(line.name, 60);
     auto width = 40 + text_width(text) + 16;
-    if (left > box_.left && left + width > box_.picture_width()) {
+    if (left > box_.left && left + width > box_.figure_width()) {
       left = box_.left;
       top += legend_row;
     }
     result += fmt::format("<path {} d=\"M{} {}h30\"/>\n", line_attributes(line),
                           coordinate(left), coordinate(top - 4));
-    result += picture_text(left + 36, top, text, "start");
+    result += svg_text(left + 36, top, text, "start");
     left += width;
     bottom = top + 12;
   }

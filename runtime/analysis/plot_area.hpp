@@ -9,19 +9,20 @@
 
 namespace caps {
 
-/// Where in a picture a plot lies, in pixels: within its axes.
+/// The rectangle inside a figure's axes, in pixels.
 struct plot_box {
   double left = 62;
   double right = 614;
   double top = 46;
   double bottom = 290;
-  /// To the right of it.
+  /// Right margin.
   double margin = 26;
 
-  double picture_width() const { return right + margin; }
+  double figure_width() const { return right + margin; }
 };
 
-/// The frame of a chart: axes, marks, labels.
+/// Maps data to pixel coordinates and renders a chart's axes, lines and legend
+/// as SVG.
 class plot_area {
 public:
   plot_area(chart_axis x, chart_axis y, const plot_box& box = {})
@@ -35,24 +36,25 @@ public:
     return box_.bottom - y_.place(value) * (box_.bottom - box_.top);
   }
 
-  /// "x,y" in the picture.
+  /// Returns the pixel coordinates of a point as "x,y".
   std::string at(const chart_point& p) const;
 
-  /// Title and vertical axis.
+  /// Renders the title and the y-axis.
   std::string frame(const std::string& title, const std::string& label) const;
 
-  /// Horizontal axis with its marks.
-  std::string foot(const std::string& label) const;
+  /// Renders the x-axis with its ticks.
+  std::string x_axis(const std::string& label) const;
 
-  /// What the horizontal axis shows.
+  /// Renders the x-axis label.
   std::string caption(const std::string& label) const;
 
-  /// A line with its points, if they are few, and its range.
+  /// Renders a line, with markers if it has few points. `range` renders its
+  /// band.
   std::string line(const chart_line& x) const;
   std::string range(const chart_line& x) const;
 
-  /// Names of lines below the plot, as many in a row as there is room for; sets
-  /// `bottom` to where they end, if there are any.
+  /// Renders a wrapping legend below the plot and, unless it is empty, sets
+  /// `bottom` to its lower edge.
   std::string legend(const std::vector<chart_line>& lines,
                      double& bottom) const;
 
@@ -64,10 +66,10 @@ private:
   plot_box box_;
 };
 
-/// Whether a point can be drawn: its numbers are finite.
+/// Whether both coordinates are finite.
 bool drawable(const chart_point& p);
 
-/// How a line looks: attributes of its path.
+/// Returns the SVG style attributes of a line.
 std::string line_attributes(const chart_line& x);
 
 } // namespace caps

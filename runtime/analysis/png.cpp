@@ -5,7 +5,7 @@
 namespace caps {
 
 std::string png_of(const std::string& svg) {
-  return run_outside("rsvg-convert --format png --zoom 2", "librsvg2-bin", svg);
+  return run_subprocess("rsvg-convert --format png --zoom 2", "librsvg2-bin", svg);
 }
 
 } // namespace caps

@@ -4,8 +4,8 @@
 
 namespace caps {
 
-/// A picture as pixels, twice as many as it is large, for screens that have
-/// them. Throws `input_error` where `rsvg-convert` is not installed.
+/// Rasterizes an SVG figure to PNG at 2x scale, for high-DPI screens.
+/// @throws input_error if `rsvg-convert` is not installed
 std::string png_of(const std::string& svg);
 
 } // namespace caps

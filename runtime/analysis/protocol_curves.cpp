@@ -15,27 +15,27 @@ namespace caps {
 
 namespace {
 
-/// More kinds of bars than this are put together.
+/// Wider histograms are rebinned.
 constexpr size_t bars_max = 30;
 
-/// No run makes more updates; a damaged file may say so.
+/// Larger values can come only from a corrupt file.
 constexpr int64_t staleness_max = int64_t{1} << 48;
 
-/// What workers say themselves of how long they waited; of others, how long
-/// they have not computed.
-void add_waiting(const finished_run& run, const recorded_times& times,
+/// Uses the waiting time that workers report, or else the idle time derived
+/// from events.
+void add_waiting(const finished_run& run, const event_statistics& times,
                  std::vector<line_chart>& to) {
   line_chart chart;
   chart.file = "waiting";
-  chart.title = "Waiting so far";
-  chart.y_label = "seconds on the run's clock";
+  chart.title = "Cumulative waiting time";
+  chart.y_label = "time (s)";
   node_points nodes;
   for (const auto& x : run.numbers)
     if (x.name == "waiting_seconds")
       nodes[x.node].push_back({static_cast<double>(x.epoch), x.value});
   if (nodes.empty()) {
     nodes = times.idle;
-    chart.title = "Waiting so far: time without a gradient to compute";
+    chart.title = "Cumulative idle time (no gradient computation)";
   }
   if (nodes.empty())
     return;
@@ -53,24 +53,24 @@ void add_waiting(const finished_run& run, const recorded_times& times,
   to.push_back(by_epoch(std::move(chart)));
 }
 
-void add_staleness(const recorded_times& times, std::vector<line_chart>& to) {
+void add_staleness(const event_statistics& times, std::vector<line_chart>& to) {
   if (times.mean_staleness.empty())
     return;
   line_chart chart;
   chart.file = "staleness_by_time";
   chart.title = "Staleness by time";
-  chart.x_label = "seconds on the run's clock";
-  chart.y_label = "updates behind";
+  chart.x_label = "training time (s)";
+  chart.y_label = "staleness (updates)";
   chart_line line;
-  line.name = "mean of all messages (shaded: smallest to largest)";
+  line.name = "mean of all messages (shaded: min to max)";
   line.points = times.mean_staleness;
   line.range = times.staleness_range;
   chart.lines.push_back(std::move(line));
   to.push_back(std::move(chart));
 }
 
-/// Names of numbers come from plug-ins and recordings: nothing in them may lead
-/// elsewhere.
+/// Sanitizes a metric name against path traversal; names come from plugins and
+/// recordings.
 std::string file_name(std::string name) {
   std::ranges::replace_if(
     name, [](unsigned char c) { return std::isalnum(c) == 0; }, '_');
@@ -81,13 +81,13 @@ std::string file_name(std::string name) {
 using mean = std::pair<double, double>;
 using epoch_means = std::map<int64_t, mean>;
 
-/// More lines than these cannot be told apart.
+/// More lines would be indistinguishable.
 constexpr size_t lines_max = 12;
 
-/// Puts the layers of each part of a net together, "layer1.0.conv1" and
-/// "layer1.0.conv2" as "layer1.0", until there are few enough lines.
+/// Merges layers into their parent module ("layer1.0.conv1" and
+/// "layer1.0.conv2" into "layer1.0") until few enough lines remain.
 std::map<std::string, epoch_means>
-by_part_of_net(std::map<std::string, epoch_means> layers) {
+group_by_module(std::map<std::string, epoch_means> layers) {
   auto depth_of
     = [](const auto& x) { return std::ranges::count(x.first, '.'); };
   while (layers.size() > lines_max) {
@@ -108,9 +108,9 @@ by_part_of_net(std::map<std::string, epoch_means> layers) {
   return layers;
 }
 
-/// Whatever else protocols measure: a line for each thing it is about, the mean
-/// of all nodes.
-void add_other_numbers(const finished_run& run, std::vector<line_chart>& to) {
+/// Adds a chart for each remaining protocol metric, with one line per subject,
+/// averaged over nodes.
+void add_protocol_metric_charts(const finished_run& run, std::vector<line_chart>& to) {
   std::map<std::string, std::map<std::string, epoch_means>> all;
   for (const auto& x : run.numbers) {
     if (x.name == "waiting_seconds" || x.name == "staleness"
@@ -121,12 +121,12 @@ void add_other_numbers(const finished_run& run, std::vector<line_chart>& to) {
     ++sum.second;
   }
   for (const auto& [name, layers] : all) {
-    auto lines = by_part_of_net(layers);
+    auto lines = group_by_module(layers);
     line_chart chart;
     chart.file = "protocol_" + file_name(name);
-    chart.title = name + ", mean of the nodes";
+    chart.title = name + ", mean over nodes";
     if (lines.size() < layers.size())
-      chart.title += " and of the layers of each part";
+      chart.title += " and the layers of each module";
     std::ranges::replace(chart.title, '_', ' ');
     chart.title[0] = static_cast<char>(
       std::toupper(static_cast<unsigned char>(chart.title[0])));
@@ -141,7 +141,7 @@ void add_other_numbers(const finished_run& run, std::vector<line_chart>& to) {
     for (const auto& [of, epochs] : lines) {
       chart_line line;
       line.name = of;
-      line.colour = i++ % picture_colours;
+      line.color = i++ % palette_size;
       for (const auto& [epoch, sum] : epochs)
         line.points.push_back(
           {static_cast<double>(epoch), sum.first / sum.second});
@@ -154,19 +154,19 @@ void add_other_numbers(const finished_run& run, std::vector<line_chart>& to) {
 } // namespace
 
 std::vector<line_chart> protocol_curves(const finished_run& run,
-                                        const recorded_times& times) {
+                                        const event_statistics& times) {
   std::vector<line_chart> result;
   add_waiting(run, times, result);
   add_staleness(times, result);
-  add_other_numbers(run, result);
+  add_protocol_metric_charts(run, result);
   return result;
 }
 
 std::map<int64_t, int64_t> staleness_counts(const finished_run& run,
-                                            const recorded_times& times) {
+                                            const event_statistics& times) {
   auto counts = times.staleness;
   if (counts.empty()) {
-    // Counted since the beginning: the last ones say all.
+    // The counts are cumulative, so use only the last epoch.
     std::map<std::pair<node_id, std::string>, int64_t> last;
     for (const auto& x : run.numbers)
       if (x.name == "staleness")
@@ -190,8 +190,8 @@ staleness_of(const std::map<int64_t, int64_t>& counts) {
     all += static_cast<double>(count);
   bar_chart result;
   result.file = "staleness";
-  result.title = "Staleness of what nodes received";
-  result.x_label = "updates behind";
+  result.title = "Staleness of received messages";
+  result.x_label = "staleness (updates)";
   result.y_label = "messages";
   result.y_scale = axis_scale::percent;
   auto range = static_cast<size_t>(counts.rbegin()->first) + 1;

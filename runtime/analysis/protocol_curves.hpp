@@ -11,17 +11,18 @@
 
 namespace caps {
 
-/// How long nodes waited, how stale what they used was, and whatever else the
-/// protocol of a run measured.
+/// Returns charts of a run's waiting time, staleness and protocol-specific
+/// metrics.
 std::vector<line_chart> protocol_curves(const finished_run& run,
-                                        const recorded_times& times);
+                                        const event_statistics& times);
 
-/// How many messages were how many updates old when they were used, from events
-/// if there are any, otherwise from what the protocol counted.
+/// Returns the message count by staleness (in updates), from recorded events if
+/// available and otherwise from the protocol's metrics.
 std::map<int64_t, int64_t> staleness_counts(const finished_run& run,
-                                            const recorded_times& times);
+                                            const event_statistics& times);
 
-/// The same as a picture; nothing where nothing was ever old.
+/// Returns the staleness histogram as a chart; `nullopt` if no message was
+/// stale.
 std::optional<bar_chart> staleness_of(const std::map<int64_t, int64_t>& counts);
 
 } // namespace caps

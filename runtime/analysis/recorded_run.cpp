@@ -1,4 +1,4 @@
-// What a recording tells of its run, as the files of a folder do.
+// Builds a `finished_run` from a recording instead of a run directory.
 
 #include "runtime/analysis/finished_run.hpp"
 
@@ -30,31 +30,31 @@ struct recorded_metric {
   std::optional<double> value;
 };
 
-uint64_t whole_number(const std::optional<double>& x) {
+uint64_t rounded_count(const std::optional<double>& x) {
   return static_cast<uint64_t>(std::llround(std::max(0., x.value_or(0))));
 }
 
-/// Puts the numbers of a recording together to rows again.
+/// Reassembles individual recorded metrics into rows.
 class row_collector {
 public:
   explicit row_collector(finished_run& to) : to_(to) {}
 
   void take(const recorded_metric& x) {
     if (x.node == no_node)
-      take_of_all(x);
+      take_global_metric(x);
     else if (x.name.starts_with("edge."))
       take_edge(x);
     else if (!take_row(x))
-      take_number(x);
+      take_protocol_metric(x);
   }
 
 private:
-  void take_of_all(const recorded_metric& x) {
+  void take_global_metric(const recorded_metric& x) {
     if (x.name == "consensus_distance")
       to_.rounds.push_back({x.step.value_or(0), x.time, x.value.value_or(0)});
   }
 
-  /// "edge.<number>.<other end>".
+  /// Parses "edge.<metric>.<neighbor>".
   void take_edge(const recorded_metric& x) {
     auto end = x.name.rfind('.');
     auto what = x.name.substr(5, end > 5 ? end - 5 : 0);
@@ -70,14 +70,14 @@ private:
     if (what == "distance")
       edge.distance = x.value;
     else if (what == "bytes_sent")
-      edge.bytes_sent = whole_number(x.value);
+      edge.bytes_sent = rounded_count(x.value);
     else if (what == "messages_sent")
-      edge.messages_sent = whole_number(x.value);
+      edge.messages_sent = rounded_count(x.value);
     else if (what == "missed")
-      edge.missed = whole_number(x.value);
+      edge.missed = rounded_count(x.value);
   }
 
-  /// Whether it is a number of metrics.csv.
+  /// Stores a column of metrics.csv; returns false for other metrics.
   bool take_row(const recorded_metric& x) {
     metrics_row unused;
     auto known = field(unused, x.name) != nullptr || x.name == "bytes_sent"
@@ -96,11 +96,11 @@ private:
     }
     auto& row = to_.rows[place->second];
     if (x.name == "bytes_sent")
-      row.bytes_sent = whole_number(x.value);
+      row.bytes_sent = rounded_count(x.value);
     else if (x.name == "messages_sent")
-      row.messages_sent = whole_number(x.value);
+      row.messages_sent = rounded_count(x.value);
     else if (x.name == "train_samples")
-      row.train_samples = static_cast<int64_t>(whole_number(x.value));
+      row.train_samples = static_cast<int64_t>(rounded_count(x.value));
     else
       *field(row, x.name) = x.value;
     return true;
@@ -123,10 +123,10 @@ private:
     return nullptr;
   }
 
-  /// "<number>[.<what about>][.<place in a histogram>]": two numbers have such
-  /// a place.
-  void take_number(const recorded_metric& x) {
-    protocol_number result{
+  /// Parses "<metric>[.<subject>][.<histogram bin>]". Only staleness and
+  /// steps_ahead have bins.
+  void take_protocol_metric(const recorded_metric& x) {
+    protocol_metric_row result{
       x.node, x.epoch.value_or(0), x.step.value_or(0), x.time, x.name, "",
       0,      x.value.value_or(0)};
     if (auto end = x.name.find('.'); end != std::string::npos) {
@@ -153,7 +153,7 @@ void read_end(recording_file& file, finished_run& to) {
   auto ended = file.meta("ended");
   auto end = nlohmann::json::parse(ended.value_or("null"), nullptr, false);
   if (!end.is_object()) {
-    to.problem = "the run goes on, or was cut off: its recording has no end";
+    to.problem = "the run is in progress or was killed: its recording is incomplete";
     return;
   }
   to.ended = true;
@@ -162,7 +162,7 @@ void read_end(recording_file& file, finished_run& to) {
   to.warnings = end.value("warnings", std::vector<std::string>{});
   if (code != 0)
     to.problem = fmt::format("the run ended with code {}: {}", code,
-                             end.value("text", "no reason is known"));
+                             end.value("text", "unknown error"));
 }
 
 } // namespace
@@ -174,10 +174,10 @@ finished_run read_recorded_run(recording_file& file) {
   auto scenario = file.meta("scenario");
   if (!scenario)
     throw data_error(
-      fmt::format("{}: it holds no scenario", file.path().string()));
+      fmt::format("{}: the recording contains no scenario", file.path().string()));
   result.scenario = *scenario;
-  read_scenario_facts(file.path().string() + " (scenario)", result);
-  read_recorded_facts(file, result);
+  read_scenario_metadata(file.path().string() + " (scenario)", result);
+  read_recorded_metadata(file, result);
   read_end(file, result);
   row_collector rows{result};
   query q{file, "SELECT node, epoch, step, time, name, value FROM metric ORDER "
@@ -195,12 +195,12 @@ finished_run read_recorded_run(recording_file& file) {
   return result;
 }
 
-void read_recorded_facts(recording_file& file, finished_run& to) {
+void read_recorded_metadata(recording_file& file, finished_run& to) {
   to.version = file.meta("version").value_or(to.version);
   to.started = file.meta("started").value_or("");
-  to.changed_on_the_way = file.meta("changes").has_value();
+  to.has_scenario_changes = file.meta("changes").has_value();
   if (auto x = file.meta("arithmetic"))
-    to.arithmetic = parse_arithmetic(*x).text();
+    to.arithmetic = parse_cpu_kernels(*x).text();
 }
 
 } // namespace caps

@@ -9,20 +9,20 @@ namespace caps {
 
 namespace {
 
-/// A curve over time has so many points.
-constexpr int64_t spans = 80;
+/// Number of points in the staleness curve.
+constexpr int64_t staleness_time_bins = 80;
 
 double in_seconds(int64_t nanoseconds) {
   return static_cast<double>(nanoseconds) / 1e9;
 }
 
-void read_staleness(recording_file& file, recorded_times& to) {
+void read_staleness(recording_file& file, event_statistics& to) {
   to.staleness = read_staleness_counts(file);
   query last{file, "SELECT max(time) FROM event"};
   auto end = last.next() ? last.integer(0).value_or(0) : 0;
   if (to.staleness.empty() || to.staleness.rbegin()->first == 0)
     return;
-  auto width = std::max<int64_t>(1, end / spans + 1);
+  auto width = std::max<int64_t>(1, end / staleness_time_bins + 1);
   query means{file, "SELECT time / ?, avg(staleness), min(staleness), "
                     "max(staleness) FROM event WHERE staleness IS NOT NULL AND "
                     "source >= 0 GROUP BY 1 ORDER BY 1"};
@@ -35,8 +35,8 @@ void read_staleness(recording_file& file, recorded_times& to) {
   }
 }
 
-/// When an epoch of a node ended, and how long it has computed in it, in
-/// nanoseconds: sums of these are exact, and who never waits has waited 0.
+/// The end time and compute time of a node's epoch. Integer nanoseconds sum
+/// exactly, so a node that never waits has zero idle time.
 struct epoch_end {
   double epoch = 0;
   int64_t time = 0;
@@ -44,7 +44,7 @@ struct epoch_end {
 };
 
 void read_idle(recording_file& file, const finished_run& run,
-               recorded_times& to) {
+               event_statistics& to) {
   std::map<node_id, std::vector<epoch_end>> ends;
   for (const auto& x : run.rows)
     if (!run.is_server(x.node))
@@ -87,8 +87,8 @@ std::map<int64_t, int64_t> read_staleness_counts(recording_file& file) {
   return result;
 }
 
-recorded_times read_times(recording_file& file, const finished_run& run) {
-  recorded_times result;
+event_statistics read_event_statistics(recording_file& file, const finished_run& run) {
+  event_statistics result;
   if (file.events() == 0)
     return result;
   read_staleness(file, result);

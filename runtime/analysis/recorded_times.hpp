@@ -10,23 +10,21 @@
 
 namespace caps {
 
-/// What only the events of a run tell.
-struct recorded_times {
-  /// How many messages were how many updates old when they were used.
+/// Staleness and idle time, computed from the events of a recording.
+struct event_statistics {
+  /// Message count by staleness (in updates).
   std::map<int64_t, int64_t> staleness;
-  /// Mean staleness over the run's clock, in seconds, and its smallest and
-  /// largest.
+  /// Mean staleness over time (in seconds), and its minimum and maximum.
   std::vector<chart_point> mean_staleness;
   std::vector<chart_range> staleness_range;
-  /// By node and epoch: seconds on the run's clock since it began that the node
-  /// has not computed gradients.
+  /// Cumulative seconds spent not computing gradients, by node and epoch.
   std::map<node_id, std::vector<chart_point>> idle;
 };
 
-/// How many messages were how many updates old when they were used.
+/// Returns the message count by staleness (in updates).
 std::map<int64_t, int64_t> read_staleness_counts(recording_file& file);
 
-/// Reads the events of a recording; nothing comes of one without.
-recorded_times read_times(recording_file& file, const finished_run& run);
+/// Computes the statistics; empty if the recording has no events.
+event_statistics read_event_statistics(recording_file& file, const finished_run& run);
 
 } // namespace caps

@@ -17,13 +17,13 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Makes one report.
-class report_maker {
+/// Builds the report of one run.
+class report_builder {
 public:
-  report_maker(fs::path source, const report_settings& how)
+  report_builder(fs::path source, const report_settings& how)
     : source_(std::move(source)), how_(how) {}
 
-  /// Of a run whose plan has to be made from its scenario.
+  /// Rebuilds the plan from the run's scenario first.
   run_report make(const components& known) {
     read();
     make_plan_of_run(known);
@@ -50,7 +50,7 @@ private:
 
   run_report finish() {
     draw_graph();
-    count_classes();
+    classify_test_set();
     return std::move(result_);
   }
 
@@ -65,25 +65,25 @@ private:
       return;
     try {
       recording_.emplace(run.recording);
-      read_recorded_facts(*recording_, run);
-      times_ = read_times(*recording_, run);
+      read_recorded_metadata(*recording_, run);
+      times_ = read_event_statistics(*recording_, run);
     } catch (const error& e) {
-      // The other files tell nearly all of it.
+      // The other files suffice for most of the report.
       recording_.reset();
       run.recording.clear();
       result_.remarks.push_back(
-        fmt::format("What only the recording tells is missing: {}", e.what()));
+        fmt::format("Statistics from the recording are unavailable: {}", e.what()));
     }
   }
 
   void read_recording() {
     recording_.emplace(source_);
     result_.run = read_recorded_run(*recording_);
-    times_ = read_times(*recording_, result_.run);
+    times_ = read_event_statistics(*recording_, result_.run);
   }
 
-  /// The scenario may not be one for this machine: its data is missing, its
-  /// plug-ins may not be loaded.
+  /// May fail on this machine if the dataset is missing or a plugin is not
+  /// trusted.
   void make_plan_of_run(const components& known) {
     try {
       own_plan_
@@ -92,8 +92,7 @@ private:
       plan_ = &*own_plan_;
     } catch (const error& e) {
       result_.remarks.push_back(fmt::format(
-        "Weights of the graph and the classification of the test samples are "
-        "missing: {}",
+        "Mixing weights and classification metrics are unavailable: {}",
         e.what()));
     }
   }
@@ -107,7 +106,7 @@ private:
       result_.graph = graph_of(result_.run);
   }
 
-  void count_classes() {
+  void classify_test_set() {
     auto few = result_.run.nodes <= classified_nodes_max;
     auto who = how_.who.value_or(few ? classified::all : classified::mean);
     if (plan_ == nullptr || who == classified::none
@@ -117,16 +116,16 @@ private:
     try {
       begin("reading the parameters");
       auto models = fs::is_directory(source_)
-                      ? read_last_models(*plan_, source_)
-                      : read_last_models(*plan_, *recording_);
+                      ? read_final_models(*plan_, source_)
+                      : read_final_models(*plan_, *recording_);
       if (models.empty())
-        throw input_error("the run has left no parameters of its end");
+        throw input_error("the run saved no final parameters");
       begin("classifying the test samples");
       result_.classified = classify(*plan_, result_.run, models,
                                     {who == classified::all, how_.threads});
     } catch (const error& e) {
       result_.remarks.push_back(fmt::format(
-        "The classification of the test samples is missing: {}", e.what()));
+        "Classification metrics are unavailable: {}", e.what()));
     }
   }
 
@@ -134,9 +133,9 @@ private:
   report_settings how_;
   run_report result_{{}, {}, {}, {}, {{}, {}, {"", "", {}}}, {}, {}};
   std::optional<recording_file> recording_;
-  recorded_times times_;
+  event_statistics times_;
   std::optional<run_plan> own_plan_;
-  /// Null where none can be made.
+  /// Null if the plan cannot be rebuilt.
   const run_plan* plan_ = nullptr;
 };
 
@@ -144,12 +143,12 @@ private:
 
 run_report make_report(const fs::path& source, const components& known,
                        const report_settings& how) {
-  return report_maker{source, how}.make(known);
+  return report_builder{source, how}.make(known);
 }
 
 run_report make_report(const fs::path& folder, const run_plan& plan,
                        const report_settings& how) {
-  return report_maker{folder, how}.make(plan);
+  return report_builder{folder, how}.make(plan);
 }
 
 } // namespace caps

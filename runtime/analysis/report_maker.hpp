@@ -11,35 +11,35 @@
 
 namespace caps {
 
-/// Whose predictions on the test samples a report counts.
+/// The models for which a report computes classification metrics.
 enum class classified : uint8_t {
-  /// The mean of all parameters, and every node.
+  /// The averaged model and each node's model.
   all,
   mean,
   none,
 };
 
-/// Of more nodes than this, only the mean is classified unless said otherwise.
+/// With more nodes, only the averaged model is evaluated by default.
 inline constexpr int64_t classified_nodes_max = 16;
 
 struct report_settings {
-  /// Nothing: all of few nodes, the mean of many.
+  /// `nullopt` chooses by `classified_nodes_max`.
   std::optional<classified> who;
   size_t threads = 1;
-  /// Of the plug-ins that a run names.
+  /// Decides whether to load the run's plugins.
   plugin_consent may_load;
-  /// Told what it is at; may be null.
+  /// Receives progress; may be null.
   setup_phase* setup = nullptr;
 };
 
-/// Reads a run, from its folder or its recording, and draws and counts all that
-/// a report shows. What needs the scenario's data, graph or plug-ins, and they
-/// are not there, is left out with a remark. Throws `data_error` for what is no
-/// run, or damaged.
+/// Builds the charts and tables of a report from a run directory or a
+/// recording. Sections that need an unavailable dataset, topology or plugin are
+/// omitted with a remark.
+/// @throws data_error if `source` is not a run or is corrupt
 run_report make_report(const std::filesystem::path& source,
                        const components& known, const report_settings& how);
 
-/// The same of the folder of a run whose plan is at hand.
+/// Builds the report for a run directory whose plan is already loaded.
 run_report make_report(const std::filesystem::path& folder,
                        const run_plan& plan, const report_settings& how);
 

@@ -12,21 +12,21 @@ namespace caps {
 
 namespace {
 
-/// All of one run; ids begin with `prefix`.
-std::string about_run(const run_report& x, const std::string& prefix) {
+/// Renders all sections of one run; element IDs start with `prefix`.
+std::string render_run_sections(const run_report& x, const std::string& prefix) {
   return joined(
     {{prefix + "results", "Results",
-      headline_figures(x.run) + titled_table(node_table(x.run))},
+      headline_metrics(x.run) + titled_table(node_table(x.run))},
      {prefix + "curves", "Curves", chart_grid(x.curves, x.staleness)},
      {prefix + "graph", "Graph", graph_section(x.graph)},
      {prefix + "classes", "Classification", classification_section(x)},
      {prefix + "views", "Membership", views_section(x.run)},
      {prefix + "scenario", "Scenario", scenario_section(x.run)},
-     {prefix + "repeat", "Versions, and how to repeat it",
-      repeat_section(x.run)}});
+     {prefix + "repeat", "Reproducibility",
+      reproduction_section(x.run)}});
 }
 
-std::string about_all(const std::vector<run_report>& all) {
+std::string render_comparison_sections(const std::vector<run_report>& all) {
   auto runs = runs_of(all);
   auto names = names_of(runs);
   auto differences = scenario_differences(runs);
@@ -35,17 +35,16 @@ std::string about_all(const std::vector<run_report>& all) {
     single += fmt::format("<details class=\"run\"><summary>{}</summary>\n<p "
                           "class=\"subtitle\">{}</p>\n{}</details>\n",
                           escaped(names[i]), escaped(subtitle_of(runs[i])),
-                          about_run(all[i], fmt::format("run{}-", i + 1)));
+                          render_run_sections(all[i], fmt::format("run{}-", i + 1)));
   return joined(
     {{"results", "Results", final_table(runs).html()},
-     {"differences", "What is different",
-      differences.empty() ? "<p>Their scenarios are the same.</p>\n"
+     {"differences", "Scenario differences",
+      differences.empty() ? "<p>The scenarios are identical.</p>\n"
                           : differences.html()},
      {"curves", "Curves",
-      "<p class=\"quiet\">Means of all nodes; shaded: from the smallest to the "
-      "largest of them.</p>\n"
+      "<p class=\"quiet\">Lines show the mean over nodes, shaded bands the minimum and maximum.</p>\n"
         + chart_grid(overlays_of(all))},
-     {"runs", "The runs one by one", single}});
+     {"runs", "Individual runs", single}});
 }
 
 } // namespace
@@ -54,12 +53,12 @@ std::string report_page(const std::vector<run_report>& all,
                         const std::string& made_by) {
   auto single = all.size() == 1;
   auto title = single ? all[0].run.name
-                      : fmt::format("{} runs beside each other", all.size());
+                      : fmt::format("Comparison of {} runs", all.size());
   std::string warnings;
   for (const auto& x : all)
     warnings += warnings_of(x);
-  auto content = single ? about_run(all[0], "") : about_all(all);
-  return framed_page(title, single ? subtitle_of(all[0].run) : "",
+  auto content = single ? render_run_sections(all[0], "") : render_comparison_sections(all);
+  return render_html_page(title, single ? subtitle_of(all[0].run) : "",
                      warnings + content, made_by);
 }
 

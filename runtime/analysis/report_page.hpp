@@ -7,10 +7,9 @@
 
 namespace caps {
 
-/// A page about one run, or about several beside each other: HTML that is XML
-/// as well, with everything in it; it needs no script and asks for nothing.
-///
-/// @param made_by the program, with its version
+/// Renders the report of one run, or a comparison of several, as a
+/// self-contained HTML page that is also well-formed XML and uses no scripts.
+/// @param made_by program name and version
 std::string report_page(const std::vector<run_report>& all,
                         const std::string& made_by);
 

@@ -15,7 +15,7 @@ namespace caps {
 
 namespace {
 
-/// What is drawn of the lines of metrics.csv.
+/// Describes the chart of one column of metrics.csv.
 struct curve_kind {
   const char* file;
   const char* title;
@@ -43,22 +43,22 @@ constexpr std::array curve_kinds{
              [](const metrics_row& x) { return x.validation.loss; }},
   curve_kind{"learning_rate", "Learning rate", "rate", axis_scale::logarithmic,
              [](const metrics_row& x) { return x.learning_rate; }},
-  curve_kind{"bytes_sent", "Sent by a node so far", "bytes", axis_scale::bytes,
+  curve_kind{"bytes_sent", "Cumulative bytes sent per node", "bytes", axis_scale::bytes,
              [](const metrics_row& x) {
                return std::optional{static_cast<double>(x.bytes_sent)};
              }}};
 
-/// The curves that are drawn by time, and in comparisons by bytes, too.
+/// The curves that are also plotted by time and, in comparisons, by bytes sent.
 constexpr std::array by_time{&curve_kinds[0], &curve_kinds[1]};
 
-using place_of_row = std::function<double(const metrics_row&)>;
+using row_x_coordinate = std::function<double(const metrics_row&)>;
 
 double epoch_of(const metrics_row& x) {
   return static_cast<double>(x.epoch);
 }
 
 node_points points_of(const finished_run& run, const curve_kind& kind,
-                      const place_of_row& place) {
+                      const row_x_coordinate& place) {
   node_points result;
   for (const auto& x : run.rows)
     if (auto y = kind.value(x))
@@ -66,10 +66,10 @@ node_points points_of(const finished_run& run, const curve_kind& kind,
   return result;
 }
 
-/// The mean of all nodes, epoch by epoch, and from where to where they lie. The
-/// place of an epoch is the mean of theirs.
+/// Returns the mean and range over nodes for each epoch, at the nodes' mean x
+/// coordinate.
 chart_line mean_line(const finished_run& run, const curve_kind& kind,
-                     const place_of_row& place) {
+                     const row_x_coordinate& place) {
   struct sums {
     double x = 0;
     weighted_mean y;
@@ -98,9 +98,9 @@ chart_line mean_line(const finished_run& run, const curve_kind& kind,
   return result;
 }
 
-/// All nodes, and over them their mean.
+/// Plots each node and the mean over nodes.
 line_chart curve(const finished_run& run, const curve_kind& kind,
-                 const place_of_row& place) {
+                 const row_x_coordinate& place) {
   line_chart result;
   result.file = kind.file;
   result.title = kind.title;
@@ -115,18 +115,18 @@ line_chart curve(const finished_run& run, const curve_kind& kind,
 line_chart over_time(line_chart x) {
   x.file += "_by_time";
   x.title += " by time";
-  x.x_label = "seconds on the run's clock";
+  x.x_label = "training time (s)";
   return x;
 }
 
-/// The accuracy of the mean of all parameters, beside that of the nodes.
-void add_mean_model(const finished_run& run, const place_of_row& place,
+/// Adds the accuracy of the averaged model.
+void add_mean_model(const finished_run& run, const row_x_coordinate& place,
                     line_chart& to) {
   chart_line line;
-  line.name = "mean of all parameters";
-  line.colour = 1;
+  line.name = "averaged model";
+  line.color = 1;
   if (to.lines.size() > 2)
-    line.colour = picture_colours - 1;
+    line.color = palette_size - 1;
   for (const auto& x : run.rows)
     if (x.mean_model_accuracy && to.lines.size() > 1
         && (line.points.empty() || line.points.back().x < place(x)))
@@ -148,7 +148,7 @@ line_chart consensus_chart() {
   line_chart result;
   result.file = "consensus_distance";
   result.title = "Consensus distance";
-  result.y_label = "mean distance to the mean of all";
+  result.y_label = "mean distance to the averaged model";
   result.y_scale = axis_scale::logarithmic;
   return by_epoch(std::move(result));
 }
@@ -176,7 +176,7 @@ void add_consensus(const finished_run& run, std::vector<line_chart>& to) {
   to.push_back(std::move(rounds));
 }
 
-/// Bytes that all nodes together have sent until an epoch.
+/// Returns the cumulative bytes sent by all nodes, by epoch.
 std::map<int64_t, double> bytes_by_epoch(const finished_run& run) {
   std::map<int64_t, double> result;
   for (const auto& x : run.rows)
@@ -187,7 +187,7 @@ std::map<int64_t, double> bytes_by_epoch(const finished_run& run) {
 } // namespace
 
 std::vector<line_chart> curves_of(const finished_run& run,
-                                  const recorded_times& times) {
+                                  const event_statistics& times) {
   std::vector<line_chart> result;
   auto time_of = [](const metrics_row& x) { return x.time; };
   for (const auto& kind : curve_kinds) {
@@ -213,7 +213,7 @@ std::vector<line_chart> overlaid_curves(std::span<const finished_run> runs) {
     for (size_t i = 0; i < runs.size(); ++i) {
       chart_line line = line_of(runs[i]);
       line.name = names[i];
-      line.colour = i % picture_colours;
+      line.color = i % palette_size;
       chart.lines.push_back(std::move(line));
     }
     if (!chart.empty())
@@ -235,7 +235,7 @@ std::vector<line_chart> overlaid_curves(std::span<const finished_run> runs) {
     });
     auto by_bytes = chart;
     by_bytes.file += "_by_bytes";
-    by_bytes.title += " by bytes that all nodes have sent";
+    by_bytes.title += " by total bytes sent";
     by_bytes.x_label = "bytes";
     by_bytes.x_scale = axis_scale::bytes;
     overlay(by_bytes, [&](const finished_run& run) {

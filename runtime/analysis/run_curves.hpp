@@ -10,13 +10,14 @@
 
 namespace caps {
 
-/// How a run went: accuracy, losses, consensus distance, bytes, learning rate,
-/// waiting, and what its protocol measured, of all nodes and their mean.
+/// Returns a run's training curves, per node and averaged: accuracy, loss,
+/// consensus distance, bytes sent, learning rate, waiting time and protocol
+/// metrics.
 std::vector<line_chart> curves_of(const finished_run& run,
-                                  const recorded_times& times);
+                                  const event_statistics& times);
 
-/// The means of several runs over each other, by epoch, and accuracy and loss
-/// by time and bytes as well.
+/// Overlays the mean curves of several runs by epoch. Test accuracy and loss
+/// are also plotted by time and by bytes sent.
 std::vector<line_chart> overlaid_curves(std::span<const finished_run> runs);
 
 } // namespace caps

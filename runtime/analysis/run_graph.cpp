@@ -19,17 +19,17 @@ namespace {
 
 using way = std::pair<int64_t, int64_t>;
 
-/// What the receiver takes of the sender's parameters; nothing where it is not
-/// known, or not used.
+/// Returns the receiver's mixing weight for the sender; `nullopt` if unknown or
+/// unused.
 using weight_of = std::function<std::optional<double>(const way&)>;
 
-graph_picture::node pictured(const finished_run& run, int64_t id,
+graph_figure::node to_graph_element(const finished_run& run, int64_t id,
                              const std::map<int64_t, metrics_row>& last) {
-  graph_picture::node result;
+  graph_figure::node result;
   result.label = std::to_string(id);
   result.about = name_of(run, static_cast<node_id>(id));
   result.central = run.is_server(static_cast<node_id>(id));
-  result.colour = result.central ? 1 : 0;
+  result.color = result.central ? 1 : 0;
   if (auto i = last.find(id); i != last.end()) {
     const auto& x = i->second;
     result.about += fmt::format(", {} epochs, {} steps", x.epoch, x.step);
@@ -38,11 +38,11 @@ graph_picture::node pictured(const finished_run& run, int64_t id,
         += fmt::format(", test accuracy {:.2f} %", 100 * *x.test.accuracy);
   }
   if (!run.views.empty() && !result.central) {
-    const auto& living = run.views.back().living;
+    const auto& live_nodes = run.views.back().live_nodes;
     result.gone
-      = std::ranges::find(living, static_cast<node_id>(id)) == living.end();
+      = std::ranges::find(live_nodes, static_cast<node_id>(id)) == live_nodes.end();
     if (result.gone)
-      result.about += ", gone at the end";
+      result.about += ", not in the final view";
   }
   return result;
 }
@@ -51,11 +51,11 @@ std::string weight_text(const std::optional<double>& x) {
   return x ? fmt::format("{:.3g}", *x) : "";
 }
 
-/// The one weight of all edges, if they have but one.
-std::optional<double> common_weight(const std::vector<way>& ways,
+/// Returns the weight if it is the same for all edges.
+std::optional<double> common_weight(const std::vector<way>& arcs,
                                     const weight_of& weight) {
   std::optional<double> result;
-  for (const auto& x : ways) {
+  for (const auto& x : arcs) {
     auto own = weight(x);
     if (!own || (result && std::abs(*result - *own) > 1e-12))
       return std::nullopt;
@@ -64,75 +64,75 @@ std::optional<double> common_weight(const std::vector<way>& ways,
   return result;
 }
 
-graph_picture::edge pictured(const way& x, bool both_ways, bool labelled,
-                             double heaviest, const weight_of& weight) {
+graph_figure::edge to_graph_element(const way& x, bool both_ways, bool labeled,
+                             double max_weight, const weight_of& weight) {
   auto there = weight(x);
-  graph_picture::edge result;
+  graph_figure::edge result;
   result.from = static_cast<size_t>(x.first);
   result.to = static_cast<size_t>(x.second);
   result.both_ways = both_ways;
   result.about = fmt::format("{} to {}", x.first, x.second);
   if (there)
     result.about += fmt::format(": weight {:.6g}", *there);
-  if (labelled)
+  if (labeled)
     result.label = weight_text(there);
   if (auto back = weight({x.second, x.first}); both_ways && there && back) {
     result.about += fmt::format("; {} to {}: {:.6g}", x.second, x.first, *back);
-    if (labelled && std::abs(*there - *back) > 1e-12)
+    if (labeled && std::abs(*there - *back) > 1e-12)
       result.label += " | " + weight_text(back);
   }
-  if (there && heaviest > 0)
-    result.strength = labelled ? *there / heaviest : 0.35;
+  if (there && max_weight > 0)
+    result.strength = labeled ? *there / max_weight : 0.35;
   return result;
 }
 
-graph_picture draw(const finished_run& run, int64_t nodes,
-                   const std::vector<way>& ways, const weight_of& weight) {
-  graph_picture result;
+graph_figure draw(const finished_run& run, int64_t nodes,
+                   const std::vector<way>& arcs, const weight_of& weight) {
+  graph_figure result;
   result.file = "graph";
   std::map<int64_t, metrics_row> last;
   for (const auto& x : last_rows(run))
     last[x.node] = x;
   for (int64_t i = 0; i < nodes; ++i)
-    result.nodes.push_back(pictured(run, i, last));
-  auto labelled = !common_weight(ways, weight);
-  double heaviest = 0;
-  for (const auto& x : ways)
-    heaviest = std::max(heaviest, weight(x).value_or(0));
-  std::set<way> known{ways.begin(), ways.end()};
-  for (const auto& x : ways) {
+    result.nodes.push_back(to_graph_element(run, i, last));
+  auto labeled = !common_weight(arcs, weight);
+  double max_weight = 0;
+  for (const auto& x : arcs)
+    max_weight = std::max(max_weight, weight(x).value_or(0));
+  std::set<way> known{arcs.begin(), arcs.end()};
+  for (const auto& x : arcs) {
     auto both_ways = known.contains({x.second, x.first});
     if (!both_ways || x.first < x.second)
       result.edges.push_back(
-        pictured(x, both_ways, labelled, heaviest, weight));
+        to_graph_element(x, both_ways, labeled, max_weight, weight));
   }
   auto rectangle = run.topology == "grid" || run.topology == "torus";
   if (rectangle && nodes > 0 && nodes == run.nodes) {
     auto rows = run.topology_rows;
     if (rows == 0)
-      rows = squarest_rows(nodes);
-    // Nobody has checked the scenario if its data is not here.
+      rows = near_square_rows(nodes);
+    // The scenario has not been validated if its dataset is unavailable.
     if (rows > 0 && nodes % rows == 0)
       result.columns = static_cast<size_t>(nodes / rows);
   }
   return result;
 }
 
-figure_table edge_table(const finished_run& run, const std::vector<way>& ways,
+report_table edge_table(const finished_run& run, const std::vector<way>& arcs,
                         const weight_of& weight) {
-  figure_table result{"edges",
-                      "Edges at the end",
+  report_table result{"edges",
+                      "Final metrics by edge",
                       {{"from", "from"},
                        {"to", "to"},
                        {"weight", "weight"},
-                       {"distance of the ends", "distance"},
+                       {"parameter distance", "distance"},
                        {"sent", "bytes_sent"},
                        {"messages", "messages_sent"},
-                       {"too late", "missed"}}};
+                       {"missed", "missed"}}};
   std::map<way, edge_row> last;
   for (const auto& x : run.edges)
     last[{x.from, x.to}] = x;
-  for (const auto& x : ways) {
+  for (const auto& x : arcs) {
     auto i = last.find(x);
     auto row = i == last.end() ? edge_row{} : i->second;
     result.add({cell_of(x.first), cell_of(x.second), cell_of(weight(x), 4),
@@ -145,31 +145,31 @@ figure_table edge_table(const finished_run& run, const std::vector<way>& ways,
 }
 
 run_graph make(const finished_run& run, int64_t nodes,
-               const std::vector<way>& ways, const weight_of& weight,
+               const std::vector<way>& arcs, const weight_of& weight,
                std::vector<std::string> facts) {
   run_graph result{std::nullopt, std::move(facts),
-                   edge_table(run, ways, weight)};
+                   edge_table(run, arcs, weight)};
   auto servers = nodes - run.nodes;
   auto title = servers > 0
                  ? fmt::format("{} workers, {} parameter server{}", run.nodes,
                                servers, servers == 1 ? "" : "s")
                  : fmt::format("{} of {} nodes", run.topology, nodes);
-  if (static_cast<size_t>(nodes) > graph_picture::nodes_max
-      || ways.size() > 2 * graph_picture::edges_max) {
-    result.facts.push_back("there is too much of it for a picture");
+  if (static_cast<size_t>(nodes) > graph_figure::nodes_max
+      || arcs.size() > 2 * graph_figure::edges_max) {
+    result.facts.push_back("too many nodes or edges to plot");
     return result;
   }
-  result.picture = draw(run, nodes, ways, weight);
+  result.picture = draw(run, nodes, arcs, weight);
   result.picture->title = "Graph: " + title;
   return result;
 }
 
-std::vector<std::string> mixing_facts(const run_plan& plan) {
+std::vector<std::string> mixing_properties(const run_plan& plan) {
   auto [low, high] = degrees_of(plan.topology);
   std::vector<std::string> result{fmt::format(
     "{} {}, degree {} to {}", plan.topology.edges(),
     plan.topology.directed ? "directed edges" : "edges", low, high)};
-  const auto& facts = plan.mixing_facts;
+  const auto& facts = plan.mixing_properties;
   result.push_back(fmt::format(
     "{}{} weights, {}", plan.content.lazy ? "lazy " : "", plan.content.mixing,
     facts.not_doubly_stochastic.empty()
@@ -183,39 +183,39 @@ std::vector<std::string> mixing_facts(const run_plan& plan) {
 } // namespace
 
 run_graph graph_of(const run_plan& plan, const finished_run& run) {
-  std::vector<way> ways;
+  std::vector<way> arcs;
   for (size_t i = 0; i < plan.topology.out.size(); ++i)
     for (auto to : plan.topology.out[i])
-      ways.emplace_back(static_cast<int64_t>(i), to);
+      arcs.emplace_back(static_cast<int64_t>(i), to);
   const auto& e = *plan.environment;
-  auto weighs
-    = e.servers.empty() && plan.content.protocol.recipe()->uses(e.swaps).mixing;
+  auto uses_mixing
+    = e.servers.empty() && plan.content.protocol.factory()->uses(e.communication).mixing;
   weight_of weight = [&](const way& x) -> std::optional<double> {
-    if (!weighs)
+    if (!uses_mixing)
       return std::nullopt;
     return weight_between(plan.mixing, static_cast<size_t>(x.second),
                           static_cast<size_t>(x.first));
   };
   std::vector<std::string> facts;
-  if (weighs)
-    facts = mixing_facts(plan);
+  if (uses_mixing)
+    facts = mixing_properties(plan);
   else if (e.servers.empty())
-    facts = {fmt::format("{} edges; {} makes no use of weights of averages",
+    facts = {fmt::format("{} edges; {} does not use mixing weights",
                          plan.topology.edges(), run.protocol)};
-  if (auto x = common_weight(ways, weight))
-    facts.push_back(fmt::format("every edge weighs {:.4g}", *x));
-  return make(run, plan.topology.nodes(), ways, weight, std::move(facts));
+  if (auto x = common_weight(arcs, weight))
+    facts.push_back(fmt::format("every edge has weight {:.4g}", *x));
+  return make(run, plan.topology.nodes(), arcs, weight, std::move(facts));
 }
 
 run_graph graph_of(const recording_file& file, const finished_run& run) {
-  std::vector<way> ways;
+  std::vector<way> arcs;
   auto nodes = static_cast<int64_t>(file.nodes().size());
   for (const auto& x : file.nodes())
-    for (auto to : x.neighbours)
+    for (auto to : x.neighbors)
       if (x.id >= 0 && x.id < nodes && to >= 0 && to < nodes)
-        ways.emplace_back(x.id, to);
-  return make(run, nodes, ways, [](const way&) { return std::nullopt; },
-              {"weights are not known: the scenario was not read"});
+        arcs.emplace_back(x.id, to);
+  return make(run, nodes, arcs, [](const way&) { return std::nullopt; },
+              {"mixing weights are unknown: the scenario could not be loaded"});
 }
 
 run_graph graph_of(const finished_run& run) {
@@ -228,7 +228,7 @@ run_graph graph_of(const finished_run& run) {
     }
   return make(run, nodes, {known.begin(), known.end()},
               [](const way&) { return std::nullopt; },
-              {"weights are not known: the scenario was not read"});
+              {"mixing weights are unknown: the scenario could not be loaded"});
 }
 
 } // namespace caps

@@ -12,24 +12,24 @@
 
 namespace caps {
 
-/// Who talked to whom in a run.
+/// The communication graph of a run, as shown in its report.
 struct run_graph {
-  /// Nothing where it would have too many edges.
-  std::optional<graph_picture> picture;
-  /// What there is to say of it, a line each.
+  /// `nullopt` if the graph is too large to plot.
+  std::optional<graph_figure> picture;
+  /// One-line descriptions of properties such as degree and spectral gap.
   std::vector<std::string> facts;
-  /// A row per edge and direction: weight, what went over it, how far its ends
-  /// were apart at the end.
-  figure_table edges;
+  /// One row per directed edge: mixing weight, traffic, and the final distance
+  /// between its nodes' parameters.
+  report_table edges;
 };
 
-/// With weights, from the scenario.
+/// Builds the graph from the plan, with mixing weights.
 run_graph graph_of(const run_plan& plan, const finished_run& run);
 
-/// Without weights, as far as a recording knows it.
+/// Builds the graph from a recording, without weights.
 run_graph graph_of(const recording_file& file, const finished_run& run);
 
-/// Without either: the edges that were measured.
+/// Builds the graph from the edge metrics alone.
 run_graph graph_of(const finished_run& run);
 
 } // namespace caps

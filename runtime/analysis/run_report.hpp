@@ -14,37 +14,36 @@
 
 namespace caps {
 
-/// A run with all that is drawn and said of it.
+/// The contents of one run's report, before rendering.
 struct run_report {
   finished_run run;
   std::vector<line_chart> curves;
   std::optional<bar_chart> staleness;
-  /// The same, as it was counted.
+  /// The raw counts behind `staleness`.
   std::map<int64_t, int64_t> staleness_counts;
   run_graph graph;
-  /// The mean of all parameters first.
+  /// The averaged model comes first.
   std::vector<classified_model> classified;
-  /// Why something is not there, a line each.
+  /// One-line explanations of missing sections.
   std::vector<std::string> remarks;
 };
 
-/// A picture on its own.
-struct picture_file {
-  /// Without an ending.
+/// A standalone SVG figure.
+struct figure_file {
+  /// File name without the extension.
   std::string name;
   std::string svg;
 };
 
-/// All pictures and tables of a report on one run, or on several: of those,
-/// what lies over each other, and the single ones with the number of their run
-/// before their names.
-std::vector<picture_file> pictures_of(const std::vector<run_report>& all);
-std::vector<figure_table> tables_of(const std::vector<run_report>& all);
+/// Return all figures or tables for export. For several runs, the comparisons
+/// come first, and each run's own files are prefixed with its number.
+std::vector<figure_file> report_figures(const std::vector<run_report>& all);
+std::vector<report_table> tables_of(const std::vector<run_report>& all);
 
-/// The charts of several runs over each other; none of one.
+/// Returns the charts that overlay several runs; empty for a single run.
 std::vector<line_chart> overlays_of(const std::vector<run_report>& all);
 
-/// The runs alone.
+/// Extracts the run from each report.
 std::vector<finished_run> runs_of(const std::vector<run_report>& all);
 
 } // namespace caps

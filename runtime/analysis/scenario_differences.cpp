@@ -54,11 +54,11 @@ void flatten_scenario(const toml::table& table, const std::string& prefix,
 
 } // namespace
 
-figure_table scenario_differences(std::span<const finished_run> runs) {
-  std::vector<figure_column> columns{{"key", "key"}};
+report_table scenario_differences(std::span<const finished_run> runs) {
+  std::vector<report_column> columns{{"key", "key"}};
   for (const auto& name : names_of(runs))
     columns.push_back({name, name});
-  figure_table result{"differences", "What is different", std::move(columns)};
+  report_table result{"differences", "Scenario differences", std::move(columns)};
   std::vector<std::map<std::string, std::string>> all;
   std::set<std::string> keys;
   for (const auto& run : runs) {
@@ -69,7 +69,7 @@ figure_table scenario_differences(std::span<const finished_run> runs) {
   }
   for (const auto& key : keys) {
     std::set<std::string> values;
-    std::vector<figure_cell> row{cell_of(key)};
+    std::vector<report_cell> row{cell_of(key)};
     for (const auto& own : all) {
       auto i = own.find(key);
       row.push_back(cell_of(i == own.end() ? "-" : i->second));

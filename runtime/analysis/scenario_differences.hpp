@@ -7,8 +7,8 @@
 
 namespace caps {
 
-/// The keys of several runs' scenarios that have not the same value in all of
-/// them, names aside: a row per key, a column per run.
-figure_table scenario_differences(std::span<const finished_run> runs);
+/// Tabulates the scenario keys, other than `name`, whose values differ between
+/// runs: one row per key and one column per run.
+report_table scenario_differences(std::span<const finished_run> runs);
 
 } // namespace caps

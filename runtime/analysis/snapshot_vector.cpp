@@ -16,8 +16,7 @@ at::Tensor read_vector(recording_file& file, int64_t id) {
   auto width = x.content == "float64" ? sizeof(double) : sizeof(float);
   if ((x.content != "float32" && x.content != "float64")
       || x.bytes.size() % width != 0)
-    throw data_error(fmt::format("{}: damaged: the snapshot of node {} has {} "
-                                 "bytes of '{}'",
+    throw data_error(fmt::format("{}: corrupt recording: the snapshot of node {} has {} bytes of type '{}'",
                                  file.path().string(), x.node, x.bytes.size(),
                                  x.content));
   auto result = at::empty({static_cast<int64_t>(x.bytes.size() / width)},

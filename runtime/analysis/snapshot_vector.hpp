@@ -8,9 +8,9 @@
 
 namespace caps {
 
-/// A vector that a recording keeps as the snapshot of this number: parameters
-/// or buffers, 1-D on the CPU, in the type that they were recorded in. Throws
-/// `data_error` for one that is damaged.
+/// Reads a parameter or buffer snapshot as a 1-D CPU tensor of the recorded
+/// dtype.
+/// @throws data_error if the snapshot is corrupt
 at::Tensor read_vector(recording_file& file, int64_t id);
 
 } // namespace caps

@@ -8,7 +8,7 @@ namespace caps {
 
 namespace {
 
-/// Sums over the nodes that have ended an epoch.
+/// Sums over the nodes that completed an epoch.
 struct measured_epoch {
   double accuracy = 0;
   double measured = 0;

@@ -7,19 +7,19 @@
 
 namespace caps {
 
-/// What a run had taken by the time it came to an accuracy.
+/// The time and communication that a run needed to reach a target accuracy.
 struct target_cost {
-  /// On the run's clock, by the last of the nodes.
+  /// Simulated or elapsed time of the slowest node.
   double seconds = 0;
-  /// That all nodes together had sent.
+  /// Total sent by all nodes.
   double bytes = 0;
 };
 
-/// When the mean test accuracy of the nodes that are measured first came to
-/// `accuracy`, a share of 1: on the straight line between two measurements, or
-/// at the first one. Nothing if it never did.
-///
-/// @param rows of a whole run, in any order
+/// Returns the cost at which the mean test accuracy first reached `accuracy`,
+/// interpolated linearly between evaluations but never before the first.
+/// Returns `nullopt` if it was not reached.
+/// @param rows all metrics of the run, in any order
+/// @param accuracy a fraction in [0, 1]
 std::optional<target_cost> cost_of_target(std::span<const metrics_row> rows,
                                           double accuracy);
 

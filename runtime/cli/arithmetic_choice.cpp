@@ -7,34 +7,33 @@
 
 namespace caps {
 
-void use_arithmetic_of(const scenario& x) {
-  // Where that is in vain, no plan is made.
+void select_kernels_for(const scenario& x) {
+  // `make_plan` reports the error if this fails.
   if (x.arithmetic == "portable")
-    select_arithmetic(portable_arithmetic());
+    select_cpu_kernels(portable_cpu_kernels());
 }
 
-std::optional<std::string> use_arithmetic_of(recording_file& file) {
+std::optional<std::string> select_kernels_for(recording_file& file) {
   auto recorded = file.meta("arithmetic");
   if (!recorded)
     return std::nullopt;
-  auto wanted = parse_arithmetic(*recorded);
-  if (select_arithmetic(wanted))
+  auto wanted = parse_cpu_kernels(*recorded);
+  if (select_cpu_kernels(wanted))
     return std::nullopt;
-  return fmt::format("{}: computed with {}, but this machine can only do so "
-                     "with {}; results may differ in their last bits",
+  return fmt::format("{}: recorded with CPU kernels {}, but this machine uses {}; results may differ in the last bits",
                      file.path().string(), wanted.text(),
-                     this_arithmetic().text());
+                     current_cpu_kernels().text());
 }
 
-void use_arithmetic_of_run(const std::filesystem::path& run) {
+void select_kernels_for_run(const std::filesystem::path& run) {
   auto recording = std::filesystem::is_directory(run) ? run / "run.caps" : run;
   if (!std::filesystem::exists(recording))
     return;
   try {
     recording_file file{recording};
-    use_arithmetic_of(file);
+    select_kernels_for(file);
   } catch (const data_error&) {
-    // Whoever reads it says what is wrong.
+    // Reported later, when the caller opens the recording.
   }
 }
 

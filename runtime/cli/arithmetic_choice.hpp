@@ -9,19 +9,20 @@
 
 namespace caps {
 
-// Each may begin the program anew (see `select_arithmetic`): nothing may have
-// been written yet.
+// Selects the CPU math kernels needed to reproduce a run bit for bit. Each
+// function may re-execute the program (see `select_cpu_kernels`), so call it
+// before writing any output.
 
-/// Makes this process compute as the scenario says, if it can; else no plan can
-/// be made of it.
-void use_arithmetic_of(const scenario& x);
+/// Selects the kernels named by the scenario's `arithmetic` key. If they are
+/// unavailable, `make_plan` fails later.
+void select_kernels_for(const scenario& x);
 
-/// Makes this process compute as the recorded run did. Where that cannot be, it
-/// says both; nothing for a recording that does not tell.
-std::optional<std::string> use_arithmetic_of(recording_file& file);
+/// Selects the kernels that a recorded run used, if the recording names them.
+/// @returns a warning if these kernels are unavailable on this machine
+std::optional<std::string> select_kernels_for(recording_file& file);
 
-/// The same for a run that is given as its folder or as its recording, as far
-/// as it is known how it was computed.
-void use_arithmetic_of_run(const std::filesystem::path& run);
+/// Like `select_kernels_for`, given a run directory or the path of a recording.
+/// Does nothing if the recording is missing or unreadable.
+void select_kernels_for_run(const std::filesystem::path& run);
 
 } // namespace caps

@@ -26,7 +26,7 @@ namespace caps {
 
 namespace {
 
-/// Shards shown; the rest is summed up.
+/// Maximum number of data shards listed individually.
 constexpr size_t shards_shown_max = 16;
 
 void print_servers(const run_plan& plan) {
@@ -47,7 +47,7 @@ void print_graph(const run_plan& plan) {
         plan.topology.nodes(), plan.content.topology.name(),
         plan.topology.edges(),
         plan.topology.directed ? "directed edges" : "edges", low, high);
-  const auto& facts = plan.mixing_facts;
+  const auto& facts = plan.mixing_properties;
   print("# mixing: {}, {}, spectral gap {}\n", plan.content.mixing,
         facts.not_doubly_stochastic.empty()
           ? "doubly stochastic"
@@ -56,7 +56,7 @@ void print_graph(const run_plan& plan) {
                            : "unknown");
 }
 
-/// What the run that is checked will take, on this machine.
+/// Estimates the run's memory, disk space and time on this machine.
 run_estimate estimate(const run_plan& plan, const cli_options& options) {
   return estimate_run(plan, options.thread_count(), options.processes,
                       static_cast<double>(peak_memory_bytes()));
@@ -70,32 +70,31 @@ void print_estimate(const run_plan& plan, const cli_options& options) {
         human_seconds(x.wall_seconds), threads, threads == 1 ? "" : "s");
   auto limit = static_cast<double>(memory_limit_bytes());
   if (x.memory_bytes > limit)
-    print("# warning: there are only {} of memory\n", human_bytes(limit));
+    print("# warning: only {} of memory available\n", human_bytes(limit));
   auto free = static_cast<double>(std::filesystem::space(".").available);
   if (x.recording_bytes + weights_bytes(plan) > free)
-    print("# warning: only {} are free on the disk\n", human_bytes(free));
+    print("# warning: only {} of disk space available\n", human_bytes(free));
 }
 
 void print_cost(const run_plan& plan) {
   const auto& x = plan.content;
   const auto& layout = plan.model->layout();
-  print("# model: {}, {} parameters ({}), {} buffers, {} multiply-adds a "
-        "sample\n",
+  print("# model: {}, {} parameters ({}), {} buffers, {} multiply-adds per sample\n",
         x.model.name(), layout.numel(), human_bytes(vector_bytes(plan)),
         layout.buffer_numel(), plan.model->multiply_adds());
   auto shared = plan.environment->protocol->servers().shared_steps;
-  print("# steps: {} a {}{} ({} epochs of {}), batch {}\n", steps_a_node(plan),
+  print("# steps: {} per {}{} ({} epochs of {}), batch size {}\n", steps_per_node(plan),
         plan.environment->servers.empty() ? "node" : "worker",
-        shared ? " on average, faster ones more" : "", plan.environment->epochs,
+        shared ? " on average, more on faster workers" : "", plan.environment->epochs,
         plan.environment->steps_per_epoch, x.batch);
   auto sent = traffic_of(plan);
-  print("# traffic: {} messages and {} a round of {} step{}, {} in all\n",
-        to_text(sent.messages_a_round), human_bytes(sent.bytes_a_round),
-        sent.steps_a_round, sent.steps_a_round == 1 ? "" : "s",
+  print("# traffic: {} messages and {} per round of {} step{}, {} in total\n",
+        to_text(sent.messages_per_round), human_bytes(sent.bytes_per_round),
+        sent.steps_per_round, sent.steps_per_round == 1 ? "" : "s",
         human_bytes(sent.bytes));
 }
 
-/// Training samples that are not held out, held out ones, and those to test.
+/// Sizes of the data splits. `train` excludes the validation samples.
 struct sample_counts {
   int64_t train = 0;
   int64_t validation = 0;
@@ -110,7 +109,7 @@ sample_counts samples_of(const run_plan& plan) {
 
 void print_shards(const run_plan& plan) {
   auto samples = samples_of(plan);
-  print("# samples: {} to train, {} held out, {} to test\n", samples.train,
+  print("# samples: {} training, {} validation, {} test\n", samples.train,
         samples.validation, samples.test);
   for (size_t i = 0; i < plan.shard_of_node.size(); ++i) {
     if (i == shards_shown_max) {
@@ -129,7 +128,7 @@ void print_shards(const run_plan& plan) {
 
 json_object graph_json(const run_plan& plan) {
   auto [low, high] = degrees_of(plan.topology);
-  const auto& facts = plan.mixing_facts;
+  const auto& facts = plan.mixing_properties;
   return {{"edges", plan.topology.edges()},
           {"directed", plan.topology.directed},
           {"degree_min", low},
@@ -138,7 +137,7 @@ json_object graph_json(const run_plan& plan) {
           {"spectral_gap", json_number(facts.spectral_gap)}};
 }
 
-/// The scenario with all its keys, as JSON.
+/// Returns the resolved scenario as JSON.
 json_object scenario_json(scenario& x) {
   auto table = toml::parse(to_toml(x));
   std::ostringstream text;
@@ -164,11 +163,11 @@ json_object plan_json(run_plan& plan, const cli_options& options) {
           {"parameter_bytes", vector_bytes(plan)},
           {"buffers", layout.buffer_numel()},
           {"multiply_adds", plan.model->multiply_adds()},
-          {"steps", steps_a_node(plan)},
+          {"steps", steps_per_node(plan)},
           {"steps_per_epoch", plan.environment->steps_per_epoch},
-          {"messages_a_round", sent.messages_a_round},
-          {"bytes_a_round", sent.bytes_a_round},
-          {"steps_a_round", sent.steps_a_round},
+          {"messages_a_round", sent.messages_per_round},
+          {"bytes_a_round", sent.bytes_per_round},
+          {"steps_a_round", sent.steps_per_round},
           {"bytes_sent", sent.bytes},
           {"train_samples", samples.train},
           {"validation_samples", samples.validation},

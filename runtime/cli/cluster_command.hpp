@@ -10,26 +10,28 @@
 
 namespace caps {
 
-/// --hosts and --head-only, for a run.
+/// Adds the run options `--hosts` and `--head-only`.
 void add_hosts_options(CLI::App& to, cli_options& result);
 
-/// The commands `cluster`, `join`, `leave` and `status`.
+/// Adds the subcommands `cluster`, `join`, `leave` and `status`.
 void add_cluster_commands(CLI::App& app, cli_options& result);
 
-/// Makes a cluster, or a token for a host that is to be taken in.
+/// Creates a cluster (`init`) or an enrollment token for a new host (`add`).
 exit_code cluster_command(const cli_options& options);
 
-/// Takes part in the runs of a head.
+/// Connects to a head and serves its runs as a worker host.
 exit_code join_command(const cli_options& options);
 
-/// What a run on hosts is at, asked of its head at "HOST[:PORT]"; `identity` is
-/// the folder with that of this host, empty for the usual one. Throws `error`
-/// if nobody answers.
-nlohmann::json ask_for_status(const std::string& head,
+/// Requests the status of a cluster run from its head.
+/// @param head "HOST[:PORT]"
+/// @param identity this host's identity directory; empty for the default
+/// @throws error if the head does not reply
+nlohmann::json query_cluster_status(const std::string& head,
                               const std::filesystem::path& identity);
 
-/// Prints what a run on hosts is at.
+/// Prints the status of a cluster run.
 exit_code status_command(const cli_options& options);
+/// Asks the head to remove this host from the current run.
 exit_code leave_command(const cli_options& options);
 
 } // namespace caps

@@ -8,7 +8,7 @@ namespace caps {
 
 namespace {
 
-/// CLI11 writes the words that it admits as "TEXT:{one,two}".
+/// Parses the allowed values from a CLI11 type name such as "TEXT:{one,two}".
 std::vector<std::string> choices_in(const std::string& type) {
   auto open = type.find('{');
   auto close = type.rfind('}');

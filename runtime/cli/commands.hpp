@@ -6,58 +6,61 @@
 
 namespace caps {
 
-struct onlooker;
+struct external_observer;
 
 /// Runs a scenario and writes its results.
 exit_code run_command(const cli_options& options, const components& known,
-                      onlooker* looks_on = nullptr);
+                      external_observer* extra_observer = nullptr);
 
-/// Prints a resolved scenario and what it will cost.
+/// Validates a scenario and prints its resolved settings and estimated cost.
 exit_code check_command(const cli_options& options, const components& known);
 
-/// Runs several scenarios one after the other and prints a table of their
-/// results: mean and standard deviation over the seeds.
+/// Runs several scenarios in sequence and prints a table with the mean and
+/// standard deviation of their results over seeds.
 exit_code compare_command(const cli_options& options, const components& known);
 
-/// Makes the runs of a study file that its output folder does not hold yet,
-/// several at a time, and prints its tables beside the published values.
+/// Executes the runs of a study that are missing from its output directory, in
+/// parallel, and prints the results next to the published values.
 exit_code study_command(const cli_options& options, const components& known);
 
-/// Prints a reference: of scenarios, or of the command line.
+/// Prints the scenario key reference, the man page or a completion script.
 exit_code document_command(const cli_options& options, const components& known);
 
-/// Checks a recording and prints what is in it. Throws `data_error` naming the
-/// first damaged record.
+/// Checks the integrity of a recording and prints its record counts.
+/// @throws data_error naming the first corrupt record
 exit_code verify_command(const cli_options& options);
 
-/// Makes one recording of those of the processes of a run, and prints what is
-/// missing in it.
+/// Merges per-process recording shards into one recording and reports missing
+/// data.
 exit_code merge_command(const cli_options& options);
 
-/// Measures what a recorded run took, and writes a scenario that takes as long
-/// on the virtual clock.
-exit_code twin_command(const cli_options& options, const components& known);
+/// Measures the step times and latencies of a recorded run and writes a
+/// scenario that reproduces them on the virtual clock.
+exit_code calibrate_command(const cli_options& options, const components& known);
 
-/// Runs a recording again and compares every event.
+/// Re-executes a recorded run and compares every event with the recording.
 exit_code replay_check_command(const cli_options& options,
                                const components& known);
 
-/// Does a recorded run again up to an event and goes on with other settings.
+/// Branches a recording at an event, with new settings.
 exit_code fork_command(const cli_options& options, const components& known);
 
-/// Goes on with a run that was interrupted or killed, to its end.
+/// Resumes an interrupted or killed run.
 exit_code resume_command(const cli_options& options, const components& known,
-                         onlooker* looks_on = nullptr);
+                         external_observer* extra_observer = nullptr);
 
-/// Prints the first event in which two recordings differ, and their curves.
+/// Prints the first event at which two recordings diverge, and their learning
+/// curves.
 exit_code diff_command(const cli_options& options);
 
-/// Checks a protocol and prints what was found, and for each check that failed
-/// a command line that shows it. Returns `failure` if one did.
-exit_code conform_command(const cli_options& options, const components& known);
+/// Runs the conformance suite on a protocol and prints a command that
+/// reproduces each failure.
+/// @returns `exit_code::failure` if a check failed
+exit_code test_protocol_command(const cli_options& options, const components& known);
 
-/// Runs a protocol in storms of faults and prints what broke a rule. Returns
-/// `failure` if something did.
-exit_code storm_command(const cli_options& options, const components& known);
+/// Runs a protocol under random fault injection and prints invariant
+/// violations.
+/// @returns `exit_code::failure` if an invariant was violated
+exit_code chaos_command(const cli_options& options, const components& known);
 
 } // namespace caps

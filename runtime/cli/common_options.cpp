@@ -6,7 +6,7 @@ namespace caps {
 
 void add_recording_argument(CLI::App& to, const std::string& name,
                             std::filesystem::path& result) {
-  to.add_option(name, result, "a run.caps, or the folder of its run")
+  to.add_option(name, result, "Recording (run.caps) or run directory")
     ->required()
     ->type_name("PATH")
     ->transform([](const std::string& x) {
@@ -24,17 +24,17 @@ void add_settings_option(CLI::App& to, cli_options& result,
 }
 
 void add_threads_option(CLI::App& to, cli_options& result) {
-  to.add_option("--threads", result.threads, "compute threads [one per core]")
+  to.add_option("--threads", result.threads, "Compute threads [one per core]")
     ->check(CLI::Range(1, 1024));
 }
 
 void add_force_option(CLI::App& to, cli_options& result) {
   to.add_flag("--force", result.force,
-              "replace the results in --out; all else in it is left alone");
+              "Overwrite earlier results in --out; other files are kept");
 }
 
 void add_json_option(CLI::App& to, cli_options& result) {
-  to.add_flag("--json", result.json, "print one JSON object at the end");
+  to.add_flag("--json", result.json, "Print the result as JSON");
 }
 
 } // namespace caps

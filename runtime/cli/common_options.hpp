@@ -11,23 +11,23 @@ class App;
 
 namespace caps {
 
-// Options that several commands have.
+// Command-line options shared by several subcommands.
 
-/// A recording that the command is about: itself, or the folder of its run.
+/// Adds a required argument that takes a recording or its run directory.
 void add_recording_argument(CLI::App& to, const std::string& name,
                             std::filesystem::path& result);
 
-/// --set; `text` says over what.
+/// Adds `--set` with the help text `text`.
 void add_settings_option(CLI::App& to, cli_options& result,
                          const std::string& text);
 
-/// --threads.
+/// Adds `--threads`.
 void add_threads_option(CLI::App& to, cli_options& result);
 
-/// --force, for the results in --out.
+/// Adds `--force`, which overwrites the results in `--out`.
 void add_force_option(CLI::App& to, cli_options& result);
 
-/// --json.
+/// Adds `--json`.
 void add_json_option(CLI::App& to, cli_options& result);
 
 } // namespace caps

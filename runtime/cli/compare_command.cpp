@@ -25,19 +25,19 @@ namespace caps {
 
 namespace {
 
-/// One line of the table.
+/// One table row: a scenario's results over all seeds.
 struct line {
   std::string name;
   std::filesystem::path scenario;
   sample mean_accuracy, worst_accuracy, test_loss, distance;
   sample bytes, virtual_seconds, wall_seconds;
-  /// Why a run of it failed; empty if none did.
+  /// Error of a failed run; empty if all runs succeeded.
   std::string failure;
   /// Number of degraded runs.
   size_t degraded = 0;
 };
 
-/// The name of a scenario, with a number behind it if another one has it too.
+/// Returns `name`, with a numeric suffix if it is already in use.
 std::string unused_name(const std::string& name, std::set<std::string>& used) {
   auto result = name;
   for (int i = 2; !used.insert(result).second; ++i)
@@ -99,23 +99,21 @@ std::string row(const line& x) {
 
 exit_code compare_command(const cli_options& options, const components& known) {
   const auto& interrupted = watch_interrupts();
-  // A wrong scenario is told of before the first run, not after hours.
+  // Validate all scenarios up front instead of failing hours later.
   setup_phase setup{{&interrupted, !options.quiet}};
   std::optional<std::string> arithmetic;
   std::set<std::string> warnings;
   for (const auto& file : options.scenarios) {
     setup.begin("reading the scenarios");
     auto loaded = load_scenario(file, options.all_settings(), known);
-    // One program computes in one way.
+    // CPU kernels are selected once per process.
     if (arithmetic.value_or(loaded.content.arithmetic)
         != loaded.content.arithmetic)
-      throw input_error(fmt::format("{}: arithmetic is \"{}\" here and \"{}\" "
-                                    "in the scenarios before; one for all "
-                                    "with --set arithmetic=...",
+      throw input_error(fmt::format("{}: arithmetic is \"{}\", but \"{}\" in the preceding scenarios; choose one value with --set arithmetic=...",
                                     file.string(), loaded.content.arithmetic,
                                     *arithmetic));
     arithmetic = loaded.content.arithmetic;
-    use_arithmetic_of(loaded.content);
+    select_kernels_for(loaded.content);
     reject_overridden_keys(loaded);
     auto plan = make_plan(std::move(loaded), &setup);
     warnings.insert(plan.warnings.begin(), plan.warnings.end());
@@ -124,8 +122,8 @@ exit_code compare_command(const cli_options& options, const components& known) {
   for (const auto& x : warnings)
     std::fputs(fmt::format("warning: {}\n", x).c_str(), stderr);
   auto out
-    = options.out.empty() ? default_output_folder("compare") : options.out;
-  output_folder results{out, options.force};
+    = options.out.empty() ? default_output_directory("compare") : options.out;
+  output_directory results{out, options.force};
   results.claim({"table.md"});
   stopwatch all;
   std::string table
@@ -151,7 +149,7 @@ exit_code compare_command(const cli_options& options, const components& known) {
       auto run = options;
       run.scenario = file;
       run.seed = loaded.content.seed + i;
-      run.out = folder_inside(out, fmt::format("{}-seed{}", x.name, *run.seed));
+      run.out = checked_subdirectory(out, fmt::format("{}-seed{}", x.name, *run.seed));
       run.quiet = true;
       run.json = false;
       results.claim({run.out.filename().string()});
@@ -181,7 +179,7 @@ exit_code compare_command(const cli_options& options, const components& known) {
                 {"wall_seconds", all.seconds()},
                 {"scenarios", lines}});
   else
-    print("\n{} in all; runs and table.md in {}\n",
+    print("\n{} in total; runs and table.md in {}\n",
           human_seconds(all.seconds()), out.string());
   return result;
 }

@@ -18,7 +18,7 @@ std::string command_names(const std::vector<described_command>& commands,
   return fmt::format("{}", fmt::join(names, separator));
 }
 
-/// A text within quotes of zsh, and within the brackets of `_arguments`.
+/// Escapes text for a single-quoted zsh `_arguments` specification.
 std::string zsh_text(std::string_view text) {
   std::string result;
   for (auto c : text)
@@ -31,7 +31,7 @@ std::string zsh_text(std::string_view text) {
   return result;
 }
 
-/// What `_arguments` of zsh calls a message and an action.
+/// Returns the ":message:action" part of a zsh `_arguments` specification.
 std::string zsh_value(const described_option& x, std::string_view message) {
   std::string action;
   if (x.is_path)
@@ -73,7 +73,7 @@ std::string bash_completion(const std::vector<described_command>& commands) {
       names.push_back(x.name);
       if (!x.takes_value)
         continue;
-      // No choices: any value; what is no path is not completed.
+      // Free-form values are completed only if they are paths.
       auto action = fmt::format("choices='{}'", fmt::join(x.choices, " "));
       fmt::format_to(std::back_inserter(values), "    '{} {}') {} ;;\n",
                      command.name, x.name, x.is_path ? "return" : action);
@@ -84,7 +84,7 @@ std::string bash_completion(const std::vector<described_command>& commands) {
       command.name.empty() ? command_names(commands, " ")
                            : fmt::format("{}", fmt::join(arguments, " ")));
   }
-  return fmt::format(R"(# bash completion for caps_runtime, made by itself.
+  return fmt::format(R"(# bash completion for caps_runtime (generated).
 
 _caps_runtime() {{
   local cur=${{COMP_WORDS[COMP_CWORD]}} prev=${{COMP_WORDS[COMP_CWORD-1]}}
@@ -95,7 +95,7 @@ _caps_runtime() {{
       {commands}) command=$word; break ;;
     esac
   done
-  # The value of an option; of a path, bash knows better.
+  # Complete option values; paths use the default completion.
   case "$command $prev" in
 {values}    *)
       case $command in
@@ -131,7 +131,7 @@ std::string zsh_completion(const std::vector<described_command>& commands) {
                    x.name, zsh_arguments(x));
   }
   return fmt::format(R"(#compdef caps_runtime
-# zsh completion for caps_runtime, made by itself.
+# zsh completion for caps_runtime (generated).
 
 _caps_runtime() {{
   local -a commands

@@ -37,8 +37,8 @@ std::string_view word(verdict x) {
   return "?";
 }
 
-/// As the user would make it, without a word.
-exit_code run_quietly(const checked_run& x) {
+/// Runs a scenario as the command line does with `--quiet`.
+exit_code run_quietly(const conformance_run& x) {
   cli_options options;
   options.scenario = x.scenario;
   options.out = x.out;
@@ -51,14 +51,14 @@ exit_code run_quietly(const checked_run& x) {
 
 } // namespace
 
-exit_code conform_command(const cli_options& options, const components& known) {
+exit_code test_protocol_command(const cli_options& options, const components& known) {
   reject_settings(options.settings, {"protocol.name"}, "use --protocol");
   conformance_options wanted;
   wanted.protocol = options.protocol;
   wanted.settings = options.settings;
   known.protocols->at(options.protocol);
-  output_folder results{options.out.empty()
-                          ? default_output_folder("conform-" + options.protocol)
+  output_directory results{options.out.empty()
+                          ? default_output_directory("conform-" + options.protocol)
                           : options.out,
                         options.force};
   wanted.folder = results.path();

@@ -36,27 +36,27 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// What files of one scenario are measured with.
-struct yardstick {
+/// Model and samples used to evaluate the checkpoints of one scenario.
+struct checkpoint_eval_context {
   run_plan plan;
   sample_set samples;
 };
 
-struct measured_file {
+struct evaluated_checkpoint {
   fs::path file;
   fs::path scenario;
-  /// What the file says of itself; may be empty.
+  /// From the file's metadata; may be empty.
   std::string node, epoch, step;
   int64_t samples = 0;
   evaluation found;
-  /// Share of samples whose class is among the highest scores.
+  /// Top-k accuracy in [0, 1].
   std::optional<double> top;
   /// Says which values are not finite; empty if all are.
   std::string divergence;
 };
 
-/// The files themselves, and all such files in folders and below, in the order
-/// of their names.
+/// Expands each directory recursively into its safetensors files, sorted by
+/// path.
 std::vector<fs::path> files_of(const std::vector<fs::path>& given) {
   std::vector<fs::path> result;
   for (const auto& x : given) {
@@ -70,14 +70,14 @@ std::vector<fs::path> files_of(const std::vector<fs::path>& given) {
         within.push_back(y.path());
     if (within.empty())
       throw input_error(
-        fmt::format("{}: there are no .safetensors files in it", x.string()));
+        fmt::format("{}: directory contains no .safetensors files", x.string()));
     std::ranges::sort(within);
     result.insert(result.end(), within.begin(), within.end());
   }
   return result;
 }
 
-/// That of the run whose results a file lies among.
+/// Returns `--scenario`, or else the nearest scenario.toml above `file`.
 fs::path scenario_of(const fs::path& file, const cli_options& options) {
   if (!options.scenario.empty())
     return options.scenario;
@@ -86,16 +86,15 @@ fs::path scenario_of(const fs::path& file, const cli_options& options) {
     if (auto x = folder / "scenario.toml"; fs::exists(x))
       return x;
   throw input_error(
-    fmt::format("{}: there is no scenario.toml in its folder or "
-                "above; name one with --scenario",
+    fmt::format("{}: no scenario.toml found in its directory or any parent; specify one with --scenario",
                 file.string()));
 }
 
 /// Loads the data of `scenario` with the preprocessing saved in `weights`.
-yardstick make_yardstick(const fs::path& scenario, const fs::path& weights,
+checkpoint_eval_context make_checkpoint_eval_context(const fs::path& scenario, const fs::path& weights,
                          const cli_options& options, const components& known,
                          setup_phase& setup) {
-  setup.begin(""); // somebody may be asked
+  setup.begin(""); // loading plugins may prompt the user
   auto loaded = options.scenario.empty()
                   ? load_recorded(text_of_file(scenario), scenario.string(),
                                   known, consent_of(options))
@@ -105,7 +104,7 @@ yardstick make_yardstick(const fs::path& scenario, const fs::path& weights,
     loaded.content.start_file = weights.string();
     loaded.content.start_digest = {};
   }
-  yardstick result{make_plan(std::move(loaded), &setup), {}};
+  checkpoint_eval_context result{make_plan(std::move(loaded), &setup), {}};
   const auto& plan = result.plan;
   if (options.top > 1 && plan.data.train->shape().classes == 0)
     throw input_error(fmt::format(
@@ -127,7 +126,7 @@ yardstick make_yardstick(const fs::path& scenario, const fs::path& weights,
     }
   }
   if (result.samples.data == nullptr || result.samples.indices.empty())
-    throw input_error(fmt::format("{}: there are no samples of --samples-of {}",
+    throw input_error(fmt::format("{}: the split selected by --samples-of {} is empty",
                                   scenario.string(), options.evaluated));
   return result;
 }
@@ -141,7 +140,7 @@ void print_data_warnings(const run_plan& plan,
     std::fputs(fmt::format("warning: {}\n", x).c_str(), stderr);
 }
 
-measured_file measure(const fs::path& file, const yardstick& by,
+evaluated_checkpoint measure(const fs::path& file, const checkpoint_eval_context& by,
                       const cli_options& options) {
   const auto& plan = by.plan;
   const auto& net = *plan.model;
@@ -162,7 +161,7 @@ measured_file measure(const fs::path& file, const yardstick& by,
       throw error("interrupted", exit_code::interrupted);
     return combine(parts);
   };
-  measured_file result;
+  evaluated_checkpoint result;
   result.file = file;
   auto said = [&](const char* key) {
     auto i = contents.metadata.find(key);
@@ -186,7 +185,7 @@ measured_file measure(const fs::path& file, const yardstick& by,
   return result;
 }
 
-json_object json_of(const measured_file& x) {
+json_object json_of(const evaluated_checkpoint& x) {
   return {{"file", x.file.string()},
           {"scenario", x.scenario.string()},
           {"node", x.node},
@@ -198,7 +197,7 @@ json_object json_of(const measured_file& x) {
           {"top_accuracy", json_number(x.top)}};
 }
 
-void print_head(const cli_options& options, size_t width) {
+void print_evaluation_header(const cli_options& options, size_t width) {
   print("{:{}} {:>5} {:>6} {:>8} {:>10} {:>10}", "file", width, "node", "epoch",
         "step", "loss", "accuracy %");
   if (options.top > 1)
@@ -206,7 +205,7 @@ void print_head(const cli_options& options, size_t width) {
   print("\n");
 }
 
-void print_row(const measured_file& x, size_t width) {
+void print_row(const evaluated_checkpoint& x, size_t width) {
   auto percent = [](const std::optional<double>& share) {
     return share ? fmt::format("{:.2f}", 100 * *share) : "-";
   };
@@ -226,29 +225,25 @@ void print_row(const measured_file& x, size_t width) {
 
 void add_evaluate_command(CLI::App& app, cli_options& to) {
   auto evaluate = app.add_subcommand(
-    "evaluate", "measures parameters that runs have left, or others in "
-                "safetensors files");
+    "evaluate", "Evaluate checkpoints (safetensors files) on a dataset split.");
   evaluate
     ->add_option("files", to.checkpoints,
-                 "safetensors files, and folders with such files in them")
+                 "Safetensors files, or directories to search for them")
     ->required()
     ->type_name("PATH");
   evaluate
     ->add_option("--scenario", to.scenario,
-                 "the scenario with their net and data [scenario.toml in their "
-                 "folder or above]")
+                 "Scenario that defines the model and data [nearest scenario.toml above each file]")
     ->type_name("PATH");
   evaluate
     ->add_option("--samples-of", to.evaluated,
-                 "which samples: test, validation (held out of training) or "
-                 "train [test]")
+                 "Dataset split [test]")
     ->check(CLI::IsMember({"test", "validation", "train"}));
-  evaluate->add_option("--batch", to.batch, "samples in a forward pass [100]")
+  evaluate->add_option("--batch", to.batch, "Batch size [100]")
     ->check(CLI::Range(1, 1'000'000));
   evaluate
     ->add_option("--top", to.top,
-                 "also count samples whose class is among so many of the "
-                 "highest scores")
+                 "Also report top-k accuracy for this k")
     ->check(CLI::Range(2, 1'000'000));
   add_consent_options(*evaluate, to);
   add_threads_option(*evaluate, to);
@@ -257,16 +252,16 @@ void add_evaluate_command(CLI::App& app, cli_options& to) {
 
 exit_code evaluate_command(const cli_options& options,
                            const components& known) {
-  outlive_readers();
+  ignore_sigpipe();
   setup_phase setup{{&watch_interrupts(), !options.json}};
   // By scenario and saved preprocessing.
-  std::map<std::pair<fs::path, std::string>, yardstick> known_scenarios;
+  std::map<std::pair<fs::path, std::string>, checkpoint_eval_context> known_scenarios;
   auto files = files_of(options.checkpoints);
   size_t width = 4;
   for (const auto& x : files)
     width = std::max(width, x.string().size());
   auto list = json_object::array();
-  auto has_head = false;
+  auto header_printed = false;
   auto code = exit_code::success;
   for (const auto& file : files) {
     auto scenario = scenario_of(file, options);
@@ -277,7 +272,7 @@ exit_code evaluate_command(const cli_options& options,
     if (by == known_scenarios.end()) {
       by
         = known_scenarios
-            .emplace(key, make_yardstick(scenario, file, options, known, setup))
+            .emplace(key, make_checkpoint_eval_context(scenario, file, options, known, setup))
             .first;
       setup.end();
       // With --scenario, different data is intended.
@@ -297,8 +292,8 @@ exit_code evaluate_command(const cli_options& options,
       list.push_back(json_of(found));
       continue;
     }
-    if (!std::exchange(has_head, true))
-      print_head(options, width);
+    if (!std::exchange(header_printed, true))
+      print_evaluation_header(options, width);
     print_row(found, width);
   }
   if (options.json)

@@ -10,10 +10,10 @@ class App;
 
 namespace caps {
 
-/// Adds the sub-command `evaluate`, whose options end up in `to`.
+/// Adds the subcommand `evaluate`, which stores its options in `to`.
 void add_evaluate_command(CLI::App& app, cli_options& to);
 
-/// Measures parameters in files on the samples of the scenario they belong to.
+/// Evaluates checkpoints (safetensors files) on their scenario's dataset.
 exit_code evaluate_command(const cli_options& options, const components& known);
 
 } // namespace caps

@@ -25,14 +25,13 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Where the measured times of a fork lie: beside its results, since they are
-/// there before them.
-fs::path times_beside(const fs::path& out, bool force) {
+/// Returns the directory for a fork's timing traces. It is a sibling of the
+/// output directory, because the traces are written first.
+fs::path fork_trace_directory(const fs::path& out, bool force) {
   auto result = out;
   result += "-times";
   if (!force && fs::exists(result))
-    throw input_error(fmt::format("{}: is there; give another --out, or "
-                                  "--force to replace it",
+    throw input_error(fmt::format("{}: already exists; choose another --out, or overwrite it with --force",
                                   result.string()));
   return result;
 }
@@ -43,33 +42,32 @@ exit_code fork_command(const cli_options& options, const components& known) {
   run_settings settings;
   settings.threads = options.thread_count();
   settings.interrupted = &watch_interrupts();
-  outlive_readers();
+  ignore_sigpipe();
   setup_phase setup{{settings.interrupted, !options.quiet}};
   settings.setup = &setup;
   recording_file file{options.recording};
-  auto differs = use_arithmetic_of(file);
+  auto differs = select_kernels_for(file);
   if (differs && !options.quiet)
     std::fputs(fmt::format("warning: {}\n", *differs).c_str(), stderr);
   setup.begin("verifying the recording");
   verify(file);
-  setup.begin(""); // somebody may be asked
+  setup.begin(""); // loading plugins may prompt the user
   auto plan = plan_of(file, known, consent_of(options), &setup);
   setup.begin("preparing the fork");
   check_fork(file, plan, options.at);
   report_options reports;
   reports.out = options.out.empty()
-                  ? default_output_folder(plan.content.name + "-fork")
+                  ? default_output_directory(plan.content.name + "-fork")
                   : options.out;
   reports.force = options.force;
-  reports.origin = fmt::format("of {}, forked after event {}",
+  reports.origin = fmt::format("from {}, forked after event {}",
                                options.recording.string(), options.at);
   if (plan.content.clock == "real") {
-    auto times = times_beside(reports.out, options.force);
-    plan = plan_of_twin(std::move(plan), file, times, known,
+    auto times = fork_trace_directory(reports.out, options.force);
+    plan = make_calibrated_plan(std::move(plan), file, times, known,
                         consent_of(options), &setup);
     reports.origin += fmt::format(
-      "; on the real clock until then, on the virtual clock with the times in "
-      "{} from there",
+      "; real clock up to the fork, then virtual clock with the timing traces in {}",
       times.string());
   }
   if (differs)
@@ -82,18 +80,18 @@ exit_code fork_command(const cli_options& options, const components& known) {
       if (!options.quiet)
         std::fputs(fmt::format("warning: {}\n", x).c_str(), stderr);
     }
-  std::optional<run_state> from;
+  std::optional<run_snapshot> from;
   if (!options.from_start)
-    from = state_before(file, options.at);
+    from = run_snapshot_before(file, options.at);
   if (from) {
     reports.original = &file;
     settings.from = &*from;
   }
-  reports.told = told_until(file, options.at, from ? from->position : 0);
+  reports.told = replay_prefix_end(file, options.at, from ? from->position : 0);
   reports.quiet = options.quiet;
   reports.json = options.json;
   return run_and_report(plan, settings, reports, [&](run_observer& observer) {
-    fork_watch watch{file,
+    fork_driver watch{file,
                      plan,
                      options.at,
                      plan.environment->events,

@@ -6,8 +6,8 @@ namespace caps {
 
 namespace {
 
-/// The mean over the runs of a setting after an epoch; nothing if one of them
-/// came to no good end.
+/// Returns the mean metric of a configuration's runs at `epoch`, or `nullopt`
+/// if a run failed or diverged.
 std::optional<double> value_of(const halving::setting& runs, int64_t epoch) {
   double sum = 0;
   for (auto x : runs) {
@@ -19,8 +19,8 @@ std::optional<double> value_of(const halving::setting& runs, int64_t epoch) {
   return sum / static_cast<double>(runs.size());
 }
 
-/// Whether a run needs nothing more to be compared after an epoch.
-bool has_come_to(const study_run& x, int64_t epoch) {
+/// Whether a run is over or has reached `epoch`.
+bool has_reached_rung(const study_run& x, int64_t epoch) {
   auto is_there
     = epoch > 0 && !x.values.empty() && x.values.rbegin()->first >= epoch;
   return x.is_over() || is_there;
@@ -46,22 +46,22 @@ std::vector<study_run*> halving::next() {
     std::vector<study_run*> result;
     for (const auto& runs : settings_)
       for (auto x : runs)
-        if (!has_come_to(*x, until()))
+        if (!has_reached_rung(*x, until()))
           result.push_back(x);
     if (!result.empty() || until() == 0)
       return result;
-    leave_out_the_worst();
+    prune_rung();
     ++rung_;
   }
 }
 
-void halving::leave_out_the_worst() {
+void halving::prune_rung() {
   auto epoch = until();
   std::vector<std::optional<double>> values;
   for (const auto& runs : settings_)
     values.push_back(value_of(runs, epoch));
   std::vector<setting> kept;
-  for (auto i : best_part(values, eta_))
+  for (auto i : select_promoted(values, eta_))
     kept.push_back(settings_[i]);
   for (const auto& runs : settings_)
     if (std::ranges::find(kept, runs) == kept.end())

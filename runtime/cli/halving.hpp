@@ -6,25 +6,27 @@
 
 namespace caps {
 
-/// Successive halving of the settings in one column of a search. What goes on
-/// follows from the values of the runs alone.
+/// Schedules one column of a hyperparameter search by successive halving
+/// (Jamieson and Talwalkar 2016). Decisions depend only on the runs' metric
+/// values.
 class halving {
 public:
-  /// The runs of one setting.
+  /// The runs of one configuration.
   using setting = std::vector<study_run*>;
 
-  /// @param settings in the order of their rows; outlive it
+  /// @param settings configurations in row order; the runs must outlive this
+  ///   object
   halving(const stopping_rule& rule, std::vector<setting> settings);
 
-  /// The runs that are to go on now, until they have come to `until`; none when
-  /// the last are over. Stops those that are left out by what is known.
+  /// Returns the runs to train up to epoch `until()`; empty once the search is
+  /// complete. Marks pruned runs as stopped.
   std::vector<study_run*> next();
 
-  /// The epoch they are to come to; 0 for their end.
+  /// Target epoch of the current rung; 0 means train to completion.
   int64_t until() const;
 
 private:
-  void leave_out_the_worst();
+  void prune_rung();
 
   int64_t eta_;
   std::vector<setting> settings_;

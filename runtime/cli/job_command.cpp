@@ -16,24 +16,21 @@ constexpr size_t pods_max = 10'000;
 
 void add_common_options(CLI::App& to, cli_options& result) {
   to.add_flag("--slurm", result.slurm,
-              "in a job of Slurm: its first host is the head, the others are "
-              "the run's hosts");
+              "Run on the hosts of the current Slurm job; the first is the head");
   to.add_option("--mpi", result.mpi,
-                "the same with the hosts of this file, as mpirun takes it")
+                "Run on the hosts in this MPI hostfile; the first is the head")
     ->type_name("PATH");
   to.add_option("--cluster", result.cluster_folder,
-                "with these: the folder that `cluster init` made, which all "
-                "hosts can read [cluster]")
+                "With a scheduler: directory created by `cluster init`, readable by all hosts [cluster]")
     ->type_name("PATH");
   to.add_option("--port", result.head_port,
-                "with these: where the head listens [7470; of Slurm, more by "
-                "the job's number]")
+                "With a scheduler: port of the head [7470; under Slurm, offset by the job ID]")
     ->check(CLI::Range(1, 65535));
 }
 
 std::string own_name() {
   auto name = environment_variable("HOSTNAME");
-  return name ? *name : name_of_this_host();
+  return name ? *name : local_host_name();
 }
 
 } // namespace
@@ -41,7 +38,7 @@ std::string own_name() {
 void add_job_options(CLI::App& to, cli_options& result) {
   add_common_options(to, result);
   to.add_option("--kubernetes", result.kubernetes,
-                "the same with so many pods of a StatefulSet")
+                "Run on this many pods of a StatefulSet; pod 0 is the head")
     ->type_name("PODS")
     ->check(CLI::Range(size_t{2}, pods_max));
 }
@@ -50,7 +47,7 @@ void add_join_job_options(CLI::App& to, cli_options& result) {
   add_common_options(to, result);
   to.add_flag_callback(
     "--kubernetes", [&result] { result.kubernetes = 1; },
-    "the same with the pods of a StatefulSet");
+    "Join as a pod of a StatefulSet; pod 0 is the head");
 }
 
 std::optional<job> job_of(const cli_options& options) {
@@ -58,17 +55,15 @@ std::optional<job> job_of(const cli_options& options) {
                + int{options.kubernetes.has_value()};
   if (count == 0) {
     if (options.head_port != 0 || options.cluster_folder != "cluster")
-      throw input_error("--cluster, --port: are for --slurm, --mpi and "
-                        "--kubernetes");
+      throw input_error("--cluster and --port require --slurm, --mpi or --kubernetes");
     return std::nullopt;
   }
   if (count > 1 || !options.hosts.empty() || !options.head.empty())
-    throw input_error("--slurm, --mpi, --kubernetes and other ways to say "
-                      "where the hosts are: give one of them");
+    throw input_error("--slurm, --mpi, --kubernetes, --hosts and a head address are mutually exclusive; specify only one");
   auto result
     = options.slurm ? slurm_job(environment_variable)
       : options.kubernetes
-        ? kubernetes_job(full_name_of(own_name()), *options.kubernetes)
+        ? kubernetes_job(canonical_host_name(own_name()), *options.kubernetes)
         : mpi_job(options.mpi, environment_variable, own_name());
   if (options.head_port != 0)
     result.head.port = options.head_port;
@@ -79,10 +74,10 @@ std::optional<job> job_of(const cli_options& options) {
 
 void join_job(const job& where, const cli_options& options,
               host_service_settings how) {
-  scratch_folder scratch;
+  scratch_directory scratch;
   how.head = where.head;
   how.identity = scratch.path() / "identity";
-  make_host(options.cluster_folder, where.own, how.identity);
+  create_host_identity(options.cluster_folder, where.own, how.identity);
   how.threads = where.threads > 0 ? where.threads : options.thread_count();
   serve_runs(how);
 }

@@ -8,18 +8,21 @@
 
 namespace caps {
 
-/// What says that a scheduler has started this program on all hosts of a run.
+/// Adds the options for running under a scheduler (Slurm, MPI or Kubernetes)
+/// that starts this program on every host.
 void add_job_options(CLI::App& to, cli_options& result);
 
-/// The same for `join`, which needs not know how many pods there are.
+/// Like `add_job_options`, for `join`, which does not need the pod count.
 void add_join_job_options(CLI::App& to, cli_options& result);
 
-/// Where a scheduler has started this process, if it has. Throws `input_error`
-/// for options that are at odds, or if there is no such job.
+/// Returns the scheduler job that this process belongs to, if a scheduler
+/// option is set.
+/// @throws input_error if options conflict or the environment describes no such
+///   job
 std::optional<job> job_of(const cli_options& options);
 
-/// Takes part in runs as a host of a job that is not its head. `how` says all
-/// but head and identity, which lasts as long as this.
+/// Serves runs as a worker host of a job. Fills in the head's address, the
+/// thread count and a temporary identity in `how`.
 void join_job(const job& where, const cli_options& options,
               host_service_settings how);
 

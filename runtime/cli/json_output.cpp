@@ -20,7 +20,7 @@ json_object json_sample(const sample& x) {
 }
 
 void print_json(const json_object& x) {
-  // Names of files may hold any bytes.
+  // File names may contain invalid UTF-8.
   print_text(x.dump(2, ' ', false, json_object::error_handler_t::replace)
              + "\n");
   flush_standard_output();

@@ -8,17 +8,18 @@
 
 namespace caps {
 
-/// What `--json` prints: keys in the order in which they were added.
+/// The JSON type for `--json` output. Preserves the insertion order of keys.
 using json_object = nlohmann::ordered_json;
 
-/// Null for a number that does not exist.
+/// Converts `nullopt` to null.
 json_object json_number(const std::optional<double>& x);
 
-/// `runs`, `mean` and `deviation`, of which those that need more runs are null.
+/// Returns `runs`, `mean` and `deviation` (standard deviation). A statistic is
+/// null if there are too few runs to compute it.
 json_object json_sample(const sample& x);
 
-/// Prints the one object of a command to standard output, and throws `error` if
-/// it did not get out.
+/// Prints a command's result to standard output.
+/// @throws error if the write fails
 void print_json(const json_object& x);
 
 } // namespace caps

@@ -33,34 +33,35 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Into the folder of the run, or here if it is about several.
+/// Defaults to "landscape" in the run directory, or in the current directory
+/// for several runs.
 fs::path landscape_folder(const cli_options& options) {
   if (!options.out.empty())
     return options.out;
-  if (options.runs_to_report.size() > 1)
+  if (options.input_runs.size() > 1)
     return "landscape";
-  const auto& run = options.runs_to_report.front();
+  const auto& run = options.input_runs.front();
   return (fs::is_directory(run) ? run : run.parent_path()) / "landscape";
 }
 
-[[noreturn]] void refuse_range(const std::string& text) {
+[[noreturn]] void throw_invalid_range(const std::string& text) {
   throw input_error(fmt::format("--range {}: expected MIN:MAX for both "
                                 "directions, or MIN:MAX,MIN:MAX",
                                 text));
 }
 
-std::array<double, 2> side_of(const std::string& side,
+std::array<double, 2> parse_axis_range(const std::string& side,
                               const std::string& text) {
   std::array<double, 2> result{};
   auto end = side.data() + side.size();
   auto first = std::from_chars(side.data(), end, result[0]);
   if (first.ptr == end || *first.ptr != ':')
-    refuse_range(text);
+    throw_invalid_range(text);
   auto second = std::from_chars(first.ptr + 1, end, result[1]);
-  // Written so that NaN is refused as well.
+  // The negated comparison also rejects NaN.
   if (second.ptr != end || second.ec != std::errc{} || !(result[1] > result[0])
       || !std::isfinite(result[1] - result[0]))
-    refuse_range(text);
+    throw_invalid_range(text);
   return result;
 }
 
@@ -69,33 +70,32 @@ std::optional<landscape_range> range_of(const std::string& text) {
     return std::nullopt;
   auto comma = text.find(',');
   if (comma == std::string::npos)
-    return landscape_range{side_of(text, text), side_of(text, text)};
-  return landscape_range{side_of(text.substr(0, comma), text),
-                         side_of(text.substr(comma + 1), text)};
+    return landscape_range{parse_axis_range(text, text), parse_axis_range(text, text)};
+  return landscape_range{parse_axis_range(text.substr(0, comma), text),
+                         parse_axis_range(text.substr(comma + 1), text)};
 }
 
-trajectory_choice whose_of(const std::string& text) {
+trajectory_choice parse_trajectory_choice(const std::string& text) {
   if (text == "mean" || text == "nodes")
     return {text == "nodes", std::nullopt};
   node_id node = no_node;
   auto end = text.data() + text.size();
   if (std::from_chars(text.data(), end, node).ptr != end || node < 0)
-    throw input_error(fmt::format("--of {}: expected mean, nodes or the number "
-                                  "of a node",
+    throw input_error(fmt::format("--of {}: expected mean, nodes or a node ID",
                                   text));
   return {false, node};
 }
 
-/// Tells how far it has come: on a terminal all the time, elsewhere a line now
-/// and then, from ten seconds on.
+/// Shows progress continuously on a terminal; otherwise logs a line at growing
+/// intervals, starting after ten seconds.
 class row_progress {
 public:
   explicit row_progress(bool shown)
-    : shown_(shown), terminal_(isatty(STDERR_FILENO) != 0),
+    : visible_(shown), terminal_(isatty(STDERR_FILENO) != 0),
       due_(terminal_ ? 0.2 : 10) {}
 
   ~row_progress() {
-    if (shown_ && terminal_)
+    if (visible_ && terminal_)
       std::fputs("\r\x1b[K", stderr);
   }
 
@@ -106,7 +106,7 @@ public:
     auto now = time_.seconds();
     if (first_ < 0)
       first_ = rows - 1;
-    if (!shown_ || now < due_)
+    if (!visible_ || now < due_)
       return;
     due_ = terminal_ ? now + 0.2 : 2 * now;
     auto left = now * static_cast<double>(of - rows)
@@ -117,15 +117,16 @@ public:
   }
 
 private:
-  bool shown_;
+  bool visible_;
   bool terminal_;
   stopwatch time_;
   double due_;
-  /// Rows that were there before.
+  /// Rows completed by an earlier invocation.
   int64_t first_ = -1;
 };
 
-/// The names of the files that it has written.
+/// Writes the trajectories and figures, and returns the names of all output
+/// files.
 std::vector<std::string> write_results(const landscape_plan& plan,
                                        const loss_grid& grid,
                                        const fs::path& folder, bool png) {
@@ -137,8 +138,8 @@ std::vector<std::string> write_results(const landscape_plan& plan,
   if (!plan.trajectories.empty())
     write("trajectory.csv", trajectory_table(plan).csv());
   for (const auto& [name, svg] :
-       {std::pair{"contour", contour_svg(plan, grid, picture_use::file)},
-        std::pair{"surface", surface_svg(plan, grid, picture_use::file)}}) {
+       {std::pair{"contour", contour_svg(plan, grid, figure_target::file)},
+        std::pair{"surface", surface_svg(plan, grid, figure_target::file)}}) {
     write(std::string{name} + ".svg", svg);
     if (png)
       write(std::string{name} + ".png", png_of(svg));
@@ -146,7 +147,7 @@ std::vector<std::string> write_results(const landscape_plan& plan,
   return names;
 }
 
-struct told_result {
+struct landscape_summary {
   const landscape_plan& plan;
   const landscape_outcome& outcome;
   double seconds;
@@ -162,7 +163,7 @@ std::pair<double, double> extremes_of(const loss_grid& grid) {
   return result;
 }
 
-void tell_json(const cli_options& options, const told_result& x,
+void print_landscape_json(const cli_options& options, const landscape_summary& x,
                const fs::path& folder, const std::vector<std::string>& files) {
   auto [lowest, highest] = extremes_of(*x.outcome.grid);
   auto finite = [](double y) {
@@ -181,8 +182,8 @@ void tell_json(const cli_options& options, const told_result& x,
     {"grid", x.plan.settings.grid},
     {"alpha", {x.plan.alpha.min, x.plan.alpha.max}},
     {"beta", {x.plan.beta.min, x.plan.beta.max}},
-    {"loss_at_centre", finite(x.outcome.centre.loss)},
-    {"accuracy_at_centre", json_number(x.outcome.centre.accuracy)},
+    {"loss_at_centre", finite(x.outcome.center.loss)},
+    {"accuracy_at_centre", json_number(x.outcome.center.accuracy)},
     {"loss_min", finite(lowest)},
     {"loss_max", finite(highest)},
     {"rows_before", x.outcome.rows_before},
@@ -193,15 +194,15 @@ void tell_json(const cli_options& options, const told_result& x,
   print_json(result);
 }
 
-void tell(const cli_options& options, const told_result& x,
+void tell(const cli_options& options, const landscape_summary& x,
           const fs::path& folder, const std::vector<std::string>& files) {
   if (options.json) {
-    tell_json(options, x, folder, files);
+    print_landscape_json(options, x, folder, files);
     return;
   }
   const auto& plan = x.plan;
   auto [lowest, highest] = extremes_of(*x.outcome.grid);
-  print("{}: {} x {} points, {} {} samples, {}; loss {:.4g} at the centre, "
+  print("{}: {} x {} points, {} {} samples, {}; loss {:.4g} at the center, "
         "{:.4g} to {:.4g}\n",
         folder.string(), plan.settings.grid, plan.settings.grid,
         plan.indices.size(), options.samples_of,
@@ -209,13 +210,13 @@ void tell(const cli_options& options, const told_result& x,
           ? fmt::format("{} of {} rows in {}", x.outcome.rows_computed,
                         plan.beta.points, human_seconds(x.seconds))
           : human_seconds(x.seconds),
-        x.outcome.centre.loss, lowest, highest);
+        x.outcome.center.loss, lowest, highest);
   for (size_t i : {0u, 1u})
     print("{}: {:.4g} to {:.4g}, {}\n", i == 0 ? "alpha" : "beta",
           i == 0 ? plan.alpha.min : plan.beta.min,
           i == 0 ? plan.alpha.max : plan.beta.max, axis_text(plan, i));
   for (const auto& way : plan.trajectories)
-    print("{}: {} points, at the end {:.4g} off the plane\n", way.name,
+    print("{}: {} points, final distance to the plane {:.4g}\n", way.name,
           way.points.size(), way.points.back().distance);
   print_text(fmt::format("{}\n", fmt::join(files, ", ")));
   flush_standard_output();
@@ -225,51 +226,44 @@ void tell(const cli_options& options, const told_result& x,
 
 void add_landscape_command(CLI::App& app, cli_options& to) {
   auto landscape = app.add_subcommand(
-    "landscape", "computes and draws the losses around the parameters of a "
-                 "run, with its way there, or those of several runs");
+    "landscape", "Plot the loss landscape and the trajectories of one or more runs.");
   landscape
-    ->add_option("runs", to.runs_to_report,
-                 "folders of runs, or recordings of them (run.caps); the first "
-                 "ends in the centre")
+    ->add_option("runs", to.input_runs,
+                 "Run directories or recordings (run.caps); the plot is centered on the first run's final weights")
     ->required()
     ->type_name("PATH");
   landscape
     ->add_option("--out", to.out,
-                 "folder for the results; what it holds of the same landscape "
-                 "is not computed again [landscape in the folder of the run, "
-                 "of several runs in this one]")
+                 "Output directory; rows already computed there are reused [landscape/ in the run directory, or in the current one for several runs]")
     ->type_name("PATH");
   landscape->add_flag("--force", to.force,
-                      "begin anew in a folder that holds something else");
+                      "Start over if the output directory holds different results");
   landscape
     ->add_option("--directions", to.directions,
-                 "principal: in which the ways reach farthest; random: with "
-                 "filter normalization [principal]")
+                 "principal: principal components of the trajectories; random: filter-normalized random directions [principal]")
     ->check(CLI::IsMember({"principal", "random"}));
   landscape->add_option(
     "--of", to.whose,
-    "whose way, and end: that of the mean of all nodes' parameters, of all "
-    "nodes, or of one: mean, nodes, or its number [mean]");
-  landscape->add_option("--grid", to.grid, "points along each direction [51]")
+    "Trajectories to plot: mean (averaged model), nodes (every node) or a node ID [mean]");
+  landscape->add_option("--grid", to.grid, "Grid points per axis [51]")
     ->check(CLI::Range(3, 2001));
   landscape
-    ->add_option("--samples", to.samples, "so many, drawn; 0: all [2000]")
+    ->add_option("--samples", to.samples, "Number of randomly chosen samples; 0 for all [2000]")
     ->check(CLI::Range(int64_t{0}, int64_t{1'000'000'000}));
   landscape
     ->add_option("--samples-of", to.samples_of,
-                 "those trained on, or those to test on [train]")
+                 "Dataset split [train]")
     ->check(CLI::IsMember({"train", "test"}));
   landscape->add_option("--range", to.range,
-                        "from where to where along both directions, or along "
-                        "each: -1:1, or -1:1,-2:0.5 [so that the ways fit]");
+                        "Range of both axes (-1:1) or of each (-1:1,-2:0.5) [fit the trajectories]");
   landscape->add_option("--seed", to.seed,
-                        "of random directions and of the samples [1]");
-  landscape->add_flag("--png", to.png, "pictures as PNG files, too");
+                        "Seed for random directions and sample selection [1]");
+  landscape->add_flag("--png", to.png, "Also write the figures as PNG");
   add_consent_options(*landscape, to);
   landscape
-    ->add_option("--threads", to.threads, "compute threads [one per core]")
+    ->add_option("--threads", to.threads, "Compute threads [one per core]")
     ->check(CLI::Range(1, 1024));
-  landscape->add_flag("--json", to.json, "print one JSON object at the end");
+  landscape->add_flag("--json", to.json, "Print the result as JSON");
 }
 
 exit_code landscape_command(const cli_options& options,
@@ -283,18 +277,18 @@ exit_code landscape_command(const cli_options& options,
   settings.seed = static_cast<uint64_t>(options.seed.value_or(1));
   settings.range = range_of(options.range);
   settings.threads = options.thread_count();
-  subject_settings what;
-  what.whose = whose_of(options.whose);
+  landscape_input_settings what;
+  what.whose = parse_trajectory_choice(options.whose);
   what.samples = options.samples_of == "test" ? landscape_samples::test
                                               : landscape_samples::train;
   auto first = options;
-  first.recording = options.runs_to_report.front();
+  first.recording = options.input_runs.front();
   what.may_load = consent_of(first);
-  use_arithmetic_of_run(options.runs_to_report.front());
+  select_kernels_for_run(options.input_runs.front());
   const auto& interrupted = watch_interrupts(!options.json);
   setup_phase setup{{&interrupted, !options.json}};
   what.setup = &setup;
-  auto subject = read_subject(options.runs_to_report, known, what);
+  auto subject = read_landscape_inputs(options.input_runs, known, what);
   setup.begin("finding the directions");
   auto plan = plan_landscape(subject, settings);
   setup.end();
@@ -312,8 +306,7 @@ exit_code landscape_command(const cli_options& options,
   }
   if (!outcome.grid)
     throw error(
-      fmt::format("interrupted: {} of {} rows are in {}; the same command goes "
-                  "on with them",
+      fmt::format("interrupted: {} of {} rows saved in {}; repeat the command to resume",
                   outcome.rows_before + outcome.rows_computed, plan.beta.points,
                   (folder / "grid.csv").string()),
       exit_code::interrupted);

@@ -10,12 +10,13 @@ class App;
 
 namespace caps {
 
-/// Adds the sub-command `landscape`, whose options end up in `to`.
+/// Adds the subcommand `landscape`, which stores its options in `to`.
 void add_landscape_command(CLI::App& app, cli_options& to);
 
-/// Computes the losses on a plane through the parameters of a run, with the
-/// ways of one run or several, and draws them. Returns `interrupted`, after
-/// saying what is kept, if the user did not wait.
+/// Computes and plots the loss on a plane through a run's parameters, with the
+/// trajectories of one or more runs.
+/// @throws error with `exit_code::interrupted` on interrupt; completed rows are
+///   kept
 exit_code landscape_command(const cli_options& options,
                             const components& known);
 

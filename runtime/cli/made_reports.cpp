@@ -29,30 +29,30 @@ void write_report(const run_plan& plan, const run_settings& settings,
       write_file(options.out / "confusion.csv",
                  confusion_table(report.classified).csv());
     for (const auto& x : report.remarks)
-      log.warn("the report: {}", x);
+      log.warn("report: {}", x);
   } catch (const std::exception& e) {
-    log.error("there is no report: {}", e.what());
-    std::fputs(fmt::format("error: there is no report: {}\n", e.what()).c_str(),
+    log.error("cannot write the report: {}", e.what());
+    std::fputs(fmt::format("error: cannot write the report: {}\n", e.what()).c_str(),
                stderr);
   }
 }
 
-event_observer& write_events(run_plan& plan, const std::filesystem::path& out,
+tensorboard_observer& add_tensorboard_observer(run_plan& plan, const std::filesystem::path& out,
                              observers& all) {
   const auto& x = plan.content;
-  event_run about;
+  tensorboard_run_info about;
   about.settings = hyperparameters_of(to_toml(plan.content), x.name);
   about.nodes = x.nodes;
   about.servers = std::ssize(plan.nodes) - x.nodes;
-  return all.add<event_observer>(out / event_folder, std::move(about));
+  return all.add<tensorboard_observer>(out / tensorboard_directory, std::move(about));
 }
 
-void add_staleness(event_observer& to, const std::filesystem::path& out,
+void add_staleness(tensorboard_observer& to, const std::filesystem::path& out,
                    spdlog::logger& log) {
   try {
     to.add_staleness(staleness_in(out));
   } catch (const std::exception& e) {
-    log.warn("event files without what the recording tells of staleness: {}",
+    log.warn("cannot add staleness to the TensorBoard event files: {}",
              e.what());
   }
 }

@@ -48,7 +48,7 @@ caps::exit_code execute(const caps::cli_options& options) {
     case caps::command::merge:
       return caps::merge_command(options);
     case caps::command::twin:
-      return caps::twin_command(options, known);
+      return caps::calibrate_command(options, known);
     case caps::command::fork:
       return caps::fork_command(options, known);
     case caps::command::resume:
@@ -64,9 +64,9 @@ caps::exit_code execute(const caps::cli_options& options) {
     case caps::command::landscape:
       return caps::landscape_command(options, known);
     case caps::command::conform:
-      return caps::conform_command(options, known);
-    case caps::command::storm:
-      return caps::storm_command(options, known);
+      return caps::test_protocol_command(options, known);
+    case caps::command::chaos:
+      return caps::chaos_command(options, known);
     case caps::command::cluster:
       return caps::cluster_command(options);
     case caps::command::join:
@@ -90,21 +90,21 @@ caps::exit_code execute(const caps::cli_options& options) {
 } // namespace
 
 int main(int argc, char** argv) {
-  // One that has started itself anew would be called "exe".
+  // After re-executing /proc/self/exe, the process would be named "exe".
   ::prctl(PR_SET_NAME, "caps_runtime");
-  // Who ignores this leaves it ignored, and one could not wait for processes.
+  // An ignored SIGCHLD is inherited from the parent and would break `waitpid`.
   std::signal(SIGCHLD, SIG_DFL);
-  caps::fill_standard_streams();
+  caps::ensure_standard_streams();
   auto [options, code] = caps::parse_command_line(argc, argv);
   if (!options)
-    caps::leave(code);
-  caps::explain_termination();
-  caps::outlive_full_files();
+    caps::exit_immediately(code);
+  caps::install_terminate_handler();
+  caps::ignore_sigxfsz();
   caps::keep_freed_memory();
-  caps::leave(caps::code_of_program([&wanted = *options] {
+  caps::exit_immediately(caps::run_guarded_main([&wanted = *options] {
     caps::ensure_threads(0, std::thread::hardware_concurrency());
     caps::pin_math_to_one_thread();
-    caps::compute_in_long_turns();
+    caps::use_batch_scheduling();
     return execute(wanted);
   }));
 }

@@ -10,7 +10,7 @@ namespace caps {
 
 namespace {
 
-/// A text whose characters mean nothing else to troff.
+/// Escapes characters that are special to troff.
 std::string troff_text(std::string_view text) {
   std::string result;
   auto begins_line = true;

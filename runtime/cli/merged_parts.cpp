@@ -10,20 +10,20 @@
 
 namespace caps {
 
-std::vector<std::string> names_of_parts(const recording_parts& parts,
+std::vector<std::string> shard_file_names(const recording_shard_paths& parts,
                                         size_t processes) {
   std::vector<std::string> result;
   for (size_t i = 0; i <= processes; ++i) {
     auto name = parts.file(i).filename().string();
     for (auto ending : {"", "-journal", "-shm", "-wal"})
       result.push_back(name + ending);
-    for (auto ending : endings_of_last_events)
+    for (auto ending : write_ahead_log_suffixes)
       result.push_back(name + ending);
   }
   return result;
 }
 
-recording_outcome merge_parts(const recording_parts& parts, size_t processes,
+recording_outcome merge_run_shards(const recording_shard_paths& parts, size_t processes,
                               const std::filesystem::path& to,
                               recording_level level, spdlog::logger& log,
                               bool quiet) {
@@ -36,7 +36,7 @@ recording_outcome merge_parts(const recording_parts& parts, size_t processes,
   result.file = to.filename();
   try {
     setup_phase progress{{nullptr, !quiet}};
-    progress.begin("merging what the processes have recorded");
+    progress.begin("merging recording shards");
     auto report = merge_recordings(files, to);
     progress.end();
     result.events = report.events;
@@ -44,26 +44,25 @@ recording_outcome merge_parts(const recording_parts& parts, size_t processes,
     result.bytes = report.bytes;
     result.snapshots_left_out = report.snapshots_left_out;
     for (const auto& x : report.clocks)
-      log.info("the recording: {}", x);
+      log.info("recording: {}", x);
     for (const auto& x : report.remarks) {
-      log.warn("the recording: {}", x);
-      std::fputs(fmt::format("warning: the recording: {}\n", x).c_str(),
+      log.warn("recording: {}", x);
+      std::fputs(fmt::format("warning: recording: {}\n", x).c_str(),
                  stderr);
     }
     if (files.size() == processes + 1) {
-      for (const auto& x : names_of_parts(parts, processes))
+      for (const auto& x : shard_file_names(parts, processes))
         std::filesystem::remove(parts.folder / x);
     } else {
       auto text
-        = fmt::format("the parts that are here stay in {}, to be merged "
-                      "with those that are not",
+        = fmt::format("the available shards are kept in {} so that they can be merged with the missing ones",
                       parts.folder.string());
-      log.warn("the recording: {}", text);
+      log.warn("recording: {}", text);
       std::fputs(fmt::format("note: {}\n", text).c_str(), stderr);
     }
   } catch (const std::exception& e) {
     result.failure = e.what();
-    auto text = fmt::format("the parts of the recording stay in {}: {}",
+    auto text = fmt::format("cannot merge the recording shards, which are kept in {}: {}",
                             parts.folder.string(), e.what());
     log.error("{}", text);
     std::fputs(fmt::format("error: {}\n", text).c_str(), stderr);

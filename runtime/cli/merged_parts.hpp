@@ -12,13 +12,14 @@
 
 namespace caps {
 
-/// All files that parts may lie in.
-std::vector<std::string> names_of_parts(const recording_parts& parts,
+/// Returns the file names of all recording shards, including their journals and
+/// logs.
+std::vector<std::string> shard_file_names(const recording_shard_paths& parts,
                                         size_t processes);
 
-/// Makes one recording of those that the processes have made, and says what
-/// became of it. What cannot be merged stays where it is.
-recording_outcome merge_parts(const recording_parts& parts, size_t processes,
+/// Merges the per-process recording shards of a run into `to` and reports the
+/// outcome. Keeps the shards if one is missing or the merge fails.
+recording_outcome merge_run_shards(const recording_shard_paths& parts, size_t processes,
                               const std::filesystem::path& to,
                               recording_level level, spdlog::logger& log,
                               bool quiet);

@@ -7,12 +7,12 @@
 
 namespace caps {
 
-/// Somebody who looks on at a run of this process, besides its reports, and may
-/// end it early. Outlives the run.
-struct onlooker {
+/// A caller-supplied observer that can also cancel the run. Must outlive the
+/// run.
+struct external_observer {
   std::shared_ptr<run_observer> observer;
-  /// The run ends as if it were interrupted when this becomes true.
-  std::atomic<bool> enough{false};
+  /// Set to true to stop the run as if it were interrupted.
+  std::atomic<bool> cancel_requested{false};
 };
 
 } // namespace caps

@@ -28,12 +28,12 @@ namespace caps {
 namespace {
 
 constexpr auto description
-  = "Trains a neural network across many nodes, as one scenario file says.";
+  = "Simulate or run distributed neural network training, as described by a scenario file.";
 
 constexpr auto footer = R"(
-Exit codes: 0 done, 1 fault of the machine, 2 wrong scenario or command line,
-3 data missing or damaged, 4 diverged, 5 a node was lost or waited too long,
-130 interrupted (everything computed so far is kept).
+Exit codes: 0 success, 1 system error, 2 invalid scenario or command line,
+3 data missing or corrupt, 4 training diverged, 5 node lost or timed out,
+130 interrupted (partial results are saved).
 
 Examples:
   caps_runtime --scenario scenarios/ring3.toml
@@ -63,7 +63,7 @@ const std::map<std::string, command> commands{
   {"verify", command::verify},       {"fork", command::fork},
   {"diff", command::diff},           {"replay", command::replay},
   {"cluster", command::cluster},     {"join", command::join},
-  {"status", command::status},       {"storm", command::storm},
+  {"status", command::status},       {"storm", command::chaos},
   {"merge", command::merge},         {"twin", command::twin},
   {"report", command::report},       {"resume", command::resume},
   {"landscape", command::landscape}, {"race", command::race},
@@ -71,19 +71,18 @@ const std::map<std::string, command> commands{
   {"evaluate", command::evaluate},   {"leave", command::leave},
 };
 
-/// What changes a scenario for a run, or for a check of that run.
+/// Adds the options shared by a run and `check`.
 void add_override_options(CLI::App& to, cli_options& result) {
-  to.add_option("--seed", result.seed, "as --set seed=N");
-  to.add_option("--clock", result.clock, "as --set clock.kind=...")
+  to.add_option("--seed", result.seed, "Shorthand for --set seed=N");
+  to.add_option("--clock", result.clock, "Shorthand for --set clock.kind=...")
     ->check(CLI::IsMember({"virtual", "real"}));
-  to.add_option("--record", result.record, "as --set recording.level=...")
+  to.add_option("--record", result.record, "Shorthand for --set recording.level=...")
     ->check(CLI::IsMember({"off", "metrics", "events", "payloads"}));
   add_settings_option(to, result,
-                      "key=value over what the scenario says; repeatable");
+                      "Override a scenario key (key=value); repeatable");
   add_plugin_option(to, result);
   to.add_option("--processes", result.processes,
-                "operating-system processes to spread the nodes over; more "
-                "than one needs the real clock")
+                "Number of local processes to distribute the nodes over; more than one uses the real clock")
     ->check(CLI::Range(1, 1024));
   add_hosts_options(to, result);
   add_job_options(to, result);
@@ -137,92 +136,86 @@ void describe_command_line(CLI::App& app, cli_options& result) {
   app.require_subcommand(0, 1);
   app.option_defaults()->multi_option_policy(CLI::MultiOptionPolicy::Throw);
 
-  app.add_option("--scenario", result.scenario, "the scenario to run (TOML)")
+  app.add_option("--scenario", result.scenario, "Scenario file to run (TOML)")
     ->type_name("PATH");
   app
     .add_option("--out", result.out,
-                "folder for the results [runs/<scenario>-<time>]")
+                "Output directory [runs/<scenario>-<time>]")
     ->type_name("PATH");
   add_force_option(app, result);
   add_override_options(app, result);
   app.add_option("--metrics", result.metrics_port,
-                 "port of this machine where Prometheus may ask for /metrics "
-                 "while the run goes on");
+                 "Serve Prometheus metrics at /metrics on this local port during the run");
   app.add_flag("--view", result.view,
-               "show the run in a browser while it goes on, and afterwards "
-               "until Ctrl-C");
-  app.add_flag("--quiet", result.quiet, "print nothing but errors");
+               "Serve the browser viewer during and after the run, until Ctrl-C");
+  app.add_flag("--quiet", result.quiet, "Print only errors");
   app.add_flag("--json", result.json,
-               "print the summary as JSON at the end, and nothing else");
-  app.add_option("--log-level", result.log_level, "detail of log.txt [info]")
+               "Print only the final summary, as JSON");
+  app.add_option("--log-level", result.log_level, "Verbosity of log.txt [info]")
     ->check(CLI::IsMember(
       {"trace", "debug", "info", "warn", "error", "critical", "off"}));
-  // For the processes of --processes; not for people.
-  app.add_option("--join", result.join_file)->group("");
+  // Hidden option, used to launch worker processes.
+  app.add_option("--join", result.launch_spec_fd)->group("");
 
   auto check = app.add_subcommand(
-    "check", "checks a scenario; prints it with all its keys, and its cost");
-  check->add_option("scenario", result.scenario, "the scenario")
+    "check", "Validate a scenario and print its resolved settings and estimated cost.");
+  check->add_option("scenario", result.scenario, "Scenario file (TOML)")
     ->required()
     ->type_name("PATH");
   add_override_options(*check, result);
   add_json_option(*check, result);
 
   auto compare = app.add_subcommand(
-    "compare", "runs several scenarios and prints their results as a table");
-  compare->add_option("scenarios", result.scenarios, "the scenarios")
+    "compare", "Run several scenarios and tabulate their results.");
+  compare->add_option("scenarios", result.scenarios, "Scenario files (TOML)")
     ->required()
     ->type_name("PATH");
   add_settings_option(*compare, result,
-                      "key=value over what every scenario says; repeatable");
+                      "Override a key in every scenario (key=value); repeatable");
   compare
     ->add_option("--out", result.out,
-                 "folder for the results [runs/compare-<time>]")
+                 "Output directory [runs/compare-<time>]")
     ->type_name("PATH");
   add_force_option(*compare, result);
   compare
     ->add_option("--seeds", result.seeds,
-                 "runs of each scenario, with its seed and the next ones [1]")
+                 "Runs per scenario, with consecutive seeds starting at the scenario's [1]")
     ->check(CLI::Range(1, 1000));
   add_threads_option(*compare, result);
   add_plugin_option(*compare, result);
   add_json_option(*compare, result);
 
   auto study = app.add_subcommand(
-    "study", "makes all runs of a study file that are not done yet and prints "
-             "its tables beside the published values");
-  study->add_option("study", result.scenario, "the study (TOML)")
+    "study", "Run or resume a parameter sweep and tabulate its results next to published values.");
+  study->add_option("study", result.scenario, "Study file (TOML)")
     ->required()
     ->type_name("PATH");
   add_settings_option(*study, result,
-                      "key=value over what every scenario says; repeatable");
+                      "Override a key in every scenario (key=value); repeatable");
   study
     ->add_option("--out", result.out,
-                 "folder for the runs; those it holds are not made again "
-                 "[runs/<study>]")
+                 "Output directory; completed runs in it are reused [runs/<study>]")
     ->type_name("PATH");
   study
     ->add_option("--only", result.only,
-                 "run cells alone with this in their name, which is "
-                 "table/row/column (/row/ for one row and no longer name); "
-                 "repeatable")
+                 "Run only cells whose name (table/row/column) contains this text; /row/ matches a row exactly; repeatable")
     ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
     ->allow_extra_args(false);
   study
     ->add_option("--seeds", result.seeds,
-                 "only the first so many seeds of the study [all]")
+                 "Use only the first N seeds of the study [all]")
     ->check(CLI::Range(1, 1000));
-  study->add_option("--jobs", result.jobs, "runs at a time [1]")
+  study->add_option("--jobs", result.jobs, "Number of concurrent runs [1]")
     ->check(CLI::Range(1, 1024));
   study
     ->add_option("--threads", result.threads,
-                 "compute threads of a run [cores / jobs]")
+                 "Compute threads per run [cores / jobs]")
     ->check(CLI::Range(1, 1024));
   add_plugin_option(*study, result);
   add_json_option(*study, result);
 
-  auto list = app.add_subcommand("list", "lists what a scenario can name");
-  list->add_option("kind", result.kind, "of what")
+  auto list = app.add_subcommand("list", "List the available protocols, models, datasets or other components.");
+  list->add_option("kind", result.kind, "Component type")
     ->required()
     ->type_name("{protocols,models,datasets,partitions,optimizers,schedules,"
                 "topologies,swaps,compressors}");
@@ -230,60 +223,56 @@ void describe_command_line(CLI::App& app, cli_options& result) {
   add_json_option(*list, result);
 
   auto conform = app.add_subcommand(
-    "conform", "checks a protocol: under bad links, crashes, other threads...");
+    "conform", "Run the conformance suite on a protocol: unreliable links, crashes, determinism, convergence.");
   conform
     ->add_option("plugin", result.plugins,
-                 "the shared library that brings it; none for those of this "
-                 "program")
+                 "Plugin (shared library) that provides the protocol; omit for built-in protocols")
     ->type_name("PATH");
-  conform->add_option("--protocol", result.protocol, "the protocol to check")
+  conform->add_option("--protocol", result.protocol, "Name of the protocol to test")
     ->required();
   add_settings_option(*conform, result,
                       "key=value for all checks, except those that set the key "
                       "themselves; repeatable");
   conform
     ->add_option("--out", result.out,
-                 "folder for scenarios and results "
-                 "[runs/conform-<protocol>-<time>]")
+                 "Output directory for scenarios and results [runs/conform-<protocol>-<time>]")
     ->type_name("PATH");
   add_force_option(*conform, result);
   conform
     ->add_option("--limit", result.limit,
-                 "seconds of the machine's time for one run [20]")
+                 "Wall-clock time limit per run, in seconds [20]")
     ->check(CLI::Range(1, 3600));
   add_json_option(*conform, result);
 
-  auto storm = app.add_subcommand(
-    "storm", "runs a scenario's protocol under random faults, many times, and "
-             "looks whether a rule is broken");
-  storm->add_option("scenario", result.scenario, "the scenario (TOML)")
+  auto chaos = app.add_subcommand(
+    "storm", "Run a scenario's protocol repeatedly under random faults and check invariants.");
+  chaos->add_option("scenario", result.scenario, "Scenario file (TOML)")
     ->required()
     ->type_name("PATH");
-  add_settings_option(*storm, result,
-                      "key=value over what the scenario says; repeatable");
-  storm
-    ->add_option("--runs", result.runs, "runs, each with other faults [1000]")
+  add_settings_option(*chaos, result,
+                      "Override a scenario key (key=value); repeatable");
+  chaos
+    ->add_option("--runs", result.runs, "Number of runs, each with different faults [1000]")
     ->check(CLI::Range(int64_t{1}, int64_t{1'000'000'000}));
-  storm
+  chaos
     ->add_option("--first-seed", result.first_seed,
-                 "of the first run; the others have the next ones [1]")
+                 "Seed of the first run; later runs use consecutive seeds [1]")
     ->check(CLI::Range(int64_t{0}, int64_t{1'000'000'000'000}));
-  storm
+  chaos
     ->add_option("--faults", result.faults,
-                 "which of the faults drawn for a seed befall: 2,5 [all]")
+                 "Inject only these of a seed's faults, numbered from 1, e.g. 2,5 [all]")
     ->delimiter(',')
     ->check(CLI::Range(1, 100));
-  storm->add_option("--jobs", result.jobs, "runs at a time [1]")
+  chaos->add_option("--jobs", result.jobs, "Number of concurrent runs [1]")
     ->check(CLI::Range(1, 1024));
-  add_plugin_option(*storm, result);
-  add_json_option(*storm, result);
+  add_plugin_option(*chaos, result);
+  add_json_option(*chaos, result);
 
   auto document = app.add_subcommand(
-    "document", "prints a reference of scenarios or of the command line");
+    "document", "Print the scenario reference, the man page or a shell completion script.");
   document
     ->add_option("what", result.document,
-                 "scenario: all keys, as in scenarios/README.md; man: the "
-                 "manual page; bash, zsh: completion of the command line")
+                 "scenario: reference of all keys; man: man page; bash, zsh: completion script")
     ->check(CLI::IsMember({"scenario", "man", "bash", "zsh"}));
 
   add_recording_commands(app, result);

@@ -12,7 +12,7 @@ class App;
 
 namespace caps {
 
-/// What the user asks for.
+/// The selected subcommand.
 enum class command : uint8_t {
   run,
   check,
@@ -31,7 +31,7 @@ enum class command : uint8_t {
   report,
   landscape,
   conform,
-  storm,
+  chaos,
   cluster,
   join,
   leave,
@@ -41,7 +41,7 @@ enum class command : uint8_t {
   evaluate,
 };
 
-/// The command line, parsed but not looked at.
+/// Parsed command-line options, before semantic validation.
 struct cli_options {
   command what = command::run;
   std::filesystem::path scenario;
@@ -51,29 +51,29 @@ struct cli_options {
   std::string clock;
   std::string record;
   std::vector<std::string> settings;
-  /// Plug-ins, besides those of the scenario.
+  /// Plugins to load in addition to the scenario's.
   std::vector<std::filesystem::path> plugins;
-  /// Load whatever plug-ins a recording names.
+  /// Load the plugins named in a recording without asking.
   bool trust = false;
   size_t processes = 1;
-  /// The hosts to run on; empty for this one alone.
+  /// Hosts file; empty for a local run.
   std::filesystem::path hosts;
-  /// The scheduler whose job says which hosts there are: Slurm, MPI with the
-  /// file of its hosts, or Kubernetes with so many pods.
+  /// The scheduler that provides the hosts: Slurm, MPI (hostfile) or Kubernetes
+  /// (pod count).
   bool slurm = false;
   std::filesystem::path mpi;
   std::optional<size_t> kubernetes;
-  /// With a scheduler: the folder of the cluster, and the head's port, 0 for
-  /// the usual one.
+  /// With a scheduler: the cluster directory and the head's port (0 for the
+  /// default).
   std::filesystem::path cluster_folder = "cluster";
   uint16_t head_port = 0;
-  /// No node lives on the host that the run is started on.
+  /// Place no nodes on the head's host.
   bool head_only = false;
-  /// 0: as many as the machine has cores.
+  /// Compute threads; 0 for one per core.
   size_t threads = 0;
-  /// Where Prometheus may ask, on this machine.
+  /// Local port of the Prometheus endpoint.
   std::optional<uint16_t> metrics_port;
-  /// For a run: show it in a browser.
+  /// Show the run in the browser viewer.
   bool view = false;
   bool quiet = false;
   bool json = false;
@@ -87,67 +87,68 @@ struct cli_options {
   int64_t limit = 20;
   /// For `compare`.
   std::vector<std::filesystem::path> scenarios;
-  /// For `compare`, and for `study`, where 0 stands for all it has.
+  /// For `compare` and `study`: number of seeds. In a study, 0 selects all.
   int64_t seeds = 1;
-  /// For `study`: parts of the names of the cells to run; empty for all.
+  /// For `study`: substrings of the names of the cells to run; empty for all.
   std::vector<std::string> only;
-  /// For `study` and `storm`: runs at a time.
+  /// For `study` and chaos tests: number of concurrent runs.
   size_t jobs = 1;
-  /// For `storm`: how many runs, the seed of the first, and which of the faults
-  /// of a seed befall, from 1; empty for all.
+  /// For chaos tests: run count, first seed, and the 1-based indices of the
+  /// sampled faults to inject (empty for all).
   int64_t runs = 1000;
   int64_t first_seed = 1;
   std::vector<int64_t> faults;
-  /// For what reads a recording; for `resume` also the folder it lies in.
+  /// Input recording; `resume` also accepts the run directory.
   std::filesystem::path recording;
   /// For `diff`.
   std::filesystem::path other_recording;
   /// For `merge`.
   std::vector<std::filesystem::path> parts;
-  /// For `twin`: all nodes alike, and all edges.
+  /// For calibration: pool the timings of all nodes and of all edges.
   bool pooled = false;
-  /// For `fork` and `resume`: do the way to where the run goes on again from
-  /// the first event on.
+  /// For `fork` and `resume`: re-execute from the first event instead of
+  /// restoring a run snapshot.
   bool from_start = false;
-  /// For `fork`: the event after which settings hold. For `race`: the last one
-  /// to look at, 0 for that of the recording.
+  /// For `fork`: the event after which the new settings apply. For `race`: the
+  /// last event to examine; 0 for the end of the recording.
   int64_t at = 0;
-  /// For `race`: whose events, how many, of how many what followed is computed,
-  /// and for how many gradients.
+  /// For `race`: the node, the number of events to examine, the number of races
+  /// to simulate, and the gradients per simulation.
   int64_t node = 0;
   int64_t window = 50;
   int64_t plays = 3;
   int64_t gradients = 20;
-  /// For `replay`: run it again and compare.
+  /// For `replay`: re-execute and compare with the recording.
   bool verify = false;
-  /// 0 if there is none.
+  /// For `replay --verify`: the event after which to snapshot and restore all
+  /// nodes; 0 for none.
   int64_t resume_at = 0;
-  /// For `replay`: commands of the prompt. For `view` as well: the longest time
-  /// for one.
+  /// For `replay`: debugger commands. For `replay` and `view`: time limit per
+  /// command.
   std::vector<std::string> commands;
   std::string time_limit;
 
-  /// For `view`: where the browser asks, 0 for any free port, whether it is
-  /// started, and whether runs may be yet to begin, or those of a head.
+  /// For `view`: the HTTP port (0 for a free one), whether to open a browser,
+  /// and whether to wait for runs to start or follow a cluster head.
   uint16_t port = 0;
   bool open = false;
   bool live = false;
 
-  /// For `report`, `landscape` and `view`: folders and recordings of runs.
-  std::vector<std::filesystem::path> runs_to_report;
-  /// Where pictures, as PNG as well, tables and event files go besides; empty
-  /// for nowhere.
+  /// For `report`, `landscape` and `view`: run directories or recordings.
+  std::vector<std::filesystem::path> input_runs;
+  /// Export directories for figures (optionally also as PNG), tables and
+  /// TensorBoard event files; empty to skip.
   std::filesystem::path charts;
   bool png = false;
   std::filesystem::path tables;
   std::filesystem::path tensorboard;
-  /// Whose predictions are counted: "all", "mean" or "none"; empty for what
-  /// fits the number of nodes.
+  /// Models to compute classification metrics for: "all", "mean" or "none";
+  /// empty to choose by node count.
   std::string classify;
 
-  /// For `landscape`: along what ("random" or "principal"), whose way ("mean",
-  /// "nodes" or a number), which samples ("train" or "test"), points a side,
-  /// samples (0: all) and the range, empty for one that fits.
+  /// For `landscape`: directions ("random" or "principal"), trajectories
+  /// ("mean", "nodes" or a node ID), split ("train" or "test"), grid points per
+  /// axis, sample count (0 for all) and axis range (empty to fit).
   std::string directions = "principal";
   std::string whose = "mean";
   std::string samples_of = "train";
@@ -155,53 +156,53 @@ struct cli_options {
   int64_t samples = 2000;
   std::string range;
 
-  /// For `evaluate`: files and folders, on which samples, how many of these at
-  /// a time, and how many of the highest scores count besides.
+  /// For `evaluate`: checkpoint files or directories, split, batch size, and k
+  /// for top-k accuracy.
   std::vector<std::filesystem::path> checkpoints;
   std::string evaluated = "test";
   int64_t batch = 100;
   int64_t top = 1;
 
-  /// For `topology`: which, empty for all, and of how many nodes.
+  /// For `topology`: topology names (empty for all) and node count.
   std::vector<std::string> graph_kinds;
   int64_t graph_nodes = 16;
 
-  /// For `cluster`: init or add, and a folder or a host.
+  /// For `cluster`: "init" and a directory, or "add" and a host name.
   std::string action;
   std::string subject;
-  /// For `cluster`, `join`, `status` and `view`: the folder with this host's
-  /// identity.
+  /// For `cluster`, `join`, `status` and `view`: this host's identity
+  /// directory.
   std::filesystem::path identity;
   /// For `cluster init`: the name of this host; empty for the system's.
   std::string host_name;
-  /// For `join`: where the head listens, the token of a host that is new, where
-  /// its own processes listen, and whether one run is enough.
+  /// For `join`: the head's address, the enrollment token, the listen address,
+  /// and whether to exit after one run.
   std::string head;
   std::string token;
   std::string listen;
   bool once = false;
-  /// For `join`: where recordings lie until the head has them.
+  /// For `join`: directory for recording shards until the head collects them.
   std::filesystem::path recordings = ".";
 
-  /// Set in the processes that another one starts: an open file with their
-  /// order.
-  int join_file = -1;
+  /// In a worker process: the inherited descriptor that holds its
+  /// `launch_spec`.
+  int launch_spec_fd = -1;
 
-  /// Whether the run is one on several hosts.
+  /// Whether this is a cluster run.
   bool on_hosts() const {
     return !hosts.empty() || slurm || !mpi.empty() || kubernetes;
   }
 
-  /// The settings of the command line, --seed, --clock and --record
-  /// among them.
+  /// Returns all key=value overrides, including `--seed`, `--clock` and
+  /// `--record`.
   std::vector<std::string> all_settings() const;
 
-  /// --threads, or a thread per core.
+  /// Returns `--threads`, or the number of cores by default.
   size_t thread_count() const;
 };
 
-/// Either options to go on with, or the exit code of a program that has
-/// already answered (--help, --version, a usage error).
+/// The options to execute, or an exit code if parsing already handled the
+/// request (`--help`, `--version`, a usage error).
 struct parsed_command_line {
   std::optional<cli_options> options;
   int code = 0;
@@ -209,8 +210,8 @@ struct parsed_command_line {
 
 parsed_command_line parse_command_line(int argc, char** argv);
 
-/// Adds all commands and options to `app`, which writes what it parses to
-/// `result`.
+/// Registers all subcommands and options with `app`, which stores parsed values
+/// in `result`.
 void describe_command_line(CLI::App& app, cli_options& result);
 
 } // namespace caps

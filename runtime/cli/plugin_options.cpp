@@ -11,15 +11,15 @@ namespace caps {
 
 namespace {
 
-/// Asks at the terminal itself: standard input may bring commands.
+/// Prompts on /dev/tty, because standard input may carry debugger commands.
 bool ask_to_load(const std::string& recording, const std::string& plugin) {
   if (isatty(STDIN_FILENO) == 0)
     return false;
   std::fstream terminal{"/dev/tty", std::ios::in | std::ios::out};
   if (!terminal)
     return false;
-  terminal << recording << " was made with the plug-in " << plugin
-           << ",\nwhose code would run in this program. Load it? [y/N] "
+  terminal << recording << " was recorded with the plugin " << plugin
+           << ".\nLoading it executes its code in this process. Load it? [y/N] "
            << std::flush;
   std::string answer;
   std::getline(terminal, answer);
@@ -30,7 +30,7 @@ bool ask_to_load(const std::string& recording, const std::string& plugin) {
 
 void add_plugin_option(CLI::App& to, cli_options& result) {
   to.add_option("--plugin", result.plugins,
-                "a shared library with further components; repeatable")
+                "Load components from a plugin (shared library); repeatable")
     ->type_name("PATH")
     ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
     ->allow_extra_args(false);
@@ -39,7 +39,7 @@ void add_plugin_option(CLI::App& to, cli_options& result) {
 void add_consent_options(CLI::App& to, cli_options& result) {
   add_plugin_option(to, result);
   to.add_flag("--trust", result.trust,
-              "load the plug-ins that the recording names without asking");
+              "Load the plugins named in the recording without asking");
 }
 
 plugin_consent consent_of(const cli_options& options) {

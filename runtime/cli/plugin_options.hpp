@@ -9,15 +9,15 @@ class App;
 
 namespace caps {
 
-/// What every command takes that knows components by name: --plugin.
+/// Adds `--plugin`, for commands that look up components by name.
 void add_plugin_option(CLI::App& to, cli_options& result);
 
-/// What every command takes that runs a recording again: --plugin and --trust.
+/// Adds `--plugin` and `--trust`, for commands that re-execute a recording.
 void add_consent_options(CLI::App& to, cli_options& result);
 
-/// Who decides whether plug-ins that a recording names are loaded: --trust does
-/// for all of them; else whoever sits at the terminal is asked, and without one
-/// none is.
+/// Returns the policy for loading plugins named in a recording. `--trust`
+/// allows all of them; otherwise the user is prompted, and without a terminal
+/// none are loaded.
 plugin_consent consent_of(const cli_options& options);
 
 } // namespace caps

@@ -27,7 +27,7 @@ namespace caps {
 
 namespace {
 
-/// Of the first so many, at least one.
+/// Returns the mean of the first `count` values; `count` must be positive.
 double mean(const std::vector<double>& x, size_t count) {
   auto end = x.begin() + static_cast<ptrdiff_t>(count);
   return std::accumulate(x.begin(), end, 0.0) / static_cast<double>(count);
@@ -40,17 +40,17 @@ json_object event_of(const event_row& x) {
           {"step", x.step}};
 }
 
-struct played_race {
+struct analyzed_race {
   race pair;
-  /// Of those whose end was computed.
+  /// Set if the reordered execution was simulated.
   std::optional<race_outcome> outcome;
 };
 
-json_object json_of(const played_race& x) {
+json_object json_of(const analyzed_race& x) {
   json_object result{{"first", event_of(x.pair.first)},
                      {"second", event_of(x.pair.second)},
-                     {"decided", x.pair.decided},
-                     {"parameters_apart", x.pair.apart}};
+                     {"decided", x.pair.changes_state},
+                     {"parameters_apart", x.pair.weight_distance}};
   if (x.outcome)
     result["losses"]
       = {{"recorded", x.outcome->recorded}, {"swapped", x.outcome->swapped}};
@@ -64,7 +64,7 @@ std::string text_of(const event_row& x) {
   return fmt::format("{:>8} {:26}", x.sequence, what);
 }
 
-std::string text_of(const played_race& x) {
+std::string text_of(const analyzed_race& x) {
   if (!x.outcome)
     return {};
   const auto& [recorded, swapped] = *x.outcome;
@@ -76,69 +76,66 @@ std::string text_of(const played_race& x) {
                      mean(recorded, both), mean(swapped, both));
 }
 
-void print_races(const race_window& window, const std::vector<played_race>& all,
-                 size_t decided) {
-  print("node {}, its last {} events until event {}: {} pairs could have come "
-        "the other way round, {} of them decided something\n",
-        window.node, window.events, window.until, all.size(), decided);
-  if (decided == 0)
+void print_races(const race_window& window, const std::vector<analyzed_race>& all,
+                 size_t state_changes) {
+  print("node {}, last {} events up to event {}: {} pairs could have been reordered, {} of them change the node's state\n",
+        window.node, window.events, window.until, all.size(), state_changes);
+  if (state_changes == 0)
     return;
   print("{:35} {:35} {:>10} {:>9} {:>19} {:>19}\n", "", "", "parameters",
-        "gradients", "loss of the last", "mean loss");
+        "gradients", "final loss", "mean loss");
   print("{:35} {:35} {:>10} {:>9} {:>9} {:>9} {:>9} {:>9}\n", "   event first",
         "   event second", "apart", "later", "recorded", "swapped", "recorded",
         "swapped");
   for (const auto& x : all)
-    if (x.pair.decided)
+    if (x.pair.changes_state)
       print("{} {} {:10.4g} {}\n", text_of(x.pair.first),
-            text_of(x.pair.second), x.pair.apart, text_of(x));
+            text_of(x.pair.second), x.pair.weight_distance, text_of(x));
 }
 
 } // namespace
 
 void add_race_command(CLI::App& app, cli_options& to) {
   auto race = app.add_subcommand(
-    "race", "shows which events of a node could have come the other way round, "
-            "and what that would have changed");
+    "race", "Find message races at a node and show the effect of reordering them.");
   add_recording_argument(*race, "recording", to.recording);
-  race->add_option("--node", to.node, "the node")
+  race->add_option("--node", to.node, "Node ID")
     ->required()
     ->check(CLI::NonNegativeNumber);
   race
     ->add_option("--at", to.at,
-                 "the last event to look at [the last of the recording]")
+                 "Last event to examine [end of the recording]")
     ->check(CLI::PositiveNumber);
   race
     ->add_option("--events", to.window,
-                 "how many events of the node to look at, before that [50]")
+                 "Number of the node's events to examine, ending at --at [50]")
     ->check(CLI::Range(2, 1'000'000));
   race
     ->add_option("--play", to.plays,
-                 "of how many that decided something, the latest, to compute "
-                 "what followed, on the virtual clock [3]")
+                 "Simulate the last N state-changing races on the virtual clock [3]")
     ->check(CLI::Range(0, 1'000'000));
   race
     ->add_option("--gradients", to.gradients,
-                 "for how many gradients of the node [20]")
+                 "Number of the node's gradient steps to simulate per race [20]")
     ->check(CLI::Range(1, 1'000'000));
   add_consent_options(*race, to);
-  race->add_option("--threads", to.threads, "compute threads [one per core]")
+  race->add_option("--threads", to.threads, "Compute threads [one per core]")
     ->check(CLI::Range(1, 1024));
-  race->add_flag("--json", to.json, "print one JSON object at the end");
+  race->add_flag("--json", to.json, "Print the result as JSON");
 }
 
 exit_code race_command(const cli_options& options, const components& known) {
   run_settings settings;
   settings.threads = options.thread_count();
   settings.interrupted = &watch_interrupts();
-  outlive_readers();
+  ignore_sigpipe();
   setup_phase setup{{settings.interrupted, !options.json}};
   recording_file file{options.recording};
-  if (auto differs = use_arithmetic_of(file))
+  if (auto differs = select_kernels_for(file))
     std::fputs(fmt::format("warning: {}\n", *differs).c_str(), stderr);
   setup.begin("verifying the recording");
   verify(file);
-  setup.begin(""); // somebody may be asked
+  setup.begin(""); // loading plugins may prompt the user
   auto plan = plan_of(file, known, consent_of(options), &setup);
   if (options.node >= static_cast<int64_t>(plan.nodes.size()))
     throw input_error(fmt::format("--node {}: {} has nodes 0 to {}",
@@ -148,27 +145,26 @@ exit_code race_command(const cli_options& options, const components& known) {
     throw input_error(fmt::format("--at {}: {} has events 1 to {}", options.at,
                                   file.path().string(), file.last()));
   if (plan.membership != nullptr)
-    throw input_error(fmt::format("{}: of a run with membership.views, whose "
-                                  "nodes do not show their state",
+    throw input_error(fmt::format("{}: cannot analyze races in a run with membership.views, because its nodes do not expose their state",
                                   file.path().string()));
   race_window window{static_cast<node_id>(options.node),
                      options.at > 0 ? options.at : file.last(), options.window};
-  setup.begin("running it again");
-  std::vector<played_race> all;
+  setup.begin("re-executing the run");
+  std::vector<analyzed_race> all;
   for (auto& x : find_races(file, plan, window, settings))
     all.push_back({std::move(x), {}});
-  auto decided = static_cast<size_t>(std::ranges::count_if(
-    all, [](const played_race& x) { return x.pair.decided; }));
-  auto left = std::min(decided, static_cast<size_t>(options.plays));
+  auto state_changes = static_cast<size_t>(std::ranges::count_if(
+    all, [](const analyzed_race& x) { return x.pair.changes_state; }));
+  auto left = std::min(changes_state, static_cast<size_t>(options.plays));
   if (left > 0 && plan.content.clock == "real") {
-    scratch_folder times;
-    plan = plan_of_twin(std::move(plan), file, times.path(), known,
+    scratch_directory times;
+    plan = make_calibrated_plan(std::move(plan), file, times.path(), known,
                         consent_of(options), &setup);
   }
-  setup.begin("computing what followed");
+  setup.begin("simulating reordered events");
   for (auto i = all.rbegin(); i != all.rend() && left > 0; ++i)
-    if (i->pair.decided) {
-      i->outcome = play_race(file, plan, i->pair, options.gradients, settings);
+    if (i->pair.changes_state) {
+      i->outcome = simulate_race(file, plan, i->pair, options.gradients, settings);
       --left;
     }
   setup.end();
@@ -180,11 +176,11 @@ exit_code race_command(const cli_options& options, const components& known) {
                 {"node", window.node},
                 {"until", window.until},
                 {"events", window.events},
-                {"decided", decided},
+                {"decided", changes_state},
                 {"races", list}});
     return exit_code::success;
   }
-  print_races(window, all, decided);
+  print_races(window, all, state_changes);
   flush_standard_output();
   return exit_code::success;
 }

@@ -10,11 +10,11 @@ class App;
 
 namespace caps {
 
-/// Adds the sub-command `race`, whose options end up in `to`.
+/// Adds the subcommand `race`, which stores its options in `to`.
 void add_race_command(CLI::App& app, cli_options& to);
 
-/// Prints which events of a node could have come the other way round, and what
-/// that would have changed.
+/// Prints the pairs of events that a node could have received in the opposite
+/// order, and the effect of reordering them.
 exit_code race_command(const cli_options& options, const components& known);
 
 } // namespace caps

@@ -37,12 +37,11 @@ exit_code verify_command(const cli_options& options) {
                 {"ended", x.ended}});
     return exit_code::success;
   }
-  print("{}: sound: {} events, {} metrics, {} notes, {} snapshots, {} "
-        "payloads in {} transactions; {}\n",
+  print("{}: intact: {} events, {} metrics, {} notes, {} snapshots, {} payloads in {} transactions; {}\n",
         options.recording.string(), x.events, x.metrics, x.notes, x.snapshots,
         x.payloads, x.transactions,
-        x.ended ? "the run came to its end"
-                : "the run goes on, or was cut off");
+        x.ended ? "the run has finished"
+                : "the run is in progress or was killed");
   flush_standard_output();
   return exit_code::success;
 }
@@ -50,8 +49,7 @@ exit_code verify_command(const cli_options& options) {
 exit_code merge_command(const cli_options& options) {
   auto to = options.out.empty() ? "run.caps" : options.out;
   if (!options.force && std::filesystem::exists(to))
-    throw input_error(fmt::format("--out {}: is there; give another file, or "
-                                  "--force to replace it",
+    throw input_error(fmt::format("--out {}: already exists; choose another file, or overwrite it with --force",
                                   to.string()));
   auto x = merge_recordings(options.parts, to);
   if (options.json) {
@@ -63,7 +61,7 @@ exit_code merge_command(const cli_options& options) {
                 {"missing", x.remarks}});
     return exit_code::success;
   }
-  print("{}: {} events of {} processes\n", to.string(), x.events, x.parts);
+  print("{}: {} events from {} processes\n", to.string(), x.events, x.parts);
   for (const auto* lines : {&x.clocks, &x.remarks})
     for (const auto& line : *lines)
       print("{}\n", line);
@@ -78,10 +76,10 @@ exit_code replay_check_command(const cli_options& options,
   settings.interrupted = &watch_interrupts();
   setup_phase setup{{settings.interrupted, true}};
   recording_file file{options.recording};
-  auto differs = use_arithmetic_of(file);
+  auto differs = select_kernels_for(file);
   setup.begin("verifying the recording");
   verify(file);
-  setup.begin(""); // somebody may be asked
+  setup.begin(""); // loading plugins may prompt the user
   auto plan = plan_of(file, known, consent_of(options), &setup);
   setup.end();
   stopwatch all;
@@ -89,7 +87,7 @@ exit_code replay_check_command(const cli_options& options,
     = options.resume_at == 0
         ? check_replay(file, plan, settings)
         : check_resumed_replay(file, plan, settings, options.resume_at);
-  print("{}: run again on the {} clock in {}: {}", options.recording.string(),
+  print("{}: re-executed on the {} clock in {}: {}", options.recording.string(),
         plan.content.clock, human_seconds(all.seconds()), report.text());
   if (differs && report.first)
     print("{}\n", *differs);

@@ -8,8 +8,8 @@ class App;
 
 namespace caps {
 
-/// Adds the commands that are about recordings, but for those with a source
-/// file of their own.
+/// Adds the subcommands that verify, fork, resume, compare and merge
+/// recordings, analyze races and calibrate the simulator.
 void add_recording_commands(CLI::App& app, cli_options& result);
 
 } // namespace caps

@@ -25,34 +25,31 @@ namespace caps {
 
 void add_replay_command(CLI::App& app, cli_options& to) {
   auto replay = app.add_subcommand(
-    "replay", "walks through a recorded run, at a prompt or by commands");
+    "replay", "Step through a recorded run in the debugger, interactively or from a script.");
   add_recording_argument(*replay, "recording", to.recording);
   auto commands
     = replay
         ->add_option("--command", to.commands,
-                     "a command of the prompt, such as \"until staleness > "
-                     "4\"; repeatable; without any, commands come from "
-                     "standard input")
+                     "Debugger command, such as \"until staleness > 4\"; repeatable [read commands from standard input]")
         ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
         ->allow_extra_args(false);
-  replay->add_flag("--json", to.json, "print every answer as one JSON object");
+  replay->add_flag("--json", to.json, "Print each result as a JSON object");
   replay->add_option("--time-limit", to.time_limit,
-                     "longest time a command may take [10min]");
+                     "Time limit per command [10min]");
   auto verify
     = replay
         ->add_flag("--verify", to.verify,
-                   "run it again and compare every event with the record")
+                   "Re-execute the run and compare every event with the recording")
         ->excludes(commands)
         ->excludes("--json")
         ->excludes("--time-limit");
   replay
     ->add_option("--resume-at", to.resume_at,
-                 "after this event, go on with new nodes that are given the "
-                 "state of the old ones")
+                 "After this event, snapshot all nodes and continue with restored copies")
     ->needs(verify)
     ->check(CLI::PositiveNumber);
   add_consent_options(*replay, to);
-  replay->add_option("--threads", to.threads, "compute threads [one per core]")
+  replay->add_option("--threads", to.threads, "Compute threads [one per core]")
     ->check(CLI::Range(1, 1024));
   replay->footer("The command 'help' lists all commands; 'help <command>' "
                  "explains one.");
@@ -61,12 +58,12 @@ void add_replay_command(CLI::App& app, cli_options& to) {
 exit_code replay_command(const cli_options& options, const components& known) {
   if (options.verify)
     return replay_check_command(options, known);
-  outlive_readers();
+  ignore_sigpipe();
   recording_file file{options.recording};
-  auto differs = use_arithmetic_of(file);
+  auto differs = select_kernels_for(file);
   snapshot_states states{file};
   session walk{file, states};
-  walk.offer([&] {
+  walk.set_exact_provider([&] {
     if (differs)
       std::fputs(fmt::format("warning: {}\n", *differs).c_str(), stderr);
     return std::make_unique<states_on_demand>(
@@ -74,7 +71,7 @@ exit_code replay_command(const cli_options& options, const components& known) {
   });
   if (!options.time_limit.empty())
     walk.limit(parse_duration(options.time_limit));
-  auto format = options.json ? answer_format::json : answer_format::text;
+  auto format = options.json ? replay_output_format::json : replay_output_format::text;
   if (!options.commands.empty())
     run_lines(walk, options.commands, format, stdout);
   else if (isatty(STDIN_FILENO) != 0)

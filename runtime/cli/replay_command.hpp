@@ -10,11 +10,11 @@ class App;
 
 namespace caps {
 
-/// Adds the sub-command `replay`, whose options end up in `to`.
+/// Adds the subcommand `replay`, which stores its options in `to`.
 void add_replay_command(CLI::App& app, cli_options& to);
 
-/// Walks through a recording, at a prompt or by the commands given; or runs it
-/// again (`--verify`).
+/// Opens a recording in the replay debugger, interactively or with scripted
+/// commands. With `--verify`, re-executes it instead.
 exit_code replay_command(const cli_options& options, const components& known);
 
 } // namespace caps

@@ -26,34 +26,33 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// A file that is to be written.
+/// An output file that has not been written yet.
 struct result_file {
   fs::path path;
   std::string content;
 };
 
-/// Where the page goes unless said otherwise: to the run, or here if it is
-/// about several.
-fs::path page_of(const cli_options& options) {
+/// Defaults to report.html in the run directory, or in the current directory
+/// for several runs.
+fs::path report_output_path(const cli_options& options) {
   if (!options.out.empty())
     return options.out;
-  if (options.runs_to_report.size() > 1)
+  if (options.input_runs.size() > 1)
     return "report.html";
-  const auto& run = options.runs_to_report.front();
+  const auto& run = options.input_runs.front();
   return (fs::is_directory(run) ? run : run.parent_path()) / "report.html";
 }
 
-void refuse_to_replace(const fs::path& file, const char* option, bool force) {
+void check_can_overwrite(const fs::path& file, const char* option, bool force) {
   if (fs::is_directory(file))
-    throw input_error(fmt::format("{} {}: is a folder, expected a file", option,
+    throw input_error(fmt::format("{} {}: is a directory, expected a file", option,
                                   file.string()));
   if (!force && fs::exists(file))
-    throw input_error(fmt::format("{} {}: is there; give another place, or "
-                                  "--force to replace it",
+    throw input_error(fmt::format("{} {}: already exists; choose another path, or overwrite it with --force",
                                   option, file.string()));
 }
 
-std::optional<classified> whom(const cli_options& options) {
+std::optional<classified> classified_models_of(const cli_options& options) {
   if (options.classify.empty())
     return std::nullopt;
   return options.classify == "all"    ? classified::all
@@ -65,11 +64,11 @@ std::vector<run_report> read_runs(const cli_options& options,
                                   const components& known) {
   setup_phase setup{{&watch_interrupts(), !options.json}};
   std::vector<run_report> result;
-  for (const auto& run : options.runs_to_report) {
+  for (const auto& run : options.input_runs) {
     auto own = options;
     own.recording = run;
     report_settings how;
-    how.who = whom(options);
+    how.who = classified_models_of(options);
     how.threads = options.thread_count();
     how.may_load = consent_of(own);
     how.setup = &setup;
@@ -83,7 +82,7 @@ std::vector<result_file> files_of(const std::vector<run_report>& all,
                                   const cli_options& options) {
   std::vector<result_file> result;
   if (!options.charts.empty())
-    for (auto& x : pictures_of(all)) {
+    for (auto& x : report_figures(all)) {
       if (options.png)
         result.push_back({options.charts / (x.name + ".png"), png_of(x.svg)});
       result.push_back({options.charts / (x.name + ".svg"), std::move(x.svg)});
@@ -98,7 +97,7 @@ std::vector<result_file> files_of(const std::vector<run_report>& all,
 }
 
 json_object report_json(const classified_model& x) {
-  auto mean = mean_quality(x.counts, false);
+  auto mean = mean_class_metrics(x.counts, false);
   return {{"parameters", x.name},
           {"samples", x.counts.total()},
           {"correct", x.counts.correct()},
@@ -108,7 +107,7 @@ json_object report_json(const classified_model& x) {
 }
 
 json_object report_json(const run_report& x) {
-  auto figures = figures_of(x.run);
+  auto figures = final_metrics_of(x.run);
   auto models = json_object::array();
   for (const auto& model : x.classified)
     models.push_back(report_json(model));
@@ -165,7 +164,7 @@ void tell(const std::vector<run_report>& all, const fs::path& page,
   print("{}: {} run{}, {}\n", page.string(), all.size(),
         all.size() == 1 ? "" : "s", human_bytes(static_cast<double>(bytes)));
   if (!options.charts.empty())
-    print("pictures in {}\n", options.charts.string());
+    print("figures in {}\n", options.charts.string());
   if (!options.tables.empty())
     print("tables in {}\n", options.tables.string());
   if (!options.tensorboard.empty())
@@ -177,71 +176,67 @@ void tell(const std::vector<run_report>& all, const fs::path& page,
 
 void add_report_command(CLI::App& app, cli_options& to) {
   auto report = app.add_subcommand(
-    "report", "makes a page about a run, or about several beside each other: "
-              "curves, graph, classification, tables");
+    "report", "Write an HTML report on one or more runs: learning curves, topology, classification metrics, tables.");
   report
-    ->add_option("runs", to.runs_to_report,
-                 "folders of runs, or recordings of them (run.caps)")
+    ->add_option("runs", to.input_runs,
+                 "Run directories or recordings (run.caps)")
     ->required()
     ->type_name("PATH");
   report
     ->add_option("--out", to.out,
-                 "the page [report.html in the folder of the run, of several "
-                 "runs in this one]")
+                 "Output file [report.html in the run directory, or in the current one for several runs]")
     ->type_name("PATH");
-  report->add_flag("--force", to.force, "replace files that are there");
+  report->add_flag("--force", to.force, "Overwrite existing files");
   auto charts = report
                   ->add_option("--charts", to.charts,
-                               "folder for all pictures as SVG files as well")
+                               "Export all figures to this directory as SVG")
                   ->type_name("PATH");
-  report->add_flag("--png", to.png, "as PNG files, too")->needs(charts);
+  report->add_flag("--png", to.png, "Also export the figures as PNG")->needs(charts);
   report
     ->add_option("--tables", to.tables,
-                 "folder for all tables as CSV, Markdown and LaTeX as well")
+                 "Export all tables to this directory as CSV, Markdown and LaTeX")
     ->type_name("PATH");
   report
     ->add_option("--tensorboard", to.tensorboard,
-                 "folder for event files of all runs as well, for TensorBoard")
+                 "Export TensorBoard event files to this directory")
     ->type_name("PATH");
   report
     ->add_option("--classify", to.classify,
-                 "whose predictions on the test samples are counted: those of "
-                 "all nodes and of the mean of their parameters, of the mean "
-                 "alone, or nobody's [all, of more than 16 nodes mean]")
+                 "Models to compute test classification metrics for: all (each node and the averaged model), mean (averaged model only) or none [all; mean above 16 nodes]")
     ->check(CLI::IsMember({"all", "mean", "none"}));
   add_consent_options(*report, to);
-  report->add_option("--threads", to.threads, "compute threads [one per core]")
+  report->add_option("--threads", to.threads, "Compute threads [one per core]")
     ->check(CLI::Range(1, 1024));
-  report->add_flag("--json", to.json, "print one JSON object at the end");
+  report->add_flag("--json", to.json, "Print the result as JSON");
 }
 
 exit_code report_command(const cli_options& options, const components& known) {
-  auto page = page_of(options);
-  refuse_to_replace(page, "--out", options.force);
-  // Kernels count for which class a net takes a sample that lies between two.
-  use_arithmetic_of_run(options.runs_to_report.front());
+  auto page = report_output_path(options);
+  check_can_overwrite(page, "--out", options.force);
+  // The CPU kernels affect the predicted class of borderline samples.
+  select_kernels_for_run(options.input_runs.front());
   auto all = read_runs(options, known);
   auto files = files_of(all, options);
   for (const auto& x : files)
-    refuse_to_replace(
+    check_can_overwrite(
       x.path, x.path.parent_path() == options.charts ? "--charts" : "--tables",
       options.force);
-  std::optional<output_folder> events;
+  std::optional<output_directory> events;
   if (!options.tensorboard.empty())
     events.emplace(options.tensorboard, options.force, "--tensorboard");
   if (page.has_parent_path())
-    make_folder(page.parent_path());
+    ensure_directory(page.parent_path());
   for (const auto& folder : {options.charts, options.tables})
     if (!folder.empty())
-      make_folder(folder);
+      ensure_directory(folder);
   auto text = report_page(all, version_text());
   write_file(page, text);
   for (const auto& x : files)
     write_file(x.path, x.content);
   if (page.filename() == "report.html")
-    add_to_results(page.parent_path(), "report.html");
+    add_to_manifest(page.parent_path(), "report.html");
   if (events) {
-    export_events(all, *events);
+    export_tensorboard(all, *events);
     events->keep();
   }
   tell(all, page, text.size(), files, options);

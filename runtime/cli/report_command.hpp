@@ -10,11 +10,11 @@ class App;
 
 namespace caps {
 
-/// Adds the sub-command `report`, whose options end up in `to`.
+/// Adds the subcommand `report`, which stores its options in `to`.
 void add_report_command(CLI::App& app, cli_options& to);
 
-/// Makes a page about a run, or about several beside each other, and if wanted
-/// files of their pictures and tables.
+/// Writes an HTML report on one or more runs, and optionally exports its
+/// figures and tables.
 exit_code report_command(const cli_options& options, const components& known);
 
 } // namespace caps

@@ -39,7 +39,7 @@ namespace caps {
 
 namespace {
 
-run_facts summary_facts(const run_plan& plan, const run_settings& settings) {
+summary_metadata summary_facts(const run_plan& plan, const run_settings& settings) {
   const auto& x = plan.content;
   return {x.name,
           static_cast<uint64_t>(x.seed),
@@ -52,12 +52,13 @@ run_facts summary_facts(const run_plan& plan, const run_settings& settings) {
           x.nodes};
 }
 
-/// What mixing alone does to the consensus distance between two lines of
-/// rounds.csv, where every edge mixes after every step.
+/// Returns the factor by which mixing alone shrinks the consensus distance
+/// between two rows of rounds.csv. Defined only if every edge mixes after every
+/// step.
 std::optional<double> predicted_contraction(const run_plan& plan) {
-  const auto& gap = plan.mixing_facts.spectral_gap;
-  const auto& schedule = *plan.environment->swaps.schedule;
-  if (!gap || schedule.round() != 1 || schedule.in_groups())
+  const auto& gap = plan.mixing_properties.spectral_gap;
+  const auto& schedule = *plan.environment->communication.schedule;
+  if (!gap || schedule.round() != 1 || schedule.averages_in_groups())
     return std::nullopt;
   return std::pow(1 - *gap, plan.content.rounds_every);
 }
@@ -99,31 +100,30 @@ std::string header(const run_plan& plan, const run_settings& settings,
                      where, out.string());
 }
 
-/// The weights are what a run writes last: a disk that has no room for them
-/// would take the result of hours.
-void refuse_a_full_disk(const run_plan& plan,
+/// Fails early if the final weights would not fit on disk. They are written
+/// last, so hours of training could otherwise be lost.
+void check_space_for_weights(const run_plan& plan,
                         const std::filesystem::path& folder) {
   auto needed = weights_bytes(plan);
   auto free = static_cast<double>(std::filesystem::space(folder).available);
   if (needed > free)
-    throw error(fmt::format("{}: the weights of {} nodes take {}, and {} are "
-                            "free there",
+    throw error(fmt::format("{}: not enough disk space: the weights of {} nodes need {}, but only {} are free",
                             folder.string(), plan.nodes.size(),
                             human_bytes(needed), human_bytes(free)));
 }
 
-/// Keeps the new results, and not the earlier ones, once the run has started;
-/// where it is a run that is continued, once it has come as far as these.
-class keeps_results final : public run_observer {
+/// Replaces the earlier results with the new ones once the run has started or,
+/// when resuming, has caught up with them.
+class output_committer final : public run_observer {
 public:
-  keeps_results(output_folder& folder, const report_options& options,
+  output_committer(output_directory& folder, const report_options& options,
                 size_t nodes)
     : folder_(folder), resumes_(options.original != nullptr),
       caught_up_(options.caught_up) {
     if (!caught_up_)
       return;
-    staying_ = names_of_weights(nodes);
-    staying_.emplace_back("summary.json");
+    retained_files_ = weight_file_names(nodes);
+    retained_files_.emplace_back("summary.json");
   }
 
   void watch(const recorder* recording) { recording_ = recording; }
@@ -139,19 +139,18 @@ public:
   }
 
   void on_progress(node_id, int64_t) override {
-    if (!looked_ && has_caught_up()) {
-      looked_ = true;
-      folder_.keep_with(staying_);
+    if (!committed_ && has_caught_up()) {
+      committed_ = true;
+      folder_.commit_carrying(retained_files_);
     }
   }
 
-  /// The run has ended, and all of it is written.
+  /// Call after the run has ended and all output is written.
   void end(const run_end& x) {
     if (!caught_up_)
       return;
     if (x.code == exit_code::interrupted && !has_caught_up())
-      throw error(fmt::format("interrupted before the run had come to where it "
-                              "was; {} is as before",
+      throw error(fmt::format("interrupted before the resumed run caught up; {} is unchanged",
                               folder_.path().string()),
                   x.code);
     folder_.keep();
@@ -164,16 +163,17 @@ private:
            && caught_up_(recording_->written());
   }
 
-  output_folder& folder_;
+  output_directory& folder_;
   bool resumes_;
   std::function<bool(int64_t)> caught_up_;
-  std::vector<std::string> staying_;
+  std::vector<std::string> retained_files_;
   const recorder* recording_ = nullptr;
-  bool looked_ = false;
+  bool committed_ = false;
 };
 
-/// The results of the run that this one goes on with; empty for none.
-std::filesystem::path results_before(const output_folder& results,
+/// Returns the output directory of the run being resumed or forked; empty if
+/// there is none.
+std::filesystem::path previous_results_directory(const output_directory& results,
                                      const report_options& options) {
   if (options.caught_up)
     return results.earlier();
@@ -182,11 +182,12 @@ std::filesystem::path results_before(const output_folder& results,
            : std::filesystem::path{};
 }
 
-/// Keeps log and terminal from saying again what another process has said.
-class hush final : public run_observer {
+/// Mutes the log and console while a new head replays the history that the
+/// previous head already reported.
+class failover_log_muter final : public run_observer {
 public:
   /// `terminal` may be null.
-  hush(std::shared_ptr<spdlog::logger> log, console* terminal)
+  failover_log_muter(std::shared_ptr<spdlog::logger> log, console* terminal)
     : log_(std::move(log)), level_(log_->level()), terminal_(terminal) {
     log_->set_level(spdlog::level::off);
     if (terminal_ != nullptr)
@@ -195,7 +196,7 @@ public:
 
   void on_taken_over(std::chrono::nanoseconds) override {
     log_->set_level(level_);
-    log_->warn("process {} has taken the place of the head of this run",
+    log_->warn("process {} has taken over as head of the run",
                ::getpid());
     if (terminal_ != nullptr)
       terminal_->mute(false);
@@ -207,7 +208,7 @@ private:
   console* terminal_;
 };
 
-/// How much the scenario wants to be recorded, wherever that is.
+/// Returns the scenario's recording options, without an output file.
 recorder_options recording_options(const run_plan& plan) {
   recorder_options result;
   result.level = parse_recording_level(plan.content.recording);
@@ -218,16 +219,17 @@ recorder_options recording_options(const run_plan& plan) {
   return result;
 }
 
-/// The recording of a run as the scenario wants it; null for none.
+/// Adds the recorder that the scenario requests; returns null if recording is
+/// off.
 recorder* record(run_plan& plan, const run_settings& settings,
                  const report_options& options,
                  const std::shared_ptr<spdlog::logger>& log, observers& all) {
   auto keep = recording_options(plan);
   keep.file = options.out / "run.caps";
   keep.on_failure = [log](const std::string& why) {
-    log->error("the recording ends: {}", why);
+    log->error("recording stopped: {}", why);
     std::fputs(
-      fmt::format("error: the recording ends: {}; the run goes on\n", why)
+      fmt::format("error: recording stopped: {}; the run continues\n", why)
         .c_str(),
       stderr);
   };
@@ -240,10 +242,10 @@ recorder* record(run_plan& plan, const run_settings& settings,
   if (settings.processes > 1 && keep.level > recording_level::metrics) {
     keep.level = recording_level::metrics;
     keep.file = settings.parts.file(settings.processes);
-    keep.part = part_text(settings.parts.run, settings.processes,
+    keep.part = shard_descriptor(settings.parts.run, settings.processes,
                           settings.processes, {});
   }
-  auto facts = facts_of(plan);
+  auto facts = recording_metadata_of(plan);
   if (!options.changes.empty())
     facts.meta["changes"] = to_json(options.changes);
   if (!plan.warnings.empty())
@@ -253,8 +255,8 @@ recorder* record(run_plan& plan, const run_settings& settings,
   if (options.told > 0)
     facts.meta["told"] = std::to_string(options.told);
   auto& result = all.add<recorder>(std::move(keep), std::move(facts));
-  // The head of several processes has no nodes, but coordinator and evaluator
-  // are parts of the run's states.
+  // The head of a multi-process run has no nodes, but its coordinator and
+  // evaluator are part of run snapshots.
   if (result.wants_events() || settings.parts)
     plan.environment->events = &result;
   return &result;
@@ -262,7 +264,7 @@ recorder* record(run_plan& plan, const run_settings& settings,
 
 } // namespace
 
-recording_parts parts_of(const run_plan& plan, size_t processes,
+recording_shard_paths plan_recording_shards(const run_plan& plan, size_t processes,
                          const std::filesystem::path& out) {
   auto has_events
     = parse_recording_level(plan.content.recording) >= recording_level::events;
@@ -271,25 +273,24 @@ recording_parts parts_of(const run_plan& plan, size_t processes,
   return {out, random_secret(8)};
 }
 
-std::unique_ptr<recorder> record_part(run_plan& plan, const join_order& order) {
+std::unique_ptr<recorder> make_shard_recorder(run_plan& plan, const launch_spec& order) {
   if (order.part.empty())
     return nullptr;
   auto keep = recording_options(plan);
   auto processes = order.where.processes();
   keep.file = order.part;
-  keep.part = part_text(order.run, order.process, processes,
+  keep.part = shard_descriptor(order.run, order.process, processes,
                         order.where.nodes_of(order.process));
   keep.nodes = order.where.nodes_of(order.process);
-  keep.goes_on = order.life > 0;
+  keep.resumes = order.incarnation > 0;
   keep.budget /= static_cast<int64_t>(processes);
   keep.on_failure = [i = order.process](const std::string& why) {
-    std::fputs(fmt::format("process {}: error: its recording ends: {}; the run "
-                           "goes on\n",
+    std::fputs(fmt::format("process {}: error: recording stopped: {}; the run continues\n",
                            i, why)
                  .c_str(),
                stderr);
   };
-  auto result = std::make_unique<recorder>(std::move(keep), facts_of(plan));
+  auto result = std::make_unique<recorder>(std::move(keep), recording_metadata_of(plan));
   plan.environment->events = result.get();
   return result;
 }
@@ -299,15 +300,15 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
                          const run_driver& execute) {
   auto& x = plan.content;
   const auto& out = options.out;
-  // Another host has none of the results so far.
-  auto goes_on = options.takes_over && is_listed(out, "log.txt");
-  output_folder results = goes_on ? output_folder::taken_over(out)
-                                  : output_folder{out, options.force};
-  refuse_a_full_disk(plan, out);
-  results.claim(names_of_results(plan.nodes.size()));
+  // After failover to another host, the earlier results are not available.
+  auto resumes = options.takes_over && is_in_manifest(out, "log.txt");
+  output_directory results = resumes ? output_directory::taken_over(out)
+                                  : output_directory{out, options.force};
+  check_space_for_weights(plan, out);
+  results.claim(result_file_names(plan.nodes.size()));
   if (settings.parts)
-    results.claim(names_of_parts(settings.parts, settings.processes));
-  if (!goes_on)
+    results.claim(shard_file_names(settings.parts, settings.processes));
+  if (!resumes)
     write_file(out / "scenario.toml", to_toml(x));
   if (options.caught_up
       && std::filesystem::exists(results.earlier() / "log.txt"))
@@ -316,35 +317,35 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
   log->info("{} runs scenario {} with {} threads", version_text(),
             options.origin, settings.threads);
   if (settings.from != nullptr)
-    log->info("it goes on from the state of the run after event {}",
+    log->info("resuming from the run snapshot after event {}",
               settings.from->position);
-  if (!plan.mixing_facts.not_doubly_stochastic.empty())
+  if (!plan.mixing_properties.not_doubly_stochastic.empty())
     log->warn("the mixing weights are not doubly stochastic: {}",
-              plan.mixing_facts.not_doubly_stochastic);
+              plan.mixing_properties.not_doubly_stochastic);
 
   status_tracker all{[&] { return initial_weight_norm(*plan.environment); }};
   for (const auto& text : plan.warnings) {
     log->warn("{}", text);
     all.warn(text);
   }
-  if (const auto& why = plan.mixing_facts.not_doubly_stochastic;
-      !why.empty() && x.protocol.recipe()->uses(plan.environment->swaps).mixing)
+  if (const auto& why = plan.mixing_properties.not_doubly_stochastic;
+      !why.empty() && x.protocol.factory()->uses(plan.environment->communication).mixing)
     all.warn("the mixing weights are not doubly stochastic: " + why);
-  auto& earlier = all.add<keeps_results>(results, options, plan.nodes.size());
+  auto& earlier = all.add<output_committer>(results, options, plan.nodes.size());
   auto recording = record(plan, settings, options, log, all);
   earlier.watch(recording);
   all.add<metrics_csv>(out / "metrics.csv");
   all.add<edges_csv>(out / "edges.csv");
   if (x.rounds_every > 0)
     all.add<rounds_csv>(out / "rounds.csv", predicted_contraction(plan));
-  const attendance* comings = nullptr;
+  const availability* availability_stats = nullptr;
   if (plan.membership != nullptr) {
     all.add<views_csv>(out / "views.csv");
-    comings = &all.add<attendance>(x.nodes, plan.membership->absent,
+    availability_stats = &all.add<availability>(x.nodes, plan.membership->absent,
                                    !plan.environment->servers.empty());
   }
   all.add<protocol_csv>(out / "protocol.csv");
-  auto events = x.report_tensorboard ? &write_events(plan, out, all) : nullptr;
+  auto events = x.report_tensorboard ? &add_tensorboard_observer(plan, out, all) : nullptr;
   auto run_metadata = data_metadata(plan);
   run_metadata["scenario"] = x.name;
   all.add<weights_files>(out, plan.model->layout_ptr(), run_metadata);
@@ -352,40 +353,40 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
                               x.checkpoint_keep, x.checkpoint_best,
                               plan.nodes.size()};
       keep.wanted())
-    all.add<checkpoint_files>(out, results_before(results, options), keep,
+    all.add<checkpoint_files>(out, previous_results_directory(results, options), keep,
                               plan.model->layout_ptr(), run_metadata);
   auto& outcome
     = all.add<summary>(out / "summary.json", summary_facts(plan, settings));
   if (recording != nullptr)
-    outcome.tell_of(*recording);
-  if (comings != nullptr)
-    outcome.tell_of(*comings);
+    outcome.attach(*recording);
+  if (availability_stats != nullptr)
+    outcome.attach(*availability_stats);
   all.add<run_log>(log);
-  if (options.looks_on != nullptr)
-    all.add(options.looks_on->observer);
+  if (options.extra_observer != nullptr)
+    all.add(options.extra_observer->observer);
   console* terminal = nullptr;
   if (!options.quiet && !options.json) {
     terminal = &all.add<console>(stdout, console_options(plan));
-    if (comings != nullptr)
-      terminal->tell_of(*comings);
+    if (availability_stats != nullptr)
+      terminal->attach(*availability_stats);
     if (!options.takes_over)
       terminal->print(header(plan, settings, out));
   }
   if (options.takes_over)
-    all.add<hush>(log, terminal);
+    all.add<failover_log_muter>(log, terminal);
   auto end = all.assess(execute(all));
   if (settings.parts && recording != nullptr)
-    outcome.tell_of_merged(
-      merge_parts(settings.parts, settings.processes, out / "run.caps",
+    outcome.set_merged_recording(
+      merge_run_shards(settings.parts, settings.processes, out / "run.caps",
                   parse_recording_level(x.recording), *log, options.quiet));
   earlier.end(end);
   if (events != nullptr)
     add_staleness(*events, out, *log);
   if (x.report_html)
     write_report(plan, settings, options, *log);
-  auto was_enough = end.code == exit_code::interrupted
-                    && options.looks_on != nullptr && options.looks_on->enough;
-  if (!end.text.empty() && !was_enough)
+  auto was_canceled = end.code == exit_code::interrupted
+                    && options.extra_observer != nullptr && options.extra_observer->cancel_requested;
+  if (!end.text.empty() && !was_canceled)
     std::fputs(fmt::format("error: {}\n", end.text).c_str(), stderr);
   if (options.json) {
     print("{}", outcome.json());

@@ -15,54 +15,55 @@
 
 namespace caps {
 
-struct onlooker;
+struct external_observer;
 
-/// What a run leaves behind, and what it says on the way.
+/// Controls the output files and console output of a run.
 struct report_options {
-  /// The folder; made if it is not there.
+  /// Output directory; created if missing.
   std::filesystem::path out;
   bool force = false;
-  /// What the run is made from, for the log.
+  /// Source of the scenario, for the log.
   std::string origin;
-  /// Changes in the course of the run.
+  /// Scenario changes applied during the run.
   std::vector<scenario_change> changes;
-  /// The last event that happens as a recording tells, and not as the clock
-  /// decides; 0 for none.
+  /// Last event replayed in recorded order before the clock takes over; 0 for
+  /// none.
   int64_t told = 0;
-  /// Of a run that goes on instead of starting (`run_settings::from`): the
-  /// recording to copy up to there.
+  /// When restoring a run snapshot (`run_settings::from`): the recording to
+  /// copy up to that snapshot.
   recording_file* original = nullptr;
-  /// Of a run that is continued where its results are: whether it has come as
-  /// far as these, now that so many events are recorded. Until then they are
-  /// kept aside, and they come back if it does not get there. Empty for any
-  /// other run.
+  /// When resuming in place: returns whether the run has caught up with the
+  /// earlier results, given the number of recorded events. Until then the
+  /// earlier results are backed up, and they are restored if the run stops
+  /// short. Empty for other runs.
   std::function<bool(int64_t recorded)> caught_up{};
-  /// Whether another process has reported the run so far: it is told again what
-  /// that was, and the results stay where they are.
+  /// Whether this process takes over from a failed head. The run's history is
+  /// replayed to the observers, and existing results stay in place.
   bool takes_over = false;
   std::string log_level = "info";
   bool quiet = false;
   bool json = false;
-  /// Null for nobody.
-  onlooker* looks_on = nullptr;
+  /// May be null.
+  external_observer* extra_observer = nullptr;
 };
 
-/// Where the processes of a run on this machine record their nodes' events;
-/// nowhere if the scenario wants none, or if nodes come and go with processes.
-recording_parts parts_of(const run_plan& plan, size_t processes,
+/// Returns where the local processes of a run write their recording shards.
+/// Empty for a single process, or if events are not recorded.
+recording_shard_paths plan_recording_shards(const run_plan& plan, size_t processes,
                          const std::filesystem::path& out);
 
-/// The recording of one of these processes, which sees the events of the plan's
-/// nodes from now on; null for none.
-std::unique_ptr<recorder> record_part(run_plan& plan, const join_order& order);
+/// Creates a worker process's shard recorder and installs it as the plan's
+/// event sink. Returns null if the process does not record.
+std::unique_ptr<recorder> make_shard_recorder(run_plan& plan, const launch_spec& order);
 
-/// Runs the plan and returns how that ended. The environment of the plan says
-/// who sees its events.
+/// Executes a plan and returns the outcome. Events go to the sink in the plan's
+/// environment.
 using run_driver = std::function<run_end(run_observer&)>;
 
-/// Runs a plan with all reports: files, recording, log, terminal. Returns the
-/// exit code of the run. Throws `error` for one that was interrupted before it
-/// had caught up with the results that were there.
+/// Runs a plan with all outputs: result files, recording, log and console.
+/// @returns the exit code of the run
+/// @throws error if a resumed run is interrupted before it catches up with the
+///   earlier results
 exit_code run_and_report(run_plan& plan, const run_settings& settings,
                          const report_options& options,
                          const run_driver& execute);

@@ -37,10 +37,10 @@ namespace {
 run_end execute(run_plan& plan, const run_settings& settings,
                 const std::optional<hosts_file>& hosts,
                 const std::filesystem::path& scenario_file,
-                std::shared_ptr<fork_server> copies, status_board& observer) {
+                std::shared_ptr<fork_server> copies, live_status_tracker& observer) {
   if (hosts)
     return run_on_hosts(plan, settings, *hosts, scenario_file, observer,
-                        [&] { return to_json(observer.look()); });
+                        [&] { return to_json(observer.current_status()); });
   if (settings.processes > 1)
     return run_processes(plan, settings, scenario_file, std::move(copies),
                          observer);
@@ -49,19 +49,17 @@ run_end execute(run_plan& plan, const run_settings& settings,
   return run_real(plan, settings, observer);
 }
 
-/// The heartbeat of a process that another one has started, at its standard
-/// input; without the other one it has nothing to do, unless it is the head of
-/// a run that goes on without it.
-std::unique_ptr<heartbeat> beat_for(const join_order& order) {
-  // Another head may take its time, and must hear a sign of life then.
-  constexpr std::chrono::hours as_long_as_it_takes{24};
+/// Starts the heartbeat with the parent process over standard input. This
+/// process exits if the parent is lost, unless the run supports head failover.
+std::unique_ptr<heartbeat> start_parent_heartbeat(const launch_spec& order) {
+  // Keep sending heartbeats, however long a new head takes to start.
+  constexpr std::chrono::hours failover_heartbeat_timeout{24};
   if (order.outlives_parent())
     return std::make_unique<heartbeat>(::dup(STDIN_FILENO),
                                        std::function<void()>{},
-                                       silence{as_long_as_it_takes});
+                                       failure_detector{failover_heartbeat_timeout});
   return std::make_unique<heartbeat>(STDIN_FILENO, [i = order.process] {
-    std::fputs(fmt::format("process {}: error: the process that started this "
-                           "run has given no sign of life for {} s\n",
+    std::fputs(fmt::format("process {}: error: no heartbeat from the launching process for {} s\n",
                            i, heartbeat::limit.count())
                  .c_str(),
                stderr);
@@ -69,68 +67,68 @@ std::unique_ptr<heartbeat> beat_for(const join_order& order) {
   });
 }
 
-/// Leaves the host, which tells the head, why its process has failed.
-void leave_last_words(const join_order& order,
+/// Writes the error to a file that the host service forwards to the head.
+void write_exit_reason(const launch_spec& order,
                       const std::filesystem::path& scenario_file,
                       const std::string& text) {
   if (order.network)
-    std::ofstream{scenario_file.parent_path() / last_words_file} << text;
+    std::ofstream{scenario_file.parent_path() / exit_reason_file} << text;
 }
 
-/// One of the processes that another one has started.
-exit_code join_launcher(run_plan& plan, const run_settings& settings,
-                        const join_order& order,
+/// Runs this process as a worker of the process that launched it.
+exit_code run_launched_worker(run_plan& plan, const run_settings& settings,
+                        const launch_spec& order,
                         const std::filesystem::path& scenario_file) {
-  auto recording = record_part(plan, order);
-  auto end = join_run(plan, settings, order);
-  plan.environment->states.reset(); // nobody needs them any more
+  auto recording = make_shard_recorder(plan, order);
+  auto end = run_worker_process(plan, settings, order);
+  plan.environment->states.reset(); // the saved states are no longer needed
   if (recording)
     recording->on_end(end);
   if (!end.text.empty()) {
     std::fputs(
       fmt::format("process {}: error: {}\n", order.process, end.text).c_str(),
       stderr);
-    leave_last_words(order, scenario_file, end.text);
+    write_exit_reason(order, scenario_file, end.text);
   }
   return end.code;
 }
 
-std::shared_ptr<fork_server> copies_with(run_plan& plan, const join_order& own);
+std::shared_ptr<fork_server> make_fork_server(run_plan& plan, const launch_spec& own);
 
-/// The same for a copy of that process, which has its plan.
-exit_code join_as_copy(run_plan& plan, const join_order& order, size_t threads,
+/// Entry point of a process created by the fork server, which inherits the
+/// plan.
+exit_code run_forked_worker(run_plan& plan, const launch_spec& order, size_t threads,
                        const std::filesystem::path& scenario_file) {
-  // LibTorch makes its pool of threads anew in a copy, which must not happen in
-  // two threads at a time.
+  // LibTorch recreates its thread pool after `fork`, which must not happen in
+  // two threads at once.
   pin_math_to_one_thread();
-  // One that may become a head makes copies as well, for which it must not have
-  // threads yet.
-  auto copies = order.standby ? copies_with(plan, order) : nullptr;
+  // A standby needs its own fork server, created before any thread starts.
+  auto copies = order.standby ? make_fork_server(plan, order) : nullptr;
   run_settings settings;
   settings.threads = threads;
   settings.processes = order.where.processes();
   settings.interrupted = &watch_interrupts(false);
   if (!order.standby) {
-    auto pulse = beat_for(order);
-    return join_launcher(plan, settings, order, scenario_file);
+    auto pulse = start_parent_heartbeat(order);
+    return run_launched_worker(plan, settings, order, scenario_file);
   }
   standby_post post{order, *settings.interrupted};
   return stand_by_head(plan, std::move(settings), order, post, scenario_file,
                        std::move(copies));
 }
 
-/// Makes processes that need not read the data of the run again; null where
-/// that is not possible. The files of this process's own order are not for
-/// them.
-std::shared_ptr<fork_server> copies_with(run_plan& plan,
-                                         const join_order& own) {
-  if (!copies_compute_gradients())
+/// Creates a fork server, so that workers need not reload the dataset. Returns
+/// null if forking is not possible. Workers do not inherit the descriptors in
+/// `own`.
+std::shared_ptr<fork_server> make_fork_server(run_plan& plan,
+                                         const launch_spec& own) {
+  if (!autograd_is_fork_safe())
     return nullptr;
   try {
     return std::make_shared<fork_server>(
-      [&plan](const join_order& order, size_t threads,
+      [&plan](const launch_spec& order, size_t threads,
               const std::filesystem::path& scenario_file) {
-        return join_as_copy(plan, order, threads, scenario_file);
+        return run_forked_worker(plan, order, threads, scenario_file);
       },
       files_of(own));
   } catch (const error&) {
@@ -138,34 +136,34 @@ std::shared_ptr<fork_server> copies_with(run_plan& plan,
   }
 }
 
-/// This host of a job is not the one that the run is started on.
+/// Serves one run as a worker host of a scheduler job.
 exit_code join_head(const job& where, const cli_options& options) {
   host_service_settings how;
   how.once = true;
   how.patience = std::chrono::minutes{2};
   how.interrupted = &watch_interrupts(false);
-  outlive_readers();
+  ignore_sigpipe();
   join_job(where, options, how);
   return *how.interrupted ? exit_code::interrupted : exit_code::success;
 }
 
-/// @param order what this process is told by the one that started it; empty if
-/// nobody did
-exit_code run_as_told(const cli_options& options, const components& known,
-                      onlooker* looks_on, const std::optional<job>& where,
-                      const join_order& order) {
+/// @param order the launch specification from the parent; empty if the user
+///   started this process
+exit_code run_with_launch_spec(const cli_options& options, const components& known,
+                      external_observer* extra_observer, const std::optional<job>& where,
+                      const launch_spec& order) {
   run_settings settings;
   settings.threads = options.thread_count();
   settings.processes = options.processes;
-  // One that was started by another ends with that.
-  auto joins = options.join_file >= 0;
+  // A worker process exits together with its launcher.
+  auto joins = options.launch_spec_fd >= 0;
   settings.interrupted = &watch_interrupts(!joins);
-  outlive_readers();
-  // Whoever stands by listens from the start, and to the head's heartbeat.
+  ignore_sigpipe();
+  // A standby listens from the start and monitors the head's heartbeat.
   auto post = order.standby
                 ? std::make_unique<standby_post>(order, *settings.interrupted)
                 : nullptr;
-  auto pulse = joins && (!post || order.network) ? beat_for(order) : nullptr;
+  auto pulse = joins && (!post || order.network) ? start_parent_heartbeat(order) : nullptr;
   setup_phase setup{
     {joins ? nullptr : settings.interrupted, !joins && !options.quiet}};
   settings.setup = &setup;
@@ -182,9 +180,10 @@ exit_code run_as_told(const cli_options& options, const components& known,
   if (joins) {
     setup.end();
     if (!order.standby)
-      return join_launcher(plan, settings, order, options.scenario);
-    // The post listens meanwhile, and has nothing that copies need.
-    auto copies = order.network ? nullptr : copies_with(plan, order);
+      return run_launched_worker(plan, settings, order, options.scenario);
+    // The standby's thread is running, but holds nothing that forked workers
+    // need.
+    auto copies = order.network ? nullptr : make_fork_server(plan, order);
     return stand_by_head(plan, std::move(settings), order, *post,
                          options.scenario, std::move(copies));
   }
@@ -194,15 +193,14 @@ exit_code run_as_told(const cli_options& options, const components& known,
       std::fputs(fmt::format("warning: {}\n", x).c_str(), stderr);
   if (options.view
       && parse_recording_level(plan.content.recording) == recording_level::off)
-    throw input_error("--view: there is nothing to see of a run that records "
-                      "nothing (recording.level)");
+    throw input_error("--view requires a recording, but recording.level is \"off\"");
   std::shared_ptr<fork_server> copies;
   if (!hosts && settings.processes > 1)
-    setup.without_thread([&] { copies = copies_with(plan, order); });
-  setup.begin("opening the results");
-  auto out = options.out.empty() ? default_output_folder(plan.content.name)
+    setup.without_thread([&] { copies = make_fork_server(plan, order); });
+  setup.begin("opening the output directory");
+  auto out = options.out.empty() ? default_output_directory(plan.content.name)
                                  : options.out;
-  settings.parts = parts_of(plan, settings.processes, out);
+  settings.parts = plan_recording_shards(plan, settings.processes, out);
   report_options reports;
   reports.out = out;
   reports.force = options.force;
@@ -210,41 +208,41 @@ exit_code run_as_told(const cli_options& options, const components& known,
   reports.log_level = options.log_level;
   reports.quiet = options.quiet;
   reports.json = options.json;
-  reports.looks_on = looks_on;
+  reports.extra_observer = extra_observer;
   settings.reports = text_of(reports);
-  settings.enough = looks_on != nullptr ? &looks_on->enough : nullptr;
-  std::optional<own_page> page;
+  settings.cancel_requested = extra_observer != nullptr ? &extra_observer->cancel_requested : nullptr;
+  std::optional<viewer_process> page;
   auto code = run_and_report(
     plan, settings, reports, [&](run_observer& observer) {
-      // Earlier results have made way by now.
+      // Earlier results have been moved aside by now.
       if (options.view)
         page.emplace(out, options.json);
-      status_board board{observer, plan.content.name, plan.environment->nodes};
+      live_status_tracker board{observer, plan.content.name, plan.environment->nodes};
       std::optional<metrics_server> metrics;
       if (options.metrics_port)
         metrics.emplace(*options.metrics_port,
-                        [&] { return prometheus_text(board.look()); });
+                        [&] { return prometheus_text(board.current_status()); });
       return execute(plan, settings, hosts, out / "scenario.toml",
                      std::move(copies), board);
     });
   if (page)
-    page->stay();
+    page->wait_for_interrupt();
   return code;
 }
 
 } // namespace
 
 exit_code run_command(const cli_options& options, const components& known,
-                      onlooker* looks_on) {
+                      external_observer* extra_observer) {
   auto where = job_of(options);
   if (where && !where->is_head())
     return join_head(*where, options);
   auto order
-    = options.join_file >= 0 ? read_order(options.join_file) : join_order{};
+    = options.launch_spec_fd >= 0 ? read_launch_spec(options.launch_spec_fd) : launch_spec{};
   try {
-    return run_as_told(options, known, looks_on, where, order);
+    return run_with_launch_spec(options, known, extra_observer, where, order);
   } catch (const error& e) {
-    leave_last_words(order, options.scenario, e.what());
+    write_exit_reason(order, options.scenario, e.what());
     throw;
   }
 }

@@ -12,7 +12,7 @@ loaded_scenario load_run(const cli_options& options, const components& known) {
   auto result = load_scenario(options.scenario, options.all_settings(), known);
   auto& x = result.content;
   reject_overridden_keys(result);
-  use_arithmetic_of(x);
+  select_kernels_for(x);
   if (options.processes == 1 && !options.on_hosts())
     return result;
   if (x.clock == "virtual" && result.places.knows("clock.kind"))
@@ -22,12 +22,12 @@ loaded_scenario load_run(const cli_options& options, const components& known) {
                                     ? result.places.where("clock.kind")
                                     : "--clock virtual",
                                   options.on_hosts() ? "hosts" : "processes"));
-  auto nodes = x.nodes + x.protocol.recipe()->servers().servers;
+  auto nodes = x.nodes + x.protocol.factory()->servers().servers;
   if (static_cast<int64_t>(options.processes) > nodes)
     throw input_error(fmt::format("--processes {}: the scenario has only {} "
                                   "nodes",
                                   options.processes, nodes));
-  if (options.join_file < 0 && options.threads > 0
+  if (options.launch_spec_fd < 0 && options.threads > 0
       && options.threads < options.processes)
     result.places.warn(
       "--threads",
@@ -40,13 +40,11 @@ std::optional<hosts_file> hosts_of(const cli_options& options,
                                    const std::optional<job>& where) {
   if (!options.on_hosts()) {
     if (options.head_only)
-      throw input_error("--head-only: only a run on hosts has a head; give "
-                        "--hosts as well");
+      throw input_error("--head-only applies only to cluster runs; add --hosts");
     return std::nullopt;
   }
   if (options.processes > 1)
-    throw input_error("--processes: a run on hosts has a process on each; "
-                      "leave out --processes or --hosts");
+    throw input_error("--processes: a cluster run has one process per host; remove --processes or --hosts");
   auto result = where ? hosts_of(*where, options.cluster_folder)
                       : read_hosts_file(options.hosts);
   if (options.head_only)

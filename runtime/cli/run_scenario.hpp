@@ -9,15 +9,14 @@
 
 namespace caps {
 
-/// The scenario of a run with everything that the command line changes in it.
-/// Throws `input_error` for what does not fit together. May begin the program
-/// anew, as `use_arithmetic_of` does.
+/// Loads a scenario and applies the command-line overrides. May re-execute the
+/// program (see `select_kernels_for`).
+/// @throws input_error if the settings are invalid or conflict
 loaded_scenario load_run(const cli_options& options, const components& known);
 
-/// The hosts of a run, if it is for several; throws `input_error` for what does
-/// not fit together.
-///
-/// @param where what `job_of` says
+/// Returns the hosts of a cluster run, or `nullopt` for a local run.
+/// @param where the result of `job_of`
+/// @throws input_error if options conflict
 std::optional<hosts_file> hosts_of(const cli_options& options,
                                    const std::optional<job>& where);
 

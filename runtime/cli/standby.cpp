@@ -40,7 +40,7 @@ std::string text_of(const report_options& x) {
 }
 
 exit_code stand_by_head(run_plan& plan, run_settings settings,
-                        const join_order& order, standby_post& post,
+                        const launch_spec& order, standby_post& post,
                         const std::filesystem::path& scenario_file,
                         std::shared_ptr<fork_server> copies) {
   auto left = post.wait();
@@ -59,14 +59,14 @@ exit_code stand_by_head(run_plan& plan, run_settings settings,
   if (const auto& out = order.standby->out; !out.empty())
     reports.out = out;
   return run_and_report(plan, settings, reports, [&](run_observer& observer) {
-    status_board board{observer, plan.content.name, plan.environment->nodes};
+    live_status_tracker board{observer, plan.content.name, plan.environment->nodes};
     return take_over(plan, settings, order, scenario_file, std::move(*left),
                      std::move(copies), board);
   });
 }
 
 void refuse_idle_standby(const run_plan& plan, const run_settings& settings) {
-  if (head_changes(plan) && plan.content.clock != "virtual"
+  if (head_failover(plan) && plan.content.clock != "virtual"
       && settings.processes == 1)
     throw input_error("membership.standby: there is one process, and nobody "
                       "else whose head could die; give --processes or leave it "

@@ -19,7 +19,7 @@ std::string text_of(const report_options& x);
 ///
 /// @param copies as for `run_processes`
 exit_code stand_by_head(run_plan& plan, run_settings settings,
-                        const join_order& order, standby_post& post,
+                        const launch_spec& order, standby_post& post,
                         const std::filesystem::path& scenario_file,
                         std::shared_ptr<fork_server> copies);
 

@@ -18,8 +18,8 @@ namespace caps {
 
 namespace {
 
-/// The way to the same failure.
-std::string command_of(const cli_options& options, const storm_failure& x) {
+/// Returns a command line that reproduces the failure.
+std::string command_of(const cli_options& options, const chaos_failure& x) {
   auto result
     = fmt::format("caps_runtime storm {} --first-seed {} --runs 1 --faults {}",
                   options.scenario.string(), x.seed, fmt::join(x.faults, ","));
@@ -30,48 +30,48 @@ std::string command_of(const cli_options& options, const storm_failure& x) {
   return result;
 }
 
-/// On a terminal, where the storms are.
-class storm_progress {
+/// Shows the progress of a chaos test on a terminal.
+class chaos_progress {
 public:
-  explicit storm_progress(bool shown)
-    : shown_(shown && isatty(STDERR_FILENO) != 0) {}
+  explicit chaos_progress(bool shown)
+    : visible_(shown && isatty(STDERR_FILENO) != 0) {}
 
-  ~storm_progress() {
-    if (shown_)
+  ~chaos_progress() {
+    if (visible_)
       std::fputs("\r\x1b[K", stderr);
   }
 
-  storm_progress(const storm_progress&) = delete;
-  storm_progress& operator=(const storm_progress&) = delete;
+  chaos_progress(const chaos_progress&) = delete;
+  chaos_progress& operator=(const chaos_progress&) = delete;
 
-  void show(const storm_account& x, int64_t runs) {
-    if (!shown_ || time_.seconds() < due_)
+  void show(const chaos_summary& x, int64_t runs) {
+    if (!visible_ || time_.seconds() < due_)
       return;
     due_ = time_.seconds() + 0.2;
-    std::fputs(fmt::format("\r\x1b[K{} of {} runs, {} broken", x.runs, runs,
+    std::fputs(fmt::format("\r\x1b[K{} of {} runs, {} failed", x.runs, runs,
                            x.failures.size())
                  .c_str(),
                stderr);
   }
 
 private:
-  bool shown_;
+  bool visible_;
   stopwatch time_;
   double due_ = 0;
 };
 
-json_object json_of(const cli_options& options, const storm_account& x,
+json_object json_of(const cli_options& options, const chaos_summary& x,
                     double seconds) {
   auto failures = json_object::array();
   for (const auto& y : x.failures)
     failures.push_back({{"seed", y.seed},
-                        {"broken", y.broken},
+                        {"broken", y.violation},
                         {"faults", y.texts},
                         {"command", command_of(options, y)}});
   return {{"scenario", options.scenario.string()},
           {"runs", x.runs},
-          {"gave_up", x.gave_up},
-          {"first_gave_up", x.first_gave_up.text},
+          {"gave_up", x.aborted},
+          {"first_gave_up", x.first_aborted.text},
           {"views", x.views},
           {"events", x.events},
           {"faults", x.faults},
@@ -79,48 +79,47 @@ json_object json_of(const cli_options& options, const storm_account& x,
           {"wall_seconds", seconds}};
 }
 
-void print_account(const cli_options& options, const storm_account& x,
+void print_chaos_summary(const cli_options& options, const chaos_summary& x,
                    double seconds) {
   for (const auto& y : x.failures) {
-    print("seed {}: {}\n", y.seed, y.broken);
+    print("seed {}: {}\n", y.seed, y.violation);
     for (const auto& fault : y.texts)
       print("  {}\n", fault);
     print("  {}\n\n", command_of(options, y));
   }
-  if (x.gave_up > 0)
-    print("seed {} gave up: {}\n", x.first_gave_up.seed, x.first_gave_up.text);
+  if (x.aborted > 0)
+    print("seed {} aborted: {}\n", x.first_aborted.seed, x.first_aborted.text);
   int64_t faults = 0;
   for (const auto& [kind, count] : x.faults)
     faults += count;
-  print("{} runs: {} broken, {} gave up and said why; {} faults, {} views, {} "
-        "events; {:.1f} s, {:.0f} runs a minute\n",
-        x.runs, x.failures.size(), x.gave_up, faults, x.views, x.events,
+  print("{} runs: {} failed, {} aborted cleanly; {} faults, {} views, {} events; {:.1f} s, {:.0f} runs per minute\n",
+        x.runs, x.failures.size(), x.aborted, faults, x.views, x.events,
         seconds, 60. * static_cast<double>(x.runs) / seconds);
 }
 
 } // namespace
 
-exit_code storm_command(const cli_options& options, const components& known) {
+exit_code chaos_command(const cli_options& options, const components& known) {
   const auto& interrupted = watch_interrupts(true);
   deprecation_printer{options.quiet}.print(
     load_scenario(options.scenario, options.settings, known));
-  storm_options wanted{
+  chaos_options wanted{
     options.scenario, options.settings,
     options.runs,     static_cast<uint64_t>(options.first_seed),
     options.faults,   options.jobs,
     &interrupted};
   stopwatch all;
-  storm_account account;
+  chaos_summary account;
   {
-    storm_progress progress{!options.json};
-    account = storm(wanted, known, [&](const storm_account& x) {
+    chaos_progress progress{!options.json};
+    account = chaos(wanted, known, [&](const chaos_summary& x) {
       progress.show(x, options.runs);
     });
   }
   if (options.json)
     print_json(json_of(options, account, all.seconds()));
   else
-    print_account(options, account, all.seconds());
+    print_chaos_summary(options, account, all.seconds());
   flush_standard_output();
   if (!account.failures.empty())
     return exit_code::failure;

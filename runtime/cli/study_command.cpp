@@ -46,41 +46,41 @@ namespace caps {
 
 namespace {
 
-/// A folder in which no other study is at work.
-class own_folder {
+/// An exclusive lock on a study's output directory.
+class study_directory_lock {
 public:
-  /// Makes the folder. Throws `input_error` if it is taken.
-  explicit own_folder(const std::filesystem::path& folder) {
-    make_folder(folder);
+  /// Creates and locks the directory.
+  /// @throws input_error if it is already locked
+  explicit study_directory_lock(const std::filesystem::path& folder) {
+    ensure_directory(folder);
     handle_ = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    // Not every file system can lock.
+    // Other errors are ignored: not every file system supports locking.
     if (handle_ >= 0 && ::flock(handle_, LOCK_EX | LOCK_NB) != 0
         && errno == EWOULDBLOCK) {
       ::close(handle_);
-      throw input_error(fmt::format("{}: another study is at work there; "
-                                    "choose another folder with --out",
+      throw input_error(fmt::format("{}: in use by another study; choose another directory with --out",
                                     folder.string()));
     }
   }
 
-  ~own_folder() {
+  ~study_directory_lock() {
     if (handle_ >= 0)
       ::close(handle_);
   }
 
-  own_folder(const own_folder&) = delete;
-  own_folder& operator=(const own_folder&) = delete;
+  study_directory_lock(const study_directory_lock&) = delete;
+  study_directory_lock& operator=(const study_directory_lock&) = delete;
 
 private:
   int handle_ = -1;
 };
 
-/// Makes a study's runs and their tables.
+/// Schedules the runs of a study and writes its tables.
 class study_runner {
 public:
   study_runner(const cli_options& options, const components& known)
     : options_(options), known_(known), study_(load_study(options.scenario)),
-      out_(options.out.empty() ? folder_inside("runs", study_.name)
+      out_(options.out.empty() ? checked_subdirectory("runs", study_.name)
                                : options.out),
       jobs_(std::max<size_t>(1, options.jobs)) {
     setup_phase setup{{&interrupted_, true}};
@@ -101,7 +101,7 @@ public:
       if (wanted(*x.cell))
         ++(x.is_over() ? done_ : to_go);
     if (!options_.json)
-      print("{}: {} runs of {} are done, {} to go, {} at a time; in {}\n",
+      print("{}: {} of {} runs done, {} remaining, {} at a time; output in {}\n",
             study_.name, done_, done_ + to_go, to_go, jobs_, out_.string());
     std::fflush(stdout);
     for (; !due.empty() && !interrupted_; due = next_runs()) {
@@ -114,7 +114,7 @@ public:
     auto text = tables() + best_scenarios();
     write_file(out_ / "study.md", text);
     write_file(out_ / "study.html", study_page(study_, results_, runs_));
-    write_study_pictures(study_, results_, out_);
+    write_study_charts(study_, results_, out_);
     if (interrupted_)
       code_ = exit_code::interrupted;
     if (options_.json) {
@@ -127,7 +127,7 @@ public:
   }
 
 private:
-  /// A run, and the epoch it is to come to; 0 for its end.
+  /// A run and its target epoch; 0 means train to completion.
   struct order {
     study_run* run;
     int64_t until;
@@ -136,7 +136,7 @@ private:
   bool wanted(const study_cell& cell) const {
     return options_.only.empty()
            || std::ranges::any_of(options_.only, [&](const std::string& x) {
-                return cell.is_called(x);
+                return cell.name_matches(x);
               });
   }
 
@@ -153,11 +153,11 @@ private:
       check_overrides(table);
       for (const auto& cell : table.cells)
         std::erase_if(unmatched,
-                      [&](const auto& x) { return cell.is_called(x); });
+                      [&](const auto& x) { return cell.name_matches(x); });
     }
     if (!unmatched.empty())
       throw input_error(
-        fmt::format("--only {}: no cell of {} has that in its name",
+        fmt::format("--only {}: matches no cell name in {}",
                     join(unmatched, ", "), options_.scenario.string()));
   }
 
@@ -186,11 +186,11 @@ private:
     }
   }
 
-  // -- the runs ---------------------------------------------------------------
+  // -- planning ---------------------------------------------------------------
 
   void add(const study_table& table) {
     std::vector<std::vector<halving::setting>> columns(table.columns.size());
-    std::map<std::tuple<size_t, int64_t, int64_t>, rivals*> alike;
+    std::map<std::tuple<size_t, int64_t, int64_t>, trials*> alike;
     for (size_t i = 0; i < table.cells.size(); ++i) {
       const auto& cell = table.cells[i];
       auto column = i % table.columns.size();
@@ -204,8 +204,8 @@ private:
             continue;
           auto& others = alike[{column, seed, fold}];
           if (others == nullptr)
-            others = &rivals_.emplace_back(interrupted_);
-          maker_.compare(run, *others, wanted(cell));
+            others = &trials_.emplace_back(interrupted_);
+          executor_.compare(run, *others, wanted(cell));
         }
       if (wanted(cell))
         columns[column].push_back(std::move(setting));
@@ -224,7 +224,7 @@ private:
     }
   }
 
-  /// Reads every scenario before the first one runs.
+  /// Loads a run's scenario, so that all are validated before the first run.
   study_run& add(const study_table& table, const study_cell& cell, int64_t seed,
                  int64_t fold) {
     auto name = fmt::format("seed-{}", seed);
@@ -236,22 +236,21 @@ private:
     run.seed = seed;
     run.fold = fold;
     run.out = out_ / cell.name / name;
-    auto settings = maker_.settings_of(run);
+    auto settings = executor_.settings_of(run);
     auto loaded = load(cell, settings.all_settings());
     deprecations_.print(loaded);
     reject_overridden_keys(loaded);
     settle(loaded);
     auto& content = loaded.content;
-    // One program computes in one way.
+    // CPU kernels are selected once per process.
     if (arithmetic_.value_or(content.arithmetic) != content.arithmetic)
-      throw input_error(fmt::format("{}: arithmetic is one for all runs of a "
-                                    "study; set it in {}",
+      throw input_error(fmt::format("{}: arithmetic must be the same for all runs of a study; set it in {}",
                                     cell.name, study_.base.string()));
     arithmetic_ = content.arithmetic;
-    use_arithmetic_of(content);
+    select_kernels_for(content);
     run.scenario = to_toml(content);
     run.epochs = content.epochs;
-    auto has_servers = content.protocol.recipe()->servers().servers > 0;
+    auto has_servers = content.protocol.factory()->servers().servers > 0;
     run.measured = has_servers ? 1 : static_cast<size_t>(content.nodes);
     run.has_events
       = parse_recording_level(content.recording) >= recording_level::events;
@@ -259,7 +258,8 @@ private:
     return run;
   }
 
-  /// Those that have nothing to wait for. None are left when all are over.
+  /// Returns the runs that are ready to start; empty once the study is
+  /// complete.
   std::vector<order> next_runs() {
     std::vector<order> result;
     for (auto& x : runs_)
@@ -272,10 +272,10 @@ private:
     return result;
   }
 
-  // -- in the threads of the jobs ---------------------------------------------
+  // -- called from job threads ------------------------------------------------
 
   void execute(study_run& run, int64_t until) {
-    maker_.make(run, until);
+    executor_.make(run, until);
     if (!interrupted_ || run.is_over())
       tell(run);
   }
@@ -302,7 +302,7 @@ private:
                          shown(run.stopped->value), run.stopped->epoch);
     if (!run.outcome)
       return run.values.empty()
-               ? "nothing was measured"
+               ? "not evaluated"
                : fmt::format("{} after epoch {}",
                              shown(run.values.rbegin()->second),
                              run.values.rbegin()->first);
@@ -315,7 +315,7 @@ private:
     return fmt::format("{}, {}", what, human_seconds(x.wall_seconds));
   }
 
-  // -- what came of them ------------------------------------------------------
+  // -- results ----------------------------------------------------------------
 
   void record(const study_run& run) {
     if (!run.is_over())
@@ -351,24 +351,22 @@ private:
     auto result = results_.markdown();
     auto to = std::back_inserter(result);
     fmt::format_to(to,
-                   "Mean ± standard deviation over the seeds {} (published); "
-                   "NC: did not converge; * differs from what was published by "
-                   "{} or more, and by more than two standard errors.\n",
+                   "Mean ± standard deviation over seeds {} (published values in parentheses); NC: did not converge; *: differs from the published value by at least {} and by more than two standard errors.\n",
                    fmt::join(study_.seeds, ", "), to_text(study_.tolerance));
     if (!wall_.empty())
       fmt::format_to(
-        to, "{} runs of {} on average, {} at most, {} in all.\n", wall_.size(),
+        to, "{} runs: {} on average, {} at most, {} in total.\n", wall_.size(),
         human_seconds(wall_.mean()), human_seconds(longest_),
         human_seconds(wall_.mean() * static_cast<double>(wall_.size())));
     return result;
   }
 
-  /// Writes the best settings that were found, as scenarios; returns what is
-  /// said of them.
+  /// Writes each search's best configuration as a scenario file and returns a
+  /// summary.
   std::string best_scenarios() const {
     std::string result;
     for (const auto& table : study_.tables) {
-      auto best = table.searches ? results_.best_of(table) : nullptr;
+      auto best = table.is_search ? results_.best_of(table) : nullptr;
       if (best == nullptr)
         continue;
       auto settings = best->settings;
@@ -379,7 +377,7 @@ private:
       auto file = out_ / table.folder() / "best.toml";
       write_file(file, to_toml(loaded.content));
       result
-        += fmt::format("The best of {} is {}.\n", table.title, file.string());
+        += fmt::format("Best configuration of {}: {}.\n", table.title, file.string());
     }
     return result;
   }
@@ -388,25 +386,25 @@ private:
   const components& known_;
   study study_;
   deprecation_printer deprecations_{options_.quiet};
-  study_maker maker_{study_, options_, known_};
+  study_executor executor_{study_, options_, known_};
   study_tables results_{study_};
   std::filesystem::path out_;
-  std::optional<own_folder> own_;
+  std::optional<study_directory_lock> own_;
   size_t jobs_;
   const std::atomic<bool>& interrupted_ = watch_interrupts();
-  /// That of the scenarios read so far.
+  /// The `arithmetic` setting of the scenarios loaded so far.
   std::optional<std::string> arithmetic_;
-  /// Of all cells, row by row.
+  /// The runs of all cells, in row-major order.
   std::deque<study_run> runs_;
-  std::deque<rivals> rivals_;
+  std::deque<trials> trials_;
   std::vector<halving> halvings_;
-  /// Runs that were over before, and those begun so far with all that follow.
+  /// Number of runs completed earlier, and number scheduled so far.
   size_t done_ = 0;
   size_t due_ = 0;
   sample wall_;
   double longest_ = 0;
 
-  // -- shared between the threads ---------------------------------------------
+  // -- shared between threads -------------------------------------------------
 
   std::mutex mutex_;
   size_t made_ = 0;
@@ -416,7 +414,7 @@ private:
 } // namespace
 
 exit_code study_command(const cli_options& options, const components& known) {
-  outlive_readers();
+  ignore_sigpipe();
   return study_runner{options, known}.execute();
 }
 

@@ -17,18 +17,18 @@ namespace caps {
 
 namespace {
 
-/// Whether a run may be stopped after this epoch by the median rule.
+/// Whether the median stopping rule applies at this epoch.
 bool is_compared(const study_run& run, int64_t epoch) {
   return epoch >= run.table->stopping.min_epochs && epoch < run.epochs;
 }
 
-/// Whether a run has come to where it is to end for now.
-bool is_enough(study_run& run, int64_t until, int64_t epoch, double value) {
+/// Whether a run has reached its target epoch or is stopped by the median rule.
+bool should_stop_trial(study_run& run, int64_t until, int64_t epoch, double value) {
   if (run.others == nullptr)
     return until > 0 && epoch >= until && epoch < run.epochs;
   run.others->report(run.number, epoch, value);
   if (!is_compared(run, epoch)
-      || !run.others->wait_whether_behind(run.number, epoch))
+      || !run.others->wait_should_stop(run.number, epoch))
     return false;
   run.stopped = study_stop{epoch, value};
   return true;
@@ -36,12 +36,12 @@ bool is_enough(study_run& run, int64_t until, int64_t epoch, double value) {
 
 } // namespace
 
-study_maker::study_maker(const study& of, const cli_options& options,
+study_executor::study_executor(const study& of, const cli_options& options,
                          const components& known)
   : study_(of), options_(options), known_(known),
     interrupted_(watch_interrupts()) {}
 
-cli_options study_maker::settings_of(const study_run& run) const {
+cli_options study_executor::settings_of(const study_run& run) const {
   auto result = options_;
   result.what = command::run;
   result.scenario = study_.base;
@@ -66,19 +66,19 @@ cli_options study_maker::settings_of(const study_run& run) const {
   return result;
 }
 
-void study_maker::compare(study_run& run, rivals& others, bool wanted) {
+void study_executor::compare(study_run& run, trials& others, bool wanted) {
   run.others = &others;
   run.number = others.add();
-  run.judged = judge(
-    run, [&](int64_t epoch) { return others.falls_behind(run.number, epoch); });
+  run.median_rule_applied = apply_median_rule(
+    run, [&](int64_t epoch) { return others.should_stop(run.number, epoch); });
   if (!wanted)
     others.end(run.number);
 }
 
-/// Goes through what is known of a run. Returns whether nothing is left to be
-/// done; `is_behind` says nothing where it cannot tell yet.
+/// Applies the median stopping rule to a run's known values and returns whether
+/// the run is over. `is_behind` returns `nullopt` if it cannot decide yet.
 template <class Judge>
-bool study_maker::judge(study_run& run, Judge is_behind) {
+bool study_executor::apply_median_rule(study_run& run, Judge is_behind) {
   auto& others = *run.others;
   others.start(run.number);
   for (const auto& [epoch, value] : run.values) {
@@ -99,28 +99,28 @@ bool study_maker::judge(study_run& run, Judge is_behind) {
   return is_over;
 }
 
-void study_maker::make(study_run& run, int64_t until) {
+void study_executor::make(study_run& run, int64_t until) {
   auto leave = [&] {
     if (run.others != nullptr)
       run.others->end(run.number);
   };
   try {
-    make_alone(run, until);
+    execute_trial(run, until);
   } catch (...) {
-    leave(); // nobody waits for it any more
+    leave(); // unblock trials that wait for this one
     throw;
   }
   leave();
 }
 
-void study_maker::make_alone(study_run& run, int64_t until) {
+void study_executor::execute_trial(study_run& run, int64_t until) {
   if (run.others != nullptr) {
-    run.judged = judge(run, [&](int64_t epoch) {
-      return std::optional{run.others->wait_whether_behind(run.number, epoch)};
+    run.median_rule_applied = apply_median_rule(run, [&](int64_t epoch) {
+      return std::optional{run.others->wait_should_stop(run.number, epoch)};
     });
-    if (interrupted_ || run.judged)
+    if (interrupted_ || run.median_rule_applied)
       return;
-    run.judged = true;
+    run.median_rule_applied = true;
   }
   study_outcome result;
   try {
@@ -129,7 +129,7 @@ void study_maker::make_alone(study_run& run, int64_t until) {
       run.begun = run.has_events;
       return;
     }
-    // One that did not even start leaves what was there.
+    // A run that failed to start leaves an earlier summary in place.
     if (auto x = read_outcome(study_, run.out); x && x->code == result.code)
       result = *x;
   } catch (const input_error& e) {
@@ -139,48 +139,49 @@ void study_maker::make_alone(study_run& run, int64_t until) {
   run.outcome = result;
 }
 
-exit_code study_maker::run_or_resume(study_run& run, int64_t until) {
+exit_code study_executor::run_or_resume(study_run& run, int64_t until) {
   if (run.begun) {
     try {
-      auto looks_on = watch(run, until);
+      auto extra_observer = watch(run, until);
       auto options = settings_of(run);
       options.what = command::resume;
       options.settings.clear();
       options.recording = run.out;
-      options.trust = true; // it was made from the study's own scenario
-      return resume_command(options, known_, looks_on.get());
+      options.trust = true; // recorded from the study's own scenario
+      return resume_command(options, known_, extra_observer.get());
     } catch (const error& e) {
       if (e.code() == exit_code::interrupted)
         return e.code();
-      // What is there is of no use: it starts again.
+      // The partial run is unusable: start over.
     }
   }
-  auto looks_on = watch(run, until);
-  return run_command(settings_of(run), known_, looks_on.get());
+  auto extra_observer = watch(run, until);
+  return run_command(settings_of(run), known_, extra_observer.get());
 }
 
-/// Who writes down what a run of a search is worth after each epoch, and ends
-/// it when the search wants to; null for any other run.
-std::unique_ptr<onlooker> study_maker::watch(study_run& run, int64_t until) {
-  if (!run.table->searches || !epoch_values::knows(study_.value))
+/// Returns an observer that logs a trial's metric after each epoch and stops
+/// the trial when the search requires it. Returns null for runs outside a
+/// search.
+std::unique_ptr<external_observer> study_executor::watch(study_run& run, int64_t until) {
+  if (!run.table->is_search || !epoch_metric_observer::knows(study_.value))
     return nullptr;
-  make_folder(run.out);
+  ensure_directory(run.out);
   auto file = std::make_shared<csv_file>(run.out / values_name,
                                          "epoch," + study_.value);
   run.values.clear();
   if (run.others != nullptr)
     run.others->start(run.number);
-  auto result = std::make_unique<onlooker>();
+  auto result = std::make_unique<external_observer>();
   auto tell = [this, &run, until, file,
-               &enough = result->enough](int64_t epoch, double value) {
-    if (enough || interrupted_)
-      return; // what nodes did because they were told to stop
+               &cancel_requested = result->cancel_requested](int64_t epoch, double value) {
+    if (cancel_requested || interrupted_)
+      return; // ignore the evaluation triggered by stopping
     file->append(fmt::format("{},{}\n", epoch, to_text(value)));
     run.values[epoch] = value;
-    enough = is_enough(run, until, epoch, value);
+    cancel_requested = should_stop_trial(run, until, epoch, value);
   };
   result->observer
-    = std::make_shared<epoch_values>(study_.value, run.measured, tell);
+    = std::make_shared<epoch_metric_observer>(study_.value, run.measured, tell);
   return result;
 }
 

@@ -10,34 +10,33 @@
 
 namespace caps {
 
-/// Makes the runs of a study, each as far as its search wants it. May be used
-/// by several threads, for a run each.
-class study_maker {
+/// Executes the individual runs of a study, with early stopping. Different runs
+/// may be executed concurrently.
+class study_executor {
 public:
-  /// @param options those of `study`; all three outlive it
-  study_maker(const study& of, const cli_options& options,
+  /// All arguments must outlive this object.
+  /// @param options the options of the `study` command
+  study_executor(const study& of, const cli_options& options,
               const components& known);
 
-  /// The command line that a run has.
+  /// Returns the command-line options for a run.
   cli_options settings_of(const study_run& run) const;
 
-  /// Adds a run to those it is compared with by the median rule, and judges it
-  /// by them as far as that can be done by now.
-  ///
-  /// @param wanted whether it is to be made at all
-  void compare(study_run& run, rivals& others, bool wanted);
+  /// Adds a run to its comparison group and applies the median stopping rule to
+  /// the results known so far.
+  /// @param wanted whether the run is selected for execution
+  void compare(study_run& run, trials& others, bool wanted);
 
-  /// Makes a run, or goes on with it.
-  ///
-  /// @param until the epoch it is to come to; 0 for its end
+  /// Starts or resumes a run.
+  /// @param until target epoch; 0 trains to completion
   void make(study_run& run, int64_t until);
 
 private:
   template <class Judge>
-  bool judge(study_run& run, Judge is_behind);
-  void make_alone(study_run& run, int64_t until);
+  bool apply_median_rule(study_run& run, Judge is_behind);
+  void execute_trial(study_run& run, int64_t until);
   exit_code run_or_resume(study_run& run, int64_t until);
-  std::unique_ptr<onlooker> watch(study_run& run, int64_t until);
+  std::unique_ptr<external_observer> watch(study_run& run, int64_t until);
 
   const study& study_;
   const cli_options& options_;

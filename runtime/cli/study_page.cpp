@@ -21,13 +21,13 @@ namespace caps {
 
 namespace {
 
-std::string html_of(const shown_table& x) {
-  std::vector<figure_column> columns{{"", "row"}};
+std::string html_of(const formatted_study_table& x) {
+  std::vector<report_column> columns{{"", "row"}};
   for (const auto& name : x.columns)
     columns.push_back({name, name});
-  figure_table result{"study", x.title, columns};
+  report_table result{"study", x.title, columns};
   for (const auto& row : x.rows) {
-    std::vector<figure_cell> cells{cell_of(row.name)};
+    std::vector<report_cell> cells{cell_of(row.name)};
     for (const auto& text : row.cells)
       cells.push_back(cell_of(text));
     result.add(std::move(cells));
@@ -38,7 +38,7 @@ std::string html_of(const shown_table& x) {
   return html;
 }
 
-/// What a run has left, if it can be read.
+/// Returns a run's results, if they are readable.
 std::optional<finished_run> read_run(const study_run& x) {
   if (!x.is_over())
     return std::nullopt;
@@ -49,24 +49,25 @@ std::optional<finished_run> read_run(const study_run& x) {
   }
 }
 
-/// Whether there is more to see than where the runs ended.
-bool has_course(const line_chart& x) {
+/// Whether any line has more than its final point.
+bool has_multiple_points(const line_chart& x) {
   return std::ranges::any_of(
     x.lines, [](const chart_line& line) { return line.points.size() > 1; });
 }
 
-/// The accuracy of runs over each other, by epoch, time and bytes.
+/// Adds overlaid test accuracy curves by epoch, time and bytes sent.
 void add_curves(const std::string& column, std::span<const finished_run> runs,
                 std::vector<line_chart>& to) {
   for (auto& x : overlaid_curves(runs))
-    if (x.file.starts_with("test_accuracy") && has_course(x)) {
+    if (x.file.starts_with("test_accuracy") && has_multiple_points(x)) {
       if (!column.empty())
         x.title = fmt::format("{}: {}", column, x.title);
       to.push_back(std::move(x));
     }
 }
 
-/// As many runs in a picture as there are colours.
+/// Renders the curves, with at most as many runs per figure as the palette has
+/// colors.
 std::string curves_of(const study_table& table, const std::vector<size_t>& rows,
                       const std::deque<study_run>& runs) {
   std::vector<line_chart> charts;
@@ -78,7 +79,7 @@ std::string curves_of(const study_table& table, const std::vector<size_t>& rows,
       shown.clear();
     };
     for (auto row : rows) {
-      // The first one of a cell is that of its first seed.
+      // A cell's first run uses the first seed.
       auto run
         = std::ranges::find(runs, &table.cell(row, column), &study_run::cell);
       auto found = run != runs.end() ? read_run(*run) : std::nullopt;
@@ -86,7 +87,7 @@ std::string curves_of(const study_table& table, const std::vector<size_t>& rows,
         continue;
       found->name = table.rows[row].name;
       shown.push_back(std::move(*found));
-      if (shown.size() == picture_colours)
+      if (shown.size() == palette_size)
         draw();
     }
     if (!shown.empty())
@@ -99,17 +100,17 @@ std::string curves_of(const study_table& table, const std::vector<size_t>& rows,
 
 std::string study_page(const study& of, const study_tables& results,
                        const std::deque<study_run>& runs) {
-  std::vector<page_part> parts;
+  std::vector<page_section> parts;
   for (const auto& table : of.tables) {
     std::string content;
     for (const auto& x : results.shown(table))
       content += (content.empty() ? "" : "<h3>" + escaped(x.title) + "</h3>\n")
                  + html_of(x);
     std::vector<std::string> pictures;
-    for (const auto& x : study_pictures(of, results, table))
-      pictures.push_back(x.svg(picture_use::page));
+    for (const auto& x : study_charts(of, results, table))
+      pictures.push_back(x.svg(figure_target::page));
     if (!pictures.empty())
-      content += picture_grid(pictures);
+      content += figure_grid(pictures);
     parts.push_back({fmt::format("table-{}", parts.size() + 1),
                      escaped(table.title),
                      content + curves_of(table, results.rows_of(table), runs)});
@@ -117,7 +118,7 @@ std::string study_page(const study& of, const study_tables& results,
   auto subtitle
     = fmt::format("{} from {}, seeds {}", of.value, of.base.filename().string(),
                   fmt::join(of.seeds, ", "));
-  return framed_page(of.name, subtitle, joined(parts), version_text());
+  return render_html_page(of.name, subtitle, joined(parts), version_text());
 }
 
 } // namespace caps

@@ -9,10 +9,9 @@
 
 namespace caps {
 
-/// A page with the tables of a study, and below each its pictures and how
-/// accurate its runs of the first seed were in their course: a picture for
-/// every column, with a line for every row. Runs whose files cannot be read
-/// have none.
+/// Renders the HTML report of a study. Each table is followed by its figures
+/// and the first seed's test accuracy curves (a figure per column, a line per
+/// row). Skips runs with unreadable results.
 std::string study_page(const study& of, const study_tables& results,
                        const std::deque<study_run>& runs);
 

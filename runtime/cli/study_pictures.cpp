@@ -20,7 +20,8 @@ chart_dot dot_of(const sample& x, double scale) {
           .spread = x.size() > 1 ? scale * x.deviation() : 0};
 }
 
-/// The values of a cell, if any run of it is over.
+/// Returns the dot for a cell's primary metric, if any of its runs has
+/// finished.
 std::optional<chart_dot> value_dot(const study& of, const study_cell& cell,
                                    const cell_result& x) {
   if (x.values.empty() && x.diverged == 0)
@@ -33,8 +34,8 @@ std::optional<chart_dot> value_dot(const study& of, const study_cell& cell,
   return result;
 }
 
-/// Another number; infinite if one of the runs has none.
-std::optional<chart_dot> figure_dot(const study_figure& of,
+/// Returns the dot for a secondary metric; infinite if a run lacks the metric.
+std::optional<chart_dot> secondary_metric_dot(const study_metric& of,
                                     const cell_result& x, const sample& known) {
   if (x.values.empty())
     return std::nullopt;
@@ -43,27 +44,27 @@ std::optional<chart_dot> figure_dot(const study_figure& of,
 
 } // namespace
 
-std::vector<dot_chart> study_pictures(const study& of,
+std::vector<dot_chart> study_charts(const study& of,
                                       const study_tables& results,
                                       const study_table& table) {
   if (table.cells.size() < 2 || table.rows.size() > rows_max
-      || table.columns.size() > picture_colours)
+      || table.columns.size() > palette_size)
     return {};
   dot_chart empty;
   for (const auto& column : table.columns)
     empty.columns.push_back(column.name);
-  std::vector<dot_chart> all(1 + of.also.size(), empty);
+  std::vector<dot_chart> all(1 + of.secondary_metrics.size(), empty);
   all[0].file = of.value;
   all[0].title = table.title;
   all[0].label = of.scale == 100 ? of.value + " (%)" : of.value;
   all[0].scale = axis_scale::linear;
   all[0].without = "NC";
-  for (size_t i = 0; i < of.also.size(); ++i) {
-    const auto& what = of.also[i];
+  for (size_t i = 0; i < of.secondary_metrics.size(); ++i) {
+    const auto& what = of.secondary_metrics[i];
     all[i + 1].file = what.value;
     all[i + 1].title = fmt::format("{}: {}", table.title, what.title);
     all[i + 1].label = what.title;
-    all[i + 1].without = what.is_of_target() ? "not always" : "-";
+    all[i + 1].without = what.needs_target() ? "not always" : "-";
   }
   for (auto row : results.rows_of(table)) {
     for (auto& chart : all)
@@ -75,20 +76,20 @@ std::vector<dot_chart> study_pictures(const study& of,
         all[i].rows.back().dots.push_back(
           x == nullptr ? std::nullopt
           : i == 0     ? value_dot(of, cell, *x)
-                       : figure_dot(of.also[i - 1], *x, x->also[i - 1]));
+                       : secondary_metric_dot(of.secondary_metrics[i - 1], *x, x->secondary_metrics[i - 1]));
     }
   }
   std::erase_if(all, [](const dot_chart& x) { return x.empty(); });
   return all;
 }
 
-void write_study_pictures(const study& of, const study_tables& results,
+void write_study_charts(const study& of, const study_tables& results,
                           const std::filesystem::path& folder) {
   for (const auto& table : of.tables)
-    for (const auto& x : study_pictures(of, results, table)) {
-      make_folder(folder / table.folder());
+    for (const auto& x : study_charts(of, results, table)) {
+      ensure_directory(folder / table.folder());
       write_file(folder / table.folder() / (x.file + ".svg"),
-                 x.svg(picture_use::file));
+                 x.svg(figure_target::file));
     }
 }
 

@@ -9,16 +9,16 @@
 
 namespace caps {
 
-/// A table of a study as pictures: one of its values, beside those published,
-/// and one of each other number that the study shows. None for a single number,
-/// nor for more rows or columns than a picture can tell apart.
-std::vector<dot_chart> study_pictures(const study& of,
+/// Returns dot charts for a study table: one for the primary metric with the
+/// published values, and one per secondary metric. Empty if the table has a
+/// single cell, or too many rows or columns to plot.
+std::vector<dot_chart> study_charts(const study& of,
                                       const study_tables& results,
                                       const study_table& table);
 
-/// Writes them all as SVG files, each into the folder of its table among the
-/// study's results, named after what it shows.
-void write_study_pictures(const study& of, const study_tables& results,
+/// Writes all charts as "<metric>.svg" into each table's subdirectory of
+/// `folder`.
+void write_study_charts(const study& of, const study_tables& results,
                           const std::filesystem::path& folder);
 
 } // namespace caps

@@ -12,7 +12,7 @@ namespace caps {
 
 namespace {
 
-/// Nothing for a file of another key, or none.
+/// Returns an empty curve if the file is missing or holds another metric.
 learning_curve read_values(const std::filesystem::path& file,
                            const std::string& key) {
   learning_curve result;
@@ -24,20 +24,20 @@ learning_curve read_values(const std::filesystem::path& file,
       if (auto value = lines.real(key))
         result[lines.integer("epoch")] = *value;
   } catch (const data_error&) {
-    return {}; // they come again with the run
+    return {}; // the run will recompute them
   }
   return result;
 }
 
-/// What the study shows of a run besides its value.
+/// Returns a run's secondary metrics.
 std::vector<std::optional<double>>
-read_figures(const study& of, const std::filesystem::path& folder,
+read_secondary_metrics(const study& of, const std::filesystem::path& folder,
              const nlohmann::json& summary) {
   std::optional<target_cost> cost;
   if (of.target > 0)
     cost = cost_of_target(read_run_folder(folder).rows, of.target);
   std::vector<std::optional<double>> result;
-  for (const auto& x : of.also) {
+  for (const auto& x : of.secondary_metrics) {
     auto& to = result.emplace_back();
     if (x.value == "seconds_to_target")
       to = cost ? std::optional{cost->seconds} : std::nullopt;
@@ -70,12 +70,11 @@ std::optional<study_outcome> read_outcome(const study& of,
   }
   auto value = summary.find(of.value);
   if (value == summary.end() || !value->is_number())
-    throw input_error(fmt::format("{}: there is no number '{}' in the summary "
-                                  "of a run; see {}",
+    throw input_error(fmt::format("{}: the run summary has no numeric field '{}'; see {}",
                                   of.name, of.value,
                                   (folder / "summary.json").string()));
   result.value = value->get<double>();
-  result.also = read_figures(of, folder, summary);
+  result.secondary_metrics = read_secondary_metrics(of, folder, summary);
   return result;
 }
 
@@ -83,19 +82,19 @@ void read_results(const study& of, study_run& run) {
   if (text_of_file(run.out / "scenario.toml") != run.scenario)
     return;
   auto found = read_outcome(of, run.out);
-  if (run.table->searches)
+  if (run.table->is_search)
     run.values = read_values(run.out / values_name, of.value);
   if (found && found->is_final()) {
-    // Whoever is compared needs a value for each epoch.
+    // Early stopping needs a value for every epoch.
     auto is_known
       = !run.values.empty() && run.values.rbegin()->first >= run.epochs;
     if (!run.table->stopping || found->diverged || is_known)
       run.outcome = found;
     return;
   }
-  auto was_cut_off = found ? found->code == exit_code::interrupted
+  auto is_incomplete = found ? found->code == exit_code::interrupted
                            : !std::filesystem::exists(run.out / "summary.json");
-  run.begun = was_cut_off && run.has_events
+  run.begun = is_incomplete && run.has_events
               && std::filesystem::exists(run.out / "run.caps");
 }
 

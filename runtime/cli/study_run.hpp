@@ -12,69 +12,69 @@
 
 namespace caps {
 
-/// What came of a run.
+/// The result of one run of a study.
 struct study_outcome {
   std::optional<double> value;
-  /// Those that the study shows besides; nothing for what the run has not.
-  std::vector<std::optional<double>> also;
+  /// Secondary metrics; `nullopt` where the run has no value.
+  std::vector<std::optional<double>> secondary_metrics;
   bool diverged = false;
   double wall_seconds = 0;
-  /// Why it failed otherwise.
+  /// Error message of a failed run.
   std::string failure;
   exit_code code = exit_code::success;
   bool degraded = false;
   std::vector<std::string> warnings{};
 
-  /// Whether there is nothing to be had by another try.
+  /// Whether a retry would give the same result.
   bool is_final() const { return value.has_value() || diverged; }
 };
 
-/// Where a search has stopped a run.
+/// The epoch and metric value at which a trial was stopped early.
 struct study_stop {
   int64_t epoch = 0;
   double value = 0;
 };
 
-/// One run of one cell.
+/// One run of a study: a table cell with a given seed and fold.
 struct study_run {
   const study_table* table = nullptr;
   const study_cell* cell = nullptr;
   int64_t seed = 0;
-  /// The part of the training samples that is held out, if they are in parts.
+  /// Index of the validation fold in cross-validation.
   int64_t fold = 0;
   std::filesystem::path out;
-  /// The scenario with every key written out.
+  /// The resolved scenario as TOML.
   std::string scenario;
   int64_t epochs = 0;
-  /// Nodes that are measured after each epoch.
+  /// Number of nodes evaluated after each epoch.
   size_t measured = 0;
-  /// Whether its recording tells where it goes on.
+  /// Whether the run records events, which resuming requires.
   bool has_events = false;
 
-  /// In a search: what it was worth after its epochs so far.
+  /// In a search: the metric by epoch so far.
   learning_curve values = {};
-  /// Whether its folder holds a part of it, from which it can go on.
+  /// Whether `out` holds a partial run that can be resumed.
   bool begun = false;
   std::optional<study_outcome> outcome = {};
   std::optional<study_stop> stopped = {};
 
-  /// With the median rule: those it is compared with, its number there, and
-  /// whether that was done for all that is known of it.
-  rivals* others = nullptr;
+  /// For the median stopping rule: the comparison group, this run's index in
+  /// it, and whether the rule has been applied to all known values.
+  trials* others = nullptr;
   size_t number = 0;
-  bool judged = true;
+  bool median_rule_applied = true;
 
-  bool is_over() const { return stopped || (outcome && judged); }
+  bool is_over() const { return stopped || (outcome && median_rule_applied); }
 };
 
-/// Where a run of a search writes its values: a line for each epoch.
+/// The file in which a trial logs its metric, one row per epoch.
 inline constexpr auto values_name = "values.csv";
 
-/// Fills in what the folder of a run holds of it, if it is of this scenario.
-/// Throws `input_error` if its summary has no such value as the study shows.
+/// Loads existing results from the run's directory if they match its scenario.
+/// @throws input_error if the summary lacks the study's metric
 void read_results(const study& of, study_run& run);
 
-/// What is in a run's summary, if it has one.
+/// Reads a run's outcome from summary.json; `nullopt` if there is none.
 std::optional<study_outcome> read_outcome(const study& of,
                                           const std::filesystem::path& folder);
 

@@ -55,9 +55,9 @@ void study_tables::add(const study_cell& x, const study_outcome& outcome) {
     return;
   }
   to.values.add(*outcome.value);
-  for (size_t i = 0; i < outcome.also.size(); ++i)
-    if (outcome.also[i])
-      to.also[i].add(*outcome.also[i]);
+  for (size_t i = 0; i < outcome.secondary_metrics.size(); ++i)
+    if (outcome.secondary_metrics[i])
+      to.secondary_metrics[i].add(*outcome.secondary_metrics[i]);
 }
 
 void study_tables::add(const study_cell& x, const study_stop& stop) {
@@ -66,7 +66,7 @@ void study_tables::add(const study_cell& x, const study_stop& stop) {
 
 cell_result& study_tables::result_of(const study_cell& x) {
   auto& result = results_[&x];
-  result.also.resize(study_->also.size());
+  result.secondary_metrics.resize(study_->secondary_metrics.size());
   return result;
 }
 
@@ -101,7 +101,7 @@ std::pair<double, double> study_tables::rank_of(const study_cell& x) const {
 std::vector<size_t> study_tables::rows_of(const study_table& x) const {
   std::vector<size_t> result(x.rows.size());
   std::iota(result.begin(), result.end(), size_t{0});
-  if (x.searches)
+  if (x.is_search)
     std::ranges::stable_sort(result, [&](size_t a, size_t b) {
       return rank_of(x.cell(a, 0)) > rank_of(x.cell(b, 0));
     });
@@ -113,14 +113,14 @@ const study_cell* study_tables::best_of(const study_table& x) const {
   return mean_of(cell) ? &cell : nullptr;
 }
 
-std::vector<shown_table> study_tables::shown(const study_table& x) const {
-  shown_table empty;
+std::vector<formatted_study_table> study_tables::shown(const study_table& x) const {
+  formatted_study_table empty;
   for (const auto& column : x.columns)
     empty.columns.push_back(column.name);
-  std::vector<shown_table> result(1 + study_->also.size(), empty);
+  std::vector<formatted_study_table> result(1 + study_->secondary_metrics.size(), empty);
   result[0].title = x.title;
-  for (size_t i = 0; i < study_->also.size(); ++i)
-    result[i + 1].title = study_->also[i].title;
+  for (size_t i = 0; i < study_->secondary_metrics.size(); ++i)
+    result[i + 1].title = study_->secondary_metrics[i].title;
   for (auto row : rows_of(x)) {
     for (auto& to : result)
       to.rows.push_back({x.rows[row].name, {}});
@@ -129,7 +129,7 @@ std::vector<shown_table> study_tables::shown(const study_table& x) const {
       result[0].rows.back().cells.push_back(text_of(cell));
       if (auto runs = find(cell); runs != nullptr && !runs->warnings.empty())
         result[0].warnings.push_back(warning_line(cell, runs->warnings));
-      for (size_t i = 0; i < study_->also.size(); ++i)
+      for (size_t i = 0; i < study_->secondary_metrics.size(); ++i)
         result[i + 1].rows.back().cells.push_back(text_of(cell, i));
     }
   }
@@ -185,14 +185,14 @@ json_object study_tables::json(const study_cell& cell) const {
   for (const auto& run : x.stopped)
     stopped.push_back(
       {{"epoch", run.epoch}, {"value", study_->scale * run.value}});
-  auto also = json_object::object();
-  for (size_t i = 0; i < x.also.size(); ++i) {
-    const auto& what = study_->also[i];
-    also[what.value] = json_sample(scaled(x.also[i].values(), what.scale));
+  auto secondary_metrics = json_object::object();
+  for (size_t i = 0; i < x.secondary_metrics.size(); ++i) {
+    const auto& what = study_->secondary_metrics[i];
+    secondary_metrics[what.value] = json_sample(scaled(x.secondary_metrics[i].values(), what.scale));
   }
   return {{"name", cell.name},
           {"value", json_sample(scaled(x.values.values(), study_->scale))},
-          {"also", also},
+          {"also", secondary_metrics},
           {"stopped", stopped},
           {"diverged", x.diverged},
           {"failed", x.failed},
@@ -232,10 +232,10 @@ std::string study_tables::text_of(const study_cell& cell, size_t figure) const {
   auto known = find(cell);
   if (known == nullptr || known->values.empty())
     return "-";
-  const auto& what = study_->also[figure];
-  const auto& x = known->also[figure];
+  const auto& what = study_->secondary_metrics[figure];
+  const auto& x = known->secondary_metrics[figure];
   auto without = known->values.size() - x.size();
-  auto lacks = what.is_of_target() ? "never" : "-";
+  auto lacks = what.needs_target() ? "never" : "-";
   if (x.empty())
     return lacks;
   auto result = x.text(what.scale, static_cast<int>(what.digits));
@@ -266,7 +266,7 @@ bool study_tables::differs(const cell_result& x,
   auto theirs = scaled(published.values, 1);
   auto difference = std::abs(ours.mean() - theirs.mean());
   return difference >= study_->tolerance
-         && difference > 2 * error_of_difference(ours, theirs);
+         && difference > 2 * pooled_standard_error(ours, theirs);
 }
 
 } // namespace caps

@@ -14,23 +14,23 @@
 
 namespace caps {
 
-/// What came of the runs of a cell.
+/// The aggregated results of one cell's runs.
 struct cell_result {
   sample values;
-  /// Those that the study shows besides, of the runs that have them.
-  std::vector<sample> also;
+  /// Secondary metrics, over the runs that have them.
+  std::vector<sample> secondary_metrics;
   size_t diverged = 0;
   size_t failed = 0;
   /// Number of degraded runs among `values`.
   size_t degraded = 0;
   /// The distinct warnings of all runs.
   std::vector<std::string> warnings;
-  /// By a search, before their last epoch.
+  /// Trials that were stopped early.
   std::vector<study_stop> stopped;
 };
 
-/// A table as people see it.
-struct shown_table {
+/// A table with its cells formatted for display.
+struct formatted_study_table {
   struct row {
     std::string name;
     std::vector<std::string> cells;
@@ -43,47 +43,45 @@ struct shown_table {
   std::vector<std::string> warnings{};
 };
 
-/// What came of the runs of a study, beside what was published of the same. The
-/// study outlives it.
+/// Aggregates the results of a study into tables and compares them with
+/// published values. The study must outlive this object.
 class study_tables {
 public:
   explicit study_tables(const study& x) : study_(&x) {}
 
-  /// Adds what came of a run that was not stopped.
+  /// Adds the outcome of a run that was not stopped early.
   void add(const study_cell& x, const study_outcome& outcome);
 
-  /// Adds where a run was stopped.
+  /// Adds a trial that was stopped early.
   void add(const study_cell& x, const study_stop& stop);
 
-  /// What came of a cell; null if none of its runs is over.
+  /// Returns a cell's results; null if none of its runs has finished.
   const cell_result* find(const study_cell& x) const;
 
-  /// The values of a table, and below them each other number that the study
-  /// shows.
-  std::vector<shown_table> shown(const study_table& x) const;
+  /// Formats the table of the primary metric, followed by one per secondary
+  /// metric.
+  std::vector<formatted_study_table> shown(const study_table& x) const;
 
-  /// The rows of a table in the order in which they are shown.
+  /// Returns the row indices in display order.
   std::vector<size_t> rows_of(const study_table& x) const;
 
-  /// Each table as Markdown. Where settings are looked for, the best rows come
-  /// first.
+  /// Renders all tables as Markdown. Search tables list the best rows first.
   std::string markdown() const;
 
   json_object json() const;
 
-  /// The cell with the best value in the first column of a table; null if there
-  /// is none.
+  /// Returns the best cell in the first column; null if there is none.
   const study_cell* best_of(const study_table& x) const;
 
 private:
-  /// That of a cell, to be added to.
+  /// Returns a cell's results, creating them if needed.
   cell_result& result_of(const study_cell& x);
   std::optional<double> mean_of(const study_cell& x) const;
-  /// What sorts settings: those that came to their end by their value, before
-  /// those that were stopped, by when and where.
+  /// Sort key: completed configurations by value, then early-stopped ones by
+  /// epoch and value.
   std::pair<double, double> rank_of(const study_cell& x) const;
   std::string text_of(const study_cell& x) const;
-  /// Of a number that the study shows besides.
+  /// Formats a secondary metric.
   std::string text_of(const study_cell& x, size_t figure) const;
   std::string stop_text(const cell_result& x) const;
   json_object json(const study_cell& x) const;

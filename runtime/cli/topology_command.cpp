@@ -26,37 +26,38 @@ namespace caps {
 
 namespace {
 
-/// How far nodes may be apart at the end, in units of the beginning.
-constexpr double near_enough = 0.01;
+/// Target consensus distance, relative to the initial distance.
+constexpr double target_consensus_ratio = 0.01;
 
 struct examined_graph {
   std::string kind;
   graph edges;
   mixing_matrix weights;
-  /// Of the Metropolis-Hastings weights, uniform ones in a directed graph, and
-  /// of the fastest ones; nothing where there is no such number.
+  /// Spectral gap with Metropolis-Hastings weights (uniform in a directed
+  /// graph) and with fastest-mixing weights; `nullopt` if unavailable.
   std::optional<double> gap;
   std::optional<double> fastest_gap;
 };
 
-/// Rounds of averages until nodes are near enough, at least.
+/// Returns the number of averaging rounds needed to reach
+/// `target_consensus_ratio`.
 std::optional<double> rounds_of(const std::optional<double>& gap) {
   if (!gap || *gap <= 0)
     return std::nullopt;
   if (*gap >= 1)
     return 1;
-  return std::ceil(std::log(near_enough) / std::log1p(-*gap));
+  return std::ceil(std::log(target_consensus_ratio) / std::log1p(-*gap));
 }
 
 std::optional<double> gap_of(const mixing_matrix& weights) {
   try {
     return spectral_gap(weights);
   } catch (const input_error&) {
-    return std::nullopt; // there is none, or finding it takes too long
+    return std::nullopt; // undefined or too expensive to compute
   }
 }
 
-/// The graph that a scenario with these settings has.
+/// Builds the graph that a scenario with these settings would use.
 graph graph_of(const std::string& kind, const cli_options& options,
                const components& known) {
   std::vector<std::string> settings{
@@ -67,7 +68,7 @@ graph graph_of(const std::string& kind, const cli_options& options,
   auto x = parse_scenario("", "the command line", settings, known).content;
   auto seed = static_cast<uint64_t>(options.seed.value_or(x.seed));
   random_stream stream{seed, no_node, "topology"};
-  return x.topology.recipe()->make(x.nodes, stream);
+  return x.topology.factory()->make(x.nodes, stream);
 }
 
 examined_graph examine(const std::string& kind, graph edges) {
@@ -115,11 +116,11 @@ void print_row(const examined_graph& x) {
 
 void draw(const examined_graph& x, const std::filesystem::path& folder) {
   auto ends = static_cast<size_t>(x.edges.edges()) * (x.edges.directed ? 1 : 2);
-  if (x.edges.out.size() > graph_picture::nodes_max
-      || ends > 2 * graph_picture::edges_max)
+  if (x.edges.out.size() > graph_figure::nodes_max
+      || ends > 2 * graph_figure::edges_max)
     throw input_error(
-      fmt::format("{}: there is too much of it for a picture", x.kind));
-  graph_picture picture;
+      fmt::format("{}: too many nodes or edges to plot", x.kind));
+  graph_figure picture;
   picture.title = fmt::format("{} of {} nodes", x.kind, x.edges.nodes());
   for (size_t i = 0; i < x.edges.out.size(); ++i) {
     auto& node = picture.nodes.emplace_back();
@@ -137,8 +138,8 @@ void draw(const examined_graph& x, const std::filesystem::path& folder) {
       edge.strength = 0.35;
     }
   }
-  make_folder(folder);
-  write_file(folder / (x.kind + ".svg"), picture.svg(picture_use::file));
+  ensure_directory(folder);
+  write_file(folder / (x.kind + ".svg"), picture.svg(figure_target::file));
 }
 
 void check_graph_settings(const std::vector<std::string>& settings) {
@@ -154,14 +155,13 @@ void check_graph_settings(const std::vector<std::string>& settings) {
         fmt::format("--set {}: does not affect the graph; remove it", key));
 }
 
-/// All that can be drawn without further words.
+/// Returns the requested topologies; by default, all that need no edge list.
 std::vector<std::string> kinds_of(const cli_options& options,
                                   const components& known) {
   auto all = known.topologies->names();
   for (const auto& x : options.graph_kinds)
     if (std::ranges::find(all, x) == all.end())
-      throw input_error(fmt::format("there is no topology '{}'; caps_runtime "
-                                    "list topologies shows all",
+      throw input_error(fmt::format("unknown topology '{}'; see caps_runtime list topologies",
                                     x));
   if (!options.graph_kinds.empty())
     return options.graph_kinds;
@@ -173,20 +173,19 @@ std::vector<std::string> kinds_of(const cli_options& options,
 
 void add_topology_command(CLI::App& app, cli_options& to) {
   auto topology = app.add_subcommand(
-    "topology", "compares graphs: how fast averages spread over them, and what "
-                "that costs");
+    "topology", "Compare topologies by edge count, spectral gap and mixing time.");
   topology
     ->add_option(
       "kind", to.graph_kinds,
-      "the topologies to look at [all]; caps_runtime list topologies")
+      "Topologies to compare; see caps_runtime list topologies [all]")
     ->type_name("KIND");
-  topology->add_option("--nodes", to.graph_nodes, "number of nodes [16]")
+  topology->add_option("--nodes", to.graph_nodes, "Number of nodes [16]")
     ->check(CLI::Range(1, 1'000'000));
   add_settings_option(*topology, to,
-                      "an option of a topology: topology.degree=4; repeatable");
-  topology->add_option("--seed", to.seed, "that of random graphs [1]");
+                      "Set a topology option, e.g. topology.degree=4; repeatable");
+  topology->add_option("--seed", to.seed, "Seed for random graphs [1]");
   topology
-    ->add_option("--charts", to.charts, "folder for a picture (SVG) of each")
+    ->add_option("--charts", to.charts, "Write an SVG figure of each graph to this directory")
     ->type_name("PATH");
   add_json_option(*topology, to);
 }
@@ -206,7 +205,7 @@ exit_code topology_command(const cli_options& options,
     try {
       x = examine(kind, graph_of(kind, options, known));
     } catch (const input_error& e) {
-      // Of all there are, some have no graph of that size.
+      // When listing all topologies, some do not support this node count.
       if (one)
         throw;
       if (!options.json)

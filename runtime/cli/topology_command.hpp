@@ -10,11 +10,11 @@ class App;
 
 namespace caps {
 
-/// Adds the sub-command `topology`, whose options end up in `to`.
+/// Adds the subcommand `topology`, which stores its options in `to`.
 void add_topology_command(CLI::App& app, cli_options& to);
 
-/// Prints how fast averages spread over graphs, and what a round costs there;
-/// draws them if asked to.
+/// Prints the edge count, degree, spectral gap and mixing time of topologies,
+/// and optionally plots them.
 exit_code topology_command(const cli_options& options, const components& known);
 
 } // namespace caps

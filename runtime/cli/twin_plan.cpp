@@ -7,14 +7,14 @@
 
 namespace caps {
 
-run_plan plan_of_twin(run_plan original, recording_file& file,
+run_plan make_calibrated_plan(run_plan original, recording_file& file,
                       const std::filesystem::path& times,
                       const components& known, const plugin_consent& may_load,
                       setup_phase* setup) {
-  auto twin = make_twin(std::move(original.content), measure_run(file),
-                        twin_detail::nodes, times);
+  auto twin = calibrate_scenario(std::move(original.content), measure_run(file),
+                        calibration_detail::nodes, times);
   auto loaded
-    = load_recorded(to_toml(twin), "the twin of the run", known, may_load);
+    = load_recorded(to_toml(twin), "the calibrated scenario", known, may_load);
   auto result = make_plan(std::move(loaded), setup);
   result.warnings = std::move(original.warnings);
   return result;

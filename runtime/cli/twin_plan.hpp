@@ -6,10 +6,11 @@
 
 namespace caps {
 
-/// The plan of a recorded run on the virtual clock, with the times that its
-/// steps and messages took, which are written into a folder, `times`. All edges
-/// are alike. Throws what making a twin and a plan throws.
-run_plan plan_of_twin(run_plan original, recording_file& file,
+/// Builds a virtual-clock plan with the step times and latencies of a recorded
+/// run. Latencies are pooled over all edges. Propagates errors from
+/// `calibrate_scenario` and `make_plan`.
+/// @param times the directory to write the timing traces to
+run_plan make_calibrated_plan(run_plan original, recording_file& file,
                       const std::filesystem::path& times,
                       const components& known, const plugin_consent& may_load,
                       setup_phase* setup);

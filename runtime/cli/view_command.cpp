@@ -35,12 +35,12 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Has the user's browser open an address. Other users of the machine see the
-/// arguments of its processes, so the address comes in a file for the owner
-/// alone, which must stay until it is read.
-class opened_page {
+/// Opens a URL in the user's browser. Process arguments are visible to other
+/// users, so the URL is passed in a private redirect file, which must exist
+/// until the browser has read it.
+class browser_launcher {
 public:
-  explicit opened_page(const std::string& address) {
+  explicit browser_launcher(const std::string& address) {
     auto file = (folder_.path() / "view.html").string();
     write_file(file, fmt::format("<!doctype html><meta http-equiv=\"refresh\" "
                                  "content=\"0;url={}\">\n",
@@ -51,16 +51,15 @@ public:
     if (posix_spawnp(&child, program.c_str(), nullptr, nullptr, arguments,
                      environ)
         != 0)
-      std::fputs("warning: --open: this machine has no xdg-open (Debian: "
-                 "xdg-utils); open the address by hand\n",
+      std::fputs("warning: --open: xdg-open not found (Debian package xdg-utils); open the URL manually\n",
                  stderr);
   }
 
 private:
-  scratch_folder folder_;
+  scratch_directory folder_;
 };
 
-/// What the command line says of plug-ins, for a run that is begun at the page.
+/// Returns the plugin options to forward to runs started from the viewer.
 std::vector<std::string> plugin_arguments(const cli_options& options) {
   std::vector<std::string> result;
   for (const auto& x : options.plugins) {
@@ -72,32 +71,30 @@ std::vector<std::string> plugin_arguments(const cli_options& options) {
   return result;
 }
 
-/// Nobody at the terminal is asked: there may be none, and it is the page that
-/// somebody looks at.
-plugin_consent consent_at_page(const cli_options& options) {
+/// Never prompts: the user is in the browser, and there may be no terminal.
+plugin_consent viewer_plugin_consent(const cli_options& options) {
   return [trusts = options.trust](const std::string& plugin) {
     if (!trusts)
-      throw input_error(fmt::format("the recording names the plug-in {}; start "
-                                    "`view` with --plugin or --trust to load "
-                                    "it",
+      throw input_error(fmt::format("the recording requires the plugin {}; start `view` with --plugin or --trust to load it",
                                     plugin));
     return true;
   };
 }
 
-/// Where the recordings to look at are; those of heads are made meanwhile.
-class viewed_places {
+/// Resolves arguments to recordings. For the address of a head, records its
+/// status in a temporary recording.
+class recording_locator {
 public:
-  explicit viewed_places(const cli_options& options) : options_(options) {}
+  explicit recording_locator(const cli_options& options) : options_(options) {}
 
-  /// Recordings that are made here.
+  /// The recordings that this process writes.
   const std::set<fs::path>& own() const noexcept { return own_; }
 
   fs::path find(const fs::path& run) {
     auto here = fs::is_directory(run) ? run / "run.caps" : run;
-    if (!options_.live || fs::exists(place_of_recording(here)))
+    if (!options_.live || fs::exists(resolve_live_recording(here)))
       return here;
-    // A folder has no colon before a number, as a rule; a head needs one.
+    // A ":PORT" suffix distinguishes the address of a head from a directory.
     auto name = run.string();
     auto colon = name.rfind(':');
     if (colon == name.npos
@@ -105,24 +102,24 @@ public:
       return wait_for(run);
     auto recording = folder_.path() / fmt::format("{}.caps", heads_.size());
     heads_.emplace_back(
-      [this, name] { return ask_for_status(name, options_.identity); },
+      [this, name] { return query_cluster_status(name, options_.identity); },
       recording);
     own_.insert(recording);
     return recording;
   }
 
 private:
-  /// Until the run in this folder records something.
+  /// Blocks until the run's recording exists.
   static fs::path wait_for(const fs::path& run) {
     auto told = false;
     auto begin = std::chrono::steady_clock::now();
     while (true) {
       auto result = run.extension() == ".caps" ? run : run / "run.caps";
       try {
-        recording_file file{place_of_recording(result)};
+        recording_file file{resolve_live_recording(result)};
         return result;
       } catch (const data_error&) {
-        // Not there, or not yet a recording.
+        // Missing or not yet initialized.
       }
       if (!told && std::chrono::steady_clock::now() - begin > 2 * look) {
         told = true;
@@ -137,8 +134,8 @@ private:
   static constexpr auto look = std::chrono::seconds{1};
 
   const cli_options& options_;
-  scratch_folder folder_;
-  std::deque<followed_head> heads_;
+  scratch_directory folder_;
+  std::deque<cluster_status_recorder> heads_;
   std::set<fs::path> own_;
 };
 
@@ -148,55 +145,49 @@ volatile std::sig_atomic_t leaves = 0;
 
 void add_view_command(CLI::App& app, cli_options& to) {
   auto view = app.add_subcommand(
-    "view", "shows runs in a browser: who does what and waits for whom, "
-            "messages on their way, curves");
+    "view", "Explore runs in a browser: node activity, stalls, messages in flight and learning curves.");
   view
     ->add_option(
-      "runs", to.runs_to_report,
-      "recordings (run.caps), or folders of runs, which may still go "
-      "on [a small one that shows the page]")
+      "runs", to.input_runs,
+      "Recordings (run.caps) or run directories, finished or in progress [a small demo run]")
     ->type_name("PATH");
   view->add_flag(
     "--live", to.live,
-    "wait for runs that have not begun; HOST:PORT is the head of a "
-    "run on hosts");
+    "Wait for runs that have not started; HOST:PORT follows the head of a cluster run");
   view
     ->add_option("--identity", to.identity,
-                 "for a head: the folder with the identity of this host "
-                 "[~/.config/caps/identity]")
+                 "When following a head: directory with this host's certificate and key [~/.config/caps/identity]")
     ->type_name("PATH");
   view->add_option("--port", to.port,
-                   "port to listen at, on this machine alone "
-                   "[any that is free]");
-  view->add_flag("--open", to.open, "open the page in the browser");
+                   "Port to listen on (loopback only) [a free port]");
+  view->add_flag("--open", to.open, "Open the viewer in the default browser");
   view->add_option("--time-limit", to.time_limit,
-                   "longest time a command may take [1min]");
+                   "Time limit per command [1min]");
   add_consent_options(*view, to);
   view
     ->add_option("--threads", to.threads,
-                 "compute threads of runs that are done again at the page [one "
-                 "per core]")
+                 "Compute threads for re-execution in the viewer [one per core]")
     ->check(CLI::Range(1, 1024));
 }
 
 exit_code view_command(const cli_options& options, const components& known) {
-  outlive_readers();
-  if (!options.runs_to_report.empty())
-    use_arithmetic_of_run(options.runs_to_report.front());
+  ignore_sigpipe();
+  if (!options.input_runs.empty())
+    select_kernels_for_run(options.input_runs.front());
   background_runs runs;
-  viewed_places places{options};
+  recording_locator places{options};
   view_api::options x;
-  for (const auto& run : options.runs_to_report)
+  for (const auto& run : options.input_runs)
     x.recordings.push_back(places.find(run));
   x.written_here = places.own();
   if (x.recordings.empty())
     x.recordings.push_back(record_tour(runs));
   if (!options.time_limit.empty())
     x.time_limit = parse_duration(options.time_limit);
-  predictions nets{known, consent_at_page(options)};
+  predictions nets{known, viewer_plugin_consent(options)};
   x.helpers.exact_states = [&](recording_file& file) {
     return std::make_unique<states_on_demand>(
-      file, plan_of(file, known, consent_at_page(options)),
+      file, plan_of(file, known, viewer_plugin_consent(options)),
       options.thread_count());
   };
   x.helpers.fork = [&](const fs::path& recording, int64_t after,
@@ -212,7 +203,7 @@ exit_code view_command(const cli_options& options, const components& known) {
   web_server server{std::move(x), options.port};
   print("{}\n", server.address());
   flush_standard_output();
-  std::optional<opened_page> page;
+  std::optional<browser_launcher> page;
   if (options.open)
     page.emplace(server.address());
   server.run();
@@ -220,14 +211,14 @@ exit_code view_command(const cli_options& options, const components& known) {
   return exit_code::success;
 }
 
-own_page::own_page(const fs::path& out, bool aside)
+viewer_process::viewer_process(const fs::path& out, bool aside)
   : page_({"caps_runtime", "view", "--live", out.string()}, {},
-          silence{heartbeat::limit}, aside ? STDERR_FILENO : -1) {}
+          failure_detector{heartbeat::limit}, aside ? STDERR_FILENO : -1) {}
 
-void own_page::stay() {
+void viewer_process::wait_for_interrupt() {
   if (page_.ended())
     return;
-  std::fputs("the page stays until Ctrl-C\n", stderr);
+  std::fputs("the viewer keeps running; press Ctrl-C to exit\n", stderr);
   for (auto signal : {SIGINT, SIGTERM, SIGHUP})
     std::signal(signal, [](int) { leaves = 1; });
   while (leaves == 0 && !page_.ended())

@@ -13,21 +13,21 @@ class App;
 
 namespace caps {
 
-/// Adds the sub-command `view`, whose options end up in `to`.
+/// Adds the subcommand `view`, which stores its options in `to`.
 void add_view_command(CLI::App& app, cli_options& to);
 
-/// Shows recordings in a browser until Ctrl-C.
+/// Serves the browser viewer for recordings until Ctrl-C.
 exit_code view_command(const cli_options& options, const components& known);
 
-/// The page of a run that this process makes, in a process of its own.
-class own_page {
+/// A child process that serves the viewer for this process's run (`--view`).
+class viewer_process {
 public:
-  /// Prints its address as soon as the run records into `out`: to standard
-  /// error, if `aside`.
-  own_page(const std::filesystem::path& out, bool aside);
+  /// Starts the viewer, which prints its URL once a recording appears in `out`.
+  /// @param aside print the URL to standard error instead of standard output
+  viewer_process(const std::filesystem::path& out, bool aside);
 
-  /// Waits, after the run, until somebody ends it by Ctrl-C.
-  void stay();
+  /// Keeps the viewer running after the run, until Ctrl-C.
+  void wait_for_interrupt();
 
 private:
   child_process page_;

@@ -4,8 +4,9 @@
 
 namespace caps {
 
-/// Computes for nodes on the real clock: the answer comes when the machine is
-/// done, later for nodes that are slower by a factor or delayed.
+/// Runs gradient computations on a thread pool under the real clock. A node is
+/// notified when its computation finishes, plus any configured slowdown and
+/// delay.
 class real_compute final : public compute_service {
 public:
   explicit real_compute(size_t threads) : pool_(threads) {}

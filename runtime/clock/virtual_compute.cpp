@@ -8,7 +8,7 @@
 
 namespace caps {
 
-void answer_after(compute_service::duration time,
+void schedule_computed(compute_service::duration time,
                   caf::event_based_actor* self) {
   auto& clock = self->clock();
   clock.schedule_message(
@@ -20,7 +20,7 @@ void answer_after(compute_service::duration time,
 compute_pool::ticket virtual_compute::compute(caf::event_based_actor* self,
                                               compute_work work,
                                               const cost& price) {
-  answer_after(price.step_time + price.delay, self);
+  schedule_computed(price.step_time + price.delay, self);
   return pool_.submit(std::move(work));
 }
 

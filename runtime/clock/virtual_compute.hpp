@@ -4,20 +4,19 @@
 
 namespace caps {
 
-/// Has `computed` come to an actor after a time on its clock, which is a
-/// virtual one.
-void answer_after(compute_service::duration time, caf::event_based_actor* self);
+/// Delivers `computed` to `self` after `time`.
+/// @pre the actor runs on the virtual clock
+void schedule_computed(compute_service::duration time, caf::event_based_actor* self);
 
-/// Computes for nodes on the virtual clock. The answer to a computation comes
-/// at the virtual time the compute model says; the machine computes it any
-/// time before, so gradients of different nodes that are under way at the
-/// same virtual time run in parallel, and the order of events never depends
-/// on which is done first.
+/// Runs gradient computations under the virtual clock. A result is delivered at
+/// the simulated time given by the compute model, regardless of when the thread
+/// pool finishes it. Computations that overlap in simulated time run in
+/// parallel without affecting the event order.
 class virtual_compute final : public compute_service {
 public:
   /// Computes with `threads` threads.
   explicit virtual_compute(size_t threads)
-    : pool_(threads_beside_events(threads)) {}
+    : pool_(event_loop_pool_size(threads)) {}
 
   compute_pool::ticket compute(caf::event_based_actor* self, compute_work work,
                                const cost& price) override;

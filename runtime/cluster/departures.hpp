@@ -11,18 +11,17 @@
 
 namespace caps {
 
-/// Hosts that want to leave a run. The door's thread hears of them, another one
-/// takes them up.
-class departures {
+/// Queues the requests of hosts to leave a run. The listener thread adds them,
+/// and another thread consumes them.
+class leave_requests {
 public:
-  /// The answer to a host that asks.
-  ///
-  /// @param all those with processes, by their numbers
-  /// @param can_go whether the run can do without one
-  door_answer decide(const std::string& host,
-                     const std::vector<host_entry>& all, bool can_go);
+  /// Accepts or rejects a host's request to leave.
+  /// @param all the run's hosts, by process index
+  /// @param is_elastic whether the run can continue without a host
+  connection_decision decide(const std::string& host,
+                     const std::vector<host_entry>& all, bool is_elastic);
 
-  /// The process of one that wants to go, once for each.
+  /// Removes a pending request and returns the host's process index.
   std::optional<size_t> next();
 
 private:

@@ -34,100 +34,99 @@ namespace {
 using namespace std::chrono_literals;
 using clock = std::chrono::steady_clock;
 
-/// How long the processes of hosts may take to read the scenario, its data,
-/// and to connect.
-constexpr auto start_patience = 90s;
+/// Time for a host's process to load the scenario and dataset and to connect.
+constexpr auto process_start_timeout = 90s;
 
-/// How long commands that started hosts get to end when the run has.
-constexpr auto leave_patience = 5s;
+/// Time for the ssh commands to exit after the run.
+constexpr auto ssh_exit_timeout = 5s;
 
-/// Brings the processes of one run together.
-class muster {
+/// Starts and connects the processes of a cluster run.
+class cluster_launcher {
 public:
-  muster(const run_plan& plan, const run_settings& settings,
+  cluster_launcher(const run_plan& plan, const run_settings& settings,
          const hosts_file& hosts, std::filesystem::path scenario_file,
          std::function<nlohmann::json()> status)
     : plan_(plan), settings_(settings), hosts_(hosts),
       scenario_file_(std::move(scenario_file)), status_(std::move(status)),
-      all_(hosts.all()), own_(identity_of_head(hosts.identity)),
-      lobby_(hosts.identity, hosts.hosts), gate_(expected()),
-      listener_(listen_at(hosts.listen)), head_port_(port_of(listener_)),
-      door_({listener_, std::make_shared<tls_context>(own_),
-             [this](const door_visitor& x) { return decide(x); },
+      all_(hosts.all()), own_(load_head_identity(hosts.identity)),
+      rendezvous_(hosts.identity, hosts.hosts), admission_(expected()),
+      listener_(listen_on(hosts.listen)), head_port_(port_of(listener_)),
+      tls_listener_({listener_, std::make_shared<tls_context>(own_),
+             [this](const connection_request& x) { return decide(x); },
              [](const std::string& line) {
                std::fputs(fmt::format("warning: {}\n", line).c_str(), stderr);
              }}) {
-    // Heirs come to listen.
-    gate_.watch_head([] { return false; });
+    // Always admit standbys, which connect here to follow the run.
+    admission_.watch_head([] { return false; });
   }
 
-  ~muster() {
+  ~cluster_launcher() {
     if (own_listener_ >= 0)
       ::close(own_listener_);
-    // Those that take part once end by themselves.
-    for (auto& x : starters_)
-      x.wait(leave_patience);
+    // Hosts started with `--once` exit on their own.
+    for (auto& x : ssh_commands_)
+      x.wait(ssh_exit_timeout);
   }
 
-  muster(const muster&) = delete;
-  muster& operator=(const muster&) = delete;
+  cluster_launcher(const cluster_launcher&) = delete;
+  cluster_launcher& operator=(const cluster_launcher&) = delete;
 
-  team gather() {
+  process_group gather() {
     if (hosts_.launch == hosts_file::launch_kind::ssh)
       start_hosts();
     wait_for_hosts();
     std::vector<waiting_host> waiting;
     for (const auto& x : hosts_.hosts)
-      waiting.push_back(lobby_.take(x.name));
-    team result;
+      waiting.push_back(rendezvous_.take(x.name));
+    process_group result;
     where_ = result.where = place(waiting);
-    // The head's own process listens as well.
+    // The worker process on the head's host needs a listener too.
     if (hosts_.head)
-      own_listener_ = listen_at({hosts_.listen.host, 0});
+      own_listener_ = listen_on({hosts_.listen.host, 0});
     peers_ = peers_of(waiting);
     result.streams.resize(all_.size());
     result.members.resize(all_.size());
-    lives_.resize(all_.size());
+    incarnations_.resize(all_.size());
     if (hosts_.head) {
-      start_here(result);
+      start_local_process(result);
       result.streams[0] = std::move(own_stream_);
     }
     for (auto& x : waiting) {
       threads_.push_back(x.threads);
-      start_there(result, process_of(threads_.size() - 1), std::move(x.talk));
+      start_remote_process(result, process_of(threads_.size() - 1), std::move(x.talk));
     }
     wait_for_processes(result);
     if (settings_.parts)
-      result.collect = [](team& all) { collect_recordings(all); };
-    if (can_return(plan_)) {
-      result.revive = [this](team& all, size_t process) {
-        return start_again(all, process);
+      result.collect = [](process_group& all) { collect_recordings(all); };
+    if (can_restart_processes(plan_)) {
+      result.restart_member = [this](process_group& all, size_t process) {
+        return restart_process(all, process);
       };
       result.next_arrival = [this] { return next_arrival(); };
-      result.next_leave = [this] { return departures_.next(); };
-      result.dismiss = [](team& all, size_t process) {
+      result.next_leave = [this] { return leave_requests_.next(); };
+      result.dismiss = [](process_group& all, size_t process) {
         dynamic_cast<remote_member&>(*all.members[process]).dismiss();
       };
     }
-    if (head_changes(plan_))
-      result.start_standby = [this](team& all) { return start_standby(all); };
+    if (head_failover(plan_))
+      result.start_standby = [this](process_group& all) { return start_standby(all); };
     return result;
   }
 
 private:
-  door_answer decide(const door_visitor& x) {
+  connection_decision decide(const connection_request& x) {
     if (x.request.contains("run"))
-      return gate_.decide(x);
-    auto wants_to_go = x.request.contains("leave");
-    if (!wants_to_go && !x.request.contains("status"))
-      return lobby_.decide(x);
+      return admission_.decide(x);
+    auto wants_to_leave = x.request.contains("leave");
+    if (!wants_to_leave && !x.request.contains("status"))
+      return rendezvous_.decide(x);
     if (!x.subject)
-      return refused("shows no certificate");
-    if (wants_to_go)
-      return departures_.decide(x.subject->name, all_, can_return(plan_));
+      return refused("no client certificate presented");
+    if (wants_to_leave)
+      return leave_requests_.decide(x.subject->name, all_, can_restart_processes(plan_));
     auto result = status_();
     auto& hosts = result["hosts"] = nlohmann::json::array();
-    for (const auto& [name, state] : lobby_.states())
+    for (const auto& [name, state] : rendezvous_.states())
       hosts.push_back({{"name", name}, {"state", state}});
     return {result, {}};
   }
@@ -143,17 +142,16 @@ private:
 
   void start_hosts() {
     for (const auto& x : hosts_.hosts)
-      starters_.emplace_back(
-        ssh_command(hosts_, x, invite(hosts_.identity, x.name).text()));
+      ssh_commands_.emplace_back(
+        ssh_command(hosts_, x, create_host_token(hosts_.identity, x.name).text()));
   }
 
-  /// A host whose command has ended will not come any more.
-  void check_starters(const std::vector<std::string>& missing) {
-    for (size_t i = 0; i < starters_.size(); ++i)
-      if (starters_[i].ended()
+  /// Fails early if the ssh command of a missing host has exited.
+  void check_ssh_commands(const std::vector<std::string>& missing) {
+    for (size_t i = 0; i < ssh_commands_.size(); ++i)
+      if (ssh_commands_[i].ended()
           && std::ranges::count(missing, hosts_.hosts[i].name) > 0)
-        throw error(fmt::format("host {} did not come: the command that starts "
-                                "it has ended ({} {} ...)",
+        throw error(fmt::format("host {} did not join: its launch command exited ({} {} ...)",
                                 hosts_.hosts[i].name,
                                 fmt::join(hosts_.ssh, " "),
                                 hosts_.hosts[i].address.empty()
@@ -162,21 +160,22 @@ private:
                     exit_code::lost);
   }
 
-  /// The processes that come over the network.
-  process_gate::settings expected() const {
-    process_gate::settings result;
+  /// Returns the admission settings for processes that connect over the
+  /// network.
+  process_admission::settings expected() const {
+    process_admission::settings result;
     result.run = run_;
     for (const auto& x : all_) {
       if (!x.name.empty())
         result.awaited.insert(result.hosts.size());
       result.hosts.push_back(x.name);
-      if (!x.name.empty() && head_changes(plan_))
-        result.heirs.insert(x.name);
+      if (!x.name.empty() && head_failover(plan_))
+        result.standby_hosts.insert(x.name);
     }
     return result;
   }
 
-  /// The number of the process of a host.
+  /// Maps an index into `hosts_.hosts` to a process index.
   size_t process_of(size_t host) const {
     return host + all_.size() - hosts_.hosts.size();
   }
@@ -184,29 +183,29 @@ private:
   void wait_for_hosts() {
     if (settings_.setup != nullptr)
       settings_.setup->begin("waiting for the hosts");
-    std::fputs(fmt::format("the head listens at {}\n",
+    std::fputs(fmt::format("head listening on {}\n",
                            endpoint{hosts_.listen.host, head_port_}.text())
                  .c_str(),
                stderr);
     auto deadline = clock::now() + hosts_.wait;
-    for (auto missing = lobby_.missing(); !missing.empty();
-         missing = lobby_.missing()) {
+    for (auto missing = rendezvous_.missing(); !missing.empty();
+         missing = rendezvous_.missing()) {
       if (clock::now() > deadline)
-        throw error(fmt::format("waited {} for host{} {}, which did not come; "
-                                "`caps_runtime join {}` starts one",
+        throw error(fmt::format("timed out after {} waiting for host{} {}; run `caps_runtime join {}` on each missing host",
                                 to_text(hosts_.wait),
                                 missing.size() > 1 ? "s" : "",
                                 fmt::join(missing, ", "), hosts_.listen.text()),
                     exit_code::lost);
-      check_starters(missing);
+      check_ssh_commands(missing);
       std::this_thread::sleep_for(50ms);
     }
   }
 
-  std::vector<network_order::peer>
+  std::vector<network_spec::peer>
   peers_of(const std::vector<waiting_host>& waiting) const {
-    std::vector<network_order::peer> result;
-    // Hosts know themselves how they reach the head's.
+    std::vector<network_spec::peer> result;
+    // An empty address means the head's host, which every host can already
+    // reach.
     if (hosts_.head)
       result.push_back({own_.subject.name, "", port_of(own_listener_)});
     for (size_t i = 0; i < waiting.size(); ++i)
@@ -216,15 +215,15 @@ private:
     return result;
   }
 
-  void start_here(team& result) {
+  void start_local_process(process_group& result) {
     socket_mesh pair{2};
-    join_order order{
+    launch_spec order{
       0, where_, std::vector<int>(all_.size() + 1, -1),
-      network_order{run_, hosts_.identity.string(), own_listener_, peers_}};
+      network_spec{run_, hosts_.identity.string(), own_listener_, peers_}};
     order.sockets.back() = pair.of(0)[1];
-    order.life = lives_[0];
-    order.states = state_files_in(scenario_file_.parent_path());
-    order.head_changes = head_changes(plan_);
+    order.incarnation = incarnations_[0];
+    order.states = state_file_prefix(scenario_file_.parent_path());
+    order.head_failover = head_failover(plan_);
     if (settings_.parts) {
       order.part = settings_.parts.file(0);
       order.run = settings_.parts.run;
@@ -232,13 +231,13 @@ private:
     auto threads
       = hosts_.head->threads > 0 ? hosts_.head->threads : settings_.threads;
     result.members[0] = std::make_unique<local_member>(
-      "the process of the head",
-      start_joining(scenario_file_, threads, order, allowed_));
+      "the worker process on the head",
+      spawn_worker_process(scenario_file_, threads, order, allowed_));
     own_stream_ = std::make_unique<plain_stream>(pair.take(1, 0));
   }
 
-  /// What the host of process `place` is told of a process that it is to start.
-  nlohmann::json order_for(size_t process, size_t place) const {
+  /// Builds the request for the host of process `place` to launch `process`.
+  nlohmann::json launch_request_for(size_t process, size_t place) const {
     auto host = place - process_of(0);
     const auto& entry = hosts_.hosts[host];
     nlohmann::json order;
@@ -249,18 +248,18 @@ private:
     order["peers"] = json_of(peers_);
     order["silence"] = json_of(allowed_);
     order["recording"] = settings_.parts.run;
-    order["head changes"] = head_changes(plan_);
+    order["head changes"] = head_failover(plan_);
     order["threads"] = entry.threads > 0 ? entry.threads : threads_[host];
     order["name"] = plan_.content.name;
     order["scenario"] = text_of_file(scenario_file_);
     return order;
   }
 
-  void start_there(team& result, size_t process,
-                   std::shared_ptr<host_talk> talk) {
-    auto order = order_for(process, process);
-    order["life"] = lives_[process];
-    talk->allow(allowed_);
+  void start_remote_process(process_group& result, size_t process,
+                   std::shared_ptr<control_session> talk) {
+    auto order = launch_request_for(process, process);
+    order["life"] = incarnations_[process];
+    talk->set_failure_detector(allowed_);
     talk->post({{"run", order}});
     result.members[process] = std::make_unique<remote_member>(
       all_[process].name, std::move(talk),
@@ -268,49 +267,50 @@ private:
                       : std::filesystem::path{});
   }
 
-  /// On the first host that is there. Each has another life, by which others
-  /// tell them apart.
-  std::shared_ptr<standby_line> start_standby(team& all) {
+  /// Starts a standby on the first available host. Each standby has a new
+  /// incarnation number to distinguish it.
+  std::shared_ptr<standby_line> start_standby(process_group& all) {
     for (auto i = process_of(0); i < all_.size(); ++i) {
       auto& member = dynamic_cast<remote_member&>(*all.members[i]);
       auto talk = member.loss() ? nullptr : member.host();
       if (talk == nullptr)
         continue;
-      auto order = order_for(all_.size(), i);
+      auto order = launch_request_for(all_.size(), i);
       order["life"] = ++standbys_;
       order["reports"] = settings_.reports;
       talk->post({{"standby", order}});
       return std::make_shared<remote_standby>(
-        all_[i].name, [this] { return gate_.take(all_.size()); },
+        all_[i].name, [this] { return admission_.take(all_.size()); },
         [&all, i, talk] {
           return dynamic_cast<remote_member&>(*all.members[i]).host() == talk;
         });
     }
-    throw error("no other host is there");
+    throw error("no other host is available");
   }
 
-  /// Starts a process again, where its host is there.
-  bool start_again(team& all, size_t process) {
+  /// Restarts a process; returns false if its host is not connected.
+  bool restart_process(process_group& all, size_t process) {
     auto local = hosts_.head && process == 0;
-    std::shared_ptr<host_talk> talk;
+    std::shared_ptr<control_session> talk;
     if (!local) {
       talk = dynamic_cast<remote_member&>(*all.members[process]).host();
       if (talk == nullptr)
-        talk = host_again(process);
+        talk = take_reconnected_host(process);
       if (talk == nullptr)
         return false;
     }
-    ++lives_[process];
+    ++incarnations_[process];
     if (local)
-      start_here(all);
+      start_local_process(all);
     else
-      start_there(all, process, std::move(talk));
+      start_remote_process(all, process, std::move(talk));
     return true;
   }
 
-  /// The host of a process, if it has come again.
-  std::shared_ptr<host_talk> host_again(size_t process) {
-    auto host = lobby_.take_again(all_[process].name);
+  /// Returns the control session of a process's host if the host has
+  /// reconnected.
+  std::shared_ptr<control_session> take_reconnected_host(size_t process) {
+    auto host = rendezvous_.take_reconnected(all_[process].name);
     if (!host)
       return nullptr;
     peers_[process].address = host->address;
@@ -319,33 +319,33 @@ private:
     return std::move(host->talk);
   }
 
-  std::optional<team::arrival> next_arrival() {
+  std::optional<process_group::arrival> next_arrival() {
     if (own_stream_ != nullptr)
-      return team::arrival{0, std::move(own_stream_)};
+      return process_group::arrival{0, std::move(own_stream_)};
     for (size_t i = 0; i < all_.size(); ++i)
-      if (auto stream = gate_.take(i))
-        return team::arrival{i, std::move(stream)};
+      if (auto stream = admission_.take(i))
+        return process_group::arrival{i, std::move(stream)};
     return std::nullopt;
   }
 
-  void wait_for_processes(team& result) {
+  void wait_for_processes(process_group& result) {
     if (settings_.setup != nullptr)
       settings_.setup->begin("setting up the processes");
-    auto deadline = clock::now() + start_patience;
-    for (auto missing = gate_.missing(); !missing.empty();
-         missing = gate_.missing()) {
+    auto deadline = clock::now() + process_start_timeout;
+    for (auto missing = admission_.missing(); !missing.empty();
+         missing = admission_.missing()) {
       for (const auto& x : result.members)
         if (auto how = x->loss())
           throw error(fmt::format("{} {}", x->name(), *how), exit_code::lost);
       if (clock::now() > deadline)
         throw error(fmt::format("host {} did not start its process within {} s",
-                                all_[missing[0]].name, start_patience.count()),
+                                all_[missing[0]].name, process_start_timeout.count()),
                     exit_code::lost);
-      gate_.wait(100ms);
+      admission_.wait(100ms);
     }
     for (size_t i = 0; i < result.streams.size(); ++i)
       if (result.streams[i] == nullptr)
-        result.streams[i] = gate_.take(i);
+        result.streams[i] = admission_.take(i);
   }
 
   const run_plan& plan_;
@@ -354,29 +354,29 @@ private:
   std::filesystem::path scenario_file_;
   std::function<nlohmann::json()> status_;
   std::string run_ = random_secret(8);
-  /// By the numbers of their processes.
+  /// By process index.
   std::vector<host_entry> all_;
   identity own_;
-  departures departures_;
-  lobby lobby_;
-  process_gate gate_;
+  leave_requests leave_requests_;
+  rendezvous rendezvous_;
+  process_admission admission_;
   int listener_;
   uint16_t head_port_;
-  door door_;
-  silence allowed_ = silence_of(plan_.membership);
+  tls_listener tls_listener_;
+  failure_detector allowed_ = make_failure_detector(plan_.membership);
   placement where_{{}, 0};
-  /// By process, the head last.
-  std::vector<network_order::peer> peers_;
-  std::vector<uint32_t> lives_;
-  /// Processes that were to take the place of this one.
+  /// By process index, with the head last.
+  std::vector<network_spec::peer> peers_;
+  std::vector<uint32_t> incarnations_;
+  /// Number of standbys started so far.
   uint32_t standbys_ = 0;
-  /// Of hosts, as they came.
+  /// Compute threads that each host reported when it joined.
   std::vector<size_t> threads_;
-  /// Of the head's own process: where it listens, and what leads to it until
-  /// somebody takes that.
+  /// The local worker's listening socket, and the stream to it until the
+  /// process group takes it.
   int own_listener_ = -1;
   std::unique_ptr<byte_stream> own_stream_;
-  std::vector<side_command> starters_;
+  std::vector<background_command> ssh_commands_;
 };
 
 } // namespace
@@ -393,7 +393,7 @@ run_end run_on_hosts(run_plan& plan, const run_settings& settings,
                      const std::filesystem::path& scenario_file,
                      run_observer& observer,
                      const std::function<nlohmann::json()>& status) {
-  muster all{plan, settings, hosts, scenario_file, status};
+  cluster_launcher all{plan, settings, hosts, scenario_file, status};
   return run_head(plan, settings, observer, [&] { return all.gather(); });
 }
 

@@ -11,14 +11,14 @@
 
 namespace caps {
 
-/// Nodes of a plan that do not train.
+/// Returns the IDs of the plan's parameter servers.
 std::set<node_id> servers_of(const run_plan& plan);
 
-/// Runs a plan on the hosts of a file: waits for them at the head's door, deals
-/// the nodes out, and is the head of their run. `scenario_file` is the resolved
-/// scenario, which is sent to them. Throws `error` if one does not come.
-///
-/// @param status what the run is at, for hosts of the cluster that ask
+/// Runs a plan on a cluster, with this process as the head. Waits for the hosts
+/// to connect and places the nodes on them.
+/// @param scenario_file the resolved scenario, which is sent to the hosts
+/// @param status returns the reply to status requests from cluster hosts
+/// @throws error if a host does not join in time
 run_end run_on_hosts(run_plan& plan, const run_settings& settings,
                      const hosts_file& hosts,
                      const std::filesystem::path& scenario_file,

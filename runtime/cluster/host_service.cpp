@@ -32,44 +32,44 @@ using namespace std::chrono_literals;
 using clock = std::chrono::steady_clock;
 namespace fs = std::filesystem;
 
-constexpr auto dial_patience = 10s;
+constexpr auto head_dial_timeout = 10s;
 constexpr auto dial_interval = 1s;
-constexpr auto visit_interval = 100ms;
+constexpr auto session_poll_interval = 100ms;
 
-/// Of one that was started for one run, with a head that came without it.
-constexpr std::chrono::nanoseconds patience_after_visit = 1min;
+/// With `--once`: how long to wait for a head after a session that had no run.
+constexpr std::chrono::nanoseconds head_reconnect_timeout = 1min;
 
-void say(const std::string& text) {
+void log_host_message(const std::string& text) {
   std::fputs((text + "\n").c_str(), stderr);
 }
 
-/// The part in one run: a process of this program, while it lives.
-class run_part {
+/// The process that this host launches for one run.
+class hosted_process {
 public:
-  run_part(const nlohmann::json& order, const host_service_settings& settings,
+  hosted_process(const nlohmann::json& order, const host_service_settings& settings,
            int listener) {
     auto file = folder_.path() / "scenario.toml";
     std::ofstream out{file};
     out << order.at("scenario").get<std::string>() << std::flush;
     if (!out)
       throw error(
-        fmt::format("{}: cannot be written; is the disk full?", file.string()));
+        fmt::format("{}: cannot write file; is the disk full?", file.string()));
     auto peers = peers_from(order.at("peers"));
-    // The head's host is where this one found it.
+    // An empty address stands for the head's host.
     for (auto& x : peers)
       if (x.address.empty())
         x.address = settings.head.host;
     placement where{order.at("process of node"), order.at("processes")};
     auto count = where.processes();
-    join_order own{
+    launch_spec own{
       order.at("process"), std::move(where), std::vector<int>(count + 1, -1),
-      network_order{order.at("id"), fs::absolute(settings.identity).string(),
+      network_spec{order.at("id"), fs::absolute(settings.identity).string(),
                     listener, std::move(peers)}};
-    own.life = order.at("life");
-    outlives_head_ = own.head_changes = order.at("head changes");
+    own.incarnation = order.at("life");
+    outlives_head_ = own.head_failover = order.at("head changes");
     check_name(own.network->run);
     own.states
-      = state_files_in(fs::absolute(settings.recordings), own.network->run);
+      = state_file_prefix(fs::absolute(settings.recordings), own.network->run);
     auto run = order.value("recording", std::string{});
     own.run = run;
     if (order.contains("reports")) {
@@ -80,32 +80,32 @@ public:
                      1,
                      order["reports"],
                      results.string(),
-                     silence_from(order.at("silence"))};
+                     failure_detector_from_json(order.at("silence"))};
       if (!run.empty())
         own.part = (results / "part").string();
     } else if (!run.empty()) {
-      recording_ = part_file(settings, run, own.process);
+      recording_ = shard_path(settings, run, own.process);
       own.part = recording_.string();
     }
-    process_.emplace(start_joining(file, order.at("threads"), own,
-                                   silence_from(order.at("silence"))));
+    process_.emplace(spawn_worker_process(file, order.at("threads"), own,
+                                   failure_detector_from_json(order.at("silence"))));
   }
 
-  /// How it ended, if it has.
+  /// Returns the exit reason, or `nullopt` while the process runs.
   std::optional<std::string> ended() {
     auto result = process_->loss();
-    auto words = folder_.path() / last_words_file;
+    auto words = folder_.path() / exit_reason_file;
     if (result && fs::exists(words))
       *result += ": " + text_of_file(words);
     return result;
   }
 
-  /// Whether its run goes on when the head is gone.
+  /// Whether the run survives the loss of its head.
   bool outlives_head() const noexcept { return outlives_head_; }
 
   void kill() { process_->finish(std::chrono::milliseconds{0}); }
 
-  /// Where its process records; empty if it does not.
+  /// Path of the process's recording shard; empty if it does not record.
   const fs::path& recording() const noexcept { return recording_; }
 
 private:
@@ -113,17 +113,17 @@ private:
     if (!std::ranges::all_of(run, [](char c) {
           return std::isalnum(static_cast<unsigned char>(c)) != 0;
         }))
-      throw error("the name of the run's recording is no name");
+      throw error("invalid run ID: expected only letters and digits");
   }
 
-  static fs::path part_file(const host_service_settings& settings,
+  static fs::path shard_path(const host_service_settings& settings,
                             const std::string& run, uint32_t process) {
     check_name(run);
     return fs::absolute(settings.recordings)
            / fmt::format("{}-part-{}.caps", run, process);
   }
 
-  /// Where a run is reported whose head was on another host.
+  /// Returns the output directory to use after failover to this host.
   static fs::path results_of(const host_service_settings& settings,
                              const std::string& run) {
     check_name(run);
@@ -132,22 +132,22 @@ private:
 
   bool outlives_head_ = false;
   fs::path recording_;
-  scratch_folder folder_;
+  scratch_directory folder_;
   std::optional<child_process> process_;
 };
 
-/// Ends a part for good; returns what its process has recorded, if it has.
-std::optional<part_offer> let_go(std::optional<run_part>& part) {
+/// Terminates the process and returns an offer for its recording shard, if any.
+std::optional<shard_offer> stop_and_offer_shard(std::optional<hosted_process>& part) {
   auto file = part->recording();
   part.reset();
   if (file.empty() || !fs::exists(file))
     return std::nullopt;
   try {
-    complete_recording(file);
+    recover_recording(file);
   } catch (const error& e) {
-    say(fmt::format("warning: {}", e.what())); // the rest is good still
+    log_host_message(fmt::format("warning: {}", e.what())); // the rest of the shard is still usable
   }
-  return part_offer{file};
+  return shard_offer{file};
 }
 
 bool interrupted(const host_service_settings& x) {
@@ -158,7 +158,7 @@ class host_service {
 public:
   explicit host_service(const host_service_settings& settings)
     : settings_(settings), own_(load_identity(settings.identity)), tls_(own_),
-      listener_(listen_at(settings.listen)) {}
+      listener_(listen_on(settings.listen)) {}
 
   ~host_service() { ::close(listener_); }
 
@@ -172,26 +172,26 @@ public:
                                                : clock::now() + patience;
     while (!interrupted(settings_)) {
       if (told.empty())
-        say(told = fmt::format("host {} waits for a head at {}",
+        log_host_message(told = fmt::format("host {}: waiting for a head at {}",
                                own_.subject.name, settings_.head.text()));
       try {
         auto talk = visit();
         told.clear();
         give_up = clock::time_point::max();
-        if (take_part(talk) && (settings_.once || leaves_))
+        if (serve_session(talk) && (settings_.once || leaving_))
           return;
-        // The run that this was started for will hardly come any more.
+        // The run that this service was started for is unlikely to start now.
         if (settings_.once)
-          give_up = clock::now() + (patience = patience_after_visit);
-      } catch (const not_now&) {
-        // Nothing to talk about.
+          give_up = clock::now() + (patience = head_reconnect_timeout);
+      } catch (const retryable_error&) {
+        // Retry silently.
       } catch (const error& e) {
         auto text = fmt::format("warning: {}", e.what());
         if (told != text)
-          say(told = text);
+          log_host_message(told = text);
       }
       if (clock::now() > give_up)
-        throw error(fmt::format("host {}: there was no head at {} within {}",
+        throw error(fmt::format("host {}: could not reach a head at {} within {}",
                                 own_.subject.name, settings_.head.text(),
                                 to_text(patience)),
                     exit_code::lost);
@@ -200,56 +200,57 @@ public:
   }
 
 private:
-  host_talk visit() {
+  control_session visit() {
     auto place = dial(settings_.head, tls_, {"", cluster_role::head},
                       {{"host", own_.subject.name},
                        {"version", version_text()},
                        {"threads", settings_.threads},
                        {"gpus", count_gpus()},
                        {"port", port_of(listener_)}},
-                      clock::now() + dial_patience);
-    say(fmt::format("host {}: joined {} at {}", own_.subject.name,
+                      clock::now() + head_dial_timeout);
+    log_host_message(fmt::format("host {}: joined {} at {}", own_.subject.name,
                     place.subject.name, settings_.head.text()));
-    return host_talk{std::move(place.stream)};
+    return control_session{std::move(place.stream)};
   }
 
-  /// Listens to a head until it is gone; returns whether there was a run.
-  bool take_part(host_talk& talk) {
-    std::optional<run_part> part;
-    std::optional<run_part> standby;
-    std::optional<part_offer> recording;
-    auto last_moment = clock::time_point::max();
-    bool was_there = false;
+  /// Handles the head's requests until it disconnects. Returns whether a run
+  /// was started.
+  bool serve_session(control_session& talk) {
+    std::optional<hosted_process> part;
+    std::optional<hosted_process> standby;
+    std::optional<shard_offer> recording;
+    auto kill_deadline = clock::time_point::max();
+    bool had_run = false;
     try {
-      while (!interrupted(settings_) && (part || recording || !leaves_)) {
-        wait_at(talk.handle(), !talk.flush(), clock::now() + visit_interval);
+      while (!interrupted(settings_) && (part || recording || !leaving_)) {
+        wait_for_socket(talk.handle(), !talk.flush(), clock::now() + session_poll_interval);
         while (auto letter = talk.take()) {
           if (recording)
-            hand_over(recording, *letter, talk);
+            serve_shard_request(recording, *letter, talk);
           if (letter->contains("run") && !part) {
-            recording.reset(); // a process that comes back goes on with it
-            last_moment = clock::time_point::max();
+            recording.reset(); // the restarted process appends to the shard
+            kill_deadline = clock::time_point::max();
             begin(letter->at("run"), part, talk);
-            was_there = true;
+            had_run = true;
           }
-          leaves_ = leaves_ || letter->contains("leave");
+          leaving_ = leaving_ || letter->contains("leave");
           if (letter->contains("standby"))
             standby.emplace(letter->at("standby"), settings_, -1);
           if (letter->contains("over"))
-            last_moment
+            kill_deadline
               = clock::now()
                 + std::chrono::milliseconds{letter->at("over").get<int64_t>()};
         }
-        if (part && clock::now() > last_moment)
+        if (part && clock::now() > kill_deadline)
           part->kill();
-        if (standby && (leaves_ || standby->ended()))
+        if (standby && (leaving_ || standby->ended()))
           standby.reset();
         if (part)
           if (auto how = part->ended()) {
-            say(
-              fmt::format("host {}: its process {}", own_.subject.name, *how));
+            log_host_message(
+              fmt::format("host {}: worker process {}", own_.subject.name, *how));
             nlohmann::json end{{"ended", *how}};
-            recording = let_go(part);
+            recording = stop_and_offer_shard(part);
             if (recording)
               end["part"] = recording->description();
             talk.post(end);
@@ -258,55 +259,53 @@ private:
     } catch (const error& e) {
       auto goes_on = part && part->outlives_head();
       if (part)
-        say(fmt::format("host {}: the head {}; its run {}", own_.subject.name,
-                        e.what(), goes_on ? "goes on" : "ends here"));
+        log_host_message(fmt::format("host {}: the head {}; the run {}", own_.subject.name,
+                        e.what(), goes_on ? "continues" : "stops on this host"));
       if (goes_on)
-        outlive(part, standby);
+        wait_for_orphans(part, standby);
     } catch (const nlohmann::json::exception&) {
-      say("warning: the head sent an order that cannot be understood");
+      log_host_message("warning: malformed control message from the head");
     }
     if (part)
-      recording = let_go(part);
-    if (leaves_)
-      say(fmt::format("host {}: has left; `caps_runtime join` takes part again",
+      recording = stop_and_offer_shard(part);
+    if (leaving_)
+      log_host_message(fmt::format("host {}: left the run; use `caps_runtime join` to rejoin",
                       own_.subject.name));
     if (recording)
-      say(fmt::format("host {}: its part of the recording stays in {}; "
-                      "`caps_runtime merge` takes it",
+      log_host_message(fmt::format("host {}: recording shard kept in {}; merge it with `caps_runtime merge`",
                       own_.subject.name, recording->file().string()));
-    return was_there;
+    return had_run;
   }
 
-  /// Lets processes go on whose run has another head, or looks for one.
-  void outlive(std::optional<run_part>& part,
-               std::optional<run_part>& standby) const {
+  /// Waits for the processes that keep running through a head failover.
+  void wait_for_orphans(std::optional<hosted_process>& part,
+               std::optional<hosted_process>& standby) const {
     auto lives
-      = [](std::optional<run_part>& x) { return x && !x->ended().has_value(); };
+      = [](std::optional<hosted_process>& x) { return x && !x->ended().has_value(); };
     while ((lives(part) || lives(standby)) && !interrupted(settings_))
-      std::this_thread::sleep_for(visit_interval);
+      std::this_thread::sleep_for(session_poll_interval);
   }
 
-  /// A letter of the head about what was recorded here.
-  void hand_over(std::optional<part_offer>& recording,
-                 const nlohmann::json& letter, host_talk& talk) const {
+  /// Handles the head's request for a shard chunk, or its acknowledgment.
+  void serve_shard_request(std::optional<shard_offer>& recording,
+                 const nlohmann::json& letter, control_session& talk) const {
     if (auto piece = recording->answer(letter))
       talk.post(*piece);
     if (!letter.contains("part taken"))
       return;
-    if (leaves_)
-      say(fmt::format("host {}: the head has its part of the recording; {} is "
-                      "only needed to take part in this run again",
+    if (leaving_)
+      log_host_message(fmt::format("host {}: recording shard sent to the head; {} is needed only to rejoin this run",
                       own_.subject.name, recording->file().string()));
     else
-      remove_part(recording->file());
+      remove_shard(recording->file());
     recording.reset();
   }
 
-  void begin(const nlohmann::json& order, std::optional<run_part>& part,
-             host_talk& talk) {
+  void begin(const nlohmann::json& order, std::optional<hosted_process>& part,
+             control_session& talk) {
     try {
       part.emplace(order, settings_, listener_);
-      say(fmt::format("host {}: takes part in '{}' as process {}",
+      log_host_message(fmt::format("host {}: running '{}' as process {}",
                       own_.subject.name, order.value("name", std::string{}),
                       order.at("process").get<uint32_t>()));
     } catch (const std::exception& e) {
@@ -318,19 +317,17 @@ private:
   identity own_;
   tls_context tls_;
   int listener_;
-  /// Whether this host was let go from a run that goes on.
-  bool leaves_ = false;
+  /// Whether this host has been released from an ongoing run.
+  bool leaving_ = false;
 };
 
-void enrol_here(const host_service_settings& settings) {
-  auto token = token_from(settings.token);
+void enroll_this_host(const host_service_settings& settings) {
+  auto token = parse_host_token(settings.token);
   if (fs::exists(settings.identity / "host.key")) {
     auto own = load_identity(settings.identity);
     if (fingerprint_of(own.authority.get()) == token.authority_fingerprint)
-      return; // is in already
-    throw input_error(fmt::format("{}: this host has an identity of another "
-                                  "cluster; name another folder with "
-                                  "--identity",
+      return; // already enrolled
+    throw input_error(fmt::format("{}: contains an identity from another cluster; choose another directory with --identity",
                                   settings.identity.string()));
   }
   auto key = make_key();
@@ -338,13 +335,13 @@ void enrol_here(const host_service_settings& settings) {
   while (!interrupted(settings)) {
     try {
       auto taken
-        = enrol(settings.head, token, key.get(), clock::now() + dial_patience);
+        = enroll(settings.head, token, key.get(), clock::now() + head_dial_timeout);
       store_identity(settings.identity, taken.authority, taken.certificate,
                      key.get());
       break;
-    } catch (const not_now&) {
+    } catch (const retryable_error&) {
       if (!told)
-        say(fmt::format("waits for a head at {} to be taken in",
+        log_host_message(fmt::format("waiting for a head at {} to enroll this host",
                         settings.head.text()));
       told = true;
       std::this_thread::sleep_for(dial_interval);
@@ -352,7 +349,7 @@ void enrol_here(const host_service_settings& settings) {
   }
   if (interrupted(settings))
     return;
-  say(fmt::format("{}: taken in as host {}", settings.identity.string(),
+  log_host_message(fmt::format("{}: enrolled as host {}", settings.identity.string(),
                   load_identity(settings.identity).subject.name));
 }
 
@@ -360,7 +357,7 @@ void enrol_here(const host_service_settings& settings) {
 
 void serve_runs(const host_service_settings& settings) {
   if (!settings.token.empty())
-    enrol_here(settings);
+    enroll_this_host(settings);
   if (!interrupted(settings))
     host_service{settings}.serve();
 }

@@ -10,28 +10,29 @@
 
 namespace caps {
 
-/// How a host takes part in the runs of a head.
+/// Configuration of the service on a worker host (`caps_runtime join`).
 struct host_service_settings {
   endpoint head;
   std::filesystem::path identity;
-  /// Takes the host in first, where it has no identity yet; may be empty.
+  /// Enrollment token, used if the host has no identity yet; may be empty.
   std::string token;
-  /// Where the other hosts reach its processes; port 0 for any.
+  /// Address on which this host's processes accept peers; port 0 selects a free
+  /// port.
   endpoint listen{"::", 0};
-  /// Where what its processes record lies until the head has it.
+  /// Directory for recording shards until the head collects them.
   std::filesystem::path recordings = ".";
-  /// Compute threads of a run.
+  /// Compute threads per run.
   size_t threads = 1;
-  /// Ends after the first run.
+  /// Exit after the first run.
   bool once = false;
-  /// How long there may be no head at first; 0 for ever.
+  /// Timeout for the first connection to the head; 0 waits forever.
   std::chrono::nanoseconds patience{0};
   const std::atomic<bool>* interrupted = nullptr;
 };
 
-/// Waits for runs of a head, takes part in each, and waits for the next one,
-/// until it is interrupted. Tells of all that on standard error. Throws `error`
-/// if it cannot begin.
+/// Connects to a head and launches a worker process for each of its runs, until
+/// interrupted. Logs to standard error.
+/// @throws error if the service cannot start
 void serve_runs(const host_service_settings& settings);
 
 } // namespace caps

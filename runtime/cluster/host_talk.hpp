@@ -11,38 +11,38 @@
 
 namespace caps {
 
-/// What a head and a host of its cluster say to each other beside a run, with a
-/// sign of life now and then. For one thread, which comes by at least every
-/// second.
-class host_talk {
+/// The control connection between the head and a host, carrying JSON messages
+/// and heartbeats. Not thread-safe; call `take` at least once per second.
+class control_session {
 public:
-  explicit host_talk(std::unique_ptr<byte_stream> stream);
+  explicit control_session(std::unique_ptr<byte_stream> stream);
 
-  /// How long the other end may be silent from here on.
-  void allow(silence limit) { allowed_ = std::move(limit); }
+  /// Replaces the detector that determines the heartbeat timeout.
+  void set_failure_detector(failure_detector limit) { allowed_ = std::move(limit); }
 
   int handle() const noexcept { return box_.handle(); }
 
   void post(const nlohmann::json& letter) { box_.post(letter); }
 
-  /// Whether all that was posted has gone.
+  /// Sends buffered messages; returns whether the buffer is now empty.
   bool flush() { return box_.flush(); }
 
-  /// How long nothing has been heard.
+  /// Time since the last message from the peer.
   std::chrono::nanoseconds silent_for() const noexcept { return silent_; }
 
-  /// The next letter that says something. Throws `error` once the other end
-  /// has gone, or has been silent for too long.
+  /// Returns the next message other than a heartbeat, without blocking.
+  /// @throws error if the peer has disconnected or timed out
   std::optional<nlohmann::json> take();
 
 private:
   using clock = std::chrono::steady_clock;
 
   letterbox box_;
-  clock::time_point last_visit_ = clock::now();
+  clock::time_point last_poll_ = clock::now();
   clock::time_point last_beat_ = clock::now();
-  silence allowed_{heartbeat::limit};
-  /// How long nothing has been heard while this process ran.
+  failure_detector allowed_{heartbeat::limit};
+  /// Time since the last message, excluding time that this process was
+  /// suspended.
   clock::duration silent_{0};
 };
 

@@ -17,20 +17,20 @@ namespace caps {
 namespace {
 
 [[noreturn]] void fail_at(const toml::node& x, const std::string& what) {
-  throw input_error(fmt::format("{}: {}", place_of(x.source()), what));
+  throw input_error(fmt::format("{}: {}", location_of(x.source()), what));
 }
 
 std::string text_of(const toml::node& x, const char* key) {
   if (auto text = x.value_exact<std::string>())
     return *text;
-  fail_at(x, fmt::format("{}: expected a text, found {}", key, found(x)));
+  fail_at(x, fmt::format("{}: expected a string, found {}", key, found(x)));
 }
 
 int64_t number_of(const toml::node& x, const char* key, int64_t least,
                   int64_t most) {
   auto result = x.value_exact<int64_t>();
   if (!result || *result < least || *result > most)
-    fail_at(x, fmt::format("{}: expected a number from {} to {}, found {}", key,
+    fail_at(x, fmt::format("{}: expected an integer from {} to {}, found {}", key,
                            least, most, found(x)));
   return *result;
 }
@@ -48,7 +48,7 @@ void read_nodes(const toml::node& x, host_entry& result) {
   result.count = static_cast<node_id>(result.nodes.size());
 }
 
-/// Takes the keys of a table that are known; others are mistakes.
+/// Reads the keys of a TOML table and rejects unknown keys.
 class known_keys {
 public:
   explicit known_keys(const toml::table& x) : table_(x) {}
@@ -62,7 +62,7 @@ public:
     for (const auto& [key, value] : table_)
       if (!known_.contains(std::string{key.str()}))
         fail_at(value,
-                fmt::format("unknown key '{}'; known are: {}",
+                fmt::format("unknown key '{}'; valid keys: {}",
                             std::string{key.str()}, fmt::join(known_, ", ")));
   }
 
@@ -74,10 +74,10 @@ private:
 host_entry read_host(const toml::table& x) {
   known_keys in{x};
   host_entry result;
-  result.place = place_of(x.source());
+  result.place = location_of(x.source());
   auto name = in.take("name");
   if (name == nullptr)
-    fail_at(x, "a [[host]] without a name");
+    fail_at(x, "[[host]] requires a name");
   result.name = text_of(*name, "name");
   try {
     check_host_name(result.name);
@@ -104,7 +104,7 @@ std::vector<std::string> words_of(const toml::node& x, const char* key) {
     for (const auto& word : *list)
       result.push_back(text_of(word, key));
   if (result.empty())
-    fail_at(x, fmt::format("{}: expected a list of words", key));
+    fail_at(x, fmt::format("{}: expected a nonempty array of strings", key));
   return result;
 }
 
@@ -113,7 +113,7 @@ void read_ssh(const toml::node& x, hosts_file& result) {
   if (table == nullptr)
     fail_at(x, "ssh: expected a table");
   if (result.launch != hosts_file::launch_kind::ssh)
-    fail_at(x, "ssh: is for launch = \"ssh\"");
+    fail_at(x, "ssh: requires launch = \"ssh\"");
   known_keys in{*table};
   if (auto command = in.take("command"))
     result.ssh = words_of(*command, "command");
@@ -133,23 +133,22 @@ void read_hosts(const toml::node& x, hosts_file& result) {
     result.hosts.push_back(read_host(*host.as_table()));
     if (!names.insert(result.hosts.back().name).second)
       fail_at(host,
-              fmt::format("a second host '{}'", result.hosts.back().name));
+              fmt::format("duplicate host '{}'", result.hosts.back().name));
   }
 }
 
-/// Nodes that are named, of the host that names them.
+/// Returns the host index of each node that is assigned by ID.
 std::vector<std::optional<uint32_t>>
-named_nodes(const std::vector<host_entry>& hosts, node_id nodes) {
+pinned_nodes(const std::vector<host_entry>& hosts, node_id nodes) {
   std::vector<std::optional<uint32_t>> result(static_cast<size_t>(nodes));
   for (uint32_t i = 0; i < hosts.size(); ++i)
     for (auto id : hosts[i].nodes) {
       if (id >= nodes)
-        throw input_error(fmt::format("{}: there is no node {}; the scenario "
-                                      "has {}",
+        throw input_error(fmt::format("{}: node {} does not exist; the scenario has {} nodes",
                                       hosts[i].place, id, nodes));
       auto& owner = result[static_cast<size_t>(id)];
       if (owner)
-        throw input_error(fmt::format("{}: node {} has a host already, at {}",
+        throw input_error(fmt::format("{}: node {} is already assigned at {}",
                                       hosts[i].place, id, hosts[*owner].place));
       owner = i;
     }
@@ -160,8 +159,8 @@ bool has_gpu(const host_entry& x) {
   return x.gpus.value_or(0) > 0;
 }
 
-/// How many nodes that have no host yet go to each.
-std::vector<node_id> room_of(const std::vector<host_entry>& hosts,
+/// Returns how many of the unassigned nodes each host gets.
+std::vector<node_id> host_capacities(const std::vector<host_entry>& hosts,
                              node_id nodes, node_id rest) {
   std::vector<node_id> result(hosts.size());
   std::vector<size_t> open;
@@ -173,10 +172,9 @@ std::vector<node_id> room_of(const std::vector<host_entry>& hosts,
     rest -= result[i];
   }
   if (rest < 0 || (rest > 0 && open.empty()))
-    throw input_error(fmt::format("the hosts file has room for {} nodes, the "
-                                  "scenario has {}",
+    throw input_error(fmt::format("the hosts file places {} nodes, but the scenario has {}",
                                   nodes - rest, nodes));
-  // Those that do not say share the rest; with GPUs somewhere, there.
+  // Hosts without a count share the rest, preferring hosts with GPUs.
   auto with_gpu
     = std::ranges::count_if(open, [&](size_t i) { return has_gpu(hosts[i]); });
   if (with_gpu > 0)
@@ -194,9 +192,10 @@ std::vector<node_id> room_of(const std::vector<host_entry>& hosts,
   return result;
 }
 
-/// The first of so many, from `begin` on and around, that is wanted.
+/// Returns the first index that satisfies `wanted`, starting at `begin` and
+/// wrapping around at `count`.
 template <class Wanted>
-std::optional<size_t> next_in_turn(size_t begin, size_t count, Wanted wanted) {
+std::optional<size_t> find_round_robin(size_t begin, size_t count, Wanted wanted) {
   for (size_t i = 0; i < count; ++i)
     if (wanted((begin + i) % count))
       return (begin + i) % count;
@@ -206,16 +205,15 @@ std::optional<size_t> next_in_turn(size_t begin, size_t count, Wanted wanted) {
 } // namespace
 
 hosts_file read_hosts_file(const std::filesystem::path& file) {
-  auto content = parse_toml(text_of_toml_file(file, "hosts"), file.string());
+  auto content = parse_toml(read_toml_text(file, "hosts"), file.string());
   known_keys keys{content};
   hosts_file result;
   if (auto x = keys.take("listen")) {
-    result.listen = endpoint_from(
-      text_of(*x, "listen"), place_of(x->source()) + ": listen", head_port);
+    result.listen = parse_endpoint(
+      text_of(*x, "listen"), location_of(x->source()) + ": listen", head_port);
   } else {
     throw input_error(file.string()
-                      + ": listen is missing: the address of "
-                        "this host that the others can reach");
+                      + ": listen is missing; set it to an address of this host that the other hosts can reach");
   }
   result.identity = file.parent_path() / "cluster";
   if (auto x = keys.take("identity"))
@@ -249,7 +247,7 @@ hosts_file read_hosts_file(const std::filesystem::path& file) {
     read_hosts(*x, result);
   keys.finish();
   if (result.hosts.empty())
-    throw input_error(file.string() + ": names no [[host]]");
+    throw input_error(file.string() + ": expected at least one [[host]]");
   return result;
 }
 
@@ -262,12 +260,13 @@ std::vector<host_entry> hosts_file::all() const {
 
 placement place_nodes(const std::vector<host_entry>& hosts, node_id nodes,
                       const std::set<node_id>& servers) {
-  auto owner = named_nodes(hosts, nodes);
-  auto room = room_of(hosts, nodes,
+  auto owner = pinned_nodes(hosts, nodes);
+  auto room = host_capacities(hosts, nodes,
                       static_cast<node_id>(std::ranges::count_if(
                         owner, [](const auto& x) { return !x.has_value(); })));
-  // In turn, so that neighbours by number live apart, as with --processes; on
-  // hosts of the right kind while there are some.
+  // Assign round-robin, as with `--processes`, so that consecutive IDs are on
+  // different hosts. Prefer GPU hosts for training nodes and other hosts for
+  // servers.
   std::vector<uint32_t> result;
   size_t next = 0;
   for (node_id id = 0; id < nodes; ++id) {
@@ -278,9 +277,9 @@ placement place_nodes(const std::vector<host_entry>& hosts, node_id nodes,
         return room[i] > 0 && has_gpu(hosts[i]) == wants_gpu;
       };
       auto any = [&](size_t i) { return room[i] > 0; };
-      auto i = next_in_turn(next, hosts.size(), right);
+      auto i = find_round_robin(next, hosts.size(), right);
       if (!i)
-        i = next_in_turn(next, hosts.size(), any);
+        i = find_round_robin(next, hosts.size(), any);
       x = static_cast<uint32_t>(*i);
       --room[*i];
       next = *i + 1;
@@ -292,8 +291,7 @@ placement place_nodes(const std::vector<host_entry>& hosts, node_id nodes,
     if (where.nodes_of(i).empty())
       throw input_error(fmt::format(
         "{}: no node is left for {}", hosts[i].place,
-        hosts[i].name.empty() ? "the head; nodes = 0 says that none "
-                                "lives there"
+        hosts[i].name.empty() ? "the head; set nodes = 0 to place none there"
                               : "host " + hosts[i].name));
   return where;
 }

@@ -13,64 +13,63 @@
 
 namespace caps {
 
-/// A host of a run, and which nodes are to live on it.
+/// A host of a cluster run and its placement constraints.
 struct host_entry {
-  /// As in its certificate; empty for the head's.
+  /// The name in the host's certificate; empty for the head.
   std::string name;
-  /// Where ssh reaches it; empty for its name.
+  /// The ssh destination; defaults to `name`.
   std::string address;
-  /// How many nodes; absent to share those that are left.
+  /// Number of nodes; unset to share the remaining nodes.
   std::optional<node_id> count;
-  /// Which nodes; empty if only their number counts.
+  /// Explicit node IDs; empty if only the count is given.
   std::vector<node_id> nodes;
-  /// Compute threads; 0 for what the host says.
+  /// Compute threads; 0 uses the number that the host reports.
   size_t threads = 0;
-  /// GPUs; absent for what the host says.
+  /// Number of GPUs; unset uses the number that the host reports.
   std::optional<size_t> gpus;
-  /// "hosts.toml:4:1", for messages.
+  /// Source location for errors, such as "hosts.toml:4:1".
   std::string place;
 };
 
-/// The hosts of a run.
+/// The configuration of a cluster run, as read from a hosts file.
 struct hosts_file {
-  /// Where the head listens.
+  /// The head's listen address.
   endpoint listen;
-  /// The folder with the head's identity.
+  /// The head's identity directory.
   std::filesystem::path identity;
   /// How long the head waits for the hosts.
   std::chrono::nanoseconds wait = std::chrono::seconds{60};
-  /// What lives on the head itself; absent if nothing does.
+  /// Placement on the head's own host; unset if it runs no nodes.
   std::optional<host_entry> head = host_entry{};
   std::vector<host_entry> hosts;
 
-  /// What starts `join` on the hosts.
+  /// How `join` is started on the hosts.
   enum class launch_kind : uint8_t { none, ssh };
   launch_kind launch = launch_kind::none;
-  /// The command of ssh, without the host.
+  /// The ssh command, without the destination.
   std::vector<std::string> ssh{"ssh", "-o", "BatchMode=yes"};
-  /// This program there.
+  /// Path of this program on the hosts.
   std::string program = "caps_runtime";
-  /// The folder with a host's identity there; empty for the usual one.
+  /// Identity directory on the hosts; empty for the default.
   std::string remote_identity;
 
-  /// All with nodes, by the numbers of their processes: the head first.
+  /// Returns all hosts that run nodes, by process index, with the head first.
   std::vector<host_entry> all() const;
 };
 
-/// The port of a head, where none is given.
+/// Default port of the head.
 inline constexpr uint16_t head_port = 7470;
 
-/// Reads a hosts file (TOML). Throws `input_error` with the place of what is
-/// wrong.
+/// Reads a hosts file (TOML).
+/// @throws input_error with the source location if the file is invalid
 hosts_file read_hosts_file(const std::filesystem::path& file);
 
-/// Deals the nodes of a run out to hosts, in their order: those that are named
-/// first, then so many as are asked for, then the rest evenly. Where only some
-/// hosts have GPUs, those get all of the rest that they can have without
-/// leaving others with no node, and they get nodes that train before servers.
-/// Throws `input_error` if that cannot be.
-///
-/// @param servers nodes that do not train
+/// Assigns nodes to hosts: explicit IDs first, then requested counts, then the
+/// rest evenly. If only some hosts have GPUs, they get as much of the rest as
+/// leaves each other host one node, and they get training nodes in preference
+/// to servers.
+/// @param servers IDs of the parameter servers
+/// @throws input_error if the constraints cannot be met
 placement place_nodes(const std::vector<host_entry>& hosts, node_id nodes,
                       const std::set<node_id>& servers = {});
 

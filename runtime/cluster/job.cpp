@@ -16,7 +16,8 @@ namespace caps {
 
 namespace {
 
-/// No job has more hosts; a short form may stand for any number.
+/// Bounds the expansion of a host list, which could otherwise be arbitrarily
+/// large.
 constexpr size_t hosts_max = 100'000;
 
 std::optional<size_t> number_in(std::string_view text) {
@@ -28,7 +29,7 @@ std::optional<size_t> number_in(std::string_view text) {
            : std::nullopt;
 }
 
-/// The first of these variables that is a number.
+/// Returns the first of these variables that holds an integer.
 std::optional<size_t> number_of(const environment_lookup& look,
                                 std::initializer_list<const char*> names) {
   for (auto name : names)
@@ -38,23 +39,21 @@ std::optional<size_t> number_of(const environment_lookup& look,
   return std::nullopt;
 }
 
-void refuse_second_process(std::optional<size_t> local_rank, const char* option,
+void require_one_process_per_host(std::optional<size_t> local_rank, const char* option,
                            const char* remedy) {
   if (local_rank.value_or(0) > 0)
-    throw input_error(fmt::format("{}: this is process {} of its host; start "
-                                  "one a host: {}",
+    throw input_error(fmt::format("{}: this is process {} on its host; start one process per host: {}",
                                   option, *local_rank + 1, remedy));
 }
 
-// -- Slurm's node lists -------------------------------------------------------
+// -- Slurm host lists ---------------------------------------------------------
 
 [[noreturn]] void fail_at_list(std::string_view text) {
-  throw input_error(fmt::format("SLURM_JOB_NODELIST: '{}' is no list of hosts, "
-                                "such as n[1-3,7],head",
+  throw input_error(fmt::format("SLURM_JOB_NODELIST: invalid host list '{}'; expected a form such as n[1-3,7],head",
                                 text));
 }
 
-/// "1", "01-12": with leading zeros where the first has some.
+/// Expands "1" or "01-12", zero-padded to the width of the first number.
 void expand_range(std::string_view range, std::string_view text,
                   std::vector<std::string>& result) {
   auto dash = range.find('-');
@@ -68,7 +67,7 @@ void expand_range(std::string_view range, std::string_view text,
     result.push_back(fmt::format("{:0{}}", i, first_text.size()));
 }
 
-/// One name, in which each pair of brackets stands for several.
+/// Expands every bracketed range in one name.
 std::vector<std::string> expand_name(std::string_view name,
                                      std::string_view text) {
   auto open = name.find('[');
@@ -95,18 +94,18 @@ std::vector<std::string> expand_name(std::string_view name,
   return result;
 }
 
-// -- files of MPI -------------------------------------------------------------
+// -- MPI hostfiles ------------------------------------------------------------
 
 struct mpi_host {
   std::string name;
   size_t slots = 0;
 };
 
-/// Lines of the same host count together.
+/// Sums the slots of repeated hosts.
 std::vector<mpi_host> read_hostfile(const std::filesystem::path& file) {
   std::vector<mpi_host> result;
   std::istringstream lines{
-    text_of_named_file(file, "hosts", "a hosts file of MPI")};
+    read_config_file(file, "hosts", "an MPI hostfile")};
   for (std::string line; std::getline(lines, line);) {
     std::istringstream words{line.substr(0, line.find('#'))};
     mpi_host x;
@@ -129,8 +128,7 @@ std::vector<mpi_host> read_hostfile(const std::filesystem::path& file) {
       result.push_back(std::move(x));
   }
   if (result.size() < 2)
-    throw input_error(fmt::format("{}: expected the names of at least two "
-                                  "hosts, one a line",
+    throw input_error(fmt::format("{}: expected at least two host names, one per line",
                                   file.string()));
   return result;
 }
@@ -176,10 +174,9 @@ job slurm_job(const environment_lookup& look) {
   auto own = look("SLURMD_NODENAME");
   if (!list || !own)
     throw input_error(
-      fmt::format("--slurm: this is no job of Slurm: {} is not "
-                  "set; sbatch, salloc and srun set it",
+      fmt::format("--slurm: not in a Slurm job: {} is not set; run under sbatch, salloc or srun",
                   !list ? "SLURM_JOB_NODELIST" : "SLURMD_NODENAME"));
-  refuse_second_process(number_of(look, {"SLURM_LOCALID"}), "--slurm",
+  require_one_process_per_host(number_of(look, {"SLURM_LOCALID"}), "--slurm",
                         "srun --ntasks-per-node=1");
   job result;
   result.hosts = expand_node_list(*list);
@@ -201,15 +198,13 @@ job slurm_job(const environment_lookup& look) {
 job mpi_job(const std::filesystem::path& hostfile,
             const environment_lookup& look, const std::string& own_name) {
   auto all = read_hostfile(hostfile);
-  refuse_second_process(
+  require_one_process_per_host(
     number_of(look, {"OMPI_COMM_WORLD_LOCAL_RANK", "MPI_LOCALRANKID",
                      "MV2_COMM_WORLD_LOCAL_RANK"}),
     "--mpi", "mpirun --map-by ppr:1:node");
   auto size = number_of(look, {"OMPI_COMM_WORLD_SIZE", "PMI_SIZE"});
   if (size && *size != all.size())
-    throw input_error(fmt::format("--mpi: {} processes were started, {} names "
-                                  "{} hosts; start one a host: mpirun --map-by "
-                                  "ppr:1:node",
+    throw input_error(fmt::format("--mpi: {} processes were started, but {} lists {} hosts; start one process per host: mpirun --map-by ppr:1:node",
                                   *size, hostfile.string(), all.size()));
   auto own = std::ranges::find_if(
     all, [&](const mpi_host& x) { return same_host(x.name, own_name); });
@@ -217,8 +212,7 @@ job mpi_job(const std::filesystem::path& hostfile,
     auto rank = number_of(look, {"OMPI_COMM_WORLD_RANK", "PMIX_RANK",
                                  "PMI_RANK", "MV2_COMM_WORLD_RANK"});
     if (!rank || *rank >= all.size())
-      throw input_error(fmt::format("--mpi: {} names no host {}, and mpirun "
-                                    "gave this process no rank",
+      throw input_error(fmt::format("--mpi: {} does not list host {}, and this process has no valid MPI rank",
                                     hostfile.string(), own_name));
     own = all.begin() + static_cast<ptrdiff_t>(*rank);
   }
@@ -239,9 +233,7 @@ job kubernetes_job(const std::string& full_name, size_t count) {
                 ? std::nullopt
                 : number_in(std::string_view{name}.substr(dash + 1));
   if (!rank)
-    throw input_error(fmt::format("--kubernetes: this pod is called '{}', "
-                                  "expected one of a StatefulSet, such as "
-                                  "trainer-0",
+    throw input_error(fmt::format("--kubernetes: invalid pod name '{}'; expected a StatefulSet pod such as trainer-0",
                                   name));
   job result;
   auto prefix = name.substr(0, dash + 1);
@@ -265,8 +257,7 @@ hosts_file hosts_of(const job& x, const std::filesystem::path& cluster) {
     host.place = "host " + host.name;
   }
   if (result.hosts.empty())
-    throw input_error(fmt::format("{} is the only host of this job; leave the "
-                                  "scheduler's option out to run on it alone",
+    throw input_error(fmt::format("{} is the only host of this job; omit the scheduler option to run locally",
                                   x.own));
   return result;
 }

@@ -10,54 +10,55 @@
 
 namespace caps {
 
-/// Where a scheduler has started this process: the hosts of its job and which
-/// of them this one is, as its environment says. There is one process a host,
-/// and the first host is the head.
+/// The Slurm, MPI or Kubernetes job that this process belongs to, as described
+/// by its environment. Each host runs one process, and the first host is the
+/// head.
 struct job {
-  /// By rank; of Kubernetes only as many as were asked for.
+  /// Host names by rank; on Kubernetes, only the requested number of pods.
   std::vector<std::string> hosts;
-  /// The name of this one.
+  /// Name of this host.
   std::string own;
-  /// Where the head listens.
+  /// The head's listen address.
   endpoint head;
-  /// Compute threads of this host; 0 if nobody says.
+  /// Compute threads of this host; 0 if unspecified.
   size_t threads = 0;
 
   bool is_head() const { return own == hosts.front(); }
 };
 
-/// Looks a variable of the environment up.
+/// Looks up an environment variable.
 using environment_lookup
   = std::function<std::optional<std::string>(const char* name)>;
 
-/// A variable of this process; none if it is empty.
+/// Returns an environment variable of this process; `nullopt` if unset or
+/// empty.
 std::optional<std::string> environment_variable(const char* name);
 
-/// A job of Slurm, within `sbatch`, `salloc` or `srun`. Jobs that share a host
-/// have different ports. Throws `input_error` outside of one, or for more than
-/// one process a host.
+/// Detects the Slurm job inside `sbatch`, `salloc` or `srun`. The port depends
+/// on the job ID, so that jobs can share a host.
+/// @throws input_error outside a job, or with more than one process per host
 job slurm_job(const environment_lookup& look);
 
-/// A job of MPI, of Open MPI, MPICH or Intel's: `hostfile` has a line for each
-/// host, "name slots=N" or "name:N". Which host this is, its name says, or else
-/// the rank that `mpirun` gave. Throws `input_error`.
+/// Detects an Open MPI, MPICH or Intel MPI job. Identifies this host by name,
+/// or else by its MPI rank.
+/// @param hostfile one line per host: "name slots=N" or "name:N"
+/// @throws input_error if the hostfile is invalid or does not match the job
 job mpi_job(const std::filesystem::path& hostfile,
             const environment_lookup& look, const std::string& own_name);
 
-/// A pod of a StatefulSet of Kubernetes, or of an indexed Job: "trainer-2" is
-/// rank 2 of "trainer-0" and so on. Throws `input_error` for another name.
-///
-/// @param full_name of this pod, "trainer-2.trainers.lab.svc.cluster.local"
-/// @param count of pods
+/// Derives the job from the name of a pod in a Kubernetes StatefulSet or
+/// indexed Job: "trainer-2" has rank 2, and "trainer-0" is the head.
+/// @param full_name for example "trainer-2.trainers.lab.svc.cluster.local"
+/// @param count number of pods
+/// @throws input_error if the name has no ordinal suffix
 job kubernetes_job(const std::string& full_name, size_t count);
 
-/// The names that Slurm's short form stands for: "n[1-3,07],head" are n1, n2,
-/// n3, n07 and head. Throws `input_error` for what cannot be read.
+/// Expands a Slurm host list: "n[1-3,07],head" gives n1, n2, n3, n07 and head.
+/// @throws input_error if the list is malformed
 std::vector<std::string> expand_node_list(std::string_view text);
 
-/// The hosts of a run of a whole job.
-///
-/// @param cluster the folder that `cluster init` made
+/// Returns the configuration for a run on all hosts of a job.
+/// @param cluster the directory created by `cluster init`
 hosts_file hosts_of(const job& x, const std::filesystem::path& cluster);
 
 } // namespace caps

@@ -16,49 +16,52 @@
 
 namespace caps {
 
-/// A host that waits for a run.
+/// A connected host that is waiting for a run.
 struct waiting_host {
-  std::unique_ptr<host_talk> talk;
+  std::unique_ptr<control_session> talk;
   std::string address;
   uint16_t port = 0;
   size_t threads = 1;
   size_t gpus = 0;
 };
 
-/// The identity in a folder; throws `input_error` if it is not that of a head.
-identity identity_of_head(const std::filesystem::path& folder);
+/// Loads the identity in `folder`.
+/// @throws input_error if it is not the identity of a head
+identity load_head_identity(const std::filesystem::path& folder);
 
-/// Where hosts wait for a run of their head. The door's thread lets them in,
-/// another one takes them out.
-class lobby {
+/// Enrolls hosts at the head and holds their connections until a run claims
+/// them. The listener thread adds hosts, and another thread takes them.
+class rendezvous {
 public:
-  /// @param identity the head's folder, for hosts that are new
-  /// @param hosts those that are expected
-  lobby(std::filesystem::path identity, const std::vector<host_entry>& hosts);
+  /// @param identity the head's identity directory, used to enroll new hosts
+  /// @param hosts the expected hosts
+  rendezvous(std::filesystem::path identity, const std::vector<host_entry>& hosts);
 
-  /// The answer to who asks to be taken into the cluster, or into a run.
-  door_answer decide(const door_visitor& x);
+  /// Accepts or rejects a request to enroll in the cluster or to join a run.
+  connection_decision decide(const connection_request& x);
 
-  /// Those that have not come, or have gone again.
+  /// Returns the expected hosts that are not connected.
   std::vector<std::string> missing();
 
-  /// Of each host, what it is at.
+  /// Returns the status text of each expected host.
   std::map<std::string, std::string> states();
 
-  /// A host that is here; no other one of this name comes in any more.
+  /// Claims a connected host. Later connections with the same name are
+  /// rejected.
   waiting_host take(const std::string& name);
 
-  /// Such a host again, once it has come: the one that was taken is gone.
-  std::optional<waiting_host> take_again(const std::string& name);
+  /// Reopens admission for a claimed host that was lost, and returns the host
+  /// once it has reconnected.
+  std::optional<waiting_host> take_reconnected(const std::string& name);
 
 private:
-  door_answer enrol_host(const door_visitor& x) const;
-  door_answer let_in(const std::string& name, const door_visitor& x);
+  connection_decision enroll_host(const connection_request& x) const;
+  connection_decision admit_host(const std::string& name, const connection_request& x);
 
   std::filesystem::path identity_;
   std::set<std::string> expected_;
   std::mutex mutex_;
-  std::map<std::string, waiting_host> here_;
+  std::map<std::string, waiting_host> connected_;
 };
 
 } // namespace caps

@@ -17,20 +17,21 @@ namespace {
 using namespace std::chrono_literals;
 namespace fs = std::filesystem;
 
-constexpr uint64_t piece_bytes = uint64_t{192} << 10;
+constexpr uint64_t shard_chunk_bytes = uint64_t{192} << 10;
 
-/// Asked for at a time, so that a long way does not slow it down.
-constexpr uint64_t window_bytes = 16 * piece_bytes;
+/// Maximum outstanding bytes; pipelining hides the round-trip time.
+constexpr uint64_t window_bytes = 16 * shard_chunk_bytes;
 
-/// How long a host that lives may take for a piece.
-constexpr auto piece_patience = 30s;
+/// Time that a live host may take to send a chunk.
+constexpr auto shard_chunk_timeout = 30s;
 
-/// SQLite's file and its log, which is there if the process was killed.
-constexpr std::array<std::string_view, 2> endings{"", "-wal"};
+/// The SQLite file and its write-ahead log, which remains if the process was
+/// killed.
+constexpr std::array<std::string_view, 2> shard_suffixes{"", "-wal"};
 
-fs::path with_ending(const fs::path& file, size_t number) {
+fs::path with_shard_suffix(const fs::path& file, size_t number) {
   auto result = file;
-  result += endings[number];
+  result += shard_suffixes[number];
   return result;
 }
 
@@ -51,7 +52,7 @@ std::string from_base64(const std::string& text) {
                         reinterpret_cast<const unsigned char*>(text.data()),
                         static_cast<int>(text.size()));
   if (length < 0 || text.size() % 4 != 0)
-    throw error("sent a piece that cannot be read");
+    throw error("invalid base64 in a shard chunk");
   auto padding
     = std::min<size_t>(2, static_cast<size_t>(std::ranges::count(text, '=')));
   result.resize(static_cast<size_t>(length) - padding);
@@ -60,75 +61,74 @@ std::string from_base64(const std::string& text) {
 
 } // namespace
 
-void remove_part(const fs::path& file) {
+void remove_shard(const fs::path& file) {
   std::error_code ignored;
-  for (size_t i = 0; i < endings.size(); ++i)
-    fs::remove(with_ending(file, i), ignored);
+  for (size_t i = 0; i < shard_suffixes.size(); ++i)
+    fs::remove(with_shard_suffix(file, i), ignored);
   fs::remove(file.string() + "-shm", ignored);
 }
 
-void move_part(const fs::path& from, const fs::path& to) {
+void move_shard(const fs::path& from, const fs::path& to) {
   if (std::error_code unknown; !fs::exists(from, unknown))
     return;
-  remove_part(to);
-  for (size_t i = 0; i < endings.size(); ++i) {
+  remove_shard(to);
+  for (size_t i = 0; i < shard_suffixes.size(); ++i) {
     std::error_code problem;
-    fs::rename(with_ending(from, i), with_ending(to, i), problem);
+    fs::rename(with_shard_suffix(from, i), with_shard_suffix(to, i), problem);
     if (problem && problem != std::errc::no_such_file_or_directory)
       throw error(
         fmt::format("cannot write {}: {}", to.string(), problem.message()));
   }
 }
 
-part_offer::part_offer(fs::path file) : file_(std::move(file)) {}
+shard_offer::shard_offer(fs::path file) : file_(std::move(file)) {}
 
-nlohmann::json part_offer::description() const {
+nlohmann::json shard_offer::description() const {
   auto sizes = nlohmann::json::array();
-  for (size_t i = 0; i < endings.size(); ++i) {
+  for (size_t i = 0; i < shard_suffixes.size(); ++i) {
     std::error_code missing;
-    auto size = fs::file_size(with_ending(file_, i), missing);
+    auto size = fs::file_size(with_shard_suffix(file_, i), missing);
     sizes.push_back(missing ? 0 : size);
   }
   return {{"bytes", sizes}, {"file", file_.string()}};
 }
 
 std::optional<nlohmann::json>
-part_offer::answer(const nlohmann::json& letter) const {
+shard_offer::answer(const nlohmann::json& letter) const {
   if (!letter.contains("piece of"))
     return std::nullopt;
   auto number = letter.at("piece of").get<size_t>();
   auto from = letter.at("from").get<uint64_t>();
-  auto path = with_ending(file_, std::min(number, endings.size() - 1));
+  auto path = with_shard_suffix(file_, std::min(number, shard_suffixes.size() - 1));
   std::ifstream in{path, std::ios::binary};
   in.seekg(static_cast<std::streamoff>(from));
-  std::string bytes(piece_bytes, '\0');
+  std::string bytes(shard_chunk_bytes, '\0');
   in.read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
   bytes.resize(static_cast<size_t>(std::max<std::streamsize>(0, in.gcount())));
   return nlohmann::json{
     {"piece of", number}, {"from", from}, {"bytes", to_base64(bytes)}};
 }
 
-part_fetch::part_fetch(const nlohmann::json& offer, fs::path to)
-  : to_(std::move(to)), coming_(to_.string() + ".coming") {
-  remove_part(coming_); // of a head that was killed
+shard_download::shard_download(const nlohmann::json& offer, fs::path to)
+  : to_(std::move(to)), partial_path_(to_.string() + ".coming") {
+  remove_shard(partial_path_); // left by a head that was killed
   try {
     place_ = offer.at("file").get<std::string>();
-    for (size_t i = 0; i < endings.size(); ++i)
+    for (size_t i = 0; i < shard_suffixes.size(); ++i)
       files_.push_back(
-        {with_ending(coming_, i), offer.at("bytes").at(i).get<uint64_t>()});
+        {with_shard_suffix(partial_path_, i), offer.at("bytes").at(i).get<uint64_t>()});
   } catch (const nlohmann::json::exception&) {
-    throw error("offers its part of the recording in a way that cannot be "
-                "understood");
+    throw error("malformed shard offer");
   }
 }
 
-part_fetch::~part_fetch() {
-  remove_part(coming_);
+shard_download::~shard_download() {
+  remove_shard(partial_path_);
 }
 
-bool part_fetch::step(host_talk& talk) {
-  // Other hosts wait for signs of life meanwhile.
-  for (auto rest = window_bytes / piece_bytes; rest > 0; --rest) {
+bool shard_download::step(control_session& talk) {
+  // Bound the work per call: other hosts are waiting for heartbeats.
+  for (auto rest = window_bytes / shard_chunk_bytes; rest > 0; --rest) {
     while (current_ < files_.size()
            && files_[current_].taken == files_[current_].bytes) {
       out_.close();
@@ -145,41 +145,41 @@ bool part_fetch::step(host_talk& talk) {
     if (letter->contains("piece of"))
       take(*letter);
   }
-  if (clock::now() - last_piece_ > piece_patience)
+  if (clock::now() - last_chunk_time_ > shard_chunk_timeout)
     throw error(
-      fmt::format("has sent nothing of it for {} s", piece_patience.count()));
+      fmt::format("no shard data received for {} s", shard_chunk_timeout.count()));
   return false;
 }
 
-void part_fetch::finish(host_talk& talk) {
-  move_part(coming_, to_);
+void shard_download::finish(control_session& talk) {
+  move_shard(partial_path_, to_);
   try {
     talk.post({{"part taken", true}});
   } catch (const error&) {
-    // Then it is here and there.
+    // Harmless: the host keeps its copy.
   }
 }
 
-void part_fetch::ask(host_talk& talk) {
+void shard_download::ask(control_session& talk) {
   auto& x = files_[current_];
   while (x.asked < x.bytes && x.asked - x.taken < window_bytes) {
     talk.post({{"piece of", current_}, {"from", x.asked}});
-    x.asked = std::min(x.bytes, x.asked + piece_bytes);
+    x.asked = std::min(x.bytes, x.asked + shard_chunk_bytes);
   }
 }
 
-void part_fetch::take(const nlohmann::json& letter) {
+void shard_download::take(const nlohmann::json& letter) {
   auto& x = files_[current_];
   std::string bytes;
   try {
     if (letter.at("piece of") != current_ || letter.at("from") != x.taken)
-      throw error("sent another piece than was asked for");
+      throw error("received a shard chunk out of order");
     bytes = from_base64(letter.at("bytes"));
   } catch (const nlohmann::json::exception&) {
-    throw error("sent a piece that cannot be understood");
+    throw error("malformed shard chunk");
   }
-  if (bytes.size() != std::min(piece_bytes, x.bytes - x.taken))
-    throw error("sent a piece of another length: the file has changed");
+  if (bytes.size() != std::min(shard_chunk_bytes, x.bytes - x.taken))
+    throw error("shard chunk has the wrong length: the file has changed");
   if (!out_.is_open())
     out_.open(x.path, std::ios::binary | std::ios::trunc);
   out_.write(bytes.data(), static_cast<std::streamsize>(bytes.size()));
@@ -187,9 +187,9 @@ void part_fetch::take(const nlohmann::json& letter) {
   if (x.taken == x.bytes)
     out_.flush();
   if (!out_)
-    throw error(fmt::format("cannot be written to {}: is the disk full?",
+    throw error(fmt::format("cannot write {}; is the disk full?",
                             x.path.string()));
-  last_piece_ = clock::now();
+  last_chunk_time_ = clock::now();
 }
 
 } // namespace caps

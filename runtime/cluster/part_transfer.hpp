@@ -14,31 +14,31 @@
 
 namespace caps {
 
-// How what a host has recorded of a run gets to the head: its process writes on
-// its own disk, and once that has ended the head asks for the file, a piece at
-// a time, in letters between the two (`host_talk`). The host keeps it until the
-// head has it all; one that leaves a run keeps it even then, to go on with it
-// if it comes back.
+// Transfers recording shards from hosts to the head. A worker process records
+// to its local disk; after it exits, the head requests the file in chunks over
+// the `control_session`. The host keeps the shard until the transfer is
+// complete. A host that leaves a run keeps it even then, to append to it if it
+// rejoins.
 
-/// Removes a part with its log, if there is one.
-void remove_part(const std::filesystem::path& file);
+/// Deletes a shard and its SQLite write-ahead log, if any.
+void remove_shard(const std::filesystem::path& file);
 
-/// Gives a part and its log, if there is one, the place of another one. Throws
-/// `error`.
-void move_part(const std::filesystem::path& from,
+/// Moves a shard and its SQLite write-ahead log, replacing `to`.
+/// @throws error if a file cannot be renamed
+void move_shard(const std::filesystem::path& from,
                const std::filesystem::path& to);
 
-/// At a host: a part that the head may ask for.
-class part_offer {
+/// Host side: serves a shard to the head.
+class shard_offer {
 public:
-  /// @param file what the process has recorded, of which it has let go
-  explicit part_offer(std::filesystem::path file);
+  /// @param file a shard that its process has closed
+  explicit shard_offer(std::filesystem::path file);
 
-  /// What the head is told: of a file and its log, if there is one, how long
-  /// they are, and where the file is.
+  /// Returns the offer to send to the head: the path, and the sizes of the file
+  /// and its log.
   nlohmann::json description() const;
 
-  /// The answer to a letter that asks for a piece; nothing for others.
+  /// Returns the reply to a chunk request; `nullopt` for other messages.
   std::optional<nlohmann::json> answer(const nlohmann::json& letter) const;
 
   const std::filesystem::path& file() const noexcept { return file_; }
@@ -47,51 +47,52 @@ private:
   std::filesystem::path file_;
 };
 
-/// At the head: gets a part from a host.
-class part_fetch {
+/// Head side: downloads a shard from a host.
+class shard_download {
 public:
-  /// @param offer the host's description of it
-  /// @param to the file that it becomes once it is whole; a log lies beside it
-  /// Throws `error` for an offer that cannot be understood.
-  part_fetch(const nlohmann::json& offer, std::filesystem::path to);
+  /// @param offer the result of `shard_offer::description`
+  /// @param to destination of the complete shard; its log is stored next to it
+  /// @throws error if the offer is malformed
+  shard_download(const nlohmann::json& offer, std::filesystem::path to);
 
-  /// Leaves no half of a file behind.
-  ~part_fetch();
+  /// Deletes a partial download.
+  ~shard_download();
 
-  part_fetch(const part_fetch&) = delete;
-  part_fetch& operator=(const part_fetch&) = delete;
+  shard_download(const shard_download&) = delete;
+  shard_download& operator=(const shard_download&) = delete;
 
-  /// Asks for more, and takes some of what has come; returns whether that was
-  /// all. Throws `error` if the host is gone or silent, sends something else,
-  /// or the disk is full.
-  bool step(host_talk& talk);
+  /// Requests more chunks and stores those received, without blocking.
+  /// @returns whether the download is complete
+  /// @throws error if the host disconnects, times out or sends invalid data, or
+  ///   if the disk is full
+  bool step(control_session& talk);
 
-  /// Where the host keeps it.
+  /// The shard's path on the host.
   const std::string& place() const noexcept { return place_; }
 
 private:
   using clock = std::chrono::steady_clock;
 
-  struct open_file {
+  struct download_file {
     std::filesystem::path path;
     uint64_t bytes = 0;
     uint64_t asked = 0;
     uint64_t taken = 0;
   };
 
-  void finish(host_talk& talk);
-  void ask(host_talk& talk);
+  void finish(control_session& talk);
+  void ask(control_session& talk);
   void take(const nlohmann::json& letter);
 
   std::filesystem::path to_;
-  /// Where it is until then.
-  std::filesystem::path coming_;
+  /// Temporary path during the download.
+  std::filesystem::path partial_path_;
   std::string place_;
-  std::vector<open_file> files_;
-  /// The file that pieces come for.
+  std::vector<download_file> files_;
+  /// Index of the file being downloaded.
   size_t current_ = 0;
   std::ofstream out_;
-  clock::time_point last_piece_ = clock::now();
+  clock::time_point last_chunk_time_ = clock::now();
 };
 
 } // namespace caps

@@ -18,29 +18,29 @@ namespace {
 using namespace std::chrono_literals;
 using clock = std::chrono::steady_clock;
 
-/// Between two looks at what the hosts send of their recordings, if nothing
-/// comes; in milliseconds.
+/// Poll timeout during shard downloads, in milliseconds.
 constexpr int collect_interval = 50;
 
-/// Where the part of a host that has left and come back is until all of it is
-/// here.
+/// Backup path for the earlier shard of a host that left and rejoined, kept
+/// until the complete shard arrives.
 std::filesystem::path earlier(const std::filesystem::path& part) {
   return part.string() + ".earlier";
 }
 
 } // namespace
 
-remote_member::remote_member(std::string host, std::shared_ptr<host_talk> talk,
+remote_member::remote_member(std::string host, std::shared_ptr<control_session> talk,
                              std::filesystem::path recording)
   : host_(std::move(host)), talk_(std::move(talk)),
     recording_(std::move(recording)) {
-  // What a host left here when it went is not all of it, now that it is back.
+  // The shard collected when the host left is incomplete now that it has
+  // rejoined.
   if (!recording_.empty())
-    move_part(recording_, earlier(recording_));
+    move_shard(recording_, earlier(recording_));
 }
 
 std::optional<std::string> remote_member::loss() {
-  if (fetch_) // what comes now is for that
+  if (fetch_) // incoming messages belong to the download
     return loss_;
   try {
     while (auto letter = talk_->take())
@@ -49,14 +49,14 @@ std::optional<std::string> remote_member::loss() {
         offer_ = letter->value("part", nlohmann::json{});
       }
   } catch (const error& e) {
-    there_ = false;
+    connected_ = false;
     loss_ = e.what();
   }
   return loss_;
 }
 
-void remote_member::wind_up() {
-  if (leaves_)
+void remote_member::poll_cleanup() {
+  if (leaving_)
     collect();
 }
 
@@ -65,18 +65,18 @@ void remote_member::finish(std::chrono::milliseconds grace) {
   try {
     talk_->post({{"over", grace.count()}});
     while (!loss() && clock::now() < deadline)
-      wait_at(talk_->handle(), false, std::min(deadline, clock::now() + 100ms));
+      wait_for_socket(talk_->handle(), false, std::min(deadline, clock::now() + 100ms));
   } catch (const error&) {
-    // It ends by itself when this host is gone.
+    // The process exits on its own when it loses the head.
   }
 }
 
 void remote_member::dismiss() {
-  leaves_ = true;
+  leaving_ = true;
   try {
     talk_->post({{"leave", true}});
   } catch (const error&) {
-    // It has gone already.
+    // Already disconnected.
   }
 }
 
@@ -84,24 +84,23 @@ bool remote_member::collect() {
   if (recording_.empty() || collected_)
     return true;
   try {
-    if (!there_)
-      throw error(loss_.value_or("is gone"));
+    if (!connected_)
+      throw error(loss_.value_or("host disconnected"));
     if (!offer_.is_object())
-      throw error("there is none");
+      throw error("the host offered no shard");
     if (!fetch_)
       fetch_.emplace(offer_, recording_);
     collected_ = fetch_->step(*talk_);
     if (collected_)
-      remove_part(earlier(recording_));
+      remove_shard(earlier(recording_));
   } catch (const error& e) {
     collected_ = true;
     auto place
-      = fetch_ ? fmt::format("; it stays there in {}", fetch_->place()) : "";
+      = fetch_ ? fmt::format("; it remains on the host in {}", fetch_->place()) : "";
     if (std::error_code unknown; exists(earlier(recording_), unknown))
-      place += fmt::format("; what it had when it left is in {}",
+      place += fmt::format("; the shard from before the host left is in {}",
                            earlier(recording_).string());
-    std::fputs(fmt::format("warning: host {}: its part of the recording does "
-                           "not come: {}{}\n",
+    std::fputs(fmt::format("warning: host {}: cannot collect its recording shard: {}{}\n",
                            host_, e.what(), place)
                  .c_str(),
                stderr);
@@ -109,7 +108,7 @@ bool remote_member::collect() {
   return collected_;
 }
 
-void collect_recordings(team& all) {
+void collect_recordings(process_group& all) {
   std::vector<remote_member*> open;
   for (const auto& x : all.members)
     if (auto there = dynamic_cast<remote_member*>(x.get()))

@@ -14,12 +14,12 @@
 
 namespace caps {
 
-/// A process on another host.
-class remote_member final : public team_member {
+/// The head's handle to a worker process on another host.
+class remote_member final : public group_member {
 public:
-  /// @param recording where its part of a recording is to be in the end; empty
-  /// for none
-  remote_member(std::string host, std::shared_ptr<host_talk> talk,
+  /// @param recording local destination of the process's recording shard; empty
+  ///   if it does not record
+  remote_member(std::string host, std::shared_ptr<control_session> talk,
                 std::filesystem::path recording);
 
   std::string name() const override { return "host " + host_; }
@@ -30,41 +30,41 @@ public:
     return talk_->silent_for();
   }
 
-  /// Of a host that leaves, gets its part of the recording.
-  void wind_up() override;
+  /// Advances the shard download if the host is leaving.
+  void poll_cleanup() override;
 
   void finish(std::chrono::milliseconds grace) override;
 
-  /// The host itself, if it is there; its process may not be.
-  std::shared_ptr<host_talk> host() const {
-    return there_ && !leaves_ ? talk_ : nullptr;
+  /// Returns the host's control session, which may outlive the process; null if
+  /// the host is disconnected or leaving.
+  std::shared_ptr<control_session> host() const {
+    return connected_ && !leaving_ ? talk_ : nullptr;
   }
 
-  /// Lets the host go once its process has ended and what that recorded is
-  /// here: it takes part no more until it joins again.
+  /// Releases the host once its process has exited and its shard is downloaded.
+  /// The host must join again to participate.
   void dismiss();
 
-  /// To wait at for what the host says.
+  /// The control socket, for polling.
   int handle() const noexcept { return talk_->handle(); }
 
-  /// Takes what has come of its part of the recording, and asks for more;
-  /// returns whether there is nothing to wait for any more. If it does not
-  /// come, a warning says why.
+  /// Advances the shard download and returns whether it has finished or failed.
+  /// A failure is logged as a warning.
   bool collect();
 
 private:
   std::string host_;
-  std::shared_ptr<host_talk> talk_;
-  bool there_ = true;
-  bool leaves_ = false;
+  std::shared_ptr<control_session> talk_;
+  bool connected_ = true;
+  bool leaving_ = false;
   std::optional<std::string> loss_;
   std::filesystem::path recording_;
   nlohmann::json offer_;
-  std::optional<part_fetch> fetch_;
+  std::optional<shard_download> fetch_;
   bool collected_ = false;
 };
 
-/// Gets what the hosts of a run have recorded, from all at a time.
-void collect_recordings(team& all);
+/// Downloads the recording shards of all hosts concurrently.
+void collect_recordings(process_group& all);
 
 } // namespace caps

@@ -20,7 +20,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// As one word of a shell.
+/// Quotes a string as one shell word.
 std::string quoted(const std::string& x) {
   std::string result = "'";
   for (auto c : x)
@@ -30,7 +30,7 @@ std::string quoted(const std::string& x) {
 
 } // namespace
 
-side_command::side_command(const std::vector<std::string>& words) {
+background_command::background_command(const std::vector<std::string>& words) {
   std::vector<char*> raw;
   for (const auto& x : words)
     raw.push_back(const_cast<char*>(x.c_str()));
@@ -41,7 +41,8 @@ side_command::side_command(const std::vector<std::string>& words) {
   posix_spawn_file_actions_adddup2(&files, 2, 1);
   posix_spawnattr_t how;
   posix_spawnattr_init(&how);
-  // The terminal's Ctrl-C is for this program, which ends the others in order.
+  // Use a separate process group, so that Ctrl-C reaches only this process,
+  // which shuts the others down cleanly.
   posix_spawnattr_setflags(&how, POSIX_SPAWN_SETPGROUP);
   auto problem = posix_spawnp(&pid_, raw[0], &files, &how, raw.data(), environ);
   posix_spawnattr_destroy(&how);
@@ -51,7 +52,7 @@ side_command::side_command(const std::vector<std::string>& words) {
       fmt::format("cannot start {}: {}", words[0], std::strerror(problem)));
 }
 
-side_command::~side_command() {
+background_command::~background_command() {
   if (pid_ < 0 || ended())
     return;
   kill(-pid_, SIGTERM);
@@ -62,16 +63,16 @@ side_command::~side_command() {
   waitpid(pid_, nullptr, 0);
 }
 
-side_command::side_command(side_command&& other) noexcept
+background_command::background_command(background_command&& other) noexcept
   : pid_(std::exchange(other.pid_, -1)) {}
 
-bool side_command::ended() {
+bool background_command::ended() {
   if (pid_ > 0 && waitpid(pid_, nullptr, WNOHANG) == pid_)
     pid_ = -1;
   return pid_ < 0;
 }
 
-void side_command::wait(std::chrono::milliseconds patience) {
+void background_command::wait(std::chrono::milliseconds patience) {
   auto deadline = std::chrono::steady_clock::now() + patience;
   while (!ended() && std::chrono::steady_clock::now() < deadline)
     std::this_thread::sleep_for(20ms);

@@ -9,29 +9,29 @@
 
 namespace caps {
 
-/// A command of this machine that runs beside a run; what it prints goes where
-/// this program's own errors go. Ended when the object goes away.
-class side_command {
+/// A local command, such as ssh, that runs in the background during a run. Its
+/// output goes to standard error, and the destructor terminates it.
+class background_command {
 public:
-  /// Throws `error`.
-  explicit side_command(const std::vector<std::string>& words);
-  ~side_command();
+  /// @throws error if the command cannot be started
+  explicit background_command(const std::vector<std::string>& words);
+  ~background_command();
 
-  side_command(side_command&& other) noexcept;
-  side_command& operator=(side_command&&) = delete;
+  background_command(background_command&& other) noexcept;
+  background_command& operator=(background_command&&) = delete;
 
-  /// Whether it has ended.
+  /// Whether the command has exited.
   bool ended();
 
-  /// Waits for its end for so long.
+  /// Waits for the command to exit, up to the given timeout.
   void wait(std::chrono::milliseconds patience);
 
 private:
   pid_t pid_ = -1;
 };
 
-/// What starts `join` on a host over ssh: the words of a command. `token` takes
-/// the host into the cluster if it is new there.
+/// Returns the argument vector that starts `join` on a host over ssh.
+/// @param token enrolls the host if it has no identity yet
 std::vector<std::string> ssh_command(const hosts_file& hosts,
                                      const host_entry& host,
                                      const std::string& token);

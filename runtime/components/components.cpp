@@ -4,9 +4,9 @@ namespace caps {
 
 namespace {
 
-template <class Recipe>
-auto shared(registry<Recipe> x) {
-  return std::make_shared<registry<Recipe>>(std::move(x));
+template <class Factory>
+auto shared(registry<Factory> x) {
+  return std::make_shared<registry<Factory>>(std::move(x));
 }
 
 } // namespace
@@ -14,7 +14,7 @@ auto shared(registry<Recipe> x) {
 components built_in_components() {
   components result;
   result.topologies = shared(built_in_topologies());
-  result.swap_schedules = shared(built_in_swap_schedules());
+  result.exchange_schedules = shared(built_in_exchange_schedules());
   result.datasets = shared(built_in_datasets());
   result.partitions = shared(built_in_partitions());
   result.models = shared(built_in_nets());

@@ -15,22 +15,23 @@
 
 namespace caps {
 
-/// Everything a scenario can name, built-in or from plug-ins.
+/// Registries of all components that a scenario can select, built-in or from
+/// plugins.
 struct components {
-  std::shared_ptr<registry<topology_recipe>> topologies;
-  std::shared_ptr<registry<swap_schedule_recipe>> swap_schedules;
-  std::shared_ptr<registry<dataset_recipe>> datasets;
-  std::shared_ptr<registry<partition_recipe>> partitions;
-  std::shared_ptr<registry<net_recipe>> models;
-  std::shared_ptr<registry<optimizer_recipe>> optimizers;
-  std::shared_ptr<registry<schedule_recipe>> schedules;
-  std::shared_ptr<registry<protocol_recipe>> protocols;
+  std::shared_ptr<registry<topology_factory>> topologies;
+  std::shared_ptr<registry<exchange_schedule_factory>> exchange_schedules;
+  std::shared_ptr<registry<dataset_factory>> datasets;
+  std::shared_ptr<registry<partition_factory>> partitions;
+  std::shared_ptr<registry<net_factory>> models;
+  std::shared_ptr<registry<optimizer_factory>> optimizers;
+  std::shared_ptr<registry<schedule_factory>> schedules;
+  std::shared_ptr<registry<protocol_factory>> protocols;
   message_registry messages;
-  /// Absolute paths of the plug-ins that added to them, in order of loading.
+  /// Absolute paths of the loaded plugins, in load order.
   std::vector<std::string> plugins;
 };
 
-/// The components that come with this program.
+/// Returns registries with only the built-in components.
 components built_in_components();
 
 } // namespace caps

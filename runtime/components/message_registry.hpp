@@ -12,17 +12,18 @@
 
 namespace caps {
 
-/// The types of messages from plug-ins that may travel between processes, in
-/// blocks as CAF declares them (`CAF_BEGIN_TYPE_ID_BLOCK`).
+/// Collects the message types that plugins send between processes, as CAF type
+/// id blocks (`CAF_BEGIN_TYPE_ID_BLOCK`).
 class message_registry {
 public:
   message_registry() {
-    // Their names are taken.
+    // Reserve the built-in names.
     add_names<caf::id_block::caps_messages>();
   }
 
-  /// Adds the types of a block, such as `caf::id_block::my_protocol`. Throws
-  /// `input_error` if one of the names is taken: types travel by name.
+  /// Adds the types of a block, such as `caf::id_block::my_protocol`.
+  /// @throws input_error for a duplicate name, because types are serialized by
+  ///   name
   template <class Block>
   void add() {
     add_names<Block>();
@@ -31,7 +32,7 @@ public:
     });
   }
 
-  /// Makes the types known to an actor system.
+  /// Registers the types with an actor system.
   void configure(caf::actor_system_config& config) const {
     for (auto add_block : blocks_)
       add_block(config);

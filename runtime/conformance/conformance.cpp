@@ -21,33 +21,33 @@ namespace caps {
 
 namespace {
 
-/// A minimum is found when nodes are as near to it and to each other as this
-/// share of its own length.
-constexpr double near_enough = 0.1;
+/// Maximum distance of the nodes to the minimizer and to each other, relative
+/// to the minimizer's norm.
+constexpr double convergence_tolerance = 0.1;
 
 using settings = std::vector<std::string>;
 
-/// Something is always on its way, and nobody knows what comes next.
-const settings restless{"link.latency=\"4ms\"", "link.jitter=\"3ms\"",
+/// Keeps messages in flight and randomizes the event order.
+const settings jitter_settings{"link.latency=\"4ms\"", "link.jitter=\"3ms\"",
                         "compute.step_time_std=\"3ms\""};
 
-/// How often nodes swap, in the order in which they are tried: options of some
-/// protocols are made for more than one step between two messages.
+/// Exchange schedules to try, in order. The options of some protocols require
+/// several local steps between exchanges.
 const std::vector<settings> rounds{
   {},
   {"communication.kind=\"round\"", "communication.steps=2"},
   {"communication.kind=\"round\"", "communication.steps=8"},
 };
 
-/// How one run ended, and what it left behind.
-struct checked_outcome {
+/// The exit status and output paths of one run.
+struct conformance_run_outcome {
   std::filesystem::path scenario;
   std::filesystem::path folder;
   std::string command;
-  isolated_end end;
+  isolated_exit_status end;
 
   bool succeeded() const {
-    return end.by_itself && end.code == exit_code::success;
+    return end.exited_normally && end.code == exit_code::success;
   }
 
   nlohmann::json summary() const {
@@ -60,19 +60,19 @@ class checker {
 public:
   checker(const conformance_options& options, const components& known,
           const std::function<void(conformance_check)>& tell)
-    : options_(options), known_(known), tell_(tell) {}
+    : options_(options), known_(known), on_result_(tell) {}
 
   void run() {
-    // What fits no run of the protocol is wrong before the first.
+    // Reject invalid settings before the first run.
     choose_round();
     auto plan = make_plan(scenario_with({}));
     nodes_ = plan.nodes.size();
-    auto recipe = plan.content.protocol.recipe();
-    used_ = recipe->uses(plan.environment->swaps);
-    drift_ = recipe->local_steps() * steps_to_all(plan);
+    auto factory = plan.content.protocol.factory();
+    used_ = factory->uses(plan.environment->communication);
+    steps_between_averages_ = factory->local_steps() * rounds_to_send_all(plan);
     check_options();
     ends("ideal links", "ideal", {});
-    ends("late links", "late",
+    ends("high-latency links", "late",
          {"link.latency=\"35ms\"", "link.jitter=\"15ms\""});
     ends("lossy links", "lossy", {"link.drop=0.2", "link.latency=\"2ms\""},
          true);
@@ -82,15 +82,15 @@ public:
          {"link.reorder=0.3", "link.reorder_delay=\"25ms\"",
           "link.latency=\"2ms\""});
     check_each_node("crash of any one node", "crash", "kind=\"crash\"", {});
-    const settings soon{"membership.views=true",
+    const settings fast_detection{"membership.views=true",
                         "membership.deadline=\"25ms\""};
-    check_each_node("any one node lost", "lost", "kind=\"crash\"", soon);
-    check_each_node("any one lost, then back", "back",
-                    "kind=\"restart\", for=\"40ms\"", soon);
-    check_each_node("any one paused", "paused", "kind=\"pause\", for=\"60ms\"",
-                    soon);
-    check_each_node("any one cut off, then healed", "cut",
-                    "kind=\"partition\", for=\"60ms\"", soon);
+    check_each_node("any one node lost", "lost", "kind=\"crash\"", fast_detection);
+    check_each_node("any one node restarted", "back",
+                    "kind=\"restart\", for=\"40ms\"", fast_detection);
+    check_each_node("any one node paused", "paused", "kind=\"pause\", for=\"60ms\"",
+                    fast_detection);
+    check_each_node("any one node partitioned", "cut",
+                    "kind=\"partition\", for=\"60ms\"", fast_detection);
     check_determinism();
     check_convergence();
     check_sizes();
@@ -104,12 +104,12 @@ private:
     all.insert(all.end(), round_.begin(), round_.end());
     all.insert(all.end(), options_.settings.begin(), options_.settings.end());
     all.insert(all.end(), more.begin(), more.end());
-    return parse_scenario(least_squares_scenario, "the scenario of all checks",
+    return parse_scenario(least_squares_scenario, "the conformance scenario",
                           all, known_);
   }
 
-  /// Takes the first of the rounds that the protocol admits. If it admits
-  /// none, what it says of the plainest is told.
+  /// Selects the first exchange schedule that the protocol accepts. Falls back
+  /// to the default, whose error is then reported.
   void choose_round() {
     for (const auto& x : rounds) {
       round_ = x;
@@ -121,8 +121,8 @@ private:
     round_.clear();
   }
 
-  /// Makes a scenario with these settings, and runs it.
-  checked_outcome run(const std::string& name, const settings& more,
+  /// Writes a scenario with these overrides and runs it.
+  conformance_run_outcome run(const std::string& name, const settings& more,
                       size_t threads = 1, size_t processes = 1) const {
     auto loaded = scenario_with(more);
     settle(loaded);
@@ -132,7 +132,7 @@ private:
     auto out = threads > 1 ? fmt::format("{}-{}-threads", name, threads) : name;
     options_.claim({name + ".toml", name + ".stderr", out});
     write_file(file, to_toml(scenario));
-    checked_run run{file, options_.folder / out, threads, processes};
+    conformance_run run{file, options_.folder / out, threads, processes};
     auto command = fmt::format("caps_runtime --scenario {} --out {} --force "
                                "--threads {}",
                                file.string(), run.out.string(), threads);
@@ -145,63 +145,63 @@ private:
   }
 
   void pass(const std::string& name, const std::string& finding) const {
-    tell_({name, verdict::passed, finding, ""});
+    on_result_({name, verdict::passed, finding, ""});
   }
 
   void fail(const std::string& name, const std::string& finding,
             const std::string& command) const {
-    tell_({name, verdict::failed, finding, command});
+    on_result_({name, verdict::failed, finding, command});
   }
 
-  /// Tells of a run that did not succeed; returns whether it did.
-  bool succeeded(const std::string& check, const checked_outcome& x) const {
+  /// Returns whether the run succeeded, and reports a failed check otherwise.
+  bool succeeded(const std::string& check, const conformance_run_outcome& x) const {
     if (!x.succeeded())
       fail(check, x.end.text, x.command);
     return x.succeeded();
   }
 
-  /// Ended with an error that says who waited for whom.
-  static bool gave_up(const checked_outcome& x) {
-    return x.end.by_itself && x.end.code == exit_code::lost
-           && !x.end.text.starts_with("the run stands still");
+  /// Whether the run ended with a diagnosed timeout or node loss rather than a
+  /// deadlock.
+  static bool aborted_cleanly(const conformance_run_outcome& x) {
+    return x.end.exited_normally && x.end.code == exit_code::lost
+           && !x.end.text.starts_with("the run is deadlocked");
   }
 
   void ends(const std::string& check, const std::string& name,
-            const settings& more, bool may_give_up = false) const {
+            const settings& more, bool may_abort = false) const {
     auto x = run(name, more);
-    if (may_give_up && gave_up(x)) {
-      pass(check, "gives up and says why: " + x.end.text);
+    if (may_abort && aborted_cleanly(x)) {
+      pass(check, "aborts cleanly: " + x.end.text);
       return;
     }
     if (!succeeded(check, x))
       return;
     auto summary = x.summary();
-    pass(check, fmt::format("{} steps, {:.2f} s on the run's clock",
+    pass(check, fmt::format("{} steps, {:.2f} s of simulated time",
                             summary.at("steps").get<int64_t>(),
                             summary.at("virtual_seconds").get<double>()));
   }
 
   void check_options() const {
-    auto recipe = known_.protocols->at(options_.protocol).recipe();
-    auto problem = problem_of_options(*recipe);
+    auto factory = known_.protocols->at(options_.protocol).factory();
+    auto problem = check_option_schema(*factory);
     if (problem.text.empty()) {
       pass("options",
-           fmt::format("{} documented and with bounds", problem.options));
+           fmt::format("{} documented and bounded", problem.options));
       return;
     }
     fail("options", problem.text,
          "caps_runtime list protocols" + plugin_option());
   }
 
-  /// For the commands that show what failed.
+  /// Returns the `--plugin` option for commands that reproduce a failure.
   std::string plugin_option() const {
     return known_.plugins.empty() ? "" : " --plugin " + known_.plugins.back();
   }
 
-  /// Whatever befalls one node, whichever it is, those that are left must
-  /// finish, or say why they cannot.
-  ///
-  /// @param fault all of it but the node
+  /// Injects a fault into each node in turn. The remaining nodes must finish or
+  /// abort cleanly.
+  /// @param fault the fault's TOML fields, except the node and time
   void check_each_node(const std::string& check, const std::string& name,
                        const std::string& fault, const settings& more) const {
     size_t finished = 0;
@@ -210,63 +210,62 @@ private:
         fmt::format("fault=[{{node={}, at=\"105ms\", {}}}]", node, fault)};
       all.insert(all.end(), more.begin(), more.end());
       auto x = run(fmt::format("{}{}", name, node), all);
-      if (x.end.text.find("protocol::neighbours_changed")
+      if (x.end.text.find("protocol::neighbors_changed")
           != std::string::npos) {
-        tell_({check, verdict::not_checked,
-               "it does not say how it goes on with other neighbours "
-               "(protocol::neighbours_changed)",
+        on_result_({check, verdict::not_checked,
+               "the protocol does not support membership changes (protocol::neighbors_changed)",
                ""});
         return;
       }
-      if (!x.succeeded() && !gave_up(x)) {
+      if (!x.succeeded() && !aborted_cleanly(x)) {
         fail(check, fmt::format("node {}: {}", node, x.end.text), x.command);
         return;
       }
       finished += x.succeeded() ? 1 : 0;
     }
-    pass(check, fmt::format("in {} runs the others finish, in {} they give up "
-                            "and say why",
+    pass(check, fmt::format("the other nodes finish in {} runs and abort cleanly in {}",
                             finished, nodes_ - finished));
   }
 
   void check_determinism() const {
-    const std::string check = "same bytes on 1 and 2 threads";
-    auto one = run("same", restless, 1);
+    const std::string check = "identical on 1 and 2 threads";
+    auto one = run("same", jitter_settings, 1);
     if (!succeeded(check, one))
       return;
-    auto two = run("same", restless, 2);
+    auto two = run("same", jitter_settings, 2);
     if (!succeeded(check, two))
       return;
     if (fingerprint(one.folder) == fingerprint(two.folder)) {
-      pass(check, "parameters and measurements are equal");
+      pass(check, "parameters and metrics are identical");
       return;
     }
-    fail(check, "parameters or measurements differ",
+    fail(check, "parameters or metrics differ",
          fmt::format("{} && {} && diff -rq {} {}", one.command, two.command,
                      one.folder.string(), two.folder.string()));
   }
 
-  /// In how many rounds all parameters are sent, if messages hold a part.
-  static int64_t steps_to_all(const run_plan& plan) {
+  /// Returns the number of rounds needed to send every parameter if each
+  /// message carries only a subset.
+  static int64_t rounds_to_send_all(const run_plan& plan) {
     auto setting = setting_of(plan, plan.nodes.front(), 0);
-    auto cost = plan.content.protocol.recipe()->cost(setting);
+    auto cost = plan.content.protocol.factory()->cost(setting);
     if (cost.vectors <= 0 || cost.vectors >= cost.messages)
       return 1;
-    // At least one at a time.
+    // A message carries at least one parameter.
     return std::min<int64_t>(std::llround(cost.messages / cost.vectors),
                              minimizer(plan).numel());
   }
 
   void check_convergence() const {
     const std::string check = "convergence";
-    // Nodes drift apart in proportion to the updates between two averages of a
-    // parameter and to their rate.
-    settings longer{fmt::format("training.epochs={}", 300 * drift_),
-                    fmt::format("evaluation.every={}", 300 * drift_),
+    // Drift is proportional to the learning rate and to the number of steps
+    // between two averages of a parameter.
+    settings longer{fmt::format("training.epochs={}", 300 * steps_between_averages_),
+                    fmt::format("evaluation.every={}", 300 * steps_between_averages_),
                     "training.batch=0"};
     if (used_.optimizer)
       longer.push_back(
-        fmt::format("optimizer.lr={}", 0.001 / static_cast<double>(drift_)));
+        fmt::format("optimizer.lr={}", 0.001 / static_cast<double>(steps_between_averages_)));
     auto x = run("convergence", longer);
     if (!succeeded(check, x))
       return;
@@ -278,20 +277,20 @@ private:
     double away = 0;
     for (const auto& w : weights)
       away = std::max(away, w.sub(goal).norm().item<double>() / length);
-    auto finding = fmt::format("consensus distance {:.2g}, distance to the "
-                               "minimizer {:.2g} (of its length)",
+    auto finding = fmt::format("consensus distance {:.2g}, distance to the minimizer {:.2g} (relative to its norm)",
                                apart, away);
-    if (!weights.empty() && apart <= near_enough && away <= near_enough)
+    if (!weights.empty() && apart <= convergence_tolerance && away <= convergence_tolerance)
       pass(check, finding);
     else
-      fail(check, fmt::format("{}, expected {} at most", finding, near_enough),
+      fail(check, fmt::format("{}, expected at most {}", finding, convergence_tolerance),
            x.command);
   }
 
-  /// What was sent against what the recipe says of a round.
+  /// Compares the measured traffic with the cost per round that the factory
+  /// declares.
   void check_sizes() const {
     const std::string check = "message sizes";
-    auto steps = 50 * drift_;
+    auto steps = 50 * steps_between_averages_;
     auto x = run("sizes", {"training.batch=0", "data.features=512",
                            fmt::format("training.epochs={}", steps)});
     if (!succeeded(check, x))
@@ -300,7 +299,7 @@ private:
     double messages = 0, vectors = 0, round_messages = 0, round_vectors = 0;
     for (const auto& node : plan.nodes) {
       auto cost
-        = plan.content.protocol.recipe()->cost(setting_of(plan, node, 0));
+        = plan.content.protocol.factory()->cost(setting_of(plan, node, 0));
       auto count = static_cast<double>(steps / cost.steps);
       messages += cost.messages * count;
       vectors += cost.vectors * count;
@@ -312,12 +311,10 @@ private:
     auto bytes = summary.at("bytes_sent").get<double>();
     constexpr double vector_bytes = 512 * sizeof(double);
     auto promised = vectors * vector_bytes;
-    auto finding = fmt::format("{:.0f} messages of {:.0f} bytes; its cost says "
-                               "{:.0f} of {:.0f}",
+    auto finding = fmt::format("{:.0f} messages of {:.0f} bytes; declared cost: {:.0f} of {:.0f}",
                                sent, sent > 0 ? bytes / sent : 0, messages,
                                messages > 0 ? promised / messages : 0);
-    // A round may be left out at the ends, or come besides, and a message has a
-    // head.
+    // Allow for one round more or less, and for message headers.
     constexpr double tolerance = 0.05, head = 512;
     auto allowed = std::max(tolerance * messages, round_messages);
     auto bytes_allowed
@@ -334,14 +331,14 @@ private:
     const std::string check = "across processes";
     auto x = run("processes", {"training.epochs=1", "clock.kind=real"}, 1, 2);
     if (succeeded(check, x))
-      pass(check, "2 processes understand each other");
+      pass(check, "runs on 2 processes");
   }
 
-  /// Does a run again and puts new nodes in the place of all nodes, early, in
-  /// the middle and late.
+  /// Re-executes a run and replaces all nodes with copies restored from
+  /// snapshots, at 25%, 50% and 75% of the events.
   void check_resume() const {
     const std::string check = "resume from a snapshot";
-    auto x = run("resume", restless);
+    auto x = run("resume", jitter_settings);
     if (!succeeded(check, x))
       return;
     auto path = x.folder / "run.caps";
@@ -351,11 +348,11 @@ private:
       auto end
         = run_isolated([&] { return resume(path, at); },
                        options_.folder / "resume-check.stderr", options_.limit);
-      if (end.by_itself && end.code == exit_code::bad_input) {
-        tell_({check, verdict::not_checked, end.text, ""});
+      if (end.exited_normally && end.code == exit_code::bad_input) {
+        on_result_({check, verdict::not_checked, end.text, ""});
         return;
       }
-      if (!end.by_itself || end.code != exit_code::success) {
+      if (!end.exited_normally || end.code != exit_code::success) {
         fail(check, end.text,
              fmt::format("{} && caps_runtime replay {} --verify --resume-at "
                          "{}{}",
@@ -363,8 +360,7 @@ private:
         return;
       }
     }
-    pass(check, fmt::format("{} events; new nodes after a quarter, half and "
-                            "three quarters do as the old ones",
+    pass(check, fmt::format("{} events; nodes restored at 25%, 50% and 75% behave identically",
                             events));
   }
 
@@ -380,13 +376,13 @@ private:
 
   const conformance_options& options_;
   const components& known_;
-  const std::function<void(conformance_check)>& tell_;
+  const std::function<void(conformance_check)>& on_result_;
   size_t nodes_ = 0;
-  /// How often nodes swap in all scenarios, unless the user says otherwise.
+  /// Exchange schedule of all scenarios, unless the user overrides it.
   settings round_;
   used_settings used_;
-  /// Updates of a node between two averages of one parameter.
-  int64_t drift_ = 1;
+  /// Local steps between two averages of the same parameter.
+  int64_t steps_between_averages_ = 1;
 };
 
 } // namespace

@@ -11,52 +11,50 @@
 
 namespace caps {
 
-/// A run that a check makes, of a scenario that lies in a file.
-struct checked_run {
+/// A scenario run that a conformance check requests.
+struct conformance_run {
   std::filesystem::path scenario;
-  /// Where its results go, over those that may be there.
+  /// Output directory; existing results are overwritten.
   std::filesystem::path out;
   size_t threads = 1;
   size_t processes = 1;
 };
 
-/// What a protocol is checked with.
+/// Configuration of the protocol conformance suite.
 struct conformance_options {
   std::string protocol;
-  /// Further key=value settings of the scenarios, such as options of the
-  /// protocol or what it needs of a graph.
+  /// Overrides (key=value) for all test scenarios, such as protocol options or
+  /// a required topology.
   std::vector<std::string> settings;
-  /// Where scenarios and results go.
+  /// Output directory for scenarios and results.
   std::filesystem::path folder;
-  /// Called with the names of what is about to be written there.
+  /// Called with the names of files about to be written to `folder`.
   std::function<void(const std::vector<std::string>&)> claim{};
-  /// Longest time of the machine for one run.
+  /// Wall-clock time limit per run.
   std::chrono::milliseconds limit{0};
-  /// Makes a run as the program does that the user calls. Called in a process
-  /// of its own.
-  std::function<exit_code(const checked_run&)> run{};
+  /// Executes a run as the command line would. Called in a child process.
+  std::function<exit_code(const conformance_run&)> run{};
 };
 
 enum class verdict : uint8_t { passed, failed, not_checked };
 
-/// One check of a protocol.
+/// The result of one conformance check.
 struct conformance_check {
   std::string name;
   verdict result = verdict::passed;
-  /// What was found, in one line.
+  /// One-line description of the result.
   std::string finding;
-  /// A command line that shows the failure; empty unless it failed.
+  /// Command line that reproduces the failure; empty unless the check failed.
   std::string command;
 };
 
-/// Checks a protocol as people will use it: every run is a run of a scenario
-/// that lies in the folder afterwards, in a process of its own. All solve the
-/// same least-squares problem, of which each of four nodes knows a quarter.
-/// Calls `tell` after each check; whatever the protocol does, all checks are
-/// made.
-///
-/// This process must have one thread only. Throws `input_error` for a protocol
-/// that `known` does not have or settings that do not fit it.
+/// Runs the end-to-end conformance suite on a protocol. Each run executes in a
+/// child process, from a scenario file that remains in the output directory.
+/// All runs solve one least-squares problem, split over four nodes. Every check
+/// runs even if the protocol crashes or hangs.
+/// @param tell called after each check
+/// @pre the process is single-threaded
+/// @throws input_error if the protocol is unknown or rejects the settings
 void check_conformance(const conformance_options& options,
                        const components& known,
                        const std::function<void(conformance_check)>& tell);

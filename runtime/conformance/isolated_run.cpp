@@ -28,9 +28,9 @@ void redirect(const std::filesystem::path& file, int to) {
   close(opened);
 }
 
-[[noreturn]] void be_child(const std::function<exit_code()>& f,
+[[noreturn]] void isolated_child_main(const std::function<exit_code()>& f,
                            const std::filesystem::path& messages) {
-  // A group of its own: what it starts ends with it.
+  // A separate process group lets a timeout kill all descendants.
   setpgid(0, 0);
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   redirect("/dev/null", STDOUT_FILENO);
@@ -44,7 +44,7 @@ void redirect(const std::filesystem::path& file, int to) {
       code = own->code();
   }
   std::fflush(nullptr);
-  _exit(static_cast<int>(code)); // the parent's globals are not ours to end
+  _exit(static_cast<int>(code)); // skip the destructors of the parent's globals
 }
 
 std::string last_line(const std::filesystem::path& file) {
@@ -59,7 +59,7 @@ std::string last_line(const std::filesystem::path& file) {
 
 } // namespace
 
-isolated_end run_isolated(const std::function<exit_code()>& f,
+isolated_exit_status run_isolated(const std::function<exit_code()>& f,
                           const std::filesystem::path& messages,
                           std::chrono::milliseconds limit) {
   std::fflush(nullptr);
@@ -68,8 +68,8 @@ isolated_end run_isolated(const std::function<exit_code()>& f,
     throw error(
       fmt::format("cannot start a process: {}", std::strerror(errno)));
   if (child == 0)
-    be_child(f, messages);
-  setpgid(child, child); // whoever comes first
+    isolated_child_main(f, messages);
+  setpgid(child, child); // also set by the child, to avoid a race
   auto deadline = std::chrono::steady_clock::now() + limit;
   int status = 0;
   while (waitpid(child, &status, WNOHANG) != child) {
@@ -77,14 +77,14 @@ isolated_end run_isolated(const std::function<exit_code()>& f,
       kill(-child, SIGKILL);
       waitpid(child, &status, 0);
       return {false, exit_code::failure,
-              fmt::format("did not end within {:.0f} s",
+              fmt::format("timed out after {:.0f} s",
                           std::chrono::duration<double>(limit).count())};
     }
     std::this_thread::sleep_for(poll_interval);
   }
   if (WIFSIGNALED(status))
     return {false, exit_code::failure,
-            fmt::format("was ended by signal {} ({})", WTERMSIG(status),
+            fmt::format("killed by signal {} ({})", WTERMSIG(status),
                         strsignal(WTERMSIG(status)))};
   return {true, static_cast<exit_code>(WEXITSTATUS(status)),
           last_line(messages)};

@@ -9,24 +9,23 @@
 
 namespace caps {
 
-/// How something ended that ran in a process of its own.
-struct isolated_end {
-  /// The process ended by itself, neither by a signal nor for lack of time.
-  bool by_itself = false;
-  /// If so.
+/// The exit status of a function run by `run_isolated`.
+struct isolated_exit_status {
+  /// False if the process was killed by a signal or timed out.
+  bool exited_normally = false;
+  /// Valid only if `exited_normally`.
   exit_code code = exit_code::failure;
-  /// What it said last on standard error, or what ended it.
+  /// The last line of standard error, or the reason for termination.
   std::string text;
 };
 
-/// Runs `f` in a copy of this process, so that whatever it does (crash, never
-/// end, change globals) stays there. What it writes to standard error goes to
-/// the file `messages`; standard output goes nowhere. After `limit` it is
-/// killed.
-///
-/// This process must have one thread only: others are not copied. Throws
-/// `error` if no process can be made.
-isolated_end run_isolated(const std::function<exit_code()>& f,
+/// Runs `f` in a forked process, to contain crashes, hangs and changes to
+/// globals. Standard output is discarded.
+/// @param messages the file that receives standard error
+/// @param limit wall-clock time after which the process is killed
+/// @pre the calling process is single-threaded
+/// @throws error if `fork` fails
+isolated_exit_status run_isolated(const std::function<exit_code()>& f,
                           const std::filesystem::path& messages,
                           std::chrono::milliseconds limit);
 

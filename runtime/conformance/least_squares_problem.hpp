@@ -4,9 +4,9 @@
 
 namespace caps {
 
-/// The problem all runs solve. The nodes' own minimizers lie apart, so that a
-/// protocol must make them talk, and the graph is one that every protocol
-/// takes.
+/// The base scenario of the conformance suite. The nodes' local minimizers
+/// differ, so convergence requires communication. Every protocol accepts its
+/// topology.
 inline constexpr auto least_squares_scenario = R"(seed = 3
 [nodes]
 count = 4
@@ -37,7 +37,7 @@ lr = 0.002
 step_time = "10ms"
 )";
 
-/// The point where the sum of all nodes' losses is least.
+/// Returns the exact minimizer of the sum of all nodes' losses, in float64.
 at::Tensor minimizer(const run_plan& plan);
 
 } // namespace caps

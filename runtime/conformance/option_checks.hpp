@@ -7,16 +7,16 @@
 
 namespace caps {
 
-/// What is wrong with the options of a component.
-struct option_problem {
+/// The result of `check_option_schema`.
+struct option_schema_result {
   /// Number of options seen.
   size_t options = 0;
   /// The first problem, in one line; empty if there is none.
   std::string text;
 };
 
-/// Every option has a text that explains it, every number bounds that refuse
-/// something, and every default is within them.
-option_problem problem_of_options(protocol_recipe& recipe);
+/// Checks that each protocol option is documented, each numeric option is
+/// bounded, and each default is valid.
+option_schema_result check_option_schema(protocol_factory& factory);
 
 } // namespace caps

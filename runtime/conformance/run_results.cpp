@@ -51,7 +51,7 @@ std::vector<at::Tensor> last_weights(const run_plan& plan,
   for (const auto& node : plan.nodes) {
     auto file = folder / fmt::format("{}.safetensors", node.id);
     if (!std::filesystem::exists(file))
-      continue; // a worker, or a server but the first
+      continue; // a worker, or a server other than the first
     result.push_back(at::zeros({layout.numel()}, at::kDouble));
     import_weights(layout, read_safetensors(file), file.string(), result.back(),
                    at::zeros({0}, at::kDouble));

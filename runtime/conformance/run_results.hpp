@@ -8,10 +8,12 @@
 
 namespace caps {
 
-/// Everything in the folder of a run that the same scenario gives again.
+/// Concatenates the deterministic outputs in a run directory (weights and CSV
+/// files, without wall-clock times) for comparison.
 std::string fingerprint(const std::filesystem::path& folder);
 
-/// The last parameters of all nodes that wrote them.
+/// Loads the final parameters, each of shape [P] and float64, of all nodes that
+/// saved them.
 std::vector<at::Tensor> last_weights(const run_plan& plan,
                                      const std::filesystem::path& folder);
 

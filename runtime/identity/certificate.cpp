@@ -22,9 +22,9 @@ namespace {
 using std::chrono::hours;
 using std::chrono::seconds;
 
-constexpr auto authority_life = hours{24 * 3650};
+constexpr auto authority_lifetime = hours{24 * 3650};
 
-/// Clocks of hosts that agree to some minutes are as good as equal.
+/// Tolerated clock skew between hosts.
 constexpr auto clock_tolerance = std::chrono::minutes{5};
 
 std::string hexadecimal(std::span<const unsigned char> bytes) {
@@ -34,12 +34,12 @@ std::string hexadecimal(std::span<const unsigned char> bytes) {
   return result;
 }
 
-/// A certificate with everything but its extensions and its signature.
-openssl_ptr<X509> blank_certificate(EVP_PKEY* key, hours life) {
+/// Creates an unsigned certificate without names or extensions.
+openssl_ptr<X509> blank_certificate(EVP_PKEY* key, hours lifetime) {
   openssl_ptr<X509> result{X509_new()};
   std::array<unsigned char, 16> serial{};
   if (result == nullptr || RAND_bytes(serial.data(), serial.size()) != 1)
-    throw_openssl("cannot make a certificate");
+    throw_openssl("cannot create a certificate");
   serial[0] &= 0x7f;
   auto number = BN_bin2bn(serial.data(), serial.size(), nullptr);
   BN_to_ASN1_INTEGER(number, X509_get_serialNumber(result.get()));
@@ -48,9 +48,9 @@ openssl_ptr<X509> blank_certificate(EVP_PKEY* key, hours life) {
   X509_gmtime_adj(X509_getm_notBefore(result.get()),
                   -static_cast<long>(seconds{clock_tolerance}.count()));
   X509_gmtime_adj(X509_getm_notAfter(result.get()),
-                  static_cast<long>(seconds{life}.count()));
+                  static_cast<long>(seconds{lifetime}.count()));
   if (X509_set_pubkey(result.get(), key) != 1)
-    throw_openssl("cannot make a certificate");
+    throw_openssl("cannot create a certificate");
   return result;
 }
 
@@ -60,7 +60,7 @@ void add_name(X509_NAME* name, const char* field, std::string_view text) {
         reinterpret_cast<const unsigned char*>(text.data()),
         static_cast<int>(text.size()), -1, 0)
       != 1)
-    throw_openssl(fmt::format("cannot make a certificate for '{}'", text));
+    throw_openssl(fmt::format("cannot create a certificate for '{}'", text));
 }
 
 void add_extension(X509* target, X509* issuer, int kind, const char* value) {
@@ -68,7 +68,7 @@ void add_extension(X509* target, X509* issuer, int kind, const char* value) {
   X509V3_set_ctx(&context, issuer, target, nullptr, nullptr, 0);
   auto extension = X509V3_EXT_conf_nid(nullptr, &context, kind, value);
   if (extension == nullptr)
-    throw_openssl("cannot make a certificate");
+    throw_openssl("cannot create a certificate");
   X509_add_ext(target, extension, -1);
   X509_EXTENSION_free(extension);
 }
@@ -128,12 +128,12 @@ std::string_view to_string(cluster_role x) noexcept {
 openssl_ptr<EVP_PKEY> make_key() {
   openssl_ptr<EVP_PKEY> result{EVP_EC_gen("P-256")};
   if (result == nullptr)
-    throw_openssl("cannot make a key");
+    throw_openssl("cannot generate a key");
   return result;
 }
 
 openssl_ptr<X509> make_authority(EVP_PKEY* key) {
-  auto result = blank_certificate(key, authority_life);
+  auto result = blank_certificate(key, authority_lifetime);
   auto name = X509_get_subject_name(result.get());
   add_name(name, "O", "CaPS");
   add_name(name, "CN", "authority " + random_secret(4));
@@ -149,8 +149,8 @@ openssl_ptr<X509> make_authority(EVP_PKEY* key) {
 openssl_ptr<X509> issue_certificate(X509* authority, EVP_PKEY* authority_key,
                                     EVP_PKEY* key,
                                     const certificate_subject& subject,
-                                    hours life) {
-  auto result = blank_certificate(key, life);
+                                    hours lifetime) {
+  auto result = blank_certificate(key, lifetime);
   auto name = X509_get_subject_name(result.get());
   add_name(name, "O", "CaPS");
   add_name(name, "OU", to_string(subject.role));
@@ -173,7 +173,7 @@ certificate_subject subject_of(X509* x) {
   if (result.name.empty()
       || (role != to_string(cluster_role::head)
           && role != to_string(cluster_role::host)))
-    throw error("a certificate that is not of a host of a cluster");
+    throw error("not a cluster certificate: host name or role is missing");
   result.role = role == to_string(cluster_role::head) ? cluster_role::head
                                                       : cluster_role::host;
   return result;
@@ -183,7 +183,7 @@ std::string fingerprint_of(X509* x) {
   std::array<unsigned char, EVP_MAX_MD_SIZE> bytes{};
   unsigned length = 0;
   if (X509_digest(x, EVP_sha256(), bytes.data(), &length) != 1)
-    throw_openssl("cannot take the digest of a certificate");
+    throw_openssl("cannot compute the certificate fingerprint");
   return hexadecimal(std::span{bytes}.first(length));
 }
 
@@ -212,17 +212,17 @@ openssl_ptr<X509> certificate_from(std::string_view pem,
   openssl_ptr<X509> result{PEM_read_bio_X509(reader_of(pem).get(), nullptr,
                                              nullptr, nullptr)};
   if (result == nullptr)
-    throw_openssl(what + ": no certificate (PEM)");
+    throw_openssl(what + ": not a PEM certificate");
   return result;
 }
 
 openssl_ptr<EVP_PKEY> key_from(std::string_view pem, const std::string& what) {
-  // One with a pass phrase would have it asked for at the terminal.
-  auto has_none = [](char*, int, int, void*) { return -1; };
+  // Keeps OpenSSL from prompting for the passphrase of an encrypted key.
+  auto no_passphrase = [](char*, int, int, void*) { return -1; };
   openssl_ptr<EVP_PKEY> result{
-    PEM_read_bio_PrivateKey(reader_of(pem).get(), nullptr, has_none, nullptr)};
+    PEM_read_bio_PrivateKey(reader_of(pem).get(), nullptr, no_passphrase, nullptr)};
   if (result == nullptr)
-    throw_openssl(what + ": no private key (PEM)");
+    throw_openssl(what + ": not a PEM private key");
   return result;
 }
 
@@ -231,7 +231,7 @@ openssl_ptr<EVP_PKEY> public_key_from(std::string_view pem,
   openssl_ptr<EVP_PKEY> result{PEM_read_bio_PUBKEY(reader_of(pem).get(),
                                                    nullptr, nullptr, nullptr)};
   if (result == nullptr)
-    throw_openssl(what + ": no public key (PEM)");
+    throw_openssl(what + ": not a PEM public key");
   return result;
 }
 

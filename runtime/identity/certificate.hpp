@@ -9,43 +9,44 @@
 
 namespace caps {
 
-/// What the owner of a certificate may do in a cluster.
+/// The role that an X.509 certificate grants in a cluster.
 enum class cluster_role {
-  /// Holds the authority: starts runs and takes in hosts.
+  /// Holds the certificate authority (CA), starts runs and enrolls hosts.
   head,
-  /// Takes part in runs.
+  /// Participates in runs.
   host,
 };
 
 std::string_view to_string(cluster_role x) noexcept;
 
-/// Whom a certificate speaks of.
+/// The subject of a certificate.
 struct certificate_subject {
-  /// Of the host (common name).
+  /// Host name (the common name).
   std::string name;
   cluster_role role = cluster_role::host;
 };
 
-/// A private key (elliptic curve P-256); throws `error`.
+/// Generates a P-256 private key.
+/// @throws error if OpenSSL fails
 openssl_ptr<EVP_PKEY> make_key();
 
-/// The certificate of a new authority, signed by itself; good for ten years.
+/// Creates a self-signed CA certificate, valid for ten years.
 openssl_ptr<X509> make_authority(EVP_PKEY* key);
 
-/// A certificate for a key, signed by an authority; good for `life`, and from
-/// some minutes before now on, for clocks that are a little behind.
+/// Issues a CA-signed certificate for `key` with the given validity period. It
+/// is backdated by five minutes to tolerate clock skew.
 openssl_ptr<X509> issue_certificate(X509* authority, EVP_PKEY* authority_key,
                                     EVP_PKEY* key,
                                     const certificate_subject& subject,
-                                    std::chrono::hours life);
+                                    std::chrono::hours lifetime);
 
-/// Throws `error` for one that none of these functions made.
+/// @throws error if the certificate has no host name or cluster role
 certificate_subject subject_of(X509* x);
 
 /// SHA-256 of a certificate, in hexadecimal.
 std::string fingerprint_of(X509* x);
 
-/// Between which days and times (UTC) it is good: "2026-01-01 10:00 to ...".
+/// Formats the validity period in UTC: "2026-01-01 10:00 to ...".
 std::string validity_of(X509* x);
 
 // -- PEM ----------------------------------------------------------------------
@@ -54,7 +55,7 @@ std::string to_pem(X509* x);
 std::string to_pem(EVP_PKEY* private_key);
 std::string public_to_pem(EVP_PKEY* key);
 
-/// These throw `error`, which begins with `what`.
+/// The parsers throw `error`, prefixed with `what`, on invalid PEM.
 openssl_ptr<X509> certificate_from(std::string_view pem,
                                    const std::string& what);
 openssl_ptr<EVP_PKEY> key_from(std::string_view pem, const std::string& what);
@@ -63,7 +64,7 @@ openssl_ptr<EVP_PKEY> public_key_from(std::string_view pem,
 
 // -- secrets ------------------------------------------------------------------
 
-/// Random bytes nobody can guess, in hexadecimal.
+/// Returns cryptographically secure random bytes in hexadecimal.
 std::string random_secret(size_t bytes);
 
 /// SHA-256 in hexadecimal.

@@ -28,8 +28,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto certificate_life = std::chrono::hours{24 * 365};
-constexpr auto token_life = 10min;
+constexpr auto certificate_lifetime = std::chrono::hours{24 * 365};
+constexpr auto token_lifetime = 10min;
 constexpr size_t host_name_max = 64;
 constexpr size_t secret_bytes = 16;
 
@@ -62,7 +62,7 @@ void write_public(const fs::path& path, std::string_view text) {
   out.commit();
 }
 
-/// Makes a folder for its owner alone, unless it is there and empty.
+/// Creates a directory with mode 0700; an existing one must be empty.
 void make_identity_folder(const fs::path& folder) {
   std::error_code problem;
   fs::create_directories(folder, problem);
@@ -70,24 +70,23 @@ void make_identity_folder(const fs::path& folder) {
     throw input_error(fmt::format("{}: {}", folder.string(),
                                   problem.message()));
   if (!fs::is_empty(folder))
-    throw input_error(folder.string() + ": is not empty");
+    throw input_error(folder.string() + ": directory is not empty");
   fs::permissions(folder, fs::perms::owner_all);
 }
 
-/// Keys that others can read are no secret any more.
+/// Rejects a key file that is missing or accessible to other users.
 void check_secret(const fs::path& file) {
   struct stat facts{};
   if (::stat(file.c_str(), &facts) != 0)
-    throw input_error(fmt::format("{}: {}; `caps_runtime cluster init` makes "
-                                  "an identity, `cluster add` takes in a host",
+    throw input_error(fmt::format("{}: {}; create a head identity with `caps_runtime cluster init`, or enroll a host with `cluster add`",
                                   file.string(), std::strerror(errno)));
   if ((facts.st_mode & 077) != 0)
-    throw input_error(fmt::format("{}: others may read it (mode {:04o}); "
-                                  "chmod 600 and think about who has",
+    throw input_error(fmt::format("{}: private key is accessible to other users (mode {:04o}); run chmod 600 and consider it possibly compromised",
                                   file.string(), facts.st_mode & 07777));
 }
 
-/// Throws `input_error` unless the certificate is good now.
+/// @throws input_error unless the certificate is currently valid and matches
+///   the key
 void check_certificate(const identity& x, const std::string& where) {
   auto store = X509_STORE_new();
   X509_STORE_add_cert(store, x.authority.get());
@@ -100,18 +99,17 @@ void check_certificate(const identity& x, const std::string& where) {
   X509_STORE_free(store);
   if (!ok)
     throw input_error(
-      fmt::format("{}: {} (it is good from {}; is the clock of this machine "
-                  "right?)",
+      fmt::format("{}: {} (valid from {}; check this machine's clock)",
                   where, why, validity_of(x.certificate.get())));
   if (X509_check_private_key(x.certificate.get(), x.key.get()) != 1)
-    throw input_error(where + ": does not belong to host.key");
+    throw input_error(where + ": certificate does not match host.key");
 }
 
 fs::path token_file(const fs::path& folder, const std::string& secret) {
   return folder / "tokens" / sha256_of(secret);
 }
 
-/// The certificate of a host (PEM), by the authority whose key is in a folder.
+/// Issues a host certificate (PEM) with the CA key in `folder`.
 std::string issue_host(const fs::path& folder, const std::string& name,
                        EVP_PKEY* key) {
   auto key_file = folder / "authority.key";
@@ -120,7 +118,7 @@ std::string issue_host(const fs::path& folder, const std::string& name,
   auto own = load_identity(folder);
   return to_pem(issue_certificate(own.authority.get(), authority_key.get(),
                                   key, {name, cluster_role::host},
-                                  certificate_life)
+                                  certificate_lifetime)
                   .get());
 }
 
@@ -145,8 +143,7 @@ void check_host_name(const std::string& name) {
   };
   if (name.empty() || name.size() > host_name_max || name.front() == '.'
       || !std::ranges::all_of(name, known))
-    throw input_error(fmt::format("'{}': expected the name of a host: letters, "
-                                  "digits, '.', '-' and '_', at most {}",
+    throw input_error(fmt::format("invalid host name '{}': expected at most {} letters, digits, '.', '-' or '_'",
                                   name, host_name_max));
 }
 
@@ -158,7 +155,7 @@ void make_cluster(const fs::path& folder, const std::string& head_name) {
   auto key = make_key();
   auto certificate
     = issue_certificate(authority.get(), authority_key.get(), key.get(),
-                        {head_name, cluster_role::head}, certificate_life);
+                        {head_name, cluster_role::head}, certificate_lifetime);
   write_secret(folder / "authority.key", to_pem(authority_key.get()));
   fs::create_directory(folder / "tokens");
   fs::permissions(folder / "tokens", fs::perms::owner_all);
@@ -196,7 +193,7 @@ void store_identity(const fs::path& folder, const std::string& authority_pem,
   write_public(folder / "host.pem", certificate_pem);
 }
 
-void make_host(const fs::path& cluster, const std::string& host_name,
+void create_host_identity(const fs::path& cluster, const std::string& host_name,
                const fs::path& folder) {
   check_host_name(host_name);
   auto key = make_key();
@@ -205,7 +202,7 @@ void make_host(const fs::path& cluster, const std::string& host_name,
                  key.get());
 }
 
-host_token token_from(const std::string& text) {
+host_token parse_host_token(const std::string& text) {
   auto dot = text.find('.');
   host_token result{text.substr(0, dot),
                     dot == text.npos ? "" : text.substr(dot + 1)};
@@ -213,12 +210,11 @@ host_token token_from(const std::string& text) {
       || result.authority_fingerprint.size() != 64
       || !is_hexadecimal(result.secret)
       || !is_hexadecimal(result.authority_fingerprint))
-    throw input_error("--token: expected what `caps_runtime cluster add` "
-                      "printed");
+    throw input_error("--token: malformed token; use the one printed by `caps_runtime cluster add`");
   return result;
 }
 
-host_token invite(const fs::path& folder, const std::string& host_name) {
+host_token create_host_token(const fs::path& folder, const std::string& host_name) {
   check_host_name(host_name);
   check_secret(folder / "authority.key");
   auto own = load_identity(folder);
@@ -227,27 +223,26 @@ host_token invite(const fs::path& folder, const std::string& host_name) {
   nlohmann::json content;
   content["host"] = host_name;
   content["expires"]
-    = unix_time() + std::chrono::seconds{token_life}.count();
+    = unix_time() + std::chrono::seconds{token_lifetime}.count();
   write_secret(token_file(folder, result.secret), content.dump());
   return result;
 }
 
-std::string take_in(const fs::path& folder, const std::string& secret,
+std::string redeem_host_token(const fs::path& folder, const std::string& secret,
                     const std::string& public_pem) {
   auto file = token_file(folder, secret);
-  // Whoever gets to rename it has used it up.
+  // The atomic rename ensures that only one caller redeems the token.
   auto used = file;
   used += "." + random_secret(4);
   std::error_code problem;
   fs::rename(file, used, problem);
   if (problem)
-    throw input_error("there is no such token; it may have been used");
+    throw input_error("unknown token; it may already have been used");
   auto content = nlohmann::json::parse(read_text(used), nullptr, false);
   fs::remove(used, problem);
   if (!content.is_object() || !content.contains("host")
       || content.value("expires", int64_t{0}) < unix_time())
-    throw input_error("the token is older than ten minutes; `caps_runtime "
-                      "cluster add` makes a new one");
+    throw input_error("the token expired after ten minutes; create a new one with `caps_runtime cluster add`");
   auto name = content["host"].get<std::string>();
   auto key = public_key_from(public_pem, "the key of host " + name);
   return issue_host(folder, name, key.get());

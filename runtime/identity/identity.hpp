@@ -7,16 +7,17 @@
 
 namespace caps {
 
-// A folder with the identity of a host in a cluster. Only its owner may read
-// keys and tokens.
+// A host's TLS credentials are stored in an identity directory. Keys and tokens
+// must be readable only by their owner.
 //
-//     authority.pem   the certificate of the cluster's authority
+//     authority.pem   certificate of the cluster's certificate authority (CA)
 //     host.pem        this host's certificate
-//     host.key        its private key
-//     authority.key   the authority's private key    } the head alone
-//     tokens/         tokens that were not used yet  }
+//     host.key        this host's private key
+//     authority.key   the CA's private key (head only)
+//     tokens/         unused enrollment tokens (head only)
 
-/// What a host shows others, and how it knows theirs.
+/// A host's certificate and private key, and the CA certificate for verifying
+/// peers.
 struct identity {
   certificate_subject subject;
   openssl_ptr<X509> authority;
@@ -24,53 +25,56 @@ struct identity {
   openssl_ptr<EVP_PKEY> key;
 };
 
-/// Throws `input_error` unless `name` can be that of a host: letters, digits,
-/// '.', '-', '_', at most 64.
+/// @throws input_error unless `name` consists of 1 to 64 letters, digits, '.',
+///   '-' or '_'
 void check_host_name(const std::string& name);
 
-/// Makes an authority and the identity of its head in a folder that does not
-/// exist or is empty; throws `input_error`.
+/// Creates a CA and the head's identity in a new or empty directory.
+/// @throws input_error if the name is invalid or the directory is unusable
 void make_cluster(const std::filesystem::path& folder,
                   const std::string& head_name);
 
-/// Throws `input_error` for a folder that holds no identity, whose keys others
-/// can read, or whose certificate is not, or not now, good.
+/// Loads and validates an identity directory.
+/// @throws input_error if files are missing, other users can read the key, or
+///   the certificate is invalid or outside its validity period
 identity load_identity(const std::filesystem::path& folder);
 
-/// Writes an identity that was taken in by a head.
+/// Saves an identity obtained by enrollment.
 void store_identity(const std::filesystem::path& folder,
                     const std::string& authority_pem,
                     const std::string& certificate_pem, EVP_PKEY* key);
 
-/// Makes the identity of a host in an empty folder, for one who may read the
-/// authority's key in the folder of `make_cluster`. Throws `input_error`.
-void make_host(const std::filesystem::path& cluster,
+/// Creates a host identity in the empty directory `folder`, without a token.
+/// Requires read access to the CA key in `cluster` (see `make_cluster`).
+/// @throws input_error if the name is invalid or a directory is unusable
+void create_host_identity(const std::filesystem::path& cluster,
                const std::string& host_name,
                const std::filesystem::path& folder);
 
 // -- tokens -------------------------------------------------------------------
 
-/// With a token a host that has no identity yet is taken into the cluster,
-/// once, within ten minutes.
+/// A single-use token, valid for ten minutes, that enrolls a new host in the
+/// cluster.
 struct host_token {
-  /// Proves to the head that the host was invited.
+  /// Authenticates the host to the head.
   std::string secret;
-  /// Proves to the host that the head is the one it was told of.
+  /// Authenticates the head to the host by pinning the CA.
   std::string authority_fingerprint;
 
   std::string text() const { return secret + "." + authority_fingerprint; }
 };
 
-/// Throws `input_error` for what is no token.
-host_token token_from(const std::string& text);
+/// @throws input_error if `text` is not a well-formed token
+host_token parse_host_token(const std::string& text);
 
-/// Makes a token for a host; `folder` is the head's.
-host_token invite(const std::filesystem::path& folder,
+/// Creates an enrollment token for a host; `folder` is the head's identity
+/// directory.
+host_token create_host_token(const std::filesystem::path& folder,
                   const std::string& host_name);
 
-/// Takes a host in: uses its token up and returns its certificate (PEM).
-/// Throws `input_error` if there is no such token, or not any more.
-std::string take_in(const std::filesystem::path& folder,
+/// Consumes a token and returns the certificate (PEM) issued for `public_pem`.
+/// @throws input_error if the token is unknown, used or expired
+std::string redeem_host_token(const std::filesystem::path& folder,
                     const std::string& secret, const std::string& public_pem);
 
 } // namespace caps

@@ -6,17 +6,17 @@
 
 namespace caps {
 
-std::string openssl_problem() {
+std::string take_openssl_error() {
   auto code = ERR_get_error();
   ERR_clear_error();
   if (code == 0)
-    return "unknown problem";
+    return "unknown OpenSSL error";
   auto reason = ERR_reason_error_string(code);
-  return reason == nullptr ? "problem " + std::to_string(code) : reason;
+  return reason == nullptr ? "OpenSSL error " + std::to_string(code) : reason;
 }
 
 void throw_openssl(const std::string& what) {
-  throw error(what + ": " + openssl_problem());
+  throw error(what + ": " + take_openssl_error());
 }
 
 } // namespace caps

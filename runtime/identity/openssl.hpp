@@ -9,7 +9,7 @@
 
 namespace caps {
 
-/// Frees an object of OpenSSL.
+/// Deleter for OpenSSL objects.
 struct openssl_free {
   void operator()(BIO* x) const noexcept { BIO_free(x); }
   void operator()(EVP_PKEY* x) const noexcept { EVP_PKEY_free(x); }
@@ -20,10 +20,11 @@ struct openssl_free {
 template <class T>
 using openssl_ptr = std::unique_ptr<T, openssl_free>;
 
-/// What OpenSSL says went wrong in this thread; forgets it.
-std::string openssl_problem();
+/// Returns the earliest OpenSSL error of this thread and clears the error
+/// queue.
+std::string take_openssl_error();
 
-/// Throws `error`: what could not be done, and why.
+/// Throws `error` with `what`, followed by the OpenSSL error.
 [[noreturn]] void throw_openssl(const std::string& what);
 
 } // namespace caps

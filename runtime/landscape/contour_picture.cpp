@@ -12,17 +12,17 @@ namespace caps {
 
 namespace {
 
-/// A square, with room for the heights beside it.
+/// A square plot area with a margin for the color bar.
 constexpr plot_box contour_box{62, 522, 52, 512, 110};
 
 constexpr double scale_left = 546;
 constexpr double scale_width = 16;
 constexpr double band_height = 26;
 
-/// Ways with more points than this show none of them.
+/// Longer trajectories are drawn without markers.
 constexpr size_t dots_max = 60;
 
-std::string draw_heights(const loss_grid& grid, const level_scale& scale,
+std::string draw_contours(const loss_grid& grid, const contour_levels& scale,
                          const plot_area& area) {
   auto place = [&](double column, double row) {
     auto along = [](const grid_axis& x, double i) {
@@ -40,17 +40,17 @@ std::string draw_heights(const loss_grid& grid, const level_scale& scale,
   for (size_t i = 0; i < levels.size(); ++i)
     result
       += fmt::format("<path class=\"h{}\" d=\"{}\"/>\n", scale.shade(i + 1),
-                     path_above(grid, scale, levels[i], place));
+                     filled_contour_path(grid, scale, levels[i], place));
   for (auto level : levels)
     result += fmt::format("<path class=\"level\" d=\"{}\"/>\n",
-                          path_along(grid, scale, level, place));
+                          contour_line_path(grid, scale, level, place));
   return result;
 }
 
-/// What the shades mean, from below.
-std::string draw_scale(const level_scale& scale, const plot_area& area) {
+/// Draws the color bar from the bottom up.
+std::string draw_color_bar(const contour_levels& scale, const plot_area& area) {
   std::string result
-    = picture_text(scale_left, area.box().top - 10, "loss", "start", "quiet");
+    = svg_text(scale_left, area.box().top - 10, "loss", "start", "quiet");
   auto bottom = area.box().bottom;
   for (size_t band = 0; band <= scale.levels().size(); ++band) {
     auto top = bottom - band_height;
@@ -61,28 +61,28 @@ std::string draw_scale(const level_scale& scale, const plot_area& area) {
                      coordinate(scale_width), coordinate(band_height));
     if (band < scale.levels().size())
       result
-        += picture_text(scale_left + scale_width + 6, top + 4,
+        += svg_text(scale_left + scale_width + 6, top + 4,
                         fmt::format("{:.4g}", scale.levels()[band]), "start");
     bottom = top;
   }
   return result;
 }
 
-std::string draw_way(const chart_line& line, const plot_area& area) {
+std::string draw_trajectory(const chart_line& line, const plot_area& area) {
   std::string path, dots;
   auto dot = [&](const chart_point& p, double radius, const std::string& kind) {
     return fmt::format("<circle {} cx=\"{}\" cy=\"{}\" r=\"{}\"/>", kind,
                        coordinate(area.x(p.x)), coordinate(area.y(p.y)),
                        radius);
   };
-  auto fill = fmt::format("class=\"f{}\"", line.colour);
+  auto fill = fmt::format("class=\"f{}\"", line.color);
   for (const auto& p : line.points) {
     path += (path.empty() ? "M" : "L") + area.at(p);
     if (line.points.size() <= dots_max)
       dots += dot(p, 2.2, fill);
   }
   dots += dot(line.points.front(), 4.5,
-              fmt::format("class=\"hollow s{}\"", line.colour));
+              fmt::format("class=\"hollow s{}\"", line.color));
   dots += dot(line.points.back(), 5, fill);
   return fmt::format("<g><title>{}</title><path class=\"edging\" d=\"{}\"/>"
                      "<path {} d=\"{}\"/>{}</g>\n",
@@ -104,16 +104,16 @@ chart_line line_of(const landscape_plan& plan, size_t way) {
   const auto& from = plan.trajectories[way];
   chart_line result;
   result.name = from.name;
-  // The first colour is that of the heights.
-  result.colour = (way + 1) % picture_colours;
+  // The first palette color is used for the contours.
+  result.color = (way + 1) % palette_size;
   for (const auto& x : from.points)
     result.points.push_back({x.a, x.b});
   return result;
 }
 
 std::string contour_svg(const landscape_plan& plan, const loss_grid& grid,
-                        picture_use use) {
-  level_scale scale{grid};
+                        figure_target use) {
+  contour_levels scale{grid};
   plot_area area{
     chart_axis{grid.alpha.min, grid.alpha.max, axis_scale::exact, 7},
     chart_axis{grid.beta.min, grid.beta.max, axis_scale::exact, 7},
@@ -123,15 +123,15 @@ std::string contour_svg(const landscape_plan& plan, const loss_grid& grid,
   for (size_t i = 0; i < plan.trajectories.size(); ++i) {
     lines.push_back(line_of(plan, i));
     if (std::ranges::all_of(lines.back().points, drawable))
-      ways += draw_way(lines.back(), area);
+      ways += draw_trajectory(lines.back(), area);
   }
   auto title = fmt::format("Loss landscape: {}", plan.title);
   auto bottom = contour_box.bottom + 48;
   auto names = area.legend(lines, bottom);
-  auto result = picture_begin(contour_box.picture_width(), bottom, title, use)
+  auto result = svg_begin(contour_box.figure_width(), bottom, title, use)
                 + area.frame(title, "β: " + axis_text(plan, 1))
-                + draw_heights(grid, scale, area) + draw_scale(scale, area);
-  // Ranges that are given may leave out a part of a way.
+                + draw_contours(grid, scale, area) + draw_color_bar(scale, area);
+  // Clip the trajectories, which may extend beyond an explicit range.
   const auto& box = contour_box;
   return result
          + fmt::format("<svg x=\"{0}\" y=\"{1}\" width=\"{2}\" height=\"{3}\" "
@@ -139,8 +139,8 @@ std::string contour_svg(const landscape_plan& plan, const loss_grid& grid,
                        coordinate(box.left), coordinate(box.top),
                        coordinate(box.right - box.left),
                        coordinate(box.bottom - box.top), ways)
-         + area.foot("α: " + axis_text(plan, 0)) + names
-         + std::string{picture_end};
+         + area.x_axis("α: " + axis_text(plan, 0)) + names
+         + std::string{svg_end};
 }
 
 } // namespace caps

@@ -15,12 +15,13 @@ namespace caps {
 
 namespace {
 
-/// Losses that are so many times as high as others are cut by powers of ten.
-constexpr double far_apart = 5;
+/// Minimum ratio of largest to smallest loss for logarithmic levels.
+constexpr double log_levels_ratio_min = 5;
 
 constexpr size_t levels_max = 12;
 
-/// Round numbers between two, by powers of ten: as many as there is room for.
+/// Returns up to `levels_max` round, logarithmically spaced values between
+/// `low` and `high`.
 std::vector<double> round_levels(double low, double high) {
   const std::vector<std::vector<double>> choices{
     {1, 1.5, 2, 3, 5, 7}, {1, 2, 5}, {1}};
@@ -33,7 +34,7 @@ std::vector<double> round_levels(double low, double high) {
           result.push_back(x);
     if (result.size() <= levels_max)
       return result;
-    // So far apart that not even all powers have room.
+    // Too many decades: skip some powers of ten.
     if (&factors == &choices.back()) {
       auto every = (result.size() + levels_max - 1) / levels_max;
       std::vector<double> some;
@@ -45,20 +46,20 @@ std::vector<double> round_levels(double low, double high) {
   return {};
 }
 
-/// A corner of a cell, with how far above a level it is.
+/// A cell corner and its signed height above the level.
 struct corner {
   double column;
   double row;
   double above;
 };
 
-/// Cells of a grid, cut at a level.
-class cut_grid {
+/// A view of the grid's cells relative to one level.
+class thresholded_grid {
 public:
-  cut_grid(const loss_grid& grid, const level_scale& scale, double level)
+  thresholded_grid(const loss_grid& grid, const contour_levels& scale, double level)
     : grid_(grid), scale_(scale), level_(scale.place(level)) {}
 
-  /// Around the cell from its first corner on.
+  /// Returns the corners of a cell in cyclic order.
   std::array<corner, 4> cell(int64_t column, int64_t row) const {
     return {at(column, row), at(column + 1, row), at(column + 1, row + 1),
             at(column, row + 1)};
@@ -71,25 +72,25 @@ private:
   }
 
   const loss_grid& grid_;
-  const level_scale& scale_;
+  const contour_levels& scale_;
   double level_;
 };
 
-/// Where the level lies between two corners, one of which is above it.
+/// Interpolates the point where the level crosses the edge between two corners.
 corner between(const corner& a, const corner& b) {
   auto share = a.above / (a.above - b.above);
   return {a.column + share * (b.column - a.column),
           a.row + share * (b.row - a.row), 0};
 }
 
-std::string text_of(const corner& x, const grid_place& place) {
+std::string text_of(const corner& x, const grid_to_pixels& place) {
   auto p = place(x.column, x.row);
   return coordinate(p.x) + "," + coordinate(p.y);
 }
 
 } // namespace
 
-level_scale::level_scale(const loss_grid& grid) {
+contour_levels::contour_levels(const loss_grid& grid) {
   lowest_ = std::numeric_limits<double>::infinity();
   highest_ = -lowest_;
   for (const auto& x : grid.values)
@@ -99,7 +100,7 @@ level_scale::level_scale(const loss_grid& grid) {
     }
   if (lowest_ > highest_) // nothing is finite
     lowest_ = highest_ = 0;
-  logarithmic_ = lowest_ > 0 && highest_ / lowest_ >= far_apart;
+  logarithmic_ = lowest_ > 0 && highest_ / lowest_ >= log_levels_ratio_min;
   if (logarithmic_) {
     levels_ = round_levels(lowest_, highest_);
     return;
@@ -110,7 +111,7 @@ level_scale::level_scale(const loss_grid& grid) {
       levels_.push_back(tick.value);
 }
 
-double level_scale::place(double loss) const {
+double contour_levels::place(double loss) const {
   if (!(highest_ > lowest_))
     return 0;
   if (!std::isfinite(loss))
@@ -121,23 +122,23 @@ double level_scale::place(double loss) const {
   return std::clamp(x, 0., 1.);
 }
 
-size_t level_scale::band(double loss) const {
+size_t contour_levels::band(double loss) const {
   auto x = std::isfinite(loss) ? loss : highest_;
   return static_cast<size_t>(std::ranges::upper_bound(levels_, x)
                              - levels_.begin());
 }
 
-size_t level_scale::shade(size_t band) const {
-  return band * (picture_shades - 1) / std::max<size_t>(1, levels_.size());
+size_t contour_levels::shade(size_t band) const {
+  return band * (shade_count - 1) / std::max<size_t>(1, levels_.size());
 }
 
-std::string path_above(const loss_grid& grid, const level_scale& scale,
-                       double level, const grid_place& place) {
+std::string filled_contour_path(const loss_grid& grid, const contour_levels& scale,
+                       double level, const grid_to_pixels& place) {
   std::string result;
-  cut_grid cut{grid, scale, level};
+  thresholded_grid cut{grid, scale, level};
   auto above = [](const corner& x) { return x.above >= 0; };
   for (int64_t row = 0; row + 1 < grid.beta.points; ++row) {
-    // Cells that are above as a whole become one with those beside them.
+    // Merge adjacent cells that lie entirely above the level.
     int64_t begin = 0;
     auto close = [&](int64_t end) {
       if (end > begin)
@@ -174,10 +175,10 @@ std::string path_above(const loss_grid& grid, const level_scale& scale,
   return result;
 }
 
-std::string path_along(const loss_grid& grid, const level_scale& scale,
-                       double level, const grid_place& place) {
+std::string contour_line_path(const loss_grid& grid, const contour_levels& scale,
+                       double level, const grid_to_pixels& place) {
   std::string result;
-  cut_grid cut{grid, scale, level};
+  thresholded_grid cut{grid, scale, level};
   for (int64_t row = 0; row + 1 < grid.beta.points; ++row)
     for (int64_t column = 0; column + 1 < grid.alpha.points; ++column) {
       auto cell = cut.cell(column, row);
@@ -188,7 +189,7 @@ std::string path_along(const loss_grid& grid, const level_scale& scale,
         if ((a.above >= 0) != (b.above >= 0))
           ends.push_back(between(a, b));
       }
-      // Of a saddle, as `path_above` cuts it.
+      // A saddle cell has two segments; compare `filled_contour_path`.
       for (size_t i = 0; i + 1 < ends.size(); i += 2)
         result += fmt::format("M{}L{}", text_of(ends[i], place),
                               text_of(ends[i + 1], place));

@@ -11,23 +11,22 @@
 
 namespace caps {
 
-/// Heights at which a landscape is cut, at round numbers: of losses far apart
-/// by powers of ten, of others evenly. What is no finite number is as high as
-/// the highest.
-class level_scale {
+/// Chooses round contour levels for a loss grid: logarithmic if the losses span
+/// a wide range, otherwise linear. Non-finite losses count as the maximum.
+class contour_levels {
 public:
-  explicit level_scale(const loss_grid& grid);
+  explicit contour_levels(const loss_grid& grid);
 
   /// Ascending, between the lowest and the highest loss.
   const std::vector<double>& levels() const noexcept { return levels_; }
 
-  /// Where a loss lies: 0 for the lowest of the grid, 1 for the highest.
+  /// Normalizes a loss to [0, 1], from the grid's minimum to its maximum.
   double place(double loss) const;
 
   /// How many levels lie at or below a loss.
   size_t band(double loss) const;
 
-  /// The shade of what lies above so many levels.
+  /// Returns the color scale index of a band.
   size_t shade(size_t band) const;
 
   double lowest() const noexcept { return lowest_; }
@@ -40,16 +39,15 @@ private:
   std::vector<double> levels_;
 };
 
-/// Where a grid point, or a place between four, lies in a picture: by column
-/// and row.
-using grid_place = std::function<chart_point(double, double)>;
+/// Maps a fractional (column, row) position to pixel coordinates.
+using grid_to_pixels = std::function<chart_point(double, double)>;
 
-/// A path around all of the grid that is as high as a level, or higher.
-std::string path_above(const loss_grid& grid, const level_scale& scale,
-                       double level, const grid_place& place);
+/// Returns the SVG path that encloses the region at or above `level`.
+std::string filled_contour_path(const loss_grid& grid, const contour_levels& scale,
+                       double level, const grid_to_pixels& place);
 
-/// A path along all places of the grid that are as high as a level.
-std::string path_along(const loss_grid& grid, const level_scale& scale,
-                       double level, const grid_place& place);
+/// Returns the SVG path of the contour line at `level` (marching squares).
+std::string contour_line_path(const loss_grid& grid, const contour_levels& scale,
+                       double level, const grid_to_pixels& place);
 
 } // namespace caps

@@ -22,16 +22,16 @@ constexpr auto grid_name = "grid.csv";
 constexpr auto description_name = "landscape.json";
 constexpr auto header = "alpha,beta,loss,accuracy";
 
-/// Whether a folder holds a grid that `description` is not about, or what is
-/// no grid at all.
+/// Returns why the directory's contents conflict with `description`; empty if
+/// they do not.
 std::string difference_from(const fs::path& folder,
                             const std::string& description) {
   std::error_code none;
   if (!fs::exists(folder / description_name, none))
-    return fs::is_empty(folder, none) || none ? "" : "is not empty";
+    return fs::is_empty(folder, none) || none ? "" : "directory is not empty";
   return text_of_file(folder / description_name) == description
            ? ""
-           : "holds another landscape (see landscape.json)";
+           : "contains a different landscape (see landscape.json)";
 }
 
 } // namespace
@@ -41,22 +41,20 @@ grid_file::grid_file(fs::path folder, const std::string& description,
   : folder_(std::move(folder)), alpha_(alpha), beta_(beta) {
   if (fs::exists(folder_) && !fs::is_directory(folder_))
     throw input_error(
-      fmt::format("--out {}: is a file, expected a folder", folder_.string()));
-  make_folder(folder_);
+      fmt::format("--out {}: is a file, expected a directory", folder_.string()));
+  ensure_directory(folder_);
   auto difference = difference_from(folder_, description);
   if (difference.empty() && fs::exists(folder_ / grid_name)
       && fs::exists(folder_ / description_name))
     read();
   else if (!difference.empty() && !force)
-    throw input_error(fmt::format("--out {}: {}; give another folder, or "
-                                  "--force to begin anew in it",
+    throw input_error(fmt::format("--out {}: {}; choose another directory, or start over with --force",
                                   folder_.string(), difference));
-  // Nobody shall take old rows for those of a new description.
+  // Remove stale rows before writing the new description.
   if (rows_.empty())
     fs::remove(folder_ / grid_name);
   write_file(folder_ / description_name, description);
-  // Half a row that is there is not taken over, and the others stay where they
-  // are until their copy is whole.
+  // Copy only complete rows, then replace the file atomically.
   auto half = folder_ / "grid.csv.new";
   file_ = std::make_unique<csv_file>(half, header);
   for (const auto& [row, unused] : rows_)
@@ -66,7 +64,7 @@ grid_file::grid_file(fs::path folder, const std::string& description,
 
 void grid_file::read() {
   csv_reader in{folder_ / grid_name, {"alpha", "beta", "loss", "accuracy"}};
-  // Numbers are written so that they read back as the same.
+  // Exact comparison is safe: numbers are written with round-trip precision.
   std::map<double, int64_t> row_of;
   for (int64_t i = 0; i < beta_.points; ++i)
     row_of[beta_.at(i)] = i;

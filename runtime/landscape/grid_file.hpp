@@ -12,15 +12,15 @@
 
 namespace caps {
 
-/// A grid as it is computed, kept in a folder row by row, so that whoever is
-/// interrupted goes on later: `grid.csv` with the rows in the order in which
-/// they became known, and `landscape.json`, which says of what they are.
+/// Saves a loss grid row by row, so that an interrupted computation can resume.
+/// `grid.csv` holds the rows in completion order, and `landscape.json`
+/// identifies the inputs.
 class grid_file {
 public:
-  /// Takes over the rows that are there of the same grid. Throws `input_error`
-  /// if the folder holds something else, unless it may be replaced (`force`).
-  ///
-  /// @param description all that the values depend on
+  /// Loads any existing rows of the same grid.
+  /// @param description all inputs that the values depend on
+  /// @throws input_error if the directory has other contents and `force` is
+  ///   false
   grid_file(std::filesystem::path folder, const std::string& description,
             const grid_axis& alpha, const grid_axis& beta, bool force);
 
@@ -28,10 +28,12 @@ public:
 
   int64_t rows() const { return static_cast<int64_t>(rows_.size()); }
 
-  /// A row is known. Throws `error` when it cannot be written.
+  /// Appends a completed row.
+  /// @throws error if the write fails
   void add(int64_t row, std::vector<evaluation> values);
 
-  /// All rows are: writes them in order. @pre they are
+  /// Rewrites the file in row order and returns the grid.
+  /// @pre all rows have been added
   loss_grid finish();
 
 private:

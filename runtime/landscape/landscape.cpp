@@ -21,7 +21,7 @@ namespace caps {
 
 namespace {
 
-/// Room around ways, as a share of where they reach.
+/// Margin around the trajectories, as a fraction of their extent.
 constexpr double margin = 0.25;
 
 std::vector<int64_t> drawn_samples(std::vector<int64_t> all, int64_t wanted,
@@ -36,7 +36,7 @@ std::vector<int64_t> drawn_samples(std::vector<int64_t> all, int64_t wanted,
   return all;
 }
 
-void find_directions(const landscape_subject& subject, landscape_plan& plan) {
+void find_directions(const landscape_inputs& subject, landscape_plan& plan) {
   plan.plane.origin = subject.origin;
   if (plan.settings.directions == landscape_directions::random) {
     random_stream stream{plan.settings.seed, no_node, "landscape directions"};
@@ -51,10 +51,7 @@ void find_directions(const landscape_subject& subject, landscape_plan& plan) {
       points.push_back(x.weights);
   if (points.size() < 3)
     throw input_error(fmt::format(
-      "{}: the recording keeps {} parameter vectors, and principal directions "
-      "take at least 3; record more (recording.snapshot_every = 1 and "
-      "snapshot_steps = 0, or recording.snapshots_per_epoch), or take "
-      "--directions random",
+      "{}: the recording has {} parameter snapshots, but principal directions need at least 3; record more (recording.snapshot_every = 1 and snapshot_steps = 0, or recording.snapshots_per_epoch), or use --directions random",
       subject.title, points.size()));
   auto found = principal_directions_of(points);
   plan.plane.first = found.first;
@@ -62,7 +59,7 @@ void find_directions(const landscape_subject& subject, landscape_plan& plan) {
   plan.explained = found.explained;
 }
 
-void project_trajectories(const landscape_subject& subject,
+void project_trajectories(const landscape_inputs& subject,
                           landscape_plan& plan) {
   for (const auto& way : subject.trajectories) {
     projected_trajectory x{way.name, {}, {}, {}};
@@ -75,7 +72,8 @@ void project_trajectories(const landscape_subject& subject,
   }
 }
 
-/// An axis from `low` to `high` and a bit more, with the origin on a point.
+/// Returns an axis that covers [low, high] with a margin and has a grid point
+/// at the origin.
 grid_axis axis_around(double low, double high, int64_t points) {
   auto room = margin * (high - low);
   auto step = (high - low + 2 * room) / static_cast<double>(points - 1);
@@ -92,7 +90,8 @@ void choose_range(landscape_plan& plan) {
     plan.beta = {x->beta[0], x->beta[1], points};
     return;
   }
-  // The lengths of filters are the measure of random directions.
+  // Random directions are scaled to the filter norms, so [-1, 1] is the natural
+  // range.
   auto is_random = plan.settings.directions == landscape_directions::random;
   auto choose = [&](double plane_point::*which) {
     double low = 0, high = 0;
@@ -109,7 +108,7 @@ void choose_range(landscape_plan& plan) {
   plan.beta = choose(&plane_point::b);
 }
 
-std::string describe(const landscape_subject& subject,
+std::string describe(const landscape_inputs& subject,
                      const landscape_plan& plan) {
   const auto& how = plan.settings;
   nlohmann::ordered_json x{
@@ -128,7 +127,7 @@ std::string describe(const landscape_subject& subject,
     {"second_direction", checksum_text(checksum_of(plan.plane.second))},
     {"sample_numbers",
      checksum_text(checksum(std::as_bytes(std::span{plan.indices})))}};
-  // Numbers of samples are those of one set.
+  // Sample indices alone do not identify the dataset split.
   auto labels = subject.data->labels();
   x["labels"] = checksum_text(checksum(std::as_bytes(labels)));
   if (plan.explained)
@@ -136,7 +135,7 @@ std::string describe(const landscape_subject& subject,
   return x.dump(2) + "\n";
 }
 
-/// Rows that are not known yet, point by point.
+/// Computes the missing rows, with one job per grid point.
 class row_computer {
 public:
   row_computer(const plane_losses& losses, const landscape_plan& plan,
@@ -156,13 +155,13 @@ public:
   }
 
 private:
-  struct unknown_row {
+  struct pending_row {
     int64_t row;
     int64_t left;
     std::vector<evaluation> values;
   };
 
-  void compute(unknown_row& x, size_t column) {
+  void compute(pending_row& x, size_t column) {
     auto sum = losses_.at(plan_.alpha.at(static_cast<int64_t>(column)),
                           plan_.beta.at(x.row));
     std::lock_guard guard{mutex_};
@@ -179,13 +178,13 @@ private:
   data_shape shape_;
   grid_file& to_;
   const landscape_run& how_;
-  std::vector<unknown_row> rows_;
+  std::vector<pending_row> rows_;
   std::mutex mutex_;
 };
 
 } // namespace
 
-landscape_plan plan_landscape(const landscape_subject& subject,
+landscape_plan plan_landscape(const landscape_inputs& subject,
                               const landscape_settings& settings) {
   landscape_plan result;
   result.settings = settings;
@@ -199,22 +198,23 @@ landscape_plan plan_landscape(const landscape_subject& subject,
   return result;
 }
 
-landscape_outcome compute_landscape(const landscape_subject& subject,
+landscape_outcome compute_landscape(const landscape_inputs& subject,
                                     const landscape_plan& plan,
                                     const landscape_run& how) {
   grid_file file{how.folder, plan.description, plan.alpha, plan.beta,
                  how.force};
-  // They make way with the results of the run in whose folder they lie.
-  list_results(how.folder, names_of_landscape());
+  // Register the files, so that they are replaced together with the enclosing
+  // run's results.
+  write_results_manifest(how.folder, landscape_file_names());
   auto plain = (how.folder / "").parent_path();
-  add_to_results(plain.parent_path(), plain.filename());
+  add_to_manifest(plain.parent_path(), plain.filename());
   plane_losses losses{subject.model, plan.plane, subject.buffers, *subject.data,
                       plan.indices};
   landscape_outcome result;
   result.in_lanes = losses.uses_lanes();
   result.rows_before = file.rows();
   auto shape = subject.data->shape();
-  result.centre = to_evaluation(losses.at(0, 0), shape);
+  result.center = to_evaluation(losses.at(0, 0), shape);
   row_computer{losses, plan, shape, file, how}.compute();
   result.rows_computed = file.rows() - result.rows_before;
   if (file.rows() == plan.beta.points)
@@ -222,20 +222,20 @@ landscape_outcome compute_landscape(const landscape_subject& subject,
   return result;
 }
 
-std::vector<std::string> names_of_landscape() {
+std::vector<std::string> landscape_file_names() {
   return {"contour.png", "contour.svg", "grid.csv",      "landscape.json",
           "surface.png", "surface.svg", "trajectory.csv"};
 }
 
-figure_table trajectory_table(const landscape_plan& plan) {
-  figure_table result{"trajectory",
-                      "Ways on the plane",
+report_table trajectory_table(const landscape_plan& plan) {
+  report_table result{"trajectory",
+                      "Projected trajectories",
                       {{"way", "trajectory"},
                        {"epoch", "epoch"},
                        {"step", "step"},
                        {"alpha", "alpha"},
                        {"beta", "beta"},
-                       {"off the plane", "distance"}}};
+                       {"distance to the plane", "distance"}}};
   for (const auto& way : plan.trajectories)
     for (size_t i = 0; i < way.points.size(); ++i) {
       const auto& x = way.points[i];

@@ -16,15 +16,15 @@
 
 namespace caps {
 
-/// Along what a landscape is looked at.
+/// The directions that span the plane of a loss landscape.
 enum class landscape_directions : uint8_t {
-  /// Two random ones with filter normalization.
+  /// Two filter-normalized random directions.
   random,
-  /// The first two principal components of the ways.
+  /// The first two principal components of the trajectories.
   principal,
 };
 
-/// From where to where, along the first and the second direction.
+/// The minimum and maximum along each direction.
 struct landscape_range {
   std::array<double, 2> alpha{-1, 1};
   std::array<double, 2> beta{-1, 1};
@@ -34,17 +34,16 @@ struct landscape_settings {
   landscape_directions directions = landscape_directions::principal;
   /// Points along each direction, at least 3.
   int64_t grid = 51;
-  /// Samples, drawn of those that there are; 0 for all.
+  /// Number of randomly chosen samples; 0 for all.
   int64_t samples = 2000;
-  /// Of random directions and the draw of samples.
+  /// Seed for random directions and sample selection.
   uint64_t seed = 1;
-  /// Nothing: so that all ways fit, with some room around them.
+  /// `nullopt` fits all trajectories, with a margin.
   std::optional<landscape_range> range;
   size_t threads = 1;
 };
 
-/// A way on the plane: its points are the places on it that are nearest to the
-/// parameters.
+/// A trajectory projected orthogonally onto the plane.
 struct projected_trajectory {
   std::string name;
   std::vector<int64_t> epochs;
@@ -52,60 +51,62 @@ struct projected_trajectory {
   std::vector<plane_point> points;
 };
 
-/// A landscape, ready to be computed.
+/// The plane, grid and samples on which to compute a loss landscape.
 struct landscape_plan {
   landscape_settings settings;
   std::string title;
   parameter_plane plane;
-  /// Of the variance of the ways, along principal directions.
+  /// Fraction of the trajectories' variance that each principal direction
+  /// explains.
   std::optional<std::array<double, 2>> explained;
   std::vector<projected_trajectory> trajectories;
   grid_axis alpha;
   grid_axis beta;
-  /// Of the samples that are drawn.
+  /// Indices of the chosen samples.
   std::vector<int64_t> indices;
-  /// All that the grid depends on: JSON.
+  /// All inputs that the grid depends on, as JSON.
   std::string description;
 };
 
-/// Chooses directions, samples and range. Throws `input_error` where the ways
-/// have too few points for principal directions.
-landscape_plan plan_landscape(const landscape_subject& subject,
+/// Chooses the directions, samples and range.
+/// @throws input_error if there are fewer than three trajectory points for
+///   principal directions
+landscape_plan plan_landscape(const landscape_inputs& subject,
                               const landscape_settings& settings);
 
-/// What became of a landscape.
+/// The result of `compute_landscape`.
 struct landscape_outcome {
-  /// Nothing if it was interrupted before its end.
+  /// `nullopt` if the computation was interrupted.
   std::optional<loss_grid> grid;
-  /// At the origin.
-  evaluation centre;
+  /// Loss and accuracy at the origin.
+  evaluation center;
   int64_t rows_before = 0;
   int64_t rows_computed = 0;
-  /// Whether the net was computed in the way for small ones (`lane_net`).
+  /// Whether the fast path for small models (`lane_net`) was used.
   bool in_lanes = false;
 };
 
 struct landscape_run {
   std::filesystem::path folder;
-  /// Begin anew where the folder holds something else.
+  /// Start over if the directory has other contents.
   bool force = false;
-  /// The user's wish to stop; may be null.
+  /// The interrupt flag; may be null.
   const std::atomic<bool>* interrupted = nullptr;
-  /// Told how many rows are known, of how many, whenever one becomes known; not
-  /// by two threads at a time.
+  /// Called after each row with the completed and total row counts; never
+  /// concurrently.
   std::function<void(int64_t, int64_t)> progress;
 };
 
-/// Computes the grid on all threads, row by row, and keeps it in the folder:
-/// see `grid_file`.
-landscape_outcome compute_landscape(const landscape_subject& subject,
+/// Computes the loss grid in parallel and saves it row by row (see
+/// `grid_file`).
+landscape_outcome compute_landscape(const landscape_inputs& subject,
                                     const landscape_plan& plan,
                                     const landscape_run& how);
 
-/// Names of all files that belong to a landscape.
-std::vector<std::string> names_of_landscape();
+/// Returns the names of all output files.
+std::vector<std::string> landscape_file_names();
 
-/// A row for each point of each way.
-figure_table trajectory_table(const landscape_plan& plan);
+/// Tabulates every point of every trajectory.
+report_table trajectory_table(const landscape_plan& plan);
 
 } // namespace caps

@@ -8,19 +8,18 @@
 
 namespace caps {
 
-/// The losses of the plane from above, with all ways on it: an SVG element.
+/// Renders a loss landscape and its trajectories as an SVG contour plot.
 std::string contour_svg(const landscape_plan& plan, const loss_grid& grid,
-                        picture_use use);
+                        figure_target use);
 
-/// The losses as heights, seen from the side, with all ways on it: an SVG
-/// element.
+/// Renders a loss landscape and its trajectories as an SVG 3-D surface plot.
 std::string surface_svg(const landscape_plan& plan, const loss_grid& grid,
-                        picture_use use);
+                        figure_target use);
 
-/// What the two axes of a landscape are, in words.
+/// Returns the label of axis `which` (0 or 1).
 std::string axis_text(const landscape_plan& plan, size_t which);
 
-/// The line of a way: how it is drawn and called, and its points.
+/// Returns the styled chart line of the trajectory with the given index.
 chart_line line_of(const landscape_plan& plan, size_t way);
 
 } // namespace caps

@@ -9,7 +9,7 @@
 
 namespace caps {
 
-/// One side of a grid: points from `min` to `max`, both included.
+/// Evenly spaced grid coordinates from `min` to `max`, inclusive.
 struct grid_axis {
   double min = -1;
   double max = 1;
@@ -20,18 +20,18 @@ struct grid_axis {
     auto x
       = (min * static_cast<double>(last - i) + max * static_cast<double>(i))
         / static_cast<double>(last);
-    // The middle is meant to be no rounding beside 0.
+    // Snap rounding errors at the origin to exactly 0.
     return std::abs(x) < 1e-9 * (max - min) ? 0 : x;
   }
 
   bool operator==(const grid_axis&) const = default;
 };
 
-/// What a net makes of samples at the points of a plane.
+/// A model's loss and accuracy on a 2-D grid in parameter space.
 struct loss_grid {
   grid_axis alpha;
   grid_axis beta;
-  /// Row by row: those of the smallest beta come first.
+  /// In row-major order, by ascending beta.
   std::vector<evaluation> values;
 
   const evaluation& at(int64_t column, int64_t row) const {

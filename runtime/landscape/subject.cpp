@@ -21,13 +21,13 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Bytes that the parameters of all ways may take.
+/// Memory budget for the parameters of all trajectories.
 constexpr int64_t trajectory_bytes_max = int64_t{1} << 30;
 
-/// More points of a way cannot be told apart.
+/// More points would be indistinguishable in a plot.
 constexpr int64_t trajectory_points_max = 400;
 
-/// A run with what is needed of it. It stays where it is made.
+/// A run and its open recording. Must not be moved.
 struct run_source {
   explicit run_source(const fs::path& path) {
     if (!fs::is_directory(path)) {
@@ -51,12 +51,12 @@ std::vector<int64_t> training_samples(const run_plan& plan) {
   return {all.begin(), all.end()};
 }
 
-class subject_reader {
+class landscape_input_reader {
 public:
-  subject_reader(const components& known, const subject_settings& how)
+  landscape_input_reader(const components& known, const landscape_input_settings& how)
     : known_(known), how_(how) {}
 
-  landscape_subject read(std::span<const fs::path> paths) {
+  landscape_inputs read(std::span<const fs::path> paths) {
     begin("reading the runs");
     std::deque<run_source> sources;
     std::vector<finished_run> runs;
@@ -85,31 +85,31 @@ private:
     if (is_first)
       take_samples(x, plan);
     else if (plan.model->layout().digest() != result_.model->layout().digest())
-      throw input_error(fmt::format("{}: trains another net than {}",
+      throw input_error(fmt::format("{}: uses a different model than {}",
                                     x.run.source.string(), first_.string()));
     auto bytes = plan.model->layout().numel() * int64_t{sizeof(float)};
     auto points
       = std::min(trajectory_points_max,
                  trajectory_bytes_max / bytes / static_cast<int64_t>(runs));
-    std::vector<trajectory> ways;
+    std::vector<trajectory> run_trajectories;
     if (x.recording)
-      ways
+      run_trajectories
         = read_trajectories(*x.recording, plan, how_.whose,
                             static_cast<size_t>(std::max<int64_t>(2, points)));
-    if (ways.empty())
+    if (run_trajectories.empty())
       result_.remarks.push_back(fmt::format(
-        "{}: keeps no parameters on the way (recording.level = \"events\")",
+        "{}: no parameter snapshots for a trajectory; record with recording.level = \"events\"",
         x.run.source.string()));
     if (is_first)
-      take_end(x, plan, ways);
-    for (auto& way : ways) {
+      set_origin(x, plan, run_trajectories);
+    for (auto& way : run_trajectories) {
       if (runs > 1)
         way.name
           = way.name.empty() ? name : fmt::format("{}, {}", name, way.name);
       else if (way.name.empty())
         way.name
           = plan.environment->servers.empty() ? "mean of all nodes" : "server";
-      // A type for all.
+      // Convert to a common dtype.
       for (auto& point : way.points)
         point.weights = point.weights.to(result_.origin.scalar_type());
       result_.trajectories.push_back(std::move(way));
@@ -129,15 +129,16 @@ private:
       result_.indices = training_samples(plan);
     }
     if (result_.data == nullptr || result_.indices.empty())
-      throw input_error(fmt::format("{}: has no such samples to look at",
+      throw input_error(fmt::format("{}: the selected dataset split is empty",
                                     x.run.source.string()));
   }
 
-  /// Where the way of the run ends, or if it has none what is left of its end.
-  void take_end(run_source& x, const run_plan& plan,
-                const std::vector<trajectory>& ways) {
+  /// Uses the end of the trajectory as the origin, or else the run's final
+  /// model.
+  void set_origin(run_source& x, const run_plan& plan,
+                const std::vector<trajectory>& run_trajectories) {
     std::vector<at::Tensor> ends;
-    for (const auto& way : ways)
+    for (const auto& way : run_trajectories)
       ends.push_back(way.points.back().weights);
     auto type = plan.environment->options.dtype();
     if (ends.size() == 1)
@@ -149,38 +150,38 @@ private:
       result_.buffers = at::Tensor{result_.origin.narrow(0, 0, 0)};
       return;
     }
-    auto model = last_model_of(x, plan);
+    auto model = final_model_of(x, plan);
     if (!result_.origin.defined())
       result_.origin = model.weights;
     result_.buffers = model.buffers;
   }
 
-  last_model last_model_of(run_source& x, const run_plan& plan) const {
+  final_model final_model_of(run_source& x, const run_plan& plan) const {
     auto models = fs::is_directory(x.run.source)
-                    ? read_last_models(plan, x.run.source)
-                    : read_last_models(plan, *x.recording);
+                    ? read_final_models(plan, x.run.source)
+                    : read_final_models(plan, *x.recording);
     if (how_.whose.node)
-      std::erase_if(models, [&](const last_model& m) {
+      std::erase_if(models, [&](const final_model& m) {
         return m.node != *how_.whose.node;
       });
     if (models.empty())
-      throw input_error(fmt::format("{}: has left no parameters of its end",
+      throw input_error(fmt::format("{}: the run saved no final parameters",
                                     x.run.source.string()));
     return mean_model(plan, x.run, models).value_or(models.front());
   }
 
   const components& known_;
-  subject_settings how_;
+  landscape_input_settings how_;
   fs::path first_;
-  landscape_subject result_;
+  landscape_inputs result_;
 };
 
 } // namespace
 
-landscape_subject read_subject(std::span<const fs::path> sources,
+landscape_inputs read_landscape_inputs(std::span<const fs::path> sources,
                                const components& known,
-                               const subject_settings& how) {
-  return subject_reader{known, how}.read(sources);
+                               const landscape_input_settings& how) {
+  return landscape_input_reader{known, how}.read(sources);
 }
 
 } // namespace caps

@@ -18,40 +18,41 @@
 
 namespace caps {
 
-/// Samples on which a landscape is looked at.
+/// The dataset split on which the loss is computed.
 enum class landscape_samples : uint8_t { train, test };
 
-struct subject_settings {
+struct landscape_input_settings {
   trajectory_choice whose;
   landscape_samples samples = landscape_samples::train;
-  /// Of the plug-ins that a run names.
+  /// Decides whether to load a run's plugins.
   plugin_consent may_load;
-  /// Told what it is at; may be null.
+  /// Receives progress; may be null.
   setup_phase* setup = nullptr;
 };
 
-/// What a landscape is about: a net at the end of a run, and how it came there.
-struct landscape_subject {
-  /// Of the first run.
+/// The inputs of a loss landscape: model, samples, final parameters and
+/// training trajectories.
+struct landscape_inputs {
+  /// Name of the first run.
   std::string title;
   std::shared_ptr<const net> model;
   std::shared_ptr<const dataset> data;
-  /// Those of the samples that the run trained or was measured on.
+  /// Indices of the samples that the run was trained or evaluated on.
   std::vector<int64_t> indices;
-  /// At the end of the first run.
+  /// Final parameters of the first run, of shape [P].
   at::Tensor origin;
   at::Tensor buffers;
-  /// Of all runs; empty where none keeps snapshots.
+  /// From all runs; empty if none has snapshots.
   std::vector<trajectory> trajectories;
-  /// Runs without a way, and why; one line each.
+  /// One warning for each run without a trajectory.
   std::vector<std::string> remarks;
 };
 
-/// Reads runs, from their folders or their recordings. Throws `data_error` for
-/// what is no run, or damaged, and `input_error` for runs of different nets, or
-/// that have left no parameters.
-landscape_subject read_subject(std::span<const std::filesystem::path> sources,
+/// Reads the inputs from run directories or recordings.
+/// @throws data_error if a source is not a run or is corrupt
+/// @throws input_error if the runs use different models or saved no parameters
+landscape_inputs read_landscape_inputs(std::span<const std::filesystem::path> sources,
                                const components& known,
-                               const subject_settings& how);
+                               const landscape_input_settings& how);
 
 } // namespace caps

@@ -15,52 +15,51 @@ namespace {
 constexpr double surface_width = 640;
 constexpr double surface_height = 560;
 
-/// Where the middle of the ground lies, half its width and depth in the
-/// picture, and the height of the highest loss.
+/// Center, half-width and half-depth of the base plane, and the height of the
+/// maximum loss, in pixels.
 constexpr double ground_x = 330;
 constexpr double ground_y = 358;
 constexpr double ground_half_width = 250;
 constexpr double ground_half_depth = 140;
 constexpr double height_max = 155;
 
-/// More cells along a side than that are smaller than what is drawn around
-/// them.
+/// With more cells per side, their outlines would cover them.
 constexpr int64_t cells_max = 75;
 
-/// Ways are drawn so much above the surface, in pixels.
+/// Offset of trajectories above the surface, in pixels.
 constexpr double lift = 2;
 
-/// A surface over the unit square, looked at from above one of its corners: the
-/// lowest, lest it hides what lies behind it.
+/// Projects a surface over the unit square, viewed from above its lowest corner
+/// to minimize occlusion.
 class surface {
 public:
-  surface(const loss_grid& grid, const level_scale& scale)
+  surface(const loss_grid& grid, const contour_levels& scale)
     : grid_(grid), scale_(scale), columns_(grid.alpha.points),
       rows_(grid.beta.points) {
     auto lowest = height(columns_ - 1, rows_ - 1);
-    std::pair turned{false, false};
+    std::pair flipped{false, false};
     for (auto now : {std::pair{true, false}, std::pair{false, true},
                      std::pair{true, true}})
       if (auto x
           = height(now.first ? 0 : columns_ - 1, now.second ? 0 : rows_ - 1);
           x < lowest) {
         lowest = x;
-        turned = now;
+        flipped = now;
       }
-    turned_ = turned;
+    flipped_ = flipped;
   }
 
-  /// Where a place of the ground (0 to 1) and a height (0 to 1) lie. The corner
-  /// at 1, 1 is in front.
+  /// Projects (u, v, height), each in [0, 1], to pixels. The corner (1, 1) is
+  /// in front.
   static chart_point at(double u, double v, double height) {
     return {ground_x + (u - v) * ground_half_width,
             ground_y + (u + v - 1) * ground_half_depth - height * height_max};
   }
 
-  /// The ends of both directions, that in front last.
+  /// Returns the limits of an axis, from back to front.
   std::pair<double, double> ends(size_t which) const {
     const auto& axis = which == 0 ? grid_.alpha : grid_.beta;
-    return (which == 0 ? turned_.first : turned_.second)
+    return (which == 0 ? flipped_.first : flipped_.second)
              ? std::pair{axis.max, axis.min}
              : std::pair{axis.min, axis.max};
   }
@@ -68,7 +67,7 @@ public:
   std::string mesh() const {
     auto step = 1 + (std::max(columns_, rows_) - 2) / cells_max;
     std::string result;
-    // What lies behind comes first, and is covered by what lies before it.
+    // Draw back to front (painter's algorithm).
     auto across = (columns_ - 2) / step + 1;
     auto along = (rows_ - 2) / step + 1;
     for (int64_t sum = 0; sum <= across + along - 2; ++sum)
@@ -78,7 +77,7 @@ public:
     return result;
   }
 
-  /// A way lies on the surface, as high as it is there.
+  /// Draws a trajectory at the height of the surface.
   std::string way(const chart_line& line) const {
     std::string path;
     for (const auto& p : line.points) {
@@ -107,8 +106,8 @@ private:
 
   double loss(int64_t column, int64_t row) const {
     return grid_
-      .at(turned_.first ? columns_ - 1 - column : column,
-          turned_.second ? rows_ - 1 - row : row)
+      .at(flipped_.first ? columns_ - 1 - column : column,
+          flipped_.second ? rows_ - 1 - row : row)
       .loss;
   }
 
@@ -138,7 +137,7 @@ private:
                        scale_.shade((bands + 2) / 4), path);
   }
 
-  /// Between the four grid points around it.
+  /// Interpolates the height bilinearly.
   double height_at(double u, double v) const {
     auto x = u * static_cast<double>(columns_ - 1);
     auto y = v * static_cast<double>(rows_ - 1);
@@ -154,17 +153,16 @@ private:
   }
 
   const loss_grid& grid_;
-  const level_scale& scale_;
+  const contour_levels& scale_;
   int64_t columns_;
   int64_t rows_;
-  /// Whether alpha and beta grow towards the back.
-  std::pair<bool, bool> turned_{false, false};
+  /// Whether alpha and beta increase toward the back.
+  std::pair<bool, bool> flipped_{false, false};
 };
 
-/// The two sides of the ground that are in front, with their ends, and the
-/// heights of losses at the left.
+/// Draws the two front axes with their limits, and the loss axis on the left.
 std::string draw_axes(const landscape_plan& plan, const surface& view,
-                      const level_scale& scale) {
+                      const contour_levels& scale) {
   auto left = surface::at(0, 1, 0);
   auto front = surface::at(1, 1, 0);
   auto right = surface::at(1, 0, 0);
@@ -178,7 +176,7 @@ std::string draw_axes(const landscape_plan& plan, const surface& view,
   auto near = [&](double u, double v, double dx, const std::string& text,
                   const char* anchor, const char* kind) {
     auto p = surface::at(u, v, 0);
-    result += picture_text(p.x + dx, p.y + 18, text, anchor, kind);
+    result += svg_text(p.x + dx, p.y + 18, text, anchor, kind);
   };
   auto alpha = view.ends(0);
   auto beta = view.ends(1);
@@ -199,12 +197,12 @@ std::string draw_axes(const landscape_plan& plan, const surface& view,
       continue;
     last = y;
     result
-      += picture_text(left.x - 8, y + 4, fmt::format("{:.4g}", level), "end");
+      += svg_text(left.x - 8, y + 4, fmt::format("{:.4g}", level), "end");
   }
   result += fmt::format("<path class=\"frame\" d=\"{}\"/>\n", marks);
-  result += picture_text(left.x - 30, top.y - 12, "loss", "start", "quiet");
+  result += svg_text(left.x - 30, top.y - 12, "loss", "start", "quiet");
   return result
-         + picture_text(
+         + svg_text(
            12, 42,
            fmt::format("α: {}; β: {}", axis_text(plan, 0), axis_text(plan, 1)),
            "start", "quiet");
@@ -213,8 +211,8 @@ std::string draw_axes(const landscape_plan& plan, const surface& view,
 } // namespace
 
 std::string surface_svg(const landscape_plan& plan, const loss_grid& grid,
-                        picture_use use) {
-  level_scale scale{grid};
+                        figure_target use) {
+  contour_levels scale{grid};
   surface view{grid, scale};
   std::vector<chart_line> lines;
   std::string ways;
@@ -222,17 +220,17 @@ std::string surface_svg(const landscape_plan& plan, const loss_grid& grid,
     lines.push_back(line_of(plan, i));
     ways += view.way(lines.back());
   }
-  // Names stand below the picture as in other charts.
+  // Place the legend below the figure, as in other charts.
   plot_area names{chart_axis{0, 1, axis_scale::linear, 2},
                   chart_axis{0, 1, axis_scale::linear, 2},
                   {62, surface_width - 26, 0, surface_height - 56}};
   double bottom = surface_height - 16;
   auto legend = names.legend(lines, bottom);
   auto title = fmt::format("Loss landscape: {}", plan.title);
-  return picture_begin(surface_width, bottom, title, use)
-         + picture_text(12, 20, shortened(title, 74), "start", "title")
+  return svg_begin(surface_width, bottom, title, use)
+         + svg_text(12, 20, shortened(title, 74), "start", "title")
          + view.mesh() + ways + draw_axes(plan, view, scale) + legend
-         + std::string{picture_end};
+         + std::string{svg_end};
 }
 
 } // namespace caps

@@ -16,29 +16,29 @@ namespace caps {
 
 namespace {
 
-/// A snapshot of a node's parameters by its number.
-struct kept_vector {
+/// The ID and step of a parameter snapshot.
+struct parameter_snapshot_ref {
   int64_t id = 0;
   int64_t step = 0;
 };
 
-/// Nodes count epochs alike, whatever their updates: the epoch, and which
-/// snapshot of it this is.
+/// The epoch and the snapshot's index within it. Unlike step counts, these are
+/// comparable between nodes.
 using moment = std::pair<int64_t, int64_t>;
-using moments = std::map<moment, kept_vector>;
+using moments = std::map<moment, parameter_snapshot_ref>;
 
-/// What a recording keeps of each node, by time.
+/// Indexes the parameter snapshots by node and time.
 std::map<node_id, moments> find_snapshots(recording_file& file) {
   std::map<node_id, moments> result;
   query q{file, "SELECT id, node, step, epoch FROM snapshot WHERE kind = "
                 "'parameters' ORDER BY id"};
   while (q.next()) {
-    kept_vector x{q.integer(0).value_or(0), q.integer(2).value_or(0)};
+    parameter_snapshot_ref x{q.integer(0).value_or(0), q.integer(2).value_or(0)};
     auto& own = result[static_cast<node_id>(q.integer(1).value_or(no_node))];
     auto epoch = q.integer(3).value_or(0);
     auto number = int64_t{0};
     if (!own.empty() && own.rbegin()->first.first == epoch) {
-      // What is kept twice after an update is the same.
+      // Skip duplicate snapshots of the same step.
       if (own.rbegin()->second.step == x.step)
         continue;
       number = own.rbegin()->first.second + 1;
@@ -48,8 +48,9 @@ std::map<node_id, moments> find_snapshots(recording_file& file) {
   return result;
 }
 
-/// At most `max` of these, evenly, with the first and the last.
-std::vector<moment> thinned_moments(const std::vector<moment>& all,
+/// Selects at most `max` evenly spaced points, including the first and the
+/// last.
+std::vector<moment> subsample_snapshot_points(const std::vector<moment>& all,
                                     size_t max) {
   max = std::max<size_t>(2, max);
   if (all.size() <= max)
@@ -60,7 +61,7 @@ std::vector<moment> thinned_moments(const std::vector<moment>& all,
   return result;
 }
 
-/// Reads ways of parameters, each of which takes one or more nodes.
+/// Reads trajectories, each from the snapshots of one or more nodes.
 class trajectory_reader {
 public:
   trajectory_reader(recording_file& file, const run_plan& plan)
@@ -79,7 +80,7 @@ public:
     }
     if (whose.node)
       return {read_node(*whose.node, points_max)};
-    auto nodes = nodes_at_the_end();
+    auto nodes = surviving_nodes();
     if (!whose.each)
       return {read_one("", nodes, points_max)};
     std::vector<trajectory> result;
@@ -90,8 +91,8 @@ public:
   }
 
 private:
-  /// Those that have come to the last epoch of all, or the one before it.
-  std::vector<node_id> nodes_at_the_end() const {
+  /// Returns the nodes that reached one of the last two epochs.
+  std::vector<node_id> surviving_nodes() const {
     int64_t last = 0;
     for (const auto& [node, own] : snapshots_)
       last = std::max(last, own.rbegin()->first.first);
@@ -111,12 +112,12 @@ private:
   trajectory read_one(std::string name, const std::vector<node_id>& nodes,
                       size_t points_max) {
     trajectory result{std::move(name), {}};
-    for (const auto& when : thinned_moments(common(nodes), points_max))
+    for (const auto& when : subsample_snapshot_points(common(nodes), points_max))
       result.points.push_back(read_point(when, nodes));
     return result;
   }
 
-  /// When there are snapshots of all these nodes.
+  /// Returns the points at which all `nodes` have a snapshot.
   std::vector<moment> common(const std::vector<node_id>& nodes) const {
     std::vector<moment> result;
     if (nodes.empty() || !snapshots_.contains(nodes.front()))
@@ -154,13 +155,12 @@ private:
   void check(const at::Tensor& x) const {
     auto numel = plan_.model->layout().numel();
     if (x.numel() != numel)
-      throw data_error(fmt::format("{}: damaged: a snapshot has {} parameters, "
-                                   "and the net {}",
+      throw data_error(fmt::format("{}: corrupt recording: a snapshot has {} parameters, but the model has {}",
                                    file_.path().string(), x.numel(), numel));
   }
 
   [[noreturn]] void refuse(node_id node) const {
-    throw input_error(fmt::format("{}: keeps no parameters of node {}",
+    throw input_error(fmt::format("{}: no parameter snapshots of node {}",
                                   file_.path().string(), node));
   }
 

@@ -12,37 +12,35 @@
 
 namespace caps {
 
-/// Parameters at a time of a run.
+/// The flat parameter vector at one point of a run.
 struct trajectory_point {
   int64_t epoch = 0;
-  /// Updates made.
+  /// Number of updates so far.
   int64_t step = 0;
   at::Tensor weights;
 };
 
-/// The way of parameters through a run, from its start.
+/// The path of the parameters during training, from the start of the run.
 struct trajectory {
   std::string name;
   std::vector<trajectory_point> points;
 };
 
-/// Whose way is looked at.
+/// Selects the trajectories to read.
 struct trajectory_choice {
-  /// That of every node; else that of the mean of their parameters.
+  /// One trajectory per node, instead of that of the averaged model.
   bool each = false;
-  /// That of a single node.
+  /// Only the trajectory of this node.
   std::optional<node_id> node;
 };
 
-/// Reads the snapshots of a recording. The mean is taken where there are
-/// snapshots of all nodes that came to the end of the run; parameter servers
-/// have one way, that of the parameters that they share. Names are those of
-/// nodes, or empty for the mean and for servers.
-///
-/// @param points_max that are read in all; of more, some in between are left
-/// out, evenly
-/// Throws `data_error` where the recording is damaged, or of another net, and
-/// `input_error` for a node of which it keeps no parameters.
+/// Reads trajectories from the parameter snapshots of a recording. The average
+/// uses the points at which all nodes that finished the run have a snapshot.
+/// Parameter servers yield one trajectory of their concatenated shards. Only
+/// per-node trajectories are named.
+/// @param points_max total number of points, enforced by even subsampling
+/// @throws data_error if the recording is corrupt or belongs to another model
+/// @throws input_error if the selected node has no snapshots
 std::vector<trajectory> read_trajectories(recording_file& file,
                                           const run_plan& plan,
                                           const trajectory_choice& whose,

@@ -18,7 +18,7 @@ namespace caps {
 
 namespace {
 
-/// As the kernel says it of an open process; -1 for one that is gone.
+/// Returns the PID behind a pidfd; -1 if the process no longer exists.
 pid_t pid_of(int process) {
   std::ifstream in{fmt::format("/proc/self/fdinfo/{}", process)};
   for (std::string word; in >> word;)
@@ -32,8 +32,8 @@ pid_t pid_of(int process) {
 
 } // namespace
 
-open_file open_process(pid_t pid) {
-  open_file result{static_cast<int>(::syscall(SYS_pidfd_open, pid, 0))};
+unique_fd open_pidfd(pid_t pid) {
+  unique_fd result{static_cast<int>(::syscall(SYS_pidfd_open, pid, 0))};
   if (!result)
     throw error(
       fmt::format("cannot watch process {}: {}", pid, std::strerror(errno)));
@@ -50,26 +50,26 @@ void kill_process(int process) {
 }
 
 adopted_member::adopted_member(std::string name, const member_files& files,
-                               silence allowed)
-  : name_(std::move(name)), itself_(files[member_files::itself].get()),
-    pid_(pid_of(itself_)),
+                               failure_detector allowed)
+  : name_(std::move(name)), pidfd_(files[member_files::itself].get()),
+    pid_(pid_of(pidfd_)),
     pulse_(::dup(files[member_files::pulse].get()), {}, std::move(allowed)) {}
 
 std::optional<std::string> adopted_member::loss() {
-  if (has_ended(itself_))
-    return fmt::format("(pid {}) has ended", pid_);
+  if (has_ended(pidfd_))
+    return fmt::format("(pid {}) exited", pid_);
   if (!pulse_.lost())
     return std::nullopt;
-  // It may wake up again, but not in this run.
-  kill_process(itself_);
+  // Kill the process so that it cannot resume after being declared lost.
+  kill_process(pidfd_);
   return fmt::format(
-    "(pid {}) has given no sign of life for {:.2g} s", pid_,
+    "(pid {}) sent no heartbeat for {:.2g} s", pid_,
     std::chrono::duration<double>{pulse_.silent_for()}.count());
 }
 
 void adopted_member::finish(std::chrono::milliseconds grace) {
-  if (!has_ended(itself_, grace))
-    kill_process(itself_);
+  if (!has_ended(pidfd_, grace))
+    kill_process(pidfd_);
 }
 
 } // namespace caps

@@ -12,12 +12,12 @@
 
 namespace caps {
 
-/// A process of this machine that an earlier head of the run has started: its
-/// exit code, nobody is told.
-class adopted_member final : public team_member {
+/// A local worker process adopted from the previous head after failover. It is
+/// not a child of this process, so its exit code is unavailable.
+class adopted_member final : public group_member {
 public:
-  /// @param files stay with the caller and outlive the member
-  adopted_member(std::string name, const member_files& files, silence allowed);
+  /// @param files owned by the caller; must outlive this object
+  adopted_member(std::string name, const member_files& files, failure_detector allowed);
 
   std::string name() const override { return name_; }
   std::optional<int64_t> pid() const override { return pid_; }
@@ -29,16 +29,16 @@ public:
 
 private:
   std::string name_;
-  int itself_;
+  int pidfd_;
   pid_t pid_;
   heartbeat pulse_;
 };
 
-/// Something to wait at for the end of a process, and to end it with. Throws
-/// `error` if there is no such process.
-open_file open_process(pid_t pid);
+/// Opens a pidfd, used to wait for a process or to kill it.
+/// @throws error if the process does not exist
+unique_fd open_pidfd(pid_t pid);
 
-/// Whether a process that was opened has ended, or does in this time.
+/// Whether the process behind a pidfd exits within the given timeout.
 bool has_ended(int process, std::chrono::milliseconds patience = {});
 
 void kill_process(int process);

@@ -23,22 +23,22 @@ namespace {
 constexpr auto self_path = "/proc/self/exe";
 constexpr auto exit_poll_interval = std::chrono::milliseconds{20};
 
-/// What the new process does between fork and exec: nothing that allocates.
-[[noreturn]] void become_program(char* const* arguments, pid_t parent,
+/// Runs between `fork` and `exec`, so it must not allocate.
+[[noreturn]] void exec_child(char* const* arguments, pid_t parent,
                                  int input, int output, bool outlives,
                                  const std::vector<int>& files) {
-  // The terminal's Ctrl-C is for the launcher; it tells its children itself.
+  // Ctrl-C must reach only the launcher, which then stops its children.
   setpgid(0, 0);
   if (!outlives)
     prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (getppid() != parent) // it died before prctl
+  if (getppid() != parent) // the parent died before `prctl`
     _exit(static_cast<int>(exit_code::lost));
   dup2(input, STDIN_FILENO);
   if (output >= 0) {
     dup2(output, STDOUT_FILENO);
     dup2(output, STDERR_FILENO);
   }
-  // Others, such as ports that libraries listen at, are not for it.
+  // Do not leak other descriptors, such as the listening sockets of libraries.
   close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);
   for (auto file : files)
     fcntl(file, F_SETFD, 0);
@@ -53,7 +53,7 @@ constexpr auto exit_poll_interval = std::chrono::milliseconds{20};
 } // namespace
 
 child_process::child_process(const std::vector<std::string>& arguments,
-                             const std::vector<int>& files, silence allowed,
+                             const std::vector<int>& files, failure_detector allowed,
                              int output, bool outlives) {
   std::vector<char*> raw;
   raw.reserve(arguments.size() + 1);
@@ -66,7 +66,7 @@ child_process::child_process(const std::vector<std::string>& arguments,
   auto parent = getpid();
   pid_ = fork();
   if (pid_ == 0)
-    become_program(raw.data(), parent, ends[1], output, outlives, files);
+    exec_child(raw.data(), parent, ends[1], output, outlives, files);
   auto problem = errno;
   close(ends[1]);
   if (pid_ < 0) {
@@ -74,14 +74,14 @@ child_process::child_process(const std::vector<std::string>& arguments,
     errno = problem;
     fail_to_start();
   }
-  pause_ = shared_pause{pid_};
-  pulse_ = std::make_unique<heartbeat>(ends[0], std::function<void()>{},
+  pause_ = suspend_forwarder{pid_};
+  heartbeat_ = std::make_unique<heartbeat>(ends[0], std::function<void()>{},
                                        std::move(allowed));
 }
 
-child_process::child_process(pid_t pid, int pulse, silence allowed)
+child_process::child_process(pid_t pid, int pulse, failure_detector allowed)
   : pid_(pid), pause_(pid),
-    pulse_(std::make_unique<heartbeat>(pulse, std::function<void()>{},
+    heartbeat_(std::make_unique<heartbeat>(pulse, std::function<void()>{},
                                        std::move(allowed))) {}
 
 child_process::~child_process() {
@@ -91,7 +91,7 @@ child_process::~child_process() {
 
 child_process::child_process(child_process&& other) noexcept
   : pid_(std::exchange(other.pid_, -1)), pause_(std::move(other.pause_)),
-    pulse_(std::move(other.pulse_)), ended_(std::move(other.ended_)) {}
+    heartbeat_(std::move(other.heartbeat_)), ended_(std::move(other.ended_)) {}
 
 std::optional<std::string> child_process::ended() {
   if (ended_)
@@ -103,20 +103,20 @@ std::optional<std::string> child_process::ended() {
   if (WIFSIGNALED(status))
     ended_ = fmt::format("was killed by signal {}", WTERMSIG(status));
   else
-    ended_ = fmt::format("ended with code {}", WEXITSTATUS(status));
+    ended_ = fmt::format("exited with code {}", WEXITSTATUS(status));
   return ended_;
 }
 
 std::optional<std::string> child_process::loss() {
   if (auto how = ended())
     return how;
-  if (!pulse_->lost())
+  if (!heartbeat_->lost())
     return std::nullopt;
-  // It may wake up again, but not in this run.
+  // Kill the process so that it cannot resume after being declared lost.
   finish(std::chrono::milliseconds{0});
   return fmt::format(
-    "has given no sign of life for {:.2g} s",
-    std::chrono::duration<double>{pulse_->silent_for()}.count());
+    "sent no heartbeat for {:.2g} s",
+    std::chrono::duration<double>{heartbeat_->silent_for()}.count());
 }
 
 void child_process::interrupt() {
@@ -137,10 +137,10 @@ void child_process::finish(std::chrono::milliseconds grace) {
   ended_ = "was killed";
 }
 
-child_process start_joining(const std::filesystem::path& scenario_file,
-                            size_t threads, const join_order& order,
-                            silence allowed) {
-  auto file = write_order(order);
+child_process spawn_worker_process(const std::filesystem::path& scenario_file,
+                            size_t threads, const launch_spec& order,
+                            failure_detector allowed) {
+  auto file = write_launch_spec(order);
   auto files = files_of(order);
   files.push_back(file);
   try {

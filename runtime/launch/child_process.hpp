@@ -15,26 +15,24 @@
 
 namespace caps {
 
-/// A program this process has started; its standard input is the other end of
-/// a heartbeat. Killed when the object goes away, and by the kernel when this
-/// process dies, unless it is to outlive it.
+/// A child process monitored by a heartbeat over its standard input. The
+/// destructor kills it, and so does the kernel when the parent dies, unless
+/// `outlives` is set.
 class child_process {
 public:
-  /// Starts this very program with other arguments; throws `error`.
-  ///
-  /// @param files open files that it has as well, under the same numbers
-  /// @param allowed how long it may give no sign of life
-  /// @param output an open file for what it prints and complains of; -1: it
-  /// does so where this process does
-  /// @param outlives whether it goes on when this process dies
+  /// Starts this executable with the given arguments.
+  /// @param files descriptors that the child inherits under the same numbers
+  /// @param allowed determines the heartbeat timeout
+  /// @param output descriptor for standard output and error; -1 inherits both
+  /// @param outlives whether the child survives the death of this process
+  /// @throws error if the process cannot be started
   explicit child_process(const std::vector<std::string>& arguments,
                          const std::vector<int>& files = {},
-                         silence allowed = silence{heartbeat::limit},
+                         failure_detector allowed = failure_detector{heartbeat::limit},
                          int output = -1, bool outlives = false);
 
-  /// One that there is already: a child of this process, and this end of its
-  /// heartbeat.
-  child_process(pid_t pid, int pulse, silence allowed);
+  /// Takes ownership of an existing child and this end of its heartbeat socket.
+  child_process(pid_t pid, int pulse, failure_detector allowed);
 
   ~child_process();
 
@@ -43,39 +41,39 @@ public:
 
   pid_t pid() const noexcept { return pid_; }
 
-  /// This end of its heartbeat.
-  int pulse_handle() const noexcept { return pulse_->handle(); }
+  /// This end of the heartbeat socket.
+  int heartbeat_socket() const noexcept { return heartbeat_->handle(); }
 
-  /// How the program ended ("ended with code 3", "was killed by signal 9"),
-  /// or nothing while it runs.
+  /// Returns the exit reason ("exited with code 3", "was killed by signal 9"),
+  /// or `nullopt` while the process runs.
   std::optional<std::string> ended();
 
-  /// How the program ended, or that it gives no sign of life any more; then it
-  /// is killed.
+  /// Like `ended`, but also reports a heartbeat timeout, in which case it kills
+  /// the process.
   std::optional<std::string> loss();
 
-  /// How long it had given no sign of life, if it was lost for that.
-  std::chrono::nanoseconds silent_for() const { return pulse_->silent_for(); }
+  /// Time without a heartbeat, if the process timed out.
+  std::chrono::nanoseconds silent_for() const { return heartbeat_->silent_for(); }
 
-  /// Asks the program to end in order, as Ctrl-C does.
+  /// Requests a graceful shutdown with SIGINT.
   void interrupt();
 
-  /// Waits for the program to end; kills it when it does not in time.
+  /// Waits up to `grace` for the process to exit, then kills it.
   void finish(std::chrono::milliseconds grace);
 
 private:
   pid_t pid_ = -1;
-  shared_pause pause_;
-  std::unique_ptr<heartbeat> pulse_;
+  suspend_forwarder pause_;
+  std::unique_ptr<heartbeat> heartbeat_;
   std::optional<std::string> ended_;
 };
 
-/// Starts a process of a run: with its order, and with the sockets in it.
-///
-/// @param scenario_file what it reads
-/// @param allowed how long it may give no sign of life
-child_process start_joining(const std::filesystem::path& scenario_file,
-                            size_t threads, const join_order& order,
-                            silence allowed = silence{heartbeat::limit});
+/// Starts a worker process, which inherits its launch specification and the
+/// sockets named in it.
+/// @param scenario_file the scenario for the worker to load
+/// @param allowed determines the heartbeat timeout
+child_process spawn_worker_process(const std::filesystem::path& scenario_file,
+                            size_t threads, const launch_spec& order,
+                            failure_detector allowed = failure_detector{heartbeat::limit});
 
 } // namespace caps

@@ -24,21 +24,21 @@ namespace caps {
 
 namespace {
 
-/// As `ps` and the kernel call the server.
+/// The process name shown by `ps`.
 constexpr auto server_name = "caps_forks";
 
-constexpr int start_patience_ms = 10'000;
+constexpr int fork_timeout_ms = 10'000;
 
-/// A letter, without the paths in it, is shorter by far.
-constexpr size_t letter_max = size_t{64} << 10;
+/// Far more than a request needs, apart from its paths.
+constexpr size_t fork_request_bytes_max = size_t{64} << 10;
 
-[[noreturn]] void refuse(const char* what) {
+[[noreturn]] void throw_fork_server_error(const char* what) {
   throw error(fmt::format("cannot {}: {}", what, std::strerror(errno)));
 }
 
-/// The server's parent becomes that of all copies, as it takes in orphans: once
-/// `between` has ended, which it does at once. If it is somebody else then, the
-/// server's parent is dead.
+/// Waits for the intermediate process `between` to exit, which reparents this
+/// process to the subreaper `parent`. Any other new parent means that `parent`
+/// has died.
 void await_parent(pid_t parent, pid_t between) {
   constexpr useconds_t pause = 1'000;
   while (::getppid() == between)
@@ -47,19 +47,19 @@ void await_parent(pid_t parent, pid_t between) {
     ::_exit(static_cast<int>(exit_code::lost));
 }
 
-/// What a copy does.
-[[noreturn]] void be_copy(const passed_files& x, pid_t parent, pid_t between,
+/// Entry point of a forked worker.
+[[noreturn]] void forked_worker_main(const passed_fds& x, pid_t parent, pid_t between,
                           const fork_server::task& what) {
   ::setpgid(0, 0);
   ::prctl(PR_SET_NAME, "caps_runtime");
-  leave(code_of_program([&] {
-    auto letter = nlohmann::json::parse(x.text);
+  exit_immediately(run_guarded_main([&] {
+    auto fork_request = nlohmann::json::parse(x.text);
     std::map<int, int> now;
-    const std::vector<int> before = letter.at("files");
+    const std::vector<int> before = fork_request.at("files");
     for (size_t i = 0; i < before.size(); ++i)
       now[before[i]] = x.files.at(i + 2);
-    auto order = read_order(x.files.at(0));
-    renumber(order, [&](int file) { return now.at(file); });
+    auto order = read_launch_spec(x.files.at(0));
+    remap_descriptors(order, [&](int file) { return now.at(file); });
     ::dup2(x.files.at(1), STDIN_FILENO);
     ::close(x.files.at(1));
     await_parent(parent, between);
@@ -68,28 +68,27 @@ void await_parent(pid_t parent, pid_t between) {
       await_parent(parent, between);
     }
     return what(
-      order, letter.at("threads"),
-      std::filesystem::path{letter.at("scenario").get<std::string>()});
+      order, fork_request.at("threads"),
+      std::filesystem::path{fork_request.at("scenario").get<std::string>()});
   }));
 }
 
-/// Copies this process, which has one thread, for each message. Its parent is
-/// to be that of the copy, so that it can wait for its end: whoever stands
-/// between the two ends at once.
+/// The single-threaded server loop. Double-forks for each request, so that the
+/// worker is reparented to `parent`, which can then wait for it.
 [[noreturn]] void serve(int talk, pid_t parent, const fork_server::task& what) {
   ::setpgid(0, 0);
   ::prctl(PR_SET_NAME, server_name);
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::getppid() != parent)
     ::_exit(0);
-  while (auto x = receive_files(talk, letter_max, fork_server::files_max)) {
+  while (auto x = receive_fds(talk, fork_request_bytes_max, fork_server::files_max)) {
     auto between = ::fork();
     if (between == 0) {
       auto own = ::getpid();
       auto copy = ::fork();
       if (copy == 0) {
         ::close(talk);
-        be_copy(*x, parent, own, what);
+        forked_worker_main(*x, parent, own, what);
       }
       ::send(talk, &copy, sizeof copy, MSG_NOSIGNAL);
       ::_exit(0);
@@ -109,16 +108,16 @@ void await_parent(pid_t parent, pid_t between) {
 fork_server::fork_server(const task& what, const std::vector<int>& closed) {
   int ends[2];
   if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
-    refuse("connect to a process");
-  talk_ = open_file{ends[0]};
-  open_file there{ends[1]};
+    throw_fork_server_error("connect to a process");
+  talk_ = unique_fd{ends[0]};
+  unique_fd there{ends[1]};
   if (::prctl(PR_SET_CHILD_SUBREAPER, 1) != 0)
-    refuse("take in processes");
-  std::fflush(nullptr); // what is not written yet is not for copies to write
+    throw_fork_server_error("become a subreaper");
+  std::fflush(nullptr); // children must not repeat buffered output
   auto parent = ::getpid();
   pid_ = ::fork();
   if (pid_ < 0)
-    refuse("start a process");
+    throw_fork_server_error("start a process");
   if (pid_ == 0) {
     talk_ = {};
     for (auto file : closed)
@@ -133,14 +132,14 @@ fork_server::~fork_server() {
 }
 
 child_process fork_server::start(const std::filesystem::path& scenario_file,
-                                 size_t threads, const join_order& order,
-                                 silence allowed) {
+                                 size_t threads, const launch_spec& order,
+                                 failure_detector allowed) {
   int ends[2];
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
-    refuse("connect to a process");
-  open_file here{ends[0]}, there{ends[1]}, text{write_order(order)};
+    throw_fork_server_error("connect to a process");
+  unique_fd here{ends[0]}, there{ends[1]}, text{write_launch_spec(order)};
   auto files = files_of(order);
-  auto letter = nlohmann::json{
+  auto fork_request = nlohmann::json{
     {"threads", threads},
     {"scenario", scenario_file.string()},
     {"files",
@@ -148,12 +147,12 @@ child_process fork_server::start(const std::filesystem::path& scenario_file,
   files.insert(files.begin(), {text.get(), there.get()});
   pid_t copy = -1;
   pollfd answer{talk_.get(), POLLIN, 0};
-  if (files.size() > files_max || letter.size() > letter_max
-      || !send_files(talk_.get(), letter, files)
-      || ::poll(&answer, 1, start_patience_ms) <= 0
+  if (files.size() > files_max || fork_request.size() > fork_request_bytes_max
+      || !send_fds(talk_.get(), fork_request, files)
+      || ::poll(&answer, 1, fork_timeout_ms) <= 0
       || ::recv(talk_.get(), &copy, sizeof copy, 0) != sizeof copy || copy < 0)
-    throw error("cannot copy this process");
-  allowed.expect_at_once();
+    throw error("cannot fork a worker process");
+  allowed.expect_fast_start();
   return child_process{copy, here.release(), std::move(allowed)};
 }
 

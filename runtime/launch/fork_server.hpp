@@ -12,39 +12,39 @@
 
 namespace caps {
 
-/// Starts processes of a run as copies of this one as it was when the server
-/// was made: with its libraries and its data, in some milliseconds and without
-/// the memory for them. A process of its own makes the copies, since one that
-/// has threads cannot. For one thread.
+/// Starts worker processes in milliseconds by forking this process as it was at
+/// construction, so they share its libraries and dataset copy-on-write. A
+/// helper process does the forking, because a multithreaded process cannot fork
+/// safely. Not thread-safe.
 class fork_server {
 public:
-  /// What a copy does; it ends with the code that is returned.
+  /// Entry point of a forked process; returns its exit code.
   using task
-    = std::function<exit_code(const join_order& order, size_t threads,
+    = std::function<exit_code(const launch_spec& order, size_t threads,
                               const std::filesystem::path& scenario_file)>;
 
-  /// More sockets than these do not go with one message.
+  /// Maximum number of descriptors passed in one message.
   static constexpr size_t files_max = 250;
 
-  /// Throws `error`. @pre no other thread of this process has locked anything
-  /// that copies need
-  ///
-  /// @param closed files that are open here, but not in copies
+  /// @param closed descriptors that forked processes must not inherit
+  /// @pre no other thread holds a lock that forked processes need
+  /// @throws error if the helper cannot be started
   explicit fork_server(const task& what, const std::vector<int>& closed = {});
 
-  /// Copies that were made stay.
+  /// Stops the helper; forked processes keep running.
   ~fork_server();
 
   fork_server(const fork_server&) = delete;
   fork_server& operator=(const fork_server&) = delete;
 
-  /// Like `start_joining`; throws `error` if there is no server any more.
+  /// Like `spawn_worker_process`, but without `exec`.
+  /// @throws error if the helper has exited or cannot fork
   child_process start(const std::filesystem::path& scenario_file,
-                      size_t threads, const join_order& order, silence allowed);
+                      size_t threads, const launch_spec& order, failure_detector allowed);
 
 private:
   pid_t pid_ = -1;
-  open_file talk_;
+  unique_fd talk_;
 };
 
 } // namespace caps

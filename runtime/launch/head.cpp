@@ -30,25 +30,25 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// What processes get to end by themselves when a run is over.
-constexpr auto leave_grace = 5s;
+/// Time for worker processes to exit on their own after the run.
+constexpr auto worker_exit_grace = 5s;
 
-/// Between two looks at the processes.
-constexpr auto look_interval = 20ms;
+/// Interval between process liveness checks.
+constexpr auto process_poll_interval = 20ms;
 
-/// Actors of this process that end when a run does, however that is: the actor
-/// system waits for them.
-struct actors_here {
+/// Terminates local actors on every exit path, because the actor system's
+/// destructor waits for them.
+struct actor_exit_guard {
   std::vector<caf::actor> handles;
 
-  ~actors_here() {
+  ~actor_exit_guard() {
     for (const auto& x : handles)
       caf::anon_send_exit(x, caf::exit_reason::user_shutdown);
   }
 };
 
-/// Who is told when a process breaks the rules of a link. Links exist before
-/// the hub does.
+/// Forwards process failures and protocol violations to the hub, which is
+/// spawned after the links are created.
 struct hub_handle {
   std::mutex mutex;
   caf::actor hub;
@@ -62,25 +62,25 @@ struct hub_handle {
   }
 };
 
-data_plane::settings wires_of(const run_plan& plan, team& all,
+data_plane::settings head_data_plane_settings(const run_plan& plan, process_group& all,
                               const std::shared_ptr<hub_handle>& hub) {
   data_plane::settings result;
   result.streams = std::move(all.streams);
   result.limits = limits_of(plan, all.where, all.where.processes());
-  result.refusal = [where = all.where](size_t process, node_id, node_id to,
+  result.authorize = [where = all.where](size_t process, node_id, node_id to,
                                        const caf::message& content) {
-    return refusal_at_head(where, process, to, content);
+    return authorization_error_at_head(where, process, to, content);
   };
   result.broken = [hub](size_t process, const std::string& text) {
     hub->lose(process, text);
   };
   result.closed = all.closed;
-  // Nothing takes the place of a message of the head.
+  // The head's messages are never superseded by newer ones.
   result.note = [](const std::string&) {};
   return result;
 }
 
-/// Processes that wanted to go and may by now. Any thread may call.
+/// Processes whose request to leave has been granted. Thread-safe.
 class released_processes {
 public:
   void add(uint32_t process) {
@@ -98,8 +98,8 @@ private:
   std::vector<uint32_t> all_;
 };
 
-/// Lets hosts go that want to, once nobody waits for their nodes.
-void see_off(team& all, released_processes& released, const caf::actor& hub) {
+/// Releases hosts that asked to leave, once no node waits for their nodes.
+void handle_leave_requests(process_group& all, released_processes& released, const caf::actor& hub) {
   if (!all.next_leave)
     return;
   while (auto process = all.next_leave())
@@ -111,8 +111,8 @@ void see_off(team& all, released_processes& released, const caf::actor& hub) {
   }
 }
 
-/// The nodes of processes that did not live to see another head.
-std::set<node_id> nodes_gone(const team& all) {
+/// Returns the nodes of the processes that did not survive failover.
+std::set<node_id> nodes_of_lost_processes(const process_group& all) {
   std::set<node_id> result;
   for (size_t i = 0; i < all.members.size(); ++i)
     if (all.members[i]->loss())
@@ -120,34 +120,34 @@ std::set<node_id> nodes_gone(const team& all) {
   return result;
 }
 
-/// Whether the last view that is known has one of these nodes.
-bool takes_part(const std::optional<run_past>& past,
+/// Whether the latest known view contains any of `nodes`.
+bool participates(const std::optional<run_past>& past,
                 const std::vector<node_id>& nodes) {
   if (!past || past->members.views.empty())
     return true;
-  const auto& living = past->members.views.back().living;
+  const auto& live_nodes = past->members.views.back().live_nodes;
   return std::ranges::any_of(
-    nodes, [&](node_id id) { return std::ranges::binary_search(living, id); });
+    nodes, [&](node_id id) { return std::ranges::binary_search(live_nodes, id); });
 }
 
 /// The head's own actors.
 struct head_actors {
   caf::actor evaluator;
   caf::actor coordinator;
-  /// None where nobody comes and goes.
+  /// Null unless membership is elastic.
   caf::actor membership;
   caf::actor hub;
 };
 
 head_actors spawn_actors(caf::actor_system& system, const run_plan& plan,
-                         const team& all, data_plane& wires,
+                         const process_group& all, data_plane& plane,
                          const cluster_services& services,
                          const std::optional<run_past>& past,
                          released_processes& released) {
   head_actors result;
   auto measure = make_evaluator_config(plan, services);
-  let_keep_states(services, measure);
-  auto gone = past ? nodes_gone(all) : std::set<node_id>{};
+  install_snapshot_hooks(services, measure);
+  auto gone = past ? nodes_of_lost_processes(all) : std::set<node_id>{};
   if (past)
     measure.from = evaluator_after(*past, gone, plan);
   result.evaluator
@@ -155,7 +155,7 @@ head_actors spawn_actors(caf::actor_system& system, const run_plan& plan,
   coordinator_config everybody;
   for (node_id id = 0; id < plan.environment->nodes; ++id)
     everybody.nodes.push_back(
-      {id, wires.courier_to(to_coordinator, id, all.where.process_of(id))});
+      {id, plane.make_proxy(to_coordinator, id, all.where.process_of(id))});
   everybody.evaluator = result.evaluator;
   for (const auto& x : plan.environment->servers)
     everybody.servers.push_back(x.server);
@@ -164,14 +164,14 @@ head_actors spawn_actors(caf::actor_system& system, const run_plan& plan,
   if (plan.membership != nullptr) {
     auto rules = make_membership_config(plan, everybody);
     rules.patience = std::max<std::chrono::nanoseconds>(
-      plan.membership->deadline, silence::adaptive_max);
+      plan.membership->deadline, failure_detector::adaptive_max);
     rules.released = [&released](uint32_t x) { released.add(x); };
     if (past)
-      rules.past = std::make_shared<membership_past>(past->members);
+      rules.past = std::make_shared<membership_history>(past->members);
     everybody.membership = system.spawn(membership, std::move(rules));
   }
   result.membership = caf::actor_cast<caf::actor>(everybody.membership);
-  let_keep_states(services, everybody);
+  install_snapshot_hooks(services, everybody);
   if (past)
     everybody.from = coordinator_after(*past, gone, plan);
   result.coordinator
@@ -179,9 +179,9 @@ head_actors spawn_actors(caf::actor_system& system, const run_plan& plan,
   hub_config own;
   for (size_t i = 0; i < all.members.size(); ++i)
     own.processes.push_back(
-      {all.members[i]->name(), wires.courier_to(to_hub, to_host, i),
+      {all.members[i]->name(), plane.make_proxy(to_hub, to_host, i),
        all.where.nodes_of(i), past ? all.members[i]->pid() : std::nullopt,
-       takes_part(past, all.where.nodes_of(i))});
+       participates(past, all.where.nodes_of(i))});
   own.identity = identity_of(plan);
   own.coordinator = result.coordinator;
   own.membership = everybody.membership;
@@ -190,17 +190,17 @@ head_actors spawn_actors(caf::actor_system& system, const run_plan& plan,
   return result;
 }
 
-/// Waits for the end of the run and watches over it.
-run_end attend(end_watch& watch, const run_settings& settings, team& all,
-               hub_handle& hub, data_plane& wires, chronicle* told,
+/// Monitors the processes until the run ends.
+run_end supervise_run(completion_observer& watch, const run_settings& settings, process_group& all,
+               hub_handle& hub, data_plane& plane, chronicle* told,
                released_processes& released) {
-  process_watch processes{
+  process_supervisor processes{
     all,
     {[&](size_t i, const std::string& why, std::chrono::nanoseconds silent) {
-       wires.end(i);
+       plane.end(i);
        hub.lose(i, why, silent);
      },
-     [&](size_t i, auto stream) { wires.replace(i, std::move(stream)); },
+     [&](size_t i, auto stream) { plane.replace(i, std::move(stream)); },
      [](const std::string& text) {
        std::fputs(fmt::format("note: {}\n", text).c_str(), stderr);
      }}};
@@ -214,32 +214,32 @@ run_end attend(end_watch& watch, const run_settings& settings, team& all,
                           {{}, told->now().count(), text, severity});
                       }});
   bool stopping = false;
-  while (!watch.wait_for(look_interval)) {
+  while (!watch.wait_for(process_poll_interval)) {
     processes.look(watch.started() && !stopping);
     if (watch.started()) {
       if (standby)
         standby->look();
-      see_off(all, released, hub.hub);
-      watch.tell_whom_it_waits_for();
+      handle_leave_requests(all, released, hub.hub);
+      watch.report_stall();
       if (settings.setup != nullptr)
         settings.setup->end();
     }
     if (!stopping && settings.interrupted != nullptr && *settings.interrupted) {
       stopping = true;
-      standby.reset(); // who interrupts again wants it to end at once
+      standby.reset(); // a second interrupt must end the run without failover
       caf::anon_send(hub.hub, stop_training{});
     }
   }
   return *watch.end();
 }
 
-/// Has all processes end; those that are still setting up have nothing to end.
-void let_go(team& all, const data_plane& wires,
+/// Stops all processes. Those still starting up get no grace period.
+void stop_processes(process_group& all, const data_plane& plane,
             std::chrono::milliseconds grace) {
   using clock = std::chrono::steady_clock;
   auto deadline = clock::now() + grace;
   for (size_t i = 0; i < all.members.size(); ++i) {
-    auto left = wires.is_awaited(i) ? 0s : deadline - clock::now();
+    auto left = plane.is_opening(i) ? 0s : deadline - clock::now();
     all.members[i]->finish(
       std::chrono::duration_cast<std::chrono::milliseconds>(
         std::max(left, clock::duration::zero())));
@@ -249,44 +249,46 @@ void let_go(team& all, const data_plane& wires,
 } // namespace
 
 run_end run_head(run_plan& plan, const run_settings& settings,
-                 run_observer& observer, const std::function<team()>& gather,
+                 run_observer& observer, const std::function<process_group()>& gather,
                  std::unique_ptr<chronicle> told) {
-  // A thread for the evaluator and one for those that must not wait for it.
+  // One thread for the evaluator, and one for the actors that it must not
+  // block.
   constexpr size_t actor_threads = 2;
-  // The evaluator computes as well; heartbeats, network, clocks.
+  // The evaluator also computes. Heartbeats, network and clocks need further
+  // threads.
   ensure_threads(settings.threads + 1, actor_threads + settings.processes + 4);
-  exit_deadline leaving;
+  shutdown_watchdog leaving;
   auto all = gather();
   if (settings.setup != nullptr) {
     settings.setup->begin("setting up the processes");
-    settings.setup->hand_over();
+    settings.setup->delegate_interrupts();
   }
   real_compute compute{settings.threads};
   std::optional<run_past> past;
   if (told) {
     past = told->past();
-    told->go_on(observer);
+    told->resume(observer);
   } else if (all.start_standby) {
     told = std::make_unique<chronicle>(observer);
   }
-  wait_notice notice{plan.environment->nodes};
-  end_watch watch{told ? *told : observer, &notice};
+  stall_notice notice{plan.environment->nodes};
+  completion_observer watch{told ? *told : observer, &notice};
   if (past)
-    watch.go_on();
-  std::optional<real_states> states; // outlives the actors
+    watch.mark_started();
+  std::optional<distributed_snapshot> states; // outlives the actors
   caf::actor_system_config config;
   configure_process(config, actor_threads, plan);
   caf::actor_system system{config};
   if (auto recording = plan.environment->events)
-    states.emplace(*recording, plan, system, process_share{{}, &watch});
+    states.emplace(*recording, plan, system, local_actors{{}, &watch});
   return leaving.bound([&] {
     auto hub = std::make_shared<hub_handle>();
     released_processes released;
-    data_plane wires{system, wires_of(plan, all, hub)};
+    data_plane plane{system, head_data_plane_settings(plan, all, hub)};
     auto own = spawn_actors(
-      system, plan, all, wires,
+      system, plan, all, plane,
       {&compute, &watch, true, states ? &*states : nullptr}, past, released);
-    actors_here here{{own.hub, own.evaluator, own.coordinator}};
+    actor_exit_guard here{{own.hub, own.evaluator, own.coordinator}};
     if (own.membership)
       here.handles.push_back(own.membership);
     {
@@ -298,12 +300,12 @@ run_end run_head(run_plan& plan, const run_settings& settings,
                                             {to_evaluator, own.evaluator}};
     if (own.membership)
       receivers[to_membership] = own.membership;
-    wires.start(std::move(receivers));
+    plane.start(std::move(receivers));
     if (past)
       caf::anon_send(own.hub, head_changed{});
-    auto end = attend(watch, settings, all, *hub, wires, told.get(), released);
+    auto end = supervise_run(watch, settings, all, *hub, plane, told.get(), released);
     caf::anon_send(own.hub, run_over{static_cast<int32_t>(end.code), end.text});
-    let_go(all, wires, watch.started() ? leave_grace : 0s);
+    stop_processes(all, plane, watch.started() ? worker_exit_grace : 0s);
     if (all.collect)
       all.collect(all);
     return end;

@@ -9,16 +9,15 @@
 
 namespace caps {
 
-/// The head of a run over several processes: coordinator and evaluator live
-/// here. Watches the others: when one dies or falls silent, the run ends with
-/// an error that names it, unless it can go on; when this process does, they
-/// end.
-///
-/// @param gather brings the processes together; called once
-/// @param before what an earlier head has told of the run, if there was one:
-/// the processes take part already
+/// Runs the head of a multi-process run, which hosts the coordinator and
+/// evaluator and monitors the worker processes. If a worker exits or times out,
+/// the run fails with an error that names it, unless membership is elastic.
+/// Without failover, workers exit when they lose the head.
+/// @param gather starts and connects the processes; called once
+/// @param before after failover, the log replicated from the previous head,
+///   whose workers are already running
 run_end run_head(run_plan& plan, const run_settings& settings,
-                 run_observer& observer, const std::function<team()>& gather,
+                 run_observer& observer, const std::function<process_group()>& gather,
                  std::unique_ptr<chronicle> before = nullptr);
 
 } // namespace caps

@@ -16,7 +16,7 @@ namespace caps {
 
 namespace {
 
-nlohmann::json json_of(const network_order& x) {
+nlohmann::json json_of(const network_spec& x) {
   nlohmann::json result;
   result["run"] = x.run;
   result["identity"] = x.identity;
@@ -25,7 +25,7 @@ nlohmann::json json_of(const network_order& x) {
   return result;
 }
 
-network_order network_from(const nlohmann::json& x) {
+network_spec network_from(const nlohmann::json& x) {
   return {x.at("run"), x.at("identity"), x.at("listener"),
           peers_from(x.at("peers"))};
 }
@@ -47,15 +47,15 @@ standby_order standby_from(const nlohmann::json& x) {
           x.at("heads"),
           x.at("reports"),
           x.at("out"),
-          silence_from(x.at("allowed"))};
+          failure_detector_from_json(x.at("allowed"))};
 }
 
 [[noreturn]] void fail_with(const char* what) {
-  throw error(fmt::format("cannot {} the order of a process: {}", what,
+  throw error(fmt::format("cannot {} the launch specification: {}", what,
                           std::strerror(errno)));
 }
 
-/// Calls f for each number of an open file.
+/// Calls `f` on each file descriptor field.
 template <class Order, class F>
 void for_each_file(Order& x, F f) {
   for (auto& socket : x.sockets)
@@ -71,7 +71,7 @@ void for_each_file(Order& x, F f) {
 
 } // namespace
 
-std::vector<int> files_of(const join_order& x) {
+std::vector<int> files_of(const launch_spec& x) {
   std::vector<int> result;
   for_each_file(x, [&](int file) {
     if (file >= 0)
@@ -80,11 +80,11 @@ std::vector<int> files_of(const join_order& x) {
   return result;
 }
 
-void renumber(join_order& x, const std::function<int(int)>& number) {
+void remap_descriptors(launch_spec& x, const std::function<int(int)>& number) {
   for_each_file(x, [&](int& file) { file = file < 0 ? file : number(file); });
 }
 
-nlohmann::json json_of(const std::vector<network_order::peer>& peers) {
+nlohmann::json json_of(const std::vector<network_spec::peer>& peers) {
   auto result = nlohmann::json::array();
   for (const auto& x : peers)
     result.push_back(
@@ -92,25 +92,25 @@ nlohmann::json json_of(const std::vector<network_order::peer>& peers) {
   return result;
 }
 
-std::vector<network_order::peer> peers_from(const nlohmann::json& x) {
-  std::vector<network_order::peer> result;
+std::vector<network_spec::peer> peers_from(const nlohmann::json& x) {
+  std::vector<network_spec::peer> result;
   for (const auto& peer : x)
     result.push_back({peer.at("name"), peer.at("address"), peer.at("port")});
   return result;
 }
 
-int write_order(const join_order& x) {
+int write_launch_spec(const launch_spec& x) {
   nlohmann::json content;
   content["process"] = x.process;
   content["processes"] = x.where.processes();
   content["process of node"] = x.where.processes_of_nodes();
   content["sockets"] = x.sockets;
-  content["life"] = x.life;
+  content["life"] = x.incarnation;
   content["streams"] = x.streams;
   content["part"] = x.part;
   content["run"] = x.run;
   content["states"] = x.states;
-  content["head changes"] = x.head_changes;
+  content["head changes"] = x.head_failover;
   if (x.network)
     content["network"] = json_of(*x.network);
   if (x.standby)
@@ -127,7 +127,7 @@ int write_order(const join_order& x) {
   return file;
 }
 
-join_order read_order(int file) {
+launch_spec read_launch_spec(int file) {
   std::string text;
   char part[4096];
   ssize_t count = 0;
@@ -140,24 +140,23 @@ join_order read_order(int file) {
   ::close(file);
   auto content = nlohmann::json::parse(text, nullptr, false);
   try {
-    join_order result{
+    launch_spec result{
       content.at("process"),
       placement{content.at("process of node"), content.at("processes")},
       content.at("sockets")};
-    result.life = content.at("life");
+    result.incarnation = content.at("life");
     result.streams = content.at("streams");
     result.part = content.at("part");
     result.run = content.at("run");
     result.states = content.at("states");
-    result.head_changes = content.at("head changes");
+    result.head_failover = content.at("head changes");
     if (content.contains("standby"))
       result.standby = standby_from(content["standby"]);
     if (content.contains("network"))
       result.network = network_from(content["network"]);
     return result;
   } catch (const std::exception&) {
-    throw error("the order of this process cannot be understood; --join is for "
-                "processes that another one starts");
+    throw error("malformed launch specification; --join is for internal use only");
   }
 }
 

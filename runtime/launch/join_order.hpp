@@ -13,100 +13,101 @@
 
 namespace caps {
 
-/// How a process reaches those of other hosts.
-struct network_order {
+/// How a process connects to the processes on other hosts.
+struct network_spec {
   struct peer {
-    /// Of its host, in its certificate.
+    /// The host name in the peer's certificate.
     std::string name;
-    /// Where it listens; port 0 for one that is not reached over the network.
+    /// Listen address; the port is 0 if the peer is not reached over the
+    /// network.
     std::string address;
     uint16_t port = 0;
   };
 
-  /// Nobody else's connections are of this run.
+  /// Run ID, used to reject connections from other runs.
   std::string run;
-  /// The folder with this host's identity.
+  /// This host's identity directory.
   std::string identity;
-  /// A socket that listens for those with higher numbers.
+  /// Listening socket for processes with higher indices.
   int listener = -1;
-  /// By number, the head last.
+  /// By process index, with the head last.
   std::vector<peer> peers;
 };
 
-/// What the process is told that takes the place of the head if it dies.
+/// Configuration of a standby, which takes over if the head fails.
 struct standby_order {
-  /// Over which it hears of the run, and is sent what leads to its processes.
+  /// Sockets for receiving the replicated log and the workers' descriptors.
   int talk = -1;
   int files = -1;
-  /// The head's number at the system.
+  /// PID of the head.
   int64_t head = 0;
   /// How many heads the run has had.
   uint32_t heads = 1;
-  /// How the head reports the run, in its own words.
+  /// The head's serialized `report_options`.
   std::string reports;
-  /// Where the results go on; empty for where they are.
+  /// Output directory after failover; empty keeps the current one.
   std::string out = {};
-  /// How long the head may give no sign of life.
-  silence allowed = {};
+  /// Determines the head's heartbeat timeout.
+  failure_detector allowed = {};
 };
 
-/// What a process of a run is told by the one that starts it. It inherits the
-/// order as an open file, which nobody else can read.
-struct join_order {
-  /// The number of the process; after the last one with nodes: that of the
-  /// head.
+/// The configuration that a launcher passes to a worker process, in an
+/// inherited anonymous file that other processes cannot read.
+struct launch_spec {
+  /// Process index. The head's index follows the last worker's.
   uint32_t process = 0;
   placement where{{}, 0};
-  /// A socket to each process by its number, the head last; -1 for this one.
+  /// A socket to each process by index, with the head last; -1 for this
+  /// process.
   std::vector<int> sockets;
-  /// Absent if all live on this host.
-  std::optional<network_order> network = std::nullopt;
-  /// How often the process was started again: its nodes come back to a run that
-  /// goes on.
-  uint32_t life = 0;
-  /// A socket over which come those to processes that have come back
-  /// (`data_plane::take_streams_from`); -1 where none does.
+  /// Unset if all processes are local.
+  std::optional<network_spec> network = std::nullopt;
+  /// Restart count. If positive, the process's nodes rejoin an ongoing run.
+  uint32_t incarnation = 0;
+  /// Socket for receiving connections to restarted processes
+  /// (`data_plane::take_streams_from`); -1 if there is none.
   int streams = -1;
-  /// Where the process records what its nodes do; empty for nowhere.
+  /// Path of the process's recording shard; empty if it does not record.
   std::string part = {};
-  /// What all parts of the run's recording have in common, and no other ones.
+  /// Unique ID shared by all shards of the recording.
   std::string run = {};
-  /// What the names of the files begin with in which its nodes keep their
-  /// states.
+  /// Path prefix of the files in which nodes save their state.
   std::string states = {};
-  /// Whether another process takes the place of the head if it dies.
-  bool head_changes = false;
-  /// Of that process.
+  /// Whether a standby takes over if the head fails.
+  bool head_failover = false;
+  /// Set if this process is the standby.
   std::optional<standby_order> standby = std::nullopt;
 
-  /// Whether it goes on when the process dies that has started it: that is the
-  /// head, and not the service of a host.
+  /// Whether this process survives its parent: failover is enabled, and the
+  /// parent is the head rather than a host service.
   bool outlives_parent() const {
-    return head_changes
+    return head_failover
            && (!network || (!sockets.empty() && sockets.back() >= 0));
   }
 };
 
-/// What the process of another host leaves beside its scenario if an error ends
-/// it before it takes part: that error, for the head of the run.
-inline constexpr const char* last_words_file = "last_words.txt";
+/// The file, next to the scenario, in which a remote worker leaves its fatal
+/// error for the host service to forward to the head.
+inline constexpr const char* exit_reason_file = "last_words.txt";
 
-/// The open files that the order speaks of.
-std::vector<int> files_of(const join_order& x);
+/// Returns the file descriptors that the specification refers to.
+std::vector<int> files_of(const launch_spec& x);
 
-/// Has it speak of files under other numbers; -1 stays.
-void renumber(join_order& x, const std::function<int(int)>& number);
+/// Maps each descriptor other than -1 through `number`.
+void remap_descriptors(launch_spec& x, const std::function<int(int)>& number);
 
-nlohmann::json json_of(const std::vector<network_order::peer>& peers);
+nlohmann::json json_of(const std::vector<network_spec::peer>& peers);
 
-/// Throws an exception of JSON for what is no such list.
-std::vector<network_order::peer> peers_from(const nlohmann::json& x);
+/// @throws nlohmann::json::exception if `x` is not a list of peers
+std::vector<network_spec::peer> peers_from(const nlohmann::json& x);
 
-/// The order as a file in memory, at its beginning; the caller closes it.
-/// Throws `error`.
-int write_order(const join_order& x);
+/// Writes the specification to a memfd and returns its descriptor at offset 0,
+/// which the caller must close.
+/// @throws error if the write fails
+int write_launch_spec(const launch_spec& x);
 
-/// Reads and closes the file; throws `error`.
-join_order read_order(int file);
+/// Reads a specification and closes `file`.
+/// @throws error if it is unreadable or malformed
+launch_spec read_launch_spec(int file);
 
 } // namespace caps

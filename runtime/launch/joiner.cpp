@@ -28,15 +28,15 @@ namespace caps {
 
 namespace {
 
-/// How the run ends for this process: the first that says so counts.
-class first_end {
+/// Holds the outcome of the run for this process; the first value set wins.
+class run_outcome_latch {
 public:
   void set(const run_over& x) {
     if (!known_.exchange(true))
       end_.set_value(x);
   }
 
-  /// The end, if it comes in this time.
+  /// Returns the outcome, or `nullopt` on timeout.
   std::optional<run_over> wait_for(std::chrono::milliseconds time) {
     if (future_.wait_for(time) != std::future_status::ready)
       return std::nullopt;
@@ -49,34 +49,34 @@ private:
   std::future<run_over> future_ = end_.get_future();
 };
 
-/// How long those that a process comes back to may take to notice.
-constexpr auto open_patience = std::chrono::seconds{10};
+/// Time for peers to accept the connections of a restarted process.
+constexpr auto rejoin_connect_timeout = std::chrono::seconds{10};
 
-/// How long a run may be without a head, where another process takes its place:
-/// it may still be reading its data.
-constexpr auto successor_patience = std::chrono::seconds{60};
+/// Maximum time without a head during failover; the standby may still be
+/// loading its dataset.
+constexpr auto failover_timeout = std::chrono::seconds{60};
 
-/// Edges that a message tells of.
+/// Maximum number of edges per link report.
 constexpr size_t report_edges_max = 1000;
 
-/// Whether the head of the run is there, or has only been silent for a moment.
-bool is_there(const data_plane& wires, size_t head) {
-  constexpr std::chrono::seconds silent_at_most{5};
-  return wires.is_open(head) && wires.silent_for(head) < silent_at_most;
+/// Whether the link to the head is open and recently active.
+bool is_alive(const data_plane& plane, size_t head) {
+  constexpr std::chrono::seconds idle_max{5};
+  return plane.is_open(head) && plane.silent_for(head) < idle_max;
 }
 
 template <class T>
-std::vector<T> take_some(std::vector<T>& all) {
+std::vector<T> take_report_batch(std::vector<T>& all) {
   auto begin = all.size() - std::min(all.size(), report_edges_max);
   std::vector<T> result(all.begin() + static_cast<ptrdiff_t>(begin), all.end());
   all.resize(begin);
   return result;
 }
 
-/// Tells the head what passes over the links of this process, until the run is
-/// over; the more there is to tell, the more seldom.
-run_over report_links(first_end& over, data_plane& wires,
-                      const join_order& order, const caf::actor& hub) {
+/// Sends link statistics to the head until the run ends. The interval grows
+/// with the number of edges.
+run_over report_links(run_outcome_latch& over, data_plane& plane,
+                      const launch_spec& order, const caf::actor& hub) {
   using clock = std::chrono::steady_clock;
   constexpr std::chrono::milliseconds interval{250};
   auto head = order.where.processes();
@@ -85,31 +85,31 @@ run_over report_links(first_end& over, data_plane& wires,
   for (;;) {
     if (auto end = over.wait_for(pause))
       return *end;
-    if (wires.is_open(head) || wires.is_awaited(head))
+    if (plane.is_open(head) || plane.is_opening(head))
       heard = clock::now();
-    else if (clock::now() - heard > successor_patience)
+    else if (clock::now() - heard > failover_timeout)
       return {static_cast<int32_t>(exit_code::lost),
-              "the head of the run is gone, and nobody takes its place"};
-    auto all = wires.traffic();
+              "lost the head of the run, and no standby took over"};
+    auto all = plane.traffic();
     auto edges = std::max(all.sent.size(), all.received.size());
     pause = interval * (1 + edges / report_edges_max);
     while (!all.sent.empty() || !all.received.empty())
-      caf::anon_send(hub, link_report{order.process, take_some(all.sent),
-                                      take_some(all.received), order.life});
+      caf::anon_send(hub, link_report{order.process, take_report_batch(all.sent),
+                                      take_report_batch(all.received), order.incarnation});
   }
 }
 
-data_plane::settings wires_of(const run_plan& plan, const join_order& order,
-                              team_links& links,
-                              const std::shared_ptr<first_end>& over) {
+data_plane::settings worker_data_plane_settings(const run_plan& plan, const launch_spec& order,
+                              peer_connections& links,
+                              const std::shared_ptr<run_outcome_latch>& over) {
   auto head = order.where.processes();
   data_plane::settings result;
   result.streams = links.take_streams();
   result.limits = limits_of(plan, order.where, order.process);
-  result.refusal
+  result.authorize
     = [where = order.where](size_t process, node_id from, node_id to,
                             const caf::message& content) {
-        return refusal_at_process(where, process, from, to, content);
+        return authorization_error_at_worker(where, process, from, to, content);
       };
   result.broken = [over, head](size_t process, const std::string& text) {
     auto who = process == head ? std::string{"the head of the run"}
@@ -117,11 +117,11 @@ data_plane::settings wires_of(const run_plan& plan, const join_order& order,
     over->set({static_cast<int32_t>(exit_code::lost),
                fmt::format("{}: {}", who, text)});
   };
-  result.closed = [over, head, changes = order.head_changes](size_t process) {
-    // Of others than the head, the head is told.
+  result.closed = [over, head, changes = order.head_failover](size_t process) {
+    // The head detects the loss of other workers.
     if (process == head && !changes)
       over->set({static_cast<int32_t>(exit_code::lost),
-                 "the process that started this run is gone"});
+                 "lost the connection to the head of the run"});
   };
   result.note = [i = order.process](const std::string& text) {
     std::fputs(fmt::format("process {}: warning: {}\n", i, text).c_str(),
@@ -132,65 +132,65 @@ data_plane::settings wires_of(const run_plan& plan, const join_order& order,
 
 } // namespace
 
-run_end join_run(run_plan& plan, const run_settings& settings,
-                 const join_order& order) {
+run_end run_worker_process(run_plan& plan, const run_settings& settings,
+                 const launch_spec& order) {
   auto process = order.process;
   auto head = order.where.processes();
-  // Besides those that compute: those of the actors, network, clocks.
+  // Actors, network and clocks need threads in addition to the compute threads.
   ensure_threads(settings.threads, settings.threads + 4);
-  exit_deadline leaving;
+  shutdown_watchdog leaving;
   real_compute compute{settings.threads};
   plan.environment->compute = &compute;
   if (plan.environment->states)
-    plan.environment->states = std::make_shared<states_in_files>(order.states);
-  std::optional<real_states> states; // outlives the actors
+    plan.environment->states = std::make_shared<file_state_store>(order.states);
+  std::optional<distributed_snapshot> states; // outlives the actors
   caf::actor_system_config config;
   configure_process(config, settings.threads, plan);
   caf::actor_system system{config};
   if (auto& recording = plan.environment->events) {
     states.emplace(*recording, plan, system,
-                   process_share{order.where.nodes_of(process)});
+                   local_actors{order.where.nodes_of(process)});
     recording = &*states;
   }
   return leaving.bound([&] {
-    auto over = std::make_shared<first_end>();
-    std::optional<team_links> links{order};
-    auto wires = std::make_shared<data_plane>(
-      system, wires_of(plan, order, *links, over));
+    auto over = std::make_shared<run_outcome_latch>();
+    std::optional<peer_connections> links{order};
+    auto plane = std::make_shared<data_plane>(
+      system, worker_data_plane_settings(plan, order, *links, over));
     if (plan.membership == nullptr)
-      links.reset(); // nobody comes later
+      links.reset(); // no process can connect later
     host_config own;
     own.process = process;
     std::map<node_id, caf::actor> receivers;
     for (auto id : order.where.nodes_of(process)) {
       auto& config_of_node = plan.nodes[static_cast<size_t>(id)];
-      // A run that goes on has to take them in.
-      config_of_node.absent |= order.life > 0;
+      // After a restart, nodes must be readmitted to the ongoing run.
+      config_of_node.absent |= order.incarnation > 0;
       auto handle = system.spawn<node>(plan.environment, config_of_node);
       own.nodes.push_back({id, handle});
-      own.out_neighbours.push_back(config_of_node.out_neighbours);
+      own.out_neighbors.push_back(config_of_node.out_neighbors);
       receivers[id] = handle;
     }
-    own.hub = wires->courier_to(to_host, to_hub, head);
-    own.coordinator = wires->courier_to(to_host, to_coordinator, head);
-    own.evaluator = wires->courier_to(to_host, to_evaluator, head);
+    own.hub = plane->make_proxy(to_host, to_hub, head);
+    own.coordinator = plane->make_proxy(to_host, to_coordinator, head);
+    own.evaluator = plane->make_proxy(to_host, to_evaluator, head);
     if (plan.membership != nullptr)
-      own.membership = wires->courier_to(to_host, to_membership, head);
+      own.membership = plane->make_proxy(to_host, to_membership, head);
     own.on_over = [over](const run_over& x) { over->set(x); };
-    own.way = [wires, where = order.where](node_id from, node_id to) {
-      return wires->courier_to(from, to, where.process_of(to));
+    own.way = [plane, where = order.where](node_id from, node_id to) {
+      return plane->make_proxy(from, to, where.process_of(to));
     };
-    if (order.head_changes) {
+    if (order.head_failover) {
       auto mail = std::make_shared<unheard_mail>();
-      wires->place_of(head).post(mail);
-      own.forget = [wires, head, mail](const head_heard& x) {
-        wires->place_of(head).hold([&](wire_link*) { mail->forget(x); });
+      plane->place_of(head).post(mail);
+      own.forget = [plane, head, mail](const head_heard& x) {
+        plane->place_of(head).hold([&](wire_link*) { mail->forget(x); });
       };
-      own.tell_again = [wires, head, mail] {
-        wires->place_of(head).hold([&](wire_link* link) {
+      own.resend_reports = [plane, head, mail] {
+        plane->place_of(head).hold([&](wire_link* link) {
           if (link == nullptr)
             return;
-          for (const auto& x : mail->tell_again())
+          for (const auto& x : mail->resend_reports())
             link->send(x.from, x.to, x.content);
         });
       };
@@ -199,21 +199,23 @@ run_end join_run(run_plan& plan, const run_settings& settings,
     auto to_hub_here = own.hub;
     receivers[to_host]
       = caf::actor_cast<caf::actor>(system.spawn(host, std::move(own)));
-    wires->start(receivers);
+    plane->start(receivers);
     if (order.streams >= 0)
-      wires->take_streams_from(order.streams);
+      plane->take_streams_from(order.streams);
     if (links) {
-      links->watch_head([wires, head] { return is_there(*wires, head); });
-      links->pass_on([wires](size_t i, std::unique_ptr<byte_stream> stream) {
-        wires->replace(i, std::move(stream));
+      links->watch_head([plane, head] { return is_alive(*plane, head); });
+      links->set_connection_handler([plane](size_t i, std::unique_ptr<byte_stream> stream) {
+        plane->replace(i, std::move(stream));
       });
     }
-    // Others must hear of it before they are told that nodes are back.
-    if (order.life > 0)
-      wires->wait_until_open(open_patience);
+    // Peers must have the new connections before they learn that the nodes are
+    // back.
+    if (order.incarnation > 0)
+      plane->wait_until_open(rejoin_connect_timeout);
     caf::anon_send(to_hub_here, hello);
-    // The link to the head and the heartbeat end this, so it always ends.
-    auto end = report_links(*over, *wires, order, to_hub_here);
+    // Always returns: the link to the head and the heartbeat detect a lost
+    // head.
+    auto end = report_links(*over, *plane, order, to_hub_here);
     links.reset();
     for (const auto& [id, handle] : receivers)
       caf::anon_send_exit(handle, caf::exit_reason::user_shutdown);

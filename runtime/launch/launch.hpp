@@ -9,31 +9,31 @@
 
 namespace caps {
 
-/// Throws `error` unless this process may have as many files and connections
-/// as a launcher of `processes` processes has, the run's results included.
+/// Ensures that the descriptor limit suffices for launching `processes`
+/// processes and writing the results.
+/// @throws error if the limit is too low
 void ensure_files_for_launch(size_t processes);
 
-/// Starts `settings.processes` processes of this program on this machine,
-/// spreads the nodes over them, and is the head of their run.
-///
-/// @param scenario_file the resolved scenario, which processes read that are no
-/// copies of this one
-/// @param copies makes those that are, with this plan; null for none
+/// Runs a plan on `settings.processes` local worker processes, with this
+/// process as the head.
+/// @param scenario_file the resolved scenario, loaded by workers that are not
+///   forked
+/// @param copies a fork server that holds this plan; may be null
 run_end run_processes(run_plan& plan, const run_settings& settings,
                       const std::filesystem::path& scenario_file,
                       std::shared_ptr<fork_server> copies,
                       run_observer& observer);
 
-/// Goes on with the run of another head, at whose side this process has waited
-/// as `order` says (`standby_post`).
+/// Continues a run as its new head after failover. This process has been the
+/// standby (see `standby_post`).
 run_end take_over(run_plan& plan, const run_settings& settings,
-                  const join_order& order,
+                  const launch_spec& order,
                   const std::filesystem::path& scenario_file, inheritance left,
                   std::shared_ptr<fork_server> copies, run_observer& observer);
 
-/// The part of one of these processes: joins the head and returns when the run
-/// is over. Takes over the sockets.
-run_end join_run(run_plan& plan, const run_settings& settings,
-                 const join_order& order);
+/// Runs a worker process: connects to the head and hosts its share of the nodes
+/// until the run ends. Takes ownership of the sockets in `order`.
+run_end run_worker_process(run_plan& plan, const run_settings& settings,
+                 const launch_spec& order);
 
 } // namespace caps

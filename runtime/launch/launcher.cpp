@@ -12,26 +12,25 @@
 namespace caps {
 
 void ensure_files_for_launch(size_t processes) {
-  // The results and the recording, the network's own, and those that are open
-  // for a moment.
+  // Descriptors for results, the recording, networking and temporary use.
   constexpr size_t own = 17;
-  ensure_files(own + files_of_local_team(processes));
+  ensure_files(own + local_group_descriptor_count(processes));
 }
 
 namespace {
 
-local_team_settings team_of(const run_plan& plan, const run_settings& settings,
+local_group_settings local_group_settings_of(const run_plan& plan, const run_settings& settings,
                             const std::filesystem::path& scenario_file) {
   auto count = settings.processes;
-  local_team_settings all;
-  all.where = placement::evenly(plan.environment->nodes, count);
+  local_group_settings all;
+  all.where = placement::round_robin(plan.environment->nodes, count);
   all.scenario_file = scenario_file;
   // The machine's compute threads are divided among the processes.
   all.threads = std::max<size_t>(1, settings.threads / count);
-  all.allowed = silence_of(plan.membership);
-  all.may_return = can_return(plan);
+  all.allowed = make_failure_detector(plan.membership);
+  all.restartable = can_restart_processes(plan);
   all.parts = settings.parts;
-  all.head_changes = head_changes(plan);
+  all.head_failover = head_failover(plan);
   all.head_threads = settings.threads;
   all.reports = settings.reports;
   return all;
@@ -44,23 +43,23 @@ run_end run_processes(run_plan& plan, const run_settings& settings,
                       std::shared_ptr<fork_server> copies,
                       run_observer& observer) {
   return run_head(plan, settings, observer, [&] {
-    auto all = team_of(plan, settings, scenario_file);
+    auto all = local_group_settings_of(plan, settings, scenario_file);
     all.copies = std::move(copies);
-    return start_local_team(std::move(all));
+    return start_local_group(std::move(all));
   });
 }
 
 run_end take_over(run_plan& plan, const run_settings& settings,
-                  const join_order& order,
+                  const launch_spec& order,
                   const std::filesystem::path& scenario_file, inheritance left,
                   std::shared_ptr<fork_server> copies, run_observer& observer) {
   auto gather = [&] {
     if (order.network)
-      return call_team(order);
-    auto all = team_of(plan, settings, scenario_file);
+      return reconnect_process_group(order);
+    auto all = local_group_settings_of(plan, settings, scenario_file);
     all.heads = order.standby->heads + 1;
     all.copies = std::move(copies);
-    return adopt_local_team(std::move(all), std::move(left.files));
+    return adopt_local_group(std::move(all), std::move(left.files));
   };
   return run_head(plan, settings, observer, gather, std::move(left.told));
 }

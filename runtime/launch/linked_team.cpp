@@ -19,23 +19,23 @@ namespace {
 using namespace std::chrono_literals;
 using clock = std::chrono::steady_clock;
 
-/// Until processes have noticed that their head is gone.
-constexpr auto call_patience = 10s;
-constexpr auto call_interval = 100ms;
+/// Time for the workers to detect the loss of the previous head.
+constexpr auto failover_dial_timeout = 10s;
+constexpr auto failover_dial_interval = 100ms;
 
-/// Between two looks whether a process has ended.
+/// Interval between checks for process exit.
 constexpr auto end_interval = 10ms;
 
-/// A process that this one knows by its link alone.
-class linked_member final : public team_member {
+/// A process that is monitored only through its connection.
+class reconnected_member final : public group_member {
 public:
-  explicit linked_member(std::string name) : name_(std::move(name)) {}
+  explicit reconnected_member(std::string name) : name_(std::move(name)) {}
 
   void lose(const char* why) { why_ = why; }
 
   std::string name() const override { return name_; }
 
-  /// It takes part already, whatever its number is.
+  /// Any value marks the process as already joined.
   std::optional<int64_t> pid() const override { return 0; }
 
   std::optional<std::string> loss() override {
@@ -54,8 +54,8 @@ private:
   std::atomic<const char*> why_{nullptr};
 };
 
-/// Null if it cannot be reached.
-std::unique_ptr<byte_stream> call(const join_order& order, size_t process,
+/// Connects to a process; returns null if it is unreachable.
+std::unique_ptr<byte_stream> call(const launch_spec& order, size_t process,
                                   const tls_context& tls,
                                   clock::time_point deadline) {
   const auto& peer = order.network->peers[process];
@@ -63,13 +63,13 @@ std::unique_ptr<byte_stream> call(const join_order& order, size_t process,
     try {
       auto there
         = dial({peer.address, peer.port}, tls, {peer.name, cluster_role::host},
-               process_request(order.network->run, order.process, order.life),
+               process_request(order.network->run, order.process, order.incarnation),
                deadline);
       return std::move(there.stream);
-    } catch (const not_now&) {
-      if (clock::now() + call_interval > deadline)
+    } catch (const retryable_error&) {
+      if (clock::now() + failover_dial_interval > deadline)
         return nullptr;
-      std::this_thread::sleep_for(call_interval);
+      std::this_thread::sleep_for(failover_dial_interval);
     } catch (const error&) {
       return nullptr;
     }
@@ -78,31 +78,31 @@ std::unique_ptr<byte_stream> call(const join_order& order, size_t process,
 
 } // namespace
 
-team call_team(const join_order& order) {
+process_group reconnect_process_group(const launch_spec& order) {
   auto count = order.where.processes();
-  team result;
+  process_group result;
   result.where = order.where;
   result.streams.resize(count);
   tls_context tls{load_identity(order.network->identity)};
-  auto deadline = clock::now() + call_patience;
+  auto deadline = clock::now() + failover_dial_timeout;
   {
-    // Those that are gone keep nobody waiting for the others.
+    // Connect in parallel, so that lost hosts do not delay the others.
     std::vector<std::jthread> callers;
     for (size_t i = 0; i < count; ++i)
       callers.emplace_back(
         [&, i] { result.streams[i] = call(order, i, tls, deadline); });
   }
-  std::vector<linked_member*> members;
+  std::vector<reconnected_member*> members;
   for (size_t i = 0; i < count; ++i) {
-    auto next = std::make_unique<linked_member>(
+    auto next = std::make_unique<reconnected_member>(
       fmt::format("host {}", order.network->peers[i].name));
     if (result.streams[i] == nullptr)
-      next->lose("cannot be reached");
+      next->lose("is unreachable");
     members.push_back(next.get());
     result.members.push_back(std::move(next));
   }
   result.closed
-    = [members](size_t i) { members.at(i)->lose("has closed the connection"); };
+    = [members](size_t i) { members.at(i)->lose("closed the connection"); };
   return result;
 }
 

@@ -5,9 +5,9 @@
 
 namespace caps {
 
-/// Goes on with processes of other hosts, whose head is gone: calls each of
-/// them as `order` says. That one is lost, its link alone tells; nobody can be
-/// started again.
-team call_team(const join_order& order);
+/// Connects a new head to the remote worker processes listed in `order` after
+/// failover. Failures are then detected only through closed connections, and
+/// processes cannot be restarted.
+process_group reconnect_process_group(const launch_spec& order);
 
 } // namespace caps

@@ -9,8 +9,8 @@
 
 namespace caps {
 
-/// A process with nodes that this one has started.
-class local_member final : public team_member {
+/// The head's handle to a worker process that is its own child.
+class local_member final : public group_member {
 public:
   local_member(std::string name, child_process process)
     : name_(std::move(name)), process_(std::move(process)) {}

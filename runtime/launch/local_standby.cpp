@@ -17,7 +17,7 @@ constexpr std::chrono::seconds end_grace{2};
 } // namespace
 
 local_standby::local_standby(child_process process,
-                             std::unique_ptr<byte_stream> talk, open_file files)
+                             std::unique_ptr<byte_stream> talk, unique_fd files)
   : process_(std::move(process)), talk_(std::move(talk)),
     files_(std::move(files)) {}
 
@@ -30,14 +30,14 @@ void local_standby::give(size_t process, const member_files& files) {
   for (size_t kind = 0; kind < member_files::kinds; ++kind)
     waiting_.emplace_back(
       static_cast<uint32_t>(process * member_files::kinds + kind),
-      open_file{::dup(files.all[kind].get())});
-  send_files();
+      unique_fd{::dup(files.all[kind].get())});
+  send_fds();
 }
 
-bool local_standby::send_files() {
+bool local_standby::send_fds() {
   while (!waiting_.empty()) {
     const auto& [number, file] = waiting_.front();
-    if (!send_file(files_.get(), file.get(), number))
+    if (!send_fd(files_.get(), file.get(), number))
       return false;
     waiting_.pop_front();
   }
@@ -46,7 +46,7 @@ bool local_standby::send_files() {
 
 bool local_standby::tell(const chronicle& x) {
   std::lock_guard lock{mutex_};
-  auto sent = send_files();
+  auto sent = send_fds();
   return talk_.tell(x) && sent;
 }
 

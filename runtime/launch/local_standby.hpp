@@ -20,7 +20,7 @@ public:
   /// @param talk over which it hears of the run
   /// @param files over which it is sent what leads to the processes
   local_standby(child_process process, std::unique_ptr<byte_stream> talk,
-                open_file files);
+                unique_fd files);
 
   /// Hands over what leads to a process of the run.
   void give(size_t process, const member_files& files);
@@ -32,14 +32,14 @@ public:
   void finish() override;
 
 private:
-  bool send_files();
+  bool send_fds();
 
   std::mutex mutex_;
   child_process process_;
   standby_talk talk_;
-  open_file files_;
+  unique_fd files_;
   /// What is still to be sent, each with its number.
-  std::deque<std::pair<uint32_t, open_file>> waiting_;
+  std::deque<std::pair<uint32_t, unique_fd>> waiting_;
 };
 
 } // namespace caps

@@ -26,43 +26,42 @@ namespace caps {
 namespace {
 
 struct socket_pair {
-  open_file here;
-  open_file there;
+  unique_fd here;
+  unique_fd there;
 };
 
-socket_pair make_pair_of(int type) {
+socket_pair make_socket_pair(int type) {
   int ends[2];
   if (::socketpair(AF_UNIX, type | SOCK_CLOEXEC, 0, ends) != 0)
     throw error(
       fmt::format("cannot connect processes: {}", std::strerror(errno)));
-  return {open_file{ends[0]}, open_file{ends[1]}};
+  return {unique_fd{ends[0]}, unique_fd{ends[1]}};
 }
 
-/// Starts processes, for the first time and again.
-class local_starter {
+/// Starts and restarts local worker processes.
+class local_launcher {
 public:
-  explicit local_starter(local_team_settings settings)
+  explicit local_launcher(local_group_settings settings)
     : settings_(std::move(settings)), files_(count()),
-      // An earlier head has counted from where it began.
-      lives_(count(), (settings_.heads - 1) << 16) {}
+      // Each head uses its own range of incarnation numbers.
+      incarnations_(count(), (settings_.heads - 1) << 16) {}
 
-  /// The run is over. Processes that had to be killed have left what their
-  /// nodes had kept.
-  ~local_starter() {
-    if (!settings_.may_return)
+  /// Deletes the node state files left by killed processes.
+  ~local_launcher() {
+    if (!settings_.restartable)
       return;
-    states_in_files left{order_of(0, {}).states};
+    file_state_store left{order_of(0, {}).states};
     for (size_t i = 0; i < settings_.where.processes_of_nodes().size(); ++i)
       static_cast<void>(left.find(static_cast<node_id>(i)));
   }
 
-  local_starter(const local_starter&) = delete;
-  local_starter& operator=(const local_starter&) = delete;
+  local_launcher(const local_launcher&) = delete;
+  local_launcher& operator=(const local_launcher&) = delete;
 
-  team start() {
-    team result;
+  process_group start() {
+    process_group result;
     result.where = settings_.where;
-    // The head is one more of those that are connected.
+    // The mesh includes the head.
     socket_mesh mesh{count() + 1};
     for (size_t i = 0; i < count(); ++i) {
       result.members.push_back(start_one(i, mesh.of(i)));
@@ -74,16 +73,16 @@ public:
     return result;
   }
 
-  /// Takes over those that are there.
-  team adopt(std::vector<member_files> files) {
+  /// Adopts running processes after failover.
+  process_group adopt(std::vector<member_files> files) {
     files_ = std::move(files);
-    team result;
+    process_group result;
     result.where = settings_.where;
     for (size_t i = 0; i < count(); ++i) {
       result.members.push_back(std::make_unique<adopted_member>(
         name_of(i), files_[i], settings_.allowed));
-      auto pair = make_pair_of(SOCK_STREAM);
-      send_file(streams_to(i), pair.there.get(),
+      auto pair = make_socket_pair(SOCK_STREAM);
+      send_fd(streams_to(i), pair.there.get(),
                 static_cast<uint32_t>(count()));
       result.streams.push_back(
         std::make_unique<plain_stream>(pair.here.release()));
@@ -91,23 +90,23 @@ public:
     return result;
   }
 
-  /// Starts a process again. The others are sent their ends of new connections
-  /// with it; those that are lost themselves get theirs when they come back.
-  void start_again(team& all, size_t process) {
-    std::vector<open_file> ends;
+  /// Restarts a process and sends each peer its end of a new connection. Lost
+  /// peers get theirs when they are restarted.
+  void restart_process(process_group& all, size_t process) {
+    std::vector<unique_fd> ends;
     for (size_t i = 0; i < count(); ++i) {
-      auto pair = i == process ? socket_pair{} : make_pair_of(SOCK_STREAM);
+      auto pair = i == process ? socket_pair{} : make_socket_pair(SOCK_STREAM);
       auto sent = i != process
-                  && send_file(streams_to(i), pair.here.get(),
+                  && send_fd(streams_to(i), pair.here.get(),
                                static_cast<uint32_t>(process));
-      ends.push_back(sent ? std::move(pair.there) : open_file{});
+      ends.push_back(sent ? std::move(pair.there) : unique_fd{});
     }
-    auto head = make_pair_of(SOCK_STREAM);
+    auto head = make_socket_pair(SOCK_STREAM);
     ends.push_back(std::move(head.there));
     std::vector<int> sockets;
     for (const auto& x : ends)
       sockets.push_back(x.get());
-    ++lives_[process];
+    ++incarnations_[process];
     all.members[process] = start_one(process, std::move(sockets));
     arrivals_.push_back(
       {process, std::make_unique<plain_stream>(head.here.release())});
@@ -116,8 +115,8 @@ public:
   }
 
   std::shared_ptr<standby_line> start_standby() {
-    auto talk = make_pair_of(SOCK_STREAM);
-    auto files = make_pair_of(SOCK_SEQPACKET);
+    auto talk = make_socket_pair(SOCK_STREAM);
+    auto files = make_socket_pair(SOCK_SEQPACKET);
     auto order = order_of(count(), {});
     order.standby = {talk.there.get(), files.there.get(), ::getpid(),
                      settings_.heads,  settings_.reports, {},
@@ -132,7 +131,7 @@ public:
     return result;
   }
 
-  std::optional<team::arrival> next_arrival() {
+  std::optional<process_group::arrival> next_arrival() {
     if (arrivals_.empty())
       return std::nullopt;
     auto result = std::move(arrivals_.front());
@@ -151,20 +150,20 @@ private:
     return files_[process][member_files::streams].get();
   }
 
-  join_order order_of(size_t process, std::vector<int> sockets) const {
-    join_order result{static_cast<uint32_t>(process), settings_.where,
+  launch_spec order_of(size_t process, std::vector<int> sockets) const {
+    launch_spec result{static_cast<uint32_t>(process), settings_.where,
                       std::move(sockets)};
     if (settings_.parts) {
       result.part = settings_.parts.file(process);
       result.run = settings_.parts.run;
     }
-    result.states = state_files_in(settings_.scenario_file.parent_path());
-    result.head_changes = settings_.head_changes;
+    result.states = state_file_prefix(settings_.scenario_file.parent_path());
+    result.head_failover = settings_.head_failover;
     return result;
   }
 
-  /// As a copy of this process, or as a new one where that cannot be.
-  child_process start_process(const join_order& order, size_t threads) {
+  /// Uses the fork server if possible, and `exec` otherwise.
+  child_process start_process(const launch_spec& order, size_t threads) {
     if (settings_.copies)
       try {
         return settings_.copies->start(settings_.scenario_file, threads, order,
@@ -172,75 +171,75 @@ private:
       } catch (const error&) {
         settings_.copies.reset();
       }
-    return start_joining(settings_.scenario_file, threads, order,
+    return spawn_worker_process(settings_.scenario_file, threads, order,
                          settings_.allowed);
   }
 
-  std::unique_ptr<team_member> start_one(size_t process,
+  std::unique_ptr<group_member> start_one(size_t process,
                                          std::vector<int> sockets) {
     auto order = order_of(process, std::move(sockets));
-    order.life = lives_[process];
+    order.incarnation = incarnations_[process];
     socket_pair streams;
-    if (settings_.may_return || settings_.head_changes) {
-      // Each file that comes is one message.
-      streams = make_pair_of(SOCK_SEQPACKET);
+    if (settings_.restartable || settings_.head_failover) {
+      // Each passed descriptor is a separate message.
+      streams = make_socket_pair(SOCK_SEQPACKET);
       order.streams = streams.there.get();
     }
     auto child = start_process(order, settings_.threads);
     auto& files = files_[process];
     files[member_files::streams] = std::move(streams.here);
-    if (settings_.head_changes) {
-      files[member_files::itself] = open_process(child.pid());
-      files[member_files::pulse] = open_file{::dup(child.pulse_handle())};
+    if (settings_.head_failover) {
+      files[member_files::itself] = open_pidfd(child.pid());
+      files[member_files::pulse] = unique_fd{::dup(child.heartbeat_socket())};
     }
     return std::make_unique<local_member>(name_of(process), std::move(child));
   }
 
-  local_team_settings settings_;
-  /// What leads to each.
+  local_group_settings settings_;
+  /// By process index.
   std::vector<member_files> files_;
-  std::vector<uint32_t> lives_;
-  std::deque<team::arrival> arrivals_;
+  std::vector<uint32_t> incarnations_;
+  std::deque<process_group::arrival> arrivals_;
   std::weak_ptr<local_standby> standby_;
 };
 
-/// Lets a team do what its starter can.
-void complete(team& x, const std::shared_ptr<local_starter>& starter,
-              bool may_return, bool head_changes) {
-  if (may_return) {
-    x.revive = [starter](team& all, size_t process) {
-      starter->start_again(all, process);
+/// Installs the group's restart and standby callbacks.
+void complete(process_group& x, const std::shared_ptr<local_launcher>& starter,
+              bool restartable, bool head_failover) {
+  if (restartable) {
+    x.restart_member = [starter](process_group& all, size_t process) {
+      starter->restart_process(all, process);
       return true;
     };
     x.next_arrival = [starter] { return starter->next_arrival(); };
   }
-  if (head_changes)
-    x.start_standby = [starter](team&) { return starter->start_standby(); };
+  if (head_failover)
+    x.start_standby = [starter](process_group&) { return starter->start_standby(); };
 }
 
 } // namespace
 
-team start_local_team(local_team_settings settings) {
-  auto may_return = settings.may_return;
-  auto head_changes = settings.head_changes;
-  auto starter = std::make_shared<local_starter>(std::move(settings));
+process_group start_local_group(local_group_settings settings) {
+  auto restartable = settings.restartable;
+  auto head_failover = settings.head_failover;
+  auto starter = std::make_shared<local_launcher>(std::move(settings));
   auto result = starter->start();
-  complete(result, starter, may_return, head_changes);
+  complete(result, starter, restartable, head_failover);
   return result;
 }
 
-team adopt_local_team(local_team_settings settings,
+process_group adopt_local_group(local_group_settings settings,
                       std::vector<member_files> files) {
-  auto may_return = settings.may_return;
-  auto starter = std::make_shared<local_starter>(std::move(settings));
+  auto restartable = settings.restartable;
+  auto starter = std::make_shared<local_launcher>(std::move(settings));
   auto result = starter->adopt(std::move(files));
-  complete(result, starter, may_return, true);
+  complete(result, starter, restartable, true);
   return result;
 }
 
-size_t files_of_local_team(size_t processes) {
-  // Heartbeats, memory that is shared, sockets for those that come back, what a
-  // standby needs, and the sockets of all with all.
+size_t local_group_descriptor_count(size_t processes) {
+  // Heartbeats, shared memory, reconnection sockets, standby descriptors and
+  // the socket mesh.
   return 6 * processes + socket_mesh::files(processes + 1);
 }
 

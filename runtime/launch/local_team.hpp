@@ -14,38 +14,40 @@
 
 namespace caps {
 
-/// Processes of this machine, which the head of their run has started.
-struct local_team_settings {
+/// Configuration of the worker processes that a head starts on its own host.
+struct local_group_settings {
   placement where{{}, 0};
-  /// What they read.
+  /// The scenario for the workers to load.
   std::filesystem::path scenario_file;
-  /// Compute threads of each.
+  /// Compute threads per process.
   size_t threads = 1;
-  /// How long each may give no sign of life.
-  silence allowed{};
-  /// Whether those that are lost can be started again.
-  bool may_return = false;
-  recording_parts parts{};
-  /// Whether another process takes the place of this one if it dies, the
-  /// compute threads that it has then, and how it reports the run.
-  bool head_changes = false;
+  /// Determines each process's heartbeat timeout.
+  failure_detector allowed{};
+  /// Whether lost processes are restarted.
+  bool restartable = false;
+  recording_shard_paths parts{};
+  /// Whether a standby takes over if this process fails, and the standby's
+  /// compute threads and serialized report options.
+  bool head_failover = false;
   size_t head_threads = 1;
   std::string reports{};
   /// How many heads the run has had, this one included.
   uint32_t heads = 1;
-  /// Makes processes quickly; null for nobody.
+  /// Fork server for fast startup; may be null.
   std::shared_ptr<fork_server> copies{};
 };
 
-/// Starts them and connects them with each other. Throws `error`.
-team start_local_team(local_team_settings settings);
+/// Starts the processes and connects them in a full mesh.
+/// @throws error if a process or socket cannot be created
+process_group start_local_group(local_group_settings settings);
 
-/// Goes on with those that an earlier head of the run has started: connects
-/// them with this process. `files` lead to them, by their numbers.
-team adopt_local_team(local_team_settings settings,
+/// Connects this process to the previous head's workers after failover.
+/// @param files the workers' descriptors, by process index
+process_group adopt_local_group(local_group_settings settings,
                       std::vector<member_files> files);
 
-/// Open files of a team of so many processes at its head.
-size_t files_of_local_team(size_t processes);
+/// Returns the number of descriptors that the head needs for `processes`
+/// workers.
+size_t local_group_descriptor_count(size_t processes);
 
 } // namespace caps

@@ -7,24 +7,24 @@
 
 namespace caps {
 
-/// What the head of a run has of a process of this machine besides the link to
-/// it: whoever takes its place needs them too.
+/// The descriptors that the head holds for a local worker, apart from the data
+/// link. A standby needs them to take over.
 struct member_files {
   enum kind : size_t {
-    /// The process itself (pidfd_open).
+    /// The process's pidfd.
     itself,
-    /// The other end of its heartbeat.
+    /// The head's end of the heartbeat socket.
     pulse,
-    /// Over which it is sent connections to processes that come back, and to
-    /// another head.
+    /// Socket for passing the worker connections to restarted processes or a
+    /// new head.
     streams,
   };
   static constexpr size_t kinds = 3;
 
-  std::array<open_file, kinds> all;
+  std::array<unique_fd, kinds> all;
 
-  const open_file& operator[](kind x) const { return all[x]; }
-  open_file& operator[](kind x) { return all[x]; }
+  const unique_fd& operator[](kind x) const { return all[x]; }
+  unique_fd& operator[](kind x) { return all[x]; }
 
   bool complete() const noexcept {
     return all[itself] && all[pulse] && all[streams];

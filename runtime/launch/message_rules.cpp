@@ -25,9 +25,10 @@ bool is_any(const caf::message& x) {
   return (x.match_elements<Ts>() || ...);
 }
 
-/// The node that a message of this kind speaks for, if it is of this kind.
+/// If the message has type `T`, stores its claimed source node and returns
+/// true.
 template <class T>
-bool speaker(const caf::message& x, std::optional<node_id>& result) {
+bool claimed_source(const caf::message& x, std::optional<node_id>& result) {
   if (!x.match_elements<T>())
     return false;
   result = x.get_as<T>(0).stamp.source;
@@ -35,13 +36,13 @@ bool speaker(const caf::message& x, std::optional<node_id>& result) {
 }
 
 template <class... Ts>
-std::optional<node_id> speaker_of(const caf::message& x) {
+std::optional<node_id> claimed_source_of(const caf::message& x) {
   std::optional<node_id> result;
-  (speaker<Ts>(x, result) || ...);
+  (claimed_source<Ts>(x, result) || ...);
   return result;
 }
 
-/// The process that a message of this kind speaks for, if it is of this kind.
+/// Returns the claimed source process of a message to the hub.
 std::optional<uint32_t> process_of(const caf::message& x) {
   if (x.match_elements<process_joined>())
     return x.get_as<process_joined>(0).process;
@@ -52,10 +53,10 @@ std::optional<uint32_t> process_of(const caf::message& x) {
   return std::nullopt;
 }
 
-/// The node that a message between nodes says it is from; messages of plug-ins
-/// are not looked into.
+/// Returns the claimed source of a node-to-node message. Plugin messages are
+/// not inspected.
 std::optional<node_id> sender_of(const caf::message& x) {
-  return speaker_of<
+  return claimed_source_of<
     parameters, dual, weighted_parameters, tracked_parameters,
     compressed_difference, compressed_gradient, partial_parameters,
     pair_request, pair_answer, exchange_request, exchange_reply,
@@ -65,8 +66,8 @@ std::optional<node_id> sender_of(const caf::message& x) {
     with_buffers<compressed_difference>, with_buffers<partial_parameters>>(x);
 }
 
-/// The message between nodes that this one is put around; null for none.
-const caf::message* message_within(const caf::message& x) {
+/// Returns the message inside an envelope; null if `x` is not an envelope.
+const caf::message* wrapped_message(const caf::message& x) {
   if (x.match_elements<sent_in_view>())
     return &x.get_as<sent_in_view>(0).content;
   if (x.match_elements<traced_message>())
@@ -74,73 +75,72 @@ const caf::message* message_within(const caf::message& x) {
   return nullptr;
 }
 
-/// Of the head's actors besides the hub: its name, and the node that a message
-/// which it takes speaks for.
+/// For an actor of the head other than the hub, returns its name and, if it
+/// accepts this message type, the claimed source node.
 std::pair<const char*, std::optional<node_id>>
-speaker_to(node_id receiver, const caf::message& x) {
+receiver_and_claimed_source(node_id receiver, const caf::message& x) {
   if (receiver == to_evaluator)
     return {
       "evaluator",
-      speaker_of<node_snapshot, node_report, state_mark, node_away, node_back>(
+      claimed_source_of<node_snapshot, node_report, state_mark, node_away, node_back>(
         x)};
   if (receiver == to_membership)
-    return {"membership", speaker_of<view_bound, node_begun, node_returns>(x)};
-  return {"coordinator", speaker_of<progress, node_event, node_metrics,
+    return {"membership", claimed_source_of<view_bound, node_begun, node_returns>(x)};
+  return {"coordinator", claimed_source_of<progress, node_event, node_metrics,
                                     state_mark, node_finished, node_failed>(x)};
 }
 
-/// What the head says to nodes, and nobody else.
-bool is_order(const caf::message& x) {
+/// Whether `x` is a command to nodes that only the head may send.
+bool is_head_command(const caf::message& x) {
   return is_any<start_training, stop_training, worker_lost, view_proposal,
                 node_view, crash_now, pause_node, resume_node, give_up,
                 part_links, join_links>(x);
 }
 
-/// A node that a process has no say over, but tells of in a report of its
-/// links.
-std::optional<node_id> stranger_in(const placement& where, size_t process,
+/// Returns a node in a link report that `process` may not report on, if any.
+std::optional<node_id> foreign_node_in(const placement& where, size_t process,
                                    const caf::message& x) {
   if (!x.match_elements<link_report>())
     return std::nullopt;
   const auto& report = x.get_as<link_report>(0);
   for (const auto& y : report.sent)
-    if (!where.lives_in(y.from, process) || !where.has(y.to))
+    if (!where.is_placed_on(y.from, process) || !where.has(y.to))
       return y.from;
   for (const auto& y : report.received)
-    if (!where.lives_in(y.to, process) || !where.has(y.from))
+    if (!where.is_placed_on(y.to, process) || !where.has(y.from))
       return y.to;
   return std::nullopt;
 }
 
-std::string in_the_name_of(node_id node) {
-  return fmt::format("a message in the name of node {}, which lives elsewhere",
+std::string spoofed_node_error(node_id node) {
+  return fmt::format("a message with the forged source node {}",
                      node);
 }
 
-std::string not_for(const char* receiver) {
-  return fmt::format("a message that is not for the {}", receiver);
+std::string wrong_receiver_error(const char* receiver) {
+  return fmt::format("a message that the {} does not accept", receiver);
 }
 
 } // namespace
 
-std::string refusal_at_head(const placement& where, size_t process, node_id to,
+std::string authorization_error_at_head(const placement& where, size_t process, node_id to,
                             const caf::message& content) {
   if (to == to_hub) {
     auto claimed = process_of(content);
     if (!claimed)
-      return not_for("hub");
+      return wrong_receiver_error("hub");
     if (*claimed != process)
-      return fmt::format("a message in the name of process {}", *claimed);
-    auto stranger = stranger_in(where, process, content);
-    return stranger ? in_the_name_of(*stranger) : "";
+      return fmt::format("a message with the forged source process {}", *claimed);
+    auto stranger = foreign_node_in(where, process, content);
+    return stranger ? spoofed_node_error(*stranger) : "";
   }
-  auto [name, node] = speaker_to(to, content);
+  auto [name, node] = receiver_and_claimed_source(to, content);
   if (!node)
-    return not_for(name);
-  return where.lives_in(*node, process) ? "" : in_the_name_of(*node);
+    return wrong_receiver_error(name);
+  return where.is_placed_on(*node, process) ? "" : spoofed_node_error(*node);
 }
 
-std::string refusal_at_process(const placement& where, size_t process,
+std::string authorization_error_at_worker(const placement& where, size_t process,
                                node_id from, node_id to,
                                const caf::message& content) {
   auto from_head = process == where.processes();
@@ -148,21 +148,21 @@ std::string refusal_at_process(const placement& where, size_t process,
     auto known
       = to == to_host
           ? is_any<all_joined, head_heard, head_changed, run_over>(content)
-          : is_order(content) || is_any<state_mark>(content);
-    return known ? "" : not_for(to == to_host ? "host" : "node");
+          : is_head_command(content) || is_any<state_mark>(content);
+    return known ? "" : wrong_receiver_error(to == to_host ? "host" : "node");
   }
   if (to == to_host)
-    return "a message for the host, which only listens to the head of the run";
-  auto speaker = sender_of(content).value_or(from);
-  if (!where.lives_in(from, process) || speaker != from)
-    return in_the_name_of(speaker);
-  if (is_order(content)
+    return "a message for the host actor, which accepts messages only from the head";
+  auto claimed_source = sender_of(content).value_or(from);
+  if (!where.is_placed_on(from, process) || claimed_source != from)
+    return spoofed_node_error(claimed_source);
+  if (is_head_command(content)
       || is_any<deadline_tick, all_joined, run_over, process_joined,
                 process_wired, process_lost, link_report, state_mark,
                 head_heard, head_changed>(content))
     return "a message that only the head of the run may send";
-  if (auto inner = message_within(content))
-    return refusal_at_process(where, process, from, to, *inner);
+  if (auto inner = wrapped_message(content))
+    return authorization_error_at_worker(where, process, from, to, *inner);
   return {};
 }
 

@@ -8,10 +8,10 @@
 
 namespace caps {
 
-// Who of a run may say what to whom in another process. Its head (the process
-// with coordinator and evaluator) has the number after the last one with nodes.
+// Authorizes messages between the processes of a run. The head, which hosts the
+// coordinator and evaluator, has the process index after the last worker's.
 
-/// What can be sent to besides nodes.
+/// Addresses of the actors that are not nodes.
 enum receiver : node_id {
   to_hub = -2,
   to_coordinator = -3,
@@ -20,14 +20,15 @@ enum receiver : node_id {
   to_membership = -6,
 };
 
-/// Why a process may not send this to the head of its run; empty if it may. It
-/// speaks for itself and for the nodes that live in it.
-std::string refusal_at_head(const placement& where, size_t process, node_id to,
+/// Returns why `process` may not send this message to the head; empty if it
+/// may. A process may send only on behalf of itself and its own nodes.
+std::string authorization_error_at_head(const placement& where, size_t process, node_id to,
                             const caf::message& content);
 
-/// Why a process, or the head, may not send this to another process; empty if
-/// it may. Nodes speak to nodes; only the head starts and stops them.
-std::string refusal_at_process(const placement& where, size_t process,
+/// Returns why `process` (a worker or the head) may not send this message to a
+/// worker; empty if it may. Nodes send only to nodes, and only the head sends
+/// control messages.
+std::string authorization_error_at_worker(const placement& where, size_t process,
                                node_id from, node_id to,
                                const caf::message& content);
 

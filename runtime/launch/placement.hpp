@@ -8,14 +8,14 @@
 
 namespace caps {
 
-/// Which process each node of a run lives in.
+/// The assignment of nodes to processes.
 class placement {
 public:
-  /// @param process_of_node a process below `processes` for each node
+  /// @param process_of_node each node's process index, less than `processes`
   placement(std::vector<uint32_t> process_of_node, size_t processes);
 
-  /// Deals the nodes out in turn.
-  static placement evenly(node_id nodes, size_t processes);
+  /// Assigns node i to process i % `processes`.
+  static placement round_robin(node_id nodes, size_t processes);
 
   size_t processes() const noexcept { return nodes_.size(); }
 
@@ -23,20 +23,20 @@ public:
     return process_of_node_;
   }
 
-  /// @pre `node` is one of the run
+  /// @pre `has(node)`
   size_t process_of(node_id node) const {
     return process_of_node_.at(static_cast<size_t>(node));
   }
 
-  /// Whether there is such a node.
+  /// Whether `node` is a valid ID.
   bool has(node_id node) const noexcept {
     return node >= 0 && static_cast<size_t>(node) < process_of_node_.size();
   }
 
-  /// Whether there is such a node, and it lives in this process.
-  bool lives_in(node_id node, size_t process) const noexcept;
+  /// Whether `node` is valid and assigned to `process`.
+  bool is_placed_on(node_id node, size_t process) const noexcept;
 
-  /// By ascending id.
+  /// Returns the nodes of a process in ascending order.
   const std::vector<node_id>& nodes_of(size_t process) const {
     return nodes_.at(process);
   }

@@ -9,116 +9,116 @@
 namespace caps {
 
 nlohmann::json process_request(const std::string& run, uint32_t process,
-                               uint32_t life) {
-  return {{"run", run}, {"process", process}, {"life", life}};
+                               uint32_t incarnation) {
+  return {{"run", run}, {"process", process}, {"life", incarnation}};
 }
 
-process_gate::process_gate(settings all)
+process_admission::process_admission(settings all)
   : settings_(std::move(all)),
-    // The last one is the next head's.
-    visitors_(settings_.hosts.size() + (settings_.heirs.empty() ? 0 : 1)) {}
+    // The last entry is for the next head.
+    peers_(settings_.hosts.size() + (settings_.standby_hosts.empty() ? 0 : 1)) {}
 
-void process_gate::watch_head(std::function<bool()> is_there) {
+void process_admission::watch_head(std::function<bool()> is_alive) {
   std::lock_guard lock{mutex_};
-  head_is_there_ = std::move(is_there);
+  head_is_alive_ = std::move(is_alive);
 }
 
-bool process_gate::is_heir(const std::string& host, size_t process) const {
-  return process == settings_.hosts.size() && settings_.heirs.contains(host);
+bool process_admission::is_standby(const std::string& host, size_t process) const {
+  return process == settings_.hosts.size() && settings_.standby_hosts.contains(host);
 }
 
-door_answer process_gate::decide(const door_visitor& x) {
+connection_decision process_admission::decide(const connection_request& x) {
   auto field
     = [&](const char* name) { return x.request.value(name, nlohmann::json{}); };
   auto number = field("process");
-  auto of_life = field("life");
+  auto incarnation_field = field("life");
   if (field("run") != settings_.run || !number.is_number_unsigned()
-      || number >= visitors_.size() || !of_life.is_number_unsigned()
-      || of_life > std::numeric_limits<uint32_t>::max())
-    return refused("there is no such run");
+      || number >= peers_.size() || !incarnation_field.is_number_unsigned()
+      || incarnation_field > std::numeric_limits<uint32_t>::max())
+    return refused("unknown run");
   if (!x.subject)
-    return refused("shows no certificate");
+    return refused("no client certificate presented");
   auto process = number.get<size_t>();
-  auto life = of_life.get<uint32_t>();
+  auto incarnation = incarnation_field.get<uint32_t>();
   const auto& name = x.subject->name;
   std::lock_guard lock{mutex_};
-  auto heir = is_heir(name, process);
-  if (heir && (!head_is_there_ || head_is_there_()))
-    return refused_for_now("the head of the run is there");
-  auto comes = life > 0 || settings_.awaited.contains(process);
-  auto lives_there
+  auto from_standby = is_standby(name, process);
+  if (from_standby && (!head_is_alive_ || head_is_alive_()))
+    return refused_temporarily("the current head is still alive");
+  auto is_expected = incarnation > 0 || settings_.awaited.contains(process);
+  auto host_matches
     = process < settings_.hosts.size() && settings_.hosts[process] == name;
-  if (!comes || (!heir && !lives_there))
-    return refused(fmt::format("process {} is not one of host {}", process,
+  if (!is_expected || (!from_standby && !host_matches))
+    return refused(fmt::format("process {} is not expected from host {}", process,
                                x.subject->name));
-  auto& known = visitors_[process].life;
-  if (known && *known >= life)
-    return refused(fmt::format("process {} is here already", process));
-  known = life;
-  return {{{"welcome", true}, {"life", settings_.life}},
+  auto& known = peers_[process].incarnation;
+  if (known && *known >= incarnation)
+    return refused(fmt::format("process {} is already connected", process));
+  known = incarnation;
+  return {{{"welcome", true}, {"life", settings_.incarnation}},
           [this, process](std::unique_ptr<byte_stream> stream) {
             put(process, std::move(stream));
           }};
 }
 
-void process_gate::put(size_t process, std::unique_ptr<byte_stream> stream) {
+void process_admission::put(size_t process, std::unique_ptr<byte_stream> stream) {
   std::function<void(size_t, std::unique_ptr<byte_stream>)> next;
   {
     std::lock_guard lock{mutex_};
-    visitors_[process].came = true;
-    next = pass_on_;
+    peers_[process].has_connected = true;
+    next = on_connection_;
     if (!next)
-      visitors_[process].stream = std::move(stream);
+      peers_[process].stream = std::move(stream);
   }
   if (next)
     next(process, std::move(stream));
-  came_.notify_all();
+  connected_.notify_all();
 }
 
-std::unique_ptr<byte_stream> process_gate::take(size_t process) {
+std::unique_ptr<byte_stream> process_admission::take(size_t process) {
   std::lock_guard lock{mutex_};
-  return std::move(visitors_.at(process).stream);
+  return std::move(peers_.at(process).stream);
 }
 
-std::vector<size_t> process_gate::missing() {
+std::vector<size_t> process_admission::missing() {
   std::lock_guard lock{mutex_};
   std::vector<size_t> result;
   for (auto i : settings_.awaited)
-    if (!visitors_[i].came)
+    if (!peers_[i].has_connected)
       result.push_back(i);
   return result;
 }
 
-void process_gate::wait(std::chrono::milliseconds patience) {
+void process_admission::wait(std::chrono::milliseconds patience) {
   std::unique_lock lock{mutex_};
-  came_.wait_for(lock, patience);
+  connected_.wait_for(lock, patience);
 }
 
 std::unique_ptr<byte_stream>
-process_gate::reached(size_t process, uint32_t life, size_t own,
+process_admission::register_outgoing(size_t process, uint32_t incarnation, size_t own,
                       std::unique_ptr<byte_stream> stream) {
   std::lock_guard lock{mutex_};
-  auto& x = visitors_.at(process);
-  auto both = x.stream != nullptr && x.life == life;
-  // Both ends keep the call of the one with the lower number.
+  auto& x = peers_.at(process);
+  auto both = x.stream != nullptr && x.incarnation == incarnation;
+  // Both ends keep the connection initiated by the lower process index.
   if (both && process < own)
     return std::move(x.stream);
-  if (!x.life || *x.life <= life) {
-    x.life = life;
+  if (!x.incarnation || *x.incarnation <= incarnation) {
+    x.incarnation = incarnation;
     x.stream = nullptr;
     return stream;
   }
-  return std::move(x.stream); // it was started again meanwhile
+  return std::move(x.stream); // the peer has restarted in the meantime
 }
 
-void process_gate::pass_on(
+void process_admission::set_connection_handler(
   std::function<void(size_t process, std::unique_ptr<byte_stream>)> f) {
   std::vector<std::pair<size_t, std::unique_ptr<byte_stream>>> here;
   {
     std::lock_guard lock{mutex_};
-    pass_on_ = f;
-    for (size_t i = 0; i < visitors_.size(); ++i)
-      if (auto& stream = visitors_[i].stream)
+    on_connection_ = f;
+    for (size_t i = 0; i < peers_.size(); ++i)
+      if (auto& stream = peers_[i].stream)
         here.emplace_back(i, std::move(stream));
   }
   for (auto& [process, stream] : here)

@@ -15,74 +15,73 @@
 
 namespace caps {
 
-/// What a process of a run asks at a door. One that was started again has
-/// another life each time.
+/// Builds the connection request that a process sends to a peer's listener. The
+/// incarnation number grows with each restart.
 nlohmann::json process_request(const std::string& run, uint32_t process,
-                               uint32_t life);
+                               uint32_t incarnation);
 
-/// Lets the processes of a run in, each once in each of its lives, and only
-/// from the host that it was placed on. Any thread may call.
-class process_gate {
+/// Admits connections from the processes of a run: once per incarnation, and
+/// only from the host that the process was placed on. Thread-safe.
+class process_admission {
 public:
   struct settings {
     std::string run;
-    /// Of each process by number; empty for those that never come here.
+    /// Host name by process index; empty for processes that never connect here.
     std::vector<std::string> hosts;
-    /// Those of which one may be the next head of the run, if there may be one:
-    /// it has the number after the last process.
-    std::set<std::string> heirs;
-    /// Those that come at the start.
+    /// Hosts that may run the next head, whose index follows the last worker's.
+    /// Empty without failover.
+    std::set<std::string> standby_hosts;
+    /// Processes expected to connect at startup.
     std::set<size_t> awaited;
-    /// Of the process that the gate belongs to.
-    uint32_t life = 0;
+    /// Incarnation number of the local process.
+    uint32_t incarnation = 0;
   };
 
-  explicit process_gate(settings all);
+  explicit process_admission(settings all);
 
-  /// Has another head wait for as long as the one before is there; until this
-  /// is said, nobody may take its place.
-  void watch_head(std::function<bool()> is_there);
+  /// Defers a new head while `is_alive` returns true for the current one. No
+  /// new head is admitted before this is called.
+  void watch_head(std::function<bool()> is_alive);
 
-  /// The answer to who asks with a `process_request`.
-  door_answer decide(const door_visitor& x);
+  /// Accepts or rejects a `process_request`.
+  connection_decision decide(const connection_request& x);
 
-  /// The stream to a process that has come, once; null if it has not.
+  /// Takes the stream of an admitted process; null if there is none.
   std::unique_ptr<byte_stream> take(size_t process);
 
-  /// Those that are awaited and have not come yet.
+  /// Returns the expected processes that have not connected yet.
   std::vector<size_t> missing();
 
-  /// Waits until somebody comes, or for `patience`.
+  /// Waits for a new connection, up to the given timeout.
   void wait(std::chrono::milliseconds patience);
 
-  /// This process has reached another one itself, in that life; returns the
-  /// stream to use: `stream`, or the one of those that have come, if both have
-  /// called each other at a time.
-  std::unique_ptr<byte_stream> reached(size_t process, uint32_t life,
+  /// Registers an outgoing connection to an incarnation of `process`. Returns
+  /// the stream to use: `stream`, or the incoming one if it wins a simultaneous
+  /// connect.
+  std::unique_ptr<byte_stream> register_outgoing(size_t process, uint32_t incarnation,
                                        size_t own,
                                        std::unique_ptr<byte_stream> stream);
 
-  /// From here on `f` gets the streams of those that come, and of those that
-  /// were not taken.
+  /// Passes all pending and future incoming streams to `f`.
   void
-  pass_on(std::function<void(size_t process, std::unique_ptr<byte_stream>)> f);
+  set_connection_handler(std::function<void(size_t process, std::unique_ptr<byte_stream>)> f);
 
 private:
-  struct visitor {
-    std::optional<uint32_t> life;
-    bool came = false;
+  struct peer_state {
+    std::optional<uint32_t> incarnation;
+    bool has_connected = false;
     std::unique_ptr<byte_stream> stream;
   };
 
-  bool is_heir(const std::string& host, size_t process) const;
+  bool is_standby(const std::string& host, size_t process) const;
   void put(size_t process, std::unique_ptr<byte_stream> stream);
 
   settings settings_;
   std::mutex mutex_;
-  std::condition_variable came_;
-  std::vector<visitor> visitors_;
-  std::function<void(size_t, std::unique_ptr<byte_stream>)> pass_on_;
-  std::function<bool()> head_is_there_;
+  std::condition_variable connected_;
+  std::vector<peer_state> peers_;
+  std::function<void(size_t, std::unique_ptr<byte_stream>)> on_connection_;
+  std::function<bool()> head_is_alive_;
 };
 
 } // namespace caps

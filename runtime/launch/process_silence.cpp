@@ -8,27 +8,26 @@
 
 namespace caps {
 
-silence silence_of(const std::shared_ptr<const membership_rules>& rules) {
-  // There is one every 100 ms, from hosts every 250 ms.
+failure_detector make_failure_detector(const std::shared_ptr<const membership_rules>& rules) {
+  // Heartbeats are sent every 100 ms, or every 250 ms between hosts.
   constexpr auto least = std::chrono::milliseconds{500};
   if (rules == nullptr)
-    return silence{heartbeat::limit};
-  if (rules->adapts)
+    return failure_detector{heartbeat::limit};
+  if (rules->adaptive)
     return {};
   if (rules->deadline < least)
-    throw input_error(fmt::format("membership.deadline: of processes it must "
-                                  "be at least {}, not {}",
+    throw input_error(fmt::format("membership.deadline: must be at least {} in a multi-process run, found {}",
                                   to_text(least), to_text(rules->deadline)));
-  return silence{rules->deadline};
+  return failure_detector{rules->deadline};
 }
 
-nlohmann::json json_of(const silence& x) {
+nlohmann::json json_of(const failure_detector& x) {
   return x.fixed() ? nlohmann::json(x.fixed()->count()) : nlohmann::json{};
 }
 
-silence silence_from(const nlohmann::json& x) {
-  return x.is_null() ? silence{}
-                     : silence{std::chrono::nanoseconds{x.get<int64_t>()}};
+failure_detector failure_detector_from_json(const nlohmann::json& x) {
+  return x.is_null() ? failure_detector{}
+                     : failure_detector{std::chrono::nanoseconds{x.get<int64_t>()}};
 }
 
 } // namespace caps

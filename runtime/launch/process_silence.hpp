@@ -9,14 +9,14 @@
 
 namespace caps {
 
-/// How long processes of a run may give no sign of life: as its membership
-/// says, or, where there is none, ten seconds, after which the run ends. Throws
-/// `input_error` for less than processes can keep.
-silence silence_of(const std::shared_ptr<const membership_rules>& rules);
+/// Creates the failure detector for worker processes from the membership
+/// settings. Without them, the run fails after ten seconds without a heartbeat.
+/// @throws input_error if the timeout is below 500 ms
+failure_detector make_failure_detector(const std::shared_ptr<const membership_rules>& rules);
 
-nlohmann::json json_of(const silence& x);
+nlohmann::json json_of(const failure_detector& x);
 
-/// Throws an exception of JSON for what is none.
-silence silence_from(const nlohmann::json& x);
+/// @throws nlohmann::json::exception if `x` is neither null nor a number
+failure_detector failure_detector_from_json(const nlohmann::json& x);
 
 } // namespace caps

@@ -13,31 +13,31 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Processes that live shorter are started again more and more seldom.
-constexpr auto short_life = 10s;
-constexpr std::chrono::steady_clock::duration first_pause = 100ms;
-constexpr std::chrono::steady_clock::duration longest_pause = 10s;
+/// The backoff keeps growing while a process fails sooner than this.
+constexpr auto backoff_reset_uptime = 10s;
+constexpr std::chrono::steady_clock::duration restart_backoff_min = 100ms;
+constexpr std::chrono::steady_clock::duration restart_backoff_max = 10s;
 
 } // namespace
 
-process_watch::process_watch(team& all, events what)
-  : all_(all), events_(std::move(what)), lives_(all.members.size()) {
-  for (auto& x : lives_)
+process_supervisor::process_supervisor(process_group& all, events what)
+  : all_(all), events_(std::move(what)), incarnations_(all.members.size()) {
+  for (auto& x : incarnations_)
     x.began = x.seen = clock::now();
 }
 
-void process_watch::look(bool revives) {
-  for (size_t i = 0; i < lives_.size(); ++i) {
-    auto& x = lives_[i];
+void process_supervisor::look(bool may_restart) {
+  for (size_t i = 0; i < incarnations_.size(); ++i) {
+    auto& x = incarnations_[i];
     if (!x.lost) {
       if (auto why = all_.members[i]->loss())
         lose(i, *why);
       else
         x.seen = clock::now();
     } else {
-      all_.members[i]->wind_up();
-      if (revives && all_.revive && clock::now() >= x.again)
-        revive(i);
+      all_.members[i]->poll_cleanup();
+      if (may_restart && all_.restart_member && clock::now() >= x.again)
+        restart_member(i);
     }
   }
   if (all_.next_arrival)
@@ -45,34 +45,34 @@ void process_watch::look(bool revives) {
       events_.arrived(x->process, std::move(x->stream));
 }
 
-void process_watch::lose(size_t process, const std::string& why) {
-  auto& x = lives_[process];
+void process_supervisor::lose(size_t process, const std::string& why) {
+  auto& x = incarnations_[process];
   x.lost = true;
   auto now = clock::now();
-  if (now - x.began >= short_life)
+  if (now - x.began >= backoff_reset_uptime)
     x.pause = 0ms;
   x.again = now + x.pause;
-  x.pause = std::min(longest_pause, std::max(first_pause, 2 * x.pause));
+  x.pause = std::min(restart_backoff_max, std::max(restart_backoff_min, 2 * x.pause));
   events_.lost(process, why,
                std::max<std::chrono::nanoseconds>(
                  now - x.seen, all_.members[process]->silent_for()));
 }
 
-void process_watch::revive(size_t process) {
-  auto& x = lives_[process];
+void process_supervisor::restart_member(size_t process) {
+  auto& x = incarnations_[process];
   x.began = x.seen = clock::now();
   try {
-    if (!all_.revive(all_, process)) {
-      x.again = x.began + first_pause;
+    if (!all_.restart_member(all_, process)) {
+      x.again = x.began + restart_backoff_min;
       return;
     }
     x.lost = false;
     events_.note(
-      fmt::format("{} is started again", all_.members[process]->name()));
+      fmt::format("restarting {}", all_.members[process]->name()));
   } catch (const error& e) {
-    events_.note(fmt::format("{} cannot be started again: {}",
+    events_.note(fmt::format("cannot restart {}: {}",
                              all_.members[process]->name(), e.what()));
-    x.again = x.began + longest_pause;
+    x.again = x.began + restart_backoff_max;
   }
 }
 

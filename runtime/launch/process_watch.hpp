@@ -9,29 +9,28 @@
 
 namespace caps {
 
-/// Notices processes of a run that are lost, and has them started again where
-/// the run can do without them meanwhile. For one thread.
-class process_watch {
+/// Detects lost worker processes and, in an elastic run, restarts them with
+/// exponential backoff. Not thread-safe.
+class process_supervisor {
 public:
   struct events {
-    /// A process is lost, for a reason, and lived so long ago for certain.
-    /// Called once for each of its lives.
+    /// Called once per incarnation when a process is lost, with the reason and
+    /// the time since it was last known to be alive.
     std::function<void(size_t process, const std::string& why,
                        std::chrono::nanoseconds silent)>
       lost;
-    /// What leads to one that has been started again.
+    /// Called with the stream to a restarted process.
     std::function<void(size_t process, std::unique_ptr<byte_stream> stream)>
       arrived;
-    /// For people.
+    /// Receives log messages.
     std::function<void(const std::string& text)> note;
   };
 
-  process_watch(team& all, events what);
+  process_supervisor(process_group& all, events what);
 
-  /// Has a look at all.
-  ///
-  /// @param revives whether those that are lost may be started again by now
-  void look(bool revives);
+  /// Polls all processes once.
+  /// @param may_restart whether lost processes may be restarted now
+  void look(bool may_restart);
 
 private:
   using clock = std::chrono::steady_clock;
@@ -39,19 +38,19 @@ private:
   struct life {
     clock::time_point began;
     bool lost = false;
-    /// When it was there for the last time.
+    /// When the process was last seen alive.
     clock::time_point seen;
-    /// When it may be started again, and how long it has to wait for that.
+    /// Earliest restart time, and the current backoff.
     clock::time_point again;
     clock::duration pause{0};
   };
 
   void lose(size_t process, const std::string& why);
-  void revive(size_t process);
+  void restart_member(size_t process);
 
-  team& all_;
+  process_group& all_;
   events events_;
-  std::vector<life> lives_;
+  std::vector<life> incarnations_;
 };
 
 } // namespace caps

@@ -19,18 +19,18 @@ namespace caps {
 
 namespace {
 
-/// Bytes of the largest payload of a run: no process accepts more.
+/// Returns the size in bytes of the largest payload that any process accepts.
 size_t largest_payload(const run_plan& plan) {
   const auto& layout = plan.model->layout();
   auto numel = std::max(layout.numel(), layout.buffer_numel());
   auto result = static_cast<size_t>(numel) * sizeof(double);
-  // States of nodes come in pieces, of which there are not many.
-  constexpr size_t piece_min = size_t{64} << 10;
-  return plan.membership != nullptr ? std::max(result, piece_min) : result;
+  // Node state is transferred in a limited number of chunks.
+  constexpr size_t state_chunk_min = size_t{64} << 10;
+  return plan.membership != nullptr ? std::max(result, state_chunk_min) : result;
 }
 
-/// Edges between one process and each other, by its number; in the direction
-/// in which there are more. All nodes have one to the head.
+/// Counts the edges between process `own` and each other process, taking the
+/// larger of the two directions. Every node has an edge to the head.
 std::vector<size_t> edges_of(const run_plan& plan, const placement& where,
                              size_t own) {
   auto head = where.processes();
@@ -38,7 +38,7 @@ std::vector<size_t> edges_of(const run_plan& plan, const placement& where,
   std::vector<size_t> back(head + 1);
   for (const auto& x : plan.nodes) {
     auto from = where.process_of(x.id);
-    for (auto to : x.out_neighbours) {
+    for (auto to : x.out_neighbors) {
       auto target = where.process_of(to);
       if (from == own)
         ++there[target];
@@ -55,12 +55,13 @@ std::vector<size_t> edges_of(const run_plan& plan, const placement& where,
   return there;
 }
 
-/// Of a link for so many edges; the same at both ends.
+/// Returns the limits of a link that carries `edges` edges; identical at both
+/// ends.
 wire_limits limits_for(size_t payload_bytes, size_t edges,
-                       bool newest_suffices) {
-  // Of an edge, messages may be written, on their way, waiting for their step
-  // and kept, with up to two payloads each.
-  constexpr size_t slots_an_edge = 8;
+                       bool drop_superseded) {
+  // An edge can have one message being written, one in flight, one waiting for
+  // its step and one retained, each with up to two payloads.
+  constexpr size_t slots_per_edge = 8;
   constexpr size_t slots_min = 8;
   constexpr size_t slot_bytes_max = size_t{1} << 30;
   constexpr size_t waiting_bytes_min = size_t{64} << 20;
@@ -69,11 +70,11 @@ wire_limits limits_for(size_t payload_bytes, size_t edges,
   result.slots.bytes = payload_bytes;
   auto most = std::max(slots_min, slot_bytes_max / result.slots.stride());
   result.slots.count
-    = static_cast<uint32_t>(std::clamp(slots_an_edge * edges, slots_min, most));
-  // Who waits for others is two messages ahead at most.
+    = static_cast<uint32_t>(std::clamp(slots_per_edge * edges, slots_min, most));
+  // A node that waits for its peers is at most two messages ahead.
   result.waiting_bytes = std::max(
     waiting_bytes_min, std::max<size_t>(4, 2 * edges) * payload_bytes);
-  result.newest_suffices = newest_suffices;
+  result.drop_superseded = drop_superseded;
   return result;
 }
 
@@ -84,7 +85,7 @@ uint64_t digest_of(const dataset_pair& data) {
                      data.transform ? data.transform->json("data") : "");
 }
 
-/// The name of a plug-in and a digest of its file.
+/// The name of a plugin and a digest of its file.
 std::string text_of_plugin(const std::filesystem::path& file) {
   auto content = text_of_file(file);
   return fmt::format("{} {:016x}", file.filename().string(),
@@ -93,11 +94,11 @@ std::string text_of_plugin(const std::filesystem::path& file) {
 
 } // namespace
 
-bool can_return(const run_plan& plan) {
+bool can_restart_processes(const run_plan& plan) {
   return plan.membership != nullptr;
 }
 
-bool head_changes(const run_plan& plan) {
+bool head_failover(const run_plan& plan) {
   return plan.membership != nullptr && plan.membership->standby;
 }
 
@@ -109,12 +110,12 @@ std::vector<wire_limits> limits_of(const run_plan& plan, const placement& where,
         && std::ranges::find(devices, *node.device) == devices.end())
       devices.push_back(*node.device);
   const auto& e = *plan.environment;
-  auto newest_suffices
-    = e.servers.empty() && e.swaps.mode == communication_mode::overlap
-      && e.protocol->bears_loss() && plan.membership == nullptr;
+  auto drop_superseded
+    = e.servers.empty() && e.communication.mode == communication_mode::overlap
+      && e.protocol->tolerates_drops() && plan.membership == nullptr;
   std::vector<wire_limits> result;
   for (auto edges : edges_of(plan, where, process)) {
-    result.push_back(limits_for(largest_payload(plan), edges, newest_suffices));
+    result.push_back(limits_for(largest_payload(plan), edges, drop_superseded));
     result.back().devices = devices;
     result.back().nodes = e.nodes;
   }

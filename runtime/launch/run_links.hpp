@@ -9,23 +9,24 @@
 
 namespace caps {
 
-// What both ends of a link know of each other from the plan of their run. The
-// head of the run has the number after the last process with nodes.
+// Link settings that both ends derive from the run plan. The head has the
+// process index after the last worker's.
 
-/// Whether a process that is lost can come back.
-bool can_return(const run_plan& plan);
+/// Whether a lost process can be restarted and rejoin the run.
+bool can_restart_processes(const run_plan& plan);
 
-/// Whether another process takes the place of the head of the run if it dies.
-bool head_changes(const run_plan& plan);
+/// Whether a standby takes over if the head fails.
+bool head_failover(const run_plan& plan);
 
-/// What the links of a process carry, by the number of the other one.
+/// Returns the limits of each link of `process`, by peer index.
 std::vector<wire_limits> limits_of(const run_plan& plan, const placement& where,
                                    size_t process);
 
-/// What must be the same in all processes of a run.
+/// Returns the version and the model, data and plugin digests that must match
+/// in all processes.
 run_identity identity_of(const run_plan& plan);
 
-/// Settings of an actor system that is a part of a run of several processes.
+/// Configures an actor system for a multi-process run.
 void configure_process(caf::actor_system_config& config, size_t threads,
                        const run_plan& plan);
 

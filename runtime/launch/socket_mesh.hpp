@@ -5,27 +5,27 @@
 
 namespace caps {
 
-/// A pair of connected sockets for every two of the processes that are to be
-/// started. They have no name and no port, so nobody else can join or listen.
+/// A full mesh of Unix socket pairs between processes that are about to start.
+/// The sockets are unnamed, so no other process can connect or eavesdrop.
 class socket_mesh {
 public:
-  /// Throws `error`.
+  /// @throws error if a socket pair cannot be created
   explicit socket_mesh(size_t processes);
   ~socket_mesh();
 
   socket_mesh(const socket_mesh&) = delete;
   socket_mesh& operator=(const socket_mesh&) = delete;
 
-  /// The ends of a process: to each other one by its number, -1 for itself.
+  /// Returns the sockets of `process` by peer index; -1 for itself.
   const std::vector<int>& of(size_t process) const { return ends_.at(process); }
 
-  /// The end of a process to another one; the caller's from now on.
+  /// Transfers ownership of the socket from `process` to `other` to the caller.
   int take(size_t process, size_t other);
 
-  /// Closes the ends of a process that has them by now.
+  /// Closes the sockets of `process` after it has inherited them.
   void close(size_t process);
 
-  /// Open files of so many processes.
+  /// Number of descriptors in a mesh of this size.
   static size_t files(size_t processes) { return processes * (processes - 1); }
 
 private:

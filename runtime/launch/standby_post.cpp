@@ -30,7 +30,7 @@ constexpr std::chrono::steady_clock::duration awake_max = 1s;
 
 constexpr auto dial_patience = 10s;
 
-std::unique_ptr<byte_stream> talk_to_head(const join_order& order) {
+std::unique_ptr<byte_stream> talk_to_head(const launch_spec& order) {
   if (!order.network)
     return std::make_unique<plain_stream>(order.standby->talk);
   const auto& network = *order.network;
@@ -38,14 +38,14 @@ std::unique_ptr<byte_stream> talk_to_head(const join_order& order) {
   tls_context tls{load_identity(network.identity)};
   auto there
     = dial({head.address, head.port}, tls, {head.name, cluster_role::head},
-           process_request(network.run, order.process, order.life),
+           process_request(network.run, order.process, order.incarnation),
            std::chrono::steady_clock::now() + dial_patience);
   return std::move(there.stream);
 }
 
-open_file open_head(const standby_order& x) {
+unique_fd open_head(const standby_order& x) {
   try {
-    return x.head > 0 ? open_process(static_cast<pid_t>(x.head)) : open_file{};
+    return x.head > 0 ? open_pidfd(static_cast<pid_t>(x.head)) : unique_fd{};
   } catch (const error&) {
     return {}; // it died while this process began
   }
@@ -53,14 +53,14 @@ open_file open_head(const standby_order& x) {
 
 } // namespace
 
-standby_post::standby_post(const join_order& order,
+standby_post::standby_post(const launch_spec& order,
                            const std::atomic<bool>& interrupted)
   : interrupted_(interrupted),
     box_(talk_to_head(order), standby_letter_bytes_max),
     files_(order.standby->files), head_(open_head(*order.standby)),
     allowed_(order.standby->allowed) {
   // It has started this process.
-  allowed_.hear({});
+  allowed_.record_heartbeat({});
   if (!order.network) {
     known_.files.resize(order.where.processes());
     pulse_.emplace(::dup(STDIN_FILENO), std::function<void()>{}, allowed_);
@@ -105,8 +105,8 @@ void standby_post::say_ready() {
 }
 
 void standby_post::take_files() {
-  while (auto x = files_ ? receive_file(files_.get()) : std::nullopt) {
-    open_file file{x->file};
+  while (auto x = files_ ? receive_fd(files_.get()) : std::nullopt) {
+    unique_fd file{x->file};
     auto process = x->number / member_files::kinds;
     if (process < known_.files.size())
       known_.files[process].all[x->number % member_files::kinds]
@@ -117,7 +117,7 @@ void standby_post::take_files() {
 void standby_post::take_letters() {
   try {
     while (auto letter = box_.take()) {
-      allowed_.hear(std::exchange(silent_, clock::duration{0}));
+      allowed_.record_heartbeat(std::exchange(silent_, clock::duration{0}));
       if (letter->contains("over"))
         over_ = true;
       else if (letter->contains("told"))

@@ -30,7 +30,7 @@ public:
   /// Throws `error` if a head on another host does not answer.
   ///
   /// @param interrupted becomes true when this process is to end
-  standby_post(const join_order& order, const std::atomic<bool>& interrupted);
+  standby_post(const launch_spec& order, const std::atomic<bool>& interrupted);
 
   /// This process could take over at once. Waits until it has to, and returns
   /// what it begins with; nothing if the run is over first. Throws `error` if
@@ -48,10 +48,10 @@ private:
 
   const std::atomic<bool>& interrupted_;
   letterbox box_;
-  open_file files_;
+  unique_fd files_;
   /// None on another host.
-  open_file head_;
-  silence allowed_;
+  unique_fd head_;
+  failure_detector allowed_;
   /// To a head on this machine.
   std::optional<heartbeat> pulse_;
   clock::time_point last_look_ = clock::now();

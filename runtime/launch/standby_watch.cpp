@@ -23,7 +23,7 @@ constexpr auto heard_interval = 100ms;
 
 } // namespace
 
-standby_watch::standby_watch(team& all, chronicle& told, events what)
+standby_watch::standby_watch(process_group& all, chronicle& told, events what)
   : all_(all), told_(told), events_(std::move(what)) {}
 
 standby_watch::~standby_watch() {

@@ -22,7 +22,7 @@ public:
     std::function<void(event_severity, const std::string& text)> note;
   };
 
-  standby_watch(team& all, chronicle& told, events what);
+  standby_watch(process_group& all, chronicle& told, events what);
 
   /// The run is over, or ends with this process.
   ~standby_watch();
@@ -38,7 +38,7 @@ private:
 
   void begin();
 
-  team& all_;
+  process_group& all_;
   chronicle& told_;
   events events_;
   /// Before then, no other one is started.

@@ -8,17 +8,17 @@
 
 namespace caps {
 
-/// For nodes whose process may be killed and started again: a file for each,
-/// which goes when the process ends well.
-class states_in_files final : public state_store {
+/// Saves each node's state in a file, so that it survives a process restart.
+/// The files are deleted on a clean exit.
+class file_state_store final : public state_store {
 public:
-  /// @param prefix what the files are called, up to the number of the node
-  explicit states_in_files(std::string prefix) : prefix_(std::move(prefix)) {}
+  /// @param prefix path prefix, to which the node ID is appended
+  explicit file_state_store(std::string prefix) : prefix_(std::move(prefix)) {}
 
-  ~states_in_files() override;
+  ~file_state_store() override;
 
-  /// Replaces the file as a whole. Where that fails, a warning says so once,
-  /// and there is none.
+  /// Replaces the node's file atomically. On failure, deletes it and warns
+  /// once.
   void keep(node_id id, std::string state) override;
 
   std::optional<std::string> find(node_id id) const override;
@@ -28,14 +28,14 @@ private:
 
   std::string prefix_;
   mutable std::mutex mutex_;
-  /// Nodes that live here.
+  /// The nodes of this process.
   mutable std::set<node_id> nodes_;
   bool warned_ = false;
 };
 
-/// What such files are called in a folder, up to the number of the node. `run`
-/// tells those of several runs apart.
-std::string state_files_in(const std::filesystem::path& folder,
+/// Returns the path prefix for state files in `folder`. `run` distinguishes
+/// runs that share the directory.
+std::string state_file_prefix(const std::filesystem::path& folder,
                            const std::string& run = {});
 
 } // namespace caps

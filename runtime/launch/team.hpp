@@ -12,65 +12,65 @@
 
 namespace caps {
 
-/// A process with nodes, wherever it was started, as the head of its run sees
-/// it.
-class team_member {
+/// The head's handle to a local or remote worker process.
+class group_member {
 public:
-  virtual ~team_member() = default;
+  virtual ~group_member() = default;
 
-  /// For people: "process 1", "host b".
+  /// Display name, such as "process 1" or "host b".
   virtual std::string name() const = 0;
 
-  /// Its number at the system of this machine; nothing for one elsewhere.
+  /// The PID on this machine; `nullopt` for a remote process.
   virtual std::optional<int64_t> pid() const { return std::nullopt; }
 
-  /// What became of it, once the run cannot count on it any more. It may wake
-  /// up again, but not in this run.
+  /// Returns the reason if the process has exited or timed out. This
+  /// incarnation is then excluded from the run, even if it resumes.
   virtual std::optional<std::string> loss() = 0;
 
-  /// How long it had given no sign of life when it was lost, if that is why.
+  /// Time without a heartbeat, if the process timed out.
   virtual std::chrono::nanoseconds silent_for() const { return {}; }
 
-  /// Does some of what is left to do with one that is lost; waits for nothing.
-  virtual void wind_up() {}
+  /// Advances the cleanup of a lost process, without blocking.
+  virtual void poll_cleanup() {}
 
-  /// Waits for it to end; ends it when it does not in time.
+  /// Waits up to `grace` for the process to exit, then kills it.
   virtual void finish(std::chrono::milliseconds grace) = 0;
 };
 
 class standby_line;
 
-/// The processes of a run, by their numbers.
-struct team {
+/// The worker processes of a run, by index, and the launcher's callbacks for
+/// managing them.
+struct process_group {
   placement where{{}, 0};
-  std::vector<std::unique_ptr<team_member>> members;
-  /// What leads to each.
+  std::vector<std::unique_ptr<group_member>> members;
+  /// The stream to each process.
   std::vector<std::unique_ptr<byte_stream>> streams;
-  /// Starts one that is lost again, in its place in `members`; false if that is
-  /// not possible yet. Throws `error`. Empty where a run cannot do without any.
-  std::function<bool(team& all, size_t process)> revive{};
-  /// What leads to one that has been started again, once for each; nothing
-  /// while there is none.
+  /// Restarts a lost process and replaces it in `members`. Returns false if
+  /// that is not possible yet, and throws `error` on failure. Empty unless the
+  /// run is elastic.
+  std::function<bool(process_group& all, size_t process)> restart_member{};
+  /// The stream to a restarted process. `next_arrival` returns each one once.
   struct arrival {
     size_t process = 0;
     std::unique_ptr<byte_stream> stream;
   };
   std::function<std::optional<arrival>()> next_arrival{};
-  /// A process whose host wants to leave the run, once for each; empty where
-  /// none can.
+  /// Returns the next process whose host asked to leave. Empty if hosts cannot
+  /// leave.
   std::function<std::optional<size_t>()> next_leave{};
-  /// Lets such a host go, as soon as its process has ended.
-  std::function<void(team& all, size_t process)> dismiss{};
-  /// Brings together what the members have recorded, once they have ended;
-  /// empty where it is here already.
-  std::function<void(team& all)> collect{};
-  /// Called when a process has closed its link; empty where its end is noticed
-  /// otherwise. Any thread may call.
+  /// Releases a leaving host once its process has exited.
+  std::function<void(process_group& all, size_t process)> dismiss{};
+  /// Downloads the recording shards after the processes have exited. Empty if
+  /// the shards are local.
+  std::function<void(process_group& all)> collect{};
+  /// Called from any thread when a process closes its link. Empty if exits are
+  /// detected in another way.
   std::function<void(size_t process)> closed{};
-  /// Starts a process that takes the place of this one if it dies. Throws
-  /// `error`. Empty where none could.
-  std::function<std::shared_ptr<standby_line>(team& all)> start_standby{};
-  /// That process, while there is one.
+  /// Starts a standby for this head; throws `error` on failure. Empty without
+  /// failover.
+  std::function<std::shared_ptr<standby_line>(process_group& all)> start_standby{};
+  /// The current standby, if any.
   std::shared_ptr<standby_line> standby{};
 };
 

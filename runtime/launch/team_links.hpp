@@ -12,37 +12,38 @@
 
 namespace caps {
 
-/// The connections of a process to all others of its run: to those of this
-/// host over the sockets that it inherited, to the others over the network,
-/// where those with the higher numbers connect to those with the lower ones,
-/// all to the head, and one that has come back to all.
-class team_links {
+/// Connects a worker process to all other processes of its run, using inherited
+/// sockets locally and TLS between hosts. Higher process indices dial lower
+/// ones, every process dials the head, and a restarted process dials all
+/// others.
+class peer_connections {
 public:
-  /// Connects. Throws `error` if one cannot be reached within a minute; of
-  /// those that one that has come back does not find, it waits for none but the
-  /// head.
-  explicit team_links(const join_order& order);
+  /// Establishes the connections. A restarted process skips unreachable
+  /// workers.
+  /// @throws error if a required peer is not connected within a minute
+  explicit peer_connections(const launch_spec& order);
 
-  /// By number; null for this process, and for those that are not there.
+  /// Takes the streams, by process index; null for this process and for
+  /// unreachable ones.
   std::vector<std::unique_ptr<byte_stream>> take_streams();
 
-  /// From here on `f` gets connections of processes that come back.
+  /// Passes future connections from restarted processes to `f`.
   void
-  pass_on(std::function<void(size_t process, std::unique_ptr<byte_stream>)> f);
+  set_connection_handler(std::function<void(size_t process, std::unique_ptr<byte_stream>)> f);
 
-  /// Has another head of the run wait for as long as the one before is there.
-  void watch_head(std::function<bool()> is_there);
+  /// Defers a new head while `is_alive` returns true for the current one.
+  void watch_head(std::function<bool()> is_alive);
 
 private:
-  void connect(const join_order& order);
-  /// Null if the process cannot be reached.
-  std::unique_ptr<byte_stream> call(const join_order& order, size_t process);
+  void connect(const launch_spec& order);
+  /// Dials a process; returns null if it is unreachable and optional.
+  std::unique_ptr<byte_stream> call(const launch_spec& order, size_t process);
 
   std::vector<std::unique_ptr<byte_stream>> streams_;
   std::shared_ptr<const tls_context> tls_;
-  std::optional<process_gate> gate_;
-  /// Lets in by the gate.
-  std::optional<door> door_;
+  std::optional<process_admission> admission_;
+  /// Uses `admission_`, so it must be destroyed first.
+  std::optional<tls_listener> listener_;
 };
 
 } // namespace caps

@@ -31,7 +31,7 @@ constexpr auto pause_time = std::chrono::milliseconds{100};
 
 using page_text = std::function<std::string()>;
 
-/// One request and its answer.
+/// One HTTP request and response.
 class exchange : public std::enable_shared_from_this<exchange> {
 public:
   exchange(tcp::socket socket, const page_text& text)
@@ -95,7 +95,7 @@ public:
     if (!problem)
       acceptor_.listen(static_cast<int>(requests_max), problem);
     if (problem)
-      throw error(fmt::format("--metrics: cannot listen at 127.0.0.1:{}: {}",
+      throw error(fmt::format("--metrics: cannot listen on 127.0.0.1:{}: {}",
                               port, problem.message()));
     accept();
     thread_ = std::thread{[this] { io_.run(); }};
@@ -117,7 +117,7 @@ private:
         accept();
         return;
       }
-      // Until there are files again.
+      // Back off until file descriptors are available.
       pause_.expires_after(pause_time);
       pause_.async_wait([this](beast::error_code stopped) {
         if (!stopped)

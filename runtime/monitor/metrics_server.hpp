@@ -7,14 +7,13 @@
 
 namespace caps {
 
-/// Shows the state of a run to Prometheus: answers `GET /metrics` over HTTP on
-/// this machine alone, in a thread of its own.
+/// Serves Prometheus metrics at `GET /metrics` on the loopback interface, from
+/// a dedicated thread.
 class metrics_server {
 public:
-  /// @param port 0 for any that is free
-  /// @param text what the page says now; called by the server's thread
-  ///
-  /// Throws `error` if nobody can listen there.
+  /// @param port 0 selects a free port
+  /// @param text returns the response body; called on the server thread
+  /// @throws error if the port cannot be bound
   metrics_server(uint16_t port, std::function<std::string()> text);
   ~metrics_server();
 

@@ -6,18 +6,18 @@
 
 namespace caps {
 
-status_board::status_board(run_observer& next, std::string name, node_id nodes)
+live_status_tracker::live_status_tracker(run_observer& next, std::string name, node_id nodes)
   : next_(next) {
   status_.name = std::move(name);
   status_.nodes.resize(static_cast<size_t>(nodes));
 }
 
-node_status* status_board::find(node_id node) {
+node_status* live_status_tracker::find(node_id node) {
   auto i = static_cast<size_t>(node);
   return node >= 0 && i < status_.nodes.size() ? &status_.nodes[i] : nullptr;
 }
 
-live_status status_board::look() const {
+live_status live_status_tracker::current_status() const {
   std::lock_guard lock{mutex_};
   auto result = status_;
   result.phase = ended_ ? "over" : started_ ? "running" : "setting up";
@@ -40,7 +40,7 @@ live_status status_board::look() const {
   return result;
 }
 
-void status_board::on_start() {
+void live_status_tracker::on_start() {
   {
     std::lock_guard lock{mutex_};
     started_ = clock::now();
@@ -48,7 +48,7 @@ void status_board::on_start() {
   next_.on_start();
 }
 
-void status_board::on_taken_over(std::chrono::nanoseconds since_start) {
+void live_status_tracker::on_taken_over(std::chrono::nanoseconds since_start) {
   {
     std::lock_guard lock{mutex_};
     started_ = clock::now() - since_start;
@@ -56,7 +56,7 @@ void status_board::on_taken_over(std::chrono::nanoseconds since_start) {
   next_.on_taken_over(since_start);
 }
 
-void status_board::on_progress(node_id node, int64_t step) {
+void live_status_tracker::on_progress(node_id node, int64_t step) {
   {
     std::lock_guard lock{mutex_};
     if (auto x = find(node))
@@ -65,7 +65,7 @@ void status_board::on_progress(node_id node, int64_t step) {
   next_.on_progress(node, step);
 }
 
-void status_board::on_links(const link_report& x) {
+void live_status_tracker::on_links(const link_report& x) {
   {
     std::lock_guard lock{mutex_};
     status_.links.take(x);
@@ -73,7 +73,7 @@ void status_board::on_links(const link_report& x) {
   next_.on_links(x);
 }
 
-void status_board::on_finished(node_id node) {
+void live_status_tracker::on_finished(node_id node) {
   {
     std::lock_guard lock{mutex_};
     if (auto x = find(node))
@@ -82,7 +82,7 @@ void status_board::on_finished(node_id node) {
   next_.on_finished(node);
 }
 
-void status_board::on_row(const metrics_row& row) {
+void live_status_tracker::on_row(const metrics_row& row) {
   {
     std::lock_guard lock{mutex_};
     if (auto x = find(row.node)) {
@@ -97,7 +97,7 @@ void status_board::on_row(const metrics_row& row) {
   next_.on_row(row);
 }
 
-void status_board::on_end(const run_end& x) {
+void live_status_tracker::on_end(const run_end& x) {
   {
     std::lock_guard lock{mutex_};
     ended_ = clock::now();

@@ -13,13 +13,13 @@
 
 namespace caps {
 
-/// What is known of a node while its run goes on.
+/// Live status of one node.
 struct node_status {
-  /// Steps made; told a hundred times in a run.
+  /// Completed steps; updated about 100 times per run.
   int64_t step = 0;
-  /// Makes no more steps.
+  /// The node has finished training.
   bool finished = false;
-  /// Of the last epoch that all have reached.
+  /// The latest epoch that all nodes completed, and its metrics.
   int64_t epoch = 0;
   std::optional<double> train_loss;
   std::optional<double> test_accuracy;
@@ -27,29 +27,29 @@ struct node_status {
   uint64_t messages_sent = 0;
 };
 
-/// What is known of a run while it goes on.
+/// Live status of a run.
 struct live_status {
   std::string name;
   /// "setting up", "running" or "over".
   std::string phase;
-  /// Of this machine since the nodes started.
+  /// Elapsed time since training started.
   double seconds = 0;
-  /// All nodes' steps a second since then.
+  /// Total throughput of all nodes since then.
   double steps_per_second = 0;
   std::vector<node_status> nodes;
-  /// Those that have made the fewest steps and not finished.
+  /// The unfinished nodes with the fewest steps.
   std::vector<node_id> behind;
-  /// Of edges between processes, at most a second old.
+  /// Statistics of inter-process edges, at most one second old.
   link_table links;
 };
 
-/// Keeps what is known of a run for those who ask while it goes on, and passes
-/// everything on to another observer. Anybody may ask at any time.
-class status_board final : public run_observer {
+/// Tracks a run's live status for status queries and Prometheus, and forwards
+/// events to another observer. The status may be read from any thread.
+class live_status_tracker final : public run_observer {
 public:
-  status_board(run_observer& next, std::string name, node_id nodes);
+  live_status_tracker(run_observer& next, std::string name, node_id nodes);
 
-  live_status look() const;
+  live_status current_status() const;
 
   void on_start() override;
   void on_resumed() override { next_.on_resumed(); }
@@ -74,7 +74,7 @@ public:
 private:
   using clock = std::chrono::steady_clock;
 
-  /// Null for one that this run does not have.
+  /// Returns null for an invalid id.
   node_status* find(node_id node);
 
   run_observer& next_;
@@ -87,11 +87,11 @@ private:
 /// For `caps_runtime status --json`.
 nlohmann::json to_json(const live_status& x);
 
-/// What `caps_runtime status` prints; throws an exception of JSON for what is
-/// no status.
+/// Formats the output of `caps_runtime status`.
+/// @throws nlohmann::json::exception if `status` is malformed
 std::string status_text(const nlohmann::json& status);
 
-/// As Prometheus reads it (text format 0.0.4).
+/// Formats the status in the Prometheus text format 0.0.4.
 std::string prometheus_text(const live_status& x);
 
 } // namespace caps

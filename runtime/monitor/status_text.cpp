@@ -23,12 +23,12 @@ std::optional<double> number_of(T x) {
   return static_cast<double>(x);
 }
 
-/// What is said of a metric before its values.
+/// Returns the HELP and TYPE lines of a metric.
 std::string head_of(const char* name, const char* kind, const char* help) {
   return fmt::format("# HELP {0} {1}\n# TYPE {0} {2}\n", name, help, kind);
 }
 
-/// A metric of every node that has it.
+/// Appends a per-node metric, omitting nodes without a value.
 template <class T>
 void add_metric(std::string& out, const live_status& x, const char* name,
                 const char* kind, const char* help, T node_status::* field) {
@@ -43,7 +43,7 @@ void add_metric(std::string& out, const char* name, const char* kind,
   out += head_of(name, kind, help) + fmt::format("{} {}\n", name, value);
 }
 
-/// A metric of every edge between processes that one end of has told of it.
+/// Appends a metric for each inter-process edge whose `end` has reported.
 template <class End, class T>
 void add_metric(std::string& out, const link_table& x, const char* name,
                 const char* kind, const char* help,
@@ -88,7 +88,7 @@ std::string links_text(const nlohmann::json& links) {
   };
   auto result
     = fmt::format("{:>8}{:>8}{:>12}{:>10}{:>10}{:>12}{:>12}\n", "from", "to",
-                  "MB sent", "waiting", "replaced", "median ms", "99 % ms");
+                  "MB sent", "waiting", "replaced", "median ms", "p99 ms");
   for (const auto& x : links)
     result += fmt::format(
       "{:>8}{:>8}{:>12.1f}{:>10}{:>10}{:>12}{:>12}\n",
@@ -105,21 +105,21 @@ void add_links(std::string& out, const link_table& x) {
              "Bytes sent on an edge between two processes.", &traffic::sent,
              &sent_on_edge::bytes);
   add_metric(out, x, "caps_link_messages_total", "counter",
-             "Messages sent on it.", &traffic::sent, &sent_on_edge::messages);
+             "Messages sent on an edge between two processes.", &traffic::sent, &sent_on_edge::messages);
   add_metric(out, x, "caps_link_waiting", "gauge",
-             "Messages that have not gone yet.", &traffic::sent,
+             "Messages in the send queue.", &traffic::sent,
              &sent_on_edge::waiting);
   add_metric(out, x, "caps_link_replaced_total", "counter",
-             "Messages that newer ones took the place of.", &traffic::sent,
+             "Queued messages that were superseded by newer ones.", &traffic::sent,
              &sent_on_edge::replaced);
   add_metric(out, x, "caps_link_retransmissions_total", "counter",
-             "Segments sent again between these two processes.", &traffic::sent,
+             "TCP retransmissions between the two processes.", &traffic::sent,
              &sent_on_edge::retransmissions);
   add_metric(out, x, "caps_link_latency_median_seconds", "gauge",
-             "From a message's being sent to all of it having come.",
+             "Median time from sending a message to receiving it completely.",
              &traffic::received, &received_on_edge::latency_median);
   add_metric(out, x, "caps_link_latency_p99_seconds", "gauge",
-             "What 99 % of these times do not exceed.", &traffic::received,
+             "99th percentile of the message latency.", &traffic::received,
              &received_on_edge::latency_p99);
 }
 
@@ -175,7 +175,7 @@ std::string status_text(const nlohmann::json& status) {
       x.at("step").get<int64_t>(), x.at("epoch").get<int64_t>(),
       number(x.at("train_loss"), 1), number(x.at("test_acc"), 100),
       x.at("finished").get<bool>() ? "finished"
-      : is_behind                  ? "the others may wait for it"
+      : is_behind                  ? "slowest"
                                    : "");
   }
   if (auto links = status.find("links"); links != status.end())
@@ -186,27 +186,27 @@ std::string status_text(const nlohmann::json& status) {
 std::string prometheus_text(const live_status& x) {
   std::string result;
   add_metric(result, "caps_running", "gauge",
-             "Whether the nodes have started and not ended.",
+             "Whether training is in progress.",
              x.phase == "running" ? 1 : 0);
   add_metric(result, "caps_run_seconds", "gauge",
-             "Time of this machine since the nodes started.", x.seconds);
+             "Elapsed time since training started.", x.seconds);
   add_metric(result, x, "caps_steps_total", "counter",
-             "Steps that the node has made.", &node_status::step);
+             "Training steps completed by the node.", &node_status::step);
   add_metric(result, x, "caps_epoch", "gauge",
-             "The last epoch of the node that was evaluated.",
+             "Latest evaluated epoch of the node.",
              &node_status::epoch);
   add_metric(result, x, "caps_finished", "gauge",
-             "Whether the node makes no more steps.", &node_status::finished);
+             "Whether the node has finished training.", &node_status::finished);
   add_metric(result, x, "caps_train_loss", "gauge",
-             "Mean training loss of that epoch.", &node_status::train_loss);
+             "Mean training loss in the latest evaluated epoch.", &node_status::train_loss);
   add_metric(result, x, "caps_test_accuracy_ratio", "gauge",
-             "Share of the test samples predicted right after that epoch.",
+             "Test accuracy after the latest evaluated epoch.",
              &node_status::test_accuracy);
   add_metric(result, x, "caps_sent_bytes_total", "counter",
-             "Bytes that the node has sent to others up to that epoch.",
+             "Bytes sent by the node up to the latest evaluated epoch.",
              &node_status::bytes_sent);
   add_metric(result, x, "caps_sent_messages_total", "counter",
-             "Messages that the node has sent to others up to that epoch.",
+             "Messages sent by the node up to the latest evaluated epoch.",
              &node_status::messages_sent);
   add_links(result, x.links);
   return result;

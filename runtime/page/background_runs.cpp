@@ -19,11 +19,11 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// For one that was interrupted to write what it has.
+/// Time for an interrupted run to save its results.
 constexpr auto grace = std::chrono::seconds{20};
 constexpr auto run_poll_interval = std::chrono::milliseconds{20};
 
-/// Whether somebody can read a recording that may just have begun.
+/// Whether a newly created recording can be opened yet.
 bool is_readable(const fs::path& recording) {
   if (!fs::exists(recording))
     return false;
@@ -35,10 +35,10 @@ bool is_readable(const fs::path& recording) {
   }
 }
 
-/// What a program that failed has to say: its last line that begins so.
-std::string complaint_in(const fs::path& log) {
+/// Returns the last "error: " line in the log of a failed process.
+std::string last_error_in(const fs::path& log) {
   constexpr std::string_view begin = "error: ";
-  std::string result = "the run has failed";
+  std::string result = "the run failed";
   std::ifstream in{log};
   for (std::string line; std::getline(in, line);)
     if (line.starts_with(begin))
@@ -64,13 +64,13 @@ void background_runs::begin(std::vector<std::string> arguments,
       fmt::format("cannot write {}: {}", log.string(), std::strerror(errno)));
   arguments.insert(arguments.begin(), "caps_runtime");
   auto& run = runs_.emplace_back(arguments, std::vector<int>{},
-                                 silence{heartbeat::limit}, output);
+                                 failure_detector{heartbeat::limit}, output);
   ::close(output);
   while (whole || !is_readable(recording)) {
     if (auto how = run.ended()) {
       if (is_readable(recording))
         return;
-      throw input_error(complaint_in(log));
+      throw input_error(last_error_in(log));
     }
     if (stopped_)
       throw error("interrupted", exit_code::interrupted);

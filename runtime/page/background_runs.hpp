@@ -11,29 +11,29 @@
 
 namespace caps {
 
-/// Runs that somebody at a page has begun. Each is a process of this program.
+/// Manages the runs started from the viewer, each in a child process.
 class background_runs {
 public:
-  /// What still goes on ends in order.
+  /// Shuts down unfinished runs gracefully.
   ~background_runs();
 
-  /// Starts the program with these arguments. Returns as soon as the run
-  /// records into `recording`, or, if `whole`, when it has ended. Throws
-  /// `input_error` with the message of one that fails before, and `error` once
-  /// `stop` was called. For one thread.
+  /// Starts this program with `arguments`. Returns once `recording` is readable
+  /// or, if `whole` is set, once the run has ended. Not thread-safe.
+  /// @throws input_error with the child's message if it fails before that
+  /// @throws error if `stop` has been called
   void begin(std::vector<std::string> arguments,
              const std::filesystem::path& recording, bool whole = false);
 
-  /// Lets nobody wait any more; from any thread.
+  /// Cancels any wait in `begin`. Thread-safe.
   void stop() noexcept { stopped_ = true; }
 
-  /// For files of these runs; gone with this object.
+  /// A temporary directory for these runs, deleted with this object.
   const std::filesystem::path& folder() const noexcept {
     return folder_.path();
   }
 
 private:
-  scratch_folder folder_;
+  scratch_directory folder_;
   std::atomic<bool> stopped_{false};
   std::deque<child_process> runs_;
 };

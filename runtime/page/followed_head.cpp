@@ -17,16 +17,16 @@ namespace caps {
 
 namespace {
 
-constexpr auto ask_interval = std::chrono::seconds{1};
+constexpr auto status_poll_interval = std::chrono::seconds{1};
 
-/// Numbers of a node, and what curves of them are called in recordings.
+/// Per-node status fields and their metric names in the recording.
 constexpr std::array curves{
   std::pair{"step", "steps"}, std::pair{"train_loss", "train_loss"},
   std::pair{"test_acc", "test_acc"}, std::pair{"bytes_sent", "bytes_sent"},
   std::pair{"messages_sent", "messages_sent"}};
 
-recording_facts facts_of(const nlohmann::json& status) {
-  recording_facts result;
+recording_metadata facts_of(const nlohmann::json& status) {
+  recording_metadata result;
   result.meta = {{"schema", std::to_string(recording_version)},
                  {"version", version_text()},
                  {"scenario", ""},
@@ -34,50 +34,50 @@ recording_facts facts_of(const nlohmann::json& status) {
                  {"clock", "real"},
                  {"level", "metrics"},
                  {"layout", "[]"}};
-  std::map<int64_t, std::set<int64_t>> neighbours;
+  std::map<int64_t, std::set<int64_t>> neighbors;
   if (auto links = status.find("links"); links != status.end())
     for (const auto& x : *links)
-      neighbours[x.at("from").get<int64_t>()].insert(x.at("to").get<int64_t>());
+      neighbors[x.at("from").get<int64_t>()].insert(x.at("to").get<int64_t>());
   for (const auto& x : status.at("nodes")) {
     auto id = x.at("node").get<node_id>();
     result.nodes.push_back({id, "peer", fmt::format("node {}", id),
-                            nlohmann::json(neighbours[id]).dump()});
+                            nlohmann::json(neighbors[id]).dump()});
   }
   return result;
 }
 
 } // namespace
 
-followed_head::followed_head(question ask,
+cluster_status_recorder::cluster_status_recorder(status_query ask,
                              const std::filesystem::path& recording)
-  : ask_(std::move(ask)), writer_(recording, facts_of(ask_())) {
+  : query_status_(std::move(ask)), writer_(recording, facts_of(query_status_())) {
   thread_ = std::thread{[this] { work(); }};
 }
 
-followed_head::~followed_head() {
+cluster_status_recorder::~cluster_status_recorder() {
   {
     std::lock_guard lock{mutex_};
-    leaving_ = true;
+    stopping_ = true;
   }
-  leaves_.notify_all();
+  stop_requested_.notify_all();
   thread_.join();
 }
 
-void followed_head::work() {
-  std::string how = "the run is over";
+void cluster_status_recorder::work() {
+  std::string how = "the run has ended";
   auto code = exit_code::success;
   try {
     std::unique_lock lock{mutex_};
-    while (!leaving_) {
+    while (!stopping_) {
       lock.unlock();
-      auto goes_on = write(ask_());
+      auto goes_on = write(query_status_());
       lock.lock();
       if (!goes_on)
         break;
-      leaves_.wait_for(lock, ask_interval, [this] { return leaving_; });
+      stop_requested_.wait_for(lock, status_poll_interval, [this] { return stopping_; });
     }
   } catch (const std::exception& e) {
-    how = fmt::format("the head tells nothing more: {}", e.what());
+    how = fmt::format("lost contact with the head: {}", e.what());
     code = exit_code::lost;
   }
   try {
@@ -87,11 +87,11 @@ void followed_head::work() {
        {"events", "0"},
        {"chain", "0"}});
   } catch (const error&) {
-    // The disk is full; whoever looks on sees what there is.
+    // The disk is full; the viewer shows the data written so far.
   }
 }
 
-bool followed_head::write(const nlohmann::json& status) {
+bool cluster_status_recorder::write(const nlohmann::json& status) {
   auto time = std::llround(1e9 * status.at("seconds").get<double>());
   auto add = [&](node_id node, const char* name, const nlohmann::json& value,
                  std::optional<int64_t> step) {

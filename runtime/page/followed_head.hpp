@@ -12,32 +12,32 @@
 
 namespace caps {
 
-/// Records what the head of a run on hosts tells of it, every second until it
-/// is over: curves, for whoever looks on from elsewhere. The events themselves
-/// the hosts record.
-class followed_head {
+/// Polls the head of a cluster run every second and writes its metrics to a
+/// local recording, so that the viewer can follow the run remotely. Events are
+/// recorded only on the hosts.
+class cluster_status_recorder {
 public:
   /// Asks the head: `to_json(live_status)`; throws `error` if it does not
   /// answer.
-  using question = std::function<nlohmann::json()>;
+  using status_query = std::function<nlohmann::json()>;
 
-  /// Asks once before it returns, and throws what that throws.
-  followed_head(question ask, const std::filesystem::path& recording);
-  ~followed_head();
+  /// Queries the head once before returning and propagates any error.
+  cluster_status_recorder(status_query ask, const std::filesystem::path& recording);
+  ~cluster_status_recorder();
 
-  followed_head(const followed_head&) = delete;
-  followed_head& operator=(const followed_head&) = delete;
+  cluster_status_recorder(const cluster_status_recorder&) = delete;
+  cluster_status_recorder& operator=(const cluster_status_recorder&) = delete;
 
 private:
   void work();
-  /// Returns whether the run goes on.
+  /// Records one status and returns whether the run is still in progress.
   bool write(const nlohmann::json& status);
 
-  question ask_;
+  status_query query_status_;
   recording_writer writer_;
   std::mutex mutex_;
-  std::condition_variable leaves_;
-  bool leaving_ = false;
+  std::condition_variable stop_requested_;
+  bool stopping_ = false;
   std::thread thread_;
 };
 

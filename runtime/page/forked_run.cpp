@@ -11,7 +11,7 @@ std::filesystem::path begin_fork(background_runs& runs,
                                  const std::vector<std::string>& settings,
                                  const std::vector<std::string>& plugins) {
   auto name = recording_file{recording}.meta("scenario_name").value_or("run");
-  auto out = default_output_folder(name + "-fork");
+  auto out = default_output_directory(name + "-fork");
   std::vector<std::string> arguments{"fork",  recording.string(),
                                      "--at",  std::to_string(after),
                                      "--out", out.string()};

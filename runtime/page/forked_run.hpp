@@ -9,11 +9,10 @@
 
 namespace caps {
 
-/// Begins a run that goes on from a recorded one after an event, with other
-/// settings, and returns its recording. Throws what `background_runs::begin`
-/// does.
-///
-/// @param plugins what the command line says of plug-ins
+/// Forks a recording in the background after event `after`, with new settings,
+/// and returns the path of the new recording. Throws like
+/// `background_runs::begin`.
+/// @param plugins the `--plugin` and `--trust` arguments to forward
 std::filesystem::path begin_fork(background_runs& runs,
                                  const std::filesystem::path& recording,
                                  int64_t after,

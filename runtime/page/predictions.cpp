@@ -25,11 +25,11 @@ using json = nlohmann::ordered_json;
 
 constexpr size_t samples_shown = 12;
 constexpr int64_t classes_shown = 3;
-/// Maps of one layer, and pixels of a picture, that can still be seen.
+/// Maximum number of feature maps, and of values per image, to display.
 constexpr int64_t maps_shown = 64;
 constexpr int64_t pixels_max = 3 * 128 * 128;
 
-/// All values of a state, one after the other.
+/// Concatenates all tensors of a state into one of shape [numel].
 at::Tensor flat(const node_state& x, int64_t numel, at::ScalarType type) {
   auto result = at::empty({numel}, at::kDouble);
   auto to = result.data_ptr<double>();
@@ -42,12 +42,12 @@ at::Tensor flat(const node_state& x, int64_t numel, at::ScalarType type) {
   }
   if (count != numel)
     throw input_error(
-      fmt::format("node {} has only a part of the net", x.node));
+      fmt::format("node {} holds only a shard of the model", x.node));
   return result.to(type);
 }
 
-/// Values between the least and the largest of them, from 0 to 255.
-json grey(const at::Tensor& x) {
+/// Min-max scales the values to integers from 0 to 255.
+json to_grayscale(const at::Tensor& x) {
   auto values = x.contiguous().to(at::kDouble);
   auto low = values.min().item().toDouble();
   auto range = values.max().item().toDouble() - low;
@@ -59,8 +59,9 @@ json grey(const at::Tensor& x) {
   return result;
 }
 
-/// What the first layer makes of a picture, if it is a convolution.
-json maps_of(const net& model, const at::Tensor& weights,
+/// Returns the first layer's feature maps for an image, if that layer is a
+/// convolution.
+json first_layer_feature_maps(const net& model, const at::Tensor& weights,
              const at::Tensor& picture) {
   const auto& entries = model.layout().entries();
   const auto& first = entries.front();
@@ -77,23 +78,23 @@ json maps_of(const net& model, const at::Tensor& weights,
   auto seen = at::conv2d(picture, part(first), bias).relu();
   auto maps = json::array();
   for (int64_t i = 0; i < seen.size(1); ++i)
-    maps.push_back(grey(seen.select(0, 0).select(0, i)));
+    maps.push_back(to_grayscale(seen.select(0, 0).select(0, i)));
   return {{"layer", first.name},
           {"height", seen.size(2)},
           {"width", seen.size(3)},
           {"maps", std::move(maps)}};
 }
 
-/// The likeliest classes of each sample.
-json likeliest(const at::Tensor& scores) {
-  auto [shares, classes]
+/// Returns each sample's most probable classes, with their probabilities.
+json top_classes(const at::Tensor& scores) {
+  auto [probabilities, classes]
     = scores.softmax(1).topk(std::min(classes_shown, scores.size(1)), 1);
   auto result = json::array();
   for (int64_t i = 0; i < scores.size(0); ++i) {
     auto own = json::array();
-    for (int64_t k = 0; k < shares.size(1); ++k)
+    for (int64_t k = 0; k < probabilities.size(1); ++k)
       own.push_back(
-        {classes[i][k].item().toLong(), shares[i][k].item().toDouble()});
+        {classes[i][k].item().toLong(), probabilities[i][k].item().toDouble()});
     result.push_back(std::move(own));
   }
   return result;
@@ -125,14 +126,14 @@ json predictions::of(recording_file& file, const node_state& weights,
   auto own = flat(weights, layout.numel(), type);
   auto state = buffers != nullptr ? flat(*buffers, layout.buffer_numel(), type)
                                   : at::empty({0}, type);
-  auto [output, target] = answer_of(*x.model, own, state, x.samples);
+  auto [output, target] = predict_batch(*x.model, own, state, x.samples);
   auto has_classes = x.shape.classes > 0 && output.dim() == 2;
-  auto classes = has_classes ? likeliest(output) : json::array();
+  auto classes = has_classes ? top_classes(output) : json::array();
   auto all = json::array();
   for (int64_t i = 0; i < target.size(0); ++i) {
     auto sample = x.samples.input.select(0, i);
     json one{{"pixels", sample.dim() == 3 && sample.numel() <= pixels_max
-                          ? grey(sample)
+                          ? to_grayscale(sample)
                           : json(nullptr)},
              {"target", target[i].item().toDouble()}};
     if (has_classes)
@@ -145,7 +146,7 @@ json predictions::of(recording_file& file, const node_state& weights,
           {"exact", weights.exact},
           {"shape", x.shape.sample},
           {"samples", std::move(all)},
-          {"maps", maps_of(*x.model, own, x.samples.input.narrow(0, 0, 1))}};
+          {"maps", first_layer_feature_maps(*x.model, own, x.samples.input.narrow(0, 0, 1))}};
 }
 
 } // namespace caps

@@ -16,21 +16,23 @@
 
 namespace caps {
 
-/// Shows what nets make of test samples, for a page: how likely they find which
-/// class, and what their first layer sees.
+/// Runs a node's model on test samples for the viewer, producing class
+/// probabilities and first-layer feature maps.
 class predictions {
 public:
   predictions(const components& known, plugin_consent may_load)
     : known_(known), may_load_(std::move(may_load)) {}
 
-  /// The first test samples of a recorded run with these parameters and buffers
-  /// (null for none). The fields are in runtime/web/README.md. Throws
-  /// `input_error` where a node has no whole net, or a run no test samples.
+  /// Evaluates the first test samples of a recorded run. See
+  /// runtime/web/README.md for the fields.
+  /// @param buffers may be null
+  /// @throws input_error if the node holds only a shard of the model, or the
+  ///   run has no test samples
   nlohmann::ordered_json of(recording_file& file, const node_state& weights,
                             const node_state* buffers);
 
 private:
-  /// A recorded net, and the samples it is looked at with.
+  /// A recording's model and the batch to evaluate.
   struct subject {
     std::shared_ptr<const net> model;
     data_shape shape;
@@ -41,7 +43,7 @@ private:
 
   const components& known_;
   plugin_consent may_load_;
-  /// By the path of the recording.
+  /// Cache by recording path.
   std::map<std::string, subject> subjects_;
 };
 

@@ -6,8 +6,8 @@ namespace caps {
 
 namespace {
 
-/// The page's tour (runtime/web/ui/src/tour.tsx) tells of this run: that node 2
-/// is slow, and who waits for it.
+/// Keep in sync with runtime/web/ui/src/tour.tsx, which describes node 2 as the
+/// straggler and names the nodes that wait for it.
 constexpr auto tour_scenario = R"(name = "tour"
 [nodes]
 count = 4

@@ -6,9 +6,8 @@
 
 namespace caps {
 
-/// Makes a small run that shows what there is to see in one: four peers train a
-/// net together, one of which is slow, so that the others wait. Returns its
-/// recording, which lies among the files of `runs`.
+/// Records the demo run for the viewer's guided tour: four peers, one of them a
+/// straggler. Returns the path of the recording, in `runs.folder()`.
 std::filesystem::path record_tour(background_runs& runs);
 
 } // namespace caps

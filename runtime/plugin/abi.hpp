@@ -3,13 +3,13 @@
 #include <caf/config.hpp>
 #include <torch/version.h>
 
-#include <cstddef> // defines what the C++ library says of itself
+#include <cstddef> // defines the standard library version macros
 
-// What a plug-in and the program that loads it must have in common, or calls
-// between the two would do anything.
+// Build properties that must match between a plugin and the runtime. A mismatch
+// causes undefined behavior.
 
 #ifndef CAPS_VERSION
-#error "no CAPS_VERSION: build plug-ins with caps_add_plugin"
+#error "no CAPS_VERSION: build plugins with caps_add_plugin"
 #endif
 
 #define CAPS_ABI_TEXT_OF(x) #x
@@ -29,7 +29,7 @@
 #define CAPS_ABI_LIBRARY "libc++ " CAPS_ABI_TEXT(_LIBCPP_ABI_VERSION)
 #endif
 
-// Containers of other sizes.
+// Debug mode changes container sizes.
 #ifdef _GLIBCXX_DEBUG
 #define CAPS_ABI_DEBUG "on"
 #else
@@ -44,11 +44,11 @@
 
 namespace caps {
 
-/// One "name=value" a line after the first. The loader finds this text in the
-/// file of a plug-in before it loads it: where something differs, not even the
-/// constructors of globals must run.
+/// ABI fingerprint: a marker line, then one "name=value" per line. The loader
+/// searches the plugin file for it before `dlopen`, so that an incompatible
+/// plugin's static constructors never run.
 inline constexpr char plugin_abi[]
-  = "caps plug-in abi\n"
+  = "caps plugin abi\n"
     "caps=" CAPS_VERSION "\n"
     "compiler=" CAPS_ABI_COMPILER "\n"
     "C++ library=" CAPS_ABI_LIBRARY "\n"

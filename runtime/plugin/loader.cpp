@@ -22,38 +22,38 @@ namespace {
 
 constexpr auto entry_name = "caps_plugin";
 
-/// What `plugin_abi` begins with.
-constexpr std::string_view abi_mark = "caps plug-in abi\n";
+/// First line of `plugin_abi`.
+constexpr std::string_view abi_mark = "caps plugin abi\n";
 
 std::string read_library(const std::filesystem::path& file) {
   constexpr std::string_view magic{"\x7f"
                                    "ELF"};
-  // Before it is opened: a pipe would wait for somebody who writes.
+  // Check before opening, which would block on a FIFO.
   std::error_code unknown;
   auto status = std::filesystem::status(file, unknown);
   if (std::filesystem::exists(status)
       && !std::filesystem::is_regular_file(status))
-    throw input_error("is no file, expected a shared library");
+    throw input_error("is not a regular file, expected a shared library");
   std::ifstream in{file, std::ios::binary};
   if (!in)
     throw input_error(fmt::format("cannot be read: {}", std::strerror(errno)));
   std::string start(magic.size(), '\0');
   in.read(start.data(), static_cast<std::streamsize>(start.size()));
   if (start != magic)
-    throw input_error("is no shared library");
+    throw input_error("is not a shared library");
   return start + std::string{std::istreambuf_iterator<char>{in}, {}};
 }
 
-/// Throws `input_error` if an end of the library is missing: the system's
-/// loader would take it and die of it later.
-void check_whole(const std::string& library) {
-  auto cut_off = [] { return input_error("is cut off"); };
+/// Throws `input_error` for a truncated library, which `dlopen` would accept
+/// and later crash on.
+void check_elf_complete(const std::string& library) {
+  auto cut_off = [] { return input_error("is truncated"); };
   ElfW(Ehdr) header{};
   if (library.size() < sizeof(header))
     throw cut_off();
   std::memcpy(&header, library.data(), sizeof(header));
   if (header.e_type != ET_DYN || header.e_phentsize != sizeof(ElfW(Phdr)))
-    throw input_error("is no shared library of this machine");
+    throw input_error("is not a shared library for this architecture");
   auto parts = header.e_phnum * sizeof(ElfW(Phdr));
   if (header.e_phoff > library.size()
       || parts > library.size() - header.e_phoff)
@@ -68,7 +68,7 @@ void check_whole(const std::string& library) {
   }
 }
 
-/// The lines of an ABI description.
+/// Parses the fields of an ABI fingerprint.
 std::map<std::string, std::string> abi_fields(std::string_view text) {
   std::map<std::string, std::string> result;
   while (!text.empty()) {
@@ -82,28 +82,26 @@ std::map<std::string, std::string> abi_fields(std::string_view text) {
   return result;
 }
 
-/// Compares what is in the file with what this program is.
+/// Compares the library's ABI fingerprint with the runtime's.
 void check_abi(const std::string& library) {
   auto mark = library.find(abi_mark);
   if (mark == std::string::npos)
-    throw input_error(fmt::format("is no plug-in: it has no {}(), which "
-                                  "CAPS_PLUGIN makes",
+    throw input_error(fmt::format("has no entry point {}(); define it with CAPS_PLUGIN",
                                   entry_name));
   auto expected = abi_fields(plugin_abi);
-  auto found = abi_fields(library.c_str() + mark); // ends at a zero
+  auto found = abi_fields(library.c_str() + mark); // NUL-terminated
   std::vector<std::string> differences;
   for (const auto& [name, value] : expected)
     if (auto& other = found[name]; other != value)
-      differences.push_back(fmt::format("{} is {} there and {} here", name,
+      differences.push_back(fmt::format("{} is {} in the plugin and {} in the runtime", name,
                                         other.empty() ? "unknown" : other,
                                         value));
   if (!differences.empty())
-    throw input_error(fmt::format("was not built for this program ({}); build "
-                                  "it again",
+    throw input_error(fmt::format("has an incompatible ABI ({}); rebuild it for this runtime",
                                   join(differences)));
 }
 
-/// The names of C++ in what the linker says, readable.
+/// Demangles the first C++ symbol in a linker message.
 std::string demangled(std::string text) {
   auto first = text.find("_Z");
   if (first == std::string::npos)
@@ -121,7 +119,7 @@ std::string demangled(std::string text) {
 const plugin_entry& load(const std::filesystem::path& file) {
   auto problem = [&] {
     std::string text = dlerror();
-    // The linker names the file as well.
+    // Drop the file name, which the caller adds.
     if (text.starts_with(file.string() + ": "))
       text.erase(0, file.string().size() + 2);
     return input_error("cannot be loaded: " + demangled(std::move(text)));
@@ -138,24 +136,24 @@ const plugin_entry& load(const std::filesystem::path& file) {
 void add_components(const plugin_entry& entry, components& to) {
   plugin_registrar registrar{*to.protocols,  *to.models,         *to.datasets,
                              *to.partitions, *to.optimizers,     *to.schedules,
-                             *to.topologies, *to.swap_schedules, to.messages};
+                             *to.topologies, *to.exchange_schedules, to.messages};
   try {
     entry.add_components(registrar);
   } catch (const std::exception& e) {
-    throw input_error(fmt::format("fails to add its components: {}", e.what()));
+    throw input_error(fmt::format("failed to register its components: {}", e.what()));
   } catch (...) {
-    throw input_error("fails to add its components, and does not say why");
+    throw input_error("failed to register its components: unknown exception");
   }
 }
 
-template <class Recipe>
-auto copy(const std::shared_ptr<registry<Recipe>>& x) {
-  return std::make_shared<registry<Recipe>>(*x);
+template <class Factory>
+auto copy(const std::shared_ptr<registry<Factory>>& x) {
+  return std::make_shared<registry<Factory>>(*x);
 }
 
-/// The same components in registries of their own.
+/// Deep-copies the registries.
 components copy(const components& x) {
-  return {copy(x.topologies), copy(x.swap_schedules), copy(x.datasets),
+  return {copy(x.topologies), copy(x.exchange_schedules), copy(x.datasets),
           copy(x.partitions), copy(x.models),         copy(x.optimizers),
           copy(x.schedules),  copy(x.protocols),      x.messages,
           x.plugins};
@@ -167,7 +165,7 @@ components with_plugin(const components& known,
                        const std::filesystem::path& file) {
   try {
     auto library = read_library(file);
-    check_whole(library);
+    check_elf_complete(library);
     auto path = std::filesystem::canonical(file);
     if (std::ranges::find(known.plugins, path.string()) != known.plugins.end())
       return known;
@@ -177,7 +175,7 @@ components with_plugin(const components& known,
     result.plugins.push_back(path.string());
     return result;
   } catch (const input_error& e) {
-    throw input_error(fmt::format("plug-in {} {}", file.string(), e.what()));
+    throw input_error(fmt::format("plugin {} {}", file.string(), e.what()));
   }
 }
 

@@ -6,13 +6,11 @@
 
 namespace caps {
 
-/// Returns `known` with the components of a plug-in, which stays loaded to the
-/// end of the program: what it made may live as long. A plug-in that `known`
-/// has already is not added again.
-///
-/// Throws `input_error`, which begins with the file, if it cannot be read, is
-/// no plug-in, was built for another program than this, needs what this
-/// program does not have, or if it fails to add its components.
+/// Loads a plugin and returns `known` extended with its components. The plugin
+/// is never unloaded. Loading it again has no effect.
+/// @throws input_error if the file is unreadable, is not a plugin, has an
+///   incompatible ABI or unresolved symbols, or fails to register its
+///   components
 components with_plugin(const components& known,
                        const std::filesystem::path& file);
 

@@ -1,15 +1,16 @@
 #pragma once
 
-// What a plug-in includes: a shared library that brings components of its own.
+// The plugin API. A plugin is a shared library that registers additional
+// components:
 //
 //   void add_components(caps::plugin_registrar& to) {
-//     to.protocols.add({"my_protocol", "what it is", make_my_protocol});
+//     to.protocols.add({"my_protocol", "description", make_my_protocol});
 //   }
 //   CAPS_PLUGIN(add_components)
 //
-// Such a library links nothing of this project: it takes every function from
-// the program that loads it, which has one copy of everything. That program ends
-// without destroying static objects: what they hold is to be written before.
+// A plugin links no CaPS library; its symbols resolve against the executable
+// that loads it. That executable exits without running static destructors, so
+// flush any output earlier.
 
 #include "actors/node/payload_tensor.hpp"
 #include "models/state_values.hpp"
@@ -18,33 +19,33 @@
 
 namespace caps {
 
-/// What a plug-in adds to. Every registry refuses a name that is taken.
+/// The registries that a plugin can extend. They reject duplicate names.
 struct plugin_registrar {
-  registry<protocol_recipe>& protocols;
-  registry<net_recipe>& models;
-  registry<dataset_recipe>& datasets;
-  registry<partition_recipe>& partitions;
-  registry<optimizer_recipe>& optimizers;
-  registry<schedule_recipe>& schedules;
-  registry<topology_recipe>& topologies;
-  registry<swap_schedule_recipe>& swap_schedules;
-  /// Types of messages that nodes send; `messages.add<block>()`.
+  registry<protocol_factory>& protocols;
+  registry<net_factory>& models;
+  registry<dataset_factory>& datasets;
+  registry<partition_factory>& partitions;
+  registry<optimizer_factory>& optimizers;
+  registry<schedule_factory>& schedules;
+  registry<topology_factory>& topologies;
+  registry<exchange_schedule_factory>& exchange_schedules;
+  /// Custom message types; register them with `messages.add<block>()`.
   message_registry& messages;
 };
 
-/// What the entry point of a plug-in, `caps_plugin`, returns.
+/// Return value of a plugin's entry point, `caps_plugin`.
 struct plugin_entry {
-  /// `plugin_abi` of the plug-in.
+  /// `plugin_abi` of the plugin.
   const char* abi;
-  /// Adds the plug-in's components.
+  /// Adds the plugin's components.
   void (*add_components)(plugin_registrar&);
 };
 
 } // namespace caps
 
-/// Makes a library a plug-in: once per library, outside of all namespaces,
-/// with a function that takes a `caps::plugin_registrar&`. What it throws is
-/// told to the user.
+/// Defines the plugin entry point. Use it once per library, at global scope,
+/// with a function that takes a `caps::plugin_registrar&`. Exceptions from that
+/// function are reported to the user.
 #define CAPS_PLUGIN(add_components)                                            \
   extern "C" __attribute__((visibility("default"))) const caps::plugin_entry*  \
   caps_plugin() {                                                              \

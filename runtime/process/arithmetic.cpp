@@ -22,11 +22,11 @@ namespace caps {
 
 namespace {
 
-/// Set in a program that was begun anew, to what it was begun for: once is
-/// enough.
-constexpr const char* begun_for = "CAPS_ARITHMETIC";
+/// Environment variable that holds the requested kernels after a re-exec, to
+/// prevent a loop.
+constexpr const char* reexec_variable = "CAPS_ARITHMETIC";
 
-/// A function of a library that may not be there.
+/// Looks up a function of an optional library; null if it is not loaded.
 template <class F>
 F* find_function(const char* name) {
   return reinterpret_cast<F*>(dlsym(RTLD_DEFAULT, name));
@@ -37,7 +37,7 @@ std::string openblas_core() {
   return name != nullptr ? name() : "";
 }
 
-/// LibTorch says it in a longer text alone.
+/// LibTorch exposes its CPU capability only in the text of `show_config`.
 std::string libtorch_kernels() {
   constexpr std::string_view before = "CPU capability usage: ";
   auto text = at::show_config();
@@ -60,7 +60,8 @@ struct onednn_isa {
   const char* name;
 };
 
-/// From dnnl_types.h of oneDNN 2 and 3; the names are those of its variable.
+/// From dnnl_types.h of oneDNN 2 and 3; the names are values of
+/// ONEDNN_MAX_CPU_ISA.
 constexpr std::array onednn_isas{
   onednn_isa{0x1, "sse41"},
   onednn_isa{0x3, "avx"},
@@ -83,7 +84,7 @@ std::string onednn_kernels() {
   return known != onednn_isas.end() ? known->name : fmt::format("{:#x}", number);
 }
 
-/// What a kernel needs of the processor, by what its name says.
+/// Whether the processor has the features that the kernel's name implies.
 bool is_executable(std::string kernel) {
   std::ranges::transform(kernel, kernel.begin(), [](unsigned char c) {
     return static_cast<char>(std::tolower(c));
@@ -92,9 +93,9 @@ bool is_executable(std::string kernel) {
   auto has = [&](const char* part) {
     return kernel.find(part) != std::string::npos;
   };
-  // Beyond the plain ones of AVX-512 nobody can say by name what is needed.
+  // For these extensions, the name does not determine the required features.
   if (has("amx") || has("fp16") || has("bf16") || has("vnni"))
-    return kernel == this_arithmetic().onednn;
+    return kernel == current_cpu_kernels().onednn;
   if (has("avx512") || has("skylakex") || has("cooperlake")
       || has("sapphirerapids"))
     return __builtin_cpu_supports("avx512f")
@@ -122,7 +123,7 @@ std::vector<std::string> own_arguments() {
 
 } // namespace
 
-std::string arithmetic::text() const {
+std::string cpu_kernels::text() const {
   auto result = openblas.empty() ? "" : openblas + " (OpenBLAS), ";
   result += libtorch + " (LibTorch)";
   if (!onednn.empty())
@@ -130,60 +131,60 @@ std::string arithmetic::text() const {
   return result;
 }
 
-std::string arithmetic::json() const {
+std::string cpu_kernels::json() const {
   return nlohmann::ordered_json{
     {"openblas", openblas}, {"libtorch", libtorch}, {"onednn", onednn}}
     .dump();
 }
 
-arithmetic parse_arithmetic(std::string_view json) {
+cpu_kernels parse_cpu_kernels(std::string_view json) {
   auto x = nlohmann::json::parse(json, nullptr, false);
   auto word = [&](const char* key) {
     auto i = x.find(key);
     if (i == x.end() || !i->is_string())
-      throw data_error("the arithmetic of the run cannot be read");
+      throw data_error("invalid CPU kernel metadata (arithmetic) in the recording");
     auto result = i->get<std::string>();
-    // They end up in the environment, and on the terminal.
+    // Untrusted input that ends up in the environment and on the terminal.
     constexpr size_t bytes_max = 40;
     if (result.size() > bytes_max
         || !std::ranges::all_of(result, [](unsigned char c) {
              return std::isalnum(c) != 0 || c == '_' || c == '-' || c == ' ';
            }))
-      throw data_error("the arithmetic of the run cannot be read");
+      throw data_error("invalid CPU kernel metadata (arithmetic) in the recording");
     return result;
   };
   if (!x.is_object())
-    throw data_error("the arithmetic of the run cannot be read");
+    throw data_error("invalid CPU kernel metadata (arithmetic) in the recording");
   return {word("openblas"), word("libtorch"), word("onednn")};
 }
 
-const arithmetic& this_arithmetic() {
-  static const arithmetic result{openblas_core(), libtorch_kernels(),
+const cpu_kernels& current_cpu_kernels() {
+  static const cpu_kernels result{openblas_core(), libtorch_kernels(),
                                  onednn_kernels()};
   return result;
 }
 
-arithmetic portable_arithmetic() {
-  const auto& own = this_arithmetic();
+cpu_kernels portable_cpu_kernels() {
+  const auto& own = current_cpu_kernels();
   return {own.openblas.empty() ? "" : "Haswell", "avx2",
           own.onednn.empty() ? "" : "avx2"};
 }
 
-bool can_execute(const arithmetic& wanted) {
+bool can_execute(const cpu_kernels& wanted) {
   return is_executable(wanted.openblas) && is_executable(wanted.libtorch)
          && is_executable(wanted.onednn);
 }
 
-bool select_arithmetic(const arithmetic& wanted) {
-  if (this_arithmetic() == wanted)
+bool select_cpu_kernels(const cpu_kernels& wanted) {
+  if (current_cpu_kernels() == wanted)
     return true;
-  auto last = std::getenv(begun_for);
+  auto last = std::getenv(reexec_variable);
   if (!can_execute(wanted) || (last != nullptr && last == wanted.text()))
     return false;
   auto arguments = own_arguments();
   if (arguments.empty())
     return false;
-  setenv(begun_for, wanted.text().c_str(), 1);
+  setenv(reexec_variable, wanted.text().c_str(), 1);
   if (!wanted.openblas.empty())
     setenv("OPENBLAS_CORETYPE", wanted.openblas.c_str(), 1);
   setenv("ATEN_CPU_CAPABILITY", wanted.libtorch.c_str(), 1);

@@ -5,45 +5,45 @@
 
 namespace caps {
 
-/// The kernels that the libraries under this program compute with. Each picks
-/// its own when it is loaded, for the processor it finds; sums that are added up
-/// in another order differ in their last bits, and a run goes another way.
-struct arithmetic {
-  /// Core that OpenBLAS computes for, such as "Haswell"; empty without OpenBLAS.
+/// Identifies the CPU kernels that the math libraries use. Each library selects
+/// them for the processor at load time. Different kernels sum in different
+/// orders, so bitwise reproducibility requires the same selection.
+struct cpu_kernels {
+  /// OpenBLAS core type, such as "Haswell"; empty without OpenBLAS.
   std::string openblas;
-  /// Vector unit of LibTorch's own kernels: "default", "avx2" or "avx512".
+  /// LibTorch CPU capability: "default", "avx2" or "avx512".
   std::string libtorch;
-  /// Vector unit of oneDNN, such as "avx2"; empty without oneDNN.
+  /// oneDNN instruction set, such as "avx2"; empty without oneDNN.
   std::string onednn;
 
-  friend bool operator==(const arithmetic&, const arithmetic&) = default;
+  friend bool operator==(const cpu_kernels&, const cpu_kernels&) = default;
 
   /// "Haswell (OpenBLAS), avx2 (LibTorch), avx2 (oneDNN)".
   std::string text() const;
 
-  /// As a JSON object, for files.
+  /// Serializes to a JSON object.
   std::string json() const;
 };
 
-/// Reads what `arithmetic::json` writes; throws `data_error` for anything else.
-arithmetic parse_arithmetic(std::string_view json);
+/// Parses the output of `cpu_kernels::json`.
+/// @throws data_error if it is malformed
+cpu_kernels parse_cpu_kernels(std::string_view json);
 
-/// The kernels this process computes with.
-const arithmetic& this_arithmetic();
+/// Returns the kernels that this process uses.
+const cpu_kernels& current_cpu_kernels();
 
-/// Kernels for the vector unit AVX2, which nearly every x86-64 machine since
-/// 2015 has, of those libraries that this program has: the same bits on all of
-/// them.
-arithmetic portable_arithmetic();
+/// Returns the AVX2 kernels of the loaded libraries, which give identical
+/// results on nearly every x86-64 machine since 2015.
+cpu_kernels portable_cpu_kernels();
 
 /// Whether the processor can execute these kernels.
-bool can_execute(const arithmetic& wanted);
+bool can_execute(const cpu_kernels& wanted);
 
-/// Makes this process compute with these kernels, if it does not. Libraries
-/// choose when they are loaded, so the program is begun anew with the same
-/// arguments and does not return from here: nothing may have been read from
-/// standard input or written yet. Returns false if this machine, or a library,
-/// has no such kernels.
-bool select_arithmetic(const arithmetic& wanted);
+/// Switches this process to the given kernels. Libraries select kernels at load
+/// time, so a switch re-executes the program with the same arguments and does
+/// not return.
+/// @pre nothing has been read from standard input or written yet
+/// @returns false if the processor or a library does not support the kernels
+bool select_cpu_kernels(const cpu_kernels& wanted);
 
 } // namespace caps

@@ -8,39 +8,38 @@
 
 namespace caps {
 
-exit_deadline::exit_deadline(std::chrono::milliseconds limit)
+shutdown_watchdog::shutdown_watchdog(std::chrono::milliseconds limit)
   : limit_(limit), thread_([this] { watch(); }) {}
 
-exit_deadline::~exit_deadline() {
+shutdown_watchdog::~shutdown_watchdog() {
   {
     std::lock_guard lock{mutex_};
-    gone_ = true;
+    disarmed_ = true;
   }
   changed_.notify_all();
   thread_.join();
 }
 
-void exit_deadline::arm(exit_code code, const std::string& text) {
+void shutdown_watchdog::arm(exit_code code, const std::string& text) {
   {
     std::lock_guard lock{mutex_};
-    departure_ = {code, text};
+    pending_exit_ = {code, text};
   }
   changed_.notify_all();
 }
 
-void exit_deadline::watch() {
+void shutdown_watchdog::watch() {
   std::unique_lock lock{mutex_};
-  changed_.wait(lock, [this] { return gone_ || departure_.has_value(); });
-  if (changed_.wait_for(lock, limit_, [this] { return gone_; }))
+  changed_.wait(lock, [this] { return disarmed_ || pending_exit_.has_value(); });
+  if (changed_.wait_for(lock, limit_, [this] { return disarmed_; }))
     return;
-  auto text = fmt::format("the run is over, but its actors did not end within "
-                          "{} s: this process leaves\n",
+  auto text = fmt::format("the run has ended, but its actors did not shut down within {} s; forcing exit\n",
                           std::chrono::duration<double>{limit_}.count());
-  if (!departure_->text.empty())
-    text = fmt::format("error: {}\n{}", departure_->text, text);
+  if (!pending_exit_->text.empty())
+    text = fmt::format("error: {}\n{}", pending_exit_->text, text);
   std::fputs(text.c_str(), stderr);
   std::fflush(stdout);
-  ::_exit(static_cast<int>(departure_->code));
+  ::_exit(static_cast<int>(pending_exit_->code));
 }
 
 } // namespace caps

@@ -12,24 +12,23 @@
 
 namespace caps {
 
-/// Makes the process leave when what is destroyed after a run (actor systems
-/// above all, which wait for threads and connections) takes too long. Declared
-/// before all that, so that it goes last.
-class exit_deadline {
+/// Forces the process to exit if teardown after a run takes too long, typically
+/// because an actor system waits for threads or connections. Declare it before
+/// the objects it guards, so that it is destroyed last.
+class shutdown_watchdog {
 public:
-  /// `limit` is the longest time for all of it.
-  explicit exit_deadline(std::chrono::milliseconds limit
+  /// @param limit maximum duration of the teardown
+  explicit shutdown_watchdog(std::chrono::milliseconds limit
                          = std::chrono::seconds{10});
 
-  /// All is gone in time.
-  ~exit_deadline();
+  /// Disarms the watchdog.
+  ~shutdown_watchdog();
 
-  exit_deadline(const exit_deadline&) = delete;
-  exit_deadline& operator=(const exit_deadline&) = delete;
+  shutdown_watchdog(const shutdown_watchdog&) = delete;
+  shutdown_watchdog& operator=(const shutdown_watchdog&) = delete;
 
-  /// Runs `f`, which returns how the run ended (`code` and `text`) or throws;
-  /// from then on time runs. A process that leaves does so with that code and
-  /// says that text.
+  /// Calls `f` and arms the watchdog when it returns or throws. A forced exit
+  /// uses the `code` and `text` of the result, or those of the exception.
   template <class F>
   auto bound(F f) {
     try {
@@ -46,7 +45,7 @@ public:
   }
 
 private:
-  struct departure {
+  struct pending_exit {
     exit_code code = exit_code::success;
     std::string text;
   };
@@ -57,8 +56,8 @@ private:
   std::chrono::milliseconds limit_;
   std::mutex mutex_;
   std::condition_variable changed_;
-  std::optional<departure> departure_;
-  bool gone_ = false;
+  std::optional<pending_exit> pending_exit_;
+  bool disarmed_ = false;
   std::thread thread_;
 };
 

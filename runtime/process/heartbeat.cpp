@@ -16,13 +16,13 @@ using namespace std::chrono_literals;
 
 constexpr heartbeat::duration beat_interval = 100ms;
 
-/// A longer pause between two beats says that this process, or the machine, was
-/// stopped.
-constexpr heartbeat::duration awake_max = 1s;
+/// A longer gap between two heartbeats means that this process or the machine
+/// was suspended.
+constexpr heartbeat::duration heartbeat_gap_max = 1s;
 
 } // namespace
 
-heartbeat::heartbeat(int socket, std::function<void()> on_lost, silence allowed)
+heartbeat::heartbeat(int socket, std::function<void()> on_lost, failure_detector allowed)
   : socket_(socket), on_lost_(std::move(on_lost)), allowed_(std::move(allowed)),
     thread_([this](const std::stop_token& stop) { work(stop); }) {}
 
@@ -34,7 +34,7 @@ heartbeat::~heartbeat() {
 
 bool heartbeat::beat() const {
   constexpr char sign = 0;
-  // What does not fit any more, nobody reads.
+  // Errors are ignored: a full buffer means that the peer is not reading.
   static_cast<void>(::send(socket_, &sign, 1, MSG_DONTWAIT | MSG_NOSIGNAL));
   char signs[256];
   bool heard = false;
@@ -50,18 +50,18 @@ void heartbeat::work(const std::stop_token& stop) {
   std::unique_lock lock{mutex};
   duration silent{0};
   auto last = clock::now();
-  // Who has just started is given more time until the first one.
+  // The longer startup timeout applies until the first heartbeat.
   if (beat())
-    allowed_.hear(silent);
+    allowed_.record_heartbeat(silent);
   while (silent < allowed_.limit()) {
     if (wake.wait_for(lock, stop, beat_interval, [] { return false; })
         || stop.stop_requested())
       return;
     auto now = clock::now();
-    silent += std::min(now - last, awake_max);
+    silent += std::min(now - last, heartbeat_gap_max);
     last = now;
     if (beat())
-      allowed_.hear(std::exchange(silent, duration{0}));
+      allowed_.record_heartbeat(std::exchange(silent, duration{0}));
   }
   silent_for_ = silent;
   lost_ = true;

@@ -9,23 +9,23 @@
 
 namespace caps {
 
-/// Tells the process at the other end of a socket that this one lives, and
-/// listens whether that one does. Beats in a thread of its own, so that neither
-/// long computations nor slow disks make a process look dead.
+/// Exchanges heartbeats with another process over a socket and detects its
+/// failure. Uses a dedicated thread, so that long computations and slow disks
+/// do not cause false positives.
 class heartbeat {
 public:
   using duration = std::chrono::steady_clock::duration;
 
-  /// Longest silence of a process that lives, if nothing else is said.
+  /// Default heartbeat timeout.
   static constexpr auto limit = std::chrono::seconds{10};
 
-  /// Takes over `socket`, a stream socket.
-  ///
-  /// @param on_lost called once, by the thread, when the other end is lost
-  /// @param allowed how long it may be silent. Only time during which this
-  ///        process runs itself counts: who was stopped blames nobody.
+  /// Takes ownership of `socket`, a stream socket.
+  /// @param on_lost called once, on the heartbeat thread, when the peer times
+  ///   out
+  /// @param allowed determines the timeout; time during which this process is
+  ///   suspended does not count
   explicit heartbeat(int socket, std::function<void()> on_lost = {},
-                     silence allowed = silence{limit});
+                     failure_detector allowed = failure_detector{limit});
 
   /// Stops and closes the socket.
   ~heartbeat();
@@ -33,23 +33,23 @@ public:
   heartbeat(const heartbeat&) = delete;
   heartbeat& operator=(const heartbeat&) = delete;
 
-  /// The socket, for another process that goes on beating when this one is gone.
+  /// The socket, which a standby uses to continue the heartbeat after failover.
   int handle() const noexcept { return socket_; }
 
-  /// Whether the other end was silent for too long.
+  /// Whether the peer has timed out.
   bool lost() const noexcept { return lost_; }
 
-  /// How long it was silent when it was lost.
+  /// Time without a heartbeat when the peer timed out.
   duration silent_for() const noexcept { return silent_for_; }
 
 private:
   void work(const std::stop_token& stop);
-  /// Sends a sign of life; returns whether one has come.
+  /// Sends a heartbeat and returns whether one has been received.
   bool beat() const;
 
   int socket_;
   std::function<void()> on_lost_;
-  silence allowed_;
+  failure_detector allowed_;
   std::atomic<duration> silent_for_{};
   std::atomic<bool> lost_{false};
   std::jthread thread_;

@@ -4,14 +4,14 @@
 
 namespace caps {
 
-/// Makes Ctrl-C, a polite kill and the end of the terminal (SIGINT, SIGTERM,
-/// SIGHUP) set a flag instead of ending the program; the second one ends it at
-/// once. Returns the flag. If `tell`, the first one says so on standard error,
-/// if that is a terminal: the end may take as long as one more evaluation.
+/// Installs handlers for SIGINT, SIGTERM and SIGHUP and returns the flag that
+/// they set. A second signal exits immediately. If the argument is true and
+/// standard error is a terminal, the first signal prints a notice, because
+/// shutdown may take as long as one evaluation.
 const std::atomic<bool>& watch_interrupts(bool tell = true);
 
-/// Throws `error` with `exit_code::interrupted` once that flag is set. Null for
-/// what nobody interrupts.
-void throw_if(const std::atomic<bool>* interrupted);
+/// @param interrupted the flag to check; may be null
+/// @throws error with `exit_code::interrupted` if the flag is set
+void throw_if_interrupted(const std::atomic<bool>* interrupted);
 
 } // namespace caps

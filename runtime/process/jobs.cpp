@@ -10,7 +10,7 @@
 
 namespace caps {
 
-void run_jobs(size_t count, size_t at_a_time,
+void run_jobs(size_t count, size_t concurrency,
               const std::atomic<bool>* interrupted,
               const std::function<void(size_t)>& job) {
   std::atomic<size_t> next{0};
@@ -33,7 +33,7 @@ void run_jobs(size_t count, size_t at_a_time,
     }
   };
   std::vector<std::thread> threads;
-  for (size_t i = 0; i < std::min(at_a_time, count); ++i)
+  for (size_t i = 0; i < std::min(concurrency, count); ++i)
     threads.emplace_back(work);
   for (auto& x : threads)
     x.join();

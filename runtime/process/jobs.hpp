@@ -6,11 +6,11 @@
 
 namespace caps {
 
-/// Calls `job` with 0 to count - 1, in threads of which each computes with one
-/// thread, `at_a_time` together. Begins no other one once `interrupted` (null:
-/// never) is true or one has thrown; throws what was thrown first when all
-/// that had begun have ended.
-void run_jobs(size_t count, size_t at_a_time,
+/// Calls `job(i)` for each i in [0, count) on up to `concurrency` threads, each
+/// with single-threaded math libraries. Starts no more jobs once `interrupted`
+/// (may be null) is set or a job has thrown. Rethrows the first exception after
+/// the running jobs finish.
+void run_jobs(size_t count, size_t concurrency,
               const std::atomic<bool>* interrupted,
               const std::function<void(size_t)>& job);
 

@@ -24,8 +24,8 @@ namespace caps {
 
 namespace {
 
-[[noreturn]] void say_why_and_leave() {
-  std::string why = "this program cannot go on";
+[[noreturn]] void report_and_terminate() {
+  std::string why = "terminated unexpectedly";
   try {
     if (auto e = std::current_exception())
       std::rethrow_exception(e);
@@ -39,14 +39,14 @@ namespace {
   ::_exit(static_cast<int>(exit_code::failure));
 }
 
-/// What each thread that allocates reserves of the addresses, its stack aside.
+/// Address space that the allocator reserves per thread, excluding the stack.
 constexpr size_t heap_space = size_t{64} << 20;
 
-/// What OpenBLAS takes for each thread that computes at a time. It tries for
-/// ever if there is none.
+/// OpenBLAS buffer per compute thread. OpenBLAS retries forever if the
+/// allocation fails.
 constexpr size_t work_space = size_t{128} << 20;
 
-/// A part of the addresses; it takes no memory.
+/// Reserves address space without committing memory.
 class reservation {
 public:
   explicit reservation(size_t bytes)
@@ -69,7 +69,7 @@ private:
   void* begin_;
 };
 
-/// Where nobody can tell, the standard streams.
+/// Counts the open descriptors; assumes three if /proc is unavailable.
 size_t open_files() {
   std::error_code problem;
   std::filesystem::directory_iterator all{"/proc/self/fd", problem};
@@ -84,8 +84,8 @@ void ensure_threads(size_t computing, size_t others) {
   auto bytes = count * heap_space + computing * work_space;
   if (count == 0)
     return;
-  std::promise<void> all_there;
-  auto done = all_there.get_future().share();
+  std::promise<void> all_started;
+  auto done = all_started.get_future().share();
   std::vector<std::thread> threads;
   reservation space{bytes};
   auto enough = space.there();
@@ -96,12 +96,11 @@ void ensure_threads(size_t computing, size_t others) {
   } catch (const std::exception&) {
     enough = false;
   }
-  all_there.set_value();
+  all_started.set_value();
   for (auto& x : threads)
     x.join();
   if (!enough)
-    throw error(fmt::format("needs {} threads and {} MiB of addresses for "
-                            "them, but cannot have them (ulimit -v, ulimit -u)",
+    throw error(fmt::format("cannot create {} threads with {} MiB of address space; check ulimit -v and ulimit -u",
                             count, bytes >> 20));
 }
 
@@ -115,17 +114,16 @@ void ensure_files(size_t count) {
     setrlimit(RLIMIT_NOFILE, &limit);
   }
   if (limit.rlim_cur < needed)
-    throw error(fmt::format("needs {} files and connections at once, but may "
-                            "have {} (ulimit -n)",
+    throw error(fmt::format("{} file descriptors are needed, but the limit is {}; raise ulimit -n",
                             needed, limit.rlim_cur));
 }
 
-void outlive_full_files() {
+void ignore_sigxfsz() {
   std::signal(SIGXFSZ, SIG_IGN);
 }
 
-void explain_termination() {
-  std::set_terminate(say_why_and_leave);
+void install_terminate_handler() {
+  std::set_terminate(report_and_terminate);
 }
 
 } // namespace caps

@@ -4,21 +4,24 @@
 
 namespace caps {
 
-/// Throws `error` unless this process can have more threads at once: so many
-/// that compute, the one that calls included, and so many others. Libraries
-/// abort, or wait for ever, when they cannot have what they need.
+/// Checks that resource limits allow the given threads. Libraries would
+/// otherwise abort or hang when they run out.
+/// @param computing compute threads, including the caller
+/// @param others all other threads
+/// @throws error if the threads or their address space are unavailable
 void ensure_threads(size_t computing, size_t others = 0);
 
-/// Throws `error` unless this process can have `count` more files and
-/// connections open at once. Raises the limit as far as it may.
+/// Ensures that `count` more descriptors can be opened, raising the soft limit
+/// if needed.
+/// @throws error if the hard limit is too low
 void ensure_files(size_t count);
 
-/// Makes the end of the program by an exception that nobody catches, in
-/// whichever thread, one line and exit code 1.
-void explain_termination();
+/// Makes an uncaught exception in any thread print one line and exit with code
+/// 1.
+void install_terminate_handler();
 
-/// Makes a file that would grow beyond the limit (ulimit -f) what a full disk is:
-/// an error of who writes it.
-void outlive_full_files();
+/// Makes exceeding the file size limit (ulimit -f) a write error, like a full
+/// disk, instead of a fatal signal.
+void ignore_sigxfsz();
 
 } // namespace caps

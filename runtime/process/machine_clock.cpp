@@ -5,13 +5,13 @@
 
 namespace caps {
 
-std::string machine_clock() {
+std::string monotonic_clock_id() {
   std::ifstream file{"/proc/sys/kernel/random/boot_id"};
   std::string boot;
   file >> boot;
   if (boot.empty())
     return {};
-  // Its name holds its number.
+  // The link target contains the namespace's inode number.
   std::error_code unknown;
   auto space = std::filesystem::read_symlink("/proc/self/ns/time", unknown);
   return boot + " " + space.string();

@@ -4,9 +4,8 @@
 
 namespace caps {
 
-/// Names the monotonic clock of this process: processes of which it is the same
-/// read the same clock (one boot of one machine, and one time namespace of it).
-/// Empty where the system does not tell.
-std::string machine_clock();
+/// Identifies this process's monotonic clock by boot ID and time namespace.
+/// Processes with the same ID have comparable timestamps. Empty if unavailable.
+std::string monotonic_clock_id();
 
 } // namespace caps

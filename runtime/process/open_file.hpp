@@ -6,25 +6,24 @@
 
 namespace caps {
 
-/// A file, socket or process that is open, and closed when nobody has it any
-/// more.
-class open_file {
+/// Owns a file descriptor and closes it on destruction. Move-only.
+class unique_fd {
 public:
-  open_file() = default;
-  explicit open_file(int file) noexcept : file_(file) {}
-  ~open_file() {
+  unique_fd() = default;
+  explicit unique_fd(int file) noexcept : file_(file) {}
+  ~unique_fd() {
     if (file_ >= 0)
       ::close(file_);
   }
 
-  open_file(open_file&& other) noexcept
+  unique_fd(unique_fd&& other) noexcept
     : file_(std::exchange(other.file_, -1)) {}
-  open_file& operator=(open_file&& other) noexcept {
+  unique_fd& operator=(unique_fd&& other) noexcept {
     std::swap(file_, other.file_);
     return *this;
   }
 
-  /// -1 for none.
+  /// Returns the descriptor, or -1 if empty.
   int get() const noexcept { return file_; }
   int release() noexcept { return std::exchange(file_, -1); }
   explicit operator bool() const noexcept { return file_ >= 0; }

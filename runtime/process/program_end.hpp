@@ -11,33 +11,33 @@
 
 namespace caps {
 
-/// Does what a program is for and returns its exit code. An error becomes one
-/// line at standard error; what cannot even be said there is lost.
+/// Calls a program's main function `f` and returns its exit code. Converts an
+/// exception into an exit code and one line on standard error (best effort).
 template <class F>
-exit_code code_of_program(F f) {
-  auto complain = [](const std::exception& e) {
+exit_code run_guarded_main(F f) {
+  auto print_error = [](const std::exception& e) {
     std::fputs(fmt::format("error: {}\n", message_of(e)).c_str(), stderr);
   };
   try {
     return f();
   } catch (const error& e) {
-    complain(e);
+    print_error(e);
     return e.code();
   } catch (const std::exception& e) {
-    complain(e);
+    print_error(e);
     return exit_code::failure;
   }
 }
 
-/// Ends this process at once: LibTorch would take a tenth of a second to clear
-/// away what ends with it.
-[[noreturn]] inline void leave(int code) {
+/// Flushes output and exits without running static destructors, which take
+/// about 0.1 s in LibTorch.
+[[noreturn]] inline void exit_immediately(int code) {
   std::fflush(nullptr);
   std::_Exit(code);
 }
 
-[[noreturn]] inline void leave(exit_code code) {
-  leave(static_cast<int>(code));
+[[noreturn]] inline void exit_immediately(exit_code code) {
+  exit_immediately(static_cast<int>(code));
 }
 
 } // namespace caps

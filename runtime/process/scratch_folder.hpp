@@ -4,18 +4,18 @@
 
 namespace caps {
 
-/// A new folder for its owner alone, among the temporary ones; goes with this
-/// object. Those that processes left that were killed go when the next one is
-/// made: a folder belongs to somebody as long as the file in it is locked.
-class scratch_folder {
+/// A private temporary directory that is deleted on destruction. A lock file
+/// marks it as in use; the constructor deletes unlocked directories left by
+/// killed processes.
+class scratch_directory {
 public:
-  /// Throws `error` if none can be made.
-  scratch_folder();
+  /// @throws error if the directory cannot be created
+  scratch_directory();
 
-  ~scratch_folder();
+  ~scratch_directory();
 
-  scratch_folder(const scratch_folder&) = delete;
-  scratch_folder& operator=(const scratch_folder&) = delete;
+  scratch_directory(const scratch_directory&) = delete;
+  scratch_directory& operator=(const scratch_directory&) = delete;
 
   const std::filesystem::path& path() const noexcept { return path_; }
 

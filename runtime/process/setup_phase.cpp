@@ -14,17 +14,18 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto look_interval = 50ms;
+constexpr auto setup_poll_interval = 50ms;
 
-/// What is over by then may end in order: a run that has nothing yet.
-constexpr auto leave_after = 300ms;
+/// A setup that finishes this soon after an interrupt can still shut down
+/// cleanly.
+constexpr auto setup_interrupt_grace = 300ms;
 
-/// When something is shown for the first time.
+/// Delay before a stage is first shown.
 constexpr std::chrono::steady_clock::duration first_on_terminal = 1s;
-constexpr std::chrono::steady_clock::duration first_elsewhere = 10s;
+constexpr std::chrono::steady_clock::duration first_in_log = 10s;
 
-/// Runs of this process whose set-up is over.
-std::atomic<int> runs_under_way{0};
+/// Number of runs in this process that are past their setup.
+std::atomic<int> active_run_count{0};
 
 } // namespace
 
@@ -34,8 +35,8 @@ setup_phase::setup_phase(const options& how)
 
 setup_phase::~setup_phase() {
   end();
-  if (handed_over_)
-    --runs_under_way;
+  if (interrupts_delegated_)
+    --active_run_count;
 }
 
 void setup_phase::begin(std::string_view what) {
@@ -43,20 +44,20 @@ void setup_phase::begin(std::string_view what) {
   clear_line();
   what_ = what;
   begun_ = clock::now();
-  due_ = terminal_ ? first_on_terminal : first_elsewhere;
+  due_ = terminal_ ? first_on_terminal : first_in_log;
 }
 
-void setup_phase::hand_over() {
+void setup_phase::delegate_interrupts() {
   std::lock_guard lock{mutex_};
-  if (!handed_over_)
-    ++runs_under_way;
-  handed_over_ = true;
+  if (!interrupts_delegated_)
+    ++active_run_count;
+  interrupts_delegated_ = true;
 }
 
 void setup_phase::end() {
   if (!thread_.joinable())
     return;
-  hand_over();
+  delegate_interrupts();
   {
     std::lock_guard lock{mutex_};
     over_ = true;
@@ -69,31 +70,31 @@ void setup_phase::end() {
 void setup_phase::without_thread(const std::function<void()>& f) {
   {
     std::lock_guard lock{mutex_};
-    rests_ = true;
+    thread_paused_ = true;
   }
   changed_.notify_all();
   thread_.join();
-  rests_ = false;
+  thread_paused_ = false;
   f();
   thread_ = std::thread{[this] { watch(); }};
 }
 
 void setup_phase::watch() {
   std::unique_lock lock{mutex_};
-  while (!changed_.wait_for(lock, look_interval,
-                            [this] { return over_ || rests_; })) {
+  while (!changed_.wait_for(lock, setup_poll_interval,
+                            [this] { return over_ || thread_paused_; })) {
     auto now = clock::now();
-    leave_if_asked(now);
+    exit_if_interrupted(now);
     show(now);
   }
 }
 
-void setup_phase::leave_if_asked(clock::time_point now) {
-  if (handed_over_ || how_.interrupted == nullptr || !*how_.interrupted)
+void setup_phase::exit_if_interrupted(clock::time_point now) {
+  if (interrupts_delegated_ || how_.interrupted == nullptr || !*how_.interrupted)
     return;
   if (!asked_)
     asked_ = now;
-  if (now - *asked_ < leave_after || runs_under_way > 0)
+  if (now - *asked_ < setup_interrupt_grace || active_run_count > 0)
     return;
   clear_line();
   std::fputs("error: interrupted\n", stderr);

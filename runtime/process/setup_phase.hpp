@@ -12,16 +12,15 @@
 
 namespace caps {
 
-/// What comes before a run: files are read, a graph is drawn, samples are
-/// dealt, nodes are made. What takes longer than a second of that is shown on
-/// standard error: on a terminal by a line that counts the seconds, elsewhere,
-/// from ten seconds on, by a line now and then. There is nothing to keep yet,
-/// so an interrupt ends the process, as soon as no other run in it is left that
-/// wants to end in order.
+/// Shows progress and handles interrupts while a run is being set up (loading
+/// data, building the topology, creating nodes). Slow stages are shown on
+/// standard error: after one second on a terminal, otherwise at growing
+/// intervals after ten seconds. There are no results to save yet, so an
+/// interrupt exits the process as soon as no other run in it is active.
 class setup_phase {
 public:
   struct options {
-    /// The user's wish to stop; null where a signal ends the process by itself.
+    /// The interrupt flag; null if signals terminate the process directly.
     const std::atomic<bool>* interrupted = nullptr;
     bool shown = true;
   };
@@ -33,24 +32,24 @@ public:
   setup_phase(const setup_phase&) = delete;
   setup_phase& operator=(const setup_phase&) = delete;
 
-  /// Goes on to something else, such as "drawing the graph"; to something that
-  /// is not shown if that is empty.
+  /// Starts a stage with a label such as "reading the scenario". An empty label
+  /// hides it.
   void begin(std::string_view what);
 
-  /// From now on somebody else looks whether the user wants to stop.
-  void hand_over();
+  /// Makes the caller responsible for handling interrupts from now on.
+  void delegate_interrupts();
 
-  /// The run begins, or has failed to.
+  /// Ends the setup, whether the run starts or has failed.
   void end();
 
-  /// Does `f` while this has no thread.
+  /// Calls `f` with the progress thread stopped, for example in order to fork.
   void without_thread(const std::function<void()>& f);
 
 private:
   using clock = std::chrono::steady_clock;
 
   void watch();
-  void leave_if_asked(clock::time_point now);
+  void exit_if_interrupted(clock::time_point now);
   void show(clock::time_point now);
   void clear_line();
 
@@ -60,12 +59,12 @@ private:
   std::condition_variable changed_;
   std::string what_;
   clock::time_point begun_ = clock::now();
-  /// When to show it the next time.
+  /// Time into the stage at which to print next.
   clock::duration due_{0};
   bool line_shown_ = false;
-  bool handed_over_ = false;
+  bool interrupts_delegated_ = false;
   bool over_ = false;
-  bool rests_ = false;
+  bool thread_paused_ = false;
   std::optional<clock::time_point> asked_;
   std::thread thread_;
 };

@@ -9,40 +9,40 @@ namespace caps {
 
 namespace {
 
-/// More than a run has on one machine. 0: nobody.
+/// More entries than a run has local processes; 0 marks a free entry.
 std::array<std::atomic<pid_t>, 1100> children{};
 static_assert(std::atomic<pid_t>::is_always_lock_free,
-              "a signal handler may touch it");
+              "must be safe to use in a signal handler");
 
-void tell_all(int signal) {
+void signal_children(int signal) {
   for (const auto& x : children)
     if (auto child = x.load(); child > 0)
       ::kill(child, signal);
 }
 
 extern "C" void on_stop(int) {
-  auto error = errno; // of whoever is interrupted
-  tell_all(SIGSTOP);
+  auto error = errno; // preserve for the interrupted code
+  signal_children(SIGSTOP);
   ::raise(SIGSTOP);
-  tell_all(SIGCONT);
+  signal_children(SIGCONT);
   errno = error;
 }
 
 } // namespace
 
-shared_pause::shared_pause(pid_t child) {
-  // Whoever ignores it is not to be stopped.
+suspend_forwarder::suspend_forwarder(pid_t child) {
+  // Keep SIGTSTP ignored if it was.
   if (std::signal(SIGTSTP, on_stop) == SIG_IGN)
     std::signal(SIGTSTP, SIG_IGN);
   for (size_t i = 0; i < children.size(); ++i)
-    if (pid_t nobody = 0; children[i].compare_exchange_strong(nobody, child)) {
+    if (pid_t free_entry = 0; children[i].compare_exchange_strong(free_entry, child)) {
       place_ = i;
       return;
     }
 }
 
-shared_pause::~shared_pause() {
-  if (place_ != nowhere)
+suspend_forwarder::~suspend_forwarder() {
+  if (place_ != unregistered)
     children[place_] = 0;
 }
 

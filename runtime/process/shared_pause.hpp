@@ -7,25 +7,25 @@
 
 namespace caps {
 
-/// A child that stops when Ctrl-Z stops this process, and goes on when it does.
-/// The terminal does not reach it, if it has a process group of its own.
-class shared_pause {
+/// Suspends and resumes a child together with this process on Ctrl-Z. The
+/// terminal does not signal children in other process groups.
+class suspend_forwarder {
 public:
-  shared_pause() = default;
-  explicit shared_pause(pid_t child);
-  ~shared_pause();
+  suspend_forwarder() = default;
+  explicit suspend_forwarder(pid_t child);
+  ~suspend_forwarder();
 
-  shared_pause(shared_pause&& other) noexcept
-    : place_(std::exchange(other.place_, nowhere)) {}
-  shared_pause& operator=(shared_pause&& other) noexcept {
+  suspend_forwarder(suspend_forwarder&& other) noexcept
+    : place_(std::exchange(other.place_, unregistered)) {}
+  suspend_forwarder& operator=(suspend_forwarder&& other) noexcept {
     std::swap(place_, other.place_);
     return *this;
   }
 
 private:
-  static constexpr size_t nowhere = -1;
+  static constexpr size_t unregistered = -1;
 
-  size_t place_ = nowhere;
+  size_t place_ = unregistered;
 };
 
 } // namespace caps

@@ -6,28 +6,28 @@
 
 namespace caps {
 
-void silence::expect_at_once() {
+void failure_detector::expect_fast_start() {
   if (fixed_)
     return;
   limit_ = adaptive_max;
   first_limit_ = std::chrono::milliseconds{2500};
 }
 
-void silence::hear(duration gap) {
-  // The first ones tell of a process that starts.
+void failure_detector::record_heartbeat(duration gap) {
+  // The first intervals reflect process startup.
   constexpr size_t enough = 8;
   if (fixed_) {
     limit_ = *fixed_;
     return;
   }
   gaps_.push_back(gap);
-  if (gaps_.size() > remembered)
+  if (gaps_.size() > window_size)
     gaps_.pop_front();
   limit_ = first_limit_;
   if (gaps_.size() < enough)
     return;
   limit_
-    = std::clamp(usual_time_at_most({gaps_.begin(), gaps_.end()}, deviations),
+    = std::clamp(median_plus_mad({gaps_.begin(), gaps_.end()}, deviations),
                  adaptive_min, adaptive_max);
 }
 

@@ -7,14 +7,13 @@
 
 namespace caps {
 
-/// How long one who lives may say nothing. Until it has said something, a
-/// minute: a machine that has much to do takes long to load a program. Then
-/// either so long, or as long as what was heard so far suggests: the median
-/// time between two signs of life, and a multiple of the median deviation from
-/// it, within bounds. (An accrual detector without the assumption of a
-/// distribution; see Hayashibara et al., "The phi accrual failure detector",
-/// 2004.)
-class silence {
+/// Computes the heartbeat timeout after which a peer is considered failed.
+/// Until the first heartbeat it is one minute, because a loaded machine starts
+/// programs slowly. Afterward it is fixed or adaptive: the median heartbeat
+/// interval plus a multiple of the median absolute deviation, clamped to a
+/// range. This is a distribution-free accrual detector; see Hayashibara et al.,
+/// "The phi accrual failure detector", 2004.
+class failure_detector {
 public:
   using duration = std::chrono::nanoseconds;
 
@@ -22,32 +21,32 @@ public:
   static constexpr duration adaptive_max = std::chrono::seconds{10};
   static constexpr duration start_max = std::chrono::seconds{60};
 
-  /// Adapts.
-  silence() = default;
+  /// Uses an adaptive timeout.
+  failure_detector() = default;
 
-  /// Stays as it is.
-  explicit silence(duration limit) : fixed_(limit) {}
+  /// Uses a fixed timeout.
+  explicit failure_detector(duration limit) : fixed_(limit) {}
 
-  /// It is about one who need not start first, as a copy of a process: its first
-  /// signs of life say more. Nothing to one that stays as it is.
-  void expect_at_once();
+  /// Shortens the initial timeouts for a peer that starts quickly, such as a
+  /// forked process. Has no effect on a fixed timeout.
+  void expect_fast_start();
 
-  /// A sign of life came, so long after the last one.
-  void hear(duration gap);
+  /// Records a heartbeat that arrived `gap` after the previous one.
+  void record_heartbeat(duration gap);
 
-  /// Absent if it adapts.
+  /// The fixed timeout; `nullopt` if adaptive.
   const std::optional<duration>& fixed() const noexcept { return fixed_; }
 
   duration limit() const noexcept { return limit_; }
 
 private:
-  static constexpr size_t remembered = 64;
-  /// So many deviations more than usual say that nobody is there.
+  static constexpr size_t window_size = 64;
+  /// Number of median absolute deviations added to the median.
   static constexpr int deviations = 20;
 
   std::optional<duration> fixed_;
   duration limit_ = start_max;
-  /// As long as little is known.
+  /// The timeout until enough intervals have been observed.
   duration first_limit_ = adaptive_max;
   std::deque<duration> gaps_;
 };

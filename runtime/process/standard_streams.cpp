@@ -14,8 +14,8 @@
 
 namespace caps {
 
-void fill_standard_streams() {
-  // A new file gets the lowest number that is free.
+void ensure_standard_streams() {
+  // `open` returns the lowest free descriptor.
   int descriptor = 0;
   do {
     descriptor = ::open("/dev/null", O_RDWR);
@@ -23,28 +23,28 @@ void fill_standard_streams() {
   ::close(descriptor);
 }
 
-void outlive_readers() {
+void ignore_sigpipe() {
   std::signal(SIGPIPE, SIG_IGN);
 }
 
 namespace {
 
-/// Why something that was printed did not get out; 0 if all did.
-int print_problem = 0;
+/// The `errno` of the last failed write; 0 if none has failed.
+int stdout_errno = 0;
 
 } // namespace
 
 void print_text(std::string_view text) {
   if (std::fwrite(text.data(), 1, text.size(), stdout) != text.size())
-    print_problem = errno;
+    stdout_errno = errno;
 }
 
 void flush_standard_output() {
   if (std::fflush(stdout) != 0)
-    print_problem = errno;
-  if (print_problem != 0)
+    stdout_errno = errno;
+  if (stdout_errno != 0)
     throw error(fmt::format("cannot write to standard output: {}",
-                            std::strerror(print_problem)));
+                            std::strerror(stdout_errno)));
 }
 
 } // namespace caps

@@ -7,27 +7,26 @@
 
 namespace caps {
 
-/// Opens /dev/null in the place of standard streams that are closed: else the
-/// first files of a run would get their numbers, and what is printed would end
-/// up in them. Call it first in `main`.
-void fill_standard_streams();
+/// Opens /dev/null on any closed standard stream. Otherwise output files would
+/// get descriptors 0 to 2 and receive console output. Call first in `main`.
+void ensure_standard_streams();
 
-/// Makes writing to a pipe that nobody reads any more an error instead of the
-/// end of the program: a run goes on without its reader.
-void outlive_readers();
+/// Makes writing to a closed pipe an error instead of a fatal signal, so that a
+/// run survives the reader of its output.
+void ignore_sigpipe();
 
-/// Prints to standard output. What does not get out shows in
-/// `flush_standard_output`, not here: who prints on the way of something
-/// longer goes on.
+/// Writes to standard output. Errors are deferred to `flush_standard_output`,
+/// so that they do not abort a long operation.
 void print_text(std::string_view text);
 
-/// The same, formatted.
+/// Like `print_text`, with formatting.
 template <class... Args>
 void print(fmt::format_string<Args...> format, Args&&... args) {
   print_text(fmt::format(format, std::forward<Args>(args)...));
 }
 
-/// Throws `error` if something that was printed did not get out.
+/// Flushes standard output.
+/// @throws error if this or an earlier write failed
 void flush_standard_output();
 
 } // namespace caps

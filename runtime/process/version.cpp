@@ -31,7 +31,7 @@ std::string version_text() {
 
 std::string long_version_text() {
   return fmt::format("{}\ncompiler: {}\nCPU kernels: {}", version_text(),
-                     compiler(), this_arithmetic().text());
+                     compiler(), current_cpu_kernels().text());
 }
 
 } // namespace caps

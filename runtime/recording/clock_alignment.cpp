@@ -9,26 +9,27 @@ namespace {
 
 constexpr int64_t one_second = 1'000'000'000;
 
-/// Seconds whose messages took up to so many times the least way there and back
-/// of all say something.
-constexpr double good_ways = 3;
+/// Samples whose round-trip time exceeds the minimum by more than this factor
+/// are discarded.
+constexpr double round_trip_factor_max = 3;
 
-/// What a line needs: fewer seconds, or a shorter time, tell of chance alone.
-constexpr size_t line_seconds_min = 8;
-constexpr int64_t line_length_min = 20 * one_second;
+/// Minimum sample count and time span for estimating drift; below these, noise
+/// dominates.
+constexpr size_t fit_samples_min = 8;
+constexpr int64_t fit_duration_min = 20 * one_second;
 
-/// Quartz clocks gain or lose less (NTP's bound as well).
+/// Upper bound on the drift of a quartz clock, also used by NTP.
 constexpr double drift_max = 500e-6;
 
-/// The offset in one second.
-struct sighting {
+/// The offset and round-trip time estimated from one second of traffic.
+struct offset_sample {
   int64_t at = 0;
   double offset = 0;
   double way = 0;
 };
 
-/// What b shows more than the reference, if it shows x more than a, and a shows
-/// y more than the reference.
+/// Returns the offset of clock b from the reference, given the offset `x` of b
+/// from a and the offset `y` of a from the reference.
 clock_offset chained(const clock_offset& x, const clock_offset& y) {
   auto result = x;
   auto time_of_a = static_cast<double>(x.at) - x.offset;
@@ -38,7 +39,7 @@ clock_offset chained(const clock_offset& x, const clock_offset& y) {
   return result;
 }
 
-/// The same the other way round.
+/// Returns the offset with clock and reference swapped.
 clock_offset reversed(const clock_offset& x) {
   auto result = x;
   result.at = x.at - std::llround(x.offset);
@@ -53,17 +54,17 @@ int64_t clock_offset::corrected(int64_t time) const {
   return time - std::llround(offset + drift * static_cast<double>(time - at));
 }
 
-void clock_alignment::add(size_t from, size_t to, int64_t sent, int64_t taken) {
+void clock_alignment::add(size_t from, size_t to, int64_t sent, int64_t received) {
   auto forward = from < to;
   auto& all = pairs_[std::minmax(from, to)];
-  auto& own = all[(forward ? sent : taken) / one_second];
+  auto& own = all[(forward ? sent : received) / one_second];
   auto& way = forward ? own.there : own.back;
-  way = std::min(way.value_or(taken - sent), taken - sent);
+  way = std::min(way.value_or(received - sent), received - sent);
 }
 
 std::optional<clock_offset> clock_alignment::fit(const seconds& all) {
-  std::vector<sighting> seen;
-  least over_all;
+  std::vector<offset_sample> seen;
+  min_delays over_all;
   auto take = [](std::optional<int64_t>& to, std::optional<int64_t> x) {
     if (x)
       to = std::min(to.value_or(*x), *x);
@@ -86,12 +87,12 @@ std::optional<clock_offset> clock_alignment::fit(const seconds& all) {
   result.at = middle + std::llround(result.offset);
   if (seen.empty())
     return result;
-  auto shortest = std::ranges::min(seen, {}, &sighting::way);
-  std::erase_if(seen, [&](const sighting& x) {
-    return x.way > good_ways * std::max(shortest.way, 0.);
+  auto shortest = std::ranges::min(seen, {}, &offset_sample::way);
+  std::erase_if(seen, [&](const offset_sample& x) {
+    return x.way > round_trip_factor_max * std::max(shortest.way, 0.);
   });
-  if (seen.size() < line_seconds_min
-      || seen.back().at - seen.front().at < line_length_min)
+  if (seen.size() < fit_samples_min
+      || seen.back().at - seen.front().at < fit_duration_min)
     return result;
   double mean_at = 0, mean_offset = 0;
   for (const auto& x : seen) {
@@ -126,7 +127,8 @@ clock_alignment::offsets(size_t clocks) const {
       known[{pair.second, pair.first}] = reversed(*x);
     }
   for (;;) {
-    // The most certain way from a clock that is known to one that is not.
+    // Find the lowest-uncertainty edge from an aligned clock to an unaligned
+    // one.
     std::optional<size_t> next;
     std::optional<clock_offset> best;
     for (const auto& [pair, x] : known) {

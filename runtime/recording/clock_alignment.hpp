@@ -9,47 +9,50 @@
 
 namespace caps {
 
-/// What a clock shows more than another one, as a line over its own time.
+/// The offset of a clock from a reference clock, as a linear function of the
+/// clock's own time.
 struct clock_offset {
-  /// In nanoseconds, when the clock shows `at`.
+  /// Nanoseconds ahead of the reference when the clock reads `at`.
   double offset = 0;
-  /// What it gains in a nanosecond.
+  /// Nanoseconds gained per nanosecond.
   double drift = 0;
   int64_t at = 0;
-  /// How far it may be off: half of the shortest way there and back.
+  /// Error bound in nanoseconds: half the minimum round-trip time.
   double uncertainty = 0;
 
-  /// A time of the clock as the other one shows it.
+  /// Converts a time on this clock to the reference clock.
   int64_t corrected(int64_t time) const;
 };
 
-/// How clocks of several machines differ, from messages between them: those
-/// that took the least time in both directions of a second bound the offset
-/// from both sides (as in NTP, RFC 5905, but without questions of its own); a
-/// line through such seconds gives the drift.
+/// Estimates clock offsets and drift between hosts from message timestamps.
+///
+/// Within each second, the fastest message in each direction bounds the offset
+/// from one side, as in NTP (RFC 5905) but without probe messages. A
+/// least-squares line through these per-second estimates gives the drift.
 class clock_alignment {
 public:
-  /// A message from a machine to another one; both times are in nanoseconds,
-  /// each by the clock of its own machine.
-  void add(size_t from, size_t to, int64_t sent, int64_t taken);
+  /// Adds a message from host `from` to host `to`. The send and receive times
+  /// are in nanoseconds, each on the respective host's clock.
+  void add(size_t from, size_t to, int64_t sent, int64_t received);
 
-  /// What the clocks 0 to `clocks` - 1 show more than clock 0, over the most
-  /// certain ways; nothing for one that no messages in both directions lead to.
+  /// Returns the offsets of clocks 0 to `clocks` - 1 from clock 0, each along
+  /// the path with the lowest uncertainty. An entry is `nullopt` if no path
+  /// with traffic in both directions reaches that clock.
   std::vector<std::optional<clock_offset>> offsets(size_t clocks) const;
 
 private:
-  /// The least time that messages took in some second, each with the offset of
-  /// the clocks in it.
-  struct least {
+  /// The minimum one-way delays within one second. Both include the clock
+  /// offset.
+  struct min_delays {
     std::optional<int64_t> there;
     std::optional<int64_t> back;
   };
-  /// By the second of the clock with the lower number.
-  using seconds = std::map<int64_t, least>;
+  /// Keyed by the second on the lower-numbered clock.
+  using seconds = std::map<int64_t, min_delays>;
 
   static std::optional<clock_offset> fit(const seconds& all);
 
-  /// Of two clocks, that with the lower number first.
+  /// Keyed by pair of clocks, lower index first.
   std::map<std::pair<size_t, size_t>, seconds> pairs_;
 };
 

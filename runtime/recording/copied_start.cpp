@@ -9,9 +9,9 @@ namespace caps {
 
 namespace {
 
-/// Bytes, and events, between two commits.
-constexpr size_t bytes_at_a_time = size_t{8} << 20;
-constexpr int64_t events_at_a_time = 100'000;
+/// Commit intervals, in bytes and in events.
+constexpr size_t copied_bytes_per_commit = size_t{8} << 20;
+constexpr int64_t copied_events_per_commit = 100'000;
 
 int64_t integer(query& row, int column) {
   return row.integer(column).value_or(0);
@@ -49,15 +49,15 @@ void copy_notes(recording_file& original, int64_t last,
 
 } // namespace
 
-copied_start copy_start_of(recording_file& original, int64_t last,
+copied_prefix copy_recording_prefix(recording_file& original, int64_t last,
                            recording_writer& copy,
                            const std::function<void()>& pause) {
-  copied_start result;
-  event_rows events{original};
+  copied_prefix result;
+  event_reader events{original};
   while (result.last.sequence < last && events.next(result.last)) {
     copy.add(result.last);
     result.message_bytes += static_cast<size_t>(result.last.bytes);
-    if (result.last.sequence % events_at_a_time == 0)
+    if (result.last.sequence % copied_events_per_commit == 0)
       pause();
   }
   copy_metrics(original, last, copy);
@@ -83,7 +83,7 @@ copied_start copy_start_of(recording_file& original, int64_t last,
     } else {
       result.last_steps[node] = x.step;
     }
-    if (copy.uncommitted_bytes() > bytes_at_a_time)
+    if (copy.uncommitted_bytes() > copied_bytes_per_commit)
       pause();
   }
   query payloads{original, "SELECT sequence, node, bytes FROM payload WHERE "
@@ -93,7 +93,7 @@ copied_start copy_start_of(recording_file& original, int64_t last,
     auto bytes = payloads.bytes(2);
     copy.add_payload(integer(payloads, 0), node_at(payloads, 1),
                      bytes_of(bytes));
-    if (copy.uncommitted_bytes() > bytes_at_a_time)
+    if (copy.uncommitted_bytes() > copied_bytes_per_commit)
       pause();
   }
   pause();

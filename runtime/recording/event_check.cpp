@@ -41,7 +41,7 @@ std::vector<std::string> differences(const event_row& recorded,
   compare("kind", recorded.kind, now.kind);
   compare("source", recorded.source, now.source);
   compare("destination", recorded.destination, now.destination);
-  // Older recordings do not number how a node starts.
+  // Older recordings do not encode the start mode in the message number.
   if (recorded.kind != event_kind::start)
     compare("message", recorded.message, now.message);
   compare("step", recorded.step, now.step);
@@ -49,7 +49,7 @@ std::vector<std::string> differences(const event_row& recorded,
   compare("bytes", recorded.bytes, now.bytes);
   compare("cause", recorded.cause, now.cause);
   compare("sent", recorded.sent, now.sent);
-  if (was_cut_off(recorded))
+  if (is_incomplete(recorded))
     return result;
   compare("staleness", recorded.staleness, now.staleness);
   compare("digest", recorded.digest, now.digest);

@@ -4,18 +4,18 @@
 
 namespace caps {
 
-events_ahead::events_ahead(recording_file& file)
+prefetcher::prefetcher(recording_file& file)
   : thread_([this, &file] { read(file); }) {}
 
-events_ahead::~events_ahead() {
-  rows_.refuse();
+prefetcher::~prefetcher() {
+  rows_.cancel();
   if (thread_.joinable())
     thread_.join();
 }
 
-void events_ahead::read(recording_file& file) {
+void prefetcher::read(recording_file& file) {
   try {
-    event_rows rows{file};
+    event_reader rows{file};
     event_row x;
     while (rows.next(x) && rows_.put(std::move(x))) {}
   } catch (...) {
@@ -24,7 +24,7 @@ void events_ahead::read(recording_file& file) {
   rows_.end();
 }
 
-bool events_ahead::next(event_row& x) {
+bool prefetcher::next(event_row& x) {
   if (rows_.take(x))
     return true;
   if (thread_.joinable())

@@ -9,18 +9,18 @@
 
 namespace caps {
 
-/// Reads the events of a recording in a thread of its own, ahead of who takes
-/// them. Until all are taken, nobody else may read the file.
-class events_ahead {
+/// Prefetches the events of a recording on a background thread. Needs exclusive
+/// use of the file until all events have been consumed.
+class prefetcher {
 public:
-  explicit events_ahead(recording_file& file);
-  ~events_ahead();
+  explicit prefetcher(recording_file& file);
+  ~prefetcher();
 
-  events_ahead(const events_ahead&) = delete;
-  events_ahead& operator=(const events_ahead&) = delete;
+  prefetcher(const prefetcher&) = delete;
+  prefetcher& operator=(const prefetcher&) = delete;
 
-  /// The next event; false after the last, from when on the file is free.
-  /// Throws as `event_rows::next`.
+  /// Reads the next event. Returns false at the end, after which the file may
+  /// be used again. Rethrows errors from `event_reader::next`.
   bool next(event_row& x);
 
 private:

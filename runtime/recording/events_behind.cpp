@@ -10,17 +10,17 @@ constexpr int64_t events_between_commits = 100'000;
 
 } // namespace
 
-events_behind::events_behind(recording_writer& writer)
+async_writer::async_writer(recording_writer& writer)
   : thread_([this, &writer] { write(writer); }) {}
 
-events_behind::~events_behind() {
+async_writer::~async_writer() {
   if (!thread_.joinable())
     return;
   rows_.end();
   thread_.join();
 }
 
-void events_behind::write(recording_writer& writer) {
+void async_writer::write(recording_writer& writer) {
   try {
     event_row x;
     while (rows_.take(x)) {
@@ -30,16 +30,16 @@ void events_behind::write(recording_writer& writer) {
     }
   } catch (...) {
     failure_ = std::current_exception();
-    rows_.refuse();
+    rows_.cancel();
   }
 }
 
-void events_behind::add(event_row x) {
+void async_writer::add(event_row x) {
   if (!rows_.put(std::move(x)))
     finish();
 }
 
-void events_behind::finish() {
+void async_writer::finish() {
   rows_.end();
   thread_.join();
   if (failure_)

@@ -8,20 +8,21 @@
 
 namespace caps {
 
-/// Writes events in a thread of its own, behind who gives them. Until `finish`
-/// returns, nobody else may use the writer.
-class events_behind {
+/// Writes events to a recording on a background thread. Needs exclusive use of
+/// the `recording_writer` until `finish` returns.
+class async_writer {
 public:
-  explicit events_behind(recording_writer& writer);
-  ~events_behind();
+  explicit async_writer(recording_writer& writer);
+  ~async_writer();
 
-  events_behind(const events_behind&) = delete;
-  events_behind& operator=(const events_behind&) = delete;
+  async_writer(const async_writer&) = delete;
+  async_writer& operator=(const async_writer&) = delete;
 
-  /// Throws what `recording_writer::add` threw for an event before.
+  /// Queues an event. Rethrows any error that `recording_writer::add` raised
+  /// for an earlier event.
   void add(event_row x);
 
-  /// Waits until all are written; throws as `add`.
+  /// Blocks until all events are written. Throws like `add`.
   void finish();
 
 private:

@@ -15,24 +15,24 @@
 
 namespace caps {
 
-fork_watch::fork_watch(recording_file& file, run_plan& plan, int64_t after,
+fork_driver::fork_driver(recording_file& file, run_plan& plan, int64_t after,
                        event_sink* next, const std::atomic<bool>* interrupted,
                        int64_t from)
-  : file_(file), is_told_(told_until(file, after, from) > from),
+  : file_(file), replays_prefix_(replay_prefix_end(file, after, from) > from),
     rows_(file, from + 1), plan_(plan), after_(after), next_(next),
     interrupted_(interrupted), begun_(from), passed_(after <= from) {}
 
-run_end fork_watch::run(run_settings settings, run_observer& observer) {
+run_end fork_driver::run(run_settings settings, run_observer& observer) {
   plan_.environment->events = this;
   settings.interrupted = &over_;
   run_end result;
   try {
-    result = is_told_ ? run_as_told(settings, observer)
+    result = replays_prefix_ ? run_with_prefix(settings, observer)
                       : run_virtual(plan_, settings, observer);
   } catch (const input_error& e) {
     if (settings.from == nullptr)
       throw;
-    throw input_error(fmt::format("{}: {}; --from-start does without states",
+    throw input_error(fmt::format("{}: {}; use --from-start to ignore run snapshots",
                                   file_.path().string(), e.what()));
   }
   if (!problem_.empty())
@@ -40,23 +40,23 @@ run_end fork_watch::run(run_settings settings, run_observer& observer) {
   return result;
 }
 
-run_end fork_watch::run_as_told(run_settings settings, run_observer& observer) {
-  auto facts = rerun_facts_of(file_, plan_);
+run_end fork_driver::run_with_prefix(run_settings settings, run_observer& observer) {
+  auto facts = load_rerun_inputs(file_, plan_);
   if (!is_lossy(plan_))
-    facts.counts.reset(); // what has not come is still on its way
-  told_beginning told{file_, std::move(facts), begun_, after_, *this};
-  plan_.environment->events = &told;
-  settings.guide = &told;
+    facts.counts.reset(); // undelivered messages are still in flight
+  replay_prefix prefix{file_, std::move(facts), begun_, after_, *this};
+  plan_.environment->events = &prefix;
+  settings.guide = &prefix;
   return run_virtual(plan_, settings, observer);
 }
 
-event_ticket fork_watch::begin(const event_begin& x) {
+event_ticket fork_driver::begin(const event_begin& x) {
   if (next_ != nullptr)
     return next_->begin(x);
   return {++begun_, x.time - virtual_start.count()};
 }
 
-void fork_watch::end(const event_end& x) {
+void fork_driver::end(const event_end& x) {
   if (next_ != nullptr)
     next_->end(x);
   if (interrupted_ != nullptr && *interrupted_)
@@ -69,42 +69,41 @@ void fork_watch::end(const event_end& x) {
     plan_.changes->after(x.ticket.sequence, *plan_.environment);
 }
 
-void fork_watch::compare(const event_end& x) {
+void fork_driver::compare(const event_end& x) {
   event_row recorded;
   if (!rows_.next(recorded))
     return;
   auto found = differences(recorded, row_of(x, recorded.wall));
   if (found.empty())
     return;
-  problem_ = fmt::format("it does not run as recorded: {} differs: {} "
-                         "(recorded, now)",
+  problem_ = fmt::format("replay diverges from the recording at {}: {} (recorded, replayed)",
                          event_text(recorded), fmt::join(found, "; "));
   over_ = true;
 }
 
-void fork_watch::note(node_id node, const event_ticket& event, bool failure,
+void fork_driver::note(node_id node, const event_ticket& event, bool failure,
                       const std::string& text) {
   if (next_ != nullptr)
     next_->note(node, event, failure, text);
 }
 
-std::optional<snapshot_rhythm> fork_watch::snapshots() const {
+std::optional<snapshot_frequency> fork_driver::snapshots() const {
   return next_ != nullptr ? next_->snapshots() : std::nullopt;
 }
 
-bool fork_watch::wants_run_state() const {
-  return next_ != nullptr && next_->wants_run_state();
+bool fork_driver::wants_run_snapshot() const {
+  return next_ != nullptr && next_->wants_run_snapshot();
 }
 
-void fork_watch::keep(run_state x) {
+void fork_driver::keep(run_snapshot x) {
   next_->keep(std::move(x));
 }
 
-int64_t told_until(recording_file& file, int64_t after, int64_t from) {
+int64_t replay_prefix_end(recording_file& file, int64_t after, int64_t from) {
   if (file.meta("clock") == "real")
     return after;
-  auto told = told_events(file);
-  return told > from ? after : told;
+  auto prefix = replay_prefix_length(file);
+  return prefix > from ? after : prefix;
 }
 
 int64_t last_before_stop(recording_file& file) {
@@ -123,13 +122,10 @@ void check_fork(recording_file& file, const run_plan& plan, int64_t after) {
   if (file.meta("clock") != "real")
     return;
   if (plan.membership != nullptr)
-    throw input_error(fmt::format("{}: a run on the real clock with "
-                                  "membership.views, of which nobody can tell "
-                                  "how it would have gone on",
+    throw input_error(fmt::format("{}: cannot fork a real-clock run that uses membership.views",
                                   path));
   if (auto last = last_before_stop(file); after > last)
-    throw input_error(fmt::format("--at {}: nodes of {} were told to stop in "
-                                  "event {}",
+    throw input_error(fmt::format("--at {}: the run in {} was stopped at event {}; choose an earlier event",
                                   after, path, last + 1));
 }
 

@@ -15,24 +15,25 @@ class Database;
 
 namespace caps {
 
-/// Puts rows into a table, one after the other: `insertion << a << b` gives the
-/// columns of the next, and `put` writes it. Texts and bytes are not copied,
-/// and must stay until then. Functions throw `SQLite::Exception`.
+/// A reusable prepared SQLite statement for inserting rows. `statement << a <<
+/// b` binds the columns of the next row, and `put` writes it. Strings and blobs
+/// are not copied and must stay valid until then. All functions throw
+/// `SQLite::Exception` on failure.
 ///
-/// (SQLiteCpp's own statements count references for each column.)
-class insertion {
+/// Avoids the per-column reference counting of SQLiteCpp's statements.
+class insert_statement {
 public:
-  insertion(const SQLite::Database& database, const std::string& sql);
+  insert_statement(const SQLite::Database& database, const std::string& sql);
 
-  insertion& operator<<(int32_t x) { return *this << int64_t{x}; }
-  insertion& operator<<(int64_t x);
-  insertion& operator<<(double x);
-  insertion& operator<<(const std::string& x);
-  insertion& operator<<(std::span<const std::byte> x);
+  insert_statement& operator<<(int32_t x) { return *this << int64_t{x}; }
+  insert_statement& operator<<(int64_t x);
+  insert_statement& operator<<(double x);
+  insert_statement& operator<<(const std::string& x);
+  insert_statement& operator<<(std::span<const std::byte> x);
 
-  /// NULL for nothing.
+  /// Binds NULL for `nullopt`.
   template <class T>
-  insertion& operator<<(const std::optional<T>& x) {
+  insert_statement& operator<<(const std::optional<T>& x) {
     return x ? *this << *x : null();
   }
 
@@ -43,8 +44,8 @@ private:
     void operator()(sqlite3_stmt* x) const;
   };
 
-  insertion& null();
-  insertion& check(int code);
+  insert_statement& null();
+  insert_statement& check(int code);
 
   std::unique_ptr<sqlite3_stmt, closer> statement_;
   int column_ = 0;

@@ -24,10 +24,10 @@ namespace caps {
 
 namespace {
 
-/// Parts of states in the part of a process: by their numbers, the events after
-/// which they are.
-std::map<int64_t, int64_t> states_in(recording_part& part) {
-  // Besides the run there is a row of each node.
+/// Returns the position of each run snapshot that is complete in this shard,
+/// keyed by snapshot number.
+std::map<int64_t, int64_t> snapshot_positions_in(recording_shard& part) {
+  // One row per node, plus one for the run.
   auto rows = static_cast<int64_t>(part.nodes.size()) + 1;
   std::map<int64_t, int64_t> result;
   query found{part.file, "SELECT epoch, min(sequence), count(*) FROM snapshot "
@@ -42,7 +42,7 @@ std::map<int64_t, int64_t> states_in(recording_part& part) {
 
 int64_t integer_in(const named_tensor& x) {
   if (x.value.scalar_type() != at::kLong || x.value.numel() != 1)
-    throw data_error(fmt::format("the state '{}' is no integer", x.name));
+    throw data_error(fmt::format("snapshot field '{}' is not an integer", x.name));
   return *x.value.data_ptr<int64_t>();
 }
 
@@ -50,21 +50,22 @@ void set(named_tensor& x, int64_t value) {
   x.value = at::full({}, value, at::kLong);
 }
 
-/// The node that a message under way is from, by its stamp.
+/// Returns the sender of an in-flight message, given its serialized stamp.
 node_id source_in(const at::Tensor& stamp) {
   message_stamp result;
   caf::binary_deserializer source{
     nullptr, static_cast<const char*>(stamp.data_ptr()), stamp.nbytes()};
   if (source(result))
-    throw data_error("the stamp of a message under way is damaged");
+    throw data_error("the stamp of an in-flight message is damaged");
   return result.source;
 }
 
-/// A node of a part, as the whole has it.
-std::string recounted(const std::string& bytes, node_id id,
-                      const whole_count& count) {
-  auto file = from_safetensors(bytes, fmt::format("the state of node {}", id));
-  whole_count::place cause;
+/// Translates the event numbers and times in a node's state to those of the
+/// merged recording.
+std::string remap_node_state(const std::string& bytes, node_id id,
+                      const shard_mapping& count) {
+  auto file = from_safetensors(bytes, fmt::format("the snapshot of node {}", id));
+  shard_mapping::place cause;
   for (const auto& x : file.tensors)
     if (x.name == "pending.cause")
       cause = count.find(id, integer_in(x));
@@ -78,12 +79,12 @@ std::string recounted(const std::string& bytes, node_id id,
   return to_safetensors(file);
 }
 
-/// Collects the runs of all parts into one.
-class joined_run {
+/// Merges the run-level state of all shards.
+class run_state_merger {
 public:
-  explicit joined_run(int64_t now) : now_(now) {}
+  explicit run_state_merger(int64_t now) : now_(now) {}
 
-  void add(tensor_file x, const whole_count& count) {
+  void add(tensor_file x, const shard_mapping& count) {
     auto causes = causes_in(x, count);
     auto begin = due_;
     for (auto& tensor : x.tensors) {
@@ -95,24 +96,24 @@ public:
         continue;
       }
       if (name.starts_with("due."))
-        recount(tensor, begin, causes, count);
-      whole_.tensors.push_back(std::move(tensor));
+        remap(tensor, begin, causes, count);
+      merged_.tensors.push_back(std::move(tensor));
     }
     for (auto& [key, value] : x.metadata) {
-      auto& all = whole_.metadata[key];
+      auto& all = merged_.metadata[key];
       all += (all.empty() ? "" : "\n") + value;
     }
   }
 
   std::string result() && {
-    whole_.tensors.push_back(
+    merged_.tensors.push_back(
       {"now", at::full({}, virtual_start.count() + now_, at::kLong)});
-    whole_.tensors.push_back({"due.size", at::full({}, due_, at::kLong)});
-    return to_safetensors(whole_);
+    merged_.tensors.push_back({"due.size", at::full({}, due_, at::kLong)});
+    return to_safetensors(merged_);
   }
 
 private:
-  /// "due.<number>.<field>", taken apart.
+  /// A parsed name of the form "due.<number>.<field>".
   struct due_name {
     explicit due_name(std::string_view x) {
       constexpr size_t prefix = 4;
@@ -125,9 +126,10 @@ private:
     std::string field;
   };
 
-  /// The events that sent what is under way, by its numbers.
-  static std::map<int64_t, whole_count::place>
-  causes_in(const tensor_file& x, const whole_count& count) {
+  /// Returns the sending event of each in-flight message, keyed by delivery
+  /// number.
+  static std::map<int64_t, shard_mapping::place>
+  causes_in(const tensor_file& x, const shard_mapping& count) {
     std::map<int64_t, node_id> sources;
     std::map<int64_t, int64_t> events;
     for (const auto& tensor : x.tensors)
@@ -136,15 +138,15 @@ private:
       else if (tensor.name.starts_with("due.")
                && tensor.name.ends_with(".cause"))
         events[due_name{tensor.name}.number] = integer_in(tensor);
-    std::map<int64_t, whole_count::place> result;
+    std::map<int64_t, shard_mapping::place> result;
     for (auto [number, source] : sources)
       result[number] = count.find(source, events[number]);
     return result;
   }
 
-  void recount(named_tensor& x, int64_t begin,
-               const std::map<int64_t, whole_count::place>& causes,
-               const whole_count& count) const {
+  void remap(named_tensor& x, int64_t begin,
+               const std::map<int64_t, shard_mapping::place>& causes,
+               const shard_mapping& count) const {
     due_name name{x.name};
     if (name.field == "time")
       set(x, virtual_start.count()
@@ -159,21 +161,21 @@ private:
 
   int64_t now_;
   int64_t due_ = 0;
-  tensor_file whole_;
+  tensor_file merged_;
 };
 
 } // namespace
 
-std::vector<joint_state>
-joint_states_in(const std::vector<recording_part*>& parts) {
-  std::vector<joint_state> result;
+std::vector<sharded_snapshot>
+find_sharded_snapshots(const std::vector<recording_shard*>& parts) {
+  std::vector<sharded_snapshot> result;
   if (parts.size() != parts.front()->processes + 1)
     return result;
   std::vector<std::map<int64_t, int64_t>> all;
   for (auto part : parts)
-    all.push_back(states_in(*part));
+    all.push_back(snapshot_positions_in(*part));
   for (const auto& [number, position] : all.front()) {
-    joint_state x{number, {}};
+    sharded_snapshot x{number, {}};
     for (const auto& states : all)
       if (auto i = states.find(number); i != states.end())
         x.last.push_back(i->second);
@@ -183,13 +185,13 @@ joint_states_in(const std::vector<recording_part*>& parts) {
   return result;
 }
 
-run_state put_together(const joint_state& x,
-                       const std::vector<recording_part*>& parts,
-                       const std::vector<whole_count>& counts, int64_t now,
+run_snapshot assemble_snapshot(const sharded_snapshot& x,
+                       const std::vector<recording_shard*>& parts,
+                       const std::vector<shard_mapping>& counts, int64_t now,
                        int64_t after) {
-  run_state result;
+  run_snapshot result;
   result.position = x.position;
-  joined_run run{now};
+  run_state_merger run{now};
   for (size_t i = 0; i < parts.size(); ++i) {
     auto& file = parts[i]->file;
     query rows{file, "SELECT id FROM snapshot WHERE kind IN ('run', 'node', "
@@ -200,15 +202,15 @@ run_state put_together(const joint_state& x,
       if (row.kind == run_state_kind::observed) {
         result.observed.push_back(std::move(row.bytes));
       } else if (row.epoch != x.number) {
-        continue; // of a state that is not whole
+        continue; // from an incomplete snapshot
       } else if (row.kind == run_state_kind::run) {
-        run.add(from_safetensors(row.bytes, "the state of the run"), counts[i]);
+        run.add(from_safetensors(row.bytes, "the run snapshot"), counts[i]);
       } else {
         auto id = static_cast<size_t>(row.node);
         if (id >= result.nodes.size())
           result.nodes.resize(id + 1);
         result.nodes[id]
-          = recounted(row.bytes, static_cast<node_id>(id), counts[i]);
+          = remap_node_state(row.bytes, static_cast<node_id>(id), counts[i]);
       }
     }
   }

@@ -10,43 +10,44 @@
 
 namespace caps {
 
-/// A state of a run over several processes, of which each has kept its part.
-struct joint_state {
+/// A run snapshot of a multi-process run, spread over the shards of its
+/// recording.
+struct sharded_snapshot {
   int64_t number = 0;
-  /// Of each part, the last of its events that come before the state.
+  /// For each shard, its last event before the snapshot.
   std::vector<int64_t> last;
-  /// Of the whole, once that is known.
+  /// The position in the merged recording; 0 until known.
   int64_t position = 0;
 };
 
-/// Those of which nothing is missing, the first ones first; none unless all
-/// parts of the run are there.
-std::vector<joint_state>
-joint_states_in(const std::vector<recording_part*>& parts);
+/// Returns the complete run snapshots, oldest first. The result is empty if any
+/// shard of the run is missing.
+std::vector<sharded_snapshot>
+find_sharded_snapshots(const std::vector<recording_shard*>& parts);
 
-/// How the whole recording counts what a part has counted by itself.
-struct whole_count {
+/// Maps the event numbers and times of a shard to those of the merged
+/// recording.
+struct shard_mapping {
   struct place {
-    /// Number and time of an event; 0 for one that is not there.
+    /// Sequence number and time of the event; both 0 if it is missing.
     int64_t event = 0;
     int64_t time = 0;
   };
 
-  /// A time of the part's clock, on that of the run.
+  /// Converts a time on the shard's clock to the run's elapsed time.
   std::function<int64_t(int64_t time)> time;
-  /// Where an event is that has this number in the part of a node.
+  /// Looks up an event by its sequence number in the shard that holds `node`.
   std::function<place(node_id node, int64_t event)> find;
 };
 
-/// Puts a state together.
-///
-/// @param counts of each part
-/// @param now on the run's clock, at the state's position
-/// @param after the state before it; what was measured since then belongs to
-/// this one; 0 for none
-run_state put_together(const joint_state& x,
-                       const std::vector<recording_part*>& parts,
-                       const std::vector<whole_count>& counts, int64_t now,
+/// Assembles a run snapshot from its pieces in the shards.
+/// @param counts one mapping per shard
+/// @param now elapsed time in nanoseconds at the snapshot's position
+/// @param after number of the previous run snapshot, or 0; the result includes
+///   all observations since then
+run_snapshot assemble_snapshot(const sharded_snapshot& x,
+                       const std::vector<recording_shard*>& parts,
+                       const std::vector<shard_mapping>& counts, int64_t now,
                        int64_t after);
 
 } // namespace caps

@@ -24,12 +24,12 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// A record: its length without this head, the checksum of what follows, the
-// kind of row, its columns.
+// Record layout: a header with the size and checksum of the body, then the
+// body, which holds the row kind and the columns.
 
 enum class record_kind : char { event = 'e', payload = 'p', note = 'n' };
 
-struct record_head {
+struct wal_record_header {
   uint64_t size = 0;
   uint64_t digest = 0;
 };
@@ -41,8 +41,8 @@ uint64_t digest_of(std::string_view bytes) {
 class record_writer {
 public:
   explicit record_writer(record_kind kind) {
-    bytes_.reserve(320); // more than events need
-    bytes_.resize(sizeof(record_head));
+    bytes_.reserve(320); // enough for an event
+    bytes_.resize(sizeof(wal_record_header));
     bytes_ += static_cast<char>(kind);
   }
 
@@ -69,8 +69,8 @@ public:
   }
 
   const std::string& done() {
-    auto content = std::string_view{bytes_}.substr(sizeof(record_head));
-    record_head head{content.size(), digest_of(content)};
+    auto content = std::string_view{bytes_}.substr(sizeof(wal_record_header));
+    wal_record_header head{content.size(), digest_of(content)};
     std::memcpy(bytes_.data(), &head, sizeof head);
     return bytes_;
   }
@@ -79,7 +79,8 @@ private:
   std::string bytes_;
 };
 
-/// Reads a record whose checksum is right: the program itself wrote it.
+/// Decodes a record. Its checksum has been verified, so this program is assumed
+/// to have written it.
 class record_reader {
 public:
   explicit record_reader(std::string_view bytes) : rest_(bytes) {}
@@ -115,7 +116,7 @@ public:
 private:
   std::string_view take(size_t size) {
     if (size > rest_.size())
-      throw data_error("a record is shorter than it says");
+      throw data_error("truncated record in the write-ahead log");
     auto result = rest_.substr(0, size);
     rest_.remove_prefix(size);
     return result;
@@ -124,14 +125,14 @@ private:
   std::string_view rest_;
 };
 
-/// What the files of a killed process say.
-struct noted {
+/// The rows recovered from the log of a killed process.
+struct recovered_rows {
   struct payload {
     node_id node = no_node;
     std::string bytes;
   };
 
-  /// By their numbers.
+  /// Keyed by sequence number.
   std::map<int64_t, event_row> events;
   std::map<int64_t, payload> payloads;
   std::vector<note_row> notes;
@@ -140,9 +141,9 @@ struct noted {
     if (kind == record_kind::event) {
       event_row x;
       with_columns(x, [&](auto&... column) { (in >> ... >> column); });
-      // One that has ended says more than when it began.
+      // An event's end record supersedes its begin record.
       auto& known = events[x.sequence];
-      if (!was_cut_off(x) || known.sequence == 0)
+      if (!is_incomplete(x) || known.sequence == 0)
         known = std::move(x);
     } else if (kind == record_kind::payload) {
       int64_t sequence = 0;
@@ -157,8 +158,8 @@ struct noted {
   }
 };
 
-void read_records(std::string_view rest, noted& to) {
-  record_head head;
+void read_records(std::string_view rest, recovered_rows& to) {
+  wal_record_header head;
   while (rest.size() > sizeof head) {
     std::memcpy(&head, rest.data(), sizeof head);
     rest.remove_prefix(sizeof head);
@@ -173,7 +174,7 @@ void read_records(std::string_view rest, noted& to) {
   }
 }
 
-void add_to(recording_writer& whole, const noted& x) {
+void add_to(recording_writer& whole, const recovered_rows& x) {
   auto before = whole.events();
   for (auto next = x.events.find(before + 1);
        next != x.events.end() && next->first == whole.events() + 1; ++next) {
@@ -189,7 +190,7 @@ void add_to(recording_writer& whole, const noted& x) {
   whole.commit();
 }
 
-fs::path with_ending(const fs::path& recording, const char* ending) {
+fs::path wal_segment_path(const fs::path& recording, const char* ending) {
   auto result = recording;
   result += ending;
   return result;
@@ -197,43 +198,43 @@ fs::path with_ending(const fs::path& recording, const char* ending) {
 
 } // namespace
 
-last_events::last_events(const fs::path& recording) {
-  for (size_t i = 0; i < halves_.size(); ++i) {
-    auto& x = halves_[i];
-    x.path = with_ending(recording, endings_of_last_events[i]);
+write_ahead_log::write_ahead_log(const fs::path& recording) {
+  for (size_t i = 0; i < segments_.size(); ++i) {
+    auto& x = segments_[i];
+    x.path = wal_segment_path(recording, write_ahead_log_suffixes[i]);
     x.file = ::open(x.path.c_str(),
                     O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0666);
   }
-  if (halves_[0].file < 0 || halves_[1].file < 0)
+  if (segments_[0].file < 0 || segments_[1].file < 0)
     give_up();
 }
 
-last_events::~last_events() {
+write_ahead_log::~write_ahead_log() {
   give_up();
 }
 
-void last_events::add(const event_row& x) {
+void write_ahead_log::add(const event_row& x) {
   record_writer record{record_kind::event};
   with_columns(x, [&](const auto&... column) { (record << ... << column); });
   put(record.done(), x.sequence);
 }
 
-void last_events::add_payload(int64_t sequence, node_id node,
+void write_ahead_log::add_payload(int64_t sequence, node_id node,
                               std::span<const char> bytes) {
   record_writer record{record_kind::payload};
   record << sequence << node << std::string_view{bytes.data(), bytes.size()};
   put(record.done(), sequence);
 }
 
-void last_events::add(const note_row& x) {
+void write_ahead_log::add(const note_row& x) {
   record_writer record{record_kind::note};
   record << x.sequence << x.time << x.node << x.failure << x.text;
   put(record.done(), x.sequence);
 }
 
-void last_events::put(const std::string& record, int64_t sequence) {
+void write_ahead_log::put(const std::string& record, int64_t sequence) {
   std::lock_guard lock{mutex_};
-  auto& x = halves_[current_];
+  auto& x = segments_[current_];
   if (x.file < 0)
     return;
   x.last = std::max(x.last, sequence);
@@ -242,10 +243,10 @@ void last_events::put(const std::string& record, int64_t sequence) {
     give_up();
 }
 
-void last_events::forget(int64_t sequence) {
+void write_ahead_log::forget(int64_t sequence) {
   std::lock_guard lock{mutex_};
   auto other = 1 - current_;
-  auto& x = halves_[other];
+  auto& x = segments_[other];
   if (x.file < 0 || x.last > sequence)
     return;
   if (::ftruncate(x.file, 0) != 0) {
@@ -256,8 +257,8 @@ void last_events::forget(int64_t sequence) {
   current_ = other;
 }
 
-void last_events::give_up() {
-  for (auto& x : halves_) {
+void write_ahead_log::give_up() {
+  for (auto& x : segments_) {
     if (x.file >= 0)
       ::close(std::exchange(x.file, -1));
     std::error_code gone;
@@ -265,11 +266,11 @@ void last_events::give_up() {
   }
 }
 
-void complete_recording(const fs::path& recording) {
-  noted all;
+void recover_recording(const fs::path& recording) {
+  recovered_rows all;
   std::vector<fs::path> read;
-  for (auto ending : endings_of_last_events) {
-    auto path = with_ending(recording, ending);
+  for (auto ending : write_ahead_log_suffixes) {
+    auto path = wal_segment_path(recording, ending);
     if (!fs::exists(path))
       continue;
     read_records(text_of_file(path), all);
@@ -277,7 +278,7 @@ void complete_recording(const fs::path& recording) {
   }
   if (read.empty())
     return;
-  recording_file{recording}; // which may come from anywhere
+  recording_file{recording}; // validates the untrusted file
   recording_writer whole{recording};
   add_to(whole, all);
   for (const auto& x : read)

@@ -12,42 +12,45 @@
 
 namespace caps {
 
-/// What the nodes of a process have done since the last commits of its
-/// recording, in two small files beside that. Nothing is written to a disk for
-/// it, but the system keeps what a process has handed over when that is killed:
-/// `complete_recording` puts it into the recording. An event is noted before
-/// its node does anything, so that no message is known whose sending is not.
+/// Preserves the uncommitted events of a recording in case the process is
+/// killed.
 ///
-/// May be used by several threads. If a file cannot be written, nothing is
-/// noted any more.
-class last_events {
+/// The log alternates between two small files next to the recording. They are
+/// never synced, but the operating system retains their contents when the
+/// process dies, and `recover_recording` applies them. An event is logged
+/// before the node handles it, so no message is recorded as received without
+/// the event that sent it.
+///
+/// Thread-safe. A write error disables the log.
+class write_ahead_log {
 public:
-  /// Makes the files, empty.
-  explicit last_events(const std::filesystem::path& recording);
+  /// Creates or truncates the log files.
+  explicit write_ahead_log(const std::filesystem::path& recording);
 
-  /// Removes them.
-  ~last_events();
+  /// Removes the log files.
+  ~write_ahead_log();
 
-  last_events(const last_events&) = delete;
-  last_events& operator=(const last_events&) = delete;
+  write_ahead_log(const write_ahead_log&) = delete;
+  write_ahead_log& operator=(const write_ahead_log&) = delete;
 
-  /// An event that begins (`was_cut_off`), or the same once it has ended. Those
-  /// that begin come in their order.
+  /// Logs an event, once when it begins (see `is_incomplete`) and again when it
+  /// ends. Beginnings must be logged in sequence order.
   void add(const event_row& x);
 
-  /// The serialized message of an event, for the table `payload`.
+  /// Logs the serialized message of an event, for the `payload` table.
   void add_payload(int64_t sequence, node_id node, std::span<const char> bytes);
 
   void add(const note_row& x);
 
-  /// The recording holds all events up to this one.
+  /// Allows events up to `sequence` to be discarded because the recording has
+  /// committed them.
   void forget(int64_t sequence);
 
 private:
-  struct half {
+  struct log_segment {
     std::filesystem::path path;
     int file = -1;
-    /// The last event that is noted in it.
+    /// The highest sequence number logged in this segment.
     int64_t last = 0;
   };
 
@@ -55,18 +58,18 @@ private:
   void give_up();
 
   std::mutex mutex_;
-  std::array<half, 2> halves_;
-  /// The one that is written to.
+  std::array<log_segment, 2> segments_;
+  /// Index of the active segment.
   size_t current_ = 0;
 };
 
-/// The endings of the names of these files, after that of the recording.
-inline constexpr std::array<const char*, 2> endings_of_last_events{"-last0",
+/// Suffixes appended to the recording's file name to name the log files.
+inline constexpr std::array<const char*, 2> write_ahead_log_suffixes{"-last0",
                                                                    "-last1"};
 
-/// Puts what a killed process has noted into its recording, and removes the
-/// files. Does nothing where there are none; what is damaged in them, and all
-/// after that, is left out. Throws as `recording_file` and `recording_writer`.
-void complete_recording(const std::filesystem::path& recording);
+/// Applies the write-ahead log of a killed process to its recording and removes
+/// the log files, if there are any. Each file is read up to its first damaged
+/// record. Propagates errors from `recording_file` and `recording_writer`.
+void recover_recording(const std::filesystem::path& recording);
 
 } // namespace caps

@@ -20,10 +20,10 @@ bool read(T& to, const std::string& bytes) {
 
 } // namespace
 
-caf::message order_of(const event_row& event, const membership_letters& letters,
+caf::message decode_membership_message(const event_row& event, const membership_payloads& messages,
                       node_id nodes) {
-  auto letter = letters.find(event.sequence);
-  if (letter == letters.end())
+  auto letter = messages.find(event.sequence);
+  if (letter == messages.end())
     return {};
   if (event.kind == event_kind::proposal) {
     view_proposal order;
@@ -33,9 +33,9 @@ caf::message order_of(const event_row& event, const membership_letters& letters,
   node_view order;
   if (event.kind != event_kind::view || !read(order, letter->second))
     return {};
-  auto is_there = [nodes](node_id id) { return id >= 0 && id < nodes; };
-  if (!std::ranges::all_of(order.out, is_there)
-      || !std::ranges::all_of(order.receivers, is_there))
+  auto is_valid_node = [nodes](node_id id) { return id >= 0 && id < nodes; };
+  if (!std::ranges::all_of(order.out, is_valid_node)
+      || !std::ranges::all_of(order.receivers, is_valid_node))
     return {};
   return caf::make_message(std::move(order));
 }

@@ -10,16 +10,15 @@
 
 namespace caps {
 
-/// What the membership of a run told a node at an event, by the number of the
-/// event, serialized.
-using membership_letters = std::map<int64_t, std::string>;
+/// The serialized membership messages (proposals and views) of a recording,
+/// keyed by event sequence number.
+using membership_payloads = std::map<int64_t, std::string>;
 
-/// The order that made a node say or do what the event tells; empty if it was
-/// none of the membership, is not among the letters, cannot be read, or names
-/// nodes that are not there.
-///
-/// @param nodes how many there are
-caf::message order_of(const event_row& event, const membership_letters& letters,
+/// Decodes the membership message that `event` handled. Returns an empty
+/// message if the event is not a membership event, or if its payload is
+/// missing, is malformed or refers to unknown nodes.
+/// @param nodes the number of nodes in the run
+caf::message decode_membership_message(const event_row& event, const membership_payloads& messages,
                       node_id nodes);
 
 } // namespace caps

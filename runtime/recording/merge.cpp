@@ -23,27 +23,27 @@ namespace caps {
 
 namespace {
 
-/// Between two commits.
-constexpr size_t merged_bytes_at_a_time = size_t{8} << 20;
+/// Commit interval.
+constexpr size_t merged_bytes_per_commit = size_t{8} << 20;
 
-/// Merges once.
+/// Performs a single merge.
 class merger {
 public:
   merger(const std::vector<std::filesystem::path>& files,
          const std::filesystem::path& to)
-    : parts_(streams_of(files, report_.clocks)),
-      writer_(to, facts_of_whole(parts_), unfinished_recording::worthless) {
-    std::vector<recording_part*> all;
-    for (auto& x : parts_) {
+    : shards_(open_shard_streams(files, report_.clocks)),
+      writer_(to, merged_metadata(shards_), recording_durability::disposable) {
+    std::vector<recording_shard*> all;
+    for (auto& x : shards_) {
       all.push_back(x.part.get());
       for (auto node : x.part->nodes)
-        homes_[node] = &x;
+        shard_by_node_[node] = &x;
     }
-    states_ = joint_states_in(all);
+    states_ = find_sharded_snapshots(all);
   }
 
   merge_report run() {
-    tell_what_is_missing();
+    report_missing_data();
     add_events();
     add_snapshots();
     add_states();
@@ -53,7 +53,7 @@ public:
     std::map<std::string, std::string> end{
       {"events", std::to_string(writer_.events())},
       {"chain", std::to_string(signed_bits(writer_.last_chain()))}};
-    auto& head = *parts_.back().part;
+    auto& head = *shards_.back().part;
     if (auto ended = head.file.meta("ended"); ended && head.is_head())
       end["ended"] = *ended;
     writer_.finish(end);
@@ -61,60 +61,61 @@ public:
   }
 
 private:
-  void tell_what_is_missing() {
+  void report_missing_data() {
     std::set<size_t> there;
-    for (const auto& stream : parts_) {
+    for (const auto& stream : shards_) {
       auto& x = *stream.part;
       there.insert(x.process);
       report_.parts += x.is_head() ? 0 : 1;
       if (auto count = x.file.meta("snapshots_left_out"))
         report_.snapshots_left_out += std::strtoll(count->c_str(), nullptr, 10);
       if (!x.ended)
-        report_.remarks.push_back(fmt::format("{}: cut off after its event {}",
+        report_.remarks.push_back(fmt::format("{}: shard is truncated after event {}",
                                               x.name(), x.file.last()));
     }
-    auto all = parts_.front().part->processes;
+    auto all = shards_.front().part->processes;
     for (size_t i = 0; i < all; ++i)
       if (!there.contains(i))
         report_.remarks.push_back(
-          fmt::format("process {} of {}: there is no part of it", i, all));
+          fmt::format("process {} of {}: shard is missing", i, all));
     if (!there.contains(all))
-      report_.remarks.emplace_back("the head of the run: there is no part of "
-                                   "it, so nothing of what was measured");
+      report_.remarks.emplace_back("the head process: shard is missing, so the recording has no metrics");
   }
 
   // -- events -----------------------------------------------------------------
 
-  /// The part in which the cause of its next event is; null for none that is
-  /// there.
-  part_stream* home_of_cause(part_stream& own) {
+  /// Returns the shard that holds the cause of the next event of `own`, or null
+  /// if that shard is missing.
+  shard_stream* shard_of_cause(shard_stream& own) {
     const auto& x = *own.next;
     if (x.source == no_node || x.source == x.destination)
       return &own;
-    auto home = homes_.find(x.source);
-    return home != homes_.end() ? home->second : nullptr;
+    auto home = shard_by_node_.find(x.source);
+    return home != shard_by_node_.end() ? home->second : nullptr;
   }
 
-  /// Whether what caused its next event has come, or will never come.
-  bool is_ready(part_stream& own) {
+  /// Whether the cause of the next event of `own` is already merged or is in no
+  /// shard.
+  bool is_ready(shard_stream& own) {
     const auto& cause = own.next->cause;
     if (!cause)
       return true;
-    auto home = home_of_cause(own);
+    auto home = shard_of_cause(own);
     auto comes
       = home != nullptr && *cause >= 1 && *cause <= home->part->file.last();
     return !comes || home->number_of(*cause);
   }
 
-  /// The part whose event comes next; null after the last. No event comes
-  /// before a state that lies before it in its part.
-  part_stream* next_part() {
+  /// Returns the shard with the next event to merge, or null at the end. Run
+  /// snapshots act as barriers: an event that follows a snapshot in its shard
+  /// also follows it in the output.
+  shard_stream* next_shard() {
     for (;;) {
-      part_stream* result = nullptr;
+      shard_stream* result = nullptr;
       bool some_wait = false;
       bool at_state = false;
       size_t place = 0;
-      for (auto& x : parts_) {
+      for (auto& x : shards_) {
         auto last = states_passed_ < states_.size()
                       ? states_[states_passed_].last[place]
                       : std::numeric_limits<int64_t>::max();
@@ -131,19 +132,18 @@ private:
       if (result != nullptr || (!at_state && !some_wait))
         return result;
       if (!at_state)
-        throw data_error("the parts do not fit together: their events wait for "
-                         "each other");
-      // One for which some would have to wait is none.
+        throw data_error("inconsistent shards: their events have a cyclic dependency");
+      // Drop a snapshot that is not a consistent cut.
       if (!some_wait)
         states_[states_passed_].position = std::ssize(times_);
       ++states_passed_;
     }
   }
 
-  /// When the first event was, on the machine's clock.
+  /// Returns the time of the earliest event on the reference host's clock.
   int64_t origin() const {
     std::optional<int64_t> result;
-    for (const auto& x : parts_)
+    for (const auto& x : shards_)
       if (x.next)
         result = std::min(result.value_or(x.next->time), x.next->time);
     return result.value_or(0);
@@ -154,20 +154,21 @@ private:
   }
 
   void add_events() {
-    for (auto& x : parts_)
+    for (auto& x : shards_)
       x.begin();
     origin_ = origin();
-    auto created = parts_.front().created();
+    auto created = shards_.front().created();
     int64_t lost_causes = 0;
-    events_behind whole{writer_};
-    while (auto from = next_part()) {
+    async_writer whole{writer_};
+    while (auto from = next_shard()) {
       auto x = *from->next;
-      // Nodes make something of their own times: late events keep them.
+      // Node behavior depends on event times, so out-of-order times are
+      // preserved.
       x.time -= origin_;
-      if (!was_cut_off(x))
+      if (!is_incomplete(x))
         x.wall += from->created() - created;
       if (x.cause) {
-        auto home = home_of_cause(*from);
+        auto home = shard_of_cause(*from);
         x.cause = home != nullptr ? home->number_of(*x.cause) : std::nullopt;
         x.sent.reset();
         if (x.cause)
@@ -187,16 +188,17 @@ private:
     report_.events = std::ssize(times_);
     if (lost_causes > 0)
       report_.remarks.push_back(fmt::format(
-        "{} messages were sent in events that no part holds", lost_causes));
+        "{} messages were sent by events that are missing from the shards", lost_causes));
   }
 
-  // -- what belongs to events -------------------------------------------------
+  // -- snapshots and payloads -------------------------------------------------
 
-  /// Rows of a table, as (event, file, number of the row), by event.
+  /// Returns the selected rows of all shards as (merged event number, file, row
+  /// id), sorted by event.
   std::vector<std::tuple<int64_t, recording_file*, int64_t>>
   rows_by_event(const char* select) {
     std::vector<std::tuple<int64_t, recording_file*, int64_t>> result;
-    for (auto& x : parts_) {
+    for (auto& x : shards_) {
       auto& file = x.part->file;
       query rows{file, select};
       while (rows.next())
@@ -209,7 +211,7 @@ private:
   }
 
   void commit_if_large() {
-    if (writer_.uncommitted_bytes() > merged_bytes_at_a_time)
+    if (writer_.uncommitted_bytes() > merged_bytes_per_commit)
       writer_.commit();
   }
 
@@ -226,18 +228,18 @@ private:
   }
 
   void add_states() {
-    std::vector<recording_part*> all;
-    std::vector<whole_count> counts;
-    for (auto& x : parts_) {
+    std::vector<recording_shard*> all;
+    std::vector<shard_mapping> counts;
+    for (auto& x : shards_) {
       all.push_back(x.part.get());
       counts.push_back(
         {[&](int64_t time) { return x.clock.corrected(time) - origin_; },
          [this](node_id node, int64_t event) {
-           auto home = homes_.find(node);
-           auto number = home != homes_.end() ? home->second->number_of(event)
+           auto home = shard_by_node_.find(node);
+           auto number = home != shard_by_node_.end() ? home->second->number_of(event)
                                               : std::nullopt;
-           return number ? whole_count::place{*number, time_of(*number)}
-                         : whole_count::place{};
+           return number ? shard_mapping::place{*number, time_of(*number)}
+                         : shard_mapping::place{};
          }});
     }
     int64_t before = 0;
@@ -245,9 +247,9 @@ private:
       if (x.position == 0)
         continue;
       auto state
-        = put_together(x, all, counts, latest_.begin()[x.position - 1], before);
+        = assemble_snapshot(x, all, counts, latest_.begin()[x.position - 1], before);
       before = x.number;
-      write_state(writer_, state, report_.snapshots_left_out);
+      write_run_snapshot(writer_, state, report_.snapshots_left_out);
       writer_.commit();
     }
   }
@@ -268,9 +270,10 @@ private:
     }
   }
 
-  // -- what was said and measured ---------------------------------------------
+  // -- notes and metrics ------------------------------------------------------
 
-  /// Events up to a time of a node, which begins to count with its first.
+  /// Returns the number of events up to `time`, measured from the first event
+  /// of `node`.
   int64_t events_until(node_id node, int64_t time) const {
     auto start = starts_.find(node);
     auto all = time + (start != starts_.end() ? start->second : 0);
@@ -279,8 +282,8 @@ private:
 
   void add_notes() {
     std::vector<note_row> result;
-    std::set<std::pair<node_id, std::string>> said;
-    for (auto& x : parts_) { // the head comes last
+    std::set<std::pair<node_id, std::string>> seen_notes;
+    for (auto& x : shards_) { // the head comes last
       query rows{x.part->file,
                  "SELECT sequence, time, node, kind, text FROM note "
                  "ORDER BY id"};
@@ -288,8 +291,8 @@ private:
         note_row y{0, rows.integer(1).value_or(0),
                    static_cast<node_id>(rows.integer(2).value_or(no_node)),
                    rows.text(3) == "failure", rows.text(4)};
-        // The head has heard of most.
-        if (!said.insert({y.node, y.text}).second && x.part->is_head())
+        // The head's shard duplicates most notes.
+        if (!seen_notes.insert({y.node, y.text}).second && x.part->is_head())
           continue;
         if (auto number = x.number_of(rows.integer(0).value_or(0))) {
           y.sequence = *number;
@@ -306,11 +309,11 @@ private:
     writer_.commit();
   }
 
-  /// When the last peer had come to the end of each epoch: until then nothing
-  /// is said of it.
+  /// Returns, for each epoch, the event at which the last peer finished it. The
+  /// epoch's metrics are not reported earlier.
   std::map<int64_t, int64_t> ends_of_epochs() {
     std::map<int64_t, int64_t> result;
-    auto& head = parts_.back().part->file;
+    auto& head = shards_.back().part->file;
     if (std::ranges::any_of(head.nodes(), [](const recorded_node& x) {
           return x.role != "peer";
         }))
@@ -329,7 +332,7 @@ private:
   void add_metrics() {
     std::vector<metric_row> result;
     auto ends = ends_of_epochs();
-    for (auto& x : parts_) {
+    for (auto& x : shards_) {
       query rows{x.part->file,
                  "SELECT time, node, epoch, step, name, value FROM "
                  "metric ORDER BY id"};
@@ -354,18 +357,19 @@ private:
   }
 
   merge_report report_;
-  stream_list parts_;
+  shard_stream_list shards_;
   recording_writer writer_;
-  /// By node.
-  std::map<node_id, part_stream*> homes_;
-  std::vector<joint_state> states_;
-  /// How many of these all events so far come after.
+  /// The shard that holds each node's events.
+  std::map<node_id, shard_stream*> shard_by_node_;
+  std::vector<sharded_snapshot> states_;
+  /// Number of run snapshots that the merge has passed.
   size_t states_passed_ = 0;
-  /// As `origin` says, before anything is merged.
+  /// The value of `origin()` before merging began.
   int64_t origin_ = 0;
-  /// Of all events so far, by their numbers from 1; and the latest up to each.
+  /// The times of the merged events and their running maximum, indexed by
+  /// sequence number - 1.
   std::vector<int64_t> times_, latest_;
-  /// Of the first event of each node.
+  /// Time of each node's first event.
   std::map<node_id, int64_t> starts_;
 };
 
@@ -376,21 +380,20 @@ merge_report merge_recordings(const std::vector<std::filesystem::path>& parts,
   for (const auto& x : parts) {
     std::error_code unknown;
     if (std::filesystem::equivalent(x, to, unknown))
-      throw input_error(fmt::format("{}: is a part, and would be replaced by "
-                                    "the whole",
+      throw input_error(fmt::format("{}: the output would overwrite an input shard; choose another output file",
                                     to.string()));
   }
-  auto aside = to;
-  aside += ".unfinished";
+  auto temporary_path = to;
+  temporary_path += ".unfinished";
   std::error_code unknown;
   merge_report result;
   try {
-    result = merger{parts, aside}.run();
+    result = merger{parts, temporary_path}.run();
     for (auto ending : {"-wal", "-shm"})
       std::filesystem::remove(to.string() + ending, unknown);
-    std::filesystem::rename(aside, to);
+    std::filesystem::rename(temporary_path, to);
   } catch (...) {
-    std::filesystem::remove(aside, unknown);
+    std::filesystem::remove(temporary_path, unknown);
     throw;
   }
   result.bytes = std::filesystem::file_size(to, unknown);

@@ -7,37 +7,37 @@
 
 namespace caps {
 
-/// What became one recording.
+/// The result of `merge_recordings`.
 struct merge_report {
   int64_t events = 0;
-  /// Of processes, the head of the run not counted.
+  /// Number of shards merged, excluding the head's.
   size_t parts = 0;
-  /// Bytes of the recording.
+  /// Size of the merged recording.
   uint64_t bytes = 0;
-  /// Of nodes, as their parts would have become too large.
+  /// Number of node snapshots skipped to limit the size of the shards.
   int64_t snapshots_left_out = 0;
-  /// What is missing, each in a line.
+  /// One line for each piece of missing data.
   std::vector<std::string> remarks;
-  /// How the clocks of other machines differed, each in a line.
+  /// One line per remote host, describing its clock offset.
   std::vector<std::string> clocks;
 };
 
-/// Makes one recording of those that the processes of a run have made of their
-/// own nodes, in the order of the run's clock, where nothing comes before what
-/// caused it. Each part is verified before anything is written; parts may be
-/// missing, or have been cut off when their process died: what they would have
-/// held is missing in the recording as well, and the report says so.
+/// Merges the per-process shards of a run into one recording, ordered by time
+/// and with every cause before its effects.
 ///
-/// The clocks of several machines are aligned by what messages between them say
-/// (`clock_alignment`); where there are none in both directions, a machine's
-/// first event is taken to be at the time of the first of all.
+/// All shards are verified before anything is written. Shards may be missing,
+/// or truncated because their process died; the report lists the resulting
+/// gaps.
 ///
-/// @param parts files in any order; that of the head of the run, which has what
-/// was measured, is among them or missing like any other
-/// @param to in place of an older file
-///
-/// Throws `input_error` for parts of different runs, two of one process, and
-/// recordings that are no part of one; `data_error` for a damaged part.
+/// Host clocks are aligned using message timestamps (`clock_alignment`). If a
+/// host lacks traffic in both directions, its first event is aligned with that
+/// of the first host.
+/// @param parts shard files in any order; the head's shard, which holds the
+///   metrics, may be missing like any other
+/// @param to the output file, replaced if it exists
+/// @throws input_error if a file is not a shard, or if shards belong to
+///   different runs or to the same process
+/// @throws data_error if a shard is damaged
 merge_report merge_recordings(const std::vector<std::filesystem::path>& parts,
                               const std::filesystem::path& to);
 

@@ -6,7 +6,7 @@ namespace caps {
 
 namespace {
 
-/// A recording has no number that is none.
+/// Recordings store NaN as NULL.
 std::optional<double> unless_nan(const std::optional<double>& x) {
   return x && std::isnan(*x) ? std::nullopt : x;
 }

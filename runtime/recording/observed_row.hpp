@@ -5,7 +5,8 @@
 
 namespace caps {
 
-/// The row of an event that has ended; `wall` as in the table.
+/// Converts a completed event to a row of the `event` table.
+/// @param wall wall-clock nanoseconds since the recording began
 event_row row_of(const event_end& x, int64_t wall);
 
 } // namespace caps

@@ -9,11 +9,12 @@
 
 namespace caps {
 
-/// What the clock of each part shows more than that of the first one, which is
-/// nothing for parts of one machine. For others it is what messages between
-/// their nodes say; each machine's is told of in a line of `remarks`.
+/// Returns the clock offset of each shard from the first shard. The offset is
+/// zero on the same host and is otherwise estimated from the messages between
+/// nodes.
+/// @param remarks receives one line per remote host, describing its offset
 std::vector<clock_offset>
-part_clocks(const std::vector<std::unique_ptr<recording_part>>& parts,
+shard_clock_offsets(const std::vector<std::unique_ptr<recording_shard>>& parts,
             std::vector<std::string>& remarks);
 
 } // namespace caps

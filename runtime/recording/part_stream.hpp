@@ -16,13 +16,14 @@
 
 namespace caps {
 
-/// A part, and how far it has been merged.
-struct part_stream {
-  part_stream(std::unique_ptr<recording_part> x, const clock_offset& off)
+/// Streams the events of one recording shard into a merge and tracks their new
+/// sequence numbers.
+struct shard_stream {
+  shard_stream(std::unique_ptr<recording_shard> x, const clock_offset& off)
     : part(std::move(x)), clock(off) {}
 
-  /// Has its first event be the next. Nobody else may read the file from here
-  /// on until the last one has passed.
+  /// Loads the first event into `next`. The stream needs exclusive use of the
+  /// file until it is exhausted.
   void begin() {
     rows.emplace(part->file);
     advance();
@@ -37,37 +38,38 @@ struct part_stream {
     next = std::move(row);
   }
 
-  /// The number in the whole of an event of the part; nothing for one that has
-  /// not been merged.
+  /// Maps a sequence number in the shard to that in the merged recording.
+  /// Returns `nullopt` if the event has not been merged.
   std::optional<int64_t> number_of(int64_t sequence) const {
     if (sequence < 1 || sequence > std::ssize(merged))
       return std::nullopt;
     return merged[static_cast<size_t>(sequence - 1)];
   }
 
-  /// When the `wall` of its events was 0, on the clock of the first part.
+  /// Returns the origin of the shard's `wall` times on the first shard's clock.
   int64_t created() const { return clock.corrected(part->created); }
 
-  std::unique_ptr<recording_part> part;
-  /// What its clock shows more than that of the first part.
+  std::unique_ptr<recording_shard> part;
+  /// Offset from the first shard's clock.
   clock_offset clock;
-  std::optional<events_ahead> rows;
+  std::optional<prefetcher> rows;
   std::optional<event_row> next;
-  /// Of its events, their numbers in the whole.
+  /// The new sequence numbers of the events merged so far.
   std::vector<int64_t> merged;
 };
 
-/// In the order of their processes; they hold statements on their files, and
-/// stay where they are.
-using stream_list = std::list<part_stream>;
+/// Streams in process order. They hold statements on their files and must not
+/// move.
+using shard_stream_list = std::list<shard_stream>;
 
-/// Opens parts of one run, and aligns their clocks; each machine's is told of
-/// in a line of `remarks`.
-stream_list streams_of(const std::vector<std::filesystem::path>& files,
+/// Opens the shards of one run and aligns their clocks.
+/// @param remarks receives one line per remote host, describing its clock
+///   offset
+shard_stream_list open_shard_streams(const std::vector<std::filesystem::path>& files,
                        std::vector<std::string>& remarks);
 
-/// What the whole says of itself, as the head does, or whoever is there: all
-/// know the run.
-recording_facts facts_of_whole(const stream_list& parts);
+/// Builds the metadata of the merged recording from the head's shard or, if
+/// that is missing, from another one; every shard describes the entire run.
+recording_metadata merged_metadata(const shard_stream_list& parts);
 
 } // namespace caps

@@ -23,7 +23,7 @@ namespace {
 
 using pair_of_events = std::array<event_row, 2>;
 
-/// One that has a neighbour's message or the node's own gradient.
+/// Whether the event handles a neighbor's message or the node's own gradient.
 bool can_race(const event_row& x) {
   return x.source != no_node
          && (x.source != x.destination || x.kind == event_kind::gradient_ready);
@@ -34,8 +34,9 @@ bool is_race(const event_row& first, const event_row& second) {
          && second.cause.value_or(first.sequence) < first.sequence;
 }
 
-/// Both at the time of the first, one right after the other.
-pair_of_events in_turn(const race& x, bool swapped) {
+/// Returns both events with consecutive sequence numbers and the time of the
+/// first.
+pair_of_events ordered_race_events(const race& x, bool swapped) {
   pair_of_events result{x.first, x.second};
   if (swapped)
     std::swap(result[0], result[1]);
@@ -54,7 +55,7 @@ std::vector<race> candidates(recording_file& file, const race_window& window) {
   std::vector<race> result;
   if (!oldest.next() || !oldest.integer(0))
     return result;
-  event_rows rows{file, *oldest.integer(0)};
+  event_reader rows{file, *oldest.integer(0)};
   std::optional<event_row> before;
   for (event_row x; rows.next(x) && x.sequence <= window.until;) {
     if (x.destination != window.node)
@@ -66,13 +67,13 @@ std::vector<race> candidates(recording_file& file, const race_window& window) {
   return result;
 }
 
-/// A run after both events of a race.
+/// The state of the run after both events of a race.
 struct after_race {
   std::shared_ptr<const rerun::snapshot> state;
   at::Tensor weights;
 };
 
-/// Nothing if they cannot come in this order.
+/// Executes both events. Returns `nullopt` if this order is impossible.
 std::optional<after_race> handle(rerun& again, const pair_of_events& events) {
   for (const auto& x : events)
     if (auto found = again.handle(x); found && !found->now)
@@ -82,28 +83,29 @@ std::optional<after_race> handle(rerun& again, const pair_of_events& events) {
                     again.at(node).parameters().weights().read().clone()};
 }
 
-/// Compares the two orders. Returns whether there are two.
+/// Executes both orders and stores the comparison in `x`. Returns false if
+/// either order is impossible.
 bool compare_orders(race& x, const rerun::snapshot& before,
                     const run_plan& plan, size_t threads,
-                    const rerun_facts& facts) {
+                    const rerun_inputs& facts) {
   std::array<std::optional<after_race>, 2> ends;
   for (size_t i = 0; i < ends.size(); ++i) {
     rerun again{plan, threads, facts, before};
-    ends[i] = handle(again, in_turn(x, i == 1));
+    ends[i] = handle(again, ordered_race_events(x, i == 1));
     if (!ends[i])
       return false;
   }
-  x.apart = ends[0]->weights.sub(ends[1]->weights).norm().item().toDouble();
-  x.decided = !rerun::is_same(*ends[0]->state, *ends[1]->state);
+  x.weight_distance = ends[0]->weights.sub(ends[1]->weights).norm().item().toDouble();
+  x.changes_state = !rerun::is_same(*ends[0]->state, *ends[1]->state);
   return true;
 }
 
-/// Keeps the losses of one node after an event, and ends the run when they are
+/// Collects a node's losses after a given event and stops the run once it has
 /// enough.
-class loss_watch final : public event_sink, public run_observer {
+class race_loss_collector final : public event_sink, public run_observer {
 public:
-  /// Makes the changes of the plan on the way, as they were made.
-  loss_watch(run_plan& plan, node_id node, int64_t after, int64_t gradients,
+  /// Also applies the plan's scenario changes at their recorded events.
+  race_loss_collector(run_plan& plan, node_id node, int64_t after, int64_t gradients,
              const std::atomic<bool>* interrupted)
     : plan_(plan), node_(node), after_(after),
       gradients_(static_cast<size_t>(gradients)), interrupted_(interrupted) {}
@@ -139,20 +141,21 @@ private:
 std::vector<double> losses_after(recording_file& file, run_plan plan,
                                  const race& x, bool swapped, int64_t gradients,
                                  run_settings settings) {
-  // What changes in the course of one run is none of the other's.
+  // Copy the environment so that scenario changes do not leak into the other
+  // run.
   plan.environment = std::make_shared<node_environment>(*plan.environment);
-  auto events = in_turn(x, swapped);
+  auto events = ordered_race_events(x, swapped);
   auto interrupted = settings.interrupted;
-  loss_watch watch{plan, x.first.destination, events.back().sequence, gradients,
+  race_loss_collector watch{plan, x.first.destination, events.back().sequence, gradients,
                    interrupted};
-  told_beginning told{file,  rerun_facts_of(file, plan),
+  replay_prefix prefix{file,  load_rerun_inputs(file, plan),
                       0,     x.first.sequence - 1,
                       watch, {events.begin(), events.end()}};
   settings.interrupted = &watch.over;
-  settings.guide = &told;
-  plan.environment->events = &told;
+  settings.guide = &prefix;
+  plan.environment->events = &prefix;
   run_virtual(plan, settings, watch);
-  throw_if(interrupted);
+  throw_if_interrupted(interrupted);
   return watch.losses;
 }
 
@@ -165,24 +168,23 @@ std::vector<race> find_races(recording_file& file, const run_plan& plan,
   std::vector<race> result;
   if (found.empty())
     return result;
-  auto facts = rerun_facts_of(file, plan);
-  auto state = state_before(file, found.front().first.sequence);
+  auto facts = load_rerun_inputs(file, plan);
+  auto state = run_snapshot_before(file, found.front().first.sequence);
   auto again
     = state ? std::make_unique<rerun>(plan, settings.threads, facts, *state)
             : std::make_unique<rerun>(plan, settings.threads, facts);
-  event_rows rows{file, again->position() + 1};
+  event_reader rows{file, again->position() + 1};
   event_row next;
   for (auto& x : found) {
     while (again->position() + 1 < x.first.sequence && rows.next(next)) {
-      throw_if(settings.interrupted);
+      throw_if_interrupted(settings.interrupted);
       if (auto differs = again->handle(next))
-        throw error(fmt::format("{}: it does not run as recorded here: {}",
+        throw error(fmt::format("{}: replay diverges from the recording at {}",
                                 file.path().string(), differs->text()));
     }
     auto before = again->save();
     if (before == nullptr)
-      throw input_error(fmt::format("protocol {} does not show its state "
-                                    "(protocol::visit_state)",
+      throw input_error(fmt::format("cannot snapshot protocol '{}': it does not implement visit_state",
                                     plan.content.protocol.name()));
     if (compare_orders(x, *before, plan, settings.threads, facts))
       result.push_back(std::move(x));
@@ -190,7 +192,7 @@ std::vector<race> find_races(recording_file& file, const run_plan& plan,
   return result;
 }
 
-race_outcome play_race(recording_file& file, run_plan plan, const race& x,
+race_outcome simulate_race(recording_file& file, run_plan plan, const race& x,
                        int64_t gradients, const run_settings& settings) {
   plan.data.test = nullptr;
   plan.validation.clear();

@@ -10,48 +10,51 @@
 
 namespace caps {
 
-/// Two events of a node, one right after the other there, that could have come
-/// the other way round: what the second handled had been sent, or was being
-/// computed, before the first. Messages of one sender come in their order.
+/// A message race: two consecutive events at a node that could have occurred in
+/// the opposite order, because the second one's message was sent, or its
+/// computation started, before the first. Messages from the same sender are
+/// ordered and never race.
 struct race {
   event_row first;
   event_row second;
-  /// How far apart the node's parameters are after both, in the recorded order
-  /// and in the other one (Euclidean norm).
-  double apart = 0;
-  /// Whether anything of the run's state is then another one.
-  bool decided = false;
+  /// L2 distance between the node's parameters after the recorded order and
+  /// after the swapped order.
+  double weight_distance = 0;
+  /// Whether swapping the events changes any state of the run.
+  bool changes_state = false;
 };
 
-/// Which events of a node to look at.
+/// The range of a node's events to search for races.
 struct race_window {
   node_id node = no_node;
-  /// The last one, by its number or the one before that.
+  /// Inclusive upper bound on the sequence number.
   int64_t until = 0;
-  /// How many events of the node.
+  /// Number of the node's events to search.
   int64_t events = 50;
 };
 
-/// The races in a window, oldest first. Runs the recording again up to there,
-/// from its last state before, and from each race on twice. The plan is that of
-/// the recording. Throws `input_error` if the protocol does not show its state,
-/// `error` for a recording that does not run as recorded, or, with its code,
-/// when `interrupted` becomes true.
+/// Returns the races in a window, oldest first. Re-executes the recording from
+/// the preceding run snapshot and tries each race in both orders.
+/// @param plan the plan of the recorded run
+/// @throws input_error if the protocol does not implement `visit_state`
+/// @throws error if the replay diverges, or with `exit_code::interrupted` if it
+///   is canceled
 std::vector<race> find_races(recording_file& file, const run_plan& plan,
                              const race_window& window,
                              const run_settings& settings);
 
-/// The losses of the batches that a node computes after a race, in their order.
+/// A node's successive batch losses after a race, for both event orders.
 struct race_outcome {
   std::vector<double> recorded;
   std::vector<double> swapped;
 };
 
-/// Goes on after a race for so many gradients of the node, on the virtual
-/// clock, with its two events in either order. The plan is that of the
-/// recorded run, or of its twin if that was on the real clock; nothing is
-/// evaluated.
-race_outcome play_race(recording_file& file, run_plan plan, const race& x,
+/// Continues the run after a race on the virtual clock, once for each event
+/// order, with evaluation disabled.
+/// @param plan the plan of the recorded run, or of its calibrated simulation if
+///   it used the real clock
+/// @param gradients number of gradients that the node computes after the race
+race_outcome simulate_race(recording_file& file, run_plan plan, const race& x,
                        int64_t gradients, const run_settings& settings);
 
 } // namespace caps

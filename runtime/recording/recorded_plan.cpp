@@ -16,25 +16,23 @@ namespace caps {
 
 namespace {
 
-/// A recording is data: refuses a scenario that would read other files, or run
-/// what is in them without consent.
+/// Rejects a scenario that includes other files or would run code without
+/// consent, because recordings are untrusted.
 void check_files(const std::string& scenario, const std::string& path,
                  const components& known, const plugin_consent& may_load) {
   toml::table table;
   try {
     table = parse_recorded_toml(scenario, "scenario");
   } catch (const input_error&) {
-    return; // whoever reads it says what is wrong
+    return; // `parse_scenario` reports the error
   }
   if (table.contains("include"))
-    throw data_error(fmt::format("{}: its scenario includes other files, which "
-                                 "that of no recording does",
+    throw data_error(fmt::format("{}: a recorded scenario must not include other files",
                                  path));
   auto script = table["model"]["file"].value_or(std::string{});
   if (!script.empty() && !(may_load && may_load(script)))
     throw input_error(fmt::format(
-      "{}: its net is the program {}, which would run here; if you know where "
-      "it comes from, use --trust",
+      "{}: loading the model {} would execute its code; pass --trust if you trust its source",
       path, script));
   auto plugins = table["plugins"]["load"].as_array();
   if (plugins == nullptr)
@@ -44,9 +42,7 @@ void check_files(const std::string& scenario, const std::string& path,
     if (!std::ranges::count(known.plugins, plugin)
         && !(may_load && may_load(plugin)))
       throw input_error(fmt::format(
-        "{0}: it was made with the plug-in {1}, whose code would run in this "
-        "program; if you know where it comes from, load it with --plugin {1}, "
-        "or with --trust whatever the recording names",
+        "{0}: loading the required plugin {1} would execute its code; if you trust its source, pass --plugin {1}, or --trust to load everything the recording names",
         path, plugin));
   }
 }
@@ -91,8 +87,7 @@ loaded_scenario load_recorded(const std::string& scenario,
 run_plan plan_of(recording_file& file, const components& known,
                  const plugin_consent& may_load, setup_phase* setup) {
   if (file.events() == 0)
-    throw input_error(fmt::format("{}: holds no events (level \"{}\"); only "
-                                  "what was recorded can be run again",
+    throw input_error(fmt::format("{}: cannot replay a recording without events (level \"{}\"); record at level \"events\"",
                                   file.path().string(),
                                   file.meta("level").value_or("?")));
   return plan_without_events_of(file, known, may_load, setup);
@@ -104,21 +99,21 @@ run_plan plan_without_events_of(recording_file& file, const components& known,
   auto path = file.path().string();
   auto text = file.meta("scenario");
   if (!text)
-    throw data_error(fmt::format("{}: it holds no scenario", path));
+    throw data_error(fmt::format("{}: the recording contains no scenario", path));
   auto loaded = load_recorded(*text, path, known, may_load);
-  // The same scenario may mean something else on another machine; and nobody
-  // shall be made to plan for nodes that were never there.
+  // The scenario may resolve differently on this host. Check the node count
+  // first, so that a crafted file cannot trigger planning for nodes that never
+  // existed.
   auto nodes = loaded.content.nodes
-               + loaded.content.protocol.recipe()->servers().servers;
+               + loaded.content.protocol.factory()->servers().servers;
   if (static_cast<int64_t>(file.nodes().size()) != nodes)
-    throw input_error(fmt::format("{}: of {} nodes, but its scenario makes {} "
-                                  "here",
+    throw input_error(fmt::format("{}: the recording has {} nodes, but its scenario yields {} on this host",
                                   path, file.nodes().size(), nodes));
   auto plan = make_plan(std::move(loaded), setup);
   check_data_digest(plan, file.meta(data_digest_key).value_or(""), path);
-  if (file.meta("layout") != facts_of(plan).meta.at("layout"))
+  if (file.meta("layout") != recording_metadata_of(plan).meta.at("layout"))
     throw input_error(
-      fmt::format("{}: its scenario makes another net here", path));
+      fmt::format("{}: the model built from the scenario does not match the recorded parameter layout", path));
   // The original warnings point into the user's scenario file.
   auto warnings
     = nlohmann::json::parse(file.meta("warnings").value_or(""), nullptr, false);
@@ -146,8 +141,8 @@ delivery_counts counts_of(recording_file& file) {
   return result;
 }
 
-membership_letters letters_of(recording_file& file) {
-  membership_letters result;
+membership_payloads read_membership_payloads(recording_file& file) {
+  membership_payloads result;
   query rows{file, "SELECT sequence, bytes FROM payload WHERE sequence IN "
                    "(SELECT sequence FROM event WHERE kind IN ('proposal', "
                    "'view'))"};
@@ -160,7 +155,7 @@ membership_letters letters_of(recording_file& file) {
 
 bool is_lossy(const run_plan& plan) {
   if (plan.membership != nullptr)
-    return true; // what is for a node that is away comes to nobody
+    return true; // messages to absent nodes are dropped
   for (const auto& node : plan.nodes)
     for (const auto& [to, link] : node.links)
       if (link.drop > 0 || link.duplicate > 0)
@@ -168,12 +163,12 @@ bool is_lossy(const run_plan& plan) {
   return false;
 }
 
-rerun_facts rerun_facts_of(recording_file& file, const run_plan& plan) {
-  rerun_facts result;
+rerun_inputs load_rerun_inputs(recording_file& file, const run_plan& plan) {
+  rerun_inputs result;
   if (is_lossy(plan) || plan.changes)
     result.counts = counts_of(file);
   if (plan.membership != nullptr)
-    result.letters = letters_of(file);
+    result.messages = read_membership_payloads(file);
   return result;
 }
 

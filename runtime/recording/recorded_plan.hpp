@@ -10,47 +10,49 @@
 
 namespace caps {
 
-/// The changes in the course of the recorded run.
+/// Returns the scenario changes applied during the recorded run.
 std::vector<scenario_change> changes_of(recording_file& file);
 
-/// Changes of the scenario in the file, ready to be made; null for none.
+/// Builds a schedule that applies `changes` to the recorded scenario. Returns
+/// null if there are no changes.
 std::shared_ptr<const change_schedule>
 make_changes(recording_file& file, const std::vector<scenario_change>& changes,
              const components& known);
 
-/// Decides whether a plug-in that a recording names may be loaded, whose code
-/// then runs in this process.
+/// Decides whether a plugin named by a recording may be loaded, which runs its
+/// code in this process.
 using plugin_consent = std::function<bool(const std::string& plugin)>;
 
-/// Reads a scenario that belongs to a run: it is data, and may name neither
-/// other files nor, unless they are known or there is consent, plug-ins. Throws
-/// `input_error`, and `data_error` naming `path`, where it comes from.
+/// Parses a scenario stored with a run, treating it as untrusted input.
+/// @param path the scenario's origin, for error messages
+/// @throws input_error if the scenario is invalid, or names a plugin or model
+///   file that is neither already loaded nor approved by `may_load`
+/// @throws data_error if the scenario includes other files
 loaded_scenario load_recorded(const std::string& scenario,
                               const std::string& path, const components& known,
                               const plugin_consent& may_load);
 
-/// Makes the plan of the recorded run again, from the scenario in the file.
-/// Plug-ins it names are loaded if they are among those known or there is
-/// consent. Throws `input_error` for one that may not be loaded, for a
-/// recording without events, for a scenario that this program cannot make a
-/// plan from, or one that belongs to other nodes or another net than the
-/// recording.
+/// Rebuilds the plan of a recorded run from the scenario stored in the
+/// recording. Plugins must be in `known` or approved by `may_load`.
+/// @throws input_error if a plugin is not approved, the recording has no
+///   events, the scenario is invalid, or its node count or model layout differs
+///   from the recording's
 run_plan plan_of(recording_file& file, const components& known,
                  const plugin_consent& may_load = {},
                  setup_phase* setup = nullptr);
 
-/// The same for a recording that need not hold events.
+/// Like `plan_of`, but also accepts a recording without events.
 run_plan plan_without_events_of(recording_file& file, const components& known,
                                 const plugin_consent& may_load = {},
                                 setup_phase* setup = nullptr);
 
-/// Whether messages of this plan may be lost or come twice.
+/// Whether the plan can drop or duplicate messages.
 bool is_lossy(const run_plan& plan);
 
-/// What a rerun of the plan must know of its recording.
-rerun_facts rerun_facts_of(recording_file& file, const run_plan& plan);
+/// Loads the data that a `rerun` needs in addition to the events.
+rerun_inputs load_rerun_inputs(recording_file& file, const run_plan& plan);
 
-/// The layout of what a node of the plan keeps.
+/// Returns the layout of the parameters that `node` holds.
 parameter_layout layout_of(const run_plan& plan, node_id node);
 
 } // namespace caps

@@ -21,12 +21,12 @@ namespace caps {
 
 namespace {
 
-size_t size_of(const state_snapshot& x) {
+size_t size_of(const model_snapshot& x) {
   return x.weights.size_bytes() + x.buffers.size_bytes();
 }
 
-/// A message as the table `payload` has it; empty for one of a type that stays
-/// inside the process.
+/// Serializes a message for the `payload` table. Returns no bytes for a
+/// process-local message type.
 std::vector<char> bytes_of(const caf::message& x) {
   std::vector<char> result;
   caf::binary_serializer sink{nullptr, result};
@@ -35,8 +35,9 @@ std::vector<char> bytes_of(const caf::message& x) {
   return result;
 }
 
-/// How many nodes have their vectors kept, of all or of some.
-int64_t keepers_in(const recording_facts& facts,
+/// Counts the nodes in `some` (all nodes if empty) whose parameters are
+/// snapshotted.
+int64_t count_snapshot_nodes(const recording_metadata& facts,
                    const std::vector<node_id>& some) {
   return std::ranges::count_if(facts.nodes, [&](const node_row& x) {
     return x.role != "worker"
@@ -46,11 +47,11 @@ int64_t keepers_in(const recording_facts& facts,
 
 } // namespace
 
-recorder::recorder(recorder_options options, recording_facts facts)
+recorder::recorder(recorder_options options, recording_metadata facts)
   : options_(std::move(options)),
     budget_(static_cast<size_t>(options_.budget),
             options_.snapshots.per_epoch > 0 ? 0 : options_.snapshot_steps),
-    cadence_(keepers_in(facts, options_.nodes),
+    cadence_(count_snapshot_nodes(facts, options_.nodes),
              static_cast<size_t>(options_.budget)) {
   facts.meta["level"] = to_text(options_.level);
   if (!options_.part.empty()) {
@@ -60,25 +61,25 @@ recorder::recorder(recorder_options options, recording_facts facts)
   }
   auto on_real_clock = facts.meta["clock"] == "real";
   try {
-    if (options_.goes_on)
-      go_on_with_part();
+    if (options_.resumes)
+      reopen_shard();
     else
       writer_
         = std::make_unique<recording_writer>(options_.file, std::move(facts));
     if (options_.original != nullptr)
-      copy_start(on_real_clock);
+      copy_prefix(on_real_clock);
   } catch (const error& e) {
     give_up(e.what());
     return;
   }
   if (!options_.nodes.empty())
-    last_events_.emplace(options_.file);
+    wal_.emplace(options_.file);
   thread_ = std::thread{[this] { work(); }};
 }
 
-void recorder::copy_start(bool on_real_clock) {
+void recorder::copy_prefix(bool on_real_clock) {
   auto copied
-    = copy_start_of(*options_.original, options_.after, *writer_, [this] {
+    = copy_recording_prefix(*options_.original, options_.after, *writer_, [this] {
         commit();
         require_space(transaction_bytes_max);
       });
@@ -86,15 +87,15 @@ void recorder::copy_start(bool on_real_clock) {
   begun_ = options_.after;
   first_time_ = virtual_start.count();
   last_time_ = copied.last.time;
-  cadence_.go_on_from(copied);
+  cadence_.resume_from(copied);
   for (auto [node, step] : copied.last_steps)
-    budget_.kept_vectors(node, step);
-  budget_.left_out_vectors(copied.snapshots_left_out);
-  in_copy_ = true;
-  is_set_anew_ = on_real_clock;
+    budget_.mark_snapshot_stored(node, step);
+  budget_.set_skipped_snapshots(copied.snapshots_left_out);
+  in_copied_prefix_ = true;
+  needs_time_rebase_ = on_real_clock;
   if (options_.original->meta("clock") != "real")
     return;
-  // What was measured took its time, in which the run went on.
+  // On the real clock, training continued during evaluation.
   copied_.emplace();
   query metrics{*options_.original, "SELECT name, node, epoch, step FROM "
                                     "metric WHERE sequence <= ?"};
@@ -105,16 +106,15 @@ void recorder::copy_start(bool on_real_clock) {
                      metrics.integer(2), metrics.integer(3));
 }
 
-void recorder::go_on_with_part() {
+void recorder::reopen_shard() {
   if (!std::filesystem::exists(options_.file))
-    throw error(fmt::format("{}: what was recorded here before is gone",
+    throw error(fmt::format("{}: cannot append to the shard: the file no longer exists",
                             options_.file.string()));
-  complete_recording(options_.file);
+  recover_recording(options_.file);
   {
-    recording_part before{options_.file};
-    if (before.clock != machine_clock())
-      throw error(fmt::format("{}: its times are those of another clock: the "
-                              "machine was started again",
+    recording_shard before{options_.file};
+    if (before.clock != monotonic_clock_id())
+      throw error(fmt::format("{}: cannot append to the shard: its timestamps are from another clock because the host has rebooted",
                               options_.file.string()));
     created_ = clock::time_point{std::chrono::nanoseconds{before.created}};
     begun_ = before.file.last();
@@ -132,7 +132,7 @@ recording_outcome recorder::outcome() const {
   std::error_code unknown;
   auto bytes = std::filesystem::file_size(options_.file, unknown);
   return {options_.level,      options_.file.filename().string(), written_,
-          unknown ? 0 : bytes, budget_.vectors_left_out(),        failure_};
+          unknown ? 0 : bytes, budget_.skipped_snapshots(),        failure_};
 }
 
 int64_t recorder::written() const {
@@ -140,81 +140,81 @@ int64_t recorder::written() const {
   return written_;
 }
 
-// -- what happens at nodes ----------------------------------------------------
+// -- node events --------------------------------------------------------------
 
 event_ticket recorder::begin(const event_begin& x) {
   std::lock_guard lock{mutex_};
   if ((begun_ == 0 && options_.part.empty())
-      || std::exchange(is_set_anew_, false))
+      || std::exchange(needs_time_rebase_, false))
     first_time_ = x.time - last_time_;
-  // Threads may get here in another order than they looked at the clock. Each
-  // node keeps its own time, of which it may make something.
+  // Threads may arrive in a different order than they read the clock. Preserve
+  // each node's timestamp, because its behavior may depend on it.
   auto time = std::max<int64_t>(0, x.time - first_time_);
   last_time_ = std::max(last_time_, time);
   event_ticket result{++begun_, time};
-  if (last_events_)
-    note_beginning(x, result);
+  if (wal_)
+    log_event_begin(x, result);
   return result;
 }
 
-void recorder::note_beginning(const event_begin& x,
+void recorder::log_event_begin(const event_begin& x,
                               const event_ticket& ticket) {
-  last_events_->add(row_of(
+  wal_->add(row_of(
     {ticket, x.node, x.origin, x.content, x.node_step, {}, {}, {}, {}, {}, {}},
     0));
-  if (!event_kind::is_of_membership(x.origin.kind))
+  if (!event_kind::is_membership_event(x.origin.kind))
     return;
   auto bytes = bytes_of(x.content);
-  last_events_->add_payload(ticket.sequence, x.node, bytes);
+  wal_->add_payload(ticket.sequence, x.node, bytes);
 }
 
 void recorder::end(const event_end& x) {
   auto wall = std::chrono::nanoseconds{clock::now() - created_}.count();
   full_event result{row_of(x, wall), {}, {}};
-  if (last_events_)
-    last_events_->add(result.row);
+  if (wal_)
+    wal_->add(result.row);
   size_t bytes = sizeof(full_event);
   if (x.snapshot) {
     bytes += size_of(*x.snapshot);
-    result.snapshot = std::make_unique<state_snapshot>(*x.snapshot);
+    result.snapshot = std::make_unique<model_snapshot>(*x.snapshot);
   }
-  // What the membership of the run said nobody could tell otherwise.
+  // Always store membership messages; a replay cannot regenerate them.
   auto is_kept = options_.level == recording_level::payloads
-                 || event_kind::is_of_membership(x.origin.kind);
+                 || event_kind::is_membership_event(x.origin.kind);
   if (is_kept && x.content.size() > 0) {
     bytes += x.origin.bytes;
     result.content = x.content;
   }
   std::unique_lock lock{mutex_};
   if (x.snapshot)
-    cadence_.count_vectors(x.snapshot->reason, size_of(*x.snapshot));
+    cadence_.count_node_snapshot(x.snapshot->reason, size_of(*x.snapshot));
   cadence_.count_message(x.origin.bytes);
-  if (make_room(lock, bytes))
+  if (reserve_queue_space(lock, bytes))
     queue_.emplace_back(std::in_place_type<full_event>, std::move(result));
 }
 
 void recorder::note(node_id node, const event_ticket& event, bool failure,
                     const std::string& text) {
   note_row x{event.sequence, event.time, node, failure, text};
-  if (last_events_)
-    last_events_->add(x);
+  if (wal_)
+    wal_->add(x);
   push(std::move(x), sizeof(note_row) + text.size());
 }
 
-std::optional<snapshot_rhythm> recorder::snapshots() const {
+std::optional<snapshot_frequency> recorder::snapshots() const {
   return options_.snapshots;
 }
 
-bool recorder::wants_run_state() const {
+bool recorder::wants_run_snapshot() const {
   std::lock_guard lock{mutex_};
   return !stopped_ && options_.snapshots.every > 0 && cadence_.is_due();
 }
 
-void recorder::keep(run_state x) {
+void recorder::keep(run_snapshot x) {
   auto bytes = x.size_bytes();
   {
     std::lock_guard lock{mutex_};
-    cadence_.count_state(bytes);
+    cadence_.count_run_snapshot(bytes);
     if (x.position == 0)
       x.position = begun_;
   }
@@ -223,10 +223,10 @@ void recorder::keep(run_state x) {
 
 // -- writing ------------------------------------------------------------------
 
-bool recorder::make_room(std::unique_lock<std::mutex>& lock, size_t bytes) {
+bool recorder::reserve_queue_space(std::unique_lock<std::mutex>& lock, size_t bytes) {
   emptied_.wait(lock, [&] {
     return stopped_ || queue_.empty()
-           || queue_bytes_ + bytes <= waiting_bytes_max;
+           || queue_bytes_ + bytes <= queued_bytes_max;
   });
   if (stopped_)
     return false;
@@ -238,7 +238,7 @@ bool recorder::make_room(std::unique_lock<std::mutex>& lock, size_t bytes) {
 
 void recorder::push(item x, size_t bytes) {
   std::unique_lock lock{mutex_};
-  if (make_room(lock, bytes))
+  if (reserve_queue_space(lock, bytes))
     queue_.emplace_back(std::move(x));
 }
 
@@ -261,7 +261,7 @@ void recorder::work() {
       if (last && end)
         finish(*end);
     } catch (const std::exception& e) {
-      // What was not committed gives its space back to the run's results.
+      // Roll back to free disk space for the run's other outputs.
       writer_.reset();
       give_up(e.what());
     }
@@ -284,7 +284,7 @@ void recorder::finish(const run_end& end) {
     {"events", std::to_string(writer_->events())},
     {"chain", std::to_string(signed_bits(writer_->last_chain()))}};
   if (!options_.part.empty())
-    facts["snapshots_left_out"] = std::to_string(budget_.vectors_left_out());
+    facts["snapshots_left_out"] = std::to_string(budget_.skipped_snapshots());
   writer_->finish(facts);
 }
 
@@ -293,8 +293,8 @@ void recorder::require_space(size_t bytes) const {
   auto space = std::filesystem::space(
     options_.file.parent_path().empty() ? "." : options_.file.parent_path(),
     unknown);
-  // A transaction is written to the log, and later to the file.
-  auto needed = disk_bytes_left + 2 * std::min(bytes, transaction_bytes_max);
+  // A transaction is written twice: to SQLite's WAL, then to the database.
+  auto needed = disk_reserve_bytes + 2 * std::min(bytes, transaction_bytes_max);
   if (!unknown && space.available < needed)
     throw error(fmt::format("cannot write {}: the disk is nearly full ({} KiB "
                             "are left)",
@@ -303,14 +303,14 @@ void recorder::require_space(size_t bytes) const {
 
 void recorder::commit() {
   writer_->commit();
-  if (last_events_)
-    last_events_->forget(writer_->events());
+  if (wal_)
+    wal_->forget(writer_->events());
   std::lock_guard lock{mutex_};
   written_ = writer_->events();
 }
 
 void recorder::write(row_list<item> batch) {
-  batch.take_all([this](item& x) {
+  batch.consume_all([this](item& x) {
     if (writer_->uncommitted_bytes() > transaction_bytes_max) {
       commit();
       require_space(transaction_bytes_max);
@@ -327,18 +327,18 @@ void recorder::write(item& x) {
   else if (auto note = std::get_if<note_row>(&x))
     writer_->add(*note);
   else
-    write_state(*writer_, std::get<run_state>(x), budget_.vectors_left_out());
+    write_run_snapshot(*writer_, std::get<run_snapshot>(x), budget_.skipped_snapshots());
 }
 
 void recorder::write_in_order(full_event& x) {
   if (x.row.sequence != writer_->events() + 1) {
-    early_.emplace(x.row.sequence, std::move(x));
+    reorder_buffer_.emplace(x.row.sequence, std::move(x));
     return;
   }
   write(x);
-  for (auto i = early_.begin();
-       i != early_.end() && i->first == writer_->events() + 1;
-       i = early_.erase(i))
+  for (auto i = reorder_buffer_.begin();
+       i != reorder_buffer_.end() && i->first == writer_->events() + 1;
+       i = reorder_buffer_.erase(i))
     write(i->second);
 }
 
@@ -354,9 +354,9 @@ void recorder::write(const full_event& x) {
   }
 }
 
-void recorder::write(const event_row& row, const state_snapshot& x) {
+void recorder::write(const event_row& row, const model_snapshot& x) {
   budget_.use(writer_->bytes());
-  if (!budget_.keeps_vectors(row.destination, row.node_step, x.round, x.reason,
+  if (!budget_.admit_snapshot(row.destination, row.node_step, x.round, x.reason,
                              size_of(x)))
     return;
   auto add = [&](const char* kind, const tensor_payload& content) {

@@ -1,4 +1,4 @@
-// What was measured and said, for a recording.
+// The part of `recorder` that records metrics and log notes.
 
 #include "runtime/recording/recorder.hpp"
 
@@ -30,7 +30,7 @@ void recorder::put(const std::string& name, std::optional<double> value,
 
 bool recorder::is_copied(const metric_row& x) const {
   return copied_ ? copied_->contains({x.name, x.node, x.epoch, x.step})
-                 : in_copy_;
+                 : in_copied_prefix_;
 }
 
 void recorder::put_metric(metric_row x) {
@@ -90,25 +90,26 @@ void recorder::on_round(const round_row& x) {
 }
 
 void recorder::on_view(const view_row& x) {
-  put("members", static_cast<double>(x.living.size()), no_node,
+  put("members", static_cast<double>(x.live_nodes.size()), no_node,
       to_seconds(x.time), std::nullopt, x.from_step);
   if (!wants_events())
     return;
-  note_row said{0, x.time.count(), no_node, false,
+  note_row view_note{0, x.time.count(), no_node, false,
                 fmt::format("view {} from step {}: nodes {}; {}", x.number,
-                            x.from_step, fmt::join(x.living, " "), x.cause)};
+                            x.from_step, fmt::join(x.live_nodes, " "), x.cause)};
   {
     std::lock_guard lock{mutex_};
-    if (in_copy_)
+    if (in_copied_prefix_)
       return;
-    said.sequence = begun_;
+    view_note.sequence = begun_;
   }
-  auto bytes = sizeof said + said.text.size();
-  push(std::move(said), bytes);
+  auto bytes = sizeof view_note + view_note.text.size();
+  push(std::move(view_note), bytes);
 }
 
-void recorder::keep_note(const node_event& x, bool failure) {
-  // Where events are recorded, the node has told of it at the event.
+void recorder::record_note(const node_event& x, bool failure) {
+  // If events are recorded, the node has already attached the note to its
+  // event.
   if (!wants_events())
     push(note_row{0, x.time, x.stamp.source, failure, x.text},
          sizeof(note_row) + x.text.size());

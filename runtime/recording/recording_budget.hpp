@@ -8,46 +8,48 @@
 
 namespace caps {
 
-/// Decides which snapshots a recording keeps, so that it stays within a number
-/// of bytes: events and everything else are always kept. Each time a quarter of
-/// what was left is used up, only every second epoch of those before is kept
-/// from there on: each part of a long run is longer than the one before.
+/// Thins out node snapshots to keep a recording within a size budget. Events
+/// and other rows are never dropped.
 ///
-/// What it decides depends on nothing but what it was told, in that order.
+/// Whenever a quarter of the remaining budget has been used, the number of
+/// epochs between snapshots doubles, so each phase of a long run lasts longer
+/// than the previous one. Decisions depend only on the sequence of calls.
 class recording_budget {
 public:
-  /// Of the whole file, and updates that a node makes between two snapshots
-  /// that are kept, at least.
+  /// @param bytes the budget for the entire file
+  /// @param steps_between minimum number of a node's updates between stored
+  ///   snapshots
   recording_budget(size_t bytes, int64_t steps_between)
-    : bytes_(bytes), room_(bytes), steps_between_(steps_between) {}
+    : bytes_(bytes), remaining_bytes_(bytes), steps_between_(steps_between) {}
 
-  /// So many bytes are used by now.
+  /// Sets the total number of bytes used so far.
   void use(size_t bytes);
 
-  /// Whether to keep the vectors of a node, of so many bytes, and counts them
-  /// as left out if not. `round` numbers the epochs at which nodes offer any.
-  bool keeps_vectors(node_id node, int64_t step, int64_t round,
+  /// Decides whether to store a node snapshot of size `bytes`, and counts it as
+  /// skipped if not.
+  /// @param round index among the epochs at which nodes offer snapshots
+  bool admit_snapshot(node_id node, int64_t step, int64_t round,
                      snapshot_reason reason, size_t bytes);
 
-  /// The vectors of a node were kept.
-  void kept_vectors(node_id node, int64_t step) { last_[node] = step; }
+  /// Registers that a snapshot of `node` was stored at `step`.
+  void mark_snapshot_stored(node_id node, int64_t step) { last_[node] = step; }
 
-  /// So many were left out before.
-  void left_out_vectors(int64_t n) { vectors_left_out_ = n; }
+  /// Restores the number of skipped snapshots when resuming.
+  void set_skipped_snapshots(int64_t n) { skipped_snapshots_ = n; }
 
-  /// Snapshots of nodes that were left out.
-  int64_t vectors_left_out() const noexcept { return vectors_left_out_; }
+  /// Returns the number of node snapshots skipped.
+  int64_t skipped_snapshots() const noexcept { return skipped_snapshots_; }
 
 private:
   size_t bytes_;
-  /// What is used, and what was left when `every_` was doubled last.
+  /// Bytes used, and the bytes that remained when `every_` was last doubled.
   size_t used_ = 0;
-  size_t room_;
+  size_t remaining_bytes_;
   int64_t every_ = 1;
   int64_t steps_between_;
-  /// Step of the last snapshot that was kept, by node.
+  /// Step of each node's last stored snapshot.
   std::map<node_id, int64_t> last_;
-  int64_t vectors_left_out_ = 0;
+  int64_t skipped_snapshots_ = 0;
 };
 
 } // namespace caps

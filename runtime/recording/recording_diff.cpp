@@ -14,7 +14,8 @@ namespace caps {
 
 namespace {
 
-/// Metrics that say how training went; those of edges and protocols are many.
+/// The training metrics to compare. The many edge and protocol metrics are
+/// omitted.
 constexpr std::array curves{"train_loss",        "train_acc", "val_loss",
                             "val_acc",           "test_loss", "test_acc",
                             "consensus_distance"};
@@ -75,9 +76,9 @@ recording_diff diff(recording_file& a, recording_file& b) {
   recording_diff result;
   auto of_a = a.meta("arithmetic"), of_b = b.meta("arithmetic");
   if (of_a && of_b && *of_a != *of_b)
-    result.kernels = {parse_arithmetic(*of_a), parse_arithmetic(*of_b)};
-  event_rows rows_a{a};
-  event_rows rows_b{b};
+    result.kernels = {parse_cpu_kernels(*of_a), parse_cpu_kernels(*of_b)};
+  event_reader rows_a{a};
+  event_reader rows_b{b};
   event_row x, y;
   for (;;) {
     auto more_a = rows_a.next(x);
@@ -105,18 +106,16 @@ std::string recording_diff::text() const {
   if (same_events())
     result += ", and there are no others\n";
   else if (!a || !b)
-    result += fmt::format("; only the {} recording goes on, with {}\n",
+    result += fmt::format("; only the {} recording continues, with {}\n",
                           a ? "first" : "second", event_text(a ? *a : *b));
   else {
-    result += fmt::format("; the next ones are not (first, second):\n"
-                          "  {}\n  {}\n",
+    result += fmt::format("; the next event differs (first, second):\n  {}\n  {}\n",
                           event_text(*a), event_text(*b));
     for (const auto& x : differences)
       result += fmt::format("    {}\n", x);
   }
   if (kernels)
-    result += fmt::format("the first was computed with {}, the second with {}, "
-                          "which differ in the last bits\n",
+    result += fmt::format("the first run used {} and the second {}, which round differently\n",
                           kernels->first.text(), kernels->second.text());
   for (const auto& [name, pairs] : metrics) {
     result += fmt::format("\n{:>20}  {:>12}  {:>12}  {:>12}\n", name, "first",

@@ -13,30 +13,34 @@
 
 namespace caps {
 
-/// A metric of two runs at the end of an epoch: means over the nodes.
+/// The values of a metric in two runs at the end of an epoch, averaged over the
+/// nodes.
 struct metric_pair {
   int64_t epoch = 0;
   std::optional<double> a;
   std::optional<double> b;
 };
 
-/// How two recordings differ.
+/// A comparison of two recordings: the first differing event and the training
+/// curves.
 struct recording_diff {
-  /// Events that are equal in both, but for their `wall`.
+  /// Number of leading events that are equal, ignoring `wall`.
   int64_t equal = 0;
-  /// The first event that is not; absent where a recording has ended.
+  /// The first differing event of each recording; `nullopt` if that recording
+  /// has ended.
   std::optional<event_row> a;
   std::optional<event_row> b;
-  /// As `differences` says, if both have it.
+  /// The differing columns, if both recordings have the event.
   std::vector<std::string> differences;
-  /// What each was computed with, if both tell and it is not the same.
-  std::optional<std::pair<arithmetic, arithmetic>> kernels;
-  /// By name.
+  /// The numerical backends of the two runs, if both are recorded and they
+  /// differ.
+  std::optional<std::pair<cpu_kernels, cpu_kernels>> kernels;
+  /// Keyed by metric name.
   std::map<std::string, std::vector<metric_pair>> metrics;
 
   bool same_events() const noexcept { return !a && !b; }
 
-  /// The first event that differs, and the curves side by side.
+  /// Formats the first differing event and the curves side by side.
   std::string text() const;
 
   std::string json() const;

@@ -48,14 +48,14 @@ std::string_view role_text(node_role role) {
 
 } // namespace
 
-recording_facts facts_of(run_plan& plan) {
-  recording_facts result;
+recording_metadata recording_metadata_of(run_plan& plan) {
+  recording_metadata result;
   auto& meta = result.meta;
   const auto& x = plan.content;
   meta["schema"] = std::to_string(recording_version);
   meta["state_format"] = run_state_format;
   meta["version"] = version_text();
-  meta["arithmetic"] = this_arithmetic().json();
+  meta["arithmetic"] = current_cpu_kernels().json();
   meta["scenario"] = to_toml(plan.content);
   meta["scenario_name"] = x.name;
   meta["seed"] = std::to_string(x.seed);
@@ -70,7 +70,7 @@ recording_facts facts_of(run_plan& plan) {
     auto name = node.role == node_role::parameter_server ? "server" : role;
     result.nodes.push_back({node.id, std::string{role},
                             fmt::format("{} {}", name, node.id),
-                            nlohmann::json(node.out_neighbours).dump()});
+                            nlohmann::json(node.out_neighbors).dump()});
   }
   return result;
 }

@@ -5,7 +5,7 @@
 
 namespace caps {
 
-/// What a recording of this plan starts with.
-recording_facts facts_of(run_plan& plan);
+/// Builds the initial `meta` and `node` rows for a recording of `plan`.
+recording_metadata recording_metadata_of(run_plan& plan);
 
 } // namespace caps

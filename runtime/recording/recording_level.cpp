@@ -20,7 +20,7 @@ constexpr std::array<std::string_view, 4> level_names{"off", "metrics",
 recording_level parse_recording_level(std::string_view name) {
   auto i = std::ranges::find(level_names, name);
   if (i == level_names.end())
-    throw input_error(fmt::format("there is no recording level '{}'; known: {}",
+    throw input_error(fmt::format("unknown recording level '{}'; known: {}",
                                   name, fmt::join(level_names, ", ")));
   return static_cast<recording_level>(i - level_names.begin());
 }

@@ -5,18 +5,19 @@
 
 namespace caps {
 
-/// How much a recording keeps; each level keeps all of those before it.
+/// The level of detail of a recording. Each level includes the previous ones.
 enum class recording_level : uint8_t {
   off,
   /// Metrics and notes.
   metrics,
   /// Every event, with digests, and snapshots.
   events,
-  /// The messages themselves.
+  /// The serialized content of every message.
   payloads,
 };
 
-/// The level of that name; throws `input_error` for another one.
+/// Parses a level name.
+/// @throws input_error if the name is unknown
 recording_level parse_recording_level(std::string_view name);
 std::string_view to_text(recording_level level);
 

@@ -12,51 +12,50 @@
 
 namespace caps {
 
-// Where the nodes of a run live in several processes, each process makes a
-// recording of its own nodes: a part of that of the run. Its events have times
-// of the machine's clock and numbers of their own; the cause of a message has
-// the number that it has in the sender's part.
+// In a multi-process run, each process records its own nodes into a shard. A
+// shard numbers its events independently and timestamps them on the host's
+// clock. The cause of a message is a sequence number in the sender's shard.
 
-/// The text by which a part says which one it is (`recorder_options::part`).
-///
-/// @param run what all parts of a run have in common, and no other ones
-/// @param process that of the head comes after the others
-/// @param nodes those that live in the process
-std::string part_text(const std::string& run, size_t process, size_t processes,
+/// Returns the JSON text that identifies a shard (`recorder_options::part`).
+/// @param run a unique id shared by all shards of the run
+/// @param process the process index; equal to `processes` for the head
+/// @param nodes the nodes hosted by the process
+std::string shard_descriptor(const std::string& run, size_t process, size_t processes,
                       const std::vector<node_id>& nodes);
 
-/// Keys of `meta` that only parts have.
-inline constexpr auto part_keys = {"part", "created", "snapshots_left_out"};
+/// Keys of `meta` that occur only in shards.
+inline constexpr auto shard_meta_keys = {"part", "created", "snapshots_left_out"};
 
-/// A part, verified and opened for reading.
-struct recording_part {
-  /// Throws `input_error` for a recording that is no part of one, `data_error`
-  /// for a damaged one.
-  explicit recording_part(const std::filesystem::path& path);
+/// One process's shard of a recording, verified and open for reading.
+struct recording_shard {
+  /// @throws input_error if the recording is not a shard
+  /// @throws data_error if it is damaged
+  explicit recording_shard(const std::filesystem::path& path);
 
   bool is_head() const noexcept { return process == processes; }
 
-  /// "process 1 of 3".
+  /// Returns a display name, e.g. "process 1 of 3".
   std::string name() const;
 
   recording_file file;
-  /// Whether its process has come to the end of the run.
+  /// Whether the process reached the end of the run.
   bool ended = false;
   std::string run;
   size_t process = 0;
-  /// The head of the run not counted.
+  /// Number of processes, excluding the head.
   size_t processes = 0;
-  /// Whose times its events have (`machine_clock`).
+  /// Identifies the clock of the event times (`machine_clock`).
   std::string clock;
   std::vector<node_id> nodes;
-  /// When the `wall` of its events was 0, on the machine's clock.
+  /// Origin of the events' `wall` times, in nanoseconds on the host's clock.
   int64_t created = 0;
 };
 
-/// Opens parts of one run, in the order of their processes. Throws as the part
-/// does, and `input_error` for none, parts of different runs and two of one
-/// process.
-std::vector<std::unique_ptr<recording_part>>
-open_parts(const std::vector<std::filesystem::path>& files);
+/// Recovers and opens the shards of one run, and returns them in process order.
+/// @throws input_error if `files` is empty, a file is not a shard, or shards
+///   belong to different runs or to the same process
+/// @throws data_error if a shard is damaged
+std::vector<std::unique_ptr<recording_shard>>
+open_shards(const std::vector<std::filesystem::path>& files);
 
 } // namespace caps

@@ -18,28 +18,29 @@ namespace caps {
 
 namespace {
 
-/// How long others may take to let go of a recording: those who watch the run,
-/// and a process that is about to end.
-constexpr std::chrono::milliseconds patience{3000};
+/// How long to wait for live viewers or an exiting process to release the
+/// recording.
+constexpr std::chrono::milliseconds database_lock_timeout{3000};
 
-/// Of the file. Events come faster into large pages than into SQLite's usual
-/// ones.
+/// Database page size. Inserting events is faster than with SQLite's default
+/// size.
 constexpr size_t page_bytes = 8192;
 
-/// The log grows to about so many bytes before they are written to the file.
-constexpr size_t log_bytes = size_t{4} << 20;
+/// Approximate size at which SQLite checkpoints its WAL.
+constexpr size_t wal_checkpoint_bytes = size_t{4} << 20;
 
-/// What rows take in the file, about: see `recording_writer::bytes`.
+/// Estimated row sizes on disk; see `recording_writer::bytes`.
 constexpr size_t event_bytes = 88;
 constexpr size_t metric_bytes = 40;
 
-/// A row with a blob: what does not fill its last page is lost.
+/// Estimates the size of a row with a blob, including the unused rest of its
+/// last page.
 constexpr size_t blob_bytes(size_t bytes) {
   constexpr size_t columns = 64;
   return columns + bytes + std::min(bytes, page_bytes / 2);
 }
 
-void remove_older(const std::filesystem::path& file) {
+void remove_existing_database(const std::filesystem::path& file) {
   for (auto ending : {"", "-wal", "-shm", "-journal"}) {
     std::error_code problem;
     std::filesystem::remove(file.string() + ending, problem);
@@ -61,11 +62,11 @@ void recording_writer::guarded(F f) {
 }
 
 recording_writer::recording_writer(std::filesystem::path file,
-                                   recording_facts facts,
-                                   unfinished_recording unfinished)
+                                   recording_metadata facts,
+                                   recording_durability unfinished)
   : file_(std::move(file)), facts_(std::move(facts)),
-    has_log_(unfinished == unfinished_recording::readable) {
-  remove_older(file_);
+    uses_wal_(unfinished == recording_durability::readable) {
+  remove_existing_database(file_);
   guarded([&] {
     open();
     database_->exec(
@@ -76,10 +77,10 @@ recording_writer::recording_writer(std::filesystem::path file,
 }
 
 recording_writer::recording_writer(std::filesystem::path file)
-  : file_(std::move(file)), has_log_(true) {
+  : file_(std::move(file)), uses_wal_(true) {
   guarded([&] {
     open();
-    read_facts();
+    read_metadata();
     read_last_seal();
     prepare();
   });
@@ -89,22 +90,22 @@ void recording_writer::open() {
   database_.emplace(file_.string(),
                     SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE
                       | SQLite::OPEN_NOMUTEX,
-                    static_cast<int>(patience.count()));
+                    static_cast<int>(database_lock_timeout.count()));
   database_->exec(fmt::format("PRAGMA page_size = {}", page_bytes));
-  if (!has_log_) // room for what is written between two commits
+  if (!uses_wal_) // cache an entire transaction
     database_->exec("PRAGMA cache_size = -32768");
-  database_->exec(has_log_ ? "PRAGMA journal_mode = WAL"
+  database_->exec(uses_wal_ ? "PRAGMA journal_mode = WAL"
                            : "PRAGMA journal_mode = OFF");
-  database_->exec(has_log_ ? "PRAGMA synchronous = NORMAL"
+  database_->exec(uses_wal_ ? "PRAGMA synchronous = NORMAL"
                            : "PRAGMA synchronous = OFF");
   database_->exec(
-    fmt::format("PRAGMA wal_autocheckpoint = {}", log_bytes / page_bytes));
+    fmt::format("PRAGMA wal_autocheckpoint = {}", wal_checkpoint_bytes / page_bytes));
 }
 
-void recording_writer::read_facts() {
+void recording_writer::read_metadata() {
   open_transaction();
   for (auto key : {"ended", "events", "chain", "snapshots_left_out"})
-    (insertion{*database_, "DELETE FROM meta WHERE key = ?"}
+    (insert_statement{*database_, "DELETE FROM meta WHERE key = ?"}
      << std::string{key})
       .put();
   SQLite::Statement meta{*database_, "SELECT key, value FROM meta"};
@@ -127,7 +128,7 @@ void recording_writer::read_last_seal() {
                          "BY id DESC LIMIT 1"};
   if (!seal.executeStep())
     throw data_error(
-      fmt::format("{}: damaged: it has no seal", file_.string()));
+      fmt::format("{}: damaged: the seal table is empty", file_.string()));
   auto number = [&](int column) { return seal.getColumn(column).getInt64(); };
   auto digest
     = [&](int column) { return static_cast<uint64_t>(number(column)); };
@@ -148,7 +149,7 @@ void recording_writer::create_tables() {
   open_transaction();
   for (const auto& table : recording_tables())
     database_->exec(std::string{table.definition});
-  put_facts(facts_.meta);
+  put_metadata(facts_.meta);
   put_nodes();
   prepare();
   seal();
@@ -166,17 +167,17 @@ void recording_writer::prepare() {
   put_payload_.emplace(*database_, "INSERT INTO payload VALUES(?, ?, ?, ?)");
 }
 
-void recording_writer::put_facts(
+void recording_writer::put_metadata(
   const std::map<std::string, std::string>& meta) {
-  insertion put{*database_, "INSERT INTO meta VALUES(?, ?)"};
+  insert_statement put{*database_, "INSERT INTO meta VALUES(?, ?)"};
   for (const auto& [key, value] : meta)
     (put << key << value).put();
 }
 
 void recording_writer::put_nodes() {
-  insertion put{*database_, "INSERT INTO node VALUES(?, ?, ?, ?)"};
+  insert_statement put{*database_, "INSERT INTO node VALUES(?, ?, ?, ?)"};
   for (const auto& x : facts_.nodes)
-    (put << int64_t{x.id} << x.role << x.name << x.neighbours).put();
+    (put << int64_t{x.id} << x.role << x.name << x.neighbors).put();
 }
 
 void recording_writer::open_transaction() {
@@ -225,7 +226,7 @@ void recording_writer::add(const note_row& x) {
 }
 
 void recording_writer::add(const snapshot_row& x) {
-  auto packed = packer_.pack(++snapshots_, x.node, x.kind, x.content, x.bytes);
+  auto packed = packer_.delta_encode(++snapshots_, x.node, x.kind, x.content, x.bytes);
   auto bytes = std::as_bytes(std::span{packed.bytes});
   guarded([&] {
     open_transaction();
@@ -261,14 +262,14 @@ void recording_writer::add_payload(int64_t sequence, node_id node,
 }
 
 void recording_writer::seal() {
-  auto facts = caps::facts_digest(facts_.meta, facts_.nodes);
+  auto facts = caps::metadata_digest(facts_.meta, facts_.nodes);
   row_digest digest{seal_chain_};
   auto number = [&](auto x) {
     auto value = static_cast<int64_t>(x);
     digest.add(value);
     return value;
   };
-  insertion put{*database_, "INSERT INTO seal VALUES(NULL, ?, ?, ?, ?, "
+  insert_statement put{*database_, "INSERT INTO seal VALUES(NULL, ?, ?, ?, ?, "
                             "?, ?, ?, ?, ?, ?)"};
   put << number(events_) << number(event_chain_) << number(metric_chain_)
       << number(note_chain_) << number(snapshot_chain_)
@@ -289,29 +290,28 @@ void recording_writer::commit() {
 
 void recording_writer::finish(const std::map<std::string, std::string>& meta) {
   guarded([&] {
-    if (!has_log_) {
+    if (!uses_wal_) {
       commit();
       database_->exec("PRAGMA synchronous = NORMAL");
     }
     open_transaction();
-    put_facts(meta);
+    put_metadata(meta);
     facts_.meta.insert(meta.begin(), meta.end());
     seal();
     for (auto statement :
          {&put_event_, &put_metric_, &put_note_, &put_snapshot_, &put_payload_})
       statement->reset();
-    if (has_log_)
-      stand_alone();
+    if (uses_wal_)
+      leave_wal_mode();
     database_.reset();
   });
 }
 
-/// Puts all into one file, without a log beside it. That takes a moment in
-/// which nobody else has it open: those who watch a run let go of its recording
-/// when it says that it has ended. For others there stays a log, if an empty
-/// one.
-void recording_writer::stand_alone() {
-  auto end = std::chrono::steady_clock::now() + patience;
+/// Checkpoints and removes SQLite's WAL. This briefly needs exclusive access;
+/// live viewers close the recording once it is marked as ended. If another
+/// reader keeps it open, an empty WAL file remains.
+void recording_writer::leave_wal_mode() {
+  auto end = std::chrono::steady_clock::now() + database_lock_timeout;
   while (database_->tryExec("PRAGMA journal_mode = DELETE") != SQLite::OK) {
     if (std::chrono::steady_clock::now() > end) {
       database_->tryExec("PRAGMA wal_checkpoint(TRUNCATE)");
@@ -321,14 +321,14 @@ void recording_writer::stand_alone() {
   }
 }
 
-uint64_t facts_digest(const std::map<std::string, std::string>& meta,
+uint64_t metadata_digest(const std::map<std::string, std::string>& meta,
                       const std::vector<node_row>& nodes) {
   row_digest digest{0};
   for (const auto& [key, value] : meta)
     digest.add(std::string_view{key}).add(std::string_view{value});
   for (const auto& x : nodes) {
     digest.add(int64_t{x.id}).add(std::string_view{x.role});
-    digest.add(std::string_view{x.name}).add(std::string_view{x.neighbours});
+    digest.add(std::string_view{x.name}).add(std::string_view{x.neighbors});
   }
   return digest.result();
 }

@@ -23,54 +23,56 @@ struct node_row {
   node_id id = no_node;
   std::string role;
   std::string name;
-  /// JSON.
-  std::string neighbours;
+  /// A JSON array of node ids.
+  std::string neighbors;
 };
 
-/// What is known of a run before it starts.
-struct recording_facts {
+/// The contents of the `meta` and `node` tables, known before the run starts.
+struct recording_metadata {
   std::map<std::string, std::string> meta;
   std::vector<node_row> nodes;
 };
 
-/// What there must be of a recording if it is not written to its end.
-enum class unfinished_recording : uint8_t {
-  /// All that was committed.
+/// The guarantee for a recording whose writer does not finish.
+enum class recording_durability : uint8_t {
+  /// All committed transactions remain readable.
   readable,
-  /// Nothing: it is written in less time.
-  worthless,
+  /// No guarantee. Journaling is disabled, which makes writing faster.
+  disposable,
 };
 
-/// Writes a recording, one transaction after the other. Belongs to one thread.
-/// Every function throws `error` naming the file when that fails (a full disk);
-/// what was committed before stays readable, and the writer is good for
-/// nothing any more.
+/// Writes the rows of a recording in checksummed SQLite transactions. Not
+/// thread-safe.
+///
+/// If a write fails, e.g. on a full disk, functions throw an `error` that names
+/// the file. Committed data remains readable, but the writer must not be used
+/// again.
 class recording_writer {
 public:
-  /// Creates the file, in place of an older one, and commits the facts.
-  recording_writer(std::filesystem::path file, recording_facts facts,
-                   unfinished_recording unfinished
-                   = unfinished_recording::readable);
+  /// Creates the file, replacing any existing one, and commits the metadata.
+  recording_writer(std::filesystem::path file, recording_metadata facts,
+                   recording_durability unfinished
+                   = recording_durability::readable);
 
-  /// Goes on with a recording that was cut off, or has ended, which it has not
-  /// from here on.
+  /// Opens a truncated or finished recording for appending and marks it as
+  /// unfinished.
   explicit recording_writer(std::filesystem::path file);
 
-  /// In the order of their sequence.
+  /// Appends an event. Events must be added in sequence order.
   void add(const event_row& x);
 
   void add(const metric_row& x);
 
   void add(const note_row& x);
 
-  /// A row of the table `snapshot`, before it is packed.
+  /// A row of the `snapshot` table before compression.
   struct snapshot_row {
     int64_t sequence = 0;
     node_id node = no_node;
     int64_t step = 0;
     int64_t epoch = 0;
     std::string kind;
-    /// Of the bytes: an element type, or "safetensors".
+    /// Format of `bytes`: an element type or "safetensors".
     std::string content;
     std::span<const std::byte> bytes;
   };
@@ -80,17 +82,17 @@ public:
   void add_payload(int64_t sequence, node_id node,
                    std::span<const std::byte> bytes);
 
-  /// Ends the transaction at hand with its seal, if there is anything in it.
+  /// Writes a `seal` row and commits the current transaction, if there is one.
   void commit();
 
-  /// Commits the last facts and makes the file one that stands alone.
+  /// Commits the final metadata and makes the recording a self-contained file.
   void finish(const std::map<std::string, std::string>& meta);
 
-  /// Of snapshots and payloads in the transaction at hand.
+  /// Returns the size of the snapshots and payloads in the current transaction.
   size_t uncommitted_bytes() const noexcept { return uncommitted_bytes_; }
 
-  /// What all rows so far take in the file, about. Two recordings of the same
-  /// run have the same.
+  /// Returns an estimate of the file size. The estimate is identical for two
+  /// recordings of the same run.
   size_t bytes() const noexcept { return bytes_; }
 
   int64_t events() const noexcept { return events_; }
@@ -103,27 +105,27 @@ private:
   void open();
   void create_tables();
   void prepare();
-  void read_facts();
+  void read_metadata();
   void read_last_seal();
-  void put_facts(const std::map<std::string, std::string>& meta);
+  void put_metadata(const std::map<std::string, std::string>& meta);
   void put_nodes();
   void open_transaction();
   void seal();
-  void stand_alone();
+  void leave_wal_mode();
 
   std::filesystem::path file_;
-  recording_facts facts_;
-  bool has_log_;
+  recording_metadata facts_;
+  bool uses_wal_;
   std::optional<SQLite::Database> database_;
-  std::optional<insertion> put_event_;
-  std::optional<insertion> put_metric_;
-  std::optional<insertion> put_note_;
-  std::optional<insertion> put_snapshot_;
-  std::optional<insertion> put_payload_;
+  std::optional<insert_statement> put_event_;
+  std::optional<insert_statement> put_metric_;
+  std::optional<insert_statement> put_note_;
+  std::optional<insert_statement> put_snapshot_;
+  std::optional<insert_statement> put_payload_;
   bool in_transaction_ = false;
   size_t uncommitted_bytes_ = 0;
   size_t bytes_ = 0;
-  snapshot_packer packer_;
+  snapshot_encoder packer_;
   int64_t events_ = 0;
   int64_t snapshots_ = 0;
   int64_t rows_ = 0;
@@ -136,8 +138,8 @@ private:
   uint64_t seal_chain_ = 0;
 };
 
-/// Digest of the tables `meta` and `node`, for seals.
-uint64_t facts_digest(const std::map<std::string, std::string>& meta,
+/// Returns the digest of the `meta` and `node` tables that `seal` rows store.
+uint64_t metadata_digest(const std::map<std::string, std::string>& meta,
                       const std::vector<node_row>& nodes);
 
 } // namespace caps

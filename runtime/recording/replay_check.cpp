@@ -24,13 +24,13 @@ namespace caps {
 
 namespace {
 
-/// Finds the tensor in which a node has gone its own way.
+/// Finds the tensor in which a node deviates most from the recording.
 class tensor_search {
 public:
   tensor_search(recording_file& file, const run_plan& plan)
     : file_(file), plan_(plan) {}
 
-  /// A node diverged at an event.
+  /// Loads the node's first snapshot at or after the divergent event `x`.
   void begin(const event_row& x) {
     query rows{file_, "SELECT id FROM snapshot WHERE node = ? AND sequence >= "
                       "? AND kind = 'parameters' ORDER BY id LIMIT 1"};
@@ -40,12 +40,12 @@ public:
     recorded_ = read_snapshot(file_, rows.integer(0).value_or(0));
   }
 
-  /// Whether the state of the node after an event decides it.
+  /// Whether the snapshot to compare with was taken at this event.
   bool wants(int64_t sequence) const noexcept {
     return recorded_.sequence > 0 && sequence == recorded_.sequence;
   }
 
-  /// Whether there is nothing to wait for.
+  /// Whether no snapshot remains to compare with after this event.
   bool over(int64_t sequence) const noexcept {
     return sequence >= recorded_.sequence;
   }
@@ -57,16 +57,15 @@ public:
     auto type = to_element_type(host.scalar_type());
     if (recorded_.content != to_string(type)
         || recorded_.bytes.size() != host.nbytes())
-      throw data_error(fmt::format("{}: the snapshot of node {} at event {} is "
-                                   "not of the size of its parameters",
+      throw data_error(fmt::format("{}: the snapshot of node {} at event {} does not match the size or dtype of the node's parameters",
                                    file_.path().string(), recorded_.node,
                                    recorded_.sequence));
     auto recorded
       = at::from_blob(recorded_.bytes.data(), host.sizes(), host.options());
-    auto apart = recorded.to(at::kDouble).sub(host.to(at::kDouble)).abs();
+    auto abs_difference = recorded.to(at::kDouble).sub(host.to(at::kDouble)).abs();
     auto layout = layout_of(plan_, static_cast<node_id>(recorded_.node));
     for (const auto& x : layout.entries()) {
-      auto largest = apart.narrow(0, x.offset, x.numel).max().item().toDouble();
+      auto largest = abs_difference.narrow(0, x.offset, x.numel).max().item().toDouble();
       if (largest > result.largest) {
         result.largest = largest;
         result.tensor = x.name;
@@ -81,11 +80,11 @@ private:
   stored_snapshot recorded_;
 };
 
-/// Compares a run as it goes with its recording; ends it where that is of no
-/// use any more.
-class comparer final : public event_sink, public run_observer {
+/// Compares a running simulation with its recording and stops it once the
+/// result is known.
+class replay_comparator final : public event_sink, public run_observer {
 public:
-  comparer(recording_file& file, run_plan& plan,
+  replay_comparator(recording_file& file, run_plan& plan,
            const std::atomic<bool>* interrupted)
     : plan_(plan), rows_(file), search_(file, plan),
       interrupted_(interrupted), snapshots_{
@@ -108,7 +107,7 @@ public:
     if (over_)
       return;
     if (!report_.first && !compare(x)) {
-      if (!more_) // the recording was cut off here
+      if (!more_) // the recording ends here
         over_ = true;
       return;
     }
@@ -118,7 +117,7 @@ public:
       over_ = true;
   }
 
-  std::optional<snapshot_rhythm> snapshots() const override {
+  std::optional<snapshot_frequency> snapshots() const override {
     return snapshots_;
   }
 
@@ -133,7 +132,7 @@ public:
   }
 
 private:
-  /// Returns whether the event is the first that differs.
+  /// Returns true if `x` is the first divergent event.
   bool compare(const event_end& x) {
     auto now = row_of(x, next_.wall);
     auto found = differences(next_, now);
@@ -148,10 +147,10 @@ private:
   }
 
   run_plan& plan_;
-  event_rows rows_;
+  event_reader rows_;
   tensor_search search_;
   const std::atomic<bool>* interrupted_;
-  snapshot_rhythm snapshots_;
+  snapshot_frequency snapshots_;
   int64_t begun_ = 0;
   int64_t first_time_ = 0;
   event_row next_;
@@ -160,53 +159,51 @@ private:
   std::atomic<bool> over_ = false;
 };
 
-replay_report execute_again(recording_file& file, run_plan& plan,
+replay_report check_by_simulation(recording_file& file, run_plan& plan,
                             const run_settings& settings) {
-  // What was measured on the way has no part in it.
+  // Evaluation does not affect the events, so skip it.
   plan.data.test = nullptr;
   plan.validation.clear();
-  comparer check{file, plan, settings.interrupted};
+  replay_comparator check{file, plan, settings.interrupted};
   plan.environment->events = &check;
   auto own = settings;
   own.interrupted = &check.over();
-  std::optional<told_beginning> told;
-  if (auto until = told_events(file); until > 0) {
-    told.emplace(file, rerun_facts_of(file, plan), 0, until, check);
-    plan.environment->events = &*told;
-    own.guide = &*told;
+  std::optional<replay_prefix> prefix;
+  if (auto until = replay_prefix_length(file); until > 0) {
+    prefix.emplace(file, load_rerun_inputs(file, plan), 0, until, check);
+    plan.environment->events = &*prefix;
+    own.guide = &*prefix;
   }
   run_virtual(plan, own, check);
   plan.environment->events = nullptr;
-  throw_if(settings.interrupted);
+  throw_if_interrupted(settings.interrupted);
   return check.report(!check.over());
 }
 
-/// A rerun that goes on with new nodes.
+/// Snapshots `before` and restores the snapshot into a `rerun` with new nodes.
 std::unique_ptr<rerun> resumed(recording_file& file, const run_plan& plan,
                                size_t threads, std::unique_ptr<rerun> before) {
   auto state = before->save();
   before.reset();
   if (state == nullptr && plan.membership != nullptr)
-    throw input_error("--resume-at: of a run with membership.views, whose "
-                      "nodes do not show their state");
+    throw input_error("--resume-at: cannot snapshot the nodes of a run that uses membership.views");
   if (state == nullptr)
-    throw input_error(fmt::format("protocol {} does not show its state "
-                                  "(protocol::visit_state)",
+    throw input_error(fmt::format("cannot snapshot protocol '{}': it does not implement visit_state",
                                   plan.content.protocol.name()));
-  return std::make_unique<rerun>(plan, threads, rerun_facts_of(file, plan),
+  return std::make_unique<rerun>(plan, threads, load_rerun_inputs(file, plan),
                                  *state);
 }
 
-replay_report deliver_again(recording_file& file, const run_plan& plan,
+replay_report check_in_recorded_order(recording_file& file, const run_plan& plan,
                             const run_settings& settings,
                             std::optional<int64_t> resume_at) {
   replay_report result;
   tensor_search search{file, plan};
-  event_rows rows{file};
+  event_reader rows{file};
   auto again = std::make_unique<rerun>(plan, settings.threads,
-                                       rerun_facts_of(file, plan));
+                                       load_rerun_inputs(file, plan));
   for (event_row x; rows.next(x);) {
-    throw_if(settings.interrupted);
+    throw_if_interrupted(settings.interrupted);
     auto found = again->handle(x);
     if (x.sequence == resume_at && !found)
       again = resumed(file, plan, settings.threads, std::move(again));
@@ -219,7 +216,7 @@ replay_report deliver_again(recording_file& file, const run_plan& plan,
       search.begin(x);
     }
     if (again->position() < x.sequence)
-      break; // it cannot go on
+      break; // the event could not be delivered
     if (search.wants(x.sequence))
       result.where = search.compare(
         again->at(x.destination).parameters().weights().read());
@@ -229,7 +226,7 @@ replay_report deliver_again(recording_file& file, const run_plan& plan,
   return result;
 }
 
-/// Whether the user ended the run: no scenario says when.
+/// Whether the user stopped the run, which the scenario alone cannot reproduce.
 bool was_interrupted(recording_file& file) {
   query rows{file, "SELECT count(*) FROM event WHERE kind = 'stop'"};
   return rows.next() && rows.integer(0).value_or(0) > 0;
@@ -241,20 +238,18 @@ std::string replay_report::text() const {
   if (!first)
     return fmt::format("{} events, all as recorded\n", events);
   auto result = fmt::format(
-    "{} events as recorded, then {} at step {} differs (recorded, now):\n",
+    "{} events as recorded, then {} at step {} differs (recorded, replayed):\n",
     events, event_text(first->recorded), first->recorded.node_step);
   for (const auto& x : first->differences)
     result += fmt::format("  {}\n", x);
   if (!where)
-    result += "no snapshot of the node follows that could tell the tensor\n";
+    result += "cannot identify the divergent tensor: the node has no later snapshot\n";
   else if (where->tensor.empty())
-    result += fmt::format("at its snapshot of event {} the node is as recorded "
-                          "again\n",
+    result += fmt::format("the node matches the recording again in its snapshot at event {}\n",
                           where->sequence);
   else
     result
-      += fmt::format("at the node's snapshot of event {} {} differs most, "
-                     "by up to {}\n",
+      += fmt::format("in the node's snapshot at event {}, {} differs most, by up to {}\n",
                      where->sequence, where->tensor, to_text(where->largest));
   return result;
 }
@@ -262,8 +257,8 @@ std::string replay_report::text() const {
 replay_report check_replay(recording_file& file, run_plan& plan,
                            const run_settings& settings) {
   if (plan.content.clock == "virtual" && !was_interrupted(file))
-    return execute_again(file, plan, settings);
-  return deliver_again(file, plan, settings, std::nullopt);
+    return check_by_simulation(file, plan, settings);
+  return check_in_recorded_order(file, plan, settings, std::nullopt);
 }
 
 replay_report check_resumed_replay(recording_file& file, const run_plan& plan,
@@ -271,7 +266,7 @@ replay_report check_resumed_replay(recording_file& file, const run_plan& plan,
   if (at < 1 || at > file.last())
     throw input_error(fmt::format("--resume-at {}: {} has events 1 to {}", at,
                                   file.path().string(), file.last()));
-  return deliver_again(file, plan, settings, at);
+  return check_in_recorded_order(file, plan, settings, at);
 }
 
 } // namespace caps

@@ -9,43 +9,45 @@
 
 namespace caps {
 
-/// Where two parameter vectors differ most.
+/// The tensor in which replayed and recorded parameters differ most.
 struct tensor_difference {
-  /// The snapshot: the first of the node from the divergent event on.
+  /// Event of the compared snapshot: the node's first one at or after the
+  /// divergence.
   int64_t sequence = 0;
   /// Name of the parameter; empty if the vectors are equal.
   std::string tensor;
-  /// Largest difference of two elements.
+  /// Maximum absolute element-wise difference.
   double largest = 0;
 };
 
-/// How a recording was run again.
+/// The result of checking a recording by replaying it.
 struct replay_report {
-  /// Events that were equal in all columns.
+  /// Number of events that matched in all columns.
   int64_t events = 0;
-  /// The first event that was not.
+  /// The first divergent event, if any.
   std::optional<divergence> first;
-  /// Absent if the recording has no snapshot of that node from there on.
+  /// `nullopt` if the node has no snapshot at or after the divergence.
   std::optional<tensor_difference> where;
 
-  /// Several lines for the user.
+  /// Formats a multi-line report for the user.
   std::string text() const;
 };
 
-/// Runs a whole recording again and compares every event. A run on the virtual
-/// clock is executed again from its scenario, order and times included. One on
-/// the real clock, or one that the user interrupted, gets its messages in the
-/// recorded order: see `rerun`.
+/// Re-executes an entire recording and compares every event with the recorded
+/// one.
 ///
-/// The plan is that of the recording. `settings` as for a run. An interrupt
-/// ends it with an `error` of that exit code.
+/// A virtual-clock run is simulated again from its scenario, which also checks
+/// event order and times. For a real-clock or interrupted run, messages are
+/// delivered in the recorded order (see `rerun`).
+/// @param plan the plan of the recorded run
+/// @throws error with `exit_code::interrupted` if canceled
 replay_report check_replay(recording_file& file, run_plan& plan,
                            const run_settings& settings);
 
-/// The same in the recorded order, with new nodes in the place of all nodes
-/// after the event `at`: they are given the state that the old ones show.
-/// Throws `input_error` if there is no such event or the protocol does not show
-/// its state.
+/// Like `check_replay` in recorded order, but snapshots all nodes after event
+/// `at` and continues with new nodes restored from that snapshot.
+/// @throws input_error if the event does not exist or the protocol does not
+///   implement `visit_state`
 replay_report check_resumed_replay(recording_file& file, const run_plan& plan,
                                    const run_settings& settings, int64_t at);
 

@@ -28,8 +28,8 @@ namespace caps {
 
 namespace {
 
-/// Stands in the place of coordinator and evaluator.
-caf::behavior listener(caf::event_based_actor* self) {
+/// A stub for the coordinator and the evaluator that drops all messages.
+caf::behavior discarding_actor(caf::event_based_actor* self) {
   self->set_default_handler(caf::drop);
   return {[](caf::exit_msg&) {}};
 }
@@ -42,7 +42,7 @@ caf::actor_system_config& configured(caf::actor_system_config& config,
   return config;
 }
 
-/// The same contents in memory of their own.
+/// Returns a deep copy.
 tensor_file copy_of(const tensor_file& x) {
   auto result = x;
   for (auto& tensor : result.tensors)
@@ -55,70 +55,70 @@ tensor_file copy_of(const tensor_file& x) {
 class rerun::snapshot {
 public:
   int64_t position = 0;
-  /// By id, as their nodes show themselves.
+  /// The output of `visit_state`, indexed by node id.
   std::vector<tensor_file> nodes;
-  std::map<sent_key, sent_thing> waiting;
-  /// Those that compute a gradient.
+  std::map<in_flight_key, in_flight> waiting;
+  /// Nodes with a pending gradient computation.
   std::vector<node_id> computing;
 };
 
 std::string divergence::text() const {
-  return fmt::format("{}: {} (recorded, now)", event_text(recorded),
+  return fmt::format("{}: {} (recorded, replayed)", event_text(recorded),
                      fmt::join(differences, "; "));
 }
 
-/// Holds the nodes, and everything that happens between them.
-class rerun::stage final : public event_sink, public compute_service {
+/// Owns the node actors and intercepts their messages and computations.
+class rerun::impl final : public event_sink, public compute_service {
 public:
-  stage(const run_plan& plan, size_t threads, rerun_facts facts)
-    : pool_(threads_beside_events(threads)),
+  impl(const run_plan& plan, size_t threads, rerun_inputs facts)
+    : pool_(event_loop_pool_size(threads)),
       environment_(std::make_shared<node_environment>(*plan.environment)),
-      mail_(std::move(facts)), changes_(plan.changes),
+      deliveries_(std::move(facts)), changes_(plan.changes),
       system_(configured(config_, plan)),
       scheduler_(*virtual_scheduler::of(system_)) {
     environment_->events = this;
     environment_->compute = this;
-    if (environment_->states) // what other runs have kept is not theirs
-      environment_->states = std::make_shared<states_in_memory>();
+    if (environment_->states) // do not share saved states with other runs
+      environment_->states = std::make_shared<memory_state_store>();
     spawn(plan);
   }
 
-  ~stage() override {
+  ~impl() override {
     for (const auto& x : nodes_)
       caf::anon_send_exit(x, caf::exit_reason::user_shutdown);
-    caf::anon_send_exit(listener_, caf::exit_reason::user_shutdown);
+    caf::anon_send_exit(discard_, caf::exit_reason::user_shutdown);
     scheduler_.run_ready();
   }
 
   void restore(const snapshot& from) {
     for (node_id id = 0; id < nodes(); ++id)
       restore(id, copy_of(from.nodes.at(static_cast<size_t>(id))));
-    mail_.letters = from.waiting;
+    deliveries_.messages = from.waiting;
     for (auto id : from.computing)
-      mail_.hold(id, nullptr);
-    stand_at(from.position);
+      deliveries_.hold(id, nullptr);
+    set_position(from.position);
   }
 
-  void restore(const run_state& from) {
+  void restore(const run_snapshot& from) {
     if (from.nodes.size() != nodes_.size())
-      throw input_error(fmt::format("a state of {} nodes, expected {}",
+      throw input_error(fmt::format("the run snapshot has {} nodes, expected {}",
                                     from.nodes.size(), nodes_.size()));
     for (node_id id = 0; id < nodes(); ++id)
       restore(id, from_safetensors(from.nodes.at(static_cast<size_t>(id)),
                                    snapshot_name(id)));
     for (const auto& x : deliveries_of(from, system_)) {
       if (x.what == due_delivery::kind::computation)
-        mail_.hold(x.to, nullptr);
-      else if (x.what == due_delivery::kind::letter)
-        mail_.restore(x.to, x.letter);
+        deliveries_.hold(x.to, nullptr);
+      else if (x.what == due_delivery::kind::message)
+        deliveries_.restore(x.to, x.msg);
     }
-    stand_at(from.position);
+    set_position(from.position);
   }
 
   std::shared_ptr<const snapshot> save() {
     auto result = std::make_shared<snapshot>();
     result->position = position_;
-    for (const auto& [id, ticket] : mail_.computations) {
+    for (const auto& [id, ticket] : deliveries_.computations) {
       pool_.wait(ticket);
       result->computing.push_back(id);
     }
@@ -128,23 +128,23 @@ public:
         return nullptr;
       result->nodes.push_back(copy_of(writer.contents()));
     }
-    result->waiting = mail_.letters;
+    result->waiting = deliveries_.messages;
     return result;
   }
 
   std::optional<divergence> handle(const event_row& next) {
     if (next.kind == event_kind::start) {
       auto again = !started_.insert(next.destination).second;
-      if (again || next.message == int64_t{start_of_absent})
-        begin_anew(next.destination);
+      if (again || next.message == int64_t{offline_start_sequence})
+        respawn_node(next.destination);
     }
     recorded_ = &next;
     now_.reset();
-    auto problem = mail_.deliver(next, nodes_);
+    auto problem = deliveries_.deliver(next, nodes_);
     if (problem.empty()) {
       scheduler_.run_ready();
       if (!now_)
-        problem = "the node takes it no more";
+        problem = "the node no longer accepts this message";
     }
     recorded_ = nullptr;
     if (!problem.empty())
@@ -168,11 +168,11 @@ public:
 
   std::vector<pending> inbox(node_id id) const {
     std::vector<pending> result;
-    for (const auto& [key, x] : mail_.letters) {
+    for (const auto& [key, x] : deliveries_.messages) {
       const auto& [destination, what, source, number] = key;
       if (destination != id)
         continue;
-      const auto& origin = x.letter.origin;
+      const auto& origin = x.msg.origin;
       result.push_back(
         {std::string{origin.kind}, source, number, origin.stamp.step,
          static_cast<int64_t>(origin.stamp.version),
@@ -185,7 +185,7 @@ public:
   // -- implementation of event_sink -------------------------------------------
 
   event_ticket begin(const event_begin& x) override {
-    // Whatever nodes handle, `handle` has delivered.
+    // Nodes only handle messages delivered by `handle`.
     if (recorded_ == nullptr || now_)
       return {position_, x.time};
     return {recorded_->sequence, recorded_->time};
@@ -198,7 +198,7 @@ public:
 
   bool take(node_id to, const observed_message& x,
             std::chrono::nanoseconds delay) override {
-    mail_.take(to, x, delay);
+    deliveries_.take(to, x, delay);
     return true;
   }
 
@@ -207,7 +207,7 @@ public:
   compute_pool::ticket compute(caf::event_based_actor* self, compute_work work,
                                const cost&) override {
     auto result = pool_.submit(std::move(work));
-    mail_.hold(dynamic_cast<node&>(*self).id(), result);
+    deliveries_.hold(dynamic_cast<node&>(*self).id(), result);
     return result;
   }
 
@@ -225,14 +225,14 @@ private:
     reader.finish();
   }
 
-  void stand_at(int64_t position) {
+  void set_position(int64_t position) {
     position_ = position;
     if (changes_)
       changes_->up_to(position_, *environment_);
   }
 
   void spawn(const run_plan& plan) {
-    listener_ = system_.spawn(listener);
+    discard_ = system_.spawn(discarding_actor);
     for (const auto& own : plan.nodes)
       nodes_.push_back(spawn_node(own));
     for (const auto& own : plan.nodes)
@@ -243,29 +243,29 @@ private:
   }
 
   caf::actor spawn_node(node_config own) {
-    // What links do to messages, the recording knows.
+    // The recording already reflects link delays and drops.
     own.links.clear();
     return system_.spawn<node>(environment_, std::move(own));
   }
 
   void introduce(const node_config& own) {
-    introductions x;
-    for (auto id : own.out_neighbours)
-      x.neighbours.push_back({id, nodes_[static_cast<size_t>(id)]});
-    x.coordinator = listener_;
-    x.evaluator = listener_;
-    x.membership = listener_;
-    // Nothing goes this way: `take` is asked before.
-    x.way = [here = listener_](node_id) { return here; };
+    peer_table x;
+    for (auto id : own.out_neighbors)
+      x.neighbors.push_back({id, nodes_[static_cast<size_t>(id)]});
+    x.coordinator = discard_;
+    x.evaluator = discard_;
+    x.membership = discard_;
+    // Never used for delivery: `take` intercepts all messages first.
+    x.way = [here = discard_](node_id) { return here; };
     caf::anon_send(nodes_[static_cast<size_t>(own.id)], std::move(x));
   }
 
-  /// The process of the node was killed and started again: the node is a new
-  /// one, which has to be taken in. Of the first one nothing may be known.
-  void begin_anew(node_id id) {
+  /// Replays a process restart by replacing the node with a new incarnation
+  /// that must rejoin. The previous incarnation may have no recorded events.
+  void respawn_node(node_id id) {
     if (configs_.empty())
       return;
-    mail_.forget(id, pool_);
+    deliveries_.forget(id, pool_);
     auto& own = configs_.at(static_cast<size_t>(id));
     own.absent = true;
     auto& handle = nodes_[static_cast<size_t>(id)];
@@ -278,14 +278,14 @@ private:
 
   compute_pool pool_;
   std::shared_ptr<node_environment> environment_;
-  undelivered mail_;
+  pending_deliveries deliveries_;
   std::shared_ptr<const change_schedule> changes_;
   caf::actor_system_config config_;
   caf::actor_system system_;
   virtual_scheduler& scheduler_;
-  caf::actor listener_;
+  caf::actor discard_;
   std::vector<caf::actor> nodes_;
-  /// Of runs whose nodes may come back.
+  /// Only set if nodes can rejoin the run.
   std::vector<node_config> configs_;
   std::set<node_id> started_;
   int64_t position_ = 0;
@@ -293,25 +293,25 @@ private:
   std::optional<event_row> now_;
 };
 
-rerun::rerun(const run_plan& plan, size_t threads, rerun_facts facts)
-  : stage_(std::make_unique<stage>(plan, threads, std::move(facts))) {}
+rerun::rerun(const run_plan& plan, size_t threads, rerun_inputs facts)
+  : impl_(std::make_unique<impl>(plan, threads, std::move(facts))) {}
 
-rerun::rerun(const run_plan& plan, size_t threads, rerun_facts facts,
+rerun::rerun(const run_plan& plan, size_t threads, rerun_inputs facts,
              const snapshot& from)
   : rerun(plan, threads, std::move(facts)) {
-  stage_->restore(from);
+  impl_->restore(from);
 }
 
-rerun::rerun(const run_plan& plan, size_t threads, rerun_facts facts,
-             const run_state& from)
+rerun::rerun(const run_plan& plan, size_t threads, rerun_inputs facts,
+             const run_snapshot& from)
   : rerun(plan, threads, std::move(facts)) {
-  stage_->restore(from);
+  impl_->restore(from);
 }
 
 rerun::~rerun() = default;
 
 std::shared_ptr<const rerun::snapshot> rerun::save() {
-  return stage_->save();
+  return impl_->save();
 }
 
 size_t rerun::size_bytes(const snapshot& x) {
@@ -323,7 +323,7 @@ size_t rerun::size_bytes(const snapshot& x) {
 }
 
 bool rerun::is_same(const snapshot& x, const snapshot& y) {
-  // By which event something was caused is not what it is.
+  // Cause numbers are bookkeeping, not state, so ignore them.
   auto same_tensor = [](const named_tensor& a, const named_tensor& b) {
     return a.name == b.name
            && (a.name.ends_with(".cause")
@@ -334,13 +334,13 @@ bool rerun::is_same(const snapshot& x, const snapshot& y) {
     return a.metadata == b.metadata
            && std::ranges::equal(a.tensors, b.tensors, same_tensor);
   };
-  auto same_thing = [](const auto& a, const auto& b) {
+  auto same_message = [](const auto& a, const auto& b) {
     return a.first == b.first && a.second.copies == b.second.copies
-           && a.second.letter.origin.digest == b.second.letter.origin.digest;
+           && a.second.msg.origin.digest == b.second.msg.origin.digest;
   };
   return x.computing == y.computing
          && std::ranges::equal(x.nodes, y.nodes, same_node)
-         && std::ranges::equal(x.waiting, y.waiting, same_thing);
+         && std::ranges::equal(x.waiting, y.waiting, same_message);
 }
 
 int64_t rerun::position(const snapshot& x) {
@@ -348,23 +348,23 @@ int64_t rerun::position(const snapshot& x) {
 }
 
 std::optional<divergence> rerun::handle(const event_row& next) {
-  return stage_->handle(next);
+  return impl_->handle(next);
 }
 
 int64_t rerun::position() const noexcept {
-  return stage_->position();
+  return impl_->position();
 }
 
 node& rerun::at(node_id id) {
-  return stage_->at(id);
+  return impl_->at(id);
 }
 
 node_id rerun::nodes() const noexcept {
-  return stage_->nodes();
+  return impl_->nodes();
 }
 
 std::vector<rerun::pending> rerun::inbox(node_id id) const {
-  return stage_->inbox(id);
+  return impl_->inbox(id);
 }
 
 } // namespace caps

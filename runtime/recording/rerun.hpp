@@ -14,81 +14,80 @@
 
 namespace caps {
 
-/// An event that happened otherwise than it was recorded.
+/// A mismatch between a recorded event and its replay.
 struct divergence {
   event_row recorded;
-  /// Empty if the event did not happen at all.
+  /// The replayed event; `nullopt` if it could not be delivered.
   std::optional<event_row> now;
-  /// As `differences` says; or what kept the event from happening.
+  /// The differing columns, or the reason why the event could not be delivered.
   std::vector<std::string> differences;
 
-  /// One line.
+  /// Returns a one-line description.
   std::string text() const;
 };
 
-/// Runs a recorded run again, event by event: hands each node the messages that
-/// it handled, in the order and at the times of the recording, so that it does
-/// what it did, on whichever clock that was. Nothing is delivered that was not
-/// recorded (what a link lost stays lost), and nothing is measured. Belongs to
-/// one thread.
+/// Re-executes a recorded run one event at a time.
 ///
-/// The plan must be made from the scenario of the recording.
+/// Each node receives its messages in the recorded order and at the recorded
+/// times, which reproduces runs from either clock. Only recorded deliveries
+/// take place, so dropped messages stay dropped, and no evaluation runs. The
+/// plan must be built from the recording's scenario. Not thread-safe.
 class rerun {
 public:
-  /// Stands before the first event; computes gradients with `threads` threads,
-  /// this one included.
-  rerun(const run_plan& plan, size_t threads, rerun_facts facts = {});
+  /// Starts before the first event.
+  /// @param threads number of threads that compute gradients, including the
+  ///   caller's
+  rerun(const run_plan& plan, size_t threads, rerun_inputs facts = {});
 
-  /// What a rerun of the same plan needs to go on from an event. Shares nothing
-  /// with the nodes it was taken of.
+  /// The state needed to resume a rerun of the same plan after an event. Shares
+  /// no memory with the original nodes.
   class snapshot;
 
-  /// Stands where `from` was taken.
-  rerun(const run_plan& plan, size_t threads, rerun_facts facts,
+  /// Resumes from an in-memory snapshot.
+  rerun(const run_plan& plan, size_t threads, rerun_inputs facts,
         const snapshot& from);
 
-  /// Stands where the state of a recorded run was taken. Throws `input_error`
-  /// if it does not fit.
-  rerun(const run_plan& plan, size_t threads, rerun_facts facts,
-        const run_state& from);
+  /// Resumes from a recorded run snapshot.
+  /// @throws input_error if the snapshot does not match the plan
+  rerun(const run_plan& plan, size_t threads, rerun_inputs facts,
+        const run_snapshot& from);
 
   ~rerun();
 
   rerun(const rerun&) = delete;
   rerun& operator=(const rerun&) = delete;
 
-  /// Does the next recorded event. Returns how it differs from the record, if
-  /// it does. Goes on after a difference in numbers; after an event that could
-  /// not happen (`now` is empty) a rerun is good for nothing any more.
+  /// Executes the next recorded event and returns the divergence, if any. The
+  /// rerun can continue after a numerical difference, but not after an
+  /// undeliverable event (`divergence::now` is empty).
   std::optional<divergence> handle(const event_row& next);
 
-  /// Sequence of the last event done; 0 before the first.
+  /// Returns the sequence number of the last executed event, or 0 before the
+  /// first.
   int64_t position() const noexcept;
 
-  /// Takes a snapshot after the last event; null if the protocol does not show
-  /// its state (`protocol::visit_state`). Computations that are under way are
-  /// waited for.
+  /// Waits for pending computations and takes a snapshot. Returns null if the
+  /// protocol does not implement `protocol::visit_state`.
   std::shared_ptr<const snapshot> save();
 
-  /// Bytes of the vectors in a snapshot, messages aside.
+  /// Returns the size of the tensors in a snapshot, excluding messages.
   static size_t size_bytes(const snapshot& x);
 
   /// The event after which a snapshot was taken.
   static int64_t position(const snapshot& x);
 
-  /// Whether two snapshots are of the same run in the same state: nodes, and
-  /// what is on its way to them.
+  /// Whether two snapshots hold equal node states and in-flight messages.
   static bool is_same(const snapshot& x, const snapshot& y);
 
-  /// A node as it is after the last event: parameters, last gradient, optimizer
-  /// and step. To look at, not to touch. With more than one thread, buffers
-  /// may already hold what the next gradient makes of them.
+  /// Returns a node for inspecting its parameters, last gradient, optimizer and
+  /// step after the last event. The caller must not modify it. With several
+  /// threads, the next gradient computation may already have updated its
+  /// buffers.
   node& at(node_id id);
 
   node_id nodes() const noexcept;
 
-  /// Something that was sent to a node, or that it waits for itself, and that
-  /// it has not handled yet.
+  /// A message or timer that a node has not handled yet.
   struct pending {
     std::string kind;
     node_id source = no_node;
@@ -96,17 +95,17 @@ public:
     int64_t step = 0;
     int64_t version = 0;
     int64_t bytes = 0;
-    /// The event that sent it, and the time of that.
+    /// Sequence number and time of the sending event.
     int64_t cause = 0;
     int64_t sent = 0;
   };
 
-  /// What is on its way to a node, or waits for it, in the order it was sent.
+  /// Returns the pending messages and timers of a node in send order.
   std::vector<pending> inbox(node_id id) const;
 
 private:
-  class stage;
-  std::unique_ptr<stage> stage_;
+  class impl;
+  std::unique_ptr<impl> impl_;
 };
 
 } // namespace caps

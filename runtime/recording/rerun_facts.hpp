@@ -10,16 +10,17 @@
 
 namespace caps {
 
-/// How often each message was handled, by source, destination and number.
+/// The number of deliveries of each message, keyed by source, destination and
+/// message number.
 using delivery_counts
   = std::map<std::tuple<node_id, node_id, int64_t>, int64_t>;
 
-/// What a rerun must know of a recording besides its events.
-struct rerun_facts {
-  /// For links that lose or duplicate messages, lest what they lost is kept for
-  /// ever.
+/// The data that a `rerun` needs from a recording in addition to its events.
+struct rerun_inputs {
+  /// Set if links drop or duplicate messages, so that dropped messages are not
+  /// buffered forever.
   std::optional<delivery_counts> counts{};
-  membership_letters letters{};
+  membership_payloads messages{};
 };
 
 } // namespace caps

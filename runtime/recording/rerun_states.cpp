@@ -24,7 +24,7 @@ std::vector<double> values_of(const at::Tensor& x) {
   return {data, data + host.numel()};
 }
 
-/// Collects what an optimizer remembers, as copies.
+/// Collects a copy of an optimizer's state.
 class state_collector final : public scoped_visitor {
 public:
   void tensor(std::string_view name, at::Tensor& value) override {
@@ -50,11 +50,11 @@ public:
   std::vector<named_tensor> parts;
 };
 
-/// Cuts a vector into the parameters or buffers that lie in it.
+/// Splits a flat vector into its named parameters or buffers.
 template <class Entries>
-std::vector<state_part> cut(const at::Tensor& flat, const Entries& entries) {
+std::vector<state_tensor> cut(const at::Tensor& flat, const Entries& entries) {
   auto values = values_of(flat);
-  std::vector<state_part> result;
+  std::vector<state_tensor> result;
   for (const auto& x : entries) {
     auto first = values.begin() + x.offset;
     result.push_back({x.name, x.shape, {first, first + x.numel}});
@@ -66,8 +66,8 @@ std::vector<state_part> cut(const at::Tensor& flat, const Entries& entries) {
 
 rerun_states::rerun_states(recording_file& file, const run_plan& plan,
                            options how)
-  : file_(file), plan_(plan), how_(how), facts_(rerun_facts_of(file, plan)),
-    between_snapshots_(how.snapshot_every
+  : file_(file), plan_(plan), how_(how), facts_(load_rerun_inputs(file, plan)),
+    snapshot_interval_(how.snapshot_every
                        * static_cast<int64_t>(plan.nodes.size())) {
   restart(nullptr);
 }
@@ -78,10 +78,10 @@ std::optional<node_state> rerun_states::find(state_kind kind, int64_t node,
                                              int64_t position) {
   auto id = static_cast<node_id>(file_.node(node).id);
   position = std::clamp<int64_t>(position, 0, file_.last());
-  auto found = recall(kind, id, position);
+  auto found = find_cached(kind, id, position);
   if (found == nullptr) {
     go_to(position);
-    found = recall(kind, id, position);
+    found = find_cached(kind, id, position);
   }
   node_state result;
   result.node = node;
@@ -96,18 +96,18 @@ std::vector<rerun::pending> rerun_states::inbox(int64_t node,
                                                 int64_t position) {
   auto id = static_cast<node_id>(file_.node(node).id);
   position = std::clamp<int64_t>(position, 0, file_.last());
-  if (position != again_->position())
+  if (position != rerun_->position())
     go_to(position);
-  return again_->inbox(id);
+  return rerun_->inbox(id);
 }
 
 void rerun_states::go_to(int64_t position) {
-  auto next = milestones_.upper_bound(position);
-  const milestone* nearest
-    = next == milestones_.begin() ? nullptr : &std::prev(next)->second;
+  auto next = restart_points_.upper_bound(position);
+  const restart_point* nearest
+    = next == restart_points_.begin() ? nullptr : &std::prev(next)->second;
   auto nearest_position
     = nearest == nullptr ? 0 : rerun::position(*nearest->state);
-  auto here = again_->position();
+  auto here = rerun_->position();
   auto from
     = here <= position ? std::max(here, nearest_position) : nearest_position;
   if (!restart_from_file(position, from) && from != here)
@@ -115,27 +115,27 @@ void rerun_states::go_to(int64_t position) {
   advance(position);
 }
 
-void rerun_states::restart(const milestone* from) {
-  again_.reset();
+void rerun_states::restart(const restart_point* from) {
+  rerun_.reset();
   if (from == nullptr)
-    stand_at(std::make_unique<rerun>(plan_, how_.threads, facts_),
+    adopt_rerun(std::make_unique<rerun>(plan_, how_.threads, facts_),
              std::vector<int64_t>(plan_.nodes.size(), 0));
   else
-    stand_at(std::make_unique<rerun>(plan_, how_.threads, facts_, *from->state),
+    adopt_rerun(std::make_unique<rerun>(plan_, how_.threads, facts_, *from->state),
              from->newest);
 }
 
 bool rerun_states::restart_from_file(int64_t position, int64_t than) {
   if (!uses_stored_)
     return false;
-  auto state = state_before(file_, position + 1, than);
+  auto state = run_snapshot_before(file_, position + 1, than);
   if (!state)
     return false;
   std::unique_ptr<rerun> again;
   try {
     again = std::make_unique<rerun>(plan_, how_.threads, facts_, *state);
   } catch (const input_error&) {
-    uses_stored_ = false; // they are of another version of this program
+    uses_stored_ = false; // written by another program version
     return false;
   }
   std::vector<int64_t> newest;
@@ -146,67 +146,67 @@ bool rerun_states::restart_from_file(int64_t position, int64_t than) {
     last.bind(state->position).bind(static_cast<int64_t>(id));
     newest.push_back(last.next() ? last.integer(0).value_or(0) : 0);
   }
-  stand_at(std::move(again), newest);
+  adopt_rerun(std::move(again), newest);
   return true;
 }
 
-void rerun_states::stand_at(std::unique_ptr<rerun> again,
+void rerun_states::adopt_rerun(std::unique_ptr<rerun> again,
                             const std::vector<int64_t>& newest) {
-  memories_.clear();
+  caches_.clear();
   bytes_ = 0;
-  again_ = std::move(again);
-  rows_ = std::make_unique<event_rows>(file_, again_->position() + 1);
-  memories_.resize(static_cast<size_t>(again_->nodes()));
-  for (node_id id = 0; id < again_->nodes(); ++id)
-    remember(id, newest.at(static_cast<size_t>(id)));
+  rerun_ = std::move(again);
+  rows_ = std::make_unique<event_reader>(file_, rerun_->position() + 1);
+  caches_.resize(static_cast<size_t>(rerun_->nodes()));
+  for (node_id id = 0; id < rerun_->nodes(); ++id)
+    cache_state(id, newest.at(static_cast<size_t>(id)));
 }
 
 void rerun_states::advance(int64_t position) {
   event_row x;
-  while (again_->position() < position && rows_->next(x)) {
-    if (auto found = again_->handle(x)) {
+  while (rerun_->position() < position && rows_->next(x)) {
+    if (auto found = rerun_->handle(x)) {
       auto text = found->text();
       restart(nullptr);
-      throw error(fmt::format("{}: it does not run as recorded here: {}",
+      throw error(fmt::format("{}: replay diverges from the recording at {}",
                               file_.path().string(), text));
     }
     if (x.state || x.kind == event_kind::gradient_ready)
-      remember(x.destination, x.sequence);
-    auto last = milestones_.empty() ? 0 : milestones_.rbegin()->first;
-    if (takes_snapshots_ && x.sequence >= last + between_snapshots_)
+      cache_state(x.destination, x.sequence);
+    auto last = restart_points_.empty() ? 0 : restart_points_.rbegin()->first;
+    if (takes_snapshots_ && x.sequence >= last + snapshot_interval_)
       take_snapshot();
   }
 }
 
 void rerun_states::take_snapshot() {
-  milestone added;
+  restart_point added;
   try {
-    added.state = again_->save();
+    added.state = rerun_->save();
   } catch (const error&) {
-    // A message that waits is of a type that was never registered.
+    // A pending message has an unregistered type.
   }
   takes_snapshots_ = added.state != nullptr;
   if (!takes_snapshots_)
     return;
-  for (const auto& x : memories_)
+  for (const auto& x : caches_)
     added.newest.push_back(x.states.back().sequence);
-  milestone_bytes_ += rerun::size_bytes(*added.state);
-  milestones_.emplace(again_->position(), std::move(added));
-  if (milestone_bytes_ <= how_.snapshot_memory)
+  restart_point_bytes_ += rerun::size_bytes(*added.state);
+  restart_points_.emplace(rerun_->position(), std::move(added));
+  if (restart_point_bytes_ <= how_.snapshot_memory)
     return;
-  // Every second one is enough from here on.
-  between_snapshots_ *= 2;
-  milestone_bytes_ = 0;
+  // Double the interval and drop every other snapshot.
+  snapshot_interval_ *= 2;
+  restart_point_bytes_ = 0;
   bool keep = false;
-  for (auto i = milestones_.begin(); i != milestones_.end(); keep = !keep)
+  for (auto i = restart_points_.begin(); i != restart_points_.end(); keep = !keep)
     if (keep)
-      milestone_bytes_ += rerun::size_bytes(*(i++)->second.state);
+      restart_point_bytes_ += rerun::size_bytes(*(i++)->second.state);
     else
-      i = milestones_.erase(i);
+      i = restart_points_.erase(i);
 }
 
-void rerun_states::remember(node_id id, int64_t sequence) {
-  auto& node = again_->at(id);
+void rerun_states::cache_state(node_id id, int64_t sequence) {
+  auto& node = rerun_->at(id);
   auto& vectors = node.parameters();
   memory x;
   x.sequence = sequence;
@@ -218,8 +218,8 @@ void rerun_states::remember(node_id id, int64_t sequence) {
   node.optimizer().visit_state(collector);
   x.optimizer = std::move(collector.parts);
   bytes_ += x.bytes();
-  memories_[static_cast<size_t>(id)].states.push_back(std::move(x));
-  while (bytes_ > how_.memory && forget_something())
+  caches_[static_cast<size_t>(id)].states.push_back(std::move(x));
+  while (bytes_ > how_.memory && evict_one())
     ;
 }
 
@@ -232,16 +232,16 @@ size_t rerun_states::memory::bytes() const {
   return result;
 }
 
-bool rerun_states::forget_something() {
-  // The newest state of a node stays whole. What is not only parameters goes
-  // first, the oldest of it before the rest.
-  auto fattest
-    = std::ranges::min_element(memories_, {}, [](const node_memory& x) {
-        return x.thin + 1 < x.states.size() ? x.states[x.thin].sequence
+bool rerun_states::evict_one() {
+  // Keep each node's newest state intact. Reduce the other entries to their
+  // parameters, oldest first, before evicting any.
+  auto oldest_full
+    = std::ranges::min_element(caches_, {}, [](const node_cache& x) {
+        return x.weights_only + 1 < x.states.size() ? x.states[x.weights_only].sequence
                                             : INT64_MAX;
       });
-  if (fattest->thin + 1 < fattest->states.size()) {
-    auto& x = fattest->states[fattest->thin++];
+  if (oldest_full->weights_only + 1 < oldest_full->states.size()) {
+    auto& x = oldest_full->states[oldest_full->weights_only++];
     bytes_ -= x.bytes();
     x.gradient = at::Tensor{};
     x.buffers = at::Tensor{};
@@ -250,33 +250,33 @@ bool rerun_states::forget_something() {
     return true;
   }
   auto oldest
-    = std::ranges::min_element(memories_, {}, [](const node_memory& x) {
-        return x.thin > 0 ? x.states.front().sequence : INT64_MAX;
+    = std::ranges::min_element(caches_, {}, [](const node_cache& x) {
+        return x.weights_only > 0 ? x.states.front().sequence : INT64_MAX;
       });
-  if (oldest->thin == 0)
+  if (oldest->weights_only == 0)
     return false;
   bytes_ -= oldest->states.front().bytes();
   oldest->states.pop_front();
-  --oldest->thin;
+  --oldest->weights_only;
   return true;
 }
 
-const rerun_states::memory* rerun_states::recall(state_kind kind, node_id id,
+const rerun_states::memory* rerun_states::find_cached(state_kind kind, node_id id,
                                                  int64_t position) const {
-  if (position > again_->position())
+  if (position > rerun_->position())
     return nullptr;
-  const auto& known = memories_[static_cast<size_t>(id)];
+  const auto& known = caches_[static_cast<size_t>(id)];
   auto next
     = std::ranges::upper_bound(known.states, position, {}, &memory::sequence);
   if (next == known.states.begin())
     return nullptr;
   auto index = static_cast<size_t>(next - known.states.begin()) - 1;
-  if (index < known.thin && kind != state_kind::weights)
+  if (index < known.weights_only && kind != state_kind::weights)
     return nullptr;
   return &known.states[index];
 }
 
-std::vector<state_part> rerun_states::parts(state_kind kind, node_id id,
+std::vector<state_tensor> rerun_states::parts(state_kind kind, node_id id,
                                             const memory& x) const {
   auto layout = layout_of(plan_, id);
   switch (kind) {
@@ -289,7 +289,7 @@ std::vector<state_part> rerun_states::parts(state_kind kind, node_id id,
     case state_kind::optimizer:
       break;
   }
-  std::vector<state_part> result;
+  std::vector<state_tensor> result;
   for (const auto& part : x.optimizer)
     result.push_back(
       {part.name, part.value.sizes().vec(), values_of(part.value)});

@@ -14,42 +14,44 @@
 
 namespace caps {
 
-/// The states of nodes at every event of a recording, from running it again as
-/// far as is asked for. States on the way are remembered, the older ones as
-/// parameters alone, so that a step back costs nothing; what has been forgotten
-/// is run again from the nearest snapshot of all nodes: those in the recording,
-/// and those taken on the way (from the start, if there are none, because the
-/// protocol does not show its state). Parameters
-/// and gradients are not copied, since nobody writes to what others hold (see
-/// `flat_buffer`).
+/// Provides the exact state of any node at any event by re-executing the
+/// recording as far as needed.
+///
+/// Intermediate states are cached, older ones as parameters only, so stepping
+/// back is free. A cache miss re-executes from the nearest run snapshot, either
+/// recorded or taken during the replay, or from the start if the protocol does
+/// not implement `visit_state`. Parameters and gradients are cached without
+/// copying because shared tensors are never modified (see `flat_buffer`).
 class rerun_states final : public node_states {
 public:
   struct options {
     /// Compute threads.
     size_t threads = 1;
-    /// States that are remembered, in bytes.
+    /// Capacity of the node state cache in bytes.
     size_t memory = size_t{1} << 30;
-    /// Snapshots that are kept, in bytes.
+    /// Memory limit for run snapshots in bytes.
     size_t snapshot_memory = size_t{1} << 29;
-    /// Events of one node between two snapshots, about; doubled whenever they
-    /// take more than `snapshot_memory`.
+    /// Approximate number of events per node between run snapshots. Doubles
+    /// whenever the snapshots exceed `snapshot_memory`.
     int64_t snapshot_every = 64;
   };
 
-  /// Both outlive it; the plan is that of the recording (`plan_of`).
+  /// `file` and `plan`, the recording's plan (`plan_of`), must outlive this
+  /// object.
   rerun_states(recording_file& file, const run_plan& plan, options how);
 
   ~rerun_states() override;
 
-  /// Throws `error` if an event does not happen as recorded.
+  /// @throws error if the replay diverges from the recording
   std::optional<node_state> find(state_kind kind, int64_t node,
                                  int64_t position) override;
 
-  /// What is on its way to a node after the event `position`.
+  /// Returns the pending messages and timers of a node after event `position`.
   std::vector<rerun::pending> inbox(int64_t node, int64_t position);
 
 private:
-  /// A node after one of its events, until the next one that changes it.
+  /// The cached state of a node after an event, valid until the next event that
+  /// changes it.
   struct memory {
     int64_t sequence = 0;
     int64_t step = 0;
@@ -61,53 +63,55 @@ private:
     size_t bytes() const;
   };
 
-  /// What is remembered of a node, by ascending sequence. Of the first `thin`
-  /// there are parameters alone.
-  struct node_memory {
+  /// The cached states of a node in sequence order. The first `weights_only`
+  /// entries hold only parameters.
+  struct node_cache {
     std::deque<memory> states;
-    size_t thin = 0;
+    size_t weights_only = 0;
   };
 
-  /// A snapshot, and the newest events that changed each node before it.
-  struct milestone {
+  /// A run snapshot and, for each node, the last event that changed it before
+  /// the snapshot.
+  struct restart_point {
     std::shared_ptr<const rerun::snapshot> state;
     std::vector<int64_t> newest;
   };
 
-  /// Runs again until a position, from the nearest place known before it.
+  /// Re-executes up to `position` from the nearest earlier known state.
   void go_to(int64_t position);
-  /// Stands at a milestone, or at the start.
-  void restart(const milestone* from);
-  /// Stands at the last state in the recording until `position`, if there is
-  /// one later than `than`; returns whether it does.
+  /// Resets the rerun to `from`, or to the start if `from` is null.
+  void restart(const restart_point* from);
+  /// Restores the last recorded run snapshot in (`than`, `position`]. Returns
+  /// false if there is no usable one.
   bool restart_from_file(int64_t position, int64_t than);
-  /// Begins at `again`, each of whose nodes was changed by an event of
-  /// `newest`.
-  void stand_at(std::unique_ptr<rerun> again,
+  /// Replaces the current rerun and resets the cache.
+  /// @param newest for each node, the last event that changed it
+  void adopt_rerun(std::unique_ptr<rerun> again,
                 const std::vector<int64_t>& newest);
   void advance(int64_t position);
   void take_snapshot();
-  void remember(node_id id, int64_t sequence);
-  /// Returns false if only the newest state of each node is left.
-  bool forget_something();
-  const memory* recall(state_kind kind, node_id id, int64_t position) const;
-  std::vector<state_part> parts(state_kind kind, node_id id,
+  void cache_state(node_id id, int64_t sequence);
+  /// Shrinks or evicts one cache entry. Returns false if only the newest state
+  /// of each node is left.
+  bool evict_one();
+  const memory* find_cached(state_kind kind, node_id id, int64_t position) const;
+  std::vector<state_tensor> parts(state_kind kind, node_id id,
                                 const memory& x) const;
 
   recording_file& file_;
   const run_plan& plan_;
   options how_;
-  rerun_facts facts_;
-  std::unique_ptr<rerun> again_;
-  std::unique_ptr<event_rows> rows_;
-  std::vector<node_memory> memories_;
+  rerun_inputs facts_;
+  std::unique_ptr<rerun> rerun_;
+  std::unique_ptr<event_reader> rows_;
+  std::vector<node_cache> caches_;
   size_t bytes_ = 0;
-  /// By their positions.
-  std::map<int64_t, milestone> milestones_;
-  size_t milestone_bytes_ = 0;
-  int64_t between_snapshots_;
+  /// Keyed by position.
+  std::map<int64_t, restart_point> restart_points_;
+  size_t restart_point_bytes_ = 0;
+  int64_t snapshot_interval_;
   bool takes_snapshots_ = true;
-  /// Whether this program can go on from the states in the recording.
+  /// Whether the recorded run snapshots are compatible with this build.
   bool uses_stored_ = true;
 };
 

@@ -6,8 +6,8 @@
 
 namespace caps {
 
-/// Rows in the order in which they came. Takes memory for many at a time, and
-/// moves none when it grows.
+/// An append-only list that allocates rows in blocks and never moves them when
+/// it grows.
 template <class Row>
 class row_list {
 public:
@@ -25,9 +25,10 @@ public:
 
   void clear() noexcept { blocks_.clear(); }
 
-  /// Calls `f` with each row, whose memory is given back as it goes on.
+  /// Calls `f` on each row in order and empties the list, freeing each block as
+  /// it is finished.
   template <class F>
-  void take_all(F f) {
+  void consume_all(F f) {
     for (auto& block : std::exchange(blocks_, {}))
       for (auto& x : std::exchange(block, {}))
         f(x);
@@ -36,7 +37,7 @@ public:
 private:
   static constexpr size_t rows_in_block = 256;
 
-  /// The place of a row that is soon to come is in no cache of this core.
+  /// Prefetches an upcoming slot, which is not yet in this core's cache.
   static void fetch(const Row* place) noexcept {
     constexpr size_t line_bytes = 64;
     for (size_t i = 0; i < sizeof(Row); i += line_bytes)

@@ -9,38 +9,38 @@
 
 namespace caps {
 
-/// Hands rows from one thread to another one, many at a time. Whoever is faster
-/// waits, so that there are never many.
+/// A bounded, blocking single-producer single-consumer queue that transfers
+/// rows in batches.
 template <class Row>
 class row_queue {
 public:
-  /// Gives one row; false if the other side wants no more.
+  /// Enqueues a row. Returns false if the consumer has canceled.
   bool put(Row x) {
-    given_.push_back(std::move(x));
-    return given_.size() < rows_in_batch || hand_over();
+    producer_batch_.push_back(std::move(x));
+    return producer_batch_.size() < rows_in_batch || publish_batch();
   }
 
-  /// Nothing comes after what was put.
+  /// Flushes the last batch and signals the end of the stream.
   void end() {
-    if (!given_.empty())
-      hand_over();
+    if (!producer_batch_.empty())
+      publish_batch();
     std::lock_guard lock{mutex_};
     ended_ = true;
     changed_.notify_all();
   }
 
-  /// Takes the next row; false after the last.
+  /// Dequeues the next row. Returns false at the end of the stream.
   bool take(Row& x) {
-    if (next_ == taken_.size() && !take_batch())
+    if (next_ == consumer_batch_.size() && !take_batch())
       return false;
-    x = std::move(taken_[next_++]);
+    x = std::move(consumer_batch_[next_++]);
     return true;
   }
 
-  /// No more rows are taken.
-  void refuse() {
+  /// Signals that the consumer accepts no more rows.
+  void cancel() {
     std::lock_guard lock{mutex_};
-    refused_ = true;
+    canceled_ = true;
     changed_.notify_all();
   }
 
@@ -50,41 +50,41 @@ private:
   static constexpr size_t rows_in_batch = 256;
   static constexpr size_t batches_max = 16;
 
-  bool hand_over() {
+  bool publish_batch() {
     std::unique_lock lock{mutex_};
     changed_.wait(
-      lock, [this] { return refused_ || under_way_.size() < batches_max; });
-    if (refused_)
+      lock, [this] { return canceled_ || queued_batches_.size() < batches_max; });
+    if (canceled_)
       return false;
-    under_way_.push_back(std::exchange(given_, {}));
-    given_.reserve(rows_in_batch);
+    queued_batches_.push_back(std::exchange(producer_batch_, {}));
+    producer_batch_.reserve(rows_in_batch);
     changed_.notify_all();
     return true;
   }
 
   bool take_batch() {
     std::unique_lock lock{mutex_};
-    changed_.wait(lock, [this] { return ended_ || !under_way_.empty(); });
-    if (under_way_.empty())
+    changed_.wait(lock, [this] { return ended_ || !queued_batches_.empty(); });
+    if (queued_batches_.empty())
       return false;
-    taken_ = std::move(under_way_.front());
-    under_way_.pop_front();
+    consumer_batch_ = std::move(queued_batches_.front());
+    queued_batches_.pop_front();
     next_ = 0;
     changed_.notify_all();
     return true;
   }
 
-  /// Of the giving thread.
-  batch given_;
-  /// Of the taking one.
-  batch taken_;
+  /// Producer thread only.
+  batch producer_batch_;
+  /// Consumer thread only.
+  batch consumer_batch_;
   size_t next_ = 0;
 
   std::mutex mutex_;
   std::condition_variable changed_;
-  std::deque<batch> under_way_;
+  std::deque<batch> queued_batches_;
   bool ended_ = false;
-  bool refused_ = false;
+  bool canceled_ = false;
 };
 
 } // namespace caps

@@ -8,12 +8,13 @@
 
 namespace caps {
 
-/// SQLite has no unsigned integers: the same bits as a signed one.
+/// Reinterprets `x` as signed, because SQLite has no unsigned integers.
 constexpr int64_t signed_bits(uint64_t x) {
   return static_cast<int64_t>(x);
 }
 
-/// A row of the table `event`; see schema.hpp for what it means.
+/// A row of a recording's `event` table. The columns are documented in
+/// schema.hpp.
 struct event_row {
   int64_t sequence = 0;
   int64_t time = 0;
@@ -45,9 +46,9 @@ auto with_columns(Row& x, F f) {
            x.state, x.node_step, x.loss, x.norm, x.cause, x.sent);
 }
 
-/// Whether the process was killed while its node handled the event: what became
-/// of that nobody can tell.
-inline bool was_cut_off(const event_row& x) {
+/// Whether the process was killed while handling the event, so that its outcome
+/// is unknown.
+inline bool is_incomplete(const event_row& x) {
   return x.wall == 0;
 }
 
@@ -71,7 +72,8 @@ struct note_row {
   std::string text;
 };
 
-/// The chain of a row: all its columns, and the rows before it.
+/// Returns the chained checksum of a row, computed from its columns and the
+/// previous row's checksum `before`.
 uint64_t chain(const event_row& x, uint64_t before);
 uint64_t chain(const metric_row& x, uint64_t before);
 uint64_t chain(const note_row& x, uint64_t before);

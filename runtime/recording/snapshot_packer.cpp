@@ -4,17 +4,17 @@ namespace caps {
 
 namespace {
 
-/// Fewer bytes are kept as they are.
+/// Smaller snapshots are stored uncompressed.
 constexpr size_t packed_bytes_min = 256;
 
-/// What nodes have in common is packed from this deep at most, so that there is
-/// room for the differences from it.
+/// Maximum delta depth of a shared base, low enough to allow further deltas on
+/// top of it.
 constexpr int common_depth_max = 1;
 
 } // namespace
 
-snapshot_packer::result
-snapshot_packer::pack(int64_t id, node_id node, const std::string& kind,
+snapshot_encoder::result
+snapshot_encoder::delta_encode(int64_t id, node_id node, const std::string& kind,
                       const std::string& content,
                       std::span<const std::byte> bytes) {
   snapshot_encoding how{content};
@@ -43,7 +43,7 @@ snapshot_packer::pack(int64_t id, node_id node, const std::string& kind,
     added->depth = nearest->depth + 1;
     from = nearest->bytes;
   }
-  result x{how.text(), caps::pack(bytes, from, how.word())};
+  result x{how.text(), caps::delta_encode(bytes, from, how.word())};
   added->bytes.assign(bytes.begin(), bytes.end());
   if (added->depth <= common_depth_max)
     keep(common, added);
@@ -51,12 +51,12 @@ snapshot_packer::pack(int64_t id, node_id node, const std::string& kind,
   return x;
 }
 
-void snapshot_packer::keep(base_ptr& place, const base_ptr& added) {
-  // One that two places share counts twice, which errs on the safe side.
+void snapshot_encoder::keep(base_ptr& place, const base_ptr& added) {
+  // A base held in two slots is conservatively counted twice.
   auto freed = place ? place->bytes.size() : 0;
-  if (bytes_kept_ - freed + added->bytes.size() > bytes_kept_max)
+  if (base_bytes_ - freed + added->bytes.size() > base_bytes_max)
     return;
-  bytes_kept_ += added->bytes.size() - freed;
+  base_bytes_ += added->bytes.size() - freed;
   place = added;
 }
 

@@ -14,30 +14,31 @@
 
 namespace caps {
 
-/// Makes snapshots small before they are written: each is packed as its
-/// differences from an earlier one. That is the last one of its node, or one
-/// that the nodes have in common, whichever is nearer; or none where that is
-/// better. What it makes depends on nothing but the snapshots and their order.
-class snapshot_packer {
+/// Delta-compresses snapshots before they are written to a recording.
+///
+/// The base is the node's previous snapshot or one shared by all nodes,
+/// whichever is closer; no base is used if that is better. The output depends
+/// only on the snapshots and their order.
+class snapshot_encoder {
 public:
-  /// Bytes of earlier snapshots that are kept in memory. Those of nodes that do
-  /// not fit in are packed without.
-  static constexpr size_t bytes_kept_max = size_t{128} << 20;
+  /// Memory limit for base snapshots. Snapshots that do not fit are not
+  /// retained as bases.
+  static constexpr size_t base_bytes_max = size_t{128} << 20;
 
   struct result {
     std::string encoding;
     std::string bytes;
   };
 
-  /// Packs the snapshot that will have the number `id`.
-  result pack(int64_t id, node_id node, const std::string& kind,
+  /// Compresses the snapshot that will be stored with row id `id`.
+  result delta_encode(int64_t id, node_id node, const std::string& kind,
               const std::string& content, std::span<const std::byte> bytes);
 
 private:
-  /// An earlier snapshot.
+  /// An earlier snapshot that can serve as a delta base.
   struct base {
     int64_t id = 0;
-    /// How many it takes to unpack it.
+    /// Number of other snapshots needed to decode this one.
     int depth = 0;
     std::vector<std::byte> bytes;
   };
@@ -47,9 +48,9 @@ private:
   void keep(base_ptr& place, const base_ptr& added);
 
   std::map<std::pair<std::string, node_id>, base_ptr> own_;
-  /// By kind.
+  /// The base shared by all nodes, keyed by snapshot kind.
   std::map<std::string, base_ptr> common_;
-  size_t bytes_kept_ = 0;
+  size_t base_bytes_ = 0;
 };
 
 } // namespace caps

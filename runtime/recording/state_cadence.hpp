@@ -8,41 +8,42 @@
 
 namespace caps {
 
-/// Decides when a recording keeps the state of the whole run: after each node
-/// has come to where its vectors are kept, as long as that does not take long.
-class state_cadence {
+/// Decides when the recorder takes a run snapshot: after each round of node
+/// snapshots, provided the write overhead stays low.
+class run_snapshot_policy {
 public:
-  /// States take at most so many bytes and a part of those of all messages
-  /// before them, lest writing takes too long.
-  static constexpr size_t bytes_unsent = size_t{256} << 10;
+  /// To bound the write time, run snapshots may total at most this many bytes
+  /// plus a fraction of the message bytes so far.
+  static constexpr size_t base_allowance_bytes = size_t{256} << 10;
   static constexpr size_t message_bytes_per_state_byte = 20;
 
-  /// `keepers`: nodes whose vectors are kept; `budget`: of the file, of which
-  /// states take a quarter at most.
-  state_cadence(int64_t keepers, size_t budget)
-    : keepers_(keepers), bytes_max_(budget / 4) {}
+  /// @param snapshot_nodes number of nodes whose parameters are snapshotted
+  /// @param budget the file size budget in bytes; run snapshots use at most a
+  ///   quarter
+  run_snapshot_policy(int64_t snapshot_nodes, size_t budget)
+    : snapshot_nodes_(snapshot_nodes), bytes_max_(budget / 4) {}
 
-  /// Goes on after what was copied.
-  void go_on_from(const copied_start& x);
+  /// Restores the counters from a copied recording prefix.
+  void resume_from(const copied_prefix& x);
 
   void count_message(size_t bytes) { message_bytes_ += bytes; }
 
-  void count_vectors(snapshot_reason reason, size_t bytes);
+  void count_node_snapshot(snapshot_reason reason, size_t bytes);
 
-  void count_state(size_t bytes);
+  void count_run_snapshot(size_t bytes);
 
-  /// Whether the run shall be kept now.
+  /// Whether a run snapshot should be taken now.
   bool is_due() const noexcept;
 
 private:
-  int64_t keepers_;
+  int64_t snapshot_nodes_;
   size_t bytes_max_;
-  /// How often the vectors of a node were kept since the last state.
-  int64_t kept_since_ = 0;
+  /// Number of node snapshots since the last run snapshot.
+  int64_t new_node_snapshots_ = 0;
   size_t message_bytes_ = 0;
   size_t state_bytes_ = 0;
-  /// What the next state will take, about: what the last one took, or before
-  /// the first one a few times the vectors that nodes start with.
+  /// Estimated size of the next run snapshot: the size of the previous one or,
+  /// at first, a multiple of the initial node snapshots.
   size_t next_state_bytes_ = 0;
 };
 

@@ -10,12 +10,12 @@ states_on_demand::states_on_demand(recording_file& file, run_plan plan,
 
 std::optional<node_state> states_on_demand::find(state_kind kind, int64_t node,
                                                  int64_t position) {
-  if (!again_)
-    again_.emplace(file_, plan_, rerun_states::options{.threads = threads_});
+  if (!rerun_)
+    rerun_.emplace(file_, plan_, rerun_states::options{.threads = threads_});
   try {
-    return again_->find(kind, node, position);
+    return rerun_->find(kind, node, position);
   } catch (...) {
-    again_.reset(); // stopped somewhere in the middle
+    rerun_.reset(); // its state may be inconsistent
     throw;
   }
 }

@@ -9,13 +9,15 @@
 
 namespace caps {
 
-/// The states of a recording that is run again as far as somebody asks.
+/// Provides exact node states through a `rerun_states` that is created on first
+/// use and recreated after an error.
 class states_on_demand final : public node_states {
 public:
-  /// @param plan of the recording (`plan_of`), which must outlive this
+  /// @param file must outlive this object
+  /// @param plan the plan of the recorded run (`plan_of`)
   states_on_demand(recording_file& file, run_plan plan, size_t threads);
 
-  /// Throws `error` if an event does not happen as recorded.
+  /// @throws error if the replay diverges from the recording
   std::optional<node_state> find(state_kind kind, int64_t node,
                                  int64_t position) override;
 
@@ -23,7 +25,7 @@ private:
   recording_file& file_;
   run_plan plan_;
   size_t threads_;
-  std::optional<rerun_states> again_;
+  std::optional<rerun_states> rerun_;
 };
 
 } // namespace caps

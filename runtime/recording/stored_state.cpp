@@ -5,7 +5,7 @@
 
 namespace caps {
 
-void write_state(recording_writer& to, const run_state& x, int64_t left_out) {
+void write_run_snapshot(recording_writer& to, const run_snapshot& x, int64_t left_out) {
   auto add = [&](node_id node, const char* kind, const std::string& bytes,
                  int64_t step = 0) {
     to.add(recording_writer::snapshot_row{x.position, node, step, x.number,
@@ -20,12 +20,12 @@ void write_state(recording_writer& to, const run_state& x, int64_t left_out) {
       add(static_cast<node_id>(i), run_state_kind::node, x.nodes[i]);
 }
 
-std::optional<run_state> state_before(recording_file& file, int64_t event,
+std::optional<run_snapshot> run_snapshot_before(recording_file& file, int64_t event,
                                       int64_t after) {
   if (file.meta("state_format") != run_state_format)
     return std::nullopt;
-  // The last of its rows is that of the last node: a recording may end amid a
-  // state.
+  // A recording may end within a run snapshot, so look for its final row, which
+  // belongs to the last node.
   query newest{file, "SELECT sequence FROM snapshot WHERE kind = ? AND node = "
                      "? AND sequence < ? AND sequence > ? AND id <= ? ORDER BY "
                      "sequence DESC LIMIT 1"};
@@ -36,7 +36,7 @@ std::optional<run_state> state_before(recording_file& file, int64_t event,
     .bind(file.readable().snapshots);
   if (!newest.next())
     return std::nullopt;
-  run_state result;
+  run_snapshot result;
   result.position = newest.integer(0).value_or(0);
   auto bytes = [&](query& row) {
     return read_snapshot(file, row.integer(0).value_or(0)).bytes;

@@ -14,8 +14,8 @@ namespace caps {
 /// start.
 inline constexpr auto run_state_format = "2";
 
-/// Kinds of the rows of the table `snapshot` that make up a `run_state`, and
-/// their encoding.
+/// The kinds and the encoding of the `snapshot` rows that make up a
+/// `run_snapshot`.
 namespace run_state_kind {
 
 inline constexpr const char* run = "run";
@@ -26,14 +26,13 @@ inline constexpr const char* node = "node";
 
 inline constexpr std::string_view run_state_encoding = "safetensors";
 
-/// Adds the rows of a state to a recording.
-///
-/// @param left_out snapshots of nodes that were not kept before it
-void write_state(recording_writer& to, const run_state& x, int64_t left_out);
+/// Writes a run snapshot to a recording.
+/// @param left_out number of node snapshots skipped so far
+void write_run_snapshot(recording_writer& to, const run_snapshot& x, int64_t left_out);
 
-/// The last state of the recorded run before an event; nothing if there is
-/// none, or none after event `after`.
-std::optional<run_state> state_before(recording_file& file, int64_t event,
+/// Reads the last run snapshot strictly between events `after` and `event`.
+/// Returns `nullopt` if there is none.
+std::optional<run_snapshot> run_snapshot_before(recording_file& file, int64_t event,
                                       int64_t after = 0);
 
 } // namespace caps

@@ -16,97 +16,97 @@
 
 namespace caps {
 
-int64_t told_events(recording_file& file) {
+int64_t replay_prefix_length(recording_file& file) {
   return std::atoll(file.meta("told").value_or("0").c_str());
 }
 
-told_beginning::told_beginning(recording_file& file, rerun_facts facts,
+replay_prefix::replay_prefix(recording_file& file, rerun_inputs facts,
                                int64_t from, int64_t until, event_sink& next,
                                std::vector<event_row> then)
   : file_(file), rows_(file, from + 1), until_(until), next_(next),
-    then_(std::move(then)), mail_(std::move(facts)) {}
+    extra_events_(std::move(then)), deliveries_(std::move(facts)) {}
 
-bool told_beginning::take_over(const due_delivery& x) {
+bool replay_prefix::take_over(const due_delivery& x) {
   if (x.what == due_delivery::kind::crash)
     return false;
   if (x.what == due_delivery::kind::computation) {
     computed_at_[x.to] = (x.time - virtual_start).count();
-    mail_.hold(x.to, nullptr);
+    deliveries_.hold(x.to, nullptr);
     return true;
   }
-  auto sent = std::chrono::nanoseconds{x.letter.origin.sent};
-  mail_.restore(x.to, x.letter, x.time - virtual_start - sent);
+  auto sent = std::chrono::nanoseconds{x.msg.origin.sent};
+  deliveries_.restore(x.to, x.msg, x.time - virtual_start - sent);
   return true;
 }
 
-std::optional<event_row> told_beginning::next_told() {
+std::optional<event_row> replay_prefix::next_prefix_event() {
   event_row result;
-  if ((told_ ? told_->sequence : 0) < until_ && rows_.next(result))
+  if ((current_event_ ? current_event_->sequence : 0) < until_ && rows_.next(result))
     return result;
-  if (then_told_ < then_.size())
-    return then_[then_told_++];
+  if (next_extra_ < extra_events_.size())
+    return extra_events_[next_extra_++];
   return std::nullopt;
 }
 
-bool told_beginning::lead(const cluster& actors, virtual_clock& clock) {
+bool replay_prefix::dispatch_next(const cluster& actors, virtual_clock& clock) {
   auto cannot = [&](const std::string& why) {
     return error(fmt::format("{}: {}: {}", file_.path().string(),
-                             event_text(*told_), why));
+                             event_text(*current_event_), why));
   };
-  if (told_ && !has_begun_)
-    throw cannot("the node takes it no more");
-  told_ = next_told();
+  if (current_event_ && !has_begun_)
+    throw cannot("the node no longer accepts this message");
+  current_event_ = next_prefix_event();
   has_begun_ = false;
-  if (!told_) {
-    leave_the_rest(actors, clock);
+  if (!current_event_) {
+    schedule_pending(actors, clock);
     return false;
   }
   virtual_clock::time_point time{virtual_start
-                                 + std::chrono::nanoseconds{told_->time}};
+                                 + std::chrono::nanoseconds{current_event_->time}};
   clock.now(std::max(clock.now(), time));
-  if (auto problem = mail_.deliver(*told_, actors.nodes); !problem.empty())
+  if (auto problem = deliveries_.deliver(*current_event_, actors.nodes); !problem.empty())
     throw cannot(problem);
   return true;
 }
 
-void told_beginning::leave_the_rest(const cluster& actors,
+void replay_prefix::schedule_pending(const cluster& actors,
                                     virtual_clock& clock) {
   over_ = true;
   auto known = recorded_times();
   auto deliver
-    = [&](const sent_key& key, int64_t otherwise, caf::message content) {
+    = [&](const in_flight_key& key, int64_t otherwise, caf::message content) {
         auto& all = known[key];
         auto time = all.empty() ? otherwise : all.front();
         if (!all.empty())
           all.erase(all.begin());
-        put_on_clock(clock,
+        schedule_on_clock(clock,
                      std::max(clock.now().time_since_epoch(),
                               virtual_start + std::chrono::nanoseconds{time}),
                      actors.nodes[static_cast<size_t>(std::get<0>(key))],
                      std::move(content));
       };
-  for (const auto& [key, x] : mail_.letters)
+  for (const auto& [key, x] : deliveries_.messages)
     for (auto i = x.copies; i > 0; --i)
-      deliver(key, x.letter.origin.sent + x.delay.count(),
-              caf::make_message(x.letter));
-  for (const auto& [id, ticket] : mail_.computations)
-    deliver({id, sent_kind::computation, id, 0}, computed_at_[id],
+      deliver(key, x.msg.origin.sent + x.delay.count(),
+              caf::make_message(x.msg));
+  for (const auto& [id, ticket] : deliveries_.computations)
+    deliver({id, in_flight_kind::computation, id, 0}, computed_at_[id],
             computed_message());
-  mail_.letters.clear();
-  mail_.computations.clear();
+  deliveries_.messages.clear();
+  deliveries_.computations.clear();
 }
 
-std::map<sent_key, told_beginning::times> told_beginning::recorded_times() {
-  std::map<sent_key, times> result;
-  for (const auto& [key, x] : mail_.letters)
+std::map<in_flight_key, replay_prefix::times> replay_prefix::recorded_times() {
+  std::map<in_flight_key, times> result;
+  for (const auto& [key, x] : deliveries_.messages)
     result[key];
-  for (const auto& [id, ticket] : mail_.computations)
-    result[{id, sent_kind::computation, id, 0}];
-  event_rows later{file_, until_ + 1};
+  for (const auto& [id, ticket] : deliveries_.computations)
+    result[{id, in_flight_kind::computation, id, 0}];
+  event_reader later{file_, until_ + 1};
   for (event_row x; later.next(x);) {
     auto key = key_of(x);
     // A node computes one gradient at a time.
-    if (std::get<sent_kind>(key) == sent_kind::computation)
+    if (std::get<in_flight_kind>(key) == in_flight_kind::computation)
       std::get<int64_t>(key) = 0;
     if (auto i = result.find(key); i != result.end())
       i->second.push_back(x.time);
@@ -114,53 +114,53 @@ std::map<sent_key, told_beginning::times> told_beginning::recorded_times() {
   return result;
 }
 
-event_ticket told_beginning::begin(const event_begin& x) {
-  if (!told_ || has_begun_)
+event_ticket replay_prefix::begin(const event_begin& x) {
+  if (!current_event_ || has_begun_)
     return next_.begin(x);
   has_begun_ = true;
-  auto as_told = x;
-  as_told.time = virtual_start.count() + told_->time;
-  return next_.begin(as_told);
+  auto as_recorded = x;
+  as_recorded.time = virtual_start.count() + current_event_->time;
+  return next_.begin(as_recorded);
 }
 
-void told_beginning::end(const event_end& x) {
+void replay_prefix::end(const event_end& x) {
   next_.end(x);
 }
 
-void told_beginning::note(node_id node, const event_ticket& event, bool failure,
+void replay_prefix::note(node_id node, const event_ticket& event, bool failure,
                           const std::string& text) {
   next_.note(node, event, failure, text);
 }
 
-std::optional<snapshot_rhythm> told_beginning::snapshots() const {
+std::optional<snapshot_frequency> replay_prefix::snapshots() const {
   return next_.snapshots();
 }
 
-bool told_beginning::wants_run_state() const {
-  return over_ && next_.wants_run_state();
+bool replay_prefix::wants_run_snapshot() const {
+  return over_ && next_.wants_run_snapshot();
 }
 
-void told_beginning::keep(run_state x) {
+void replay_prefix::keep(run_snapshot x) {
   next_.keep(std::move(x));
 }
 
-bool told_beginning::take(node_id to, const observed_message& x,
+bool replay_prefix::take(node_id to, const observed_message& x,
                           std::chrono::nanoseconds delay) {
   if (over_)
     return false;
-  mail_.take(to, x, delay);
+  deliveries_.take(to, x, delay);
   return true;
 }
 
-compute_pool::ticket told_beginning::compute(caf::event_based_actor* self,
+compute_pool::ticket replay_prefix::compute(caf::event_based_actor* self,
                                              compute_work work,
                                              const cost& price) {
   if (over_)
     return clock_->compute(self, std::move(work), price);
   auto id = dynamic_cast<node&>(*self).id();
-  computed_at_[id] = told_->time + (price.step_time + price.delay).count();
+  computed_at_[id] = current_event_->time + (price.step_time + price.delay).count();
   auto result = pool().submit(std::move(work));
-  mail_.hold(id, result);
+  deliveries_.hold(id, result);
   return result;
 }
 

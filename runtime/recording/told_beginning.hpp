@@ -13,38 +13,40 @@
 
 namespace caps {
 
-/// How many events of a recorded run were told by another recording and not
-/// decided by the clock.
-int64_t told_events(recording_file& file);
+/// Returns the number of leading events of a recorded run that were ordered by
+/// another recording instead of by the clock.
+int64_t replay_prefix_length(recording_file& file);
 
-/// Has a run begin as a recording tells, on whichever clock that was made:
-/// hands each node what it handled, in that order and at those times. After
-/// that the run goes on by itself on the virtual clock. What was under way
-/// comes when the recording says that it came; what it does not say comes at
-/// once, timers when they ring, and gradients when the compute model says.
-class told_beginning final : public run_guide,
+/// Replays a recorded event prefix, then continues on the virtual clock.
+///
+/// Within the prefix, each node receives its messages in the recorded order and
+/// at the recorded times, regardless of the recording's clock. Deliveries still
+/// pending afterward occur at their recorded times. Without a recorded time,
+/// messages arrive immediately, timers fire when they expire, and gradients
+/// complete according to the compute model.
+class replay_prefix final : public event_sequencer,
                              public event_sink,
                              public compute_service {
 public:
-  /// @param from the event after which it begins, of whose state the run is
-  /// given (`run_settings::from`); 0 for the start
-  /// @param until the last event that is told as it is recorded
-  /// @param next sees all events; outlives this, as `file` does
-  /// @param then what is told after that, numbered as it comes
-  told_beginning(recording_file& file, rerun_facts facts, int64_t from,
+  /// @param from the event of the run snapshot to resume from
+  ///   (`run_settings::from`); 0 for the start
+  /// @param until the last event to replay as recorded
+  /// @param next receives all events; like `file`, it must outlive this object
+  /// @param then extra events to replay after `until`, numbered consecutively
+  replay_prefix(recording_file& file, rerun_inputs facts, int64_t from,
                  int64_t until, event_sink& next,
                  std::vector<event_row> then = {});
 
   // -- implementation of run_guide --------------------------------------------
 
-  compute_service& compute_with(compute_service& clock) override {
+  compute_service& wrap_compute(compute_service& clock) override {
     clock_ = &clock;
     return *this;
   }
 
   bool take_over(const due_delivery& x) override;
 
-  bool lead(const cluster& actors, virtual_clock& clock) override;
+  bool dispatch_next(const cluster& actors, virtual_clock& clock) override;
 
   // -- implementation of event_sink -------------------------------------------
 
@@ -52,9 +54,9 @@ public:
   void end(const event_end& x) override;
   void note(node_id node, const event_ticket& event, bool failure,
             const std::string& text) override;
-  std::optional<snapshot_rhythm> snapshots() const override;
-  bool wants_run_state() const override;
-  void keep(run_state x) override;
+  std::optional<snapshot_frequency> snapshots() const override;
+  bool wants_run_snapshot() const override;
+  void keep(run_snapshot x) override;
   bool take(node_id to, const observed_message& x,
             std::chrono::nanoseconds delay) override;
 
@@ -67,26 +69,25 @@ public:
 private:
   using times = std::vector<int64_t>;
 
-  /// What is told next; nothing after the last.
-  std::optional<event_row> next_told();
-  void leave_the_rest(const cluster& actors, virtual_clock& clock);
-  /// When the recording says that things under way came, by what they are
-  /// known by.
-  std::map<sent_key, times> recorded_times();
+  /// Returns the next event to replay, or `nullopt` at the end of the prefix.
+  std::optional<event_row> next_prefix_event();
+  void schedule_pending(const cluster& actors, virtual_clock& clock);
+  /// Returns the recorded arrival times of the pending deliveries.
+  std::map<in_flight_key, times> recorded_times();
 
   recording_file& file_;
-  event_rows rows_;
+  event_reader rows_;
   int64_t until_;
   event_sink& next_;
-  std::vector<event_row> then_;
-  size_t then_told_ = 0;
+  std::vector<event_row> extra_events_;
+  size_t next_extra_ = 0;
   compute_service* clock_ = nullptr;
-  undelivered mail_;
-  /// When gradients under way are there, by the compute model.
+  pending_deliveries deliveries_;
+  /// Completion times of the pending gradients according to the compute model.
   std::map<node_id, int64_t> computed_at_;
-  /// The event that is told; nothing before the first and after the last.
-  std::optional<event_row> told_;
-  /// Whether it has begun.
+  /// The event being replayed; `nullopt` before and after the prefix.
+  std::optional<event_row> current_event_;
+  /// Whether the node has begun handling `current_event_`.
   bool has_begun_ = false;
   bool over_ = false;
 };

@@ -13,8 +13,8 @@
 
 namespace caps {
 
-/// Reads the columns of a row one after the other. A column of another type
-/// than it was written with is damage.
+/// Reads the columns of a recording row in order and checks their types. A type
+/// mismatch indicates a damaged file and throws `data_error`.
 class typed_columns {
 public:
   typed_columns(query& row, const std::string& path, const char* table)
@@ -62,8 +62,7 @@ private:
   [[noreturn]] void fail() {
     auto number = next_ > 0 ? fmt::format(" {}", row_.integer(0).value_or(0))
                             : std::string{};
-    throw data_error(fmt::format("{}: damaged: {}{}: its column {} is not of "
-                                 "its type",
+    throw data_error(fmt::format("{}: damaged: {}{}: column {} has the wrong type",
                                  path_, table_, number, row_.name(next_)));
   }
 

@@ -15,47 +15,50 @@
 
 namespace caps {
 
-/// What a recorded event handled is known by.
-sent_key key_of(const event_row& x);
+/// Returns the key of the message, timer or computation that a recorded event
+/// handled.
+in_flight_key key_of(const event_row& x);
 
-/// What nodes have sent and begun, until a recording says that it is handled.
-class undelivered {
+/// Holds messages, timers and computations during a replay until their recorded
+/// events deliver them.
+class pending_deliveries {
 public:
-  explicit undelivered(rerun_facts facts) : facts_(std::move(facts)) {}
+  explicit pending_deliveries(rerun_inputs facts) : facts_(std::move(facts)) {}
 
-  /// As `event_sink::take`. What the recording never says to be handled is
-  /// lost, where its links lose messages.
+  /// Buffers a message intercepted by `event_sink::take`. With lossy links,
+  /// discards it if the recording never delivers it.
   void take(node_id to, const observed_message& x,
             std::chrono::nanoseconds delay);
 
-  /// A letter that a recorded state holds, once for each of its copies; others
-  /// as above.
+  /// Like `take`, for an in-flight message from a run snapshot. Call once per
+  /// copy.
   void restore(node_id to, const observed_message& x,
                std::chrono::nanoseconds delay = {});
 
-  /// The node has begun a computation; null for one whose results it has.
+  /// Registers a pending computation. The ticket is null if the node already
+  /// has the result.
   void hold(node_id id, compute_pool::ticket x) {
     computations[id] = std::move(x);
   }
 
-  /// The node is no more: what it waited for itself comes to nobody.
+  /// Discards the timers and the computation of a terminated node.
   void forget(node_id id, compute_pool& pool);
 
-  /// Puts what an event handles into the mailbox of its node, one of these by
-  /// their ids, none of which handles anything. Returns why that is not
-  /// possible; empty if it is.
+  /// Enqueues the message of event `x` in its destination's mailbox. Returns an
+  /// error description, or an empty string on success.
+  /// @param nodes the node actors, indexed by id; all must be idle
   std::string deliver(const event_row& x, const std::vector<caf::actor>& nodes);
 
-  std::map<sent_key, sent_thing> letters;
-  /// Those under way, by node.
+  std::map<in_flight_key, in_flight> messages;
+  /// The pending computation of each node.
   std::map<node_id, compute_pool::ticket> computations;
 
 private:
-  /// How often the recording says a message to be handled; 1 if it does not
-  /// count.
-  int64_t copies_of(const sent_key& key) const;
+  /// Returns the recorded number of deliveries of a message, or 1 if deliveries
+  /// are not counted.
+  int64_t copies_of(const in_flight_key& key) const;
 
-  rerun_facts facts_;
+  rerun_inputs facts_;
 };
 
 } // namespace caps

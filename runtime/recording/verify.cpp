@@ -31,7 +31,7 @@ struct seal_row {
   int64_t facts = 0;
 };
 
-/// Goes through all tables in turn.
+/// Verifies a recording table by table.
 class verifier {
 public:
   explicit verifier(recording_file& file)
@@ -40,7 +40,7 @@ public:
   recording_contents run() {
     check_header();
     read_seals();
-    check_facts();
+    check_metadata();
     check_events();
     check_metrics();
     check_notes();
@@ -50,13 +50,13 @@ public:
     return result_;
   }
 
-  sound_start find_start() {
+  intact_prefix find_prefix() {
     check_header();
     keeps_chains_ = true;
     attempt(&verifier::read_seals);
     if (seals_.empty())
       throw data_error(damage_);
-    check_facts_of_start();
+    check_prefix_metadata();
     for (auto check : {&verifier::check_events, &verifier::check_metrics,
                        &verifier::check_notes, &verifier::check_snapshots,
                        &verifier::check_payloads, &verifier::check_rows})
@@ -78,7 +78,8 @@ public:
   }
 
 private:
-  /// Looks for damage, of which the first counts.
+  /// Runs a check without throwing `data_error`; keeps the first such error in
+  /// `damage_`.
   void attempt(void (verifier::*check)()) {
     try {
       (this->*check)();
@@ -88,8 +89,8 @@ private:
     }
   }
 
-  /// How many rows of a table there were at each seal, up to the first one that
-  /// says otherwise.
+  /// Returns the row count of a table at each seal, stopping at the first seal
+  /// that does not match.
   std::vector<int64_t> rows_at_seals(const std::vector<int64_t>& chains,
                                      int64_t seal_row::*chain) const {
     std::vector<int64_t> result;
@@ -110,7 +111,7 @@ private:
     auto rows
       = result_.metrics + result_.notes + result_.snapshots + result_.payloads;
     if (rows != last.rows)
-      fail("{} metrics, notes, snapshots and payloads, but {} were written",
+      fail("found {} metric, note, snapshot and payload rows, expected {}",
            rows, last.rows);
   }
 
@@ -123,11 +124,11 @@ private:
 
   void check_header() {
     if (file_.application_id() != recording_application_id)
-      fail("its header names the application {:#x}, expected {:#x}",
+      fail("the header has application id {:#x}, expected {:#x}",
            static_cast<uint32_t>(file_.application_id()),
            recording_application_id);
     if (file_.header_version() != file_.version())
-      fail("its header says schema {}, but meta says {}",
+      fail("the header has schema version {}, but the meta table has {}",
            file_.header_version(), file_.version());
   }
 
@@ -151,15 +152,15 @@ private:
       auto good = id == static_cast<int64_t>(seals_.size()) + 1
                   && row.integer() == signed_bits(before);
       if (!good || (!seals_.empty() && x.events < seals_.back().events))
-        fail("seal {}: its checksum does not match", seals_.size() + 1);
+        fail("seal {}: checksum mismatch", seals_.size() + 1);
       seals_.push_back(x);
     }
     if (seals_.empty())
-      fail("it has no seal");
+      fail("the seal table is empty");
     result_.transactions = static_cast<int64_t>(seals_.size());
   }
 
-  void read_facts() {
+  void read_metadata() {
     query rows{file_, "SELECT key, value FROM meta"};
     while (rows.next()) {
       typed_columns row{rows, path_, "meta"};
@@ -176,39 +177,39 @@ private:
     }
   }
 
-  void check_facts() {
-    read_facts();
-    if (signed_bits(facts_digest(meta_, nodes_)) != seals_.back().facts)
-      fail("meta or node: their checksum does not match");
+  void check_metadata() {
+    read_metadata();
+    if (signed_bits(metadata_digest(meta_, nodes_)) != seals_.back().facts)
+      fail("meta or node table: checksum mismatch");
     result_.ended = meta_.contains("ended");
   }
 
-  /// The same, or else what they were before the run came to its end.
-  void check_facts_of_start() {
-    read_facts();
-    auto digest = signed_bits(facts_digest(meta_, nodes_));
+  /// Like `check_metadata`, but also accepts metadata that is intact except for
+  /// the keys added at the end of the run.
+  void check_prefix_metadata() {
+    read_metadata();
+    auto digest = signed_bits(metadata_digest(meta_, nodes_));
     result_.ended = digest == seals_.back().facts && meta_.contains("ended");
     if (result_.ended || digest == seals_.front().facts)
       return;
     for (auto key : {"ended", "events", "chain", "snapshots_left_out"})
       meta_.erase(key);
-    if (signed_bits(facts_digest(meta_, nodes_)) != seals_.front().facts)
-      fail("meta or node: their checksum does not match");
+    if (signed_bits(metadata_digest(meta_, nodes_)) != seals_.front().facts)
+      fail("meta or node table: checksum mismatch");
   }
 
   void check_events() {
-    event_rows rows{file_, std::numeric_limits<int64_t>::min()};
+    event_reader rows{file_, std::numeric_limits<int64_t>::min()};
     auto seal = seals_.begin();
     uint64_t chain_before = 0;
     uint64_t walls = 0;
     auto close = [&] {
       for (; seal != seals_.end() && seal->events == result_.events; ++seal) {
         if (seal->chain != signed_bits(chain_before))
-          fail("event {}: its checksum is not the one that was sealed",
+          fail("event {}: checksum does not match the transaction's seal",
                result_.events);
         if (seal->walls != signed_bits(walls))
-          fail("event {}: the wall of it or of one of the events of its "
-               "transaction does not match their checksum",
+          fail("event {}: checksum mismatch in the wall times of its transaction",
                result_.events);
         walls = 0;
         ++sealed_;
@@ -219,22 +220,24 @@ private:
     while (rows.next(x)) {
       auto expected = result_.events + 1;
       if (x.sequence != expected)
-        fail("event {}: it is missing", expected);
+        fail("event {}: row is missing", expected);
       chain_before = chain(x, chain_before);
       if (rows.chain() != signed_bits(chain_before))
-        fail("event {}: its checksum does not match", expected);
+        fail("event {}: checksum mismatch", expected);
       if (seal == seals_.end())
-        fail("event {}: it was not sealed", expected);
+        fail("event {}: not part of a sealed transaction", expected);
       walls = row_digest{walls}.add(x.wall).result();
       result_.events = expected;
       close();
     }
     if (seal != seals_.end())
-      fail("event {}: it is missing", result_.events + 1);
+      fail("event {}: row is missing", result_.events + 1);
   }
 
-  /// `read` reads a row's columns after the first and returns its chain, from
-  /// that of the row before; `place` is that of the table among `chains_`.
+  /// Verifies the checksum chain of one table.
+  /// @param place the table's index in `chains_`
+  /// @param read reads a row's columns after the id and returns its checksum,
+  ///   chained to the previous row's
   template <class F>
   void check_table(size_t place, const char* table, const char* sql,
                    bool numbered, int64_t& count, int64_t sealed, F read) {
@@ -244,16 +247,16 @@ private:
       typed_columns row{rows, path_, table};
       auto id = row.integer();
       if (numbered && id != count + 1)
-        fail("{} {}: it is missing", table, count + 1);
+        fail("{} {}: row is missing", table, count + 1);
       before = read(id, row, before);
       if (row.integer() != signed_bits(before))
-        fail("{} {}: its checksum does not match", table, id);
+        fail("{} {}: checksum mismatch", table, id);
       ++count;
       if (keeps_chains_)
         chains_[place].push_back(signed_bits(before));
     }
     if (signed_bits(before) != sealed)
-      fail("{} {}: it is missing", table, count + 1);
+      fail("{} {}: row is missing", table, count + 1);
   }
 
   void check_metrics() {
@@ -287,7 +290,7 @@ private:
                   auto kind = row.text();
                   x.failure = kind == "failure";
                   if (!x.failure && kind != "note")
-                    fail("note {}: there is no kind '{}'", id, kind);
+                    fail("note {}: unknown kind '{}'", id, kind);
                   x.text = row.text();
                   return chain(x, before);
                 });
@@ -326,9 +329,10 @@ private:
   std::map<std::string, std::string> meta_;
   std::vector<node_row> nodes_;
   std::vector<seal_row> seals_;
-  /// Of these, those that the events agree with, from the first on.
+  /// Number of leading seals that match the events.
   size_t sealed_ = 0;
-  /// Of all sound rows of metric, note, snapshot and payload, where wanted.
+  /// Checksums of the intact metric, note, snapshot and payload rows. Filled
+  /// only if `keeps_chains_` is set.
   std::array<std::vector<int64_t>, 4> chains_;
   bool keeps_chains_ = false;
   std::string damage_;
@@ -337,7 +341,7 @@ private:
 
 } // namespace
 
-event_rows::event_rows(recording_file& file, int64_t first)
+event_reader::event_reader(recording_file& file, int64_t first)
   : path_(file.path().string()),
     rows_(file, "SELECT sequence, time, wall, kind, source, destination, "
                 "message, step, version, staleness, bytes, digest, state, "
@@ -346,7 +350,7 @@ event_rows::event_rows(recording_file& file, int64_t first)
   rows_.bind(first);
 }
 
-bool event_rows::next(event_row& x) {
+bool event_reader::next(event_row& x) {
   if (!rows_.next())
     return false;
   typed_columns row{rows_, path_, "event"};
@@ -376,8 +380,8 @@ recording_contents verify(recording_file& file) {
   return verifier{file}.run();
 }
 
-sound_start sound_start_of(recording_file& file) {
-  return verifier{file}.find_start();
+intact_prefix find_intact_prefix(recording_file& file) {
+  return verifier{file}.find_prefix();
 }
 
 } // namespace caps

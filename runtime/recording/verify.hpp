@@ -9,7 +9,7 @@
 
 namespace caps {
 
-/// What a sound recording holds.
+/// Row counts of a verified recording.
 struct recording_contents {
   int64_t events = 0;
   int64_t metrics = 0;
@@ -17,42 +17,43 @@ struct recording_contents {
   int64_t snapshots = 0;
   int64_t payloads = 0;
   int64_t transactions = 0;
-  /// Whether the run came to its end; else it still goes on, or was cut off
-  /// after the last of these transactions.
+  /// Whether the run finished. If not, it is still running or the recording was
+  /// truncated after the last transaction.
   bool ended = false;
 };
 
-/// Reads every row of a recording and checks it against the checksums. Throws
-/// `data_error` that names the first damaged record: afterwards, whatever is
-/// read of the recording is what was written.
+/// Checks every row of a recording against its checksum. On success, the
+/// contents are exactly as written.
+/// @throws data_error naming the first damaged row
 recording_contents verify(recording_file& file);
 
-/// How much of a recording is sound, from its beginning on.
-struct sound_start {
-  /// Those up to the last transaction before the damage; all, if there is none.
+/// The undamaged leading portion of a recording.
+struct intact_prefix {
+  /// The rows up to the last transaction before the damage; all rows if there
+  /// is no damage.
   readable_rows rows;
-  /// Whether all is sound and the run came to its end.
+  /// Whether the entire recording is intact and the run finished.
   bool ended = false;
-  /// The first damage, in a line; empty for none.
+  /// A one-line description of the first damage; empty if there is none.
   std::string damage;
 };
 
-/// Looks as `verify` does how far a recording can be believed: what it says
-/// outside of these rows may be anything. Throws `data_error` where that is not
-/// even so for what the run was made from.
-sound_start sound_start_of(recording_file& file);
+/// Runs the checks of `verify` and returns the prefix that passes them. Later
+/// rows must not be trusted.
+/// @throws data_error if even the initial metadata is damaged
+intact_prefix find_intact_prefix(recording_file& file);
 
-/// Reads the events of a recording one after the other.
-class event_rows {
+/// Reads the events of a recording in sequence order.
+class event_reader {
 public:
-  /// From event `first` on.
-  explicit event_rows(recording_file& file, int64_t first = 1);
+  /// Starts at event `first`.
+  explicit event_reader(recording_file& file, int64_t first = 1);
 
-  /// The next event; false after the last. Throws `data_error` for one whose
-  /// columns are not of their types.
+  /// Reads the next event. Returns false at the end.
+  /// @throws data_error if a column has the wrong type
   bool next(event_row& x);
 
-  /// The chain that stands beside the event.
+  /// Returns the stored chained checksum of the last event read.
   int64_t chain() const noexcept { return chain_; }
 
 private:

@@ -24,24 +24,23 @@ std::string_view name_of(stride unit) {
     ->first;
 }
 
-/// A damaged scenario may say anything.
+/// Guards against arbitrary values in a damaged scenario.
 constexpr int64_t round_steps_max = 1'000'000;
 
-/// K of the schedules that have rounds, 1 of all others.
+/// Returns the steps per round K, or 1 for schedules without rounds.
 int64_t round_length(recording_file& file) {
   auto text = file.meta("scenario").value_or("");
   toml::table scenario;
   try {
     scenario = parse_recorded_toml(text, "scenario");
   } catch (const input_error& e) {
-    throw data_error(fmt::format("{}: damaged: the scenario in it cannot be "
-                                 "read: {}",
+    throw data_error(fmt::format("{}: damaged: cannot parse the recorded scenario: {}",
                                  file.path().string(), e.what()));
   }
-  auto swaps = scenario["communication"];
-  auto kind = swaps["kind"].value_or(std::string{});
+  auto communication = scenario["communication"];
+  auto kind = communication["kind"].value_or(std::string{});
   auto key = kind == "round" ? "steps" : kind == "rotation" ? "interval" : "";
-  return std::clamp<int64_t>(swaps[key].value_or(int64_t{1}), 1,
+  return std::clamp<int64_t>(communication[key].value_or(int64_t{1}), 1,
                              round_steps_max);
 }
 
@@ -105,11 +104,10 @@ bool cursor::back(int64_t n, stride unit) {
 
 void cursor::to_event(int64_t sequence) {
   if (file_.events() == 0)
-    throw input_error("this recording holds no events: its level is "
+    throw input_error("this recording has no events: its level is "
                       + file_.meta("level").value_or("unknown"));
   if (sequence < file_.first() || sequence > file_.last())
-    throw input_error(fmt::format("there is no event {}: expected one from {} "
-                                  "to {}",
+    throw input_error(fmt::format("event {} does not exist: expected {} to {}",
                                   sequence, file_.first(), file_.last()));
   position_ = sequence;
 }
@@ -139,29 +137,28 @@ void cursor::to(int64_t n, stride unit) {
     auto i = std::ranges::find(epoch_ends(), n, &epoch_end::epoch);
     if (i == epoch_ends().end())
       throw input_error(fmt::format(
-        "no metrics of epoch {} were recorded{}", n,
+        "no metrics were recorded for epoch {}{}", n,
         epoch_ends().empty()
           ? ""
-          : fmt::format("; the last are of {}", epoch_ends().back().epoch)));
+          : fmt::format("; the last recorded epoch is {}", epoch_ends().back().epoch)));
     position_ = i->sequence;
     return;
   }
   auto steps = unit == stride::round ? n * steps_per_round_ : n;
-  if (auto sequence = all_made_step(steps)) {
+  if (auto sequence = find_step_completion(steps)) {
     position_ = *sequence;
     return;
   }
   auto last = index_.at(end());
   for (size_t i = 0; i < last.size(); ++i)
     if (trains(file_.nodes()[i]) && last[i].step < steps)
-      throw input_error(fmt::format("{} {} was not finished: node {} made only "
-                                    "{} steps",
+      throw input_error(fmt::format("{} {} was not finished: node {} completed only {} steps",
                                     name_of(unit), n, file_.nodes()[i].id,
                                     last[i].step));
-  throw input_error("no node of this recording trains");
+  throw input_error("this recording has no training nodes");
 }
 
-bool cursor::until(const event_question& what) {
+bool cursor::until(const event_query& what) {
   auto q = what.ask("sequence", "AND sequence > ? ORDER BY sequence LIMIT 1");
   q.bind(position_);
   if (!q.next())
@@ -170,7 +167,7 @@ bool cursor::until(const event_question& what) {
   return true;
 }
 
-bool cursor::until_back(const event_question& what) {
+bool cursor::until_back(const event_query& what) {
   auto q
     = what.ask("sequence", "AND sequence < ? ORDER BY sequence DESC LIMIT 1");
   q.bind(position_);
@@ -232,8 +229,8 @@ bool cursor::back_steps(int64_t n) {
 bool cursor::move_rounds(int64_t n) {
   auto target = rounds() + n;
   if (n < 0) {
-    // In the middle of a round, one stride leads to its beginning.
-    auto begun = all_made_step(rounds() * steps_per_round_);
+    // From the middle of a round, the first move back goes to its beginning.
+    auto begun = find_step_completion(rounds() * steps_per_round_);
     if (begun && position_ > *begun)
       ++target;
   }
@@ -241,7 +238,7 @@ bool cursor::move_rounds(int64_t n) {
     to_start();
     return target == 0;
   }
-  auto sequence = all_made_step(target * steps_per_round_);
+  auto sequence = find_step_completion(target * steps_per_round_);
   position_ = sequence.value_or(end());
   return sequence.has_value();
 }
@@ -266,17 +263,17 @@ bool cursor::move_epochs(int64_t n) {
   return n == -1;
 }
 
-std::optional<int64_t> cursor::all_made_step(int64_t n) {
+std::optional<int64_t> cursor::find_step_completion(int64_t n) {
   if (std::ranges::none_of(file_.nodes(), trains))
     return std::nullopt;
   return index_.first_where([&](const std::vector<node_progress>& nodes) {
-    return have_made_step(nodes, n);
+    return have_completed_step(nodes, n);
   });
 }
 
-bool cursor::have_made_step(const std::vector<node_progress>& nodes,
+bool cursor::have_completed_step(const std::vector<node_progress>& nodes,
                             int64_t n) {
-  // Once everybody is dead, nobody has made more steps than before.
+  // At least one node must have reached the step, even if all have crashed.
   bool made = false;
   for (size_t i = 0; i < nodes.size(); ++i) {
     if (!trains(file_.nodes()[i]))
@@ -305,7 +302,8 @@ bool cursor::is_dead(size_t i, const node_progress& node) {
   return death != deaths_->end() && node.sequence >= death->second;
 }
 
-/// Epochs that several events end (nodes report one by one) end with the last.
+/// Returns the last event of each epoch. If nodes report separately, the last
+/// report ends the epoch.
 const std::vector<cursor::epoch_end>& cursor::epoch_ends() {
   if (epoch_ends_)
     return *epoch_ends_;
@@ -313,7 +311,7 @@ const std::vector<cursor::epoch_end>& cursor::epoch_ends() {
   query q{file_, "SELECT epoch, max(sequence) FROM metric WHERE epoch > 0 "
                  "GROUP BY epoch ORDER BY epoch"};
   while (q.next())
-    // In a recording that was cut off, the events may end before.
+    // In a truncated recording, the events may end earlier.
     epoch_ends_->push_back(
       {q.integer(0).value_or(0),
        std::clamp(q.integer(1).value_or(0), start(), end())});

@@ -13,25 +13,26 @@
 
 namespace caps {
 
-/// What `step` and `back` count.
+/// The unit by which the `step` and `back` commands move.
 enum class stride : uint8_t {
   event,
   /// A local update of any node (at a parameter server: a new version).
   step,
-  /// As many local updates of every training node as a round has.
+  /// One round of local updates on every training node.
   round,
-  /// An epoch of every node, as metrics were reported.
+  /// One epoch on every node, delimited by the reported metrics.
   epoch,
 };
 
-/// "event", "step", "round" or "epoch"; nothing otherwise.
+/// Parses "event", "step", "round" or "epoch", or their plurals. Returns
+/// `nullopt` for other text.
 std::optional<stride> stride_of(std::string_view text);
 
-/// A place in a recording: the event that has been handled last. Places are
-/// numbered like events; the one before the first event is `start()`.
+/// Navigates a recording by event, step, round, epoch, time or condition. The
+/// position is the sequence number of the last handled event, or `start()`
+/// before the first.
 ///
-/// Everything that moves returns false, and goes as far as it can, when the
-/// recording ends before that (or begins after that).
+/// A move past either end of the recording stops there and returns false.
 class cursor {
 public:
   explicit cursor(recording_file& file);
@@ -40,8 +41,8 @@ public:
   int64_t start() const noexcept { return file_.first() - 1; }
   int64_t end() const noexcept { return file_.last(); }
 
-  /// Nanoseconds on the run's clock of the last event handled; at the start,
-  /// of the first one to come.
+  /// Returns the time of the last handled event in nanoseconds since the run
+  /// began; 0 at the start.
   int64_t time();
 
   /// Moves by `n` > 0 strides.
@@ -51,34 +52,37 @@ public:
   void to_start() { position_ = start(); }
   void to_end() { position_ = end(); }
 
-  /// Goes back to where a cursor of this recording has been.
+  /// Restores a position obtained from a cursor on the same recording.
   void to_position(int64_t position) noexcept { position_ = position; }
 
-  /// Throws `input_error` if there is no such event.
+  /// Moves to an event.
+  /// @throws input_error if it does not exist
   void to_event(int64_t sequence);
 
-  /// After the last event that began at this time or before; on the real clock
-  /// neighbouring events may have changed places.
+  /// Moves to the last event that began at or before `time`. On the real clock,
+  /// the times of adjacent events may be out of order.
   void to_time(std::chrono::nanoseconds time);
 
-  /// After the event with which the last training node that lives finished its
-  /// n-th step, round or epoch (from 1; 0 is the start). Throws `input_error`, naming who
-  /// did not get there, if there is none.
+  /// Moves to the event at which the last live training node finished its
+  /// `n`-th step, round or epoch. Counting begins at 1; 0 is the start.
+  /// @throws input_error if that point was never reached, naming the node that
+  ///   fell short
   void to(int64_t n, stride unit);
 
-  /// The next event, or the one before, that meets the condition; stays where
-  /// it is if there is none.
-  bool until(const event_question& what);
-  bool until_back(const event_question& what);
+  /// Moves to the next (`until`) or previous (`until_back`) matching event.
+  /// Returns false without moving if there is none.
+  bool until(const event_query& what);
+  bool until_back(const event_query& what);
 
-  /// Rounds and epochs that all training nodes that live have finished.
+  /// The numbers of rounds and epochs that all live training nodes have
+  /// finished.
   int64_t rounds();
   int64_t epochs();
 
-  /// Local steps of a round, as the scenario says.
+  /// Returns the number of local steps per round in the recorded scenario.
   int64_t steps_per_round() const noexcept { return steps_per_round_; }
 
-  /// How far every node is.
+  /// Returns the progress of every node at the current position.
   std::vector<node_progress> nodes() { return index_.at(position_); }
 
 private:
@@ -91,10 +95,10 @@ private:
   bool back_steps(int64_t n);
   bool move_rounds(int64_t n);
   bool move_epochs(int64_t n);
-  /// The event with which the last training node made its n-th step.
-  std::optional<int64_t> all_made_step(int64_t n);
-  bool have_made_step(const std::vector<node_progress>& nodes, int64_t n);
-  /// Whether the node at place `i` is dead, given how far it is.
+  /// Returns the event at which the last training node completed step `n`.
+  std::optional<int64_t> find_step_completion(int64_t n);
+  bool have_completed_step(const std::vector<node_progress>& nodes, int64_t n);
+  /// Whether the node with index `i` has crashed by the given progress.
   bool is_dead(size_t i, const node_progress& node);
   const std::vector<epoch_end>& epoch_ends();
 
@@ -103,7 +107,7 @@ private:
   int64_t position_;
   int64_t steps_per_round_;
   std::optional<std::vector<epoch_end>> epoch_ends_;
-  /// By place of the node: the event with which it died.
+  /// The crash event of each crashed node, keyed by node index.
   std::optional<std::map<size_t, int64_t>> deaths_;
 };
 

@@ -21,7 +21,7 @@ constexpr std::array<std::string_view, 21> columns_of_events{
   "state",    "node_step", "loss",    "norm",  "cause",  "sent",
   "node",     "seconds",   "epoch"};
 
-/// Longer names of metrics cannot be asked for.
+/// Metrics with longer names cannot be queried.
 constexpr size_t metric_name_bytes_max = 100;
 
 std::string column_of_metric(const std::string& metric) {
@@ -46,19 +46,20 @@ std::string narrow_rows() {
                      event_columns);
 }
 
-/// Text of a user for SQL; the line break ends what might be a comment after
-/// all.
+/// Parenthesizes user-supplied SQL. The newline ends any comment that escaped
+/// validation.
 std::string enclosed(const std::string& text) {
   return text.empty() ? "1" : fmt::format("({}\n)", text);
 }
 
-/// SQL of a user is prepared under stricter rules than that of this program.
-class distrust {
+/// Applies the stricter authorization rules for user-supplied SQL while in
+/// scope.
+class table_restriction {
 public:
-  explicit distrust(read_guard& guard) : guard_(guard) { guard.distrust(true); }
-  ~distrust() { guard_.distrust(false); }
-  distrust(const distrust&) = delete;
-  distrust& operator=(const distrust&) = delete;
+  explicit table_restriction(read_guard& guard) : guard_(guard) { guard.restrict_tables(true); }
+  ~table_restriction() { guard_.restrict_tables(false); }
+  table_restriction(const table_restriction&) = delete;
+  table_restriction& operator=(const table_restriction&) = delete;
 
 private:
   read_guard& guard_;
@@ -66,59 +67,60 @@ private:
 
 } // namespace
 
-event_question::event_question(recording_file& file, parts asked)
-  : file_(file), asked_(std::move(asked)), rows_(narrow_rows()) {
+event_query::event_query(recording_file& file, parts clauses)
+  : file_(file), clauses_(std::move(clauses)), rows_(narrow_rows()) {
   for (const auto* text :
-       {&asked_.condition, &asked_.expressions, &asked_.groups})
+       {&clauses_.condition, &clauses_.expressions, &clauses_.groups})
     check_sql_text(*text);
   compile("1", "");
-  if (asked_.expressions.empty())
+  if (clauses_.expressions.empty())
     return;
-  compile(asked_.expressions,
-          asked_.groups.empty() ? "" : "GROUP BY " + asked_.groups);
-  find_sums();
+  compile(clauses_.expressions,
+          clauses_.groups.empty() ? "" : "GROUP BY " + clauses_.groups);
+  detect_aggregates();
 }
 
-query event_question::ask(std::string_view columns,
+query event_query::ask(std::string_view columns,
                           std::string_view tail) const {
-  distrust guarded{file_.guard()};
+  table_restriction guarded{file_.guard()};
   return {file_, fmt::format("SELECT {}\n{} WHERE {} {}", columns, rows_,
-                             enclosed(asked_.condition), tail)};
+                             enclosed(clauses_.condition), tail)};
 }
 
-void event_question::compile(std::string_view columns, std::string_view tail) {
+void event_query::compile(std::string_view columns, std::string_view tail) {
   try {
     ask(columns, tail);
     return;
   } catch (const input_error& e) {
     if (std::string_view{e.what()}.find("no such column")
         == std::string_view::npos)
-      throw input_error(explained(e.what()));
+      throw input_error(error_with_hint(e.what()));
   }
   rows_ = wide_rows();
   try {
     ask(columns, tail);
   } catch (const input_error& e) {
-    throw input_error(explained(e.what()));
+    throw input_error(error_with_hint(e.what()));
   }
 }
 
-/// A sum over events cannot be part of a condition on each, and SQLite says so.
-void event_question::find_sums() {
+/// Detects aggregates by placing each expression in a WHERE clause, where
+/// SQLite rejects them.
+void event_query::detect_aggregates() {
   try {
-    for (auto x : sql_expressions(asked_.expressions))
+    for (auto x : sql_expressions(clauses_.expressions))
       ask("1", fmt::format("AND coalesce(NULL, {}\n)", x));
   } catch (const input_error& e) {
-    sums_up_ = std::string_view{e.what()}.find("misuse of aggregate")
+    is_aggregate_ = std::string_view{e.what()}.find("misuse of aggregate")
                != std::string_view::npos;
-    if (!sums_up_)
-      throw input_error(explained(e.what()));
+    if (!is_aggregate_)
+      throw input_error(error_with_hint(e.what()));
   }
 }
 
-/// A row for each event and each node and epoch with metrics at that event,
-/// with a column for each metric.
-std::string event_question::wide_rows() const {
+/// Returns a FROM clause with one column per metric and one row for each event
+/// and each (node, epoch) with metrics at that event.
+std::string event_query::wide_rows() const {
   std::string names, values;
   for (const auto& metric : file_.metrics()) {
     if (metric.size() > metric_name_bytes_max)
@@ -136,34 +138,32 @@ std::string event_question::wide_rows() const {
     event_columns, names, values);
 }
 
-std::string event_question::explained(const std::string& problem) const {
+std::string event_query::error_with_hint(const std::string& problem) const {
   std::string hint;
   constexpr std::string_view unknown = "no such column: ";
   if (auto at = problem.find(unknown); at != std::string::npos) {
     auto name = problem.substr(at + unknown.size());
-    auto close = nearest(name, question_columns(file_));
+    auto close = nearest(name, event_query_columns(file_));
     hint = close.empty()
-             ? fmt::format("; text stands in single quotes ('{}'), "
-                           "and 'help conditions' lists the columns",
+             ? fmt::format("; put strings in single quotes ('{}'), or see 'help conditions' for the columns",
                            name)
              : fmt::format(" (did you mean '{}'?)", close);
   } else if (problem.find("not authorized") != std::string::npos
              || problem.find("prohibited") != std::string::npos) {
-    hint = "; a question may read the tables event, metric and node, and call "
-           "functions that compute numbers and text";
+    hint = "; a query may only read the tables event, metric and node and call numeric and string functions";
   }
-  auto text = asked_.condition.empty() ? asked_.expressions : asked_.condition;
-  return fmt::format("cannot understand '{}': {}{}", text, problem, hint);
+  auto text = clauses_.condition.empty() ? clauses_.expressions : clauses_.condition;
+  return fmt::format("invalid expression '{}': {}{}", text, problem, hint);
 }
 
 bool is_true(recording_file& file, const std::string& predicate) {
   check_sql_text(predicate);
-  distrust guarded{file.guard()};
+  table_restriction guarded{file.guard()};
   return query{file, fmt::format("SELECT 1 WHERE {}", enclosed(predicate))}
     .next();
 }
 
-std::vector<std::string> question_columns(const recording_file& file) {
+std::vector<std::string> event_query_columns(const recording_file& file) {
   std::vector<std::string> result{columns_of_events.begin(),
                                   columns_of_events.end()};
   for (const auto& metric : file.metrics())

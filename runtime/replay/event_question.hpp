@@ -8,57 +8,59 @@
 
 namespace caps {
 
-/// SQL of a user about the events of a recording: a predicate, and sometimes
-/// what to compute of the events it holds for.
+/// A user-supplied SQL query over the events of a recording: a predicate and,
+/// optionally, expressions to evaluate on the matching events.
 ///
-/// Names that may stand in it are the columns of `event`, and
-/// - `node`: the destination, or the node of the metric;
-/// - `seconds`: time on the run's clock;
-/// - every metric by its name (in double quotes where it has dots), which has
-///   a value at the event at which it was reported, and `epoch`, its epoch.
-///   One named like a column of `event` has "metric_" in front.
-class event_question {
+/// Besides the columns of `event`, a query can use `node` (the destination, or
+/// the metric's node), `seconds` (time since the run began), `epoch` (the
+/// metric's epoch) and every metric by name. A metric has a value at the event
+/// at which it was reported. Names with dots need double quotes, and names that
+/// clash with an `event` column have the prefix "metric_".
+class event_query {
 public:
   struct parts {
-    /// Empty: all events.
+    /// The WHERE predicate; empty matches all events.
     std::string condition;
-    /// Expressions separated by commas, each with a name of its own if there is
-    /// an AS; empty: nothing but the condition.
+    /// Comma-separated expressions with optional AS aliases; empty for a pure
+    /// filter.
     std::string expressions;
-    /// What to group by; empty: nothing.
+    /// The GROUP BY expressions; empty for no grouping.
     std::string groups;
   };
 
-  /// Throws `input_error` saying what cannot be understood, and what there is.
-  event_question(recording_file& file, parts asked);
+  /// Validates the query.
+  /// @throws input_error with a hint if it is invalid
+  event_query(recording_file& file, parts clauses);
 
-  /// SELECT `columns` of the events that meet the condition; `tail` follows
-  /// the condition (AND, GROUP BY, ORDER BY, LIMIT).
+  /// Selects `columns` from the matching events.
+  /// @param tail SQL appended after the condition (AND, GROUP BY, ORDER BY,
+  ///   LIMIT)
   query ask(std::string_view columns, std::string_view tail) const;
 
-  /// Whether the expressions are of all events together (such as count(*)).
-  bool sums_up() const noexcept { return sums_up_; }
+  /// Whether the expressions use an aggregate function such as count(*).
+  bool is_aggregate() const noexcept { return is_aggregate_; }
 
-  const parts& asked() const noexcept { return asked_; }
+  const parts& clauses() const noexcept { return clauses_; }
 
 private:
   void compile(std::string_view columns, std::string_view tail);
-  void find_sums();
+  void detect_aggregates();
   std::string wide_rows() const;
-  std::string explained(const std::string& problem) const;
+  std::string error_with_hint(const std::string& problem) const;
 
   recording_file& file_;
-  parts asked_;
-  /// FROM, with metrics only where they are asked for: they cost time.
+  parts clauses_;
+  /// The FROM clause. Joining the metrics is slow, so it is done only if the
+  /// query uses them.
   std::string rows_;
-  bool sums_up_ = false;
+  bool is_aggregate_ = false;
 };
 
-/// Whether a user's predicate holds that names no columns. Throws `input_error`
-/// with what SQLite says to one that cannot be understood.
+/// Evaluates a user-supplied SQL predicate that references no columns.
+/// @throws input_error with SQLite's message if it is invalid
 bool is_true(recording_file& file, const std::string& predicate);
 
-/// The names that may stand in a question.
-std::vector<std::string> question_columns(const recording_file& file);
+/// Returns the column names available in an `event_query`.
+std::vector<std::string> event_query_columns(const recording_file& file);
 
 } // namespace caps

@@ -12,9 +12,9 @@ namespace caps {
 
 namespace {
 
-constexpr size_t portion_bytes = size_t{1} << 20;
+constexpr size_t export_buffer_bytes = size_t{1} << 20;
 
-/// A field of a CSV file, in quotes where it needs them.
+/// Quotes a CSV field if necessary.
 std::string csv_text(const std::string& text) {
   if (text.find_first_of(",\"\r\n") == std::string::npos)
     return text;
@@ -31,7 +31,7 @@ std::string csv_text(const std::string& text) {
 
 void export_file::write(std::string_view text) {
   buffer_ += text;
-  if (buffer_.size() >= portion_bytes)
+  if (buffer_.size() >= export_buffer_bytes)
     flush();
 }
 
@@ -69,7 +69,7 @@ int64_t export_metrics(recording_file& recording,
 
 int64_t export_events(recording_file& recording, const std::string& condition,
                       const std::filesystem::path& file) {
-  event_question what{recording, {condition, {}, {}}};
+  event_query what{recording, {condition, {}, {}}};
   auto q = what.ask(event_columns, "ORDER BY sequence");
   export_file out{file};
   int64_t count = 0;

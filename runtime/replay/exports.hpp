@@ -10,15 +10,14 @@
 
 namespace caps {
 
-/// Text that is written in large portions into a file that appears complete or
-/// not at all.
+/// A buffered text file that is created atomically.
 class export_file {
 public:
   explicit export_file(const std::filesystem::path& path) : file_(path) {}
 
   void write(std::string_view text);
 
-  /// Makes it appear.
+  /// Flushes the buffer and moves the file to its final path.
   void commit();
 
 private:
@@ -33,8 +32,8 @@ private:
 int64_t export_metrics(recording_file& recording,
                        const std::filesystem::path& file);
 
-/// Writes the events that meet a condition (all if it is empty), one JSON
-/// object a line; returns their number.
+/// Writes the events that match `condition` (all if empty) as JSON Lines and
+/// returns their number.
 int64_t export_events(recording_file& recording, const std::string& condition,
                       const std::filesystem::path& file);
 

@@ -10,7 +10,8 @@ namespace caps {
 
 namespace {
 
-/// Text for gnuplot, in which nothing but a single quote has a meaning.
+/// Returns a single-quoted gnuplot string, in which only the quote itself needs
+/// escaping.
 std::string in_quotes(std::string_view text) {
   std::string result = "'";
   for (auto c : printable(std::string{text})) {
@@ -25,8 +26,8 @@ std::string in_quotes(std::string_view text) {
 
 std::string gnuplot_script(const std::vector<series>& all,
                            std::string_view title, std::string_view axis,
-                           const std::filesystem::path& file, picture format) {
-  auto terminal = format == picture::png
+                           const std::filesystem::path& file, plot_file_format format) {
+  auto terminal = format == plot_file_format::png
                     ? "set terminal pngcairo noenhanced size 960,600"
                     : "set terminal svg noenhanced size 960,600";
   auto result = fmt::format("{}\nset output {}\nset title {}\nset xlabel {}\n"
@@ -48,7 +49,7 @@ std::string gnuplot_script(const std::vector<series>& all,
 }
 
 void run_gnuplot(const std::string& script) {
-  run_outside("gnuplot", "gnuplot-nox", script);
+  run_subprocess("gnuplot", "gnuplot-nox", script);
 }
 
 } // namespace caps

@@ -9,16 +9,17 @@
 
 namespace caps {
 
-/// Format of a picture.
-enum class picture : uint8_t { png, svg };
+/// The file format of a plot.
+enum class plot_file_format : uint8_t { png, svg };
 
-/// The program for gnuplot that draws a line for each series into `file`.
+/// Returns a gnuplot script that plots one line per series to `file`.
 std::string gnuplot_script(const std::vector<series>& all,
                            std::string_view title, std::string_view axis,
-                           const std::filesystem::path& file, picture format);
+                           const std::filesystem::path& file, plot_file_format format);
 
-/// Runs gnuplot. Throws `input_error` if it is not installed, `error` if it
-/// fails.
+/// Runs a gnuplot script.
+/// @throws input_error if gnuplot is not installed
+/// @throws error if it fails
 void run_gnuplot(const std::string& script);
 
 } // namespace caps

@@ -18,11 +18,11 @@ namespace caps {
 
 namespace {
 
-constexpr int remembered_lines = 1000;
+constexpr int history_lines_max = 1000;
 constexpr size_t screen_columns = 78;
 
-/// What all words begin with.
-std::string common_beginning(const std::vector<std::string>& words) {
+/// Returns the longest common prefix.
+std::string common_word_prefix(const std::vector<std::string>& words) {
   auto result = words.front();
   for (const auto& word : words) {
     auto [end, ignored] = std::ranges::mismatch(result, word);
@@ -53,7 +53,7 @@ struct line_editor::state {
   EditLine* editor = nullptr;
   History* history = nullptr;
   HistEvent event{};
-  /// Those that were blocked before a line is read.
+  /// The signal mask in effect before `read` was called.
   sigset_t signals{};
 
   static state& of(EditLine* editor) {
@@ -66,8 +66,8 @@ struct line_editor::state {
     return of(editor).prompt.data();
   }
 
-  /// Reads one character. libedit itself goes on reading after a signal, and
-  /// misses one that comes before it reads.
+  /// Reads one character. Replaces libedit's reader, which retries after a
+  /// signal and misses a signal that arrives before the read.
   static int read_character(EditLine* editor, wchar_t* to) {
     std::mbstate_t decoder{};
     while (true) {
@@ -79,9 +79,9 @@ struct line_editor::state {
       if (n <= 0)
         return static_cast<int>(n);
       switch (std::mbrtowc(to, &byte, 1, &decoder)) {
-        case static_cast<size_t>(-2): // the rest is to come
+        case static_cast<size_t>(-2): // incomplete multibyte character
           break;
-        case static_cast<size_t>(-1): // not of this locale: start afresh
+        case static_cast<size_t>(-1): // invalid in this locale
           decoder = {};
           break;
         default:
@@ -100,7 +100,7 @@ struct line_editor::state {
     auto begin = before.find_last_of(" \t");
     auto typed
       = before.size() - (begin == std::string_view::npos ? 0 : begin + 1);
-    auto more = common_beginning(words).substr(typed);
+    auto more = common_word_prefix(words).substr(typed);
     if (words.size() == 1)
       more += ' ';
     if (!more.empty())
@@ -122,7 +122,7 @@ line_editor::line_editor(completer complete, std::filesystem::path history)
   el_set(s.editor, EL_PROMPT, &state::show_prompt);
   el_set(s.editor, EL_EDITOR, "emacs");
   el_set(s.editor, EL_GETCFN, &state::read_character);
-  ::history(s.history, &s.event, H_SETSIZE, remembered_lines);
+  ::history(s.history, &s.event, H_SETSIZE, history_lines_max);
   ::history(s.history, &s.event, H_SETUNIQUE, 1);
   if (!s.history_path.empty())
     ::history(s.history, &s.event, H_LOAD, s.history_path.c_str());
@@ -150,7 +150,7 @@ line_editor::outcome line_editor::read(const std::string& prompt,
   auto& s = *state_;
   s.prompt = prompt;
   el_resize(s.editor);
-  // Before the prompt is there, so that nothing typed at it is lost.
+  // Set up the terminal before showing the prompt so that no input is lost.
   el_set(s.editor, EL_PREP_TERM, 1);
   sigset_t interrupt;
   sigemptyset(&interrupt);

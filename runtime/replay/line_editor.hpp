@@ -9,26 +9,26 @@
 
 namespace caps {
 
-/// Reads lines from the terminal that standard input is, with editing, history
-/// and completion (libedit; ~/.editrc is obeyed).
+/// Reads lines from the terminal on standard input, with editing, history and
+/// completion. Uses libedit and honors ~/.editrc.
 class line_editor {
 public:
-  /// The words that may take the place of the last word of a line.
+  /// Returns the completions for the last word of a line.
   using completer
     = std::function<std::vector<std::string>(std::string_view line)>;
 
-  /// What became of a line.
+  /// The result of `read`.
   enum class outcome : uint8_t {
-    /// It was entered.
+    /// A line was entered.
     line,
-    /// A signal came in between (Ctrl-C).
+    /// A signal interrupted the input (Ctrl-C).
     interrupted,
-    /// There is none any more (Ctrl-D, or the terminal is gone).
+    /// End of input (Ctrl-D, or the terminal was closed).
     end,
   };
 
-  /// Lines are remembered in `history` from one session to the next; an empty
-  /// path forgets them.
+  /// @param history the file that persists the history across sessions; empty
+  ///   disables persistence
   line_editor(completer complete, std::filesystem::path history);
 
   ~line_editor();
@@ -36,7 +36,7 @@ public:
   line_editor(const line_editor&) = delete;
   line_editor& operator=(const line_editor&) = delete;
 
-  /// Asks for a line, without its end.
+  /// Prompts for a line and stores it without the trailing newline.
   outcome read(const std::string& prompt, std::string& line);
 
 private:
@@ -45,8 +45,8 @@ private:
   std::unique_ptr<state> state_;
 };
 
-/// Where the history of a program's lines belongs: in XDG_STATE_HOME, or
-/// ~/.local/state; empty without a home.
+/// Returns the path of a history file under XDG_STATE_HOME or ~/.local/state.
+/// Empty if there is no home directory.
 std::filesystem::path history_file(std::string_view name);
 
 } // namespace caps

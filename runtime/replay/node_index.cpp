@@ -8,10 +8,10 @@ namespace caps {
 
 namespace {
 
-/// Few enough to read in some ten milliseconds.
+/// Small enough to scan in tens of milliseconds.
 constexpr int64_t spacing_min = 16384;
 
-/// Nodes up to which this spacing takes little memory.
+/// To bound memory use, the spacing grows by `spacing_min` per this many nodes.
 constexpr int64_t nodes_per_spacing = 64;
 
 } // namespace
@@ -21,7 +21,7 @@ node_index::node_index(recording_file& file) : file_(file) {
   spacing_ = spacing_min * (nodes / nodes_per_spacing + 1);
   for (size_t i = 0; i < file.nodes().size(); ++i)
     index_of_[file.nodes()[i].id] = i;
-  kept_.emplace_back(file.nodes().size(), node_progress{file.first() - 1, 0});
+  entries_.emplace_back(file.nodes().size(), node_progress{file.first() - 1, 0});
 }
 
 template <class F>
@@ -49,19 +49,19 @@ size_t node_index::block_of(int64_t position) const {
 
 void node_index::read_up_to(int64_t position) {
   auto needed = block_of(position);
-  while (kept_.size() <= needed) {
-    auto nodes = kept_.back();
+  while (entries_.size() <= needed) {
+    auto nodes = entries_.back();
     auto from
-      = file_.first() - 1 + static_cast<int64_t>(kept_.size() - 1) * spacing_;
+      = file_.first() - 1 + static_cast<int64_t>(entries_.size() - 1) * spacing_;
     walk(nodes, from, from + spacing_, [](auto...) { return true; });
-    kept_.push_back(std::move(nodes));
+    entries_.push_back(std::move(nodes));
   }
 }
 
 std::vector<node_progress> node_index::at(int64_t position) {
   read_up_to(position);
   auto block = block_of(position);
-  auto nodes = kept_[block];
+  auto nodes = entries_[block];
   walk(nodes, file_.first() - 1 + static_cast<int64_t>(block) * spacing_,
        position, [](auto...) { return true; });
   return nodes;
@@ -81,11 +81,11 @@ std::optional<int64_t> node_index::first_where(
   const std::function<bool(const std::vector<node_progress>&)>& reached) {
   read_up_to(file_.last());
   auto next = std::ranges::partition_point(
-    kept_, [&](const state& nodes) { return !reached(nodes); });
-  if (next == kept_.begin())
+    entries_, [&](const state& nodes) { return !reached(nodes); });
+  if (next == entries_.begin())
     return file_.first() - 1;
-  auto block = next - kept_.begin() - 1;
-  auto nodes = kept_[static_cast<size_t>(block)];
+  auto block = next - entries_.begin() - 1;
+  auto nodes = entries_[static_cast<size_t>(block)];
   auto from = file_.first() - 1 + block * spacing_;
   std::optional<int64_t> result;
   walk(nodes, from, from + spacing_, [&](int64_t sequence, auto...) {

@@ -16,7 +16,7 @@ namespace caps {
 
 namespace {
 
-/// What a shell says of a program that is not there.
+/// The shell's exit status for "command not found".
 constexpr int not_found = 127;
 
 using temporary_file = std::unique_ptr<std::FILE, int (*)(std::FILE*)>;
@@ -25,7 +25,7 @@ temporary_file open_temporary() {
   temporary_file result{std::tmpfile(), std::fclose};
   if (!result)
     throw error(
-      fmt::format("cannot make a temporary file: {}", std::strerror(errno)));
+      fmt::format("cannot create a temporary file: {}", std::strerror(errno)));
   return result;
 }
 
@@ -40,16 +40,15 @@ std::string content_of(std::FILE* file) {
 
 } // namespace
 
-std::string run_outside(const std::string& command, const std::string& package,
+std::string run_subprocess(const std::string& command, const std::string& package,
                         const std::string& input) {
   auto program = command.substr(0, command.find(' '));
-  // Files, not pipes: writing to a program that has ended already would be
-  // answered by a signal.
+  // Use files instead of pipes to avoid SIGPIPE if the program exits early.
   auto in = open_temporary();
   auto out = open_temporary();
   if (std::fwrite(input.data(), 1, input.size(), in.get()) != input.size()
       || std::fflush(in.get()) != 0)
-    throw error(fmt::format("cannot write what {} shall read: {}", program,
+    throw error(fmt::format("cannot write the input for {}: {}", program,
                             std::strerror(errno)));
   std::rewind(in.get());
   auto status = std::system(

@@ -4,13 +4,13 @@
 
 namespace caps {
 
-/// Gives a program of this machine its standard input, and returns what it
-/// prints. Throws `input_error` naming the Debian package that brings it if it
-/// is not installed, and `error` if it fails; its own message has been printed
-/// then.
-///
-/// @param command the program and its arguments for a shell: no text of a user
-std::string run_outside(const std::string& command, const std::string& package,
+/// Runs an external program with `input` on its standard input and returns its
+/// standard output.
+/// @param command a shell command line; must not contain user input
+/// @param package the Debian package to suggest if the program is missing
+/// @throws input_error if the program is not installed
+/// @throws error if it fails; its own diagnostics go to standard error
+std::string run_subprocess(const std::string& command, const std::string& package,
                         const std::string& input);
 
 } // namespace caps

@@ -19,14 +19,14 @@ namespace {
 
 std::atomic<bool> interrupted{false};
 static_assert(std::atomic<bool>::is_always_lock_free,
-              "a signal handler may touch it");
+              "must be safe to use in a signal handler");
 
 extern "C" void note_interrupt(int) {
   interrupted = true;
 }
 
-/// Makes Ctrl-C set `interrupted` and end the system call it comes into, as
-/// long as this lives.
+/// While in scope, SIGINT sets `interrupted` and interrupts blocking system
+/// calls.
 class interrupt_scope {
 public:
   interrupt_scope() {
@@ -58,22 +58,22 @@ std::string dump(const nlohmann::ordered_json& x) {
          + "\n";
 }
 
-void print(const answer& x, answer_format format, std::FILE* out) {
-  if (format == answer_format::text)
+void print(const answer& x, replay_output_format format, std::FILE* out) {
+  if (format == replay_output_format::text)
     print(x.text, out);
   else if (!x.json.empty())
     print(dump(x.json), out);
 }
 
-/// Returns whether more lines may follow.
-bool run_line(session& s, const std::string& line, answer_format format,
+/// Executes one command. Returns false if it ends the session.
+bool run_line(session& s, const std::string& line, replay_output_format format,
               std::FILE* out) {
   try {
     auto x = s.execute(line);
     print(x, format, out);
     return !x.quit;
   } catch (const error& e) {
-    if (format == answer_format::json)
+    if (format == replay_output_format::json)
       print(dump({{"command", line}, {"error", e.what()}}), out);
     throw;
   }
@@ -86,39 +86,39 @@ std::string prompt_text(session& s) {
            : fmt::format("#{} {}> ", position, time_text(s.place().time()));
 }
 
-void greet(session& s) {
+void print_replay_banner(session& s) {
   auto& file = s.file();
   auto text = fmt::format(
-    "{}: {} events of {} nodes, seed {}, {} clock{}\n'help' lists the "
-    "commands, Tab completes words, Ctrl-D ends\n",
+    "{}: {} events of {} nodes, seed {}, {} clock{}\n"
+"'help' lists the commands, Tab completes words, Ctrl-D exits\n",
     file.path().filename().string(), file.events(), file.nodes().size(),
     file.meta("seed").value_or("unknown"),
     file.meta("clock").value_or("unknown"),
-    file.meta("ended") ? "" : ", not ended (cut off, or still running)");
+    file.meta("ended") ? "" : ", unfinished (truncated or still running)");
   print(text, stdout);
 }
 
 } // namespace
 
 void run_lines(session& s, const std::vector<std::string>& lines,
-               answer_format format, std::FILE* out) {
+               replay_output_format format, std::FILE* out) {
   for (const auto& line : lines)
     if (!run_line(s, line, format, out))
       return;
 }
 
-void run_lines(session& s, std::istream& in, answer_format format,
+void run_lines(session& s, std::istream& in, replay_output_format format,
                std::FILE* out) {
   for (std::string line; std::getline(in, line);)
     if (!run_line(s, line, format, out))
       return;
 }
 
-void run_prompt(session& s, answer_format format) {
+void run_prompt(session& s, replay_output_format format) {
   interrupt_scope interrupts;
   s.file().guard().watch(&interrupted);
-  if (format == answer_format::text)
-    greet(s);
+  if (format == replay_output_format::text)
+    print_replay_banner(s);
   line_editor editor{[&](std::string_view line) { return s.completions(line); },
                      history_file("replay_history")};
   for (std::string line;;) {
@@ -136,7 +136,7 @@ void run_prompt(session& s, answer_format format) {
       if (!run_line(s, line, format, stdout))
         break;
     } catch (const error& e) {
-      if (format == answer_format::text)
+      if (format == replay_output_format::text)
         std::fputs(fmt::format("error: {}\n", e.what()).c_str(), stderr);
     }
   }

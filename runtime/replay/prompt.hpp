@@ -9,21 +9,21 @@
 
 namespace caps {
 
-/// How answers are printed: as text, or as one JSON object a line.
-enum class answer_format : uint8_t { text, json };
+/// The output format of the replay debugger: text or JSON Lines.
+enum class replay_output_format : uint8_t { text, json };
 
-/// Executes lines one after the other and prints the answers, up to the first
-/// error, which it throws; in JSON, it is an answer as well.
+/// Executes debugger commands in order and prints their results. Rethrows the
+/// first error, after printing it if the format is JSON.
 void run_lines(session& s, const std::vector<std::string>& lines,
-               answer_format format, std::FILE* out);
+               replay_output_format format, std::FILE* out);
 
-/// The same for lines as they come.
-void run_lines(session& s, std::istream& in, answer_format format,
+/// Like the overload above, but reads the commands from a stream.
+void run_lines(session& s, std::istream& in, replay_output_format format,
                std::FILE* out);
 
-/// Talks to the user at the terminal that standard input is, until `quit` or
-/// Ctrl-D. Errors are printed, and the next line is asked for; Ctrl-C cancels
-/// the line, or what it has set off.
-void run_prompt(session& s, answer_format format);
+/// Runs the interactive debugger prompt until `quit` or Ctrl-D. Errors are
+/// printed and do not end the session. Ctrl-C cancels the current line or the
+/// running command.
+void run_prompt(session& s, replay_output_format format);
 
 } // namespace caps

@@ -75,8 +75,8 @@ nlohmann::ordered_json to_json(const recorded_event& x) {
 }
 
 std::string to_text(const recorded_event& x) {
-  auto who = x.travels()
-               ? fmt::format("of node {} to node {}", x.source, x.destination)
+  auto who = x.is_between_nodes()
+               ? fmt::format("from node {} to node {}", x.source, x.destination)
                : fmt::format("at node {}", x.destination);
   return fmt::format("#{} at {}: {} {}", x.sequence, time_text(x.time), x.kind,
                      who);

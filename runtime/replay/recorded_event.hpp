@@ -11,8 +11,8 @@
 
 namespace caps {
 
-/// One message that a node handled: a row of the table `event`, which
-/// runtime/run_file/schema.hpp explains.
+/// One message handled by one node: a row of the `event` table, documented in
+/// schema.hpp.
 struct recorded_event {
   int64_t sequence = 0;
   /// Nanoseconds.
@@ -34,31 +34,32 @@ struct recorded_event {
   std::optional<int64_t> cause;
   std::optional<int64_t> sent;
 
-  /// From one node to another, rather than to itself or from outside.
-  bool travels() const { return source >= 0 && source != destination; }
+  /// Whether the message came from another node, as opposed to the node itself
+  /// or the runtime.
+  bool is_between_nodes() const { return source >= 0 && source != destination; }
 };
 
 /// The columns of a `recorded_event`, for SELECT.
 extern const std::string_view event_columns;
 
-/// The event in a row that selects `event_columns` first.
+/// Reads an event from a result row that starts with `event_columns`.
 recorded_event event_of(query& row);
 
-/// The event of that number; nothing if there is none.
+/// Returns the event with this sequence number, or `nullopt` if there is none.
 std::optional<recorded_event> find_event(recording_file& file,
                                          int64_t sequence);
 
-/// All fields by name; digests as 16 hexadecimal digits.
+/// Returns all fields as a JSON object, with digests as 16 hexadecimal digits.
 nlohmann::ordered_json to_json(const recorded_event& x);
 
-/// "#118 at 40ms: gradient of node 2 to node 3".
+/// Describes an event, e.g. "#118 at 40ms: gradient from node 2 to node 3".
 std::string to_text(const recorded_event& x);
 
-/// "1.25ms" or "3.0421s": nanoseconds with the largest unit that leaves
-/// something before the point.
+/// Formats a time in the largest unit that gives a magnitude of at least 1,
+/// e.g. "1.25ms" or "3.0421s".
 std::string time_text(int64_t nanoseconds);
 
-/// 16 hexadecimal digits.
+/// Formats a digest as 16 hexadecimal digits.
 std::string digest_text(int64_t digest);
 
 } // namespace caps

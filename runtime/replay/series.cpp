@@ -20,14 +20,14 @@ constexpr std::array axes{std::pair{"time", plot_axis::time},
                           std::pair{"step", plot_axis::step},
                           std::pair{"epoch", plot_axis::epoch}};
 
-/// Numbers of events; where an event has none, there is no point.
-constexpr std::array event_numbers{"loss", "norm", "staleness", "bytes"};
+/// Numeric event columns. NULL values produce no point.
+constexpr std::array plottable_event_columns{"loss", "norm", "staleness", "bytes"};
 
-/// More points than this a node tell the eye nothing.
+/// Limit per node; more points add no visible detail.
 constexpr size_t points_max = 4096;
 
-/// Collects points; when there are too many, pairs of neighbours become one.
-class thinner {
+/// Collects points and averages adjacent pairs whenever the limit is reached.
+class series_downsampler {
 public:
   void add(plot_point x) {
     open_.x += x.x;
@@ -59,7 +59,7 @@ private:
   }
 
   std::vector<plot_point> points_;
-  /// Points that make up one.
+  /// Input points per output point.
   size_t width_ = 1;
   plot_point open_;
   size_t open_count_ = 0;
@@ -82,8 +82,7 @@ query points_of(recording_file& file, const std::string& name, plot_axis axis) {
     return q;
   }
   if (axis == plot_axis::epoch)
-    throw input_error(fmt::format("events know no epochs: plot {} over time or "
-                                  "step",
+    throw input_error(fmt::format("events have no epoch: plot {} over time or step",
                                   name));
   return {file, fmt::format(
                   "SELECT destination, {}, {} FROM event ORDER BY "
@@ -102,13 +101,13 @@ std::optional<plot_axis> plot_axis_of(std::string_view text) {
 
 std::string_view label_of(plot_axis axis) {
   if (axis == plot_axis::time)
-    return "seconds on the run's clock";
+    return "time (s)";
   return std::ranges::find(axes, axis, [](auto x) { return x.second; })->first;
 }
 
 std::vector<std::string> series_names(const recording_file& file) {
   auto result = file.metrics();
-  for (auto name : event_numbers)
+  for (auto name : plottable_event_columns)
     if (!holds(result, name))
       result.emplace_back(name);
   return result;
@@ -120,14 +119,14 @@ std::vector<series> read_series(recording_file& file, const std::string& name,
   auto known = series_names(file);
   if (!holds(known, name)) {
     auto close = nearest(name, known);
-    throw input_error(fmt::format("there is no metric '{}'{}; known: {}", name,
+    throw input_error(fmt::format("unknown metric '{}'{}; known: {}", name,
                                   close.empty() ? ""
                                                 : fmt::format(" (did you mean "
                                                               "'{}'?)",
                                                               close),
                                   join(known)));
   }
-  std::map<int64_t, thinner> by_node;
+  std::map<int64_t, series_downsampler> by_node;
   auto q = points_of(file, name, axis);
   while (q.next()) {
     auto node = q.integer(0).value_or(-1);

@@ -10,13 +10,13 @@
 
 namespace caps {
 
-/// What the horizontal axis of a plot shows.
+/// The quantity on the x-axis of a plot.
 enum class plot_axis : uint8_t { time, step, epoch };
 
-/// "time", "step" or "epoch"; nothing otherwise.
+/// Parses "time", "step" or "epoch". Returns `nullopt` for other text.
 std::optional<plot_axis> plot_axis_of(std::string_view text);
 
-/// "seconds on the run's clock", "step" or "epoch".
+/// Returns the axis label: "time (s)", "step" or "epoch".
 std::string_view label_of(plot_axis axis);
 
 /// One point of a plot.
@@ -25,22 +25,23 @@ struct plot_point {
   double y = 0;
 };
 
-/// What one node measured in the course of a run, in the order of its events.
+/// The values of one metric at one node, in event order.
 struct series {
   int64_t node = 0;
   std::vector<plot_point> points;
 };
 
-/// The values of a metric, or of one of the numbers loss, norm, staleness and
-/// bytes of events, by ascending node; of the nodes in `nodes`, or of all if it
-/// is empty. Where there are more points than a plot can show, neighbouring
-/// ones are averaged. Throws `input_error` naming what there is if there is
-/// nothing of that name.
+/// Reads a metric from a recording for plotting, as one series per node in id
+/// order. Long series are downsampled by averaging adjacent points.
+/// @param name a metric, or one of the event columns loss, norm, staleness and
+///   bytes
+/// @param nodes the nodes to include; empty for all
+/// @throws input_error if `name` is unknown, listing the valid names
 std::vector<series> read_series(recording_file& file, const std::string& name,
                                 plot_axis axis,
                                 const std::vector<int64_t>& nodes);
 
-/// The names that `read_series` knows.
+/// Returns the names that `read_series` accepts.
 std::vector<std::string> series_names(const recording_file& file);
 
 } // namespace caps

@@ -60,7 +60,7 @@ void session::exact(bool yes) {
     exact_.reset();
   } else if (!exact_) {
     if (!make_exact_)
-      throw input_error("this recording cannot be run again here");
+      throw input_error("exact states are unavailable: this session cannot re-execute the recording");
     exact_ = make_exact_();
   }
 }

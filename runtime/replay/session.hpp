@@ -17,44 +17,45 @@
 
 namespace caps {
 
-/// What a command has to say, for people and for programs.
+/// The result of a debugger command, as text and as JSON.
 struct answer {
-  /// Whole lines.
+  /// Newline-terminated lines.
   std::string text;
   nlohmann::ordered_json json = nlohmann::ordered_json::object();
-  /// Nothing follows.
+  /// Whether the session should end.
   bool quit = false;
 };
 
-/// Walks through a recording at the commands of a user. Knows no terminal: one
-/// line in, one answer out.
+/// A replay debugger session on one recording. Maps each command line to a
+/// result and performs no terminal I/O.
 class session {
 public:
-  /// Makes what knows the states of nodes at every event.
+  /// A factory for a provider of exact node states.
   using exact_states = std::function<std::unique_ptr<node_states>()>;
 
-  /// Neither may go before the session does.
+  /// `file` and `states` must outlive the session.
   session(recording_file& file, node_states& states)
     : file_(file), states_(states), cursor_(file) {}
 
-  /// Says how to come to exact states when the user wants them; making them,
-  /// and every question to them, may throw `error`.
-  void offer(exact_states make) { make_exact_ = std::move(make); }
+  /// Sets the factory that `exact(true)` uses. The factory and the provider it
+  /// returns may throw `error`.
+  void set_exact_provider(exact_states make) { make_exact_ = std::move(make); }
 
-  /// Whether states are those of the very position from here on. Throws
-  /// `input_error` if this cannot be.
+  /// Switches between exact node states and those of the latest snapshot.
+  /// @throws input_error if exact states are unavailable
   void exact(bool yes);
 
-  /// Longest time that a command may take.
+  /// Sets the time limit per command.
   void limit(std::chrono::nanoseconds time) noexcept { time_ = time; }
 
-  /// Executes one line; an empty one, or one that begins with #, does nothing.
-  /// Throws `input_error` for what is wrong with the line and `error` with the
-  /// exit code of what else is wrong (a damaged file, a search that took too
-  /// long or was cancelled); the position is then what it was before.
+  /// Executes one command line. Empty lines and lines starting with # are
+  /// ignored. On error, the position is unchanged.
+  /// @throws input_error if the command is invalid
+  /// @throws error with the corresponding exit code on a damaged file, a
+  ///   timeout or cancellation
   answer execute(std::string_view line);
 
-  /// The words that may stand at the end of `line` instead of its last word.
+  /// Returns the completions for the last word of `line`.
   std::vector<std::string> completions(std::string_view line) const;
 
   recording_file& file() noexcept { return file_; }
@@ -62,7 +63,7 @@ public:
   node_states& states() noexcept { return exact_ ? *exact_ : states_; }
   cursor& place() noexcept { return cursor_; }
 
-  /// Places with names.
+  /// Returns the bookmarked positions by name.
   std::map<std::string, int64_t>& marks() noexcept { return marks_; }
   const std::map<std::string, int64_t>& marks() const noexcept {
     return marks_;

@@ -26,7 +26,8 @@ std::vector<double> widened(const std::string& bytes) {
   return result;
 }
 
-/// Throws `data_error` unless this is a vector.
+/// Converts a snapshot to doubles.
+/// @throws data_error unless it is a float32 or float64 vector
 std::vector<double> widened(const recording_file& file,
                             const stored_snapshot& x) {
   if (x.content == "float32" && x.bytes.size() % sizeof(float) == 0)
@@ -47,8 +48,7 @@ snapshot_states::snapshot_states(recording_file& file) : file_(file) {
 
 void snapshot_states::read_layout() {
   auto refuse = [&] {
-    return data_error(fmt::format("{}: damaged: its layout of the parameters "
-                                  "cannot be read",
+    return data_error(fmt::format("{}: damaged: cannot parse the parameter layout",
                                   file_.path().string()));
   };
   auto json = nlohmann::json::parse(file_.meta("layout").value_or("[]"),
@@ -61,7 +61,7 @@ void snapshot_states::read_layout() {
               x.at("shape").get<std::vector<int64_t>>(),
               x.at("offset").get<int64_t>(), x.at("numel").get<int64_t>()};
       auto& part = x.at("kind") == "buffer" ? buffers_ : parameters_;
-      // Without gaps, so that nothing can lie outside.
+      // Entries must be contiguous so that none lies out of bounds.
       auto end = part.empty() ? 0 : part.back().offset + part.back().numel;
       if (e.offset != end || e.numel < 0 || e.numel > INT64_MAX / 16 - end)
         throw refuse();
@@ -76,8 +76,7 @@ std::optional<node_state> snapshot_states::find(state_kind kind, int64_t node,
                                                 int64_t position) {
   if (kind != state_kind::weights && kind != state_kind::buffers)
     throw input_error(
-      fmt::format("snapshots hold weights and buffers, no {}; after 'exact "
-                  "on' it is known",
+      fmt::format("snapshots contain only weights and buffers; use 'exact on' to inspect '{}'",
                   to_text(kind)));
   auto name = kind == state_kind::weights ? "parameters" : "buffers";
   query q{file_, "SELECT id FROM snapshot WHERE node = ? AND kind = ? AND "
@@ -109,8 +108,8 @@ std::optional<int64_t> snapshot_states::last_write(int64_t node,
   return q.next() ? q.integer(0) : std::nullopt;
 }
 
-/// Parameter servers share the vector: each has the part after those of the
-/// servers with lower numbers.
+/// Returns the node's offset in the parameter vector, which is sharded across
+/// the parameter servers in id order.
 int64_t snapshot_states::first_element(int64_t node) {
   if (file_.node(node).role != "parameter_server")
     return 0;
@@ -129,8 +128,8 @@ int64_t snapshot_states::first_element(int64_t node) {
   return result;
 }
 
-/// Names the elements of a vector that begins at element `first` of the
-/// layout. What the layout does not know has no name.
+/// Splits a vector that starts at offset `first` of the layout into named
+/// tensors. Elements beyond the layout are named "(rest)".
 void snapshot_states::cut(const std::vector<double>& values,
                           const std::vector<entry>& layout, int64_t first,
                           node_state& to) const {

@@ -8,9 +8,8 @@
 
 namespace caps {
 
-/// The states of nodes as the snapshots of a recording have them: parameters
-/// and buffers, every now and then. Each snapshot is checked against its
-/// checksum before it is shown.
+/// Provides node parameters and buffers from the periodic snapshots in a
+/// recording. Each snapshot's checksum is verified when it is read.
 class snapshot_states final : public node_states {
 public:
   explicit snapshot_states(recording_file& file);

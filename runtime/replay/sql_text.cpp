@@ -19,8 +19,9 @@ bool in_word(char c) {
   return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_';
 }
 
-/// The end of the quoted text or name that begins at `at`; npos if it does not
-/// end. A doubled quote looks like the end and the next beginning.
+/// Returns the offset past the quoted string or identifier that starts at `at`,
+/// or `npos` if it is unterminated. A doubled quote is treated as two adjacent
+/// strings.
 size_t skip_quoted(std::string_view text, size_t at) {
   auto end = text.find(text[at] == '[' ? ']' : text[at], at + 1);
   return end == std::string_view::npos ? end : end + 1;
@@ -34,7 +35,7 @@ bool begins_quoted(char c) {
 
 void check_sql_text(std::string_view text) {
   auto refuse = [&](const std::string& what) {
-    return input_error(fmt::format("cannot understand '{}': {}", text, what));
+    return input_error(fmt::format("invalid expression '{}': {}", text, what));
   };
   size_t depth = 0;
   for (size_t i = 0; i < text.size();) {
@@ -42,21 +43,21 @@ void check_sql_text(std::string_view text) {
     if (begins_quoted(c)) {
       i = skip_quoted(text, i);
       if (i == std::string_view::npos)
-        throw refuse(fmt::format("a {} is not closed", c));
+        throw refuse(fmt::format("unclosed {}", c));
       continue;
     }
     if (c == '(')
       ++depth;
     if (c == ')' && depth-- == 0)
-      throw refuse("there is a ) without a (");
+      throw refuse("unmatched )");
     if (c == ';' || c == '?' || c == ':' || c == '@' || c == '$' || c == '#')
-      throw refuse(fmt::format("a {} has no place in an expression", c));
+      throw refuse(fmt::format("'{}' is not allowed in an expression", c));
     if (text.substr(i).starts_with("--") || text.substr(i).starts_with("/*"))
-      throw refuse("a comment has no place in an expression");
+      throw refuse("comments are not allowed in an expression");
     ++i;
   }
   if (depth > 0)
-    throw refuse("a ( is not closed");
+    throw refuse("unclosed (");
 }
 
 size_t find_sql_word(std::string_view text, std::string_view word) {

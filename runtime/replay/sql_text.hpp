@@ -6,17 +6,17 @@
 
 namespace caps {
 
-/// Throws `input_error` unless `text` can stand between two parentheses of an
-/// SQL statement: quotes and parentheses are closed, and there is no comment,
-/// no parameter and no second statement.
+/// Checks that user-supplied `text` is safe to embed in parentheses in an SQL
+/// statement.
+/// @throws input_error on unbalanced quotes or parentheses, a comment, a bind
+///   parameter or a second statement
 void check_sql_text(std::string_view text);
 
-/// Where `word` stands in SQL as a word of its own, outside of quotes and
-/// parentheses; npos if it does not. Case makes no difference.
+/// Finds the whole word `word` outside quotes and parentheses, ignoring case.
+/// Returns its offset or `npos`.
 size_t find_sql_word(std::string_view text, std::string_view word);
 
-/// The expressions of a list, without the names that are given to them with AS.
-/// Commas within quotes and parentheses separate nothing.
+/// Splits an expression list at top-level commas and strips AS aliases.
 std::vector<std::string_view> sql_expressions(std::string_view list);
 
 } // namespace caps

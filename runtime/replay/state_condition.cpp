@@ -32,8 +32,7 @@ bool in_name(char c) {
   return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_';
 }
 
-/// A term in the text: its name, what is in its parentheses, where it begins
-/// and ends.
+/// The function name, arguments and character range of a term.
 struct found_term {
   std::string_view name;
   std::string_view arguments;
@@ -41,7 +40,7 @@ struct found_term {
   size_t end = 0;
 };
 
-/// The next term from `at` on, outside of quotes.
+/// Finds the next unquoted term at or after offset `at`.
 std::optional<found_term> next_term(std::string_view text, size_t at) {
   while (at < text.size()) {
     if (text[at] == '\'' || text[at] == '"') {
@@ -70,7 +69,7 @@ std::optional<found_term> next_term(std::string_view text, size_t at) {
   return std::nullopt;
 }
 
-/// A number as SQL has it; one that is none is NULL, of which nothing is true.
+/// Formats an SQL literal. NaN becomes NULL, for which no comparison is true.
 std::string sql_number(double x) {
   if (std::isnan(x))
     return "NULL";
@@ -82,7 +81,7 @@ std::string sql_number(double x) {
 double distance_of(const std::vector<double>& xs,
                    const std::vector<double>& ys) {
   if (xs.size() != ys.size())
-    throw input_error("the two have not as many elements");
+    throw input_error("distance() requires operands with the same number of elements");
   double squares = 0;
   for (size_t i = 0; i < xs.size(); ++i)
     squares += (xs[i] - ys[i]) * (xs[i] - ys[i]);
@@ -95,7 +94,7 @@ double measure_of(state_measure what, const std::vector<double>& xs) {
     if (what == state_measure::nan)
       result += std::isfinite(x) ? 0 : 1;
     else if (what == state_measure::largest)
-      // What is no number must not hide behind the others.
+      // NaN should propagate to the result.
       result = std::isnan(x) ? x : std::max(std::abs(x), result);
     else
       result += x * x;
@@ -119,16 +118,12 @@ state_condition::state_condition(recording_file& file, std::string text)
   }
   between_.push_back(text_.substr(at));
   if (terms_.empty())
-    throw input_error("the condition asks for no state, by norm(...), "
-                      "largest(...), nan(...) or distance(...); 'until' finds "
-                      "events by what is recorded of them");
+    throw input_error("the condition must use norm(...), largest(...), nan(...) or distance(...); use 'until' to search by event columns");
   values_.assign(terms_.size(), 0);
   try {
     is_true(file_, with_values());
   } catch (const input_error& e) {
-    throw input_error(fmt::format("cannot understand '{}': {}; beside states "
-                                  "there may be numbers and what computes with "
-                                  "them",
+    throw input_error(fmt::format("invalid expression '{}': {}; only state functions, numbers and arithmetic are allowed",
                                   text_, e.what()));
   }
 }
@@ -145,18 +140,18 @@ state_term state_condition::term_of(std::string_view name,
     result.other = node_of(trimmed(arguments.substr(0, comma)));
     arguments.remove_prefix(comma + 1);
   }
-  read_place(trimmed(arguments), result);
+  parse_target(trimmed(arguments), result);
   return result;
 }
 
-void state_condition::read_place(std::string_view text, state_term& to) const {
+void state_condition::parse_target(std::string_view text, state_term& to) const {
   auto dot = text.find('.');
   auto who = trimmed(text.substr(0, dot));
   if (dot != std::string_view::npos)
     to.layer = trimmed(text.substr(dot + 1));
   to.nodes = who == "any" ? training_ : std::vector{node_of(who)};
   if (to.nodes.empty())
-    throw input_error("this recording has no nodes that train");
+    throw input_error("this recording has no training nodes");
 }
 
 int64_t state_condition::node_of(std::string_view text) const {
@@ -165,9 +160,7 @@ int64_t state_condition::node_of(std::string_view text) const {
     = std::from_chars(text.data(), text.data() + text.size(), id);
   if (text.empty() || problem != std::errc{}
       || end != text.data() + text.size())
-    throw input_error(fmt::format("'{}' is no node: expected a number or any, "
-                                  "and behind a dot the name of a layer, as in "
-                                  "nan(any.conv1.weight)",
+    throw input_error(fmt::format("invalid node '{}': expected a node id or 'any', optionally followed by a dot and a layer name, as in nan(any.conv1.weight)",
                                   text));
   return file_.node(id).id;
 }
@@ -179,7 +172,7 @@ std::string state_condition::with_values() const {
   return result;
 }
 
-bool state_condition::is_about(int64_t node) const {
+bool state_condition::depends_on(int64_t node) const {
   return std::ranges::any_of(terms_, [&](const state_term& x) {
     auto mean = x.measure == state_measure::distance && x.other < 0
                 && std::ranges::count(training_, node) > 0;
@@ -216,13 +209,13 @@ const std::vector<double>& state_condition::vector_of(int64_t node,
                                                       const std::string& layer,
                                                       node_states& states,
                                                       int64_t event) {
-  auto& layers = seen_[node];
+  auto& layers = cache_[node];
   if (auto known = layers.find(layer); known != layers.end())
     return known->second;
   auto state = states.find(state_kind::weights, node, event);
   if (!state)
     throw input_error(
-      fmt::format("nothing is known of the weights of node {}", node));
+      fmt::format("no weights are available for node {}", node));
   std::vector<double> values;
   if (layer.empty())
     for (const auto& part : state->parts)

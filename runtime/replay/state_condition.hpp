@@ -11,60 +11,60 @@
 
 namespace caps {
 
-/// What can be asked of the parameters of nodes.
+/// The functions of node parameters that a condition can use.
 enum class state_measure : uint8_t {
   /// L2 norm.
   norm,
   /// The largest absolute value.
   largest,
-  /// How many elements are no finite numbers.
+  /// The number of non-finite elements.
   nan,
-  /// L2 distance from the mean of all nodes that train, or from another node.
+  /// L2 distance from the mean of all training nodes, or from another node.
   distance,
 };
 
-/// A measure of one node, or of all that train, as a condition names it:
-/// "distance(3)", "nan(any.conv2.weight)", "distance(0, 2.fc1.bias)".
+/// A function call in a condition, applied to one node or to all training
+/// nodes, e.g. "distance(3)", "nan(any.conv2.weight)" or "distance(0,
+/// 2.fc1.bias)".
 struct state_term {
-  /// As it stands in the condition.
+  /// The source text of the term.
   std::string text;
   state_measure measure = state_measure::norm;
-  /// Measured one by one; the largest of them counts.
+  /// The term's value is the maximum over these nodes.
   std::vector<int64_t> nodes;
-  /// Of `distance`: -1 for the mean.
+  /// The reference node for `distance`; -1 for the mean.
   int64_t other = -1;
   /// Name of a parameter; empty for all of them.
   std::string layer;
 };
 
-/// A condition on the parameters of nodes after an event: an SQL expression of
-/// `state_term`s.
+/// A predicate on node parameters for the debugger's `bisect` command: an SQL
+/// expression over `state_term`s.
 class state_condition {
 public:
-  /// Throws `input_error` for what cannot be understood, and for a condition
-  /// without any term.
+  /// @throws input_error if `text` is invalid or contains no term
   state_condition(recording_file& file, std::string text);
 
-  /// Whether it holds after an event, with states from `states`, which knows
-  /// them exactly. Throws what these throw, and `input_error` for a layer that
-  /// a node does not have.
+  /// Evaluates the condition after `event`.
+  /// @param states a provider of exact states; its errors propagate
+  /// @throws input_error if a node does not have the named layer
   bool holds(node_states& states, int64_t event);
 
-  /// The terms, and what they came to when `holds` was asked last.
+  /// The terms, and their values in the last call to `holds`.
   const std::vector<state_term>& terms() const noexcept { return terms_; }
   const std::vector<double>& values() const noexcept { return values_; }
 
-  /// Whether the parameters of this node matter.
-  bool is_about(int64_t node) const;
+  /// Whether the condition depends on the parameters of `node`.
+  bool depends_on(int64_t node) const;
 
-  /// What `holds` has seen of a node is over: its parameters have changed.
-  void forget(int64_t node) { seen_.erase(node); }
-  void forget_all() { seen_.clear(); }
+  /// Drops the cached parameters of a node. Call after they have changed.
+  void invalidate(int64_t node) { cache_.erase(node); }
+  void invalidate_all() { cache_.clear(); }
 
 private:
   std::string with_values() const;
   state_term term_of(std::string_view name, std::string_view arguments) const;
-  void read_place(std::string_view text, state_term& to) const;
+  void parse_target(std::string_view text, state_term& to) const;
   int64_t node_of(std::string_view text) const;
   double value_of(const state_term& x, node_states& states, int64_t event);
   const std::vector<double>& vector_of(int64_t node, const std::string& layer,
@@ -74,13 +74,13 @@ private:
 
   recording_file& file_;
   std::string text_;
-  /// What stands between the terms, before the first and after the last.
+  /// The SQL fragments before, between and after the terms.
   std::vector<std::string> between_;
   std::vector<state_term> terms_;
   std::vector<double> values_;
   std::vector<int64_t> training_;
-  /// By node and layer.
-  std::map<int64_t, std::map<std::string, std::vector<double>>> seen_;
+  /// Cached parameters, keyed by node and layer.
+  std::map<int64_t, std::map<std::string, std::vector<double>>> cache_;
 };
 
 } // namespace caps

@@ -12,7 +12,7 @@ namespace caps {
 
 namespace {
 
-/// Digits of a number in a table; --json has them all.
+/// Precision of the text output; --json uses full precision.
 constexpr int significant_digits = 6;
 
 std::string cell(const nlohmann::ordered_json& x) {
@@ -29,7 +29,7 @@ std::string cell(const nlohmann::ordered_json& x) {
   return x.dump();
 }
 
-/// Characters on the screen of UTF-8 text.
+/// Returns the display width of UTF-8 text, counted in code points.
 size_t width(const std::string& text) {
   return static_cast<size_t>(std::ranges::count_if(text, [](char c) {
     return (static_cast<unsigned char>(c) & 0xc0) != 0x80;

@@ -7,7 +7,7 @@
 
 namespace caps {
 
-/// Rows of named columns, for people and for programs.
+/// A table with named columns that renders as aligned text or as JSON.
 class table {
 public:
   explicit table(std::vector<std::string> columns);
@@ -18,11 +18,11 @@ public:
   bool empty() const noexcept { return rows_.empty(); }
   size_t size() const noexcept { return rows_.size(); }
 
-  /// Numbers to the right, text to the left, "-" for null; the last column
-  /// is not padded.
+  /// Renders numbers right-aligned, strings left-aligned and null as "-",
+  /// without trailing spaces.
   std::string text() const;
 
-  /// A list of objects.
+  /// Returns an array with one object per row.
   nlohmann::ordered_json json() const;
 
 private:

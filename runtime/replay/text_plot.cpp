@@ -23,12 +23,12 @@ struct range {
     high = std::max(high, x);
   }
 
-  /// The cell of `x` among `cells`.
+  /// Maps `x` to a cell index in [0, `cells`).
   int cell(double x, int cells) const {
     if (high <= low)
       return 0;
-    auto share = (x - low) / (high - low);
-    return std::clamp(static_cast<int>(share * cells), 0, cells - 1);
+    auto fraction = (x - low) / (high - low);
+    return std::clamp(static_cast<int>(fraction * cells), 0, cells - 1);
   }
 };
 

@@ -8,10 +8,9 @@
 
 namespace caps {
 
-/// A plot in characters: a digit or letter for each node, '*' where several
-/// meet. `title` goes above, `axis` below.
-///
-/// @pre there is a point in at least one series
+/// Renders series as an ASCII plot, with a digit or letter per node and '*'
+/// where they overlap. `title` appears above the plot and `axis` below.
+/// @pre at least one series has a point
 std::string text_plot(const std::vector<series>& all, std::string_view title,
                       std::string_view axis);
 

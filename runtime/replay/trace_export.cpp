@@ -14,15 +14,15 @@ namespace caps {
 
 namespace {
 
-/// Threads of a node.
+/// Trace thread ids within a node.
 constexpr int actor_thread = 0;
 constexpr int compute_thread = 1;
 
-/// Width of an event on the screen, in nanoseconds: in the run, handling takes
-/// no time.
+/// Displayed duration of an event in nanoseconds. In the run itself, handling
+/// takes no time.
 constexpr int64_t event_width = 1000;
 
-/// The format counts in microseconds.
+/// Trace timestamps are in microseconds.
 double microseconds(int64_t nanoseconds) {
   return static_cast<double>(nanoseconds) / 1000;
 }
@@ -68,11 +68,11 @@ void name_nodes(trace_writer& out, const recording_file& recording) {
   }
 }
 
-/// Events that a node handled at one time: drawn as wide as the next one
-/// allows, since bars that overlap in part are dropped.
-class bars {
+/// Writes events as slices. Simultaneous events of a node are clipped at its
+/// next event, because trace viewers drop partially overlapping slices.
+class trace_slice_writer {
 public:
-  explicit bars(trace_writer& out) : out_(out) {}
+  explicit trace_slice_writer(trace_writer& out) : out_(out) {}
 
   void add(recorded_event x) {
     auto& open = open_[x.destination];
@@ -96,7 +96,7 @@ private:
                                   {"step", x.step},
                                   {"version", x.version},
                                   {"node_step", x.node_step}};
-      if (x.travels())
+      if (x.is_between_nodes())
         args["bytes"] = x.bytes;
       if (x.staleness)
         args["staleness"] = *x.staleness;
@@ -116,8 +116,9 @@ private:
   std::map<int64_t, std::vector<recorded_event>> open_;
 };
 
-/// What began at one event and ended at this one: a message, a computation.
-void add_way(trace_writer& out, const recorded_event& x) {
+/// Writes the interval from an event's cause to the event: a flow arrow for a
+/// message, or a slice for a computation.
+void add_flow_or_compute_slice(trace_writer& out, const recorded_event& x) {
   if (!x.sent)
     return;
   if (x.kind == "gradient_ready") {
@@ -130,7 +131,7 @@ void add_way(trace_writer& out, const recorded_event& x) {
              {"args", {{"sequence", x.sequence}, {"step", x.step}}}});
     return;
   }
-  if (!x.travels())
+  if (!x.is_between_nodes())
     return;
   nlohmann::ordered_json arrow{
     {"ph", "s"},           {"pid", x.source},
@@ -139,7 +140,7 @@ void add_way(trace_writer& out, const recorded_event& x) {
     {"name", x.kind}};
   out.add(arrow);
   arrow["ph"] = "f";
-  arrow["bp"] = "e"; // the bar around this time, not the next one
+  arrow["bp"] = "e"; // bind to the enclosing slice, not the next
   arrow["pid"] = x.destination;
   arrow["ts"] = microseconds(x.time);
   out.add(arrow);
@@ -165,13 +166,13 @@ int64_t export_trace(recording_file& recording,
   auto sql
     = fmt::format("SELECT {} FROM event ORDER BY sequence", event_columns);
   int64_t count = 0;
-  bars all{out};
+  trace_slice_writer all{out};
   for (query q{recording, sql}; q.next(); ++count)
     all.add(event_of(q));
   all.finish();
-  // Arrows hold on to bars that stand before them in the file.
+  // Flow events bind to slices that precede them in the file.
   for (query q{recording, sql}; q.next();)
-    add_way(out, event_of(q));
+    add_flow_or_compute_slice(out, event_of(q));
   add_counters(out, recording);
   out.commit();
   return count;

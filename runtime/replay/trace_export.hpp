@@ -7,10 +7,11 @@
 
 namespace caps {
 
-/// Writes the run as a trace for Perfetto (ui.perfetto.dev) and Chrome
-/// (chrome://tracing), in the Trace Event Format: a node is a process, its
-/// actor and its computation are threads, a message is an arrow, a metric a
-/// counter. Times are those of the run's clock. Returns the number of events.
+/// Exports a recording in the Trace Event Format for Perfetto (ui.perfetto.dev)
+/// and chrome://tracing. Each node becomes a process with an actor thread and a
+/// compute thread, messages become flow arrows, and metrics become counters.
+/// Timestamps are the run's simulated or elapsed time. Returns the number of
+/// events.
 int64_t export_trace(recording_file& recording,
                      const std::filesystem::path& file);
 

@@ -73,12 +73,12 @@ int64_t words::number(std::string_view what) {
   if (auto result = accept_number())
     return *result;
   throw input_error(
-    fmt::format("{} is a whole number, found '{}'", what, next()));
+    fmt::format("{} must be a non-negative integer, found '{}'", what, next()));
 }
 
 std::optional<int64_t> words::accept_number() {
   auto text = next();
-  if (text.starts_with('#')) // as events are shown
+  if (text.starts_with('#')) // events are displayed as #N
     text.remove_prefix(1);
   auto result = to_number(text);
   if (result)
@@ -94,7 +94,7 @@ std::string words::rest() {
 
 void words::finish() const {
   if (!done())
-    throw input_error(fmt::format("'{}' is too much", rest_));
+    throw input_error(fmt::format("unexpected argument '{}'", rest_));
 }
 
 } // namespace caps

@@ -8,36 +8,38 @@
 
 namespace caps {
 
-/// Without the spaces around it.
+/// Strips leading and trailing whitespace.
 std::string_view trimmed(std::string_view text);
 
-/// What follows a command on its line, taken word by word. Words are separated
-/// by spaces; quotes, single or double, keep spaces in a word.
+/// Tokenizes a debugger command line. Words are separated by whitespace; single
+/// or double quotes allow spaces within a word.
 class words {
 public:
   explicit words(std::string_view line);
 
-  /// Whether nothing is left.
+  /// Whether all input has been consumed.
   bool done() const noexcept { return rest_.empty(); }
 
-  /// Takes the next word; throws `input_error` if there is none ("`what` is
-  /// missing") or a quote is not closed.
+  /// Consumes the next word.
+  /// @param what the argument's name, for error messages
+  /// @throws input_error if the word is missing or empty, or a quote is
+  ///   unclosed
   std::string word(std::string_view what);
 
-  /// Takes the next word if it is this one.
+  /// Consumes the next word if it equals `word`.
   bool accept(std::string_view word);
 
-  /// Takes a whole number from 0 on; throws `input_error` if the next word is
-  /// none.
+  /// Consumes a non-negative integer.
+  /// @throws input_error if the next word is not one
   int64_t number(std::string_view what);
 
-  /// Takes the next word if it is a whole number from 0 on.
+  /// Consumes the next word if it is a non-negative integer.
   std::optional<int64_t> accept_number();
 
-  /// Takes all that is left, as it stands.
+  /// Consumes the remaining input and returns it verbatim.
   std::string rest();
 
-  /// Throws `input_error` if something is left.
+  /// @throws input_error if unconsumed input remains
   void finish() const;
 
 private:
@@ -47,7 +49,7 @@ private:
   std::string_view rest_;
 };
 
-/// Numbers that somebody types in are not larger.
+/// The largest integer accepted in a command.
 inline constexpr int64_t number_max = 1'000'000'000'000;
 
 } // namespace caps

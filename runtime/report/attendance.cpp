@@ -9,21 +9,21 @@
 
 namespace caps {
 
-void attendance::on_row(const metrics_row& x) {
+void availability::on_row(const metrics_row& x) {
   if (x.node >= nodes_)
     return;
   auto& last = last_[x.node];
   if (x.step > last.step)
-    stretches_.push_back(
+    intervals_.push_back(
       {last.time, x.time, static_cast<double>(x.step - last.step)});
   last = {x.time, x.step};
 }
 
-void attendance::on_view(const view_row& x) {
+void availability::on_view(const view_row& x) {
   views_.push_back(x);
 }
 
-void attendance::on_metrics(const node_metrics& x) {
+void availability::on_metrics(const node_metrics& x) {
   if (x.stamp.source >= nodes_)
     return;
   for (const auto& y : x.values) {
@@ -34,9 +34,9 @@ void attendance::on_metrics(const node_metrics& x) {
   }
 }
 
-std::optional<double> attendance::usual_pace() const {
+std::optional<double> availability::median_step_time() const {
   std::vector<double> paces;
-  for (const auto& x : stretches_) {
+  for (const auto& x : intervals_) {
     auto disturbed = std::ranges::any_of(views_, [&](const view_row& y) {
       return to_seconds(y.time) >= x.begin && to_seconds(y.happened) <= x.end;
     });
@@ -50,16 +50,17 @@ std::optional<double> attendance::usual_pace() const {
   return *middle > 0 ? std::optional{*middle} : std::nullopt;
 }
 
-attendance::costs attendance::conclude() const {
+availability::costs availability::conclude() const {
   costs result;
   result.views = std::ssize(views_);
   result.longest_stall = longest_stall_;
   result.longest_transfer = longest_transfer_;
-  auto pace = usual_pace();
+  auto pace = median_step_time();
   line end;
   for (const auto& [node, x] : last_)
     end = {std::max(end.time, x.time), std::max(end.step, x.step)};
-  // Where a view holds at once, nobody knows at which update that was.
+  // A view that takes effect immediately has no step, so estimate it from the
+  // time.
   auto step_at = [&](const view_row& x) {
     return x.from_step >= 0 ? static_cast<double>(x.from_step)
                             : to_seconds(x.time) / pace.value_or(INFINITY);
@@ -67,11 +68,11 @@ attendance::costs attendance::conclude() const {
   double made = 0, could = 0, missed = 0;
   for (node_id node = 0; node < nodes_; ++node) {
     double joined = 0, skipped = 0;
-    double since = 0; // the update after which it was away
+    double since = 0; // step at which the node went offline
     auto is_new = absent_.contains(node);
     auto away = is_new;
     for (const auto& x : views_) {
-      auto is_there = std::ranges::binary_search(x.living, node);
+      auto is_there = std::ranges::binary_search(x.live_nodes, node);
       if (is_there == !away)
         continue;
       away = !is_there;
@@ -86,29 +87,29 @@ attendance::costs attendance::conclude() const {
         missed += step_at(x) - since;
     }
     if (is_new)
-      continue; // it never came
+      continue; // never joined
     if (away)
       missed += std::max(0., static_cast<double>(end.step) - since);
     if (auto last = last_.find(node); last != last_.end())
-      made += static_cast<double>(last->second.step) - (served_ ? 0 : skipped);
+      made += static_cast<double>(last->second.step) - (has_servers_ ? 0 : skipped);
     if (pace)
       could += (end.time - joined) / *pace;
   }
-  if (!served_)
+  if (!has_servers_)
     result.missed_updates = std::llround(missed);
   if (could > 0)
     result.goodput = std::clamp(made / could, 0., 1.);
   return result;
 }
 
-std::string to_text(const attendance::costs& x) {
+std::string to_text(const availability::costs& x) {
   auto result = fmt::format("{} view{}", x.views, x.views == 1 ? "" : "s");
   if (x.missed_updates > 0)
     result += fmt::format(", {} updates missed", x.missed_updates);
   if (x.goodput)
     result += fmt::format(", goodput {:.1f} %", 100 * *x.goodput);
   return result
-         + fmt::format(", no node longer than {:.3g} s without an update",
+         + fmt::format(", longest stall {:.3g} s",
                        x.longest_stall);
 }
 

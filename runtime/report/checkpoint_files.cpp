@@ -22,7 +22,7 @@ namespace fs = std::filesystem;
 constexpr std::string_view epoch_prefix = "epoch-";
 constexpr auto best_name = "best";
 constexpr auto score_key = "score";
-/// Of parameters with which a node has ended, be it within an epoch.
+/// Marks a node's final parameters, possibly from the middle of an epoch.
 constexpr auto last_key = "last";
 constexpr auto file_ending = ".safetensors";
 
@@ -30,14 +30,14 @@ std::string name_of(int64_t epoch) {
   return fmt::format("{}{:05}", epoch_prefix, epoch);
 }
 
-/// The epoch of which a folder has that name; nothing if it is no such folder.
+/// Parses the epoch from a directory name, if it has one.
 std::optional<int64_t> epoch_in(const std::string& name) {
   if (!name.starts_with(epoch_prefix))
     return std::nullopt;
   return std::strtoll(name.c_str() + epoch_prefix.size(), nullptr, 10);
 }
 
-/// How good a node is: larger is better. Nothing if it was not measured.
+/// Returns a node's score (larger is better), if it was evaluated.
 std::optional<double> score_of(const metrics_row& x) {
   const auto& on = x.validation.loss ? x.validation : x.test;
   if (on.accuracy)
@@ -60,7 +60,7 @@ std::map<std::string, std::string> metadata_of(const fs::path& file) {
   return read_safetensors_header(file, checksums::verified_if_present).metadata;
 }
 
-/// -1 if it is not there.
+/// Returns -1 if the key is missing.
 int64_t number_in(const std::map<std::string, std::string>& x,
                   const char* key) {
   auto i = x.find(key);
@@ -94,31 +94,31 @@ void checkpoint_files::on_resumed() {
   if (auto earlier = std::exchange(earlier_, {}); fs::exists(earlier))
     for (const auto& folder : fs::directory_iterator{earlier})
       for (const auto& file : files_in(folder)) {
-        if (!was_there(metadata_of(file)))
+        if (!precedes_resume(metadata_of(file)))
           continue;
         auto name = folder.path().filename();
         if (auto epoch = epoch_in(name))
-          there_.insert(*epoch);
+          saved_epochs_.insert(*epoch);
         make(folder_ / name);
         fs::copy_file(file, folder_ / name / file.filename());
       }
-  find_those_there();
+  scan_existing();
 }
 
-bool checkpoint_files::was_there(const metadata& x) const {
+bool checkpoint_files::precedes_resume(const metadata& x) const {
   auto node = static_cast<node_id>(number_in(x, "node"));
   auto known = steps_.find(node);
   return known != steps_.end() && number_in(x, "step") <= known->second
          && (!x.contains(last_key) || ended_.contains(node));
 }
 
-void checkpoint_files::find_those_there() {
+void checkpoint_files::scan_existing() {
   if (!fs::exists(folder_))
     return;
   for (const auto& x : fs::directory_iterator{folder_}) {
     auto name = x.path().filename();
     if (auto epoch = epoch_in(name))
-      there_.insert(*epoch);
+      saved_epochs_.insert(*epoch);
     else if (name == best_name)
       for (const auto& file : files_in(x)) {
         auto known = metadata_of(file);
@@ -128,8 +128,7 @@ void checkpoint_files::find_those_there() {
   }
 }
 
-/// Whether the nodes have got to or over a multiple of `every` since they were
-/// measured the last time.
+/// Whether a multiple of `every` was reached since the previous evaluation.
 bool checkpoint_files::is_due(int64_t epoch) const {
   auto before = (epoch - 1) / options_.measured_every * options_.measured_every;
   return options_.every > 0 && epoch / options_.every > before / options_.every;
@@ -141,7 +140,7 @@ void checkpoint_files::on_measured(const node_snapshot& x,
   if (x.weights.empty())
     return;
   if (is_due(x.epoch)) {
-    there_.insert(x.epoch);
+    saved_epochs_.insert(x.epoch);
     write(folder_ / name_of(x.epoch), x, {});
     drop_old();
   }
@@ -157,21 +156,21 @@ void checkpoint_files::on_measured(const node_snapshot& x,
 
 void checkpoint_files::list() const {
   std::vector<std::string> names;
-  for (auto epoch : there_)
+  for (auto epoch : saved_epochs_)
     names.push_back(name_of(epoch));
   if (options_.best)
     names.emplace_back(best_name);
-  list_results(folder_, names);
+  write_results_manifest(folder_, names);
 }
 
 void checkpoint_files::make(const fs::path& folder) const {
   if (fs::exists(folder))
     return;
-  // Listed first: whoever is killed leaves nothing that is no result.
+  // Update the manifest first, so that a crash leaves no unlisted files.
   fs::create_directories(folder_);
   list();
   fs::create_directories(folder);
-  list_results(folder, names_of_weights(options_.nodes));
+  write_results_manifest(folder, weight_file_names(options_.nodes));
 }
 
 void checkpoint_files::write(const fs::path& folder, const node_snapshot& x,
@@ -185,10 +184,10 @@ void checkpoint_files::write(const fs::path& folder, const node_snapshot& x,
 }
 
 void checkpoint_files::drop_old() {
-  while (options_.keep > 0 && std::ssize(there_) > options_.keep) {
-    std::error_code ignored; // they are in nobody's way
-    fs::remove_all(folder_ / name_of(*there_.begin()), ignored);
-    there_.erase(there_.begin());
+  while (options_.keep > 0 && std::ssize(saved_epochs_) > options_.keep) {
+    std::error_code ignored; // leftovers are harmless
+    fs::remove_all(folder_ / name_of(*saved_epochs_.begin()), ignored);
+    saved_epochs_.erase(saved_epochs_.begin());
     list();
   }
 }

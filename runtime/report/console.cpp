@@ -17,7 +17,7 @@ namespace {
 constexpr double bar_interval_seconds = 0.1;
 constexpr int bar_width = 30;
 
-/// Nodes in the table at the end; more than a screen helps nobody.
+/// Limits the final table to about one screen.
 constexpr size_t table_rows_max = 32;
 
 constexpr size_t printed_warnings_max = 10;
@@ -69,7 +69,7 @@ void console::on_start() {
 
 void console::on_progress(node_id node, int64_t step) {
   if (node >= run_.nodes)
-    return; // a server's versions are no steps
+    return; // server versions do not count as steps
   auto& last = steps_[node];
   steps_done_ += std::max<int64_t>(0, step - last);
   last = std::max(last, step);
@@ -86,7 +86,7 @@ void console::on_row(const metrics_row& row) {
 }
 
 void console::collect(const metrics_row& row) {
-  // Rows come epoch by epoch, all nodes of an epoch in a row.
+  // Rows arrive grouped by epoch.
   if (!epoch_rows_.empty() && epoch_rows_.front().epoch != row.epoch)
     end_epoch();
   epoch_rows_.push_back(row);
@@ -95,7 +95,7 @@ void console::collect(const metrics_row& row) {
 }
 
 void console::end_epoch() {
-  // Of those that crash in it, nothing is known that could be averaged.
+  // Nodes that crashed in this epoch have no metrics to average.
   crashed_ += std::erase_if(epoch_rows_,
                             [](const metrics_row& x) { return x.crashed; });
   if (!epoch_rows_.empty())
@@ -108,8 +108,8 @@ void console::on_end(const run_end& end) {
   clear_bar();
   if (!last_.empty())
     print_table();
-  if (attendance_ != nullptr)
-    if (auto costs = attendance_->conclude(); costs.views > 0)
+  if (availability_ != nullptr)
+    if (auto costs = availability_->conclude(); costs.views > 0)
       print("\n" + to_text(costs) + "\n");
   print_status(end);
 }
@@ -160,7 +160,7 @@ void console::print_epoch(const std::vector<metrics_row>& rows) {
     test_accuracy.add(row.test.accuracy);
   }
   const auto& first = rows.front();
-  auto text = fmt::format("epoch {}/{}  {:.1f} s ({} s on the run's clock)",
+  auto text = fmt::format("epoch {}/{}  {:.1f} s (run time {} s)",
                           first.epoch, run_.epochs, watch_.seconds(),
                           fmt::format("{:.2f}", first.time));
   if (!run_.served && rows.size() < static_cast<size_t>(run_.nodes))

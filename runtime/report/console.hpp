@@ -12,34 +12,34 @@
 
 namespace caps {
 
-/// Tells a person how a run goes: on a terminal a progress bar with steps per
-/// second and time left, elsewhere plain lines; a line for each epoch and a
-/// table of the nodes at the end.
+/// Prints a run's progress: one line per epoch and a final table of the nodes.
+/// On a terminal, it also draws a progress bar with throughput and remaining
+/// time.
 class console final : public run_observer {
 public:
   struct options {
-    /// Nodes that train.
+    /// Number of training nodes.
     int64_t nodes = 0;
     int64_t epochs = 0;
-    /// Steps of all nodes together.
+    /// Total steps of all nodes.
     int64_t steps_total = 0;
-    /// Whether parameter servers follow the nodes: their rows are the ones that
-    /// tell how good the parameters are.
+    /// Whether the run uses parameter servers, whose rows then provide the
+    /// evaluation results.
     bool served = false;
   };
 
   /// Writes to `out`, which it does not own.
   console(std::FILE* out, const options& run);
 
-  /// Prints text. What cannot be printed is lost: a run goes on if nobody
-  /// reads along any more.
+  /// Prints text. Write errors are ignored, so a closed pipe does not stop the
+  /// run.
   void print(std::string_view text);
 
-  /// Says at the end what it cost that nodes came and went; `x` is told of the
-  /// run before this, and outlives it.
-  void tell_of(const attendance& x) { attendance_ = &x; }
+  /// Adds availability statistics to the final output. `x` must receive events
+  /// before this observer and outlive it.
+  void attach(const availability& x) { availability_ = &x; }
 
-  /// Whether what is printed from here on is lost as well.
+  /// Suppresses or restores all output.
   void mute(bool muted) { muted_ = muted; }
 
   void on_start() override;
@@ -60,7 +60,7 @@ private:
   void collect(const metrics_row& row);
 
   std::FILE* out_;
-  const attendance* attendance_ = nullptr;
+  const availability* availability_ = nullptr;
   options run_;
   bool terminal_;
   bool muted_ = false;
@@ -70,15 +70,15 @@ private:
   std::map<node_id, int64_t> steps_;
   int64_t steps_done_ = 0;
   std::vector<metrics_row> epoch_rows_;
-  /// Nodes that crashed in the epochs before.
+  /// Nodes that crashed in earlier epochs.
   size_t crashed_ = 0;
   std::map<node_id, metrics_row> last_;
 };
 
-/// "1.2 GB": bytes for people, powers of 1000.
+/// Formats a size in SI units, such as "1.2 GB".
 std::string human_bytes(double bytes);
 
-/// "1 h 02 min", "2 min 05 s", "3.4 s".
+/// Formats a duration, such as "1 h 02 min", "2 min 05 s" or "3.4 s".
 std::string human_seconds(double seconds);
 
 } // namespace caps

@@ -9,23 +9,23 @@
 
 namespace caps {
 
-/// A CSV file that grows while a run goes on.
+/// An append-only CSV file that can be read during a run.
 class csv_file {
 public:
   /// Creates the file with a header line; throws `error` naming the file when
   /// that fails.
   csv_file(std::filesystem::path file, std::string_view header);
 
-  /// Appends whole lines, each with its end, so that others can read them at
-  /// once. Throws `error` naming the file when that fails (a full disk); the
-  /// file then has none of these lines, and later ones may succeed.
+  /// Appends complete, newline-terminated lines without buffering.
+  /// @throws error if writing fails; the append is rolled back and later ones
+  ///   may succeed
   void append(std::string_view lines) { out_.append(lines); }
 
 private:
-  growing_file out_;
+  append_only_file out_;
 };
 
-/// A number as a field; nothing is an empty field.
+/// Formats a number; `nullopt` gives an empty field.
 std::string csv_field(const std::optional<double>& x);
 
 } // namespace caps

@@ -21,7 +21,7 @@ error refused(const std::filesystem::path& file) {
 
 } // namespace
 
-growing_file::growing_file(std::filesystem::path file)
+append_only_file::append_only_file(std::filesystem::path file)
   : file_(std::move(file)),
     descriptor_(
       ::open(file_.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666)) {
@@ -29,11 +29,11 @@ growing_file::growing_file(std::filesystem::path file)
     throw refused(file_);
 }
 
-growing_file::~growing_file() {
+append_only_file::~append_only_file() {
   ::close(descriptor_);
 }
 
-void growing_file::append(std::string_view bytes) {
+void append_only_file::append(std::string_view bytes) {
   auto end = size_ + static_cast<off_t>(bytes.size());
   for (auto at = size_; at < end;) {
     auto left = bytes.substr(static_cast<size_t>(at - size_));

@@ -7,26 +7,27 @@
 
 namespace caps {
 
-/// A file that grows while a run goes on, and that others read meanwhile.
-class growing_file {
+/// An unbuffered, append-only file that other processes can read during a run.
+class append_only_file {
 public:
-  /// Creates the file, or empties it; throws `error` naming it when that fails.
-  explicit growing_file(std::filesystem::path file);
+  /// Creates or truncates the file.
+  /// @throws error on failure
+  explicit append_only_file(std::filesystem::path file);
 
-  ~growing_file();
+  ~append_only_file();
 
-  growing_file(const growing_file&) = delete;
-  growing_file& operator=(const growing_file&) = delete;
+  append_only_file(const append_only_file&) = delete;
+  append_only_file& operator=(const append_only_file&) = delete;
 
-  /// Appends what belongs together. Throws `error` naming the file when that
-  /// fails (a full disk); the file then has nothing of it, and later portions
-  /// may succeed.
+  /// Appends all of `bytes` or nothing.
+  /// @throws error if writing fails, for example on a full disk; later appends
+  ///   may succeed
   void append(std::string_view bytes);
 
 private:
   std::filesystem::path file_;
   int descriptor_;
-  /// Bytes of all that was appended.
+  /// Size after the last successful append.
   off_t size_ = 0;
 };
 

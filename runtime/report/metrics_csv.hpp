@@ -8,9 +8,9 @@
 
 namespace caps {
 
-/// Writes metrics.csv, a line per node and epoch, each as soon as it is known.
-/// Times are in seconds, accuracies are shares of 1; what does not exist
-/// (accuracy of a regression, loss on an empty set) is an empty field.
+/// Writes metrics.csv incrementally, with one row per node and epoch. Times are
+/// in seconds and accuracies in [0, 1]. Undefined values, such as accuracy in
+/// regression, are empty fields.
 class metrics_csv final : public run_observer {
 public:
   /// Creates the file; throws `error` when that fails.

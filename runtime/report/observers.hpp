@@ -9,8 +9,8 @@
 
 namespace caps {
 
-/// Passes everything on to several observers in order. Rethrows the first
-/// exception once all have been told.
+/// Forwards events to several observers in order. If any throw, rethrows the
+/// first exception after notifying all of them.
 class observers : public run_observer {
 public:
   /// Adds an observer and returns it.
@@ -22,7 +22,7 @@ public:
     return result;
   }
 
-  /// Adds an observer that others know as well.
+  /// Adds a shared observer.
   void add(std::shared_ptr<run_observer> x) { all_.push_back(std::move(x)); }
 
   void on_start() override {
@@ -91,7 +91,7 @@ public:
   }
 
 private:
-  /// One that fails keeps nothing from the others.
+  /// Calls `f` for every observer, even if some throw.
   template <class F>
   void each(F f) {
     std::exception_ptr failure;

@@ -8,11 +8,11 @@
 
 namespace caps {
 
-/// Writes protocol.csv: what protocols measure besides the training itself
-/// (staleness, waiting, skipped layers), a line per number and epoch, counted
-/// since training started. `of` says what a number is about (a worker, a
-/// layer), `at` is its place in a histogram. The file is created with the
-/// first number: runs of protocols that measure nothing have none.
+/// Writes protocol.csv with protocol-specific metrics, such as staleness, wait
+/// time and skipped layers. There is one row per metric and epoch, cumulative
+/// since the start. Column `of` is the subject (a worker or layer), and `at`
+/// the histogram bucket. The file is created only if the protocol reports
+/// metrics.
 class protocol_csv final : public run_observer {
 public:
   explicit protocol_csv(std::filesystem::path file) : file_(std::move(file)) {}

@@ -9,13 +9,13 @@
 
 namespace caps {
 
-/// Writes rounds.csv: how far the nodes are apart round by round, and by what
-/// factor that shrank since the last line, beside the factor that mixing alone
-/// would give (1 - spectral gap, to the power of the mixings in between).
+/// Writes rounds.csv: the consensus distance per round, its observed
+/// contraction since the previous row, and the predicted contraction (1 -
+/// spectral gap)^k for k mixing steps.
 class rounds_csv final : public run_observer {
 public:
-  /// Creates the file; throws `error` when that fails. `predicted` is the
-  /// factor of the mixings between two lines, if it is known.
+  /// @param predicted predicted contraction between two rows, if known
+  /// @throws error if the file cannot be created
   rounds_csv(const std::filesystem::path& file,
              std::optional<double> predicted);
 
@@ -27,8 +27,8 @@ private:
   std::optional<double> last_;
 };
 
-/// Writes edges.csv: each edge in each direction at the end of each epoch; of
-/// one between two processes, what was last heard of its link.
+/// Writes edges.csv, with one row per directed edge and epoch. Inter-process
+/// edges include their latest link statistics.
 class edges_csv final : public run_observer {
 public:
   /// Creates the file; throws `error` when that fails.

@@ -17,11 +17,11 @@ std::shared_ptr<spdlog::logger> open_log(const std::filesystem::path& file,
     auto result = std::make_shared<spdlog::logger>("caps", std::move(sink));
     result->set_level(spdlog::level::from_str(level));
     result->flush_on(spdlog::level::info);
-    // spdlog would go on complaining every second.
+    // Report only the first failure; spdlog would repeat it every second.
     result->set_error_handler(
       [told = std::make_shared<std::once_flag>()](const std::string& what) {
         std::call_once(*told, [&] {
-          std::fputs(fmt::format("error: {}; the run goes on\n", what).c_str(),
+          std::fputs(fmt::format("error: {}; the run continues\n", what).c_str(),
                      stderr);
         });
       });
@@ -36,14 +36,13 @@ void run_log::on_start() {
 }
 
 void run_log::on_progress(node_id node, int64_t step) {
-  log_->debug("node {} has made {} steps", node, step);
+  log_->debug("node {} completed {} steps", node, step);
 }
 
 void run_log::on_row(const metrics_row& x) {
   if (x.crashed)
-    return; // that was said when it happened
-  log_->info("node {} ends epoch {} at step {}, {:.3f} s: train loss {}, test "
-             "loss {}, test accuracy {}, consensus distance {}",
+    return; // the crash was already logged
+  log_->info("node {} finished epoch {} at step {}, {:.3f} s: train loss {}, test loss {}, test accuracy {}, consensus distance {}",
              x.node, x.epoch, x.step, x.time, x.train.loss.value_or(NAN),
              x.test.loss.value_or(NAN), x.test.accuracy.value_or(NAN),
              x.consensus_distance.value_or(NAN));
@@ -56,7 +55,7 @@ void run_log::on_event(const node_event& event) {
 
 void run_log::on_view(const view_row& x) {
   log_->warn("view {} from step {}: {} nodes; {} ({:.3f} s)", x.number,
-             x.from_step, x.living.size(), x.cause,
+             x.from_step, x.live_nodes.size(), x.cause,
              static_cast<double>(x.time.count()) / 1e9);
 }
 

@@ -10,12 +10,12 @@
 
 namespace caps {
 
-/// Opens log.txt, to write on behind what is in it; throws `error` when the
-/// file cannot be written.
+/// Opens log.txt for appending.
+/// @throws error if the file cannot be written
 std::shared_ptr<spdlog::logger> open_log(const std::filesystem::path& file,
                                          const std::string& level);
 
-/// Writes what happens in a run to its log.
+/// Logs the events of a run.
 class run_log final : public run_observer {
 public:
   explicit run_log(std::shared_ptr<spdlog::logger> log)

@@ -39,7 +39,7 @@ std::string sample::text(double scale, int digits) const {
   return result;
 }
 
-double error_of_difference(const sample& a, const sample& b) {
+double pooled_standard_error(const sample& a, const sample& b) {
   auto m = static_cast<double>(a.size());
   auto n = static_cast<double>(b.size());
   if (m + n <= 2)

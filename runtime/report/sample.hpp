@@ -5,7 +5,7 @@
 
 namespace caps {
 
-/// One number over several runs.
+/// Sample statistics of one metric across runs.
 class sample {
 public:
   void add(double x) { values_.push_back(x); }
@@ -18,19 +18,21 @@ public:
 
   double mean() const;
 
-  /// Standard deviation of the sample; @pre two values at least
+  /// Sample standard deviation.
+  /// @pre size() >= 2
   double deviation() const;
 
-  /// "81.20" or, of several values, "81.20 ± 0.31"; "-" of none.
+  /// Returns "81.20" for one value, "81.20 ± 0.31" for several, and "-" for
+  /// none.
   std::string text(double scale, int digits) const;
 
 private:
   std::vector<double> values_;
 };
 
-/// Standard error of the difference of two means, from how both together spread
-/// around them; 0 of two single values, which say nothing of it. @pre neither
-/// is empty
-double error_of_difference(const sample& a, const sample& b);
+/// Returns the standard error of the difference of two means, using the pooled
+/// variance. Returns 0 for two single values.
+/// @pre neither sample is empty
+double pooled_standard_error(const sample& a, const sample& b);
 
 } // namespace caps

@@ -4,13 +4,13 @@
 
 namespace caps {
 
-/// Seconds of the machine since it was made. For reports only: nothing that
-/// happens in a run depends on it.
+/// Measures wall-clock seconds since construction. For reporting only; a run's
+/// behavior never depends on it.
 class stopwatch {
 public:
   stopwatch() = default;
 
-  /// One that was made so long ago.
+  /// Starts with `ago` already elapsed.
   explicit stopwatch(std::chrono::nanoseconds ago)
     : begin_(std::chrono::steady_clock::now() - ago) {}
 

@@ -57,11 +57,11 @@ json_object to_json(const view_row& x) {
           {"virtual_seconds", to_seconds(x.time)},
           {"detection_seconds", to_seconds(x.caused - x.happened)},
           {"from_step", x.from_step},
-          {"living", x.living},
+          {"living", x.live_nodes},
           {"cause", x.cause}};
 }
 
-json_object to_json(const attendance::costs& x) {
+json_object to_json(const availability::costs& x) {
   return {{"goodput", to_json(x.goodput)},
           {"missed_updates", x.missed_updates},
           {"longest_stall_seconds", x.longest_stall},
@@ -87,8 +87,8 @@ void add_recording(json_object& out, const recording_outcome& x) {
     out["warnings"].push_back("the recording: " + text);
 }
 
-/// The last metrics of each node. What is about something else and what has a
-/// place in a histogram is nested: "staleness": {"2": {"0": 17, "3": 118}}.
+/// Serializes each node's latest metrics, nested by subject and histogram
+/// bucket: "staleness": {"2": {"0": 17, "3": 118}}.
 json_object to_json(const std::map<node_id, node_metrics>& metrics) {
   auto result = json_object::object();
   for (const auto& [node, x] : metrics) {
@@ -107,7 +107,7 @@ json_object to_json(const std::map<node_id, node_metrics>& metrics) {
 
 } // namespace
 
-summary::summary(std::filesystem::path file, run_facts facts)
+summary::summary(std::filesystem::path file, summary_metadata facts)
   : file_(std::move(file)), facts_(std::move(facts)) {}
 
 void summary::on_start() {
@@ -140,7 +140,7 @@ void summary::on_view(const view_row& x) {
 
 void summary::on_progress(node_id node, int64_t step) {
   if (node >= facts_.training_nodes)
-    return; // a server's versions are no steps
+    return; // server versions do not count as steps
   auto& last = steps_[node];
   last = std::max(last, step);
 }
@@ -193,7 +193,7 @@ void summary::on_end(const run_end& end) {
   out["parameters"] = facts_.parameters;
   out["clock"] = facts_.clock;
   out["version"] = version_text();
-  out["arithmetic"] = json_object::parse(this_arithmetic().json());
+  out["arithmetic"] = json_object::parse(current_cpu_kernels().json());
   out["threads"] = facts_.threads;
   out["processes"] = facts_.processes;
   out["steps"] = steps();
@@ -224,8 +224,8 @@ void summary::on_end(const run_end& end) {
   for (const auto& x : lost_)
     lost.push_back(to_json(x, std::max(x.stamp.step, steps_[x.stamp.source])));
   if (!views_.empty()) {
-    if (attendance_ != nullptr)
-      out["attendance"] = to_json(attendance_->conclude());
+    if (availability_ != nullptr)
+      out["attendance"] = to_json(availability_->conclude());
     auto& views = out["views"] = json_object::array();
     for (const auto& x : views_)
       views.push_back(to_json(x));
@@ -238,7 +238,7 @@ void summary::on_end(const run_end& end) {
   write(out.dump(2, ' ', false, json_object::error_handler_t::replace));
 }
 
-void summary::tell_of_merged(const recording_outcome& x) {
+void summary::set_merged_recording(const recording_outcome& x) {
   auto out = json_object::parse(json_);
   add_recording(out, x);
   write(out.dump(2));

@@ -13,8 +13,8 @@
 
 namespace caps {
 
-/// Facts of a run that are known before it starts.
-struct run_facts {
+/// Run metadata that is known before training starts.
+struct summary_metadata {
   std::string scenario;
   uint64_t seed = 0;
   std::string clock;
@@ -23,27 +23,27 @@ struct run_facts {
   size_t threads = 1;
   size_t processes = 1;
   int64_t parameters = 0;
-  /// Nodes that train; parameter servers, if any, have higher ids.
+  /// Number of training nodes; parameter servers have higher ids.
   int64_t training_nodes = 0;
 };
 
-/// Collects the outcome of a run: writes summary.json at its end, and gives
-/// the same as text for --json.
+/// Collects a run's results and writes summary.json at the end. Also provides
+/// the output of `--json`.
 class summary final : public run_observer {
 public:
-  /// `file` may be empty: then nothing is written.
-  summary(std::filesystem::path file, run_facts facts);
+  /// Writes no file if `file` is empty.
+  summary(std::filesystem::path file, summary_metadata facts);
 
-  /// The summary tells of this recording, which ends before it and outlives
-  /// it.
-  void tell_of(const recorder& x) { recording_ = &x; }
+  /// Includes the recording's statistics. `x` must finish before this observer
+  /// and outlive it.
+  void attach(const recorder& x) { recording_ = &x; }
 
-  /// The summary says what it cost that nodes came and went; `x` is told of the
-  /// run before it, and outlives it.
-  void tell_of(const attendance& x) { attendance_ = &x; }
+  /// Includes availability statistics. `x` must receive events before this
+  /// observer and outlive it.
+  void attach(const availability& x) { availability_ = &x; }
 
-  /// After the end of the run: the parts of its recording have become this one.
-  void tell_of_merged(const recording_outcome& x);
+  /// Updates the finished summary after the recording shards were merged.
+  void set_merged_recording(const recording_outcome& x);
 
   void on_start() override;
   void on_resumed() override;
@@ -67,28 +67,27 @@ private:
   int64_t steps() const;
 
   std::filesystem::path file_;
-  run_facts facts_;
+  summary_metadata facts_;
   stopwatch since_start_;
-  /// Steps that the run this one goes on from had made.
+  /// Steps completed before the run was resumed.
   int64_t steps_before_ = 0;
   double startup_seconds_ = 0;
   /// The last row and step count of each node.
   std::map<node_id, metrics_row> last_;
   std::map<node_id, int64_t> steps_;
   std::map<node_id, node_metrics> metrics_;
-  /// Of the last epoch that has them.
+  /// Latest available values.
   std::optional<double> consensus_distance_;
   std::optional<double> mean_model_accuracy_;
-  /// Nodes that were done without, in the order in which they went.
+  /// Lost nodes, in order of loss.
   std::vector<node_event> lost_;
   std::vector<view_row> views_;
   std::string json_;
   const recorder* recording_ = nullptr;
-  const attendance* attendance_ = nullptr;
+  const availability* availability_ = nullptr;
 };
 
-/// Seconds since this process was started, loading of libraries included; to
-/// a hundredth.
+/// Seconds since process start, including library loading, at 10 ms resolution.
 double process_age_seconds();
 
 /// Largest resident memory of this process so far, in bytes.

@@ -16,7 +16,7 @@ void views_csv::on_view(const view_row& x) {
   out_.append(fmt::format(
     "{},{},{},{},{},{},{},\"{}\"\n", x.number, to_text(to_seconds(x.time)),
     to_text(to_seconds(x.happened)), to_text(to_seconds(x.caused)), x.from_step,
-    x.living.size(), fmt::join(x.living, " "), x.cause));
+    x.live_nodes.size(), fmt::join(x.live_nodes, " "), x.cause));
 }
 
 } // namespace caps

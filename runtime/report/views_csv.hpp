@@ -7,7 +7,7 @@
 
 namespace caps {
 
-/// Writes views.csv: who took part from when on, and why.
+/// Writes views.csv: the members, start and cause of each membership view.
 class views_csv final : public run_observer {
 public:
   /// Creates the file; throws `error` when that fails.

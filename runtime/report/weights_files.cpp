@@ -11,7 +11,7 @@ namespace caps {
 
 void write_weights(const std::filesystem::path& folder,
                    const parameter_layout& layout, const node_snapshot& x,
-                   std::map<std::string, std::string> more, on_disk when) {
+                   std::map<std::string, std::string> more, fsync_mode when) {
   auto contents = export_weights(layout, to_tensor(x.weights).cpu(),
                                  to_tensor(x.buffers).cpu());
   contents.metadata = std::move(more);
@@ -23,7 +23,7 @@ void write_weights(const std::filesystem::path& folder,
 
 void weights_files::on_snapshot(const node_snapshot& x) {
   if (x.final)
-    write_weights(folder_, *layout_, x, run_metadata_, on_disk::later);
+    write_weights(folder_, *layout_, x, run_metadata_, fsync_mode::later);
 }
 
 void weights_files::on_end(const run_end&) {

@@ -11,16 +11,14 @@
 
 namespace caps {
 
-/// Writes the parameters and buffers of a node to "<node>.safetensors" in a
-/// folder, under the names of the net's layout. Its metadata says the node and
-/// its step, and what `more` says.
+/// Writes a node's parameters and buffers to "<node>.safetensors" under their
+/// `state_dict` names. The metadata holds node, step and the entries of `more`.
 void write_weights(const std::filesystem::path& folder,
                    const parameter_layout& layout, const node_snapshot& x,
                    std::map<std::string, std::string> more,
-                   on_disk when = on_disk::now);
+                   fsync_mode when = fsync_mode::now);
 
-/// Writes the last parameters and buffers of each node to
-/// "<node>.safetensors", under the names of the net's layout.
+/// Writes each node's final parameters and buffers to "<node>.safetensors".
 class weights_files final : public run_observer {
 public:
   /// @param run_metadata saved in every file

@@ -40,10 +40,10 @@ membership_config make_membership_config(const run_plan& plan,
   result.nodes = everybody.nodes;
   result.servers = {everybody.servers.begin(), everybody.servers.end()};
   result.waits = result.servers.empty()
-                 && plan.environment->swaps.mode == communication_mode::sync;
-  // Workers wait for answers.
-  result.bears_loss
-    = result.servers.empty() && plan.content.protocol.recipe()->bears_loss();
+                 && plan.environment->communication.mode == communication_mode::sync;
+  // Workers block on replies, so they do not tolerate drops.
+  result.tolerates_drops
+    = result.servers.empty() && plan.content.protocol.factory()->tolerates_drops();
   result.observer = everybody.observer;
   result.evaluator = everybody.evaluator;
   return result;
@@ -70,7 +70,7 @@ evaluator_config make_evaluator_config(const run_plan& plan,
   result.mean_model = plan.content.evaluation_mean_model;
   result.nodes = plan.environment->nodes;
   result.servers = plan.environment->servers;
-  result.remembers = plan.membership != nullptr;
+  result.tracks_counter_resets = plan.membership != nullptr;
   result.pool = &services.compute->pool();
   result.observer = services.observer;
   return result;
@@ -79,33 +79,33 @@ evaluator_config make_evaluator_config(const run_plan& plan,
 namespace {
 
 template <class Config>
-void attend(const cluster_services& services, Config& x) {
+void install_hooks(const cluster_services& services, Config& x) {
   if (services.states != nullptr)
-    services.states->attend(x);
+    services.states->install_hooks(x);
   if (services.from != nullptr)
-    services.from->attend(x);
+    services.from->install_hooks(x);
 }
 
 } // namespace
 
-void let_keep_states(const cluster_services& services, coordinator_config& x) {
-  attend(services, x);
+void install_snapshot_hooks(const cluster_services& services, coordinator_config& x) {
+  install_hooks(services, x);
 }
 
-void let_keep_states(const cluster_services& services, evaluator_config& x) {
-  attend(services, x);
+void install_snapshot_hooks(const cluster_services& services, evaluator_config& x) {
+  install_hooks(services, x);
 }
 
 cluster start_cluster(caf::actor_system& system, run_plan& plan,
                       const cluster_services& services) {
   plan.environment->compute = services.compute;
-  // If one of them cannot be made (there may be no memory), the others wait for
-  // messages that nobody will send.
+  // If a spawn throws, for example out of memory, the other actors would block
+  // shutdown forever.
   system.await_actors_before_shutdown(false);
   cluster result;
   auto measure = make_evaluator_config(plan, services);
-  let_keep_states(services, measure);
-  // Beside others it gets a thread of its own.
+  install_snapshot_hooks(services, measure);
+  // On the real clock, the evaluator gets its own thread.
   auto rows = virtual_scheduler::of(system) != nullptr
                 ? system.spawn(evaluator, std::move(measure))
                 : system.spawn<caf::detached>(evaluator, std::move(measure));
@@ -124,7 +124,7 @@ cluster start_cluster(caf::actor_system& system, run_plan& plan,
     everybody.membership
       = system.spawn(membership, make_membership_config(plan, everybody));
   result.membership = caf::actor_cast<caf::actor>(everybody.membership);
-  let_keep_states(services, everybody);
+  install_snapshot_hooks(services, everybody);
   auto head = system.spawn(coordinator, everybody);
   result.coordinator = caf::actor_cast<caf::actor>(head);
   std::function<caf::actor(node_id)> way;
@@ -133,9 +133,9 @@ cluster start_cluster(caf::actor_system& system, run_plan& plan,
       = [nodes = std::make_shared<const std::vector<caf::actor>>(result.nodes)](
           node_id id) { return (*nodes)[static_cast<size_t>(id)]; };
   for (size_t i = 0; i < result.nodes.size(); ++i) {
-    introductions x;
-    for (auto id : plan.nodes[i].out_neighbours)
-      x.neighbours.push_back(everybody.nodes[static_cast<size_t>(id)]);
+    peer_table x;
+    for (auto id : plan.nodes[i].out_neighbors)
+      x.neighbors.push_back(everybody.nodes[static_cast<size_t>(id)]);
     x.coordinator = result.coordinator;
     x.evaluator = result.evaluator;
     x.membership = result.membership;
@@ -153,7 +153,7 @@ void configure_actors(caf::actor_system_config& config, size_t threads,
   add_messages(config);
   plan.content.messages.configure(config);
   config.set("scheduler.max-threads", threads);
-  // Threads that steal work look for some 20,000 times a second.
+  // Idle work-stealing threads poll about 20,000 times per second.
   config.set("scheduler.policy", caf::atom("sharing"));
 }
 

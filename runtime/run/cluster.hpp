@@ -12,56 +12,55 @@
 
 namespace caps {
 
-class continued_run;
-class real_states;
+class resumed_run;
+class distributed_snapshot;
 
 /// The actors of a run in one process.
 struct cluster {
   std::vector<caf::actor> nodes;
   caf::actor evaluator;
   caf::actor coordinator;
-  /// None where nobody comes and goes.
+  /// Null if membership is static.
   caf::actor membership;
 
-  /// Tells all actors to end.
+  /// Sends an exit message to all actors.
   void shut_down() const;
 };
 
-/// How a cluster's services are provided.
+/// Services that the actors of a run depend on.
 struct cluster_services {
   compute_service* compute = nullptr;
   run_observer* observer = nullptr;
-  /// Whether the run starts; else it goes on from somewhere.
+  /// Whether to start training; false if the caller resumes or replays the run.
   bool start = true;
-  /// On the real clock: who keeps states of the run, and from which one it goes
-  /// on; null for nobody and for none.
-  real_states* states = nullptr;
-  const continued_run* from = nullptr;
+  /// Real clock only: the snapshotter, and the snapshot to resume from. Either
+  /// may be null.
+  distributed_snapshot* states = nullptr;
+  const resumed_run* from = nullptr;
 };
 
-/// Spawns nodes, evaluator, coordinator and membership, introduces them to each
-/// other and lets the coordinator start the run, if it is to start. The plan
-/// outlives the actors.
+/// Spawns and connects the nodes, evaluator, coordinator and membership actor,
+/// and starts training if `services.start` is set. `plan` must outlive the
+/// actors.
 cluster start_cluster(caf::actor_system& system, run_plan& plan,
                       const cluster_services& services);
 
-/// Has the coordinator (evaluator) that is made with it take part in states of
-/// the run, as the services say.
-void let_keep_states(const cluster_services& services, coordinator_config& x);
-void let_keep_states(const cluster_services& services, evaluator_config& x);
+/// Configures the coordinator or evaluator to take and restore run snapshots.
+void install_snapshot_hooks(const cluster_services& services, coordinator_config& x);
+void install_snapshot_hooks(const cluster_services& services, evaluator_config& x);
 
-/// What the membership of the nodes that the coordinator knows is told.
+/// Builds the membership configuration for the coordinator's nodes.
 membership_config make_membership_config(const run_plan& plan,
                                          const coordinator_config& everybody);
 
-/// The test samples that nodes are measured on, in ascending order.
+/// Returns the test samples used for evaluation, in ascending order.
 sample_set test_samples(const run_plan& plan);
 
-/// The evaluator's part of the plan.
+/// Builds the evaluator's configuration from the plan.
 evaluator_config make_evaluator_config(const run_plan& plan,
                                        const cluster_services& services);
 
-/// Settings of an actor system whose nodes run on the real clock.
+/// Configures an actor system for the real clock.
 void configure_actors(caf::actor_system_config& config, size_t threads,
                       const run_plan& plan);
 

@@ -17,7 +17,7 @@ namespace caps {
 
 namespace {
 
-/// Calls `f` with a node between two of its events, and waits for that.
+/// Calls `f` on a node between two of its events and blocks until it returns.
 template <class F>
 void visit_and_wait(const caf::actor& handle, F f) {
   std::promise<void> done;
@@ -34,7 +34,7 @@ void visit_and_wait(const caf::actor& handle, F f) {
 
 } // namespace
 
-continued_run::continued_run(const run_state& state, const run_plan& plan,
+resumed_run::resumed_run(const run_snapshot& state, const run_plan& plan,
                              caf::actor_system& system)
   : state_(state), plan_(plan), system_(system), run_(reader_of_run(state)),
     coordinator_(std::make_shared<coordinator_state>()),
@@ -44,7 +44,7 @@ continued_run::continued_run(const run_state& state, const run_plan& plan,
   visit_due(run_, system, due_);
   for (const auto& x : due_)
     if (x.to < 0 || static_cast<size_t>(x.to) >= plan.nodes.size())
-      throw input_error("the state 'to' is out of its range");
+      throw input_error("snapshot field 'to' is out of range");
   visit_nested(run_, "coordinator", *coordinator_);
   run_.enter("evaluator");
   evaluator_->visit_state(run_, system);
@@ -56,20 +56,20 @@ continued_run::continued_run(const run_state& state, const run_plan& plan,
     }
 }
 
-void continued_run::attend(coordinator_config& x) const {
-  // As long ago as it had been.
+void resumed_run::install_hooks(coordinator_config& x) const {
+  // Preserve the elapsed time.
   auto now = caf::actor_clock::clock_type::now().time_since_epoch();
   coordinator_->started = now - (now_ - virtual_start);
   x.from = coordinator_;
 }
 
-void continued_run::attend(evaluator_config& x) const {
+void resumed_run::install_hooks(evaluator_config& x) const {
   x.from = evaluator_;
 }
 
-void continued_run::go_on(const cluster& actors, run_observer& observer) {
+void resumed_run::resume(const cluster& actors, run_observer& observer) {
   observer.on_start();
-  report_measured(state_, system_, observer);
+  replay_observations(state_, system_, observer);
   run_.enter("links");
   for (const auto& handle : actors.nodes) {
     int64_t step = 0;
@@ -93,9 +93,9 @@ void continued_run::go_on(const cluster& actors, run_observer& observer) {
     else if (x.what == due_delivery::kind::crash)
       caf::delayed_anon_send(to, left, crash_due{x.crash_at});
     else if (left.count() > 0)
-      caf::delayed_anon_send(to, left, std::move(x.letter));
+      caf::delayed_anon_send(to, left, std::move(x.msg));
     else
-      caf::anon_send(to, std::move(x.letter));
+      caf::anon_send(to, std::move(x.msg));
   }
 }
 

@@ -9,24 +9,25 @@
 
 namespace caps {
 
-/// A state from which a run on the real clock goes on.
-class continued_run {
+/// Resumes a real-clock run from a run snapshot.
+class resumed_run {
 public:
-  /// All outlive this object. Throws `input_error` for a damaged state and for
-  /// one of another run.
-  continued_run(const run_state& state, const run_plan& plan,
+  /// All arguments must outlive this object.
+  /// @throws input_error if the snapshot is corrupt or belongs to another run
+  resumed_run(const run_snapshot& state, const run_plan& plan,
                 caf::actor_system& system);
 
-  /// Has the coordinator (evaluator) that is made with it go on.
-  void attend(coordinator_config& x) const;
-  void attend(evaluator_config& x) const;
+  /// Configures the coordinator or evaluator to start from its saved state.
+  void install_hooks(coordinator_config& x) const;
+  void install_hooks(evaluator_config& x) const;
 
-  /// Has the nodes go on, which are introduced and not started, and reports
-  /// what had been measured. Throws as the constructor does.
-  void go_on(const cluster& actors, run_observer& observer);
+  /// Restores the nodes, re-emits earlier metrics and delivers in-flight
+  /// messages. The nodes must be connected but not started. Throws like the
+  /// constructor.
+  void resume(const cluster& actors, run_observer& observer);
 
 private:
-  const run_state& state_;
+  const run_snapshot& state_;
   const run_plan& plan_;
   caf::actor_system& system_;
   state_reader run_;

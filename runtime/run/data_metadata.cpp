@@ -22,7 +22,7 @@ file_metadata data_metadata(const run_plan& plan) {
   const auto& data = plan.data;
   if (data.transform != nullptr)
     result[preprocessing_key] = data.transform->json(plan.content.data_path);
-  if (plan.content.data.recipe()->reads_files())
+  if (plan.content.data.factory()->reads_files())
     result[data_digest_key]
       = fmt::format("{}-{}", split_digest(data.train), split_digest(data.test));
   return result;

@@ -7,7 +7,7 @@
 
 namespace caps {
 
-void refuse_what_cannot_fit(const run_plan& plan, const source_map& places) {
+void check_memory_limit(const run_plan& plan, const source_map& places) {
   const auto& x = plan.content;
   auto numel = plan.model->layout().numel();
   auto width = x.dtype == "float64" ? 8 : 4;
@@ -21,13 +21,12 @@ void refuse_what_cannot_fit(const run_plan& plan, const source_map& places) {
   places.locate("nodes.count", [&] {
     if (needed > limit)
       throw input_error(fmt::format(
-        "nodes.count: {} nodes with {} parameters take {:.1f} GB at least, and "
-        "there are {:.1f} GB of memory",
+        "nodes.count: {} nodes with {} parameters need at least {:.1f} GB of memory, but only {:.1f} GB are available",
         here, numel, needed / 1e9, limit / 1e9));
   });
 }
 
-void place_nodes(run_plan& plan, const source_map& places) {
+void assign_devices(run_plan& plan, const source_map& places) {
   const auto& common = plan.environment->options;
   for (auto& node : plan.nodes)
     node.device = common.device();

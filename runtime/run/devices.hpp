@@ -4,12 +4,12 @@
 
 namespace caps {
 
-/// Throws `input_error` if the parameters of all nodes and their gradients are
-/// more than this machine has memory for.
-void refuse_what_cannot_fit(const run_plan& plan, const source_map& places);
+/// Throws `input_error` if the parameters and gradients of all CPU nodes exceed
+/// the memory limit.
+void check_memory_limit(const run_plan& plan, const source_map& places);
 
-/// Says of each node where it computes. Throws `input_error` for a device that
-/// is not there.
-void place_nodes(run_plan& plan, const source_map& places);
+/// Assigns each node its compute device.
+/// @throws input_error if a device is unavailable
+void assign_devices(run_plan& plan, const source_map& places);
 
 } // namespace caps

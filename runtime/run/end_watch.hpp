@@ -13,12 +13,12 @@
 
 namespace caps {
 
-/// Passes everything on to another observer, one call at a time, and lets a
-/// driver wait for the end.
-class end_watch final : public run_observer {
+/// Serializes calls to another observer and lets a driver wait for the run to
+/// end.
+class completion_observer final : public run_observer {
 public:
-  /// `notice`, if there is one, learns of all that comes of the run.
-  explicit end_watch(run_observer& next, wait_notice* notice = nullptr)
+  /// @param notice receives progress for stall detection; may be null
+  explicit completion_observer(run_observer& next, stall_notice* notice = nullptr)
     : next_(next), notice_(notice) {}
 
   void on_start() override {
@@ -28,8 +28,8 @@ public:
     });
   }
 
-  /// The nodes were started before, and the other observer knows.
-  void go_on() {
+  /// Marks the run as started without notifying the wrapped observer.
+  void mark_started() {
     std::lock_guard lock{mutex_};
     started_ = true;
   }
@@ -37,7 +37,7 @@ public:
   void on_progress(node_id node, int64_t step) override {
     pass([&] {
       if (notice_ != nullptr)
-        notice_->hear(node, step, wait_notice::clock::now());
+        notice_->record_progress(node, step, stall_notice::clock::now());
       next_.on_progress(node, step);
     });
   }
@@ -45,7 +45,7 @@ public:
   void on_finished(node_id node) override {
     pass([&] {
       if (notice_ != nullptr)
-        notice_->finish(node, wait_notice::clock::now());
+        notice_->finish(node, stall_notice::clock::now());
       next_.on_finished(node);
     });
   }
@@ -53,7 +53,7 @@ public:
   void on_row(const metrics_row& x) override {
     pass([&] {
       if (notice_ != nullptr)
-        notice_->hear(wait_notice::clock::now());
+        notice_->record_progress(stall_notice::clock::now());
       next_.on_row(x);
     });
   }
@@ -70,7 +70,7 @@ public:
     pass([&] { next_.on_closed(epoch, round); });
   }
 
-  void on_forgotten(node_id node, const sent_account& x) override {
+  void on_forgotten(node_id node, const traffic_counters& x) override {
     pass([&] { next_.on_forgotten(node, x); });
   }
 
@@ -125,7 +125,7 @@ public:
     ended_.notify_all();
   }
 
-  /// The end, if it has come. Costs next to nothing before.
+  /// Returns the outcome if the run has ended. Lock-free until then.
   std::optional<run_end> end() {
     if (!has_ended_)
       return std::nullopt;
@@ -146,18 +146,17 @@ public:
     return started_;
   }
 
-  /// Tells the user whom the run waits for, if nothing was heard of it for
-  /// long.
-  void tell_whom_it_waits_for() {
+  /// Prints the unfinished nodes if the run has stalled.
+  void report_stall() {
     std::lock_guard lock{mutex_};
-    if (auto text = notice_->take(wait_notice::clock::now()))
+    if (auto text = notice_->take(stall_notice::clock::now()))
       std::fputs(fmt::format("note: {}\n", *text).c_str(), stderr);
   }
 
 private:
-  /// A result that cannot be written (a full disk) must not stop the training
-  /// that others may still keep; the user hears of the first one at once, and
-  /// it becomes the error of the run.
+  /// Calls `f` under the lock. An output error, such as a full disk, does not
+  /// stop training. The first error is printed immediately and fails the run at
+  /// its end.
   template <class F>
   void pass(F f) {
     std::lock_guard lock{mutex_};
@@ -167,19 +166,19 @@ private:
       if (!failure_.empty())
         return;
       failure_ = e.what();
-      std::fputs(fmt::format("error: {}; the run goes on\n", failure_).c_str(),
+      std::fputs(fmt::format("error: {}; the run continues\n", failure_).c_str(),
                  stderr);
     }
   }
 
   run_observer& next_;
-  wait_notice* notice_;
+  stall_notice* notice_;
   bool started_ = false;
   std::mutex mutex_;
   std::condition_variable ended_;
   std::optional<run_end> end_;
   std::atomic<bool> has_ended_ = false;
-  /// The first thing that went wrong in an observer.
+  /// The first observer error.
   std::string failure_;
 };
 

@@ -17,7 +17,7 @@ namespace caps {
 
 namespace {
 
-/// The state of an actor, by the pointer it knows itself by.
+/// Returns the state of an actor whose self pointer has type `Pointer`.
 template <class Pointer>
 auto& state_of(const caf::actor& handle) {
   return actor_object<std::remove_pointer_t<Pointer>>(handle).state;
@@ -35,27 +35,27 @@ evaluator_state& evaluator_of(const cluster& actors) {
 
 } // namespace
 
-kept_run::kept_run(const run_plan& plan, const cluster& actors,
+sim_snapshotter::sim_snapshotter(const run_plan& plan, const cluster& actors,
                    caf::actor_system& system, virtual_clock& clock)
   : plan_(plan), actors_(actors), system_(system), clock_(clock) {
   for (const auto& x : actors.nodes)
     ids_.emplace(x.id(), static_cast<node_id>(ids_.size()));
 }
 
-node& kept_run::at(size_t i) const {
+node& sim_snapshotter::at(size_t i) const {
   return actor_object<node>(actors_.nodes.at(i));
 }
 
-std::optional<run_state> kept_run::keep(observation_log& observed) {
+std::optional<run_snapshot> sim_snapshotter::keep(observation_log& observed) {
   if (coordinator_of(actors_).stopping)
     return std::nullopt;
   for (size_t i = 0; i < actors_.nodes.size(); ++i)
-    if (!at(i).is_settled())
+    if (!at(i).is_config_current())
       return std::nullopt;
   auto due = deliveries();
   if (!due)
     return std::nullopt;
-  run_state result;
+  run_snapshot result;
   state_writer run;
   visit(run, *due);
   result.run = to_safetensors(run.contents());
@@ -65,19 +65,19 @@ std::optional<run_state> kept_run::keep(observation_log& observed) {
   for (size_t i = 0; i < actors_.nodes.size(); ++i) {
     state_writer writer;
     if (!at(i).visit_state(writer))
-      throw error("the protocol does not show its state");
+      throw error("cannot snapshot the protocol: it does not implement visit_state");
     result.nodes.push_back(to_safetensors(writer.contents()));
   }
   observed.clear();
   return result;
 }
 
-void kept_run::begin(run_observer& observer) {
+void sim_snapshotter::begin(run_observer& observer) {
   coordinator_of(actors_).started = clock_.now().time_since_epoch();
   observer.on_start();
 }
 
-std::optional<std::vector<due_delivery>> kept_run::deliveries() const {
+std::optional<std::vector<due_delivery>> sim_snapshotter::deliveries() const {
   std::vector<due_delivery> result;
   for (const auto* event : clock_.schedule()) {
     auto x = delivery_of(*event);
@@ -89,7 +89,7 @@ std::optional<std::vector<due_delivery>> kept_run::deliveries() const {
 }
 
 std::optional<due_delivery>
-kept_run::delivery_of(const virtual_clock::delivery& x) const {
+sim_snapshotter::delivery_of(const virtual_clock::delivery& x) const {
   auto to = ids_.find(x.to->id());
   if (to == ids_.end())
     return std::nullopt;
@@ -98,7 +98,7 @@ kept_run::delivery_of(const virtual_clock::delivery& x) const {
   result.to = to->second;
   const auto& content = x.element->content();
   if (content.match_elements<observed_message>()) {
-    result.letter = content.get_as<observed_message>(0);
+    result.msg = content.get_as<observed_message>(0);
   } else if (content.match_elements<computed>()) {
     result.what = due_delivery::kind::computation;
   } else if (content.match_elements<crash_due>()) {
@@ -110,7 +110,7 @@ kept_run::delivery_of(const virtual_clock::delivery& x) const {
   return result;
 }
 
-void kept_run::visit(state_visitor& visitor, std::vector<due_delivery>& due) {
+void sim_snapshotter::visit(state_visitor& visitor, std::vector<due_delivery>& due) {
   auto now = clock_.now().time_since_epoch();
   visit_value(visitor, "now", now);
   clock_.now(virtual_clock::time_point{now});
@@ -128,10 +128,10 @@ void kept_run::visit(state_visitor& visitor, std::vector<due_delivery>& due) {
   visitor.leave();
 }
 
-void kept_run::go_on_from(const run_state& state, run_observer& observer,
-                          run_guide* guide) {
+void sim_snapshotter::resume_from(const run_snapshot& state, run_observer& observer,
+                          event_sequencer* guide) {
   observer.on_start();
-  report_measured(state, system_, observer);
+  replay_observations(state, system_, observer);
   check_nodes(state, actors_.nodes.size());
   for (size_t i = 0; i < actors_.nodes.size(); ++i) {
     restore(at(i), state);
@@ -147,25 +147,25 @@ void kept_run::go_on_from(const run_state& state, run_observer& observer,
       deliver(std::move(x));
 }
 
-void kept_run::deliver(due_delivery x) {
+void sim_snapshotter::deliver(due_delivery x) {
   auto content = [&] {
     switch (x.what) {
-      case due_delivery::kind::letter:
-        return caf::make_message(std::move(x.letter));
+      case due_delivery::kind::message:
+        return caf::make_message(std::move(x.msg));
       case due_delivery::kind::computation:
         return computed_message();
       case due_delivery::kind::crash:
         return caf::make_message(crash_due{x.crash_at});
     }
-    throw input_error("the state 'what' is out of its range");
+    throw input_error("snapshot field 'what' is out of range");
   }();
   if (x.to < 0 || static_cast<size_t>(x.to) >= actors_.nodes.size())
-    throw input_error("the state 'to' is out of its range");
-  put_on_clock(clock_, x.time, actors_.nodes[static_cast<size_t>(x.to)],
+    throw input_error("snapshot field 'to' is out of range");
+  schedule_on_clock(clock_, x.time, actors_.nodes[static_cast<size_t>(x.to)],
                std::move(content));
 }
 
-void put_on_clock(virtual_clock& clock, std::chrono::nanoseconds time,
+void schedule_on_clock(virtual_clock& clock, std::chrono::nanoseconds time,
                   const caf::actor& to, caf::message content) {
   auto receiver = caf::actor_cast<caf::strong_actor_ptr>(to);
   clock.schedule_message(virtual_clock::time_point{time}, receiver,

@@ -13,39 +13,37 @@
 
 namespace caps {
 
-class run_guide;
+class event_sequencer;
 
-/// Has the clock put something into a node's mailbox.
-void put_on_clock(virtual_clock& clock, std::chrono::nanoseconds time,
+/// Schedules a message for delivery to `to` at the simulated `time`.
+void schedule_on_clock(virtual_clock& clock, std::chrono::nanoseconds time,
                   const caf::actor& to, caf::message content);
 
-/// The actors of a run on the virtual clock, seen as something that can be kept
-/// and put in the place of another one.
-class kept_run {
+/// Saves and restores run snapshots on the virtual clock.
+class sim_snapshotter {
 public:
-  /// All outlive this object.
-  kept_run(const run_plan& plan, const cluster& actors,
+  /// All arguments must outlive this object.
+  sim_snapshotter(const run_plan& plan, const cluster& actors,
            caf::actor_system& system, virtual_clock& clock);
 
-  /// The run as it is, now that nothing is left to be done at this time.
-  /// Waits for computations that are under way. Nothing if it cannot be kept at
-  /// this time, because it comes to its end or nodes have changes to take up.
-  /// Throws `error` if it cannot be kept at all: its protocol does not show its
-  /// state, or sends itself messages of types that were never registered.
-  ///
-  /// @param observed since the state before
-  std::optional<run_state> keep(observation_log& observed);
+  /// Takes a snapshot after waiting for running computations. Call it when no
+  /// actor is ready. Returns `nullopt` while the run is stopping or
+  /// configuration changes are pending.
+  /// @param observed metrics since the previous snapshot; cleared on success
+  /// @throws error if the protocol does not implement `visit_state` or uses
+  ///   unregistered timer messages
+  std::optional<run_snapshot> keep(observation_log& observed);
 
-  /// Puts the state of another run in the place of this one, whose nodes have
-  /// been introduced and do not train yet, and reports what had been measured.
-  /// The changes that the other one had made are in the configurations of
-  /// these nodes. Throws `input_error` if the state does not fit.
-  ///
-  /// @param guide is given what is on its way; null to leave it to the clock
-  void go_on_from(const run_state& state, run_observer& observer,
-                  run_guide* guide);
+  /// Restores a snapshot and re-emits its metrics. The nodes must be connected
+  /// but not started, and their configuration must include all changes up to
+  /// the snapshot.
+  /// @param guide receives the in-flight messages; null schedules them on the
+  ///   clock
+  /// @throws input_error if the snapshot does not match the run
+  void resume_from(const run_snapshot& state, run_observer& observer,
+                  event_sequencer* guide);
 
-  /// Begins a run whose nodes somebody else starts.
+  /// Marks the start of a run whose nodes are started by the caller.
   void begin(run_observer& observer);
 
 private:

@@ -10,14 +10,14 @@ namespace caps {
 
 namespace {
 
-/// Refuses the changed keys in `key`, but not those of a file over which the
-/// protocol was chosen.
+/// Rejects non-default keys under `key`, unless the protocol was selected with
+/// higher precedence.
 void refuse(const scenario& x, const std::string& key,
             const source_map& places) {
   for (const auto& name : places.changed_in(key)) {
-    if (places.said_over("protocol.name", name))
+    if (places.overrides_key("protocol.name", name))
       continue;
-    throw input_error(fmt::format("{}: {}: {} makes no use of it; leave it out",
+    throw input_error(fmt::format("{}: {}: is not used by {}; remove this key",
                                   places.where(name), name, x.protocol.name()));
   }
 }
@@ -55,7 +55,7 @@ void reject_overridden_keys(const loaded_scenario& loaded) {
            "cannot be false: a [[fault]] or membership.standby requires views");
 }
 
-void settle_unused(scenario& x, const used_settings& used,
+void reset_unused_keys(scenario& x, const used_settings& used,
                    const source_map& places) {
   if (!used.topology) {
     for (const auto& key : places.changed_in("topology"))
@@ -79,14 +79,14 @@ void settle_unused(scenario& x, const used_settings& used,
     x.optimizer.reset();
     x.schedule.reset();
   }
-  if (!used.swaps) {
+  if (!used.communication) {
     for (const auto& key : places.changed_in("communication"))
       if (!key.starts_with("communication.timeout")
           && key != "communication.max_missed" && key != "communication.mode")
         refuse(x, key, places);
-    x.swaps.reset();
+    x.communication.reset();
   }
-  if (x.protocol.recipe()->servers().servers > 0) {
+  if (x.protocol.factory()->servers().servers > 0) {
     refuse(x, "communication.mode", places);
     x.mode = "auto";
   }
@@ -106,12 +106,11 @@ void settle_unused(scenario& x, const used_settings& used,
   }
 }
 
-void refuse_again(std::string_view table, const std::string& what, size_t first,
+void throw_duplicate_entry(std::string_view table, const std::string& what, size_t first,
                   size_t second, const source_map& places) {
   auto place
     = [&](size_t i) { return places.where(fmt::format("{}[{}]", table, i)); };
-  throw input_error(fmt::format("{}: {}: a second [[{}]] of {}; the first is "
-                                "at {}",
+  throw input_error(fmt::format("{}: {}: duplicate [[{}]] for {}; the first is at {}",
                                 place(second), table, table, what,
                                 place(first)));
 }
@@ -126,7 +125,7 @@ int64_t schedule_units(const run_plan& plan) {
     case schedule_unit::epoch:
       return e.epochs;
     case schedule_unit::round:
-      return std::max<int64_t>(1, steps * e.epochs / e.swaps.schedule->round());
+      return std::max<int64_t>(1, steps * e.epochs / e.communication.schedule->round());
     case schedule_unit::step:
       break;
   }
@@ -135,7 +134,7 @@ int64_t schedule_units(const run_plan& plan) {
 
 namespace {
 
-void find_goals_beyond(const run_plan& plan, source_map& places) {
+void warn_unreached_milestones(const run_plan& plan, source_map& places) {
   auto units = schedule_units(plan);
   auto unit = plan.environment->rates->unit();
   auto name = unit == schedule_unit::epoch   ? "epoch"
@@ -144,8 +143,7 @@ void find_goals_beyond(const run_plan& plan, source_map& places) {
   for (const auto& x : plan.environment->rates->goals())
     if (x.position > units)
       places.warn("schedule." + x.option,
-                  fmt::format("never comes to its end: that takes {} {}s, the "
-                              "run has {}",
+                  fmt::format("is never completed: it needs {} {}s, but the run has {}",
                               x.position, name, units));
 }
 
@@ -173,16 +171,16 @@ void find_clamped_keys(const run_plan& plan, int64_t largest_shard,
     "evaluation.top", classes > 0 && x.evaluation_top >= classes,
     fmt::format("every prediction counts as correct: the data has {} classes",
                 classes));
-  auto min_workers = x.protocol.recipe()->servers().min_workers;
+  auto min_workers = x.protocol.factory()->servers().min_workers;
   warn("membership.min_nodes", x.min_nodes < min_workers,
        fmt::format("is raised to protocol.min_workers ({})", min_workers));
 }
 
 /// Warns of unused keys that the command line sets to their default value.
-/// `settle_unused` accepts these, since they can reset a file's value.
+/// `reset_unused_keys` accepts these, since they can reset a file's value.
 void find_unused_defaults(const run_plan& plan, source_map& places) {
   const auto& chosen = plan.content.protocol;
-  auto used = chosen.recipe()->uses(plan.environment->swaps);
+  auto used = chosen.factory()->uses(plan.environment->communication);
   auto warn = [&](const std::string& key, bool is_used) {
     if (!is_used && set_on_command_line(places, key))
       places.warn(key, fmt::format("is not used by {}", chosen.name()));
@@ -196,21 +194,21 @@ void find_unused_defaults(const run_plan& plan, source_map& places) {
 
 } // namespace
 
-std::vector<std::string> find_idle_keys(const run_plan& plan,
+std::vector<std::string> find_ineffective_keys(const run_plan& plan,
                                         source_map places) {
   const auto& x = plan.content;
   auto idle = [&](const std::string& key, bool is_idle, std::string_view why) {
     if (is_idle)
       for (const auto& name : places.changed_in(key))
-        places.warn(name, fmt::format("changes nothing: {}", why));
+        places.warn(name, fmt::format("has no effect: {}", why));
   };
   auto peers = plan.environment->servers.empty();
-  auto nobody_waits = peers && x.mode == "overlap";
-  idle("communication.max_missed", nobody_waits,
+  auto never_waits = peers && x.mode == "overlap";
+  idle("communication.max_missed", never_waits,
        "nobody waits with mode = \"overlap\"");
   idle("communication.dual_relaxation",
-       !nobody_waits
-         || !x.protocol.recipe()->uses(plan.environment->swaps).duals,
+       !never_waits
+         || !x.protocol.factory()->uses(plan.environment->communication).duals,
        "only ADMM and PDMM with mode = \"overlap\" relax duals");
   int64_t largest = 0;
   for (const auto& shard : plan.shard_of_node)
@@ -223,45 +221,44 @@ std::vector<std::string> find_idle_keys(const run_plan& plan,
        !peers && !plan.environment->shared
          && std::ranges::min(weights) == std::ranges::max(weights),
        "all shards already have the same weight");
-  idle("data.path", !x.data.recipe()->reads_files(), "the data is generated");
+  idle("data.path", !x.data.factory()->reads_files(), "the dataset is synthetic");
   if (plan.data.test)
     idle("evaluation.test_length", x.test_length >= plan.data.test->size(),
          fmt::format("there are {} test samples", plan.data.test->size()));
   auto has_start = plan.environment->start_weights.defined();
   for (auto key : {"model.initialization", "training.same_start"})
-    idle(key, has_start, "all nodes start from the parameters of a file");
+    idle(key, has_start, "the initial weights are loaded from a file");
   idle("evaluation.top", plan.data.train->shape().classes == 0,
        "the data has no classes");
   idle("training.drop_last", x.batch <= 1, "every batch is complete");
   idle("training.buffers", plan.model->layout().buffer_numel() == 0,
-       "the model has none");
+       "the model has no buffers");
   auto level = fmt::format("level is \"{}\"", x.recording);
   idle("membership.standby", x.clock == "virtual",
-       "the virtual clock lives in one process");
+       "the virtual clock runs in a single process");
   idle("recording.budget", x.recording == "off", level);
   for (auto key : {"recording.snapshot_every", "recording.snapshot_steps",
                    "recording.snapshots_per_epoch"})
     idle(key, x.recording == "off" || x.recording == "metrics", level);
   for (std::string key : {"step_time", "step_time_std"}) {
     auto real = x.clock == "real";
-    auto why = "the real clock takes the time the machine needs";
+    auto why = "the real clock uses the actual compute time";
     idle("compute." + key, real, why);
     for (size_t i = 0; i < x.node_overrides.size(); ++i)
       idle(fmt::format("node[{}].{}", i, key), real, why);
   }
   for (size_t i = 0; i < x.link_overrides.size(); ++i)
     idle(fmt::format("edge[{}].both_ways", i), plan.topology.directed,
-         "the edges of this topology lead one way");
-  if (x.link.drop > 0 && !x.protocol.recipe()->bears_loss())
+         "the topology is directed");
+  if (x.link.drop > 0 && !x.protocol.factory()->tolerates_drops())
     places.warn("link.drop", x.protocol.name()
-                               + " never makes up for a message that was lost");
-  find_goals_beyond(plan, places);
-  auto round = x.protocol.recipe()->local_steps();
+                               + " does not tolerate dropped messages");
+  warn_unreached_milestones(plan, places);
+  auto round = x.protocol.factory()->local_steps();
   auto steps = plan.environment->steps_per_epoch * plan.environment->epochs;
   if (peers && round > steps)
     places.warn("protocol.local_steps",
-                fmt::format("no round comes to its end, and nodes never "
-                            "average: the run has {} steps",
+                fmt::format("exceeds the run's {} steps, so nodes never average",
                             steps));
   find_clamped_keys(plan, largest, places);
   find_unused_defaults(plan, places);

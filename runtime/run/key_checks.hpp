@@ -11,23 +11,24 @@ namespace caps {
 
 struct run_plan;
 
-/// Refuses what a scenario changes of keys that its protocol makes no use of;
-/// throws `input_error`. Of an included file they are dropped like the options
-/// of another component, if the protocol was chosen over that file.
-void settle_unused(scenario& x, const used_settings& used,
+/// Handles non-default keys that the protocol does not use. They are reset if
+/// the protocol was selected with higher precedence than the file that sets
+/// them.
+/// @throws input_error for any other such key
+void reset_unused_keys(scenario& x, const used_settings& used,
                    const source_map& places);
 
-/// Refuses the second [[table]] of `what`, a node or an edge: entry `second`
-/// after entry `first`.
-[[noreturn]] void refuse_again(std::string_view table, const std::string& what,
+/// Throws `input_error` because entries `first` and `second` of [[table]]
+/// configure the same node or edge, `what`.
+[[noreturn]] void throw_duplicate_entry(std::string_view table, const std::string& what,
                                size_t first, size_t second,
                                const source_map& places);
 
-/// Whole units of its schedule that a node works through, at least 1.
+/// Length of the run in learning rate schedule units; at least 1.
 int64_t schedule_units(const run_plan& plan);
 
-/// A line for each changed key that makes no difference to this run.
-std::vector<std::string> find_idle_keys(const run_plan& plan,
+/// Returns a warning for each non-default key that has no effect.
+std::vector<std::string> find_ineffective_keys(const run_plan& plan,
                                         source_map places);
 
 /// Throws `input_error` for an explicit key that other keys would override.

@@ -18,8 +18,8 @@ fault_kind kind_of(std::string_view text) {
                             [](fault_kind x) { return to_string(x); });
 }
 
-/// The mean time between two faults from "2 per 30s".
-std::chrono::nanoseconds gap_of(const std::string& rate) {
+/// Parses a rate such as "2 per 30s" into the mean time between faults.
+std::chrono::nanoseconds parse_fault_interval(const std::string& rate) {
   double count = 0;
   auto end = rate.data() + rate.size();
   auto [rest, problem] = std::from_chars(rate.data(), end, count);
@@ -27,13 +27,13 @@ std::chrono::nanoseconds gap_of(const std::string& rate) {
   constexpr std::string_view word = " per ";
   if (problem != std::errc{} || !left.starts_with(word) || !(count > 0))
     throw input_error(
-      fmt::format("\"{}\" is no rate; write \"1 per 30s\"", rate));
+      fmt::format("\"{}\" is not a valid rate; expected a form like \"1 per 30s\"", rate));
   auto time = parse_duration(left.substr(word.size()));
   auto gap = std::chrono::duration<double, std::nano>{time} / count;
-  // More would leave no time for anything else.
+  // Higher rates would starve all other events.
   if (gap < std::chrono::microseconds{1})
     throw input_error(
-      fmt::format("\"{}\" is more than one in a microsecond", rate));
+      fmt::format("\"{}\" exceeds the maximum rate of 1 per microsecond", rate));
   return std::chrono::duration_cast<std::chrono::nanoseconds>(gap);
 }
 
@@ -83,11 +83,11 @@ private:
              || result.kind == fault_kind::pause)
       at_key("kind", [&] {
         throw input_error(
-          fmt::format("fault: a {} has an end; give \"for\"", x.kind));
+          fmt::format("fault: a {} requires a duration; set \"for\"", x.kind));
       });
     if (!x.rate.empty())
-      at_key("rate", [&] { result.gap = gap_of(x.rate); });
-    // The network as a whole is not befallen.
+      at_key("rate", [&] { result.gap = parse_fault_interval(x.rate); });
+    // Random faults without a node list apply to all training nodes.
     if (result.gap && result.nodes.empty())
       for (int64_t node = 0; node < plan_.content.nodes; ++node)
         result.nodes.push_back(static_cast<node_id>(node));
@@ -99,13 +99,11 @@ private:
       return;
     at_key("link", [&] {
       if (x.link.size() != 2)
-        throw input_error(fmt::format("fault.link: an edge has two ends, not "
-                                      "{}",
+        throw input_error(fmt::format("fault.link: expected two node ids, got {}",
                                       x.link.size()));
       result.edge = {checked(x.link[0], "link"), checked(x.link[1], "link")};
       if (!x.nodes.empty())
-        throw input_error("fault.link: a partition is one of nodes or of an "
-                          "edge, not both");
+        throw input_error("fault.link: set either nodes or link for a partition, not both");
     });
   }
 
@@ -114,7 +112,7 @@ private:
   size_t number_ = 0;
 };
 
-/// Where nobody comes and goes.
+/// Schedules crashes under static membership.
 void set_crashes(const std::vector<fault>& faults,
                  std::vector<node_config>& nodes) {
   for (const auto& x : faults)
@@ -124,62 +122,60 @@ void set_crashes(const std::vector<fault>& faults,
     }
 }
 
-/// Views weigh edges anew; weights of single ones would be lost.
-void refuse_own_weights(const scenario& x, const source_map& places) {
+/// Each view recomputes the mixing matrix, which would discard per-edge
+/// weights.
+void reject_static_weights(const scenario& x, const source_map& places) {
   for (size_t i = 0; i < x.link_overrides.size(); ++i)
     places.locate(fmt::format("edge[{}].weight", i), [&] {
       if (x.link_overrides[i].weight >= 0)
-        throw input_error("edge.weight: where nodes come and go, edges are "
-                          "weighted as topology.mixing says");
+        throw input_error("edge.weight: is not supported with elastic membership, which recomputes weights from topology.mixing");
     });
   if (x.mixing == "fastest")
     places.locate("topology.mixing", [] {
-      throw input_error("where nodes come and go, weights must follow at once: "
-                        "metropolis_hastings or uniform");
+      throw input_error("elastic membership requires metropolis_hastings or uniform mixing");
     });
 }
 
-/// Nodes that join later have no edges before.
-void leave_out(const membership_rules& rules, std::vector<node_config>& nodes) {
+/// Removes the edges of nodes that join later.
+void exclude_late_joiners(const membership_rules& rules, std::vector<node_config>& nodes) {
   if (rules.absent.empty())
     return;
-  std::set<node_id> living;
+  std::set<node_id> live_nodes;
   for (const auto& x : nodes)
     if (!rules.absent.contains(x.id))
-      living.insert(x.id);
+      live_nodes.insert(x.id);
   auto edges
-    = edges_among(rules.graph, living, [](node_id, node_id) { return false; });
+    = edges_among(rules.graph, live_nodes, [](node_id, node_id) { return false; });
   for (size_t i = 0; i < nodes.size(); ++i) {
     auto& own = nodes[i];
     own.absent = rules.absent.contains(own.id);
-    own.in_neighbours.clear();
+    own.in_neighbors.clear();
     for (const auto& x : edges[i].in)
-      own.in_neighbours.push_back({x.id, x.weight});
-    own.out_neighbours = edges[i].out;
+      own.in_neighbors.push_back({x.id, x.weight});
+    own.out_neighbors = edges[i].out;
     own.self_weight = edges[i].self_weight;
   }
 }
 
-void refuse_faults_of_servers(const run_plan& plan,
+void reject_joining_servers(const run_plan& plan,
                               const std::vector<fault>& faults,
                               const source_map& places) {
   for (size_t i = 0; i < faults.size(); ++i)
     for (auto id : faults[i].nodes)
       if (faults[i].kind == fault_kind::join && id >= plan.content.nodes)
         places.locate(fmt::format("fault[{}].node", i), [&] {
-          throw input_error(fmt::format("fault: node {} is a parameter server, "
-                                        "which is there from the start",
+          throw input_error(fmt::format("fault: node {} is a parameter server and cannot join late",
                                         id));
         });
 }
 
-/// What is dealt out again of the samples of those who are gone.
-std::shared_ptr<const shared_data> shared_data_of(const run_plan& plan) {
+/// Collects each node's samples for redistribution when nodes leave.
+std::shared_ptr<const resharding_data> make_resharding_data(const run_plan& plan) {
   const auto& environment = *plan.environment;
-  auto result = std::make_shared<shared_data>();
+  auto result = std::make_shared<resharding_data>();
   for (const auto& node : plan.nodes) {
     if (!node.absent)
-      result->living.push_back(node.id);
+      result->live_nodes.push_back(node.id);
     if (node.role != node_role::parameter_server) {
       sampler walk{node.shard, environment.sampling,
                    shuffle_stream(environment.seed, node.id)};
@@ -199,52 +195,49 @@ void plan_membership(run_plan& plan, const source_map& places) {
     set_crashes(faults, plan.nodes);
     return;
   }
-  refuse_own_weights(x, places);
-  refuse_faults_of_servers(plan, faults, places);
+  reject_static_weights(x, places);
+  reject_joining_servers(plan, faults, places);
   auto rules = std::make_shared<membership_rules>();
   auto peers = plan.environment->servers.empty();
-  auto all_at_once = plan.environment->swaps.schedule->all_at_once();
+  auto uses_all_edges = plan.environment->communication.schedule->uses_all_edges();
   rules->graph = {plan.topology.out,
                   plan.topology.in(),
                   plan.topology.directed,
                   x.mixing == "uniform",
                   x.lazy,
-                  x.heals && peers && all_at_once};
+                  x.heals && peers && uses_all_edges};
   for (const auto& y : faults)
     if (y.kind == fault_kind::join)
       rules->absent.insert(y.nodes.begin(), y.nodes.end());
   places.locate("membership.min_nodes", [&] {
     if (x.min_nodes > x.nodes - static_cast<int64_t>(rules->absent.size()))
       throw input_error(
-        fmt::format("membership.min_nodes: the run begins with "
-                    "{} nodes",
+        fmt::format("membership.min_nodes: exceeds the {} nodes that the run starts with",
                     x.nodes - static_cast<int64_t>(rules->absent.size())));
   });
   rules->faults = std::move(faults);
-  rules->adapts = x.silence_max == "adaptive";
-  if (!rules->adapts)
+  rules->adaptive = x.failure_timeout == "adaptive";
+  if (!rules->adaptive)
     places.locate("membership.deadline",
-                  [&] { rules->deadline = parse_duration(x.silence_max); });
+                  [&] { rules->deadline = parse_duration(x.failure_timeout); });
   rules->min_nodes
-    = std::max(x.min_nodes, x.protocol.recipe()->servers().min_workers);
+    = std::max(x.min_nodes, x.protocol.factory()->servers().min_workers);
   rules->standby = x.standby;
   places.locate("membership.standby", [&] {
     if (x.standby && !x.faults.empty())
-      throw input_error("membership.standby: another head would not know which "
-                        "[[fault]] is under way; leave one of the two out");
+      throw input_error("membership.standby: cannot be combined with [[fault]], because fault state is not replicated; remove one of them");
   });
-  rules->keep_states = x.state_from == "file";
+  rules->restore_own_state = x.state_from == "file";
   places.locate("membership.state_from", [&] {
-    if (rules->keep_states && !peers)
-      throw input_error("membership.state_from: workers ask their servers for "
-                        "parameters, and keep none");
+    if (rules->restore_own_state && !peers)
+      throw input_error("membership.state_from: is not supported with parameter servers, because workers pull their parameters");
   });
-  if (rules->keep_states)
-    plan.environment->states = std::make_shared<states_in_memory>();
-  leave_out(*rules, plan.nodes);
+  if (rules->restore_own_state)
+    plan.environment->states = std::make_shared<memory_state_store>();
+  exclude_late_joiners(*rules, plan.nodes);
   plan.environment->has_views = true;
-  if (x.orphans == "share")
-    plan.environment->shared = shared_data_of(plan);
+  if (x.departed_data == "share")
+    plan.environment->shared = make_resharding_data(plan);
   plan.membership = std::move(rules);
 }
 

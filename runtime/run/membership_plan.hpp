@@ -4,10 +4,10 @@
 
 namespace caps {
 
-/// Plans the faults of a run: where nobody comes and goes, when which node
-/// crashes; else the rules of its membership, and the edges of the nodes that
-/// are there from the start. Throws `input_error` with the place of a key that
-/// does not fit.
+/// Adds faults and membership to the plan. With static membership, sets the
+/// crash times. Otherwise, builds the membership rules and the edges of the
+/// initial view.
+/// @throws input_error with the source location of an invalid key
 void plan_membership(run_plan& plan, const source_map& places);
 
 } // namespace caps

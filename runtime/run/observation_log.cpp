@@ -15,12 +15,12 @@ template <class T>
 concept row = std::same_as<T, metrics_row> || std::same_as<
   T, edge_row> || std::same_as<T, round_row>;
 
-/// An alternative of a variant by its number; throws `input_error` for a number
-/// that it has not.
+/// Sets a variant to alternative `number`; throws `input_error` if that is out
+/// of range.
 template <class... Ts>
 void set_alternative(std::variant<Ts...>& x, size_t number) {
   if (number >= sizeof...(Ts))
-    throw input_error("the state 'kind' is out of its range: "
+    throw input_error("snapshot field 'kind' is out of range: "
                       + std::to_string(number));
   using maker = std::variant<Ts...> (*)();
   static constexpr std::array<maker, sizeof...(Ts)> make{
@@ -32,7 +32,7 @@ void set_alternative(std::variant<Ts...>& x, size_t number) {
 
 void observation_log::visit_state(state_visitor& visitor,
                                   caf::actor_system& system) {
-  visit_list(visitor, "observations", kept_, metrics_row{},
+  visit_list(visitor, "observations", observations_, metrics_row{},
              [&](const std::string& name, observation& x) {
                visitor.enter(name);
                auto kind = x.index();
@@ -44,9 +44,9 @@ void observation_log::visit_state(state_visitor& visitor,
                    if constexpr (row<T>)
                      visit_value(visitor, "content", content);
                    else if constexpr (std::same_as<T, loss>)
-                     visit_as_sent(system, visitor, "content", content.what);
+                     visit_serialized(system, visitor, "content", content.what);
                    else
-                     visit_as_sent(system, visitor, "content", content);
+                     visit_serialized(system, visitor, "content", content);
                  },
                  x);
                visitor.leave();
@@ -64,7 +64,7 @@ void observation_log::report() const {
     void operator()(const node_snapshot& x) { to.on_snapshot(x); }
     void operator()(const loss& x) { to.on_lost(x.what); }
   };
-  for (const auto& x : kept_)
+  for (const auto& x : observations_)
     std::visit(reporter{next_}, x);
 }
 
@@ -99,7 +99,7 @@ void observation_log::on_metrics(const node_metrics& x) {
 }
 
 void observation_log::on_snapshot(const node_snapshot& x) {
-  // Others are looked at as they come, and not again.
+  // Only final snapshots are needed after a resume.
   if (x.final)
     keep(x);
   next_.on_snapshot(x);

@@ -11,24 +11,24 @@
 
 namespace caps {
 
-/// Passes everything on to another observer, and keeps what was measured, so
-/// that a run that goes on where this one was can report it as well.
+/// Forwards events to another observer and buffers the metrics for run
+/// snapshots, so that a resumed run can re-emit them.
 class observation_log final : public run_observer {
 public:
   explicit observation_log(run_observer& next) : next_(next) {}
 
-  /// Keeps nothing from here on.
+  /// Clears the buffer and stops buffering.
   void stop() {
     stopped_ = true;
     clear();
   }
 
-  /// Shows what was measured since the log was cleared.
+  /// Saves or restores the observations since the last `clear`.
   void visit_state(state_visitor& visitor, caf::actor_system& system);
 
-  void clear() { kept_.clear(); }
+  void clear() { observations_.clear(); }
 
-  /// Reports what is in the log to the other observer.
+  /// Re-emits the buffered observations to the wrapped observer.
   void report() const;
 
   void on_start() override { next_.on_start(); }
@@ -50,7 +50,7 @@ public:
   void on_end(const run_end& x) override { next_.on_end(x); }
 
 private:
-  /// A node that is gone.
+  /// An `on_lost` event.
   struct loss {
     node_event what;
   };
@@ -61,11 +61,11 @@ private:
   template <class T>
   void keep(const T& x) {
     if (!stopped_)
-      kept_.emplace_back(x);
+      observations_.emplace_back(x);
   }
 
   run_observer& next_;
-  std::vector<observation> kept_;
+  std::vector<observation> observations_;
   bool stopped_ = false;
 };
 

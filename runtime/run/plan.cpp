@@ -27,16 +27,15 @@ namespace caps {
 
 namespace {
 
-/// The servers' parts of the parameters, which differ by an element at most.
-std::vector<server_part> cut_parameters(int64_t workers, int64_t servers,
+/// Shards the parameters across the servers; sizes differ by at most one.
+std::vector<server_shard> shard_parameters(int64_t workers, int64_t servers,
                                         int64_t numel,
                                         const source_map& places) {
   return places.locate("protocol.servers", [&] {
     if (servers > numel)
-      throw input_error(fmt::format("protocol.servers: {} servers cannot share "
-                                    "{} parameters",
+      throw input_error(fmt::format("protocol.servers: cannot shard {1} parameters across {0} servers",
                                     servers, numel));
-    std::vector<server_part> result;
+    std::vector<server_shard> result;
     for (int64_t i = 0; i < servers; ++i) {
       auto first = numel * i / servers;
       result.push_back({static_cast<node_id>(workers + i),
@@ -46,8 +45,8 @@ std::vector<server_part> cut_parameters(int64_t workers, int64_t servers,
   });
 }
 
-/// Weights of single edges instead of those of the mixing.
-void give_weights(const scenario& x, const graph& topology,
+/// Applies per-edge weight overrides to the mixing matrix.
+void apply_edge_weights(const scenario& x, const graph& topology,
                   const source_map& places, mixing_matrix& mixing) {
   auto nodes = topology.nodes();
   for (size_t i = 0; i < x.link_overrides.size(); ++i) {
@@ -56,7 +55,7 @@ void give_weights(const scenario& x, const graph& topology,
       continue;
     places.locate(fmt::format("edge[{}].weight", i), [&] {
       if (edge.from >= nodes || edge.to >= nodes)
-        throw input_error(fmt::format("edge: nodes are 0 to {}", nodes - 1));
+        throw input_error(fmt::format("edge: node ids must be from 0 to {}", nodes - 1));
       auto from = static_cast<size_t>(edge.from);
       auto to = static_cast<size_t>(edge.to);
       set_weight(mixing, to, from, edge.weight);
@@ -80,12 +79,12 @@ mixing_matrix make_mixing(const scenario& x, const graph& topology, bool used,
                   : x.mixing == "fastest"
                     ? fastest_mixing(topology.in())
                     : metropolis_hastings_mixing(topology.in());
-    give_weights(x, topology, places, result);
+    apply_edge_weights(x, topology, places, result);
     return x.lazy ? lazy_mixing(std::move(result)) : result;
   });
 }
 
-mixing_report examine(const mixing_matrix& mixing) {
+mixing_report analyze_mixing(const mixing_matrix& mixing) {
   mixing_report result;
   try {
     check_doubly_stochastic(mixing);
@@ -95,18 +94,18 @@ mixing_report examine(const mixing_matrix& mixing) {
   try {
     result.spectral_gap = spectral_gap(mixing);
   } catch (const input_error&) {
-    // Directed weights that are not doubly stochastic have no such number, and
-    // that of a very large graph takes too long.
+    // The gap is undefined for directed weights that are not doubly stochastic,
+    // and too expensive for very large graphs.
   }
   return result;
 }
 
-shards deal(const scenario& x, const dataset& train,
+shards partition_samples(const scenario& x, const dataset& train,
             std::span<const int64_t> samples, const source_map& places) {
   auto key = places.knows("partition") ? "partition" : "nodes.count";
   return places.locate(key, [&] {
     random_stream stream{static_cast<uint64_t>(x.seed), no_node, "partition"};
-    return x.partition.recipe()->make({train, samples, x.nodes}, stream);
+    return x.partition.factory()->make({train, samples, x.nodes}, stream);
   });
 }
 
@@ -119,7 +118,7 @@ int64_t steps_per_epoch(const shards& all, const sampler_options& sampling) {
   return result;
 }
 
-/// What a gradient costs, checked, and its trace read.
+/// Validates a compute model and loads its trace.
 compute_model make_compute(compute_model x, const std::string& key,
                            const source_map& places) {
   places.locate(key, [&] { x.check(); });
@@ -135,7 +134,7 @@ std::vector<compute_model> compute_models(const scenario& x,
   for (size_t i = 0; i < x.node_overrides.size(); ++i) {
     const auto& override = x.node_overrides[i];
     if (auto [known, is_new] = first.emplace(override.id, i); !is_new)
-      refuse_again("node", fmt::format("node {}", override.id), known->second,
+      throw_duplicate_entry("node", fmt::format("node {}", override.id), known->second,
                    i, places);
     places.locate(fmt::format("node[{}].id", i), [&] {
       if (override.id >= x.nodes)
@@ -146,14 +145,14 @@ std::vector<compute_model> compute_models(const scenario& x,
     result[static_cast<size_t>(override.id)]
       = make_compute(override.compute, fmt::format("node[{}]", i), places);
   }
-  // Not all at the same place of a file that they share.
+  // Stagger the start offsets of nodes that share a trace.
   for (size_t i = 0; i < result.size(); ++i)
     if (result[i].trace_times && result[i].trace == x.compute.trace)
       result[i].trace_start = i * result[i].trace_times->size() / result.size();
   return result;
 }
 
-/// A link of the scenario, checked, and its trace read.
+/// Validates a link model and loads its trace.
 link_model make_link(link_model link, const std::string& key,
                      const source_map& places) {
   places.locate(key, [&] { link.check(); });
@@ -173,7 +172,7 @@ void override_links(const scenario& x, const graph& topology,
         places.where(fmt::format("edge[{}]", now)) + ": "
         + fmt::format("edge: node {} does not send to node {}", from, to));
     if (auto [known, is_new] = first.emplace(std::pair{from, to}, now); !is_new)
-      refuse_again("edge",
+      throw_duplicate_entry("edge",
                    fmt::format("the edge from node {} to node {}", from, to),
                    known->second, now, places);
     nodes[static_cast<size_t>(from)].links[static_cast<node_id>(to)] = link;
@@ -189,8 +188,8 @@ void override_links(const scenario& x, const graph& topology,
   }
 }
 
-/// Edges of one file do not begin at the same place of it.
-void spread_over_trace(const link_model& common,
+/// Staggers the start offsets of edges that share a trace.
+void stagger_link_traces(const link_model& common,
                        std::vector<node_config>& nodes) {
   if (!common.trace_latencies)
     return;
@@ -212,7 +211,7 @@ void make_servers(const run_plan& plan, std::vector<node_config>& nodes) {
     node.role = node_role::worker;
   auto workers = plan.content.nodes;
   auto per_gradient
-    = plan.content.protocol.recipe()->servers().update_per_gradient;
+    = plan.content.protocol.factory()->servers().update_per_gradient;
   for (const auto& x : e.servers) {
     auto& node = nodes[static_cast<size_t>(x.server)];
     node.role = node_role::parameter_server;
@@ -231,12 +230,12 @@ std::vector<node_config> make_nodes(const run_plan& plan,
     auto& node = result[i];
     node.id = static_cast<node_id>(i);
     for (size_t k = 0; k < plan.mixing.graph[i].size(); ++k)
-      node.in_neighbours.push_back(
+      node.in_neighbors.push_back(
         {static_cast<node_id>(plan.mixing.graph[i][k]),
-         plan.mixing.neighbours[i][k]});
+         plan.mixing.neighbors[i][k]});
     node.new_link = link;
     for (auto to : plan.topology.out[i]) {
-      node.out_neighbours.push_back(static_cast<node_id>(to));
+      node.out_neighbors.push_back(static_cast<node_id>(to));
       if (!link.ideal())
         node.links[static_cast<node_id>(to)] = link;
     }
@@ -248,24 +247,24 @@ std::vector<node_config> make_nodes(const run_plan& plan,
   }
   make_servers(plan, result);
   override_links(x, plan.topology, places, result);
-  spread_over_trace(link, result);
+  stagger_link_traces(link, result);
   return result;
 }
 
 void check_protocol(const run_plan& plan, const source_map& places) {
   auto learning_rate = places.locate("optimizer", [&] {
-    return plan.content.optimizer.recipe()
+    return plan.content.optimizer.factory()
       ->make(plan.model->layout_ptr(), at::kFloat)
       ->learning_rate();
   });
   auto check = [&](const node_config& node, double rate) {
-    plan.content.protocol.recipe()->check(setting_of(plan, node, rate));
+    plan.content.protocol.factory()->check(setting_of(plan, node, rate));
   };
   places.locate("protocol", [&] {
     for (const auto& node : plan.nodes)
       check(node, learning_rate);
   });
-  // All nodes have the same rates, lowest where they begin or end.
+  // All nodes share the schedule, whose minimum is at the start or the end.
   places.locate("schedule", [&] {
     const auto& rates = *plan.environment->rates;
     for (auto position : {int64_t{0}, schedule_units(plan) - 1})
@@ -284,10 +283,10 @@ std::shared_ptr<node_environment> make_environment(const run_plan& plan,
                                            : initialization::uniform_fan_in;
   result->same_start = x.same_start;
   auto start = places.locate(
-    "training.start", [&] { return start_of(plan.content, *plan.model); });
+    "training.start", [&] { return load_initial_weights(plan.content, *plan.model); });
   result->start_weights = start.weights;
   result->start_buffers = start.buffers;
-  result->first = std::make_shared<first_values>();
+  result->first = std::make_shared<initial_weights>();
   auto device
     = places.locate("model.device", [&] { return find_device(x.device); });
   result->options
@@ -307,8 +306,8 @@ std::shared_ptr<node_environment> make_environment(const run_plan& plan,
       sampler{shard, result->sampling, random_stream{0}}.samples_per_epoch());
   result->snapshot_every = x.evaluation_every;
   result->report_every = x.rounds_every;
-  result->optimizer = x.optimizer.recipe();
-  result->protocol = x.protocol.recipe();
+  result->optimizer = x.optimizer.factory();
+  result->protocol = x.protocol.factory();
   return result;
 }
 
@@ -317,7 +316,7 @@ std::shared_ptr<node_environment> make_environment(const run_plan& plan,
 bool trains_on_single_sample(node_environment environment, int64_t sample) {
   environment.options = environment.options.device(at::kCPU);
   const auto& model = *environment.model;
-  auto start = first_values{}.of(environment, 0);
+  auto start = initial_weights{}.of(environment, 0);
   auto weights = parameter_views(model.layout(), start.weights);
   auto buffers = buffer_views(model.layout(), start.buffers);
   auto data
@@ -362,15 +361,14 @@ void add_data_warnings(run_plan& plan) {
       plan.warnings.push_back(mismatch);
 }
 
-/// Refuses a promise that this process cannot keep.
+/// Throws if portable arithmetic is requested but not active in this process.
 void check_arithmetic(const scenario& x, const source_map& places) {
   places.locate("arithmetic", [&] {
     if (x.arithmetic == "portable"
-        && this_arithmetic() != portable_arithmetic())
+        && current_cpu_kernels() != portable_cpu_kernels())
       throw input_error(fmt::format(
-        "arithmetic = \"portable\" computes with {}, but this process does so "
-        "with {}",
-        portable_arithmetic().text(), this_arithmetic().text()));
+        "arithmetic = \"portable\" requires {}, but this process uses {}",
+        portable_cpu_kernels().text(), current_cpu_kernels().text()));
   });
 }
 
@@ -381,12 +379,12 @@ node_setting setting_of(const run_plan& plan, const node_config& node,
   node_setting result;
   result.id = node.id;
   result.role = node.role;
-  for (const auto& x : node.in_neighbours)
-    result.in_neighbours.push_back(x.id);
-  result.out_neighbours = node.out_neighbours;
+  for (const auto& x : node.in_neighbors)
+    result.in_neighbors.push_back(x.id);
+  result.out_neighbors = node.out_neighbors;
   result.directed = plan.topology.directed;
   result.same_start = plan.content.same_start;
-  result.swaps = &plan.environment->swaps;
+  result.communication = &plan.environment->communication;
   result.mixing = &plan.mixing;
   result.nodes = plan.environment->nodes;
   result.learning_rate = learning_rate;
@@ -404,28 +402,28 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   auto& x = result.content;
   auto seed = static_cast<uint64_t>(x.seed);
   check_arithmetic(x, places);
-  begin("reading the data");
+  begin("loading the data");
   result.data = places.locate("data", [&] {
-    return x.data.recipe()->make({x.data_path, seed, start_preprocessing(x)});
+    return x.data.factory()->make({x.data_path, seed, start_preprocessing(x)});
   });
   result.model = places.locate("model", [&] {
     auto shape = result.data.train->shape();
-    return with_loss(x.model.recipe()->make(shape), x.loss, shape);
+    return with_loss(x.model.factory()->make(shape), x.loss, shape);
   });
-  refuse_what_cannot_fit(result, places);
-  auto servers = x.protocol.recipe()->servers().servers;
-  begin("drawing the graph");
-  swap_plan swaps;
-  std::tie(result.topology, swaps) = draw_settled(x, places);
-  auto used = x.protocol.recipe()->uses(swaps);
-  begin("weighing the edges of the graph");
+  check_memory_limit(result, places);
+  auto servers = x.protocol.factory()->servers().servers;
+  begin("building the topology");
+  exchange_plan communication;
+  std::tie(result.topology, communication) = plan_communication(x, places);
+  auto used = x.protocol.factory()->uses(communication);
+  begin("computing the mixing matrix");
   result.mixing = servers > 0
                     ? uniform_mixing(result.topology.in())
                     : make_mixing(x, result.topology, used.mixing, places);
-  begin("finding how fast averages spread");
+  begin("computing the spectral gap");
   if (servers == 0)
-    result.mixing_facts = examine(result.mixing);
-  begin("dealing the samples");
+    result.mixing_properties = analyze_mixing(result.mixing);
+  begin("partitioning the data");
   auto split = places.locate("data.validation", [&] {
     random_stream stream{seed, no_node, "validation"};
     auto size = result.data.train->size();
@@ -433,23 +431,23 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
                        : hold_out(size, x.validation, stream);
   });
   result.validation = std::move(split.validation);
-  result.shard_of_node = deal(x, *result.data.train, split.train, places);
+  result.shard_of_node = partition_samples(x, *result.data.train, split.train, places);
   result.environment = make_environment(result, places);
   result.environment->servers
-    = cut_parameters(x.nodes, servers, result.model->layout().numel(), places);
-  result.environment->swaps = std::move(swaps);
+    = shard_parameters(x.nodes, servers, result.model->layout().numel(), places);
+  result.environment->communication = std::move(communication);
   result.environment->averages_buffers
     = used.buffers && x.buffers == "averaged"
       && result.model->layout().buffer_numel() > 0;
   result.environment->rates
-    = places.locate("schedule", [&] { return x.schedule.recipe()->make(); });
-  begin("planning the nodes");
+    = places.locate("schedule", [&] { return x.schedule.factory()->make(); });
+  begin("configuring the nodes");
   result.nodes = make_nodes(result, places);
-  place_nodes(result, places);
+  assign_devices(result, places);
   plan_membership(result, places);
   check_batch_size(result, places);
   check_protocol(result, places);
-  result.warnings = find_idle_keys(result, places);
+  result.warnings = find_ineffective_keys(result, places);
   add_data_warnings(result);
   return result;
 }

@@ -21,10 +21,10 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Between two looks at the user's wish to stop.
-constexpr auto look_interval = 100ms;
+/// How often to check for a stop request.
+constexpr auto stop_poll_interval = 100ms;
 
-/// The actors of a run, until its end.
+/// Shuts down the actors on destruction.
 class live_cluster {
 public:
   explicit live_cluster(cluster actors) : actors_(std::move(actors)) {}
@@ -39,27 +39,27 @@ private:
   cluster actors_;
 };
 
-/// Has another one see the events of a plan's nodes for a while.
-class sink_change {
+/// Redirects node events to another sink for the lifetime of the object.
+class scoped_event_sink {
 public:
-  sink_change(node_environment& of, event_sink* next)
+  scoped_event_sink(node_environment& of, event_sink* next)
     : of_(of), before_(std::exchange(of.events, next)) {}
-  ~sink_change() { of_.events = before_; }
+  ~scoped_event_sink() { of_.events = before_; }
 
-  sink_change(const sink_change&) = delete;
-  sink_change& operator=(const sink_change&) = delete;
+  scoped_event_sink(const scoped_event_sink&) = delete;
+  scoped_event_sink& operator=(const scoped_event_sink&) = delete;
 
 private:
   node_environment& of_;
   event_sink* before_;
 };
 
-run_end attend(end_watch& watch, const cluster& actors,
+run_end supervise_run(completion_observer& watch, const cluster& actors,
                const run_settings& settings) {
   bool stopping = false;
-  while (!watch.wait_for(look_interval)) {
-    watch.tell_whom_it_waits_for();
-    if (!stopping && is_to_end(settings)) {
+  while (!watch.wait_for(stop_poll_interval)) {
+    watch.report_stall();
+    if (!stopping && should_stop_run(settings)) {
       stopping = true;
       caf::anon_send(actors.coordinator, stop_training{});
     }
@@ -71,37 +71,37 @@ run_end attend(end_watch& watch, const cluster& actors,
 
 run_end run_real(run_plan& plan, const run_settings& settings,
                  run_observer& observer) {
-  // The evaluator computes as well; those of the actors, and clocks.
+  // Compute threads plus the evaluator; scheduler and clock threads.
   ensure_threads(settings.threads + 1, settings.threads + 4);
-  exit_deadline leaving;
+  shutdown_watchdog leaving;
   real_compute compute{settings.threads};
-  wait_notice notice{plan.environment->nodes};
-  end_watch watch{observer, &notice};
-  // What actors refer to lives longer than their system.
-  std::optional<real_states> states;
-  std::optional<sink_change> watched;
-  std::optional<continued_run> from;
+  stall_notice notice{plan.environment->nodes};
+  completion_observer watch{observer, &notice};
+  // Objects that actors reference must outlive the actor system.
+  std::optional<distributed_snapshot> states;
+  std::optional<scoped_event_sink> watched;
+  std::optional<resumed_run> from;
   caf::actor_system_config config;
   configure_actors(config, settings.threads, plan);
   caf::actor_system system{config};
   if (auto recording = plan.environment->events) {
-    states.emplace(*recording, plan, system, whole_run(plan, watch));
+    states.emplace(*recording, plan, system, all_actors_local(plan, watch));
     watched.emplace(*plan.environment, &*states);
   }
   if (settings.from != nullptr)
     from.emplace(*settings.from, plan, system);
   return leaving.bound([&] {
     if (settings.setup != nullptr)
-      settings.setup->begin("making the nodes");
+      settings.setup->begin("spawning the nodes");
     live_cluster actors{
       start_cluster(system, plan,
                     {&compute, &watch, !from, states ? &*states : nullptr,
                      from ? &*from : nullptr})};
     if (from)
-      from->go_on(actors.get(), observer);
+      from->resume(actors.get(), observer);
     if (settings.setup != nullptr)
       settings.setup->end();
-    return attend(watch, actors.get(), settings);
+    return supervise_run(watch, actors.get(), settings);
   });
 }
 

@@ -16,10 +16,10 @@ namespace caps {
 
 namespace {
 
-/// Whether nobody but the caller's list of letters has it any more: its link
-/// has lost it, or its receiver has ended.
-bool is_lost(const sent_thing& x) {
-  return x.letter.content.empty() || x.letter.content.cvals()->unique();
+/// Whether the in-flight map holds the only reference: the link dropped the
+/// message, or its receiver has exited.
+bool is_lost(const in_flight& x) {
+  return x.msg.content.empty() || x.msg.content.cvals()->unique();
 }
 
 bool duplicates(const run_plan& plan) {
@@ -39,130 +39,131 @@ void append(tensor_file& to, tensor_file x) {
 
 } // namespace
 
-process_share whole_run(const run_plan& plan, run_observer& observer) {
-  process_share result{{}, &observer};
+local_actors all_actors_local(const run_plan& plan, run_observer& observer) {
+  local_actors result{{}, &observer};
   for (const auto& x : plan.nodes)
     result.nodes.push_back(x.id);
   return result;
 }
 
-real_states::real_states(event_sink& next, const run_plan& plan,
-                         caf::actor_system& system, const process_share& share)
-  : next_(next), plan_(plan), system_(system), here_(plan.nodes.size()),
-    nodes_here_(share.nodes.size()),
-    // A letter that comes twice would be on its way once.
-    works_(plan.membership == nullptr && !duplicates(plan)) {
+distributed_snapshot::distributed_snapshot(event_sink& next, const run_plan& plan,
+                         caf::actor_system& system, const local_actors& share)
+  : next_(next), plan_(plan), system_(system), is_local_(plan.nodes.size()),
+    local_node_count_(share.nodes.size()),
+    // A duplicated message would be tracked only once.
+    enabled_(plan.membership == nullptr && !duplicates(plan)) {
   for (auto id : share.nodes)
-    here_[static_cast<size_t>(id)] = true;
+    is_local_[static_cast<size_t>(id)] = true;
   for (const auto& x : plan.nodes)
-    for (auto to : x.out_neighbours)
-      if (lives_here(to) && !lives_here(x.id))
-        edges_from_outside_.emplace_back(x.id, to);
+    for (auto to : x.out_neighbors)
+      if (is_local_node(to) && !is_local_node(x.id))
+        remote_in_edges_.emplace_back(x.id, to);
   if (share.observer == nullptr)
     return;
-  for (auto log : {&told_, &measured_}) {
+  for (auto log : {&coordinator_log_, &evaluator_log_}) {
     log->emplace(*share.observer);
-    if (!works_)
+    if (!enabled_)
       (*log)->stop();
   }
 }
 
-void real_states::attend(coordinator_config& x) {
-  x.observer = &*told_;
+void distributed_snapshot::install_hooks(coordinator_config& x) {
+  x.observer = &*coordinator_log_;
   x.keep = [this](coordinator_state& state) {
-    // States have the times of the virtual clock.
+    // Snapshots use the virtual clock's time base.
     auto started = std::exchange(state.started, virtual_start);
-    keep_head("coordinator", state, *told_);
+    save_head_actor("coordinator", state, *coordinator_log_);
     state.started = started;
   };
 }
 
-void real_states::attend(evaluator_config& x) {
-  x.observer = &*measured_;
+void distributed_snapshot::install_hooks(evaluator_config& x) {
+  x.observer = &*evaluator_log_;
   x.keep = [this](evaluator_state& state) {
-    keep_head("evaluator", state, *measured_);
+    save_head_actor("evaluator", state, *evaluator_log_);
   };
 }
 
-event_ticket real_states::begin(const event_begin& x) {
+event_ticket distributed_snapshot::begin(const event_begin& x) {
   event_ticket result;
   {
     std::lock_guard lock{mutex_};
     result = next_.begin(x);
-    if (!works_)
+    if (!enabled_)
       return result;
     auto before = result.sequence - 1;
     if (x.origin.states > states_)
       open(x.origin.states, before);
-    else if (!state_ && !handing_over_ && next_.wants_run_state())
+    else if (!state_ && !submitting_ && next_.wants_run_snapshot())
       open(states_ + 1, before);
     position_ = result.sequence;
     time_ = result.time;
     result.states = states_;
-    under_way_.erase(sent_key_of(x.node, x.origin));
+    in_flight_.erase(in_flight_key_of(x.node, x.origin));
     if (!state_ || x.origin.stamp.source == no_node
-        || lives_here(x.origin.stamp.source))
+        || is_local_node(x.origin.stamp.source))
       return result;
-    hear_from_outside(x);
-    if (!is_whole())
+    record_remote_message(x);
+    if (!is_complete())
       return result;
   }
   finish();
   return result;
 }
 
-void real_states::hear_from_outside(const event_begin& x) {
+void distributed_snapshot::record_remote_message(const event_begin& x) {
   auto from = x.origin.stamp.source;
   if (x.origin.states >= state_->number)
     state_->edges.erase({from, x.node});
   else
-    state_->under_way[sent_key_of(x.node, x.origin)]
+    state_->in_flight_messages[in_flight_key_of(x.node, x.origin)]
       = {{x.content, x.origin}, {}};
 }
 
-void real_states::open(int64_t number, int64_t position) {
-  forget_lost_letters();
+void distributed_snapshot::open(int64_t number, int64_t position) {
+  prune_dropped_messages();
   states_ = number;
-  // Of one that was given up, what was measured is not said again.
+  // Keep the observations of an abandoned snapshot, because they are not
+  // emitted again.
   auto observed
-    = state_ ? std::move(state_->observed) : decltype(open_state::observed){};
-  auto& x = state_.emplace(open_state{});
+    = state_ ? std::move(state_->observed) : decltype(partial_snapshot::observed){};
+  auto& x = state_.emplace(partial_snapshot{});
   x.observed = std::move(observed);
   x.number = number;
   x.position = position;
   x.time = time_;
-  x.under_way = under_way_;
-  x.edges = {edges_from_outside_.begin(), edges_from_outside_.end()};
+  x.in_flight_messages = in_flight_;
+  x.edges = {remote_in_edges_.begin(), remote_in_edges_.end()};
   x.nodes.resize(plan_.nodes.size());
-  x.nodes_missing = nodes_here_;
+  x.nodes_missing = local_node_count_;
 }
 
-void real_states::forget_lost_letters() {
-  std::erase_if(under_way_,
+void distributed_snapshot::prune_dropped_messages() {
+  std::erase_if(in_flight_,
                 [](const auto& entry) { return is_lost(entry.second); });
-  under_way_max_ = std::max<size_t>(1024, 2 * under_way_.size());
+  prune_threshold_ = std::max<size_t>(1024, 2 * in_flight_.size());
 }
 
-bool real_states::take(node_id to, const observed_message& x,
+bool distributed_snapshot::take(node_id to, const observed_message& x,
                        std::chrono::nanoseconds delay) {
   if (next_.take(to, x, delay))
     return true;
   std::lock_guard lock{mutex_};
-  if (!works_ || !lives_here(to))
+  if (!enabled_ || !is_local_node(to))
     return false;
-  auto key = sent_key_of(to, x.origin);
-  // Events that had begun by then may still be sending.
+  auto key = in_flight_key_of(to, x.origin);
+  // Events that started before the cut may still be sending.
   if (state_ && x.origin.cause <= state_->position)
-    state_->under_way[key] = {x, delay};
-  under_way_[key] = {x, delay};
-  if (under_way_.size() > under_way_max_)
-    forget_lost_letters();
+    state_->in_flight_messages[key] = {x, delay};
+  in_flight_[key] = {x, delay};
+  if (in_flight_.size() > prune_threshold_)
+    prune_dropped_messages();
   return false;
 }
 
-void real_states::keep_node(node_id node, std::string state, bool computes) {
+void distributed_snapshot::save_node(node_id node, std::string state, bool computes) {
   if (state.empty()) {
-    give_up();
+    abandon_snapshots();
     return;
   }
   {
@@ -179,23 +180,23 @@ void real_states::keep_node(node_id node, std::string state, bool computes) {
   finish();
 }
 
-bool real_states::end_node(node_id node) {
+bool distributed_snapshot::end_node(node_id node) {
   {
     std::lock_guard lock{mutex_};
     close_edges([&](const auto& edge) { return edge.second == node; });
   }
   finish();
-  return works_ && nodes_here_ < plan_.nodes.size();
+  return enabled_ && local_node_count_ < plan_.nodes.size();
 }
 
 template <class Predicate>
-void real_states::close_edges(Predicate which) {
-  std::erase_if(edges_from_outside_, which);
+void distributed_snapshot::close_edges(Predicate which) {
+  std::erase_if(remote_in_edges_, which);
   if (state_)
     std::erase_if(state_->edges, which);
 }
 
-void real_states::end_edge(node_id from, node_id to) {
+void distributed_snapshot::end_edge(node_id from, node_id to) {
   {
     std::lock_guard lock{mutex_};
     close_edges([&](const auto& edge) { return edge == std::pair{from, to}; });
@@ -203,14 +204,14 @@ void real_states::end_edge(node_id from, node_id to) {
   finish();
 }
 
-void real_states::keep_ended(node_id node, int64_t number, std::string state) {
+void distributed_snapshot::save_finished_node(node_id node, int64_t number, std::string state) {
   if (state.empty()) {
-    give_up();
+    abandon_snapshots();
     return;
   }
   {
     std::lock_guard lock{mutex_};
-    if (works_ && number > states_)
+    if (enabled_ && number > states_)
       open(number, position_);
     if (!state_ || !state_->nodes[static_cast<size_t>(node)].empty())
       return;
@@ -222,8 +223,8 @@ void real_states::keep_ended(node_id node, int64_t number, std::string state) {
 }
 
 template <class Head>
-void real_states::keep_head(const char* name, Head& x, observation_log& told) {
-  if (!works_) {
+void distributed_snapshot::save_head_actor(const char* name, Head& x, observation_log& told) {
+  if (!enabled_) {
     told.stop();
     return;
   }
@@ -240,64 +241,64 @@ void real_states::keep_head(const char* name, Head& x, observation_log& told) {
     auto observed = to_safetensors(log.contents());
     std::lock_guard lock{mutex_};
     auto number = x.gate.number();
-    // Without nodes here, this is how one hears of a state.
-    if (nodes_here_ == 0 && number > states_)
+    // A process without nodes first learns of a snapshot here.
+    if (local_node_count_ == 0 && number > states_)
       open(number, 0);
     if (!state_ || state_->number != number)
       return;
     state_->heads.push_back(own.contents());
     state_->observed.push_back(std::move(observed));
   } catch (const std::exception&) {
-    give_up();
+    abandon_snapshots();
     return;
   }
   told.clear();
   finish();
 }
 
-bool real_states::is_whole() const {
+bool distributed_snapshot::is_complete() const {
   return state_ && state_->nodes_missing == 0 && state_->edges.empty()
-         && state_->heads.size() == (told_ ? 2 : 0);
+         && state_->heads.size() == (coordinator_log_ ? 2 : 0);
 }
 
-void real_states::finish() {
-  std::optional<open_state> whole;
+void distributed_snapshot::finish() {
+  std::optional<partial_snapshot> whole;
   {
     std::lock_guard lock{mutex_};
-    if (!is_whole())
+    if (!is_complete())
       return;
     whole = std::exchange(state_, std::nullopt);
-    handing_over_ = true;
+    submitting_ = true;
   }
   try {
-    next_.keep(put_together(std::move(*whole)));
+    next_.keep(assemble_snapshot(std::move(*whole)));
   } catch (const std::exception&) {
-    give_up(); // a protocol sends itself what was never registered
+    abandon_snapshots(); // unregistered timer message type
   }
   std::lock_guard lock{mutex_};
-  handing_over_ = false;
+  submitting_ = false;
 }
 
-run_state real_states::put_together(open_state x) {
+run_snapshot distributed_snapshot::assemble_snapshot(partial_snapshot x) {
   auto on_clock = [](int64_t time) {
     return virtual_start + std::chrono::nanoseconds{time};
   };
   auto now = on_clock(x.time);
   std::vector<due_delivery> due;
-  for (auto& [key, thing] : x.under_way) {
-    auto time = std::get<sent_kind>(key) == sent_kind::timer
-                  ? on_clock(thing.letter.origin.sent) + thing.delay
+  for (auto& [key, thing] : x.in_flight_messages) {
+    auto time = std::get<in_flight_kind>(key) == in_flight_kind::timer
+                  ? on_clock(thing.msg.origin.sent) + thing.delay
                   : now;
     due.push_back({std::max(time, now),
                    std::get<0>(key),
-                   due_delivery::kind::letter,
-                   std::move(thing.letter),
+                   due_delivery::kind::message,
+                   std::move(thing.msg),
                    {}});
   }
   for (auto id : x.computing)
     due.push_back({now, id, due_delivery::kind::computation, {}, {}});
   for (const auto& own : plan_.nodes)
-    if (own.crash_at && lives_here(own.id) && !x.ended.contains(own.id))
+    if (own.crash_at && is_local_node(own.id) && !x.ended.contains(own.id))
       due.push_back({std::max(virtual_start + *own.crash_at, now),
                      own.id,
                      due_delivery::kind::crash,
@@ -306,13 +307,13 @@ run_state real_states::put_together(open_state x) {
   state_writer run;
   visit_value(run, "now", now);
   visit_due(run, system_, due);
-  // Links draw anew.
+  // Link state is not saved, so links resample their delays.
   run.enter("links");
   for (const auto& own : plan_.nodes) {
-    if (!lives_here(own.id))
+    if (!is_local_node(own.id))
       continue;
     run.enter(fmt::format("of {}", own.id));
-    for (auto to : own.out_neighbours) {
+    for (auto to : own.out_neighbors) {
       run.enter(fmt::format("to {}", to));
       bool injected = false;
       visit_value(run, "injected", injected);
@@ -324,10 +325,10 @@ run_state real_states::put_together(open_state x) {
   auto contents = run.contents();
   for (auto& head : x.heads)
     append(contents, std::move(head));
-  run_state result;
+  run_snapshot result;
   result.position = x.position;
-  // All of a run is in one place, or each process has its part.
-  if (!told_ || nodes_here_ == 0)
+  // Only shards of a multi-process snapshot are numbered.
+  if (!coordinator_log_ || local_node_count_ == 0)
     result.number = x.number;
   result.run = to_safetensors(contents);
   result.nodes = std::move(x.nodes);
@@ -335,11 +336,11 @@ run_state real_states::put_together(open_state x) {
   return result;
 }
 
-void real_states::give_up() {
-  works_ = false;
+void distributed_snapshot::abandon_snapshots() {
+  enabled_ = false;
   std::lock_guard lock{mutex_};
   state_.reset();
-  under_way_.clear();
+  in_flight_.clear();
 }
 
 } // namespace caps

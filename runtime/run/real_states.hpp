@@ -22,47 +22,45 @@
 
 namespace caps {
 
-/// What of a run lives in a process.
-struct process_share {
+/// The actors of a run that one process hosts.
+struct local_actors {
   std::vector<node_id> nodes;
-  /// Who sees what coordinator and evaluator tell; null if these live
-  /// elsewhere. Outlives them.
+  /// Observer of the coordinator and evaluator, which it must outlive; null if
+  /// they run in another process.
   run_observer* observer = nullptr;
 };
 
-/// All of it.
-process_share whole_run(const run_plan& plan, run_observer& observer);
+/// Describes a process that hosts the entire run.
+local_actors all_actors_local(const run_plan& plan, run_observer& observer);
 
-/// Keeps states of a whole run on the real clock while it goes on. Stands
-/// between its nodes and their recording, which says when it wants one.
+/// Takes consistent run snapshots on the real clock without pausing the nodes
+/// (Chandy and Lamport, "Distributed Snapshots", 1985). It sits between the
+/// nodes and the recorder, which requests the snapshots.
 ///
-/// A state is that after some event, in the order in which events begin. Every
-/// node shows itself before it handles its next one, and what was sent by then
-/// and not handled yet is on its way; coordinator and evaluator divide what
-/// nodes report by their marks. So nobody stops for the others (Chandy and
-/// Lamport, "Distributed Snapshots", 1985).
+/// A snapshot is a cut after one event, in event start order. Each node saves
+/// its state before its next event, and messages sent before the cut but not
+/// yet handled are saved as in flight. The coordinator and evaluator align node
+/// reports on barrier markers.
 ///
-/// Where nodes live in several processes, each keeps its part. Messages between
-/// them say how many states came before them (Lai and Yang, "On Distributed
-/// Snapshots", 1987): whoever handles one that came after a new state has that
-/// state before it as well, and what was sent before and comes after was on its
-/// way.
+/// With several processes, each saves its own shard. Messages carry the
+/// sender's snapshot number (Lai and Yang, "On Distributed Snapshots", 1987). A
+/// higher number makes the receiver take that snapshot first, and a lower
+/// number marks the message as in flight.
 ///
-/// Nodes that have ended hear of states from the coordinator, and have told
-/// their neighbours that nothing more is on its way. Over a link with delays
-/// they do not: if it is one between processes, no states are kept from then
-/// on. Nor are there any after a process is lost.
-class real_states final : public event_sink {
+/// Finished nodes learn of snapshots from the coordinator and close their
+/// outgoing edges. Edges with injected delays are not closed, so no further
+/// snapshots complete if such an edge crosses processes. Snapshots also stop
+/// after a process is lost.
+class distributed_snapshot final : public event_sink {
 public:
-  /// All outlive this object.
-  ///
-  /// @param next the recording
-  real_states(event_sink& next, const run_plan& plan, caf::actor_system& system,
-              const process_share& share);
+  /// All referenced objects must outlive this one.
+  /// @param next the recorder
+  distributed_snapshot(event_sink& next, const run_plan& plan, caf::actor_system& system,
+              const local_actors& share);
 
-  /// Has the coordinator (evaluator) that is made with it take part.
-  void attend(coordinator_config& x);
-  void attend(evaluator_config& x);
+  /// Configures the coordinator or evaluator to participate in snapshots.
+  void install_hooks(coordinator_config& x);
+  void install_hooks(evaluator_config& x);
 
   // -- implementation of event_sink -------------------------------------------
 
@@ -72,81 +70,83 @@ public:
             const std::string& text) override {
     next_.note(node, event, failure, text);
   }
-  std::optional<snapshot_rhythm> snapshots() const override {
+  std::optional<snapshot_frequency> snapshots() const override {
     return next_.snapshots();
   }
-  void keep_node(node_id node, std::string state, bool computes) override;
+  void save_node(node_id node, std::string state, bool computes) override;
   bool end_node(node_id node) override;
   void end_edge(node_id from, node_id to) override;
-  void keep_ended(node_id node, int64_t number, std::string state) override;
+  void save_finished_node(node_id node, int64_t number, std::string state) override;
   bool take(node_id to, const observed_message& x,
             std::chrono::nanoseconds delay) override;
 
 private:
-  using letters = std::map<sent_key, sent_thing>;
+  using in_flight_map = std::map<in_flight_key, in_flight>;
 
-  /// A state of which not all is known yet.
-  struct open_state {
+  /// A snapshot in progress.
+  struct partial_snapshot {
     int64_t number = 0;
-    /// The event after which it is.
+    /// The last event before the cut.
     int64_t position = 0;
-    /// Of that event, on the run's clock.
+    /// Elapsed time of that event, in nanoseconds.
     int64_t time = 0;
-    letters under_way;
-    /// Edges from other processes on which something may have been under way.
+    in_flight_map in_flight_messages;
+    /// Remote in-edges that may still deliver messages from before the cut.
     std::set<std::pair<node_id, node_id>> edges;
-    /// By node; empty for those that have not shown themselves.
+    /// Serialized state by node id; empty until the node has saved it.
     std::vector<std::string> nodes;
     size_t nodes_missing = 0;
     std::vector<node_id> computing;
     std::set<node_id> ended;
-    /// Of coordinator and evaluator.
+    /// State of the coordinator and evaluator.
     std::vector<tensor_file> heads;
     std::vector<std::string> observed;
   };
 
-  bool lives_here(node_id id) const { return here_[static_cast<size_t>(id)]; }
+  bool is_local_node(node_id id) const { return is_local_[static_cast<size_t>(id)]; }
   void open(int64_t number, int64_t position);
-  /// Takes up what a message from another process says of its edge.
-  void hear_from_outside(const event_begin& x);
-  /// Nothing is under way any more on the edges from outside that `which` says.
+  /// Saves a remote message as in flight, or completes its edge if it was sent
+  /// after the cut.
+  void record_remote_message(const event_begin& x);
+  /// Marks the remote in-edges that match `which` as drained.
   template <class Predicate>
   void close_edges(Predicate which);
-  void forget_lost_letters();
+  void prune_dropped_messages();
   template <class Head>
-  void keep_head(const char* name, Head& x, observation_log& told);
-  /// Whether nothing of the state is missing.
-  bool is_whole() const;
-  /// Hands the state to the recording if all of it is there.
+  void save_head_actor(const char* name, Head& x, observation_log& told);
+  /// Whether all parts of the current snapshot have arrived.
+  bool is_complete() const;
+  /// Passes the snapshot to the recorder if it is complete.
   void finish();
-  run_state put_together(open_state x);
-  void give_up();
+  run_snapshot assemble_snapshot(partial_snapshot x);
+  void abandon_snapshots();
 
   event_sink& next_;
   const run_plan& plan_;
   caf::actor_system& system_;
-  /// By id.
-  std::vector<bool> here_;
-  size_t nodes_here_;
-  std::vector<std::pair<node_id, node_id>> edges_from_outside_;
-  /// What coordinator and evaluator have told; each belongs to its actor.
-  std::optional<observation_log> told_;
-  std::optional<observation_log> measured_;
+  /// Indexed by node id.
+  std::vector<bool> is_local_;
+  size_t local_node_count_;
+  std::vector<std::pair<node_id, node_id>> remote_in_edges_;
+  /// Observations of the coordinator and evaluator; each is accessed only by
+  /// its actor.
+  std::optional<observation_log> coordinator_log_;
+  std::optional<observation_log> evaluator_log_;
 
   std::mutex mutex_;
-  /// What is on its way to nodes here.
-  letters under_way_;
-  /// How many of these there may be before lost ones are looked for.
-  size_t under_way_max_ = 1024;
-  /// Of the last event that has begun.
+  /// Messages in flight to local nodes.
+  in_flight_map in_flight_;
+  /// Map size at which dropped messages are pruned.
+  size_t prune_threshold_ = 1024;
+  /// Sequence number and time of the latest started event.
   int64_t position_ = 0;
   int64_t time_ = 0;
-  /// How many states come before the next event.
+  /// Number of snapshots before the next event.
   int64_t states_ = 0;
-  std::optional<open_state> state_;
-  /// Whether the recording is being given one.
-  bool handing_over_ = false;
-  std::atomic<bool> works_ = true;
+  std::optional<partial_snapshot> state_;
+  /// Whether a snapshot is being passed to the recorder.
+  bool submitting_ = false;
+  std::atomic<bool> enabled_ = true;
 };
 
 } // namespace caps

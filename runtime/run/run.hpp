@@ -14,19 +14,19 @@ namespace caps {
 class run_guide;
 class setup_phase;
 
-/// When a run on the virtual clock starts.
+/// Simulated time at which a run starts.
 inline constexpr std::chrono::nanoseconds virtual_start{1};
 
-/// Where the processes of a run record what their nodes do.
-struct recording_parts {
-  /// That of the results; empty if they record nothing.
+/// Locations of the per-process recording shards.
+struct recording_shard_paths {
+  /// The output directory; empty if recording is off.
   std::filesystem::path folder = {};
-  /// What all parts of a run have in common, and no other ones.
+  /// Unique id shared by all shards of the run.
   std::string run = {};
 
   explicit operator bool() const noexcept { return !folder.empty(); }
 
-  /// The part of a process by its number, the head of the run last.
+  /// Returns the shard path of a process. The head has the highest number.
   std::filesystem::path file(size_t process) const {
     return folder / ("part-" + std::to_string(process) + ".caps");
   }
@@ -38,46 +38,44 @@ struct run_settings {
   size_t threads = 1;
   /// Operating-system processes; more than one on the real clock only.
   size_t processes = 1;
-  /// Becomes true when the user wants the run to end early.
+  /// Set when the user interrupts the run.
   const std::atomic<bool>* interrupted = nullptr;
-  /// Becomes true when somebody who looks on at a run in one process has seen
-  /// enough of it: it ends as if interrupted. Null for nobody.
-  const std::atomic<bool>* enough = nullptr;
-  /// Ended when the run begins; null for none.
+  /// Set by an observer to stop a single-process run early, as if interrupted.
+  /// May be null.
+  const std::atomic<bool>* cancel_requested = nullptr;
+  /// Setup progress, ended when training starts. May be null.
   setup_phase* setup = nullptr;
-  /// Of a run in one process: where to go on instead of starting; outlives the
-  /// run. What the plan changes in the course of the run after that is still to
-  /// come.
-  const run_state* from = nullptr;
-  /// On the virtual clock: who decides what happens first; null for the clock.
+  /// Snapshot from which a single-process run resumes; must outlive the run.
+  /// Later configuration changes in the plan still apply.
+  const run_snapshot* from = nullptr;
+  /// Virtual clock only: dictates the order of the first events. May be null.
   run_guide* guide = nullptr;
-  /// Of the recording of a run over several processes.
-  recording_parts parts = {};
-  /// How this process reports the run, in its own words, for one that may take
-  /// its place.
+  /// Recording shards of a multi-process run.
+  recording_shard_paths parts = {};
+  /// Opaque reporting configuration, passed to a standby head for failover.
   std::string reports = {};
 };
 
-/// Whether the run is to end early.
-inline bool is_to_end(const run_settings& x) {
+/// Whether an early stop was requested.
+inline bool should_stop_run(const run_settings& x) {
   return (x.interrupted != nullptr && *x.interrupted)
-         || (x.enough != nullptr && *x.enough);
+         || (x.cancel_requested != nullptr && *x.cancel_requested);
 }
 
-/// Runs a plan on the virtual clock, in this thread and the compute threads.
-/// Returns how it ended after telling the observer. Throws `input_error` if the
-/// run cannot go on from where the settings say.
+/// Runs a plan on the virtual clock, using the calling thread and the compute
+/// threads. Notifies the observer and returns the outcome.
+/// @throws input_error if the run cannot resume from `settings.from`
 run_end run_virtual(run_plan& plan, const run_settings& settings,
                     run_observer& observer);
 
-/// How a run on the virtual clock ended, and how many messages and timers its
-/// actors handled.
+/// Outcome of a virtual-clock run, with the number of handled messages and
+/// timers.
 struct virtual_end {
   run_end end;
   int64_t events = 0;
 };
 
-/// The same with somebody else to compute gradients.
+/// Overload with a custom compute service.
 virtual_end run_virtual(run_plan& plan, const run_settings& settings,
                         run_observer& observer, compute_service& compute);
 

@@ -11,13 +11,13 @@ namespace caps {
 
 namespace {
 
-void visit_letter(state_visitor& visitor, caf::actor_system& system,
+void visit_pending_message(state_visitor& visitor, caf::actor_system& system,
                   due_delivery& x) {
-  auto& [content, origin] = x.letter;
-  visit_as_sent(system, visitor, "content", content);
+  auto& [content, origin] = x.msg;
+  visit_serialized(system, visitor, "content", content);
   if (content.empty())
-    throw input_error("the state 'content' is empty");
-  visit_as_sent(system, visitor, "stamp", origin.stamp);
+    throw input_error("snapshot field 'content' is empty");
+  visit_serialized(system, visitor, "stamp", origin.stamp);
   visit_value(visitor, "versioned", origin.versioned);
   visit_value(visitor, "bytes", origin.bytes);
   visit_value(visitor, "digest", origin.digest);
@@ -27,8 +27,8 @@ void visit_letter(state_visitor& visitor, caf::actor_system& system,
     = origin.stamp.source == x.to ? event_kind::timer : message_kind(content);
 }
 
-std::string name_of(const run_state& state, std::string_view what) {
-  return fmt::format("the state after event {}, {},", state.position, what);
+std::string name_of(const run_snapshot& state, std::string_view what) {
+  return fmt::format("run snapshot after event {}: {}", state.position, what);
 }
 
 } // namespace
@@ -41,20 +41,20 @@ void visit_due(state_visitor& visitor, caf::actor_system& system,
                visit_value(visitor, "time", x.time);
                visit_value(visitor, "to", x.to);
                visit_value(visitor, "what", x.what);
-               if (x.what == due_delivery::kind::letter)
-                 visit_letter(visitor, system, x);
+               if (x.what == due_delivery::kind::message)
+                 visit_pending_message(visitor, system, x);
                if (x.what == due_delivery::kind::crash)
                  visit_value(visitor, "crash_at", x.crash_at);
                visitor.leave();
              });
 }
 
-state_reader reader_of_run(const run_state& state) {
-  auto name = name_of(state, "the run");
+state_reader reader_of_run(const run_snapshot& state) {
+  auto name = name_of(state, "the global state");
   return {from_safetensors(state.run, name), name, at::kCPU};
 }
 
-std::vector<due_delivery> deliveries_of(const run_state& state,
+std::vector<due_delivery> deliveries_of(const run_snapshot& state,
                                         caf::actor_system& system) {
   std::vector<due_delivery> result;
   auto reader = reader_of_run(state);
@@ -62,10 +62,10 @@ std::vector<due_delivery> deliveries_of(const run_state& state,
   return result;
 }
 
-void report_measured(const run_state& state, caf::actor_system& system,
+void replay_observations(const run_snapshot& state, caf::actor_system& system,
                      run_observer& observer) {
   observation_log log{observer};
-  auto name = name_of(state, "what was measured before");
+  auto name = name_of(state, "the observation log");
   for (const auto& x : state.observed) {
     state_reader reader{from_safetensors(x, name), name, at::kCPU};
     log.visit_state(reader, system);
@@ -74,7 +74,7 @@ void report_measured(const run_state& state, caf::actor_system& system,
   }
 }
 
-void restore(node& x, const run_state& state) {
+void restore(node& x, const run_snapshot& state) {
   auto name = name_of(state, fmt::format("node {}", x.id()));
   state_reader reader{
     from_safetensors(state.nodes.at(static_cast<size_t>(x.id())), name), name,
@@ -84,9 +84,9 @@ void restore(node& x, const run_state& state) {
   x.settle();
 }
 
-void check_nodes(const run_state& state, size_t nodes) {
+void check_nodes(const run_snapshot& state, size_t nodes) {
   if (state.nodes.size() != nodes)
-    throw input_error(fmt::format("{} of {} nodes, expected {}",
+    throw input_error(fmt::format("{} for {} nodes, expected {}",
                                   name_of(state, "is"), state.nodes.size(),
                                   nodes));
 }

@@ -15,16 +15,15 @@
 
 namespace caps {
 
-// What the files of a `run_state` hold, whichever clock it was taken on. Its
-// times are those of the virtual clock, on which a run starts at
-// `virtual_start`.
+// Serialization of run snapshots. Both clocks use the same format, with times
+// on the virtual clock's base, where a run starts at `virtual_start`.
 
-/// Something that the clock will deliver to a node.
+/// A pending delivery to a node.
 struct due_delivery {
   enum class kind : uint8_t {
-    /// A message of another node, or a timer.
-    letter,
-    /// A gradient, which the node holds already.
+    /// A message from another node, or a timer.
+    message,
+    /// Completion of a gradient that is already part of the node's state.
     computation,
     /// `crash_due`.
     crash,
@@ -32,34 +31,34 @@ struct due_delivery {
 
   std::chrono::nanoseconds time{0};
   node_id to = no_node;
-  kind what = kind::letter;
-  observed_message letter;
-  /// Of a crash.
+  kind what = kind::message;
+  observed_message msg;
+  /// Scheduled time, for `kind::crash`.
   std::chrono::nanoseconds crash_at{0};
 };
 
-/// Visits what is on its way; `system` knows the messages.
+/// Saves or restores pending deliveries. `system` provides the message types.
 void visit_due(state_visitor& visitor, caf::actor_system& system,
                std::vector<due_delivery>& due);
 
-/// What is on its way to nodes in a state. Throws `input_error` for a damaged
-/// one.
-std::vector<due_delivery> deliveries_of(const run_state& state,
+/// Returns a snapshot's pending deliveries.
+/// @throws input_error if the snapshot is corrupt
+std::vector<due_delivery> deliveries_of(const run_snapshot& state,
                                         caf::actor_system& system);
 
 /// Reads `state.run`.
-state_reader reader_of_run(const run_state& state);
+state_reader reader_of_run(const run_snapshot& state);
 
-/// Reports what had been measured before a state, and how far its nodes are.
-/// Throws `input_error` for a damaged one.
-void report_measured(const run_state& state, caf::actor_system& system,
+/// Re-emits the metrics and events recorded before a snapshot.
+/// @throws input_error if the snapshot is corrupt
+void replay_observations(const run_snapshot& state, caf::actor_system& system,
                      run_observer& observer);
 
-/// Has a node that was introduced and not started go on in the place of that of
-/// a state. Throws `input_error` if it does not fit.
-void restore(node& x, const run_state& state);
+/// Restores a node that is connected but not started.
+/// @throws input_error if the snapshot does not match the node
+void restore(node& x, const run_snapshot& state);
 
-/// Throws `input_error` unless the state is one of so many nodes.
-void check_nodes(const run_state& state, size_t nodes);
+/// Throws `input_error` unless the snapshot has `nodes` nodes.
+void check_nodes(const run_snapshot& state, size_t nodes);
 
 } // namespace caps

@@ -15,21 +15,21 @@ namespace caps {
 
 namespace {
 
-/// What was measured of runs that this program made.
-constexpr double seconds_an_event = 20e-6;
-constexpr double seconds_a_byte_sent = 1e-9;
-constexpr double vectors_a_node = 7;
-constexpr double memory_a_node = 100e3;
-constexpr double recorded_bytes_an_event = 250;
-/// Of a whole run: what nodes keep of the size of their parameters.
-constexpr double vectors_a_state = 3;
-/// Of what it holds, in a snapshot that is packed.
-constexpr double packed_share = 0.9;
+/// Empirical constants from measured runs.
+constexpr double seconds_per_event = 20e-6;
+constexpr double seconds_per_byte_sent = 1e-9;
+constexpr double resident_vectors_per_node = 7;
+constexpr double memory_per_node = 100e3;
+constexpr double recorded_bytes_per_event = 250;
+/// Parameter-sized vectors per node in a run snapshot.
+constexpr double vectors_per_run_snapshot = 3;
+/// Compressed size of a snapshot relative to its raw size.
+constexpr double snapshot_compression_ratio = 0.9;
 
-/// Longest time to measure, unless one gradient takes longer.
+/// Time budget of a measurement, unless a single call takes longer.
 constexpr std::chrono::milliseconds measuring_time{100};
 
-/// Seconds of one call of `f`, which is called once before.
+/// Returns the mean seconds per call of `f`, after one warm-up call.
 template <class F>
 double seconds_of(F f) {
   using clock = std::chrono::steady_clock;
@@ -59,7 +59,7 @@ std::vector<int64_t> first_samples(const shards& all, int64_t batch) {
   return result;
 }
 
-/// Seconds of a gradient and of the evaluation of one sample, on one thread.
+/// Single-threaded seconds per gradient and per evaluated sample.
 struct step_times {
   double gradient = 0;
   double evaluated_sample = 0;
@@ -94,7 +94,7 @@ step_times measure_step(const run_plan& plan) {
   return result;
 }
 
-/// Samples that all evaluations of a run look at.
+/// Total samples evaluated during a run.
 double evaluated_samples(const run_plan& plan) {
   const auto& x = plan.content;
   auto test = plan.data.test ? plan.data.test->size() : 0;
@@ -108,7 +108,7 @@ double evaluated_samples(const run_plan& plan) {
 }
 
 double steps_of_all(const run_plan& plan) {
-  return static_cast<double>(steps_a_node(plan) * plan.content.nodes);
+  return static_cast<double>(steps_per_node(plan) * plan.content.nodes);
 }
 
 double recording_bytes(const run_plan& plan, const traffic& sent) {
@@ -118,21 +118,21 @@ double recording_bytes(const run_plan& plan, const traffic& sent) {
   auto metrics = 1e3 * static_cast<double>(x.epochs * x.nodes);
   if (x.recording == "metrics")
     return metrics;
-  auto events = recorded_bytes_an_event * (steps_of_all(plan) + sent.messages);
-  auto payloads = x.recording == "payloads" ? packed_share * sent.bytes : 0;
-  // The first snapshot, of parameters that are equal, takes next to nothing;
-  // there is one at the end.
+  auto events = recorded_bytes_per_event * (steps_of_all(plan) + sent.messages);
+  auto payloads = x.recording == "payloads" ? snapshot_compression_ratio * sent.bytes : 0;
+  // The initial snapshot is negligible because all nodes have equal weights.
+  // There is always a final one.
   auto every = x.recording_snapshots;
   auto wanted = every > 0 ? x.epochs / every : 0;
-  auto possible = steps_a_node(plan) / std::max<int64_t>(1, x.recording_steps);
+  auto possible = steps_per_node(plan) / std::max<int64_t>(1, x.recording_steps);
   if (x.recording_snapshots_per_epoch > 0) {
     wanted = x.epochs * x.recording_snapshots_per_epoch;
-    possible = steps_a_node(plan);
+    possible = steps_per_node(plan);
   }
   auto rounds
     = static_cast<double>(std::max<int64_t>(1, std::min(wanted, possible)));
-  auto snapshot = packed_share * weights_bytes(plan);
-  auto state = vectors_a_state * snapshot;
+  auto snapshot = snapshot_compression_ratio * weights_bytes(plan);
+  auto state = vectors_per_run_snapshot * snapshot;
   auto states = x.clock == "virtual"
                   ? std::min(rounds, std::floor(sent.bytes / 20 / state))
                   : 0;
@@ -160,7 +160,7 @@ double weights_bytes(const run_plan& plan) {
   return static_cast<double>(plan.nodes.size()) * vector_bytes(plan);
 }
 
-int64_t steps_a_node(const run_plan& plan) {
+int64_t steps_per_node(const run_plan& plan) {
   return plan.environment->epochs * plan.environment->steps_per_epoch;
 }
 
@@ -170,16 +170,16 @@ traffic traffic_of(const run_plan& plan) {
                  : 0;
   traffic result;
   for (const auto& node : plan.nodes) {
-    auto cost = plan.content.protocol.recipe()->cost(setting_of(plan, node, 0));
-    result.messages_a_round += cost.messages;
-    result.bytes_a_round
+    auto cost = plan.content.protocol.factory()->cost(setting_of(plan, node, 0));
+    result.messages_per_round += cost.messages;
+    result.bytes_per_round
       += cost.vectors * vector_bytes(plan) + cost.messages * added;
-    result.steps_a_round = cost.steps;
+    result.steps_per_round = cost.steps;
   }
-  auto rounds = static_cast<double>(steps_a_node(plan))
-                / static_cast<double>(result.steps_a_round);
-  result.messages = rounds * result.messages_a_round;
-  result.bytes = rounds * result.bytes_a_round;
+  auto rounds = static_cast<double>(steps_per_node(plan))
+                / static_cast<double>(result.steps_per_round);
+  result.messages = rounds * result.messages_per_round;
+  result.bytes = rounds * result.bytes_per_round;
   return result;
 }
 
@@ -191,19 +191,19 @@ run_estimate estimate_run(const run_plan& plan, size_t threads,
   run_estimate result;
   result.recording_bytes = recording_bytes(plan, sent);
   result.memory_bytes = process_bytes * static_cast<double>(processes)
-                        + vectors_a_node * weights_bytes(plan)
-                        + memory_a_node * nodes;
+                        + resident_vectors_per_node * weights_bytes(plan)
+                        + memory_per_node * nodes;
   auto cores = static_cast<double>(std::max<size_t>(1, threads));
   result.wall_seconds
     = (steps_of_all(plan) * times.gradient
        + evaluated_samples(plan) * times.evaluated_sample)
         / cores
-      + seconds_an_event * (steps_of_all(plan) + sent.messages)
-      + seconds_a_byte_sent * sent.bytes;
+      + seconds_per_event * (steps_of_all(plan) + sent.messages)
+      + seconds_per_byte_sent * sent.bytes;
   if (plan.content.clock == "real") {
     const auto& compute = plan.content.compute;
     auto delay = std::chrono::duration<double>{compute.delay}.count();
-    result.wall_seconds += static_cast<double>(steps_a_node(plan)) * delay;
+    result.wall_seconds += static_cast<double>(steps_per_node(plan)) * delay;
   }
   return result;
 }

@@ -6,39 +6,39 @@
 
 namespace caps {
 
-/// What all nodes send each other, as the protocol says it.
+/// Total communication volume, according to the protocol's cost model.
 struct traffic {
-  double messages_a_round = 0;
-  double bytes_a_round = 0;
-  int64_t steps_a_round = 1;
-  /// In the whole run.
+  double messages_per_round = 0;
+  double bytes_per_round = 0;
+  int64_t steps_per_round = 1;
+  /// Totals for the whole run.
   double messages = 0;
   double bytes = 0;
 };
 
 traffic traffic_of(const run_plan& plan);
 
-/// Bytes of one vector of all parameters.
+/// Size of one parameter vector in bytes.
 double vector_bytes(const run_plan& plan);
 
-/// Bytes of the weights that all nodes write.
+/// Total size of all nodes' weight files in bytes.
 double weights_bytes(const run_plan& plan);
 
-/// Gradients that a node computes.
-int64_t steps_a_node(const run_plan& plan);
+/// Gradient computations per node.
+int64_t steps_per_node(const run_plan& plan);
 
-/// What a run will take of this machine: not more than an estimate, which
-/// knows neither what else the machine does nor what a protocol keeps.
+/// A rough estimate of a run's resource usage on this machine. It ignores other
+/// load and protocol-specific state.
 struct run_estimate {
-  /// Peak of the memory of all its processes.
+  /// Peak memory of all processes.
   double memory_bytes = 0;
-  /// Of run.caps.
+  /// Size of run.caps.
   double recording_bytes = 0;
   double wall_seconds = 0;
 };
 
-/// Computes a gradient and an evaluation to see how long they take here.
-/// `process_bytes` is the memory that this process takes, with the plan.
+/// Estimates resource usage by timing a gradient and an evaluation.
+/// @param process_bytes current memory of this process, including the plan
 run_estimate estimate_run(const run_plan& plan, size_t threads,
                           size_t processes, double process_bytes);
 

@@ -7,26 +7,25 @@
 
 namespace caps {
 
-/// Decides in which order and at which times the first events of a run on the
-/// virtual clock happen.
-class run_guide {
+/// Interface for dictating the order and times of the first events of a
+/// virtual-clock run, for example to replay a recorded prefix.
+class event_sequencer {
 public:
-  virtual ~run_guide() = default;
+  virtual ~event_sequencer() = default;
 
-  /// Who computes for the nodes; `clock` does so once this has nothing more to
-  /// say, and outlives it.
-  virtual compute_service& compute_with(compute_service& clock) = 0;
+  /// Returns the compute service for the nodes. It delegates to `clock` after
+  /// the prefix; `clock` must outlive this object.
+  virtual compute_service& wrap_compute(compute_service& clock) = 0;
 
-  /// Of a run that goes on from a state: takes over something that was on its
-  /// way there; returns false to leave it to the clock.
+  /// Offers a pending delivery from a restored snapshot. Returns false to let
+  /// the clock schedule it.
   virtual bool take_over(const due_delivery& x) = 0;
 
-  /// Puts the next thing into the mailbox of its node, and sets the clock to
-  /// its time; called when all before it has been done, and nodes have been
-  /// introduced and not started. Returns false when it has left all that is
-  /// under way to the clock and has nothing more to say. Throws `error` if what
-  /// it has to say cannot happen.
-  virtual bool lead(const cluster& actors, virtual_clock& clock) = 0;
+  /// Delivers the next event and sets the clock to its time. First called with
+  /// the nodes connected but not started, then whenever all actors are idle.
+  /// Returns false after handing all pending deliveries to the clock.
+  /// @throws error if the next event cannot occur
+  virtual bool dispatch_next(const cluster& actors, virtual_clock& clock) = 0;
 };
 
 } // namespace caps

@@ -28,12 +28,11 @@ void check(const std::vector<std::string>& settings) {
   };
   for (const auto& x : settings)
     if (!std::ranges::all_of(tables_of_setting(x), can_change))
-      throw input_error(fmt::format("{}: cannot change in the course of a run; "
-                                    "only keys of [{}] can",
+      throw input_error(fmt::format("{}: cannot change during a run; only keys of [{}] can",
                                     x, fmt::join(changeable, "], [")));
 }
 
-/// Parts of a plan that may change.
+/// Extracts the mutable parts of each node's configuration.
 std::shared_ptr<const std::vector<node_config>>
 changed_nodes(const run_plan& plan) {
   auto result = std::make_shared<std::vector<node_config>>();
@@ -47,25 +46,23 @@ changed_nodes(const run_plan& plan) {
   return result;
 }
 
-/// The protocol with other options, if there are any; throws `input_error` for
-/// another protocol.
-std::shared_ptr<const protocol_recipe>
+/// Returns the reconfigured protocol, or null if it is unchanged. Throws
+/// `input_error` for unsupported changes.
+std::shared_ptr<const protocol_factory>
 changed_protocol(const scenario& original, const run_plan& plan,
                  const std::vector<std::string>& settings) {
-  auto is_of_protocol
+  auto is_protocol_key
     = [](const std::string& x) { return changes_table(x, "protocol"); };
-  if (std::ranges::none_of(settings, is_of_protocol))
+  if (std::ranges::none_of(settings, is_protocol_key))
     return nullptr;
   const auto& own = plan.environment->protocol;
   if (plan.content.protocol.name() != original.protocol.name())
-    throw input_error("protocol.name: cannot change in the course of a run; "
-                      "the options of the protocol can");
-  if (own->servers().servers != original.protocol.recipe()->servers().servers)
-    throw input_error("protocol.servers: cannot change in the course of a run");
+    throw input_error("protocol.name: cannot change during a run; only the protocol's options can");
+  if (own->servers().servers != original.protocol.factory()->servers().servers)
+    throw input_error("protocol.servers: cannot change during a run");
   if (own->servers().shared_steps
-      != original.protocol.recipe()->servers().shared_steps)
-    throw input_error("protocol.shared_steps: cannot change in the course of a "
-                      "run");
+      != original.protocol.factory()->servers().shared_steps)
+    throw input_error("protocol.shared_steps: cannot change during a run");
   return own;
 }
 
@@ -75,11 +72,11 @@ std::string device_of(const scenario& x, int64_t node) {
   return own == all.end() || own->device.empty() ? x.device : own->device;
 }
 
-/// Throws `input_error` if a node would have to move.
+/// Throws `input_error` if a node's device would change.
 void check_devices(const scenario& original, const scenario& changed) {
   for (int64_t i = 0; i < original.nodes; ++i)
     if (device_of(original, i) != device_of(changed, i))
-      throw input_error("node.device: cannot change in the course of a run");
+      throw input_error("node.device: cannot change during a run");
 }
 
 } // namespace
@@ -100,7 +97,7 @@ std::vector<scenario_change> parse_changes(std::string_view json) {
     return result;
   } catch (const nlohmann::json::exception& e) {
     throw data_error(
-      fmt::format("these are no changes of a run: {}", e.what()));
+      fmt::format("malformed list of scenario changes: {}", e.what()));
   }
 }
 
@@ -115,15 +112,13 @@ change_schedule::change_schedule(const std::string& scenario_text,
     auto plan = make_plan(
       parse_recorded_scenario(scenario_text, "scenario", settings, known));
     if (plan.content.optimizer.name() != original.content.optimizer.name())
-      throw input_error("optimizer.name: cannot change in the course of a run; "
-                        "the options of the optimizer can");
+      throw input_error("optimizer.name: cannot change during a run; only the optimizer's options can");
     check_devices(original.content, plan.content);
     if (plan.membership != nullptr
         && std::ranges::any_of(settings, [](const std::string& y) {
              return changes_table(y, "fault");
            }))
-      throw input_error("fault: in a run with views faults cannot change in "
-                        "its course");
+      throw input_error("fault: cannot change during a run with elastic membership");
     auto protocol = changed_protocol(original.content, plan, settings);
     changes_[x.after] = {plan.environment->optimizer, plan.environment->rates,
                          std::move(protocol), changed_nodes(plan)};
@@ -135,7 +130,7 @@ change_schedule::change_schedule(const std::string& scenario_text,
 
 void change_schedule::up_to(int64_t sequence,
                             node_environment& environment) const {
-  // Each holds on top of those before it.
+  // Changes are cumulative, so the latest one suffices.
   auto next = changes_.upper_bound(sequence);
   if (next != changes_.begin())
     after(std::prev(next)->first, environment);

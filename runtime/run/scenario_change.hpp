@@ -12,9 +12,9 @@
 
 namespace caps {
 
-/// What of a scenario is different after an event of its run.
+/// Scenario overrides that take effect after a given event.
 struct scenario_change {
-  /// Sequence of the event, from 1.
+  /// One-based sequence number of the event.
   int64_t after = 0;
   /// "key=value", as on the command line.
   std::vector<std::string> settings;
@@ -23,25 +23,26 @@ struct scenario_change {
 /// JSON: [{"after": 118, "set": ["link.drop=0.5"]}].
 std::string to_json(const std::vector<scenario_change>& changes);
 
-/// Throws `data_error` for other text than `to_json` makes.
+/// Parses the output of `to_json`.
+/// @throws data_error if the text is malformed
 std::vector<scenario_change> parse_changes(std::string_view json);
 
-/// The changes of a run, ready to be made. Each holds on top of those before
-/// it. What can change is what nodes can take up as they are: links, compute
-/// models, faults, the schedule, and options of optimizer and protocol.
+/// Validated, cumulative mid-run configuration changes. Links, compute models,
+/// faults, the learning rate schedule, and optimizer and protocol options can
+/// change.
 class change_schedule {
 public:
-  /// Reads the scenario with each change. Throws `input_error` for changes that
-  /// cannot be made in the course of a run, naming those that can.
+  /// Builds a plan for each change.
+  /// @throws input_error if a key cannot change during a run
   change_schedule(const std::string& scenario_text,
                   const std::vector<scenario_change>& changes,
                   const components& known);
 
-  /// Makes the changes that come after an event, if there are any. No node may
-  /// be handling another event.
+  /// Applies the change after event `sequence`, if any. No node may be handling
+  /// another event.
   void after(int64_t sequence, node_environment& environment) const;
 
-  /// Makes all changes up to an event, for a run that goes on from there.
+  /// Applies all changes up to event `sequence`, for a resumed run.
   void up_to(int64_t sequence, node_environment& environment) const;
 
   /// Warnings about settings that have no effect once all changes are applied.
@@ -51,10 +52,10 @@ public:
 
 private:
   struct ready_change {
-    std::shared_ptr<const optimizer_recipe> optimizer;
+    std::shared_ptr<const optimizer_factory> optimizer;
     std::optional<schedule> rates;
-    /// Null for the protocol as it was.
-    std::shared_ptr<const protocol_recipe> protocol;
+    /// Null if the protocol is unchanged.
+    std::shared_ptr<const protocol_factory> protocol;
     std::shared_ptr<const std::vector<node_config>> nodes;
   };
 

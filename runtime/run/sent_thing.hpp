@@ -9,31 +9,31 @@
 
 namespace caps {
 
-/// What a message, timer or computation is known by: destination, kind of
-/// thing, source and number.
-enum class sent_kind : uint8_t { message, timer, computation };
-using sent_key = std::tuple<node_id, sent_kind, node_id, int64_t>;
+/// An in-flight item is identified by destination, kind, source and sequence
+/// number.
+enum class in_flight_kind : uint8_t { message, timer, computation };
+using in_flight_key = std::tuple<node_id, in_flight_kind, node_id, int64_t>;
 
-/// Something that was sent.
-struct sent_thing {
-  observed_message letter;
-  /// Of a timer, after what time it rings.
+/// An undelivered message, timer or computation result.
+struct in_flight {
+  observed_message msg;
+  /// Delay of a timer.
   std::chrono::nanoseconds delay{0};
-  /// How often it is still to be handled.
+  /// Remaining deliveries.
   int64_t copies = 1;
 };
 
-inline sent_key sent_key_of(node_id destination, std::string_view kind,
+inline in_flight_key in_flight_key_of(node_id destination, std::string_view kind,
                             node_id source, int64_t number) {
-  auto what = sent_kind::message;
+  auto what = in_flight_kind::message;
   if (source == destination)
     what
-      = kind == event_kind::timer ? sent_kind::timer : sent_kind::computation;
+      = kind == event_kind::timer ? in_flight_kind::timer : in_flight_kind::computation;
   return {destination, what, source, number};
 }
 
-inline sent_key sent_key_of(node_id to, const event_origin& x) {
-  return sent_key_of(to, x.kind, x.stamp.source,
+inline in_flight_key in_flight_key_of(node_id to, const event_origin& x) {
+  return in_flight_key_of(to, x.kind, x.stamp.source,
                      static_cast<int64_t>(x.stamp.sequence));
 }
 

@@ -14,7 +14,8 @@ namespace caps {
 
 namespace {
 
-/// Every worker with every server, which come after them.
+/// Returns the complete bipartite graph of workers and servers. Server ids
+/// follow worker ids.
 graph connect_servers(int64_t workers, int64_t servers) {
   auto result = empty_graph(workers + servers);
   for (int64_t server = workers; server < workers + servers; ++server)
@@ -23,14 +24,14 @@ graph connect_servers(int64_t workers, int64_t servers) {
   return result;
 }
 
-graph draw_graph(const scenario& x, const source_map& places) {
-  auto servers = x.protocol.recipe()->servers().servers;
+graph build_topology(const scenario& x, const source_map& places) {
+  auto servers = x.protocol.factory()->servers().servers;
   if (servers > 0)
     return connect_servers(x.nodes, servers);
   return places.locate("topology.kind", [&] {
     auto seed = static_cast<uint64_t>(x.seed);
     random_stream stream{seed, no_node, "topology"};
-    auto result = x.topology.recipe()->make(x.nodes, stream);
+    auto result = x.topology.factory()->make(x.nodes, stream);
     if (!is_connected(result))
       throw input_error(fmt::format(
         "the graph is not connected: from node 0 only nodes {} can be reached",
@@ -48,11 +49,11 @@ std::string_view mode_name(communication_mode mode) {
 /// @throws input_error if the protocol does not support the scenario's mode
 communication_mode resolve_mode(const scenario& x, const used_settings& used,
                                 const source_map& places) {
-  auto supported = x.protocol.recipe()->modes();
+  auto supported = x.protocol.factory()->modes();
   // A protocol with its own schedule ignores the settings of a base file.
   if (x.mode == "auto"
-      || (!used.swaps
-          && places.said_over("protocol.name", "communication.mode")))
+      || (!used.communication
+          && places.overrides_key("protocol.name", "communication.mode")))
     return supported.at(0);
   // Earlier versions ran any protocol without waiting; such runs still replay.
   if (places.recorded() && x.mode == "overlap")
@@ -68,7 +69,7 @@ communication_mode resolve_mode(const scenario& x, const used_settings& used,
                                 fmt::join(names, "\" or \"")));
 }
 
-void require_two_way_edges(const graph& topology, const swap_schedule& schedule,
+void require_two_way_edges(const graph& topology, const exchange_schedule& schedule,
                            const source_map& places) {
   if (topology.directed || !schedule.symmetric())
     throw input_error(fmt::format(
@@ -78,48 +79,48 @@ void require_two_way_edges(const graph& topology, const swap_schedule& schedule,
       topology.directed ? "topology" : "communication.kind"));
 }
 
-swap_plan make_swaps(const scenario& x, const graph& topology,
+exchange_plan make_exchange_plan(const scenario& x, const graph& topology,
                      const source_map& places) {
-  swap_plan result;
+  exchange_plan result;
   auto each = places.locate("communication.kind", [&] {
-    return x.swaps.recipe()->make(
+    return x.communication.factory()->make(
       {topology.out, topology.directed, static_cast<uint64_t>(x.seed)});
   });
-  auto recipe = x.protocol.recipe();
-  result.schedule = after_rounds(std::move(each), recipe->local_steps());
-  if (recipe->servers().servers == 0)
-    result.mode = resolve_mode(x, recipe->uses(result), places);
-  if (result.mode == communication_mode::async && recipe->uses(result).swaps)
+  auto factory = x.protocol.factory();
+  result.schedule = with_local_steps(std::move(each), factory->local_steps());
+  if (factory->servers().servers == 0)
+    result.mode = resolve_mode(x, factory->uses(result), places);
+  if (result.mode == communication_mode::async && factory->uses(result).communication)
     require_two_way_edges(topology, *result.schedule, places);
   if (result.mode == communication_mode::overlap)
     result.dual_relaxation = x.dual_relaxation;
-  result.adapts = x.swap_timeout == "adaptive";
-  result.timeout = x.swap_timeout_max;
-  if (!result.adapts)
+  result.adaptive = x.exchange_timeout == "adaptive";
+  result.timeout = x.exchange_timeout_max;
+  if (!result.adaptive)
     places.locate("communication.timeout",
-                  [&] { result.timeout = parse_duration(x.swap_timeout); });
+                  [&] { result.timeout = parse_duration(x.exchange_timeout); });
   result.missed_max = x.max_missed;
   return result;
 }
 
 } // namespace
 
-std::pair<graph, swap_plan> draw_settled(scenario& x,
+std::pair<graph, exchange_plan> plan_communication(scenario& x,
                                          const source_map& places) {
-  auto recipe = x.protocol.recipe();
-  swap_plan swaps;
-  if (recipe->servers().servers > 0)
-    settle_unused(x, recipe->uses(swaps), places);
-  auto topology = draw_graph(x, places);
-  swaps = make_swaps(x, topology, places);
-  settle_unused(x, recipe->uses(swaps), places);
-  if (recipe->servers().servers == 0)
-    x.mode = mode_name(swaps.mode);
-  return {std::move(topology), std::move(swaps)};
+  auto factory = x.protocol.factory();
+  exchange_plan communication;
+  if (factory->servers().servers > 0)
+    reset_unused_keys(x, factory->uses(communication), places);
+  auto topology = build_topology(x, places);
+  communication = make_exchange_plan(x, topology, places);
+  reset_unused_keys(x, factory->uses(communication), places);
+  if (factory->servers().servers == 0)
+    x.mode = mode_name(communication.mode);
+  return {std::move(topology), std::move(communication)};
 }
 
 void settle(loaded_scenario& loaded) {
-  draw_settled(loaded.content, loaded.places);
+  plan_communication(loaded.content, loaded.places);
 }
 
 } // namespace caps

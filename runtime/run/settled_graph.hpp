@@ -8,13 +8,13 @@
 
 namespace caps {
 
-/// Draws the graph of a scenario and makes its swaps; refuses keys that the
-/// protocol makes no use of. Throws `input_error`.
-std::pair<graph, swap_plan> draw_settled(scenario& x, const source_map& places);
+/// Builds a scenario's topology and exchange plan.
+/// @throws input_error if they are invalid, or for keys that the protocol does
+///   not use
+std::pair<graph, exchange_plan> plan_communication(scenario& x, const source_map& places);
 
-/// Gives keys that the protocol makes no use of their defaults again, as a plan
-/// does, where the protocol was chosen over the file that says them; throws
-/// `input_error` for those that are meant.
+/// Applies `reset_unused_keys` to a scenario without building a full plan.
+/// @throws input_error like `plan_communication`
 void settle(loaded_scenario& loaded);
 
 } // namespace caps

@@ -13,18 +13,17 @@
 
 namespace caps {
 
-start_values start_of(const scenario& x, const net& model) {
+preset_weights load_initial_weights(const scenario& x, const net& model) {
   if (x.start_file.empty())
-    return model.start() ? *model.start() : start_values{};
+    return model.start() ? *model.start() : preset_weights{};
   std::error_code unknown;
   if (!std::filesystem::is_regular_file(x.start_file, unknown))
-    throw input_error(fmt::format("{}: is no file, expected one that a run has "
-                                  "left behind or safetensors has written",
+    throw input_error(fmt::format("{}: is not a regular file, expected a safetensors checkpoint",
                                   x.start_file));
   auto bytes = text_of_file(x.start_file);
   x.start_digest.check(bytes, x.start_file);
   const auto& layout = model.layout();
-  start_values result{at::zeros({layout.numel()}, at::kDouble),
+  preset_weights result{at::zeros({layout.numel()}, at::kDouble),
                       at::zeros({layout.buffer_numel()}, at::kDouble)};
   import_weights(
     layout,

@@ -19,11 +19,11 @@ namespace caps {
 
 namespace {
 
-/// Events between two looks at the user's wish to stop.
-constexpr int events_between_looks = 64;
+/// How often to check for a stop request.
+constexpr int events_per_stop_check = 64;
 
-/// Says who waits for whom when nothing can happen any more.
-std::string describe_standstill(const cluster& actors,
+/// Lists the pending waits when no events remain.
+std::string describe_deadlock(const cluster& actors,
                                 std::chrono::nanoseconds now) {
   constexpr size_t shown_max = 5;
   std::vector<std::string> lines;
@@ -39,12 +39,11 @@ std::string describe_standstill(const cluster& actors,
   }
   if (all > shown_max)
     lines.push_back(fmt::format("and {} more", all - shown_max));
-  return "the run stands still: "
-         + (lines.empty() ? "no node waits for anything" : join(lines, "; "));
+  return "the run is deadlocked: "
+         + (lines.empty() ? "no node reports a pending wait" : join(lines, "; "));
 }
 
-/// Makes the plan one of a run that goes on after an event, with everything
-/// that had changed by then.
+/// Applies all configuration changes up to the resume point to the plan.
 void adopt_changes(run_plan& plan, int64_t position) {
   auto& environment = *plan.environment;
   if (plan.changes)
@@ -59,7 +58,7 @@ void adopt_changes(run_plan& plan, int64_t position) {
   }
 }
 
-/// The actors of a run, until its end.
+/// Shuts down the actors on destruction.
 class scheduled_cluster {
 public:
   scheduled_cluster(cluster actors, virtual_scheduler& scheduler)
@@ -67,7 +66,7 @@ public:
 
   ~scheduled_cluster() {
     actors_.shut_down();
-    scheduler_.run_ready(); // they take their leave
+    scheduler_.run_ready(); // process the exit messages
   }
 
   scheduled_cluster(const scheduled_cluster&) = delete;
@@ -80,16 +79,16 @@ private:
   virtual_scheduler& scheduler_;
 };
 
-/// Hands the state of the run to its recording. Returns whether states of this
-/// run can be kept at all.
-bool keep_state(kept_run& run, observation_log& log, event_sink& sink) {
+/// Passes a run snapshot to the recorder. Returns false if this run cannot be
+/// snapshotted.
+bool take_run_snapshot(sim_snapshotter& run, observation_log& log, event_sink& sink) {
   try {
     if (auto state = run.keep(log))
       sink.keep(std::move(*state));
     return true;
   } catch (const std::exception&) {
-    // Forks will start at the beginning. What a computation threw, its node
-    // reports when it comes to it.
+    // Forks will replay from the start. If a computation threw, its node
+    // reports the error later.
     log.stop();
     return false;
   }
@@ -107,9 +106,9 @@ run_end run_virtual(run_plan& plan, const run_settings& settings,
 virtual_end run_virtual(run_plan& plan, const run_settings& settings,
                         run_observer& observer, compute_service& clock) {
   auto guide = settings.guide;
-  auto& compute = guide != nullptr ? guide->compute_with(clock) : clock;
+  auto& compute = guide != nullptr ? guide->wrap_compute(clock) : clock;
   observation_log log{observer};
-  end_watch watch{log};
+  completion_observer watch{log};
   caf::actor_system_config config;
   add_messages(config);
   plan.content.messages.configure(config);
@@ -121,19 +120,19 @@ virtual_end run_virtual(run_plan& plan, const run_settings& settings,
   if (settings.from != nullptr)
     adopt_changes(plan, settings.from->position);
   if (settings.setup != nullptr)
-    settings.setup->begin("making the nodes");
+    settings.setup->begin("spawning the nodes");
   auto starts = settings.from == nullptr && guide == nullptr;
   scheduled_cluster actors{
     start_cluster(system, plan, {&compute, &watch, starts}), scheduler};
-  kept_run states{plan, actors.get(), system, time};
+  sim_snapshotter states{plan, actors.get(), system, time};
   if (!starts)
-    scheduler.run_ready(); // nodes are introduced
+    scheduler.run_ready(); // deliver the peer tables
   if (settings.from != nullptr)
-    states.go_on_from(*settings.from, observer, guide);
+    states.resume_from(*settings.from, observer, guide);
   auto sink = plan.environment->events;
   bool stopping = false;
-  bool keeps_states = sink != nullptr;
-  if (!keeps_states)
+  bool takes_snapshots = sink != nullptr;
+  if (!takes_snapshots)
     log.stop();
   int64_t events = 0;
   if (settings.setup != nullptr)
@@ -141,25 +140,25 @@ virtual_end run_virtual(run_plan& plan, const run_settings& settings,
   if (guide != nullptr) {
     if (settings.from == nullptr)
       states.begin(watch);
-    while (!is_to_end(settings) && guide->lead(actors.get(), time))
+    while (!should_stop_run(settings) && guide->dispatch_next(actors.get(), time))
       scheduler.run_ready();
   }
-  for (int turn = 0; !watch.end(); ++turn) {
-    if (turn % events_between_looks == 0 && !stopping && is_to_end(settings)) {
+  for (int iteration = 0; !watch.end(); ++iteration) {
+    if (iteration % events_per_stop_check == 0 && !stopping && should_stop_run(settings)) {
       stopping = true;
       caf::anon_send(actors.get().coordinator, stop_training{});
     }
-    // All that is ready at this time comes before time goes on.
+    // Run all ready actors before advancing the clock.
     if (scheduler.run_one()) {
       ++events;
       continue;
     }
-    if (keeps_states && sink->wants_run_state())
-      keeps_states = keep_state(states, log, *sink);
-    if (!time.go_on())
+    if (takes_snapshots && sink->wants_run_snapshot())
+      takes_snapshots = take_run_snapshot(states, log, *sink);
+    if (!time.deliver_next())
       watch.on_end(
         {exit_code::lost,
-         describe_standstill(actors.get(),
+         describe_deadlock(actors.get(),
                              time.now().time_since_epoch() - virtual_start)});
   }
   return {*watch.end(), events};

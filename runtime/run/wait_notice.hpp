@@ -9,35 +9,35 @@
 
 namespace caps {
 
-/// Says whom a run on the real clock waits for when nothing was heard for a
-/// while. Who lives may take all the time that it needs, so this ends no run.
-class wait_notice {
+/// Reports the unfinished nodes when a real-clock run makes no progress. It
+/// never ends the run, because live nodes may be arbitrarily slow.
+class stall_notice {
 public:
   using clock = std::chrono::steady_clock;
 
-  /// Silence before the first notice; each further one takes twice as long.
-  static constexpr auto first_after = std::chrono::seconds{30};
+  /// Idle time before the first notice; doubles with each notice.
+  static constexpr auto initial_interval = std::chrono::seconds{30};
 
   /// Expects `nodes` nodes to finish.
-  explicit wait_notice(node_id nodes, clock::time_point now = clock::now());
+  explicit stall_notice(node_id nodes, clock::time_point now = clock::now());
 
-  /// Something came of the run.
-  void hear(clock::time_point now);
+  /// Records activity.
+  void record_progress(clock::time_point now);
 
-  /// A node has made `step` steps.
-  void hear(node_id node, int64_t step, clock::time_point now);
+  /// Records that a node has completed `step` steps.
+  void record_progress(node_id node, int64_t step, clock::time_point now);
 
-  /// A node will make no more steps.
+  /// Records that a node has finished.
   void finish(node_id node, clock::time_point now);
 
-  /// One line if it is time for one.
+  /// Returns a notice if one is due.
   std::optional<std::string> take(clock::time_point now);
 
 private:
   /// Steps of the nodes that have not finished.
   std::map<node_id, int64_t> steps_;
-  clock::time_point heard_;
-  clock::duration patience_ = first_after;
+  clock::time_point last_progress_;
+  clock::duration interval_ = initial_interval;
 };
 
 } // namespace caps

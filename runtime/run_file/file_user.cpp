@@ -11,19 +11,19 @@
 
 namespace caps {
 
-file_user::file_user(const std::filesystem::path& recording)
+lock_probe::lock_probe(const std::filesystem::path& recording)
   : descriptor_(::open(recording.c_str(), O_RDONLY | O_CLOEXEC)) {}
 
-file_user::~file_user() {
+lock_probe::~lock_probe() {
   if (descriptor_ >= 0)
     ::close(descriptor_);
 }
 
-std::optional<pid_t> file_user::find() const {
+std::optional<pid_t> lock_probe::find() const {
   if (descriptor_ < 0)
-    return std::nullopt; // whoever opens it says why
-  // Whoever has an SQLite file open that is in WAL mode, as one that is being
-  // written is, holds a lock on these bytes of it.
+    return std::nullopt; // opening the recording reports the error
+  // An unfinished recording is in WAL mode, in which every SQLite connection
+  // holds a lock on this byte range.
   constexpr off_t first_lock_byte = 0x40000000;
   constexpr off_t lock_bytes = 512;
   struct flock lock {};
@@ -36,12 +36,12 @@ std::optional<pid_t> file_user::find() const {
   return std::max<pid_t>(lock.l_pid, 0);
 }
 
-void refuse_if_in_use(const std::filesystem::path& recording) {
-  auto who = file_user{recording}.find();
+void throw_if_in_use(const std::filesystem::path& recording) {
+  auto who = lock_probe{recording}.find();
   if (!who)
     return;
   throw error(fmt::format(
-    "{}: {} has it open: the run may still be going on", recording.string(),
+    "{}: in use by {}; the run may still be active", recording.string(),
     *who > 0 ? fmt::format("process {}", *who) : "another process"));
 }
 

@@ -7,28 +7,31 @@
 
 namespace caps {
 
-/// Tells who else has a recording open that is being written or was cut off:
-/// its run may be going on.
+/// Detects whether another process has an unfinished recording open, in which
+/// case its run may still be active.
 ///
-/// Closes the file when it goes, and with that gives up whatever locks this
-/// process has on it: must outlive all that has it open here.
-class file_user {
+/// The destructor closes the file, which releases all POSIX locks that this
+/// process holds on it. The probe must therefore outlive every connection to
+/// the file in this process.
+class lock_probe {
 public:
-  explicit file_user(const std::filesystem::path& recording);
-  ~file_user();
+  explicit lock_probe(const std::filesystem::path& recording);
+  ~lock_probe();
 
-  file_user(const file_user&) = delete;
-  file_user& operator=(const file_user&) = delete;
+  lock_probe(const lock_probe&) = delete;
+  lock_probe& operator=(const lock_probe&) = delete;
 
-  /// The process, 0 where its number is not known; nothing for nobody.
+  /// Returns the lock holder's process id, 0 if the id is unknown, or `nullopt`
+  /// if the file is not locked.
   std::optional<pid_t> find() const;
 
 private:
   int descriptor_;
 };
 
-/// Throws `error`, naming the process if that is known, if somebody else has a
-/// recording open. For a file that this process has not opened itself.
-void refuse_if_in_use(const std::filesystem::path& recording);
+/// Checks that no other process has the recording open.
+/// @pre this process does not have the file open
+/// @throws error if it is in use, naming the process if known
+void throw_if_in_use(const std::filesystem::path& recording);
 
 } // namespace caps

@@ -8,43 +8,44 @@
 
 namespace caps {
 
-/// A vector of a node with the parameters or buffers that lie in it.
-struct state_part {
-  /// "conv1.weight".
+/// One named tensor of a node's state, such as a parameter or buffer.
+struct state_tensor {
+  /// For example "conv1.weight".
   std::string name;
   std::vector<int64_t> shape;
-  /// In row-major order; widened without loss.
+  /// In row-major order, converted to double without loss.
   std::vector<double> values;
 };
 
-/// What a node was like right after an event.
+/// The state of a node immediately after an event.
 struct node_state {
   int64_t node = 0;
-  /// The event; before the first one: the start.
+  /// The event's sequence number; below the first event for the initial state.
   int64_t sequence = 0;
-  /// Local updates made.
+  /// Number of completed local updates.
   int64_t step = 0;
-  /// Whether this is the state at the very position asked for, rather than
-  /// the last one that was kept before.
+  /// Whether this is the state at the requested position rather than an earlier
+  /// snapshot.
   bool exact = false;
-  std::vector<state_part> parts;
+  std::vector<state_tensor> parts;
 };
 
-/// What there is of a node besides its messages.
+/// The components of a node's state that can be inspected.
 enum class state_kind : uint8_t { weights, buffers, gradient, optimizer };
 
-/// "weights", "buffers", "grad" or "optimizer".
+/// Returns "weights", "buffers", "grad" or "optimizer".
 std::string_view to_text(state_kind kind);
 
-/// Where the states of nodes come from: snapshots in the recording, or running
-/// the recording again.
+/// Interface for looking up node states in a recorded run. Implementations read
+/// snapshots or re-execute the recording.
 class node_states {
 public:
   virtual ~node_states() = default;
 
-  /// The state of a node at a position, or the last known one before it;
-  /// nothing where none is known. Throws `data_error` for damaged data and
-  /// `input_error` for kinds that this source never knows, saying why.
+  /// Returns the state of a node at `position`, or the latest available earlier
+  /// state, or `nullopt` if there is none.
+  /// @throws data_error if the recording is damaged
+  /// @throws input_error if the implementation does not support `kind`
   virtual std::optional<node_state> find(state_kind kind, int64_t node,
                                          int64_t position)
     = 0;

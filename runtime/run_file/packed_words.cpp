@@ -12,16 +12,17 @@ namespace caps {
 
 namespace {
 
-/// What lies in the low bytes is noise, which more effort makes no smaller.
+/// The low bytes are noise, so higher levels gain nothing.
 constexpr int zstd_level = 1;
 
-/// Words of which `distance` looks at one.
+/// Sampling stride of `distance`.
 constexpr size_t words_per_sample = 16;
 
 template <class Word>
 constexpr Word sign_bit = Word{1} << (8 * sizeof(Word) - 1);
 
-/// An integer that grows with the number whose bits these are.
+/// Maps a floating-point bit pattern to an unsigned integer with the same
+/// ordering.
 template <class Word>
 constexpr Word ordered(Word bits) {
   return (bits & sign_bit<Word>) != 0 ? ~bits : bits | sign_bit<Word>;
@@ -32,15 +33,15 @@ constexpr Word unordered(Word x) {
   return (x & sign_bit<Word>) != 0 ? x & ~sign_bit<Word> : ~x;
 }
 
-/// Differences of either sign as small integers without one.
+/// Maps small differences of either sign to small unsigned integers.
 template <class Word>
-constexpr Word folded(Word difference) {
+constexpr Word zigzag_encode(Word difference) {
   auto sign = (difference & sign_bit<Word>) != 0 ? ~Word{0} : Word{0};
   return (difference << 1) ^ sign;
 }
 
 template <class Word>
-constexpr Word unfolded(Word x) {
+constexpr Word zigzag_decode(Word x) {
   auto sign = (x & 1) != 0 ? ~Word{0} : Word{0};
   return (x >> 1) ^ sign;
 }
@@ -56,12 +57,12 @@ Word word_at(std::span<const std::byte> bytes, size_t i) {
 template <class Word>
 Word difference_at(std::span<const std::byte> bytes,
                    std::span<const std::byte> base, size_t i) {
-  return folded<Word>(ordered(word_at<Word>(bytes, i))
+  return zigzag_encode<Word>(ordered(word_at<Word>(bytes, i))
                       - ordered(word_at<Word>(base, i)));
 }
 
-/// The bytes of all differences, the first ones first; what is left over at
-/// the end stays as it is.
+/// Splits the differences into byte planes, least significant first. A trailing
+/// partial word is copied unchanged.
 template <class Word>
 std::string to_planes(std::span<const std::byte> bytes,
                       std::span<const std::byte> base) {
@@ -88,7 +89,7 @@ std::string from_planes(const std::string& planes,
     for (size_t k = 0; k < sizeof(Word); ++k)
       x |= static_cast<Word>(static_cast<unsigned char>(planes[k * words + i]))
            << (8 * k);
-    x = unordered<Word>(ordered(word_at<Word>(base, i)) + unfolded(x));
+    x = unordered<Word>(ordered(word_at<Word>(base, i)) + zigzag_decode(x));
     std::memcpy(result.data() + i * sizeof(Word), &x, sizeof(Word));
   }
   return result;
@@ -109,7 +110,7 @@ double distance_of(std::span<const std::byte> bytes,
 
 } // namespace
 
-std::string pack(std::span<const std::byte> bytes,
+std::string delta_encode(std::span<const std::byte> bytes,
                  std::span<const std::byte> base, word_size word) {
   auto planes = word == word_size::four ? to_planes<uint32_t>(bytes, base)
                                         : to_planes<uint64_t>(bytes, base);
@@ -117,34 +118,33 @@ std::string pack(std::span<const std::byte> bytes,
   auto size = ZSTD_compress(result.data(), result.size(), planes.data(),
                             planes.size(), zstd_level);
   if (ZSTD_isError(size) != 0)
-    throw error(fmt::format("zstd cannot pack {} bytes: {}", planes.size(),
+    throw error(fmt::format("zstd cannot compress {} bytes: {}", planes.size(),
                             ZSTD_getErrorName(size)));
   result.resize(size);
   return result;
 }
 
-std::string unpack(std::span<const std::byte> packed,
+std::string delta_decode(std::span<const std::byte> packed,
                    std::span<const std::byte> base, word_size word,
                    size_t bytes_max) {
   auto size = ZSTD_getFrameContentSize(packed.data(), packed.size());
   if (size == ZSTD_CONTENTSIZE_ERROR || size == ZSTD_CONTENTSIZE_UNKNOWN)
-    throw data_error("it is no frame of zstd that tells its size");
+    throw data_error("not a zstd frame with a known content size");
   if (size > bytes_max)
     throw data_error(
-      fmt::format("it unpacks to {} bytes, more than {}", size, bytes_max));
+      fmt::format("decompressed size of {} bytes exceeds the limit of {}", size, bytes_max));
   if (!base.empty() && base.size() != size)
-    throw data_error(fmt::format("it unpacks to {} bytes, but what it differs "
-                                 "from has {}",
+    throw data_error(fmt::format("decompressed size is {} bytes, but the delta base has {}",
                                  size, base.size()));
   std::string planes(static_cast<size_t>(size), '\0');
   auto got = ZSTD_decompress(planes.data(), planes.size(), packed.data(),
                              packed.size());
   if (ZSTD_isError(got) != 0)
     throw data_error(
-      fmt::format("zstd cannot unpack it: {}", ZSTD_getErrorName(got)));
+      fmt::format("zstd decompression failed: {}", ZSTD_getErrorName(got)));
   if (got != planes.size())
     throw data_error(
-      fmt::format("it unpacks to {} bytes instead of {}", got, planes.size()));
+      fmt::format("decompressed size is {} bytes, expected {}", got, planes.size()));
   return word == word_size::four ? from_planes<uint32_t>(planes, base)
                                  : from_planes<uint64_t>(planes, base);
 }

@@ -7,28 +7,32 @@
 
 namespace caps {
 
-// How a recording keeps vectors small. Numbers of the same sign lie in the
-// order of their bits, so the difference of two near ones, taken between their
-// bits, is a small integer: nothing but its low bytes is noise. All first bytes
-// of these integers are put together, then all second ones, and so on, and zstd
-// does the rest. Whatever the bytes mean, they come back as they were.
+// Lossless delta compression for the snapshots in a recording.
+//
+// Floating-point numbers of equal sign are ordered like their bit patterns, so
+// subtracting the patterns of two close values gives a small integer with noise
+// only in its low bytes. The differences are split into byte planes (all first
+// bytes, then all second bytes, and so on) and compressed with zstd. Arbitrary
+// bytes round-trip exactly.
 
-/// Bytes of a word that differences are taken of.
+/// Size in bytes of the words that are subtracted.
 enum class word_size : uint8_t { four = 4, eight = 8 };
 
-/// What differs in `bytes` from `base`, which is of the same size, or empty for
-/// one that is all 0.
-std::string pack(std::span<const std::byte> bytes,
+/// Compresses `bytes` as a delta from `base`.
+/// @param base the same size as `bytes`, or empty for all zeros
+std::string delta_encode(std::span<const std::byte> bytes,
                  std::span<const std::byte> base, word_size word);
 
-/// The bytes that were packed, from the same base. Throws `data_error` if
-/// these are no packed bytes, or of more than `bytes_max`.
-std::string unpack(std::span<const std::byte> packed,
+/// Reverses `delta_encode`, given the same `base` and `word`.
+/// @throws data_error if the input is malformed or expands to more than
+///   `bytes_max`
+std::string delta_decode(std::span<const std::byte> packed,
                    std::span<const std::byte> base, word_size word,
                    size_t bytes_max);
 
-/// How far `bytes` are from a base of the same size, or from 0: about the bits
-/// in which they differ, a fraction of all bits. Looks at some words alone.
+/// Estimates the size of the delta from `base` as a fraction of all bits, using
+/// a sample of the words.
+/// @param base the same size as `bytes`, or empty for all zeros
 double distance(std::span<const std::byte> bytes,
                 std::span<const std::byte> base, word_size word);
 

@@ -4,11 +4,11 @@
 
 namespace caps {
 
-/// Text that may come from a file, without what a terminal would obey: control
-/// characters (of ASCII, and those of Unicode beyond it) become question marks.
+/// Sanitizes untrusted text for terminal output by replacing ASCII and Unicode
+/// (C1) control characters with question marks.
 std::string printable(std::string text);
 
-/// The same for several lines, which stay lines.
+/// Like `printable`, but preserves newlines.
 std::string printable_lines(std::string text);
 
 } // namespace caps

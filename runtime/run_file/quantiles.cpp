@@ -12,15 +12,15 @@ namespace caps {
 
 namespace {
 
-struct collected {
+struct quantile_accumulator {
   std::vector<double> values;
   double percent = 50;
 };
 
 /// SQLite keeps one pointer for each group, null at first.
-collected** slot_of(sqlite3_context* context, bool create) {
-  return static_cast<collected**>(sqlite3_aggregate_context(
-    context, create ? static_cast<int>(sizeof(collected*)) : 0));
+quantile_accumulator** slot_of(sqlite3_context* context, bool create) {
+  return static_cast<quantile_accumulator**>(sqlite3_aggregate_context(
+    context, create ? static_cast<int>(sizeof(quantile_accumulator*)) : 0));
 }
 
 bool is_number(sqlite3_value* x) {
@@ -38,20 +38,20 @@ void step(sqlite3_context* context, int count, sqlite3_value** arguments) {
     return sqlite3_result_error_nomem(context);
   try {
     if (*slot == nullptr)
-      *slot = new collected;
+      *slot = new quantile_accumulator;
     auto& x = **slot;
     if (count == 2) {
       auto percent = sqlite3_value_double(arguments[1]);
       if (!is_number(arguments[1]) || !(percent >= 0 && percent <= 100))
-        return fail(context, "percentile(x, p) takes a p from 0 to 100");
+        return fail(context, "percentile(x, p) requires p between 0 and 100");
       if (!x.values.empty() && percent != x.percent)
-        return fail(context, "percentile(x, p) takes one p for all events");
+        return fail(context, "percentile(x, p) requires the same p for all events");
       x.percent = percent;
     }
     if (sqlite3_value_type(arguments[0]) == SQLITE_NULL)
       return;
     if (!is_number(arguments[0]))
-      return fail(context, "median and percentile are those of numbers");
+      return fail(context, "median and percentile require numeric values");
     x.values.push_back(sqlite3_value_double(arguments[0]));
   } catch (const std::bad_alloc&) {
     sqlite3_result_error_nomem(context);
@@ -63,18 +63,18 @@ double quantile(std::vector<double>& values, double percent) {
   auto whole = static_cast<std::ptrdiff_t>(position);
   auto at = values.begin() + whole;
   std::nth_element(values.begin(), at, values.end());
-  auto share = position - static_cast<double>(whole);
-  if (share == 0)
+  auto fraction = position - static_cast<double>(whole);
+  if (fraction == 0)
     return *at;
   auto next = *std::min_element(at + 1, values.end());
-  return *at + share * (next - *at);
+  return *at + fraction * (next - *at);
 }
 
 void finish(sqlite3_context* context) {
   auto slot = slot_of(context, false);
   if (slot == nullptr || *slot == nullptr)
     return sqlite3_result_null(context);
-  std::unique_ptr<collected> x{*slot};
+  std::unique_ptr<quantile_accumulator> x{*slot};
   *slot = nullptr;
   if (x->values.empty())
     return sqlite3_result_null(context);

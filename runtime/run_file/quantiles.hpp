@@ -4,14 +4,14 @@
 
 namespace caps {
 
-/// Adds to what SQL on a recording can compute of many values:
+/// Registers two SQL aggregate functions on a connection:
 ///
-///     median(x)         the middle one, or the mean of the two in the middle
-///     percentile(x, p)  p % of the values are below it, 0 <= p <= 100; between
-///                       two values in proportion (as NumPy does)
+///     median(x)         the middle value, or the mean of the middle two
+///     percentile(x, p)  the p-th percentile, 0 <= p <= 100, with linear
+///                       interpolation as in NumPy
 ///
-/// Both leave out NULL, give NULL where there is nothing else, and are errors
-/// for what is no number.
+/// Both ignore NULL, return NULL if there are no other values, and fail on
+/// non-numeric input.
 void add_quantiles(SQLite::Database& connection);
 
 } // namespace caps

@@ -36,7 +36,7 @@ query& query::bind(const std::string& x) {
 
 bool query::next() {
   if (over_)
-    return false; // another step would begin again
+    return false; // another step would restart the query
   auto code = sqlite3_step(statement_.get());
   if (code == SQLITE_ROW)
     return true;
@@ -46,8 +46,8 @@ bool query::next() {
   return false;
 }
 
-/// Looked up once: the connection belongs to one thread, so that nobody changes
-/// the value meanwhile.
+/// Fetching the value only once is safe because a single thread owns the
+/// connection.
 std::optional<int64_t> query::integer(int column) {
   auto value = sqlite3_column_value(statement_.get(), column);
   if (sqlite3_value_type(value) != SQLITE_INTEGER)
@@ -64,7 +64,7 @@ std::optional<double> query::real(int column) {
 }
 
 std::string query::text(int column) {
-  // Before the number of bytes, which depends on the encoding.
+  // Fetch the data before its size, which depends on the encoding.
   auto bytes = sqlite3_column_blob(statement_.get(), column);
   auto size = sqlite3_column_bytes(statement_.get(), column);
   if (size == 0)

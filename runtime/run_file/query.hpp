@@ -11,32 +11,32 @@ namespace caps {
 
 class recording_file;
 
-/// One SELECT on a recording, row by row. Whatever goes wrong in SQLite comes
-/// as an `error` that names the file: `data_error` where it is damaged, exit
-/// code 130 where the user cancelled.
+/// Executes a SELECT statement on a recording and iterates over its rows.
+/// SQLite failures are thrown by `recording_file::fail`: as `data_error` if the
+/// file is damaged, or as an `error` with exit code 130 if the user canceled.
 class query {
 public:
   query(recording_file& file, const std::string& sql);
 
-  /// Fills the next question mark.
+  /// Binds the next `?` parameter.
   query& bind(int64_t x);
   query& bind(const std::string& x);
 
-  /// Goes to the next row; false after the last.
+  /// Advances to the next row. Returns false at the end.
   bool next();
 
-  /// Fields of the row by number; NULL, and an integer where there is none,
-  /// is nothing.
+  /// Reads a column of the current row by zero-based index. Returns `nullopt`
+  /// for NULL or a value of another type.
   std::optional<int64_t> integer(int column);
   std::optional<double> real(int column);
   std::string text(int column);
-  /// Of a blob; empty for NULL.
+  /// Reads a blob; empty for NULL.
   std::string bytes(int column);
 
   bool is_null(int column);
   bool is_integer(int column);
   bool is_real(int column);
-  /// Text or a blob.
+  /// Whether the column holds text or a blob.
   bool is_text(int column);
 
   int columns() const;
@@ -47,12 +47,12 @@ private:
     void operator()(sqlite3_stmt* x) const;
   };
 
-  /// Throws as `recording_file::fail` unless SQLite says that all is well.
+  /// Calls `recording_file::fail` unless `code` is `SQLITE_OK`.
   void check(int code) const;
 
   recording_file& file_;
-  /// SQLiteCpp counts the references to a statement for each field that is
-  /// read, which takes most of the time.
+  /// A raw statement, because SQLiteCpp's per-column reference counting would
+  /// dominate the read time.
   std::unique_ptr<sqlite3_stmt, closer> statement_;
   int bound_ = 0;
   bool over_ = false;

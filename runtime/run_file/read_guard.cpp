@@ -18,8 +18,7 @@ namespace {
 
 using namespace std::string_view_literals;
 
-/// Instructions of SQLite's machine between two looks at the clock: some
-/// hundred events.
+/// SQLite VM instructions between deadline checks; a few hundred events' worth.
 constexpr int instructions_between_checks = 4000;
 
 constexpr std::array<std::pair<int, int>, 7> settings{{
@@ -32,7 +31,7 @@ constexpr std::array<std::pair<int, int>, 7> settings{{
   {SQLITE_DBCONFIG_DQS_DDL, 0},
 }};
 
-// No recording and no question comes near these; what is made to do harm does.
+// Only malicious recordings or queries approach these limits.
 constexpr std::array<std::pair<int, int>, 8> limits{{
   {SQLITE_LIMIT_SQL_LENGTH, 100'000},
   {SQLITE_LIMIT_EXPR_DEPTH, 200},
@@ -44,12 +43,11 @@ constexpr std::array<std::pair<int, int>, 8> limits{{
   {SQLITE_LIMIT_TRIGGER_DEPTH, 1},
 }};
 
-/// Tables of a recording that SQL of a user may read.
+/// The tables that user-supplied SQL may read.
 constexpr std::array public_tables{"event"sv, "metric"sv, "node"sv};
 
-/// Functions that compute a value from values and need little more memory
-/// than these.
-constexpr std::array harmless_functions{
+/// Pure functions that need little more memory than their arguments.
+constexpr std::array allowed_sql_functions{
   "abs"sv,    "acos"sv,     "asin"sv,   "atan"sv,  "atan2"sv,  "avg"sv,
   "ceil"sv,   "coalesce"sv, "cos"sv,    "count"sv, "exp"sv,    "floor"sv,
   "glob"sv,   "hex"sv,      "ifnull"sv, "iif"sv,   "instr"sv,  "length"sv,
@@ -79,7 +77,8 @@ read_guard::read_guard(SQLite::Database& connection) : connection_(connection) {
 }
 
 void read_guard::prepare() {
-  // A mapped file that is cut off while it is read ends the program.
+  // Disable mmap: truncating a mapped file during a read would crash the
+  // process.
   for (auto pragma :
        {"PRAGMA query_only = ON", "PRAGMA mmap_size = 0",
         "PRAGMA cell_size_check = ON", "PRAGMA temp_store = MEMORY",
@@ -87,7 +86,7 @@ void read_guard::prepare() {
     connection_.exec(pragma);
 }
 
-void read_guard::close_gate() {
+void read_guard::install_authorizer() {
   sqlite3_set_authorizer(connection_.getHandle(), &read_guard::authorize, this);
 }
 
@@ -102,30 +101,30 @@ bool read_guard::expired() const {
 }
 
 void read_guard::check() const {
-  if (cancelled_ != nullptr && *cancelled_)
-    throw error("cancelled", exit_code::interrupted);
+  if (canceled_ != nullptr && *canceled_)
+    throw error("canceled", exit_code::interrupted);
   if (expired())
-    throw error(fmt::format("stopped after {}; --time-limit allows more",
+    throw error(fmt::format("timed out after {}; raise the limit with --time-limit",
                             to_text(time_)));
 }
 
 int read_guard::on_progress(void* guard) noexcept {
   auto self = static_cast<const read_guard*>(guard);
-  return (self->cancelled_ != nullptr && *self->cancelled_) || self->expired();
+  return (self->canceled_ != nullptr && *self->canceled_) || self->expired();
 }
 
 int read_guard::authorize(void* guard, int action, const char* first,
                           const char* second, const char*,
                           const char*) noexcept {
-  auto distrusted = static_cast<const read_guard*>(guard)->distrusted_;
+  auto tables_restricted = static_cast<const read_guard*>(guard)->tables_restricted_;
   auto yes = [](bool x) { return x ? SQLITE_OK : SQLITE_DENY; };
   switch (action) {
     case SQLITE_SELECT:
       return SQLITE_OK;
     case SQLITE_READ:
-      return yes(!distrusted || holds(public_tables, first));
+      return yes(!tables_restricted || holds(public_tables, first));
     case SQLITE_FUNCTION:
-      return yes(holds(harmless_functions, second));
+      return yes(holds(allowed_sql_functions, second));
     default:
       return SQLITE_DENY;
   }

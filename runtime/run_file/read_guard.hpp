@@ -7,10 +7,10 @@
 
 namespace caps {
 
-/// Keeps an SQLite connection to reading what a recording holds, whatever the
-/// file or the SQL of a user tries: no write, no other file, no function that
-/// does more than compute, no text that grows without end, no schema of the
-/// file that runs code. What takes too long is stopped.
+/// Sandboxes an SQLite connection against untrusted recordings and
+/// user-supplied SQL. Forbids writes, access to other files, functions with
+/// side effects, unbounded strings and schemas that execute code, and aborts
+/// queries that exceed a time limit.
 ///
 /// The connection must not outlive its guard.
 class read_guard {
@@ -22,25 +22,27 @@ public:
   read_guard(const read_guard&) = delete;
   read_guard& operator=(const read_guard&) = delete;
 
-  /// Sets what must hold before anything is read. Throws what SQLite throws.
+  /// Sets the pragmas that must be in effect before the first read.
+  /// @throws SQLite::Exception on failure
   void prepare();
 
-  /// Refuses from here on everything but SELECT from a recording's tables.
-  void close_gate();
+  /// Denies all further statements except SELECT on the recording's tables.
+  void install_authorizer();
 
-  /// Stops what is running as soon as the flag is true; null for never.
-  void watch(const std::atomic<bool>* cancelled) noexcept {
-    cancelled_ = cancelled;
+  /// Aborts running queries once the flag becomes true. Null disables
+  /// cancellation.
+  void watch(const std::atomic<bool>* canceled) noexcept {
+    canceled_ = canceled;
   }
 
-  /// Stops what is still running after this time, from now on.
+  /// Sets a deadline `time` from now, after which queries are aborted.
   void limit(duration time);
 
-  /// What SQL of a user may see: events, metrics and nodes only.
-  void distrust(bool yes) noexcept { distrusted_ = yes; }
+  /// Limits reads to the `event`, `metric` and `node` tables, for user-supplied
+  /// SQL.
+  void restrict_tables(bool yes) noexcept { tables_restricted_ = yes; }
 
-  /// Throws `error` if what was to run has been cancelled, or has run for too
-  /// long.
+  /// @throws error if the operation was canceled or the deadline has passed
   void check() const;
 
 private:
@@ -52,11 +54,11 @@ private:
   bool expired() const;
 
   SQLite::Database& connection_;
-  const std::atomic<bool>* cancelled_ = nullptr;
+  const std::atomic<bool>* canceled_ = nullptr;
   duration time_{};
   std::chrono::steady_clock::time_point end_
     = std::chrono::steady_clock::time_point::max();
-  bool distrusted_ = false;
+  bool tables_restricted_ = false;
 };
 
 } // namespace caps

@@ -20,13 +20,13 @@ namespace caps {
 
 namespace {
 
-/// How long to wait for a run that is writing, in milliseconds.
+/// How long to wait for a lock held by the writing run.
 constexpr int busy_milliseconds = 2000;
 
-/// Names of metrics come from protocols; more than these helps nobody.
+/// Caps the number of metric names, which protocols can define freely.
 constexpr size_t metric_names_max = 500;
 
-/// "file:/tmp/a%20b.caps?mode=ro": an SQLite URI of a path.
+/// Returns a read-only SQLite URI, e.g. "file:/tmp/a%20b.caps?mode=ro".
 std::string uri(const std::filesystem::path& path) {
   std::string result = "file:";
   for (auto c : std::filesystem::absolute(path).string()) {
@@ -36,8 +36,9 @@ std::string uri(const std::filesystem::path& path) {
                     : fmt::format("%{:02X}", static_cast<unsigned char>(c));
   }
   result += "?mode=ro";
-  // A run that goes on, or was cut off, has its last transactions beside the
-  // file. Else nobody else writes, and nothing needs to be written to lock.
+  // A live or killed run has its latest transactions in the WAL file. Otherwise
+  // there is no writer, so open the file as immutable, which needs no write
+  // access for locking.
   std::error_code ignored;
   auto log = path;
   log += "-wal";
@@ -51,10 +52,9 @@ std::string checked_uri(const std::filesystem::path& path) {
   std::error_code failure;
   auto status = std::filesystem::status(path, failure);
   if (!std::filesystem::exists(status))
-    throw data_error(fmt::format("{}: there is no such file", path.string()));
+    throw data_error(fmt::format("{}: no such file", path.string()));
   if (!std::filesystem::is_regular_file(status))
-    throw data_error(fmt::format("{}: not a file but something else; expected "
-                                 "a recording (run.caps)",
+    throw data_error(fmt::format("{}: not a regular file; expected a recording (run.caps)",
                                  path.string()));
   return uri(path);
 }
@@ -89,7 +89,7 @@ recording_file::recording_file(std::filesystem::path path)
   } catch (const data_error& e) {
     throw data_error(printable(e.what()));
   } catch (const input_error& e) {
-    // Nobody has asked for anything yet.
+    // No user query has run yet, so the file is at fault.
     throw data_error(
       printable(fmt::format("{}: damaged: {}", path_.string(), e.what())));
   }
@@ -99,7 +99,7 @@ void recording_file::read() {
   guard_.prepare();
   read_header();
   check_schema();
-  guard_.close_gate();
+  guard_.install_authorizer();
   read_nodes();
   read_range();
   read_metrics();
@@ -128,8 +128,7 @@ void recording_file::fail(const SQLite::Exception& e) const {
   if (code == SQLITE_NOMEM)
     throw error(fmt::format("{}: {}", path_.string(), e.what()));
   if (code == SQLITE_CANTOPEN)
-    throw data_error(fmt::format("{}: cannot be opened with the log beside it "
-                                 "(-wal); is its folder writable? {}",
+    throw data_error(fmt::format("{}: cannot be opened with its write-ahead log (-wal); is the directory writable? {}",
                                  path_.string(), e.what()));
   if (code == SQLITE_NOTADB)
     throw data_error(
@@ -148,26 +147,26 @@ void recording_file::check_schema() {
       fmt::format("{}: not a recording: {}", path_.string(), what));
   };
   std::map<std::string, std::string, std::less<>> found;
-  SQLite::Statement things{connection_,
+  SQLite::Statement schema_objects{connection_,
                            "SELECT type, name, sql FROM sqlite_master"};
-  while (things.executeStep()) {
-    auto type = things.getColumn(0).getString();
-    auto name = things.getColumn(1).getString();
+  while (schema_objects.executeStep()) {
+    auto type = schema_objects.getColumn(0).getString();
+    auto name = schema_objects.getColumn(1).getString();
     auto known = std::ranges::any_of(
       recording_tables(), [&](const auto& x) { return x.name == name; });
     if (type == "table" && known)
-      found[name] = things.getColumn(2).getString();
-    else if (type != "index" || !things.getColumn(2).isNull())
-      throw refuse(fmt::format("it holds the {} '{}'", type, name));
+      found[name] = schema_objects.getColumn(2).getString();
+    else if (type != "index" || !schema_objects.getColumn(2).isNull())
+      throw refuse(fmt::format("unexpected {} '{}'", type, name));
   }
   if (!found.contains("meta"))
-    throw refuse("it has no table 'meta'");
-  // Tables of another version are different, and rightly so.
+    throw refuse("table 'meta' is missing");
+  // Check the version first; other versions legitimately have different tables.
   check_version();
   for (const auto& table : recording_tables())
     if (found[std::string{table.name}] != table.definition)
       throw refuse(
-        fmt::format("its table '{}' is not that of a recording", table.name));
+        fmt::format("table '{}' does not match the recording schema", table.name));
 }
 
 void recording_file::check_version() {
@@ -178,8 +177,7 @@ void recording_file::check_version() {
       return;
     }
   throw data_error(fmt::format(
-    "{}: a recording of schema {}, written by version {}; this program reads "
-    "schemas {} to {}",
+    "{}: unsupported recording schema {} (written by version {}); this program reads schemas {} to {}",
     path_.string(), schema.value_or("unknown"),
     meta("version").value_or("unknown"), oldest_recording_version,
     recording_version));
@@ -207,11 +205,10 @@ void recording_file::read_nodes() {
                      return id.is_number_integer();
                    });
     if (!good)
-      throw data_error(fmt::format("{}: damaged: the neighbours of node {} are "
-                                   "no list of nodes",
+      throw data_error(fmt::format("{}: damaged: the neighbors of node {} are not a list of node ids",
                                    path_.string(), x.id));
     for (const auto& id : json)
-      x.neighbours.push_back(id.get<int64_t>());
+      x.neighbors.push_back(id.get<int64_t>());
     nodes_.push_back(std::move(x));
   }
 }
@@ -228,20 +225,19 @@ void recording_file::read_range() {
 }
 
 void recording_file::check_range() {
-  // Whoever walks over the numbers must come to an end: of those looked at, all
-  // over the range, most are there. Single ones that are missing `verify`
-  // names.
-  constexpr int64_t looks = 64;
+  // Reject a huge, sparse range, over which loops would never finish: at least
+  // half of the evenly spaced probes must exist. `verify` reports individual
+  // gaps.
+  constexpr int64_t probes = 64;
   auto fail = [&] {
     throw data_error(
-      fmt::format("{}: damaged: there are not all events from {} "
-                  "to {}",
+      fmt::format("{}: damaged: events between {} and {} are missing",
                   path_.string(), first_, last_));
   };
   constexpr auto number_max = int64_t{1} << 48;
   if (first_ < 0 || last_ < first_ || last_ > number_max)
     fail();
-  auto stride = std::max<int64_t>(1, (last_ - first_) / looks);
+  auto stride = std::max<int64_t>(1, (last_ - first_) / probes);
   int64_t there = 0;
   int64_t missing = 0;
   for (auto x = first_; x <= last_; x += stride) {
@@ -271,8 +267,7 @@ const recorded_node& recording_file::node(int64_t id) const {
     return *i;
   if (nodes_.empty())
     throw input_error("this recording has no nodes");
-  throw input_error(fmt::format("there is no node {}: expected one from {} to "
-                                "{}",
+  throw input_error(fmt::format("node {} does not exist: expected {} to {}",
                                 id, nodes_.front().id, nodes_.back().id));
 }
 

@@ -13,17 +13,17 @@
 
 namespace caps {
 
-/// A node as its recording knows it.
+/// A row of a recording's `node` table.
 struct recorded_node {
   int64_t id = 0;
   std::string role;
   std::string name;
   /// Ids of the nodes it sends to, ascending.
-  std::vector<int64_t> neighbours;
+  std::vector<int64_t> neighbors;
 };
 
-/// The last rows of the tables of a recording, by their ids, that whoever goes
-/// on from it takes over.
+/// The last usable row id of each table. A resumed run copies no rows beyond
+/// these.
 struct readable_rows {
   int64_t events = INT64_MAX;
   int64_t metrics = INT64_MAX;
@@ -31,48 +31,48 @@ struct readable_rows {
   int64_t snapshots = INT64_MAX;
 };
 
-/// A finished, running or cut-off recording (`run.caps`), opened for reading
-/// alone. The file may come from anywhere: see `read_guard`. What a run still
-/// appends is seen by later questions; `last` is taken when the file is opened,
-/// and when it is read again.
+/// Read-only access to a finished, live or truncated recording (`run.caps`).
 ///
-/// Throws `data_error` for a file that is missing, damaged, no recording, or
-/// of a schema that this program does not read.
+/// The file is untrusted; see `read_guard`. Queries see the rows that a live
+/// run appends, but `last` is updated only on opening and by `refresh`.
+/// @throws data_error if the file is missing, damaged or not a recording, or
+///   has an unsupported schema version
 class recording_file {
 public:
   explicit recording_file(std::filesystem::path path);
 
   const std::filesystem::path& path() const noexcept { return path_; }
 
-  /// A value of the table `meta`.
+  /// Looks up a key in the `meta` table.
   std::optional<std::string> meta(std::string_view key);
 
-  /// Of the schema, as `meta` has it, and as the header of the file has it,
-  /// beside the application that it names. Only `verify` compares them.
+  /// The schema version in `meta`, and the schema version and application id in
+  /// the file header. Only `verify` checks their consistency.
   int32_t version() const noexcept { return version_; }
   int32_t header_version() const noexcept { return header_version_; }
   int32_t application_id() const noexcept { return application_id_; }
 
-  /// By ascending id.
+  /// Returns the nodes in ascending id order.
   const std::vector<recorded_node>& nodes() const noexcept { return nodes_; }
 
-  /// Returns the node; throws `input_error` naming the nodes there are.
+  /// Returns the node with this id.
+  /// @throws input_error if it does not exist, stating the valid range
   const recorded_node& node(int64_t id) const;
 
   /// Number of events.
   int64_t events() const noexcept { return events_; }
 
-  /// Sequence number of the first and the last event; without events `last` is
-  /// the number before `first`.
+  /// The sequence numbers of the first and last event. Without events, `last()`
+  /// is `first() - 1`.
   int64_t first() const noexcept { return first_; }
   int64_t last() const noexcept { return last_; }
 
-  /// Reads again how many events there are, and which metrics: a run may have
-  /// written more. Returns whether it has.
+  /// Reloads the event count and metric names of a live recording. Returns
+  /// whether they changed.
   bool refresh();
 
-  /// Takes what is behind these rows for damaged: `events` and `last` count no
-  /// further, and nobody goes on from there.
+  /// Treats all rows after `x` as damaged: `events` and `last` exclude them,
+  /// and no run resumes from them.
   void end_at(const readable_rows& x);
   const readable_rows& readable() const noexcept { return readable_; }
 
@@ -83,7 +83,8 @@ public:
 
   SQLite::Database& connection() noexcept { return connection_; }
 
-  /// What went wrong in SQLite, as an error of this project.
+  /// Translates an SQLite exception and throws it as `data_error`,
+  /// `input_error` or `error`.
   [[noreturn]] void fail(const SQLite::Exception& e) const;
 
 private:

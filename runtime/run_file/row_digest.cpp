@@ -15,8 +15,8 @@ void row_digest::grow(size_t bytes) {
   auto room = std::max(2 * size, size + bytes);
   auto larger = std::make_unique_for_overwrite<std::byte[]>(room);
   std::copy(begin_, end_, larger.get());
-  many_ = std::move(larger);
-  begin_ = many_.get();
+  heap_buffer_ = std::move(larger);
+  begin_ = heap_buffer_.get();
   end_ = begin_ + size;
   limit_ = begin_ + room;
 }

@@ -14,7 +14,8 @@
 
 namespace caps {
 
-/// Chains the columns of a row of a recording to the rows before it.
+/// Computes the chained checksum of a recording row from its columns and the
+/// previous row's checksum.
 class row_digest {
 public:
   explicit row_digest(uint64_t before) { end_ = put_words(end_, before); }
@@ -22,8 +23,9 @@ public:
   row_digest(const row_digest&) = delete;
   row_digest& operator=(const row_digest&) = delete;
 
-  /// Takes the next columns: `int64_t` and `double`, which may be optional,
-  /// `std::string_view`, or a span of bytes. Many at once cost less.
+  /// Appends columns: `int64_t` or `double` (either may be optional),
+  /// `std::string_view`, or a byte span. Passing several columns per call is
+  /// faster.
   template <class... Columns>
   [[gnu::flatten]] row_digest& add(const Columns&... xs) {
     auto bytes = (size_max(xs) + ...);
@@ -40,16 +42,16 @@ public:
 private:
   template <class Column>
   static size_t size_max(const Column& x) {
-    constexpr size_t letter_and_word = 1 + sizeof(uint64_t);
+    constexpr size_t tag_and_word = 1 + sizeof(uint64_t);
     if constexpr (requires { x.size(); })
-      return letter_and_word + x.size();
+      return tag_and_word + x.size();
     else {
       static_assert(!std::is_convertible_v<Column, std::string_view>);
-      return letter_and_word;
+      return tag_and_word;
     }
   }
 
-  // Each of these returns where the next column goes.
+  // Each of these functions returns the next write position.
 
   template <class... Words>
   static std::byte* put_words(std::byte* to, Words... xs) {
@@ -62,7 +64,7 @@ private:
   }
 
   static std::byte* put(std::byte* to, double x) {
-    return put_words(to, 'r', x == 0 ? 0 : x); // SQLite keeps no sign of zero
+    return put_words(to, 'r', x == 0 ? 0 : x); // SQLite does not preserve -0.0
   }
 
   static std::byte* put(std::byte* to, std::span<const std::byte> x) {
@@ -78,20 +80,20 @@ private:
     return x ? put(to, *x) : put_words(to, 'n');
   }
 
-  /// What is no number is NULL in a recording.
+  /// Recordings store NaN as NULL.
   static std::byte* put(std::byte* to, const std::optional<double>& x) {
     return x && !std::isnan(*x) ? put(to, *x) : put_words(to, 'n');
   }
 
   void grow(size_t bytes);
 
-  /// Enough for an event.
-  std::array<std::byte, 256> few_;
-  /// Holds all instead, once there are more.
-  std::unique_ptr<std::byte[]> many_;
-  std::byte* begin_ = few_.data();
+  /// Large enough for an event row.
+  std::array<std::byte, 256> inline_buffer_;
+  /// Replaces `inline_buffer_` when that overflows.
+  std::unique_ptr<std::byte[]> heap_buffer_;
+  std::byte* begin_ = inline_buffer_.data();
   std::byte* end_ = begin_;
-  std::byte* limit_ = begin_ + few_.size();
+  std::byte* limit_ = begin_ + inline_buffer_.size();
 };
 
 } // namespace caps

@@ -6,22 +6,24 @@
 
 namespace caps {
 
-// A recording (`run.caps`) is an SQLite database. What an event is: one message
-// handled by one node. Events are numbered from 1 in the order in which their
-// handling began; a cause has a lower number than its effects, on both clocks.
+// The file format of a recording (`run.caps`), which is an SQLite database.
+//
+// An event is one message handled by one node. Events are numbered from 1 in
+// the order in which their handling began. On both clocks, a cause has a lower
+// number than its effects.
 
-/// "CaPS": in the header of every recording, where file(1) sees it.
+/// The SQLite application id in the file header ("CaPS"), as shown by file(1).
 inline constexpr int32_t recording_application_id = 0x43615053;
 
-/// The version of everything below, in `meta` and in the header of the file.
+/// The schema version, stored in `meta` and in the file header.
 inline constexpr int32_t recording_version = 2;
 
-/// The oldest version that is still read: the same but for packed snapshots,
-/// which it does not have.
+/// The oldest readable version. It differs only in lacking compressed
+/// snapshots.
 inline constexpr int32_t oldest_recording_version = 1;
 
-/// One table of a recording: the very text that creates it, which a reader
-/// compares before it trusts the file.
+/// A table's name and exact CREATE statement. Readers compare the statement
+/// before trusting a file.
 struct recording_table {
   std::string_view name;
   std::string_view definition;
@@ -39,7 +41,7 @@ struct recording_table {
 /// run on the real clock). Once the run has ended: ended ({"code": 0, "text":
 /// ""}), events (their number), chain (of the last event).
 ///
-/// `node`: role ("peer", "worker", "parameter_server"), name, neighbours (a
+/// `node`: role ("peer", "worker", "parameter_server"), name, neighbors (a
 /// JSON array of the nodes it sends to).
 ///
 /// `event`: time (nanoseconds on the run's clock since its first event, when
@@ -76,7 +78,7 @@ struct recording_table {
 /// `snapshot`: kind "parameters" or "buffers": little-endian elements of the
 /// whole vector of the node right after the event; encoding is the element
 /// type. There are also whole runs as they were after an event, which others
-/// can go on from (`run_state`), encoding "safetensors": kinds "run" and
+/// can go on from (`run_snapshot`), encoding "safetensors": kinds "run" and
 /// "observed" of node -1 and kind "node" of every node, with epoch 0 and step
 /// 0; but for "run", whose step is the number of snapshots that
 /// `recording.budget` has left out before. In a part of a recording these have

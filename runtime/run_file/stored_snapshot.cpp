@@ -13,16 +13,16 @@ namespace caps {
 
 namespace {
 
-constexpr std::string_view packed_mark = "/zstd";
+constexpr std::string_view zstd_encoding_suffix = "/zstd";
 
-/// What SQLite takes as a blob at most.
+/// SQLite's maximum blob size.
 constexpr size_t bytes_max = 1'000'000'000;
 
 std::span<const std::byte> bytes_in(const std::string& x) {
   return std::as_bytes(std::span{x});
 }
 
-/// Reads rows one by one, and those they are packed from.
+/// Reads a snapshot and, recursively, its delta bases.
 class snapshot_reader {
 public:
   explicit snapshot_reader(recording_file& file) : file_(file) {}
@@ -38,8 +38,7 @@ public:
     stored_snapshot result{number(0),   number(1),   number(2),   number(3),
                            row.text(4), row.text(5), row.bytes(6)};
     auto refuse = [&](const std::string& what) {
-      return data_error(fmt::format("{}: damaged: snapshot {}, of node {} at "
-                                    "event {}, {}",
+      return data_error(fmt::format("{}: damaged: snapshot {} (node {}, event {}) {}",
                                     file_.path().string(), id, result.node,
                                     result.sequence, what));
     };
@@ -73,14 +72,13 @@ private:
     if (how.base != 0) {
       if (how.base >= id)
         throw data_error(
-          fmt::format("it is packed from a later one, {}", how.base));
+          fmt::format("delta base {} is not an earlier snapshot", how.base));
       if (depth == snapshot_depth_max)
-        throw data_error(fmt::format("it is packed from others more than {} "
-                                     "deep",
+        throw data_error(fmt::format("the delta chain is longer than {}",
                                      snapshot_depth_max));
       base = read(how.base, depth + 1).bytes;
     }
-    x.bytes = unpack(bytes_in(x.bytes), bytes_in(base), how.word(), bytes_max);
+    x.bytes = delta_decode(bytes_in(x.bytes), bytes_in(base), how.word(), bytes_max);
   }
 
   recording_file& file_;
@@ -91,25 +89,25 @@ private:
 std::string snapshot_encoding::text() const {
   if (!packed)
     return content;
-  auto result = content + std::string{packed_mark};
+  auto result = content + std::string{zstd_encoding_suffix};
   return base == 0 ? result : fmt::format("{}/{}", result, base);
 }
 
 snapshot_encoding parse_snapshot_encoding(std::string_view text) {
   snapshot_encoding result;
-  auto mark = text.find(packed_mark);
+  auto mark = text.find(zstd_encoding_suffix);
   result.content = text.substr(0, mark);
   if (mark == std::string_view::npos)
     return result;
   result.packed = true;
-  auto rest = text.substr(mark + packed_mark.size());
+  auto rest = text.substr(mark + zstd_encoding_suffix.size());
   if (rest.empty())
     return result;
   auto end = rest.data() + rest.size();
   auto [stop, problem] = std::from_chars(rest.data() + 1, end, result.base);
   if (rest.front() != '/' || problem != std::errc{} || stop != end
       || result.base < 1)
-    throw data_error(fmt::format("there is no encoding '{}'", text));
+    throw data_error(fmt::format("unknown encoding '{}'", text));
   return result;
 }
 

@@ -9,48 +9,48 @@
 
 namespace caps {
 
-/// The column `encoding` of a snapshot: what its bytes are, and how they lie in
-/// the file.
+/// The parsed `encoding` column of a snapshot: its content type and
+/// compression.
 struct snapshot_encoding {
   /// The element type of a vector, or "safetensors".
   std::string content;
-  /// Whether the bytes are packed.
+  /// Whether the bytes are compressed.
   bool packed = false;
-  /// Number of the snapshot that they are packed as differences from; 0 for
-  /// none.
+  /// Row id of the delta base; 0 for none.
   int64_t base = 0;
 
-  /// "float32", "float32/zstd" or "float32/zstd/17".
+  /// Returns the column value, e.g. "float32", "float32/zstd" or
+  /// "float32/zstd/17".
   std::string text() const;
 
-  /// Words of the content, for packing.
+  /// Returns the word size for the delta codec.
   word_size word() const {
     return content == "float64" ? word_size::eight : word_size::four;
   }
 };
 
-/// Throws `data_error` for a text that is no encoding.
+/// Parses the `encoding` column.
+/// @throws data_error if `text` is malformed
 snapshot_encoding parse_snapshot_encoding(std::string_view text);
 
-/// Snapshots that are packed as differences from one another lie at most so
-/// many behind each other, lest it takes long to unpack the last.
+/// Maximum length of a delta chain, which bounds the decoding time.
 inline constexpr int snapshot_depth_max = 4;
 
-/// A row of the table `snapshot`, unpacked.
+/// A decompressed row of the `snapshot` table.
 struct stored_snapshot {
   int64_t sequence = 0;
   int64_t node = 0;
   int64_t step = 0;
   int64_t epoch = 0;
   std::string kind;
-  /// Of the bytes: see `snapshot_encoding::content`.
+  /// Format of `bytes`; see `snapshot_encoding::content`.
   std::string content;
   std::string bytes;
 };
 
-/// Reads a snapshot by its number, and whatever it is packed from; checks all
-/// of them against their checksums. Throws `data_error` that names the damaged
-/// one.
+/// Reads and decompresses the snapshot with row id `id`, verifying its checksum
+/// and those of its delta bases.
+/// @throws data_error naming the damaged snapshot
 stored_snapshot read_snapshot(recording_file& file, int64_t id);
 
 } // namespace caps

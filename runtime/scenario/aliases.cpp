@@ -63,7 +63,7 @@ toml::table& destination_table(toml::table& root, std::string_view name,
     = root.insert(toml::key{name, source}, std::move(empty)).first->second;
   if (!node.is_table())
     throw input_error(fmt::format("{0}: {1}: expected a table [{1}], found {2}",
-                                  place_of(node.source()), name, found(node)));
+                                  location_of(node.source()), name, found(node)));
   return *node.as_table();
 }
 
@@ -84,11 +84,11 @@ std::vector<std::string> apply_key_alias(toml::table& root,
       throw input_error(fmt::format(
         "{0}: '{1}' is the deprecated name of '{2}', which is also given at "
         "{3}; use only '{2}'",
-        place_of(source), alias.from, alias.to, place_of(other->source())));
+        location_of(source), alias.from, alias.to, location_of(other->source())));
     target.insert(toml::key{new_key, source}, std::move(old->second));
     table->erase(old_key);
     warnings.push_back(fmt::format("{}: '{}' is deprecated; use '{}'",
-                                   place_of(source), alias.from, alias.to));
+                                   location_of(source), alias.from, alias.to));
   }
   // A table whose keys have all moved may no longer exist in the schema.
   if (auto rest = root[old_table].as_table();
@@ -110,7 +110,7 @@ std::vector<std::string> apply_value_alias(toml::table& root,
     value->get() = alias.to;
     auto source = value->source();
     warnings.push_back(fmt::format(R"({}: {}: "{}" is deprecated; use "{}")",
-                                   place_of(source), path, old_value,
+                                   location_of(source), path, old_value,
                                    alias.to));
     if (alias.old_behavior.empty())
       continue;

@@ -8,46 +8,45 @@
 
 namespace caps {
 
-/// A choice among registered components, with the options of the chosen one:
-/// a table of a scenario whose first key names the component and whose other
-/// keys are that component's options.
-template <class Recipe>
+/// A scenario table that selects a registered component: one key names the
+/// component, and the others are its options.
+template <class Factory>
 class component {
 public:
-  component(std::shared_ptr<const registry<Recipe>> known, std::string name)
+  component(std::shared_ptr<const registry<Factory>> known, std::string name)
     : known_(std::move(known)),
       initial_(name), name_(std::move(name)),
-      recipe_(known_->at(name_).recipe()) {
+      factory_(known_->at(name_).factory()) {
   }
 
   const std::string& name() const noexcept { return name_; }
 
-  /// Chooses what was chosen first again, with its defaults.
+  /// Restores the default component and its default options.
   void reset() {
     name_ = initial_;
-    recipe_ = known_->at(name_).recipe();
+    factory_ = known_->at(name_).factory();
   }
 
-  /// Shared, because nodes keep the recipe while they make their parts.
-  std::shared_ptr<const Recipe> recipe() const noexcept { return recipe_; }
+  /// The factory is shared with the nodes that use it.
+  std::shared_ptr<const Factory> factory() const noexcept { return factory_; }
 
-  /// Shows the name as `key`, then the options of the component so named.
+  /// Declares the selector `key`, followed by the selected component's options.
   void describe(option_visitor& visitor, std::string_view key) {
     auto names = known_->names();
     std::vector<std::string_view> choices{names.begin(), names.end()};
     auto before = name_;
     visitor.choice(key, name_, choices,
-                   "the " + known_->kind() + "; `caps_runtime list` shows all");
+                   "the " + known_->kind() + "; see `caps_runtime list`");
     if (name_ != before)
-      recipe_ = known_->at(name_).recipe();
-    recipe_->describe(visitor);
+      factory_ = known_->at(name_).factory();
+    factory_->describe(visitor);
   }
 
 private:
-  std::shared_ptr<const registry<Recipe>> known_;
+  std::shared_ptr<const registry<Factory>> known_;
   std::string initial_;
   std::string name_;
-  std::shared_ptr<Recipe> recipe_;
+  std::shared_ptr<Factory> factory_;
 };
 
 } // namespace caps

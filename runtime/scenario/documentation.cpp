@@ -137,15 +137,15 @@ void for_each_kind(const components& known, F f) {
   f("partitions", *known.partitions);
   f("optimizers", *known.optimizers);
   f("topologies", *known.topologies);
-  f("swaps", *known.swap_schedules);
+  f("swaps", *known.exchange_schedules);
   f("schedules", *known.schedules);
-  f("compressors", built_in_reducers());
+  f("compressors", built_in_stream_compressors());
 }
 
 template <class Entry>
 std::vector<option_text> options_of(const Entry& entry) {
   option_collector collector;
-  entry.recipe()->describe(collector);
+  entry.factory()->describe(collector);
   return collector.options;
 }
 
@@ -153,7 +153,7 @@ class scenario_documenter final : public scenario_visitor {
 public:
   void table(std::string_view name, std::string_view doc,
              const body& options) override {
-    section(name.empty() ? "Top of the file" : fmt::format("[{}]", name), doc,
+    section(name.empty() ? "Top-level keys" : fmt::format("[{}]", name), doc,
             options);
   }
 
@@ -201,17 +201,17 @@ std::string document_scenario(const components& known) {
 
 namespace {
 
-/// What a net costs on data of some shape.
+/// A model's size and cost for one input shape.
 struct net_cost {
   std::vector<int64_t> sample;
   net_summary facts;
 };
 
-/// One component, as it is listed.
+/// One entry of a component listing.
 struct listed_component {
   std::string name;
   std::string doc;
-  /// Of nets, on the pictures of the usual datasets they can take.
+  /// Models only: costs for the common input shapes that they support.
   std::vector<net_cost> costs;
   std::vector<option_text> options;
 };
@@ -222,16 +222,16 @@ std::vector<net_cost> costs_of(const Entry&) {
 }
 
 template <>
-std::vector<net_cost> costs_of(const registry<net_recipe>::entry& entry) {
+std::vector<net_cost> costs_of(const registry<net_factory>::entry& entry) {
   std::vector<net_cost> result;
   for (const data_shape& data :
        {data_shape{{1, 28, 28}, 10}, data_shape{{3, 32, 32}, 10},
         data_shape{{16}, 0}}) {
     try {
       result.push_back(
-        {data.sample, summarize(*entry.recipe()->make(data), at::kFloat)});
+        {data.sample, summarize(*entry.factory()->make(data), at::kFloat)});
     } catch (const input_error&) {
-      continue; // not made for such data
+      continue; // unsupported input shape
     }
   }
   return result;
@@ -250,8 +250,7 @@ std::vector<listed_component> components_of(const components& known,
         {entry.name, entry.doc, costs_of(entry), options_of(entry)});
   });
   if (result.empty())
-    throw input_error(fmt::format("there is nothing to list under '{}'; known: "
-                                  "{}",
+    throw input_error(fmt::format("unknown component kind '{}'; known: {}",
                                   kind, join(kinds)));
   return result;
 }
@@ -265,8 +264,7 @@ std::string list_components(const components& known, std::string_view kind) {
     fmt::format_to(to, "{}\n    {}\n", x.name, x.doc);
     for (const auto& [data, cost] : x.costs)
       fmt::format_to(to,
-                     "    on {}: {} parameters, {} buffers, {} bytes, {} "
-                     "multiply-adds a sample\n",
+                     "    on {}: {} parameters, {} buffers, {} bytes, {} multiply-adds per sample\n",
                      fmt::join(data, "x"), cost.parameters, cost.buffers,
                      cost.bytes, cost.multiply_adds);
     for (const auto& option : x.options)

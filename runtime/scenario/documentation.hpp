@@ -6,16 +6,16 @@
 
 namespace caps {
 
-/// Every key of a scenario with its type, default and meaning, as the Markdown
-/// of scenarios/README.md.
+/// Generates the Markdown reference of all scenario keys, with type, default
+/// and description.
 std::string document_scenario(const components& known);
 
-/// All entries of one kind ("protocols", "models", ..., "compressors") with
-/// their options, as plain text. Throws `input_error` listing the kinds for
-/// another one.
+/// Lists all components of one kind ("protocols", "models", ..., "compressors")
+/// with their options, as plain text.
+/// @throws input_error for an unknown kind
 std::string list_components(const components& known, std::string_view kind);
 
-/// The same as a JSON object.
+/// Like `list_components`, as a JSON object.
 std::string list_components_json(const components& known,
                                  std::string_view kind);
 

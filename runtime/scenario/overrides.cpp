@@ -33,7 +33,7 @@ toml::table parse_setting(const std::string& setting) {
   if (equals == std::string::npos || equals == 0)
     throw input_error(fmt::format(
       "--set {}: expected key=value, such as --set optimizer.lr=0.1", setting));
-  // Messages name the setting, but not a page of it.
+  // Truncate long settings in error messages.
   constexpr size_t shown_max = 200;
   auto origin = "--set " + setting.substr(0, shown_max)
                 + (setting.size() > shown_max ? "..." : "");
@@ -46,7 +46,7 @@ toml::table parse_setting(const std::string& setting) {
       try {
         return parse_toml(key + " = \"" + value + "\"", origin);
       } catch (const input_error&) {
-        // The key is wrong as well: report the setting as it was written.
+        // The key is invalid too: report the original error.
       }
     }
     throw;

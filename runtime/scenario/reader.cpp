@@ -40,7 +40,7 @@ public:
       options(reader);
       return;
     }
-    auto place = place_of(x->source());
+    auto place = location_of(x->source());
     auto content = x->as_table();
     if (content == nullptr)
       throw input_error(fmt::format("{}: {}: expected a table [{}], found {}",
@@ -63,13 +63,13 @@ public:
     if (items == nullptr
         || !(items->empty() || items->is_homogeneous<toml::table>()))
       throw input_error(fmt::format("{}: {}: expected tables [[{}]], found {}",
-                                    place_of(x->source()), name, name,
+                                    location_of(x->source()), name, name,
                                     found(*x)));
     resize(items->size());
     for (size_t i = 0; i < items->size(); ++i) {
       const auto& item = *(*items)[i].as_table();
       auto path = fmt::format("{}[{}]", name, i);
-      auto place = place_of(item.source());
+      auto place = location_of(item.source());
       places_.add(path, place);
       read(item, path, place,
            [&](option_visitor& reader) { entry(i, reader); });
@@ -92,7 +92,7 @@ private:
   std::string origin_;
 };
 
-/// Puts everything in `from` over what is in `into`.
+/// Merges `from` into `into` recursively; `from` takes precedence.
 void merge(toml::table& into, toml::table&& from) {
   for (auto&& [key, value] : from) {
     auto old = into.get_as<toml::table>(key.str());
@@ -116,18 +116,17 @@ std::vector<toml::table> with_includes(toml::table content,
     result.push_back(std::move(content)); // a copy would lose source locations
     return result;
   }
-  auto place = place_of(key->source());
+  auto place = location_of(key->source());
   auto name = key->value_exact<std::string>();
   if (!name)
     throw input_error(fmt::format("{}: include: expected a string, found {}",
                                   place, found(*key)));
   if (places.files() > files_max)
-    throw input_error(fmt::format("{}: include: more than {} files include "
-                                  "each other",
+    throw input_error(fmt::format("{}: include: more than {} nested files; check for an include cycle",
                                   place, files_max));
   auto base = file.parent_path() / *name;
   auto result = with_includes(
-    parse_toml(text_of_toml_file(base, "scenario", place + ": include: "),
+    parse_toml(read_toml_text(base, "scenario", place + ": include: "),
                base.string()),
     base, places);
   content.erase("include");
@@ -135,9 +134,8 @@ std::vector<toml::table> with_includes(toml::table content,
   return result;
 }
 
-/// The components of the plug-ins that a scenario loads, besides those known.
-/// They must be there before anything else of it is read. What is no list of
-/// files is left to the reader.
+/// Loads a scenario's plugins, which must happen before its other keys are
+/// read. A malformed list is reported later by the reader.
 components load_plugins(const toml::table& source, components known) {
   auto files = source["plugins"]["load"].as_array();
   if (files == nullptr)
@@ -147,10 +145,10 @@ components load_plugins(const toml::table& source, components known) {
     if (!name)
       continue;
     try {
-      known = with_plugin(known, file_named_in(file, *name));
+      known = with_plugin(known, resolve_toml_path(file, *name));
     } catch (const input_error& e) {
       throw input_error(
-        fmt::format("{}: plugins.load: {}", place_of(file.source()), e.what()));
+        fmt::format("{}: plugins.load: {}", location_of(file.source()), e.what()));
     }
   }
   return known;
@@ -173,14 +171,15 @@ loaded_scenario read_layers(std::string_view text, const std::string& origin,
   scenario_reader reader{source, origin, result.places};
   result.content.visit(reader);
   reader.finish();
-  // Whoever reads this scenario again may do so from elsewhere.
+  // Store absolute paths, because the scenario may be reloaded from another
+  // directory.
   result.content.plugins = all.plugins;
   return result;
 }
 
 } // namespace
 
-bool source_map::wins(const std::string& a, const std::string& b) const {
+bool source_map::takes_precedence(const std::string& a, const std::string& b) const {
   auto rank = [this](const std::string& x) {
     return x.starts_with("--set")
              ? -1
@@ -197,11 +196,11 @@ std::vector<std::string> source_map::changed_in(const std::string& key) const {
   return result;
 }
 
-bool source_map::said_over(const std::string& a, const std::string& b) const {
+bool source_map::overrides_key(const std::string& a, const std::string& b) const {
   auto first = changes_.find(a);
   auto second = changes_.find(b);
   return first != changes_.end() && second != changes_.end()
-         && wins(first->second.file, second->second.file);
+         && takes_precedence(first->second.file, second->second.file);
 }
 
 std::string source_map::where(std::string key) const {
@@ -243,7 +242,7 @@ std::vector<std::string> tables_of_setting(const std::string& setting) {
 loaded_scenario load_scenario(const std::filesystem::path& file,
                               const std::vector<std::string>& settings,
                               const components& known) {
-  auto text = text_of_toml_file(file, "scenario");
+  auto text = read_toml_text(file, "scenario");
   auto result = parse_scenario(text, file.string(), settings, known);
   if (result.content.name.empty())
     result.content.name = file.stem().string();

@@ -10,22 +10,22 @@
 
 namespace caps {
 
-/// Where the tables and keys of a scenario were written: "file:line:column",
-/// or "--set key=value" for what the command line says.
+/// Maps scenario tables and keys to their source locations for error messages:
+/// "file:line:column", or "--set key=value".
 class source_map {
 public:
   void add(std::string key, std::string where) {
     places_[std::move(key)] = std::move(where);
   }
 
-  /// Whether a table or key was written at all.
+  /// Whether a table or key was set explicitly.
   bool knows(const std::string& key) const { return places_.contains(key); }
 
-  /// The place of a key such as "topology.kind", of the nearest table around
-  /// it, or of the file.
+  /// Returns the location of a key such as "topology.kind", falling back to its
+  /// enclosing table and then to the file.
   std::string where(std::string key) const;
 
-  /// Runs `f`; an `input_error` leaves it with the place of `key` in front.
+  /// Calls `f` and prefixes any `input_error` with the location of `key`.
   template <class F>
   auto locate(const std::string& key, F f) const {
     try {
@@ -35,22 +35,22 @@ public:
     }
   }
 
-  /// Says that a key has another value than its default, and where it is said.
+  /// Records that a key has a non-default value.
   void mark_changed(std::string key, std::string place, std::string file) {
     changes_[std::move(key)] = {std::move(place), std::move(file)};
   }
 
-  /// Whether a key has another value than its default.
+  /// Whether a key has a non-default value.
   bool changes(const std::string& key) const { return changes_.contains(key); }
 
-  /// The keys with other values than their defaults of which `key` is the whole
-  /// name, or the table.
+  /// Returns the non-default keys that equal `key` or belong to that table.
   std::vector<std::string> changed_in(const std::string& key) const;
 
-  /// Whether `a` was said over the file that says `b`: both keys are changed.
-  bool said_over(const std::string& a, const std::string& b) const;
+  /// Whether both keys are non-default and the source of `a` takes precedence
+  /// over that of `b`.
+  bool overrides_key(const std::string& a, const std::string& b) const;
 
-  /// Keeps a line on a key for whoever reads the scenario.
+  /// Records a warning about a key.
   void warn(const std::string& key, const std::string& text) {
     warnings_.push_back(where(key) + ": " + key + ": " + text);
   }
@@ -74,15 +74,15 @@ public:
 
   void mark_recorded() noexcept { recorded_ = true; }
 
-  /// Adds a file that was read; one that includes another comes before it.
+  /// Records a source file. A file must be added before those it includes.
   void add_file(std::string file) { files_.push_back(std::move(file)); }
 
   /// Number of files read.
   size_t files() const noexcept { return files_.size(); }
 
-  /// Whether what `a` says goes over what `b` says: the command line ("--set
-  /// ...") over files, a file over those it includes.
-  bool wins(const std::string& a, const std::string& b) const;
+  /// Whether source `a` overrides source `b`. The command line ("--set ...")
+  /// overrides files, and a file overrides those it includes.
+  bool takes_precedence(const std::string& a, const std::string& b) const;
 
 private:
   struct change {
@@ -103,16 +103,16 @@ struct loaded_scenario {
   source_map places;
 };
 
-/// Reads a scenario file with all it includes (`include = "file"` at the top
-/// names a file, relative to the including one, whose keys hold wherever the
-/// including one says nothing else), then the `key=value` settings of the
-/// command line, which win. Throws `input_error` with file, line, column, key,
-/// what is there and what was expected.
+/// Loads a scenario file and applies `key=value` overrides from the command
+/// line. A top-level `include = "file"`, relative to the including file,
+/// supplies values for keys that are not set.
+/// @throws input_error with file, line, column, key, and the found and expected
+///   value
 loaded_scenario load_scenario(const std::filesystem::path& file,
                               const std::vector<std::string>& settings,
                               const components& known);
 
-/// As `load_scenario`, from text; `origin` stands for the file in messages.
+/// Like `load_scenario`, from text. `origin` is the file name in errors.
 loaded_scenario parse_scenario(std::string_view text, const std::string& origin,
                                const std::vector<std::string>& settings,
                                const components& known);

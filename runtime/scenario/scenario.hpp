@@ -14,86 +14,85 @@
 
 namespace caps {
 
-/// Visits the parts of a scenario: its tables and arrays of tables, each with
-/// the options in it.
+/// Visitor over a scenario's tables, arrays of tables and their options.
 class scenario_visitor {
 public:
   using body = std::function<void(option_visitor&)>;
 
   virtual ~scenario_visitor() = default;
 
-  /// A table; the empty name stands for the top of the file.
+  /// Visits a table. An empty name denotes the top level.
   virtual void table(std::string_view name, std::string_view doc,
                      const body& options)
     = 0;
 
-  /// An array of tables. `resize` is called with the number of its entries
-  /// before `options` is called for each.
+  /// Visits an array of tables. A reader calls `resize` with the number of
+  /// entries before calling `entry` for each.
   virtual void tables(std::string_view name, std::string_view doc, size_t size,
                       const std::function<void(size_t)>& resize,
                       const std::function<void(size_t, option_visitor&)>& entry)
     = 0;
 };
 
-/// What differs at one node from the others.
+/// Per-node overrides, from a [[node]] table.
 struct node_override {
   int64_t id = 0;
-  /// Empty: as `scenario::device`.
+  /// Empty to use `scenario::device`.
   std::string device;
   compute_model compute;
 };
 
-/// What differs on one edge from the others.
+/// Per-edge overrides, from an [[edge]] table.
 struct link_override {
   int64_t from = 0;
   int64_t to = 0;
   bool both_ways = true;
-  /// In averages over neighbours; negative for that of the mixing matrix.
+  /// Mixing weight; negative to use the mixing matrix.
   double weight = -1;
   link_model link;
 };
 
-/// Something that goes wrong with nodes or edges.
+/// An injected node or network fault, from a [[fault]] table.
 struct node_fault {
   int64_t node = 0;
-  /// In place of `node`.
+  /// Overrides `node` if not empty.
   std::vector<int64_t> nodes;
-  /// The ends of one edge that is parted, in place of nodes.
+  /// Endpoints of a single edge to cut, instead of `nodes`.
   std::vector<int64_t> link;
   std::string kind = "crash";
   std::chrono::nanoseconds at{0};
   std::chrono::nanoseconds lasts{0};
-  /// Many of a kind, such as "1 per 30s".
+  /// Rate of recurring faults, such as "1 per 30s".
   std::string rate;
 };
 
-/// One distributed training run, as the user describes it. Every field is
-/// described in `visit`, from which the reader, the writer of resolved
-/// scenarios and the documentation follow.
+/// The configuration of one distributed training run. `visit` declares and
+/// documents every field, and drives the parser, the writer and the reference
+/// documentation.
 struct scenario {
   explicit scenario(const components& known);
 
   std::string name;
   int64_t seed = 1;
   std::string arithmetic = "native";
-  /// Files of all plug-ins in use, those of the command line first.
+  /// Paths of all loaded plugins, starting with those from the command line.
   std::vector<std::string> plugins;
-  /// Message types of these plug-ins.
+  /// Message types of these plugins.
   message_registry messages;
 
   int64_t nodes = 3;
-  component<topology_recipe> topology;
+  component<topology_factory> topology;
   std::string mixing = "metropolis_hastings";
   bool lazy = false;
 
-  component<swap_schedule_recipe> swaps;
+  component<exchange_schedule_factory> communication;
   std::string mode = "auto";
   double dual_relaxation = 0.5;
-  std::string swap_timeout = "10s";
-  std::chrono::nanoseconds swap_timeout_max = std::chrono::seconds{10};
+  std::string exchange_timeout = "10s";
+  std::chrono::nanoseconds exchange_timeout_max = std::chrono::seconds{10};
   int64_t max_missed = 3;
 
-  component<dataset_recipe> data;
+  component<dataset_factory> data;
   std::string data_path;
   int64_t train_length = 0;
   int64_t validation = 0;
@@ -101,9 +100,9 @@ struct scenario {
   int64_t fold = 0;
   int64_t crop_padding = 0;
   bool flip = false;
-  component<partition_recipe> partition;
+  component<partition_factory> partition;
 
-  component<net_recipe> model;
+  component<net_factory> model;
   std::string initialization = "uniform_fan_in";
   std::string dtype = "float32";
   std::string device = "cpu";
@@ -116,9 +115,9 @@ struct scenario {
   file_digest start_digest;
   loss_options loss;
   std::string buffers = "averaged";
-  component<optimizer_recipe> optimizer;
-  component<schedule_recipe> schedule;
-  component<protocol_recipe> protocol;
+  component<optimizer_factory> optimizer;
+  component<schedule_factory> schedule;
+  component<protocol_factory> protocol;
 
   std::string clock = "virtual";
   compute_model compute;
@@ -127,9 +126,9 @@ struct scenario {
   std::vector<link_override> link_overrides;
   std::vector<node_fault> faults;
   bool views = false;
-  std::string silence_max = "adaptive";
+  std::string failure_timeout = "adaptive";
   bool heals = true;
-  std::string orphans = "keep";
+  std::string departed_data = "keep";
   std::string state_from = "neighbour";
   int64_t min_nodes = 1;
   bool standby = false;
@@ -154,13 +153,14 @@ struct scenario {
   bool report_html = false;
   bool report_tensorboard = false;
 
-  /// Whether all agree on who takes part: it is said so, or a fault needs it.
+  /// Whether membership is elastic, either explicitly or because a fault or the
+  /// standby requires it.
   bool has_views() const;
 
-  /// Has all nodes compute on the CPU, which every machine has.
+  /// Moves all nodes to the CPU.
   void compute_on_cpu();
 
-  /// Shows every table and option to `visitor`.
+  /// Declares all tables and options to `visitor`.
   void visit(scenario_visitor& visitor);
 };
 

@@ -35,7 +35,7 @@ std::string range_text(const interval<T>& range) {
   return bounded_below ? low : high;
 }
 
-/// Reads the options of one table and remembers which keys it knows.
+/// Parses the options of one TOML table and tracks which keys are valid.
 class table_reader final : public option_visitor {
 public:
   table_reader(const toml::table& source, std::string path, std::string place,
@@ -72,7 +72,7 @@ public:
     if (auto x = find(name)) {
       auto path = expect<std::string>(*x, name, "a string");
       if (!path.empty())
-        path = std::filesystem::absolute(file_named_in(*x, path))
+        path = std::filesystem::absolute(resolve_toml_path(*x, path))
                  .lexically_normal()
                  .string();
       put(name, value, std::move(path));
@@ -91,7 +91,7 @@ public:
       auto close = nearest(word, known);
       fail(*x,
            fmt::format(
-             "{}: there is no '{}'{}; known: {}", full(name), word,
+             "{}: unknown value '{}'{}; known: {}", full(name), word,
              close.empty() ? "" : fmt::format(" (did you mean '{}'?)", close),
              join(known)));
     }
@@ -103,7 +103,7 @@ public:
     if (x == nullptr)
       return;
     auto words = expect<std::string>(
-      *x, name, "a length of time such as \"30ms\" in quotes");
+      *x, name, "a quoted duration such as \"30ms\"");
     try {
       put(name, value, parse_duration(words));
     } catch (const input_error& e) {
@@ -134,33 +134,32 @@ public:
 
   void idle(std::string_view name, std::string_view why) override {
     if (auto key = full(name); places_.changes(key))
-      places_.warn(key, fmt::format("changes nothing: {}", why));
+      places_.warn(key, fmt::format("has no effect: {}", why));
   }
 
   void contradicts(std::string_view name, std::string_view why) override {
     auto key = full(name);
     places_.locate(key, [&] {
       if (places_.changes(key))
-        throw input_error(fmt::format("{}: {}; leave it out", key, why));
+        throw input_error(fmt::format("{}: {}; remove this key", key, why));
     });
   }
 
-  /// Lets keys through that another reader takes care of.
+  /// Accepts a key that another reader handles.
   void allow(std::string_view name) { known_.emplace(name); }
 
-  /// Refuses keys that nothing asked for. Options that a file gives to one
-  /// component are dropped when another file or the command line chooses
-  /// another component over it.
+  /// Throws `input_error` for unknown keys. Options of a component are ignored
+  /// if a source with higher precedence selects another component.
   void finish() const {
     for (const auto& [key, x] : source_) {
       if (known_.count(std::string{key.str()}) > 0 || is_overruled(key))
         continue;
       auto close = nearest(key.str(), {known_.begin(), known_.end()});
       auto hint = close.empty()
-                    ? "; known here: " + join({known_.begin(), known_.end()})
+                    ? "; valid keys: " + join({known_.begin(), known_.end()})
                     : fmt::format("; did you mean '{}'?", close);
       throw input_error(fmt::format("{}: unknown key '{}'{}",
-                                    place_of(key.source()), full(key.str()),
+                                    location_of(key.source()), full(key.str()),
                                     hint));
     }
   }
@@ -172,7 +171,7 @@ private:
     for (auto name : {"kind", "name", "compressor", "outer"})
       if (auto chosen = source_.get(name);
           chosen != nullptr && chosen->source().path != nullptr
-          && places_.wins(*chosen->source().path, *key.source().path))
+          && places_.takes_precedence(*chosen->source().path, *key.source().path))
         return true;
     return false;
   }
@@ -181,7 +180,7 @@ private:
     known_.emplace(name);
     auto x = source_.get(name);
     if (x != nullptr)
-      places_.add(full(name), place_of(x->source()));
+      places_.add(full(name), location_of(x->source()));
     return x;
   }
 
@@ -191,7 +190,7 @@ private:
   }
 
   [[noreturn]] void fail(const toml::node& x, const std::string& text) const {
-    auto place = place_of(x.source());
+    auto place = location_of(x.source());
     throw input_error((place.empty() ? place_ : place) + ": " + text);
   }
 
@@ -235,11 +234,11 @@ private:
     put(name, value, std::move(read));
   }
 
-  /// Takes a value over, which may be the default it had anyway.
+  /// Stores a value and records whether it differs from the default.
   template <class T>
   void put(std::string_view name, T& value, T read) {
     if (value != read)
-      places_.mark_changed(full(name), place_of(source_.get(name)->source()),
+      places_.mark_changed(full(name), location_of(source_.get(name)->source()),
                            file_of(*source_.get(name)));
     value = std::move(read);
   }

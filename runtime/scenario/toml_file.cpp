@@ -10,19 +10,19 @@
 
 namespace caps {
 
-std::string text_of_named_file(const std::filesystem::path& file,
+std::string read_config_file(const std::filesystem::path& file,
                                const std::string& kind,
                                const std::string& expected,
                                const std::string& wanted_by) {
   std::error_code problem;
   if (std::filesystem::is_directory(file, problem))
-    throw input_error(fmt::format("{}{}: is a folder, expected {}", wanted_by,
+    throw input_error(fmt::format("{}{}: is a directory, expected {}", wanted_by,
                                   file.string(), expected));
   std::ifstream in{file, std::ios::binary};
   if (!in)
     throw input_error(fmt::format("{}{}: cannot read the {}: {}", wanted_by,
                                   file.string(), kind, std::strerror(errno)));
-  // What is longer is something else, if it ends at all (/dev/zero).
+  // Guard against huge or endless files, such as /dev/zero.
   constexpr size_t longest = 64 << 20;
   std::string text;
   for (char part[1 << 16]; in && text.size() <= longest;) {
@@ -30,16 +30,16 @@ std::string text_of_named_file(const std::filesystem::path& file,
     text.append(part, static_cast<size_t>(in.gcount()));
   }
   if (text.size() > longest)
-    throw input_error(fmt::format("{}{}: is longer than {} MiB, expected {}",
+    throw input_error(fmt::format("{}{}: is larger than {} MiB, expected {}",
                                   wanted_by, file.string(), longest >> 20,
                                   expected));
   return text;
 }
 
-std::string text_of_toml_file(const std::filesystem::path& file,
+std::string read_toml_text(const std::filesystem::path& file,
                               const std::string& kind,
                               const std::string& wanted_by) {
-  return text_of_named_file(file, kind,
+  return read_config_file(file, kind,
                             fmt::format("a {} file (TOML)", kind), wanted_by);
 }
 

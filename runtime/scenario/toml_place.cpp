@@ -20,17 +20,17 @@ std::string kind_of(const toml::node& x) {
 
 } // namespace
 
-std::string place_of(const toml::source_region& region) {
+std::string location_of(const toml::source_region& region) {
   if (!region.path)
     return {};
-  // A setting of the command line has no lines.
+  // Command-line settings have no line numbers.
   if (region.path->starts_with("--set"))
     return *region.path;
   return fmt::format("{}:{}:{}", *region.path, region.begin.line,
                      region.begin.column);
 }
 
-std::filesystem::path file_named_in(const toml::node& x,
+std::filesystem::path resolve_toml_path(const toml::node& x,
                                     const std::string& name) {
   auto document = x.source().path;
   if (!document || document->starts_with("--set"))
@@ -50,7 +50,7 @@ toml::table parse_toml(std::string_view text, const std::string& origin) {
     return toml::parse(text, origin);
   } catch (const toml::parse_error& e) {
     throw input_error(
-      fmt::format("{}: {}", place_of(e.source()), e.description()));
+      fmt::format("{}: {}", location_of(e.source()), e.description()));
   }
 }
 

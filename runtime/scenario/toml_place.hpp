@@ -8,21 +8,22 @@
 
 namespace caps {
 
-/// "file:line:column", or the setting of the command line; empty if neither is
-/// known.
-std::string place_of(const toml::source_region& region);
+/// Formats a source location as "file:line:column" or as the command-line
+/// setting. Empty if unknown.
+std::string location_of(const toml::source_region& region);
 
-/// A file whose name stands at `x`: relative to the document that says so, or
-/// to the working directory for a setting of the command line.
-std::filesystem::path file_named_in(const toml::node& x,
+/// Resolves a path relative to the file that contains `x`, or to the working
+/// directory for a command-line setting.
+std::filesystem::path resolve_toml_path(const toml::node& x,
                                     const std::string& name);
 
-/// Parses a document; `origin` is its file, or "--set ..." for a setting of the
-/// command line. Throws `input_error` with the place for what is no TOML, and
-/// for keys of more parts than the stack is sure to have room for.
+/// Parses a TOML document.
+/// @param origin its file name, or "--set ..." for a command-line setting
+/// @throws input_error with the location for invalid syntax or keys nested too
+///   deeply
 toml::table parse_toml(std::string_view text, const std::string& origin);
 
-/// What is there, for "expected ..., found ...".
+/// Describes a value for "expected ..., found ..." errors.
 std::string found(const toml::node& x);
 
 } // namespace caps

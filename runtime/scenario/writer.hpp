@@ -6,8 +6,8 @@
 
 namespace caps {
 
-/// The scenario as TOML with every key written out, so that it says what was
-/// run even when defaults change. Reading it gives the same scenario.
+/// Serializes a scenario with all keys explicit, so that it does not depend on
+/// defaults. Parsing the result gives the same scenario.
 std::string to_toml(scenario& x);
 
 /// A TOML float, always with a fraction or an exponent.

@@ -15,18 +15,19 @@ namespace caps {
 
 namespace {
 
-/// Times are drawn within these shares of the run without faults.
-constexpr double last_begin = 0.5, longest = 0.3;
+/// Latest start and longest duration of a fault, as fractions of the fault-free
+/// run.
+constexpr double max_start_fraction = 0.5, max_duration_fraction = 0.3;
 
-constexpr uint64_t most_faults = 6;
+constexpr uint64_t max_sampled_faults = 6;
 
-class drawer {
+class fault_sampler {
 public:
-  drawer(const storm_ground& ground, uint64_t seed)
-    : ground_(ground), stream_(seed, -1, "storm") {}
+  fault_sampler(const fault_targets& targets, uint64_t seed)
+    : targets_(targets), stream_(seed, -1, "storm") {}
 
   std::vector<std::string> draw() {
-    std::vector<std::string> result(1 + stream_.below(most_faults));
+    std::vector<std::string> result(1 + stream_.below(max_sampled_faults));
     for (auto& x : result)
       x = draw_one();
     return result;
@@ -37,58 +38,58 @@ private:
     constexpr std::array<std::string_view, 7> kinds{
       "restart", "pause", "partition", "link", "crash", "leave", "join"};
     auto kind = kinds[stream_.below(kinds.size())];
-    auto at = time(last_begin);
-    if (kind == "link" && !ground_.edges.empty()) {
-      auto [a, b] = ground_.edges[stream_.below(ground_.edges.size())];
+    auto at = time(max_start_fraction);
+    if (kind == "link" && !targets_.edges.empty()) {
+      auto [a, b] = targets_.edges[stream_.below(targets_.edges.size())];
       return fmt::format(
         R"({{kind="partition", link=[{}, {}], at="{}", for="{}"}})", a, b, at,
-        time(longest));
+        time(max_duration_fraction));
     }
     if (kind == "partition")
       return fmt::format(
         R"({{kind="partition", nodes=[{}], at="{}", for="{}"}})",
-        fmt::join(some_nodes(), ", "), at, time(longest));
-    auto for_good = kind == "crash" || kind == "leave" || kind == "join";
-    if (for_good && ++gone_ <= ground_.nodes / 2)
+        fmt::join(random_node_subset(), ", "), at, time(max_duration_fraction));
+    auto is_permanent = kind == "crash" || kind == "leave" || kind == "join";
+    if (is_permanent && ++gone_ <= targets_.nodes / 2)
       return fmt::format(R"({{kind="{}", node={}, at="{}"}})", kind, node(),
                          at);
     return fmt::format(R"({{kind="{}", node={}, at="{}", for="{}"}})",
                        kind == "pause" ? kind : "restart", node(), at,
-                       time(longest));
+                       time(max_duration_fraction));
   }
 
   uint64_t node() {
-    return stream_.below(static_cast<uint64_t>(ground_.nodes));
+    return stream_.below(static_cast<uint64_t>(targets_.nodes));
   }
 
-  /// At least one, and not all.
-  std::vector<int64_t> some_nodes() {
-    std::vector<int64_t> all(static_cast<size_t>(ground_.nodes));
+  /// Returns a nonempty proper subset, or the only node.
+  std::vector<int64_t> random_node_subset() {
+    std::vector<int64_t> all(static_cast<size_t>(targets_.nodes));
     std::iota(all.begin(), all.end(), int64_t{0});
     stream_.shuffle(std::span{all});
-    all.resize(ground_.nodes == 1 ? 1 : 1 + stream_.below(all.size() - 1));
+    all.resize(targets_.nodes == 1 ? 1 : 1 + stream_.below(all.size() - 1));
     return all;
   }
 
-  /// At least a microsecond.
+  /// Returns a random duration of at least one microsecond.
   std::string time(double share) {
     auto most
       = share
-        * std::chrono::duration<double, std::micro>{ground_.duration}.count();
+        * std::chrono::duration<double, std::micro>{targets_.duration}.count();
     return fmt::format("{}us", 1 + std::llround(stream_.uniform() * most));
   }
 
-  const storm_ground& ground_;
+  const fault_targets& targets_;
   random_stream stream_;
-  /// Nodes that are not there all the time.
+  /// Number of crash, leave and join faults sampled so far.
   int64_t gone_ = 0;
 };
 
 } // namespace
 
-std::vector<std::string> draw_faults(const storm_ground& ground,
+std::vector<std::string> sample_faults(const fault_targets& targets,
                                      uint64_t seed) {
-  return drawer{ground, seed}.draw();
+  return fault_sampler{targets, seed}.draw();
 }
 
 } // namespace caps

@@ -8,18 +8,18 @@
 
 namespace caps {
 
-/// What faults of a storm can befall.
-struct storm_ground {
-  /// Nodes that are no parameter servers: 0 to nodes - 1.
+/// The nodes, edges and time span that a chaos test injects faults into.
+struct fault_targets {
+  /// Number of nodes excluding parameter servers; their IDs start at 0.
   int64_t nodes = 0;
   std::vector<std::pair<int64_t, int64_t>> edges;
-  /// How long the run takes without faults, on its clock.
+  /// Simulated duration of the fault-free run.
   std::chrono::nanoseconds duration{0};
 };
 
-/// One to six faults at random, each as a scenario writes it: an inline table
-/// of TOML. The same seed draws the same ones. Half of the nodes at most are
-/// gone for good; every partition ends.
-std::vector<std::string> draw_faults(const storm_ground& ground, uint64_t seed);
+/// Samples one to six faults as TOML inline tables in scenario syntax,
+/// deterministically for a given seed. At most half of the nodes are lost
+/// permanently, and every partition heals.
+std::vector<std::string> sample_faults(const fault_targets& targets, uint64_t seed);
 
 } // namespace caps

@@ -18,7 +18,7 @@ namespace caps {
 
 namespace {
 
-/// Takes the place of what the scenario trains: a net of 100 parameters.
+/// Replaces the scenario's training task with a 100-parameter model.
 constexpr auto problem = R"([data]
 name = "synthetic"
 train = {}
@@ -40,17 +40,18 @@ every = {}
 rounds = {}
 )";
 
-/// A node's samples, and how many it takes for an update and in all.
+/// Samples per node, batch size and number of epochs.
 constexpr int64_t samples = 32, batch = 16, epochs = 30;
 
-/// Nodes come together in the end, however noisy their gradients.
-constexpr auto falling_rate = R"([schedule]
+/// A decaying learning rate lets nodes reach consensus despite gradient noise.
+constexpr auto cosine_decay_toml = R"([schedule]
 kind = "cosine"
 length = {}
 )";
 
-/// A run hangs that takes so many times as long as without faults. Whoever is
-/// missed is missed soon: some faults are over by then, others are not.
+/// A run counts as hung after 5 times the fault-free duration. The failure
+/// detection timeout is 1/12 of that duration, so that some faults heal before
+/// they are detected and others do not.
 constexpr int64_t patience = 5, deadlines = 12;
 
 /// Tables of the user's scenario that the test problem replaces.
@@ -66,8 +67,8 @@ void reject_replaced_settings(const std::vector<std::string>& settings) {
   reject_settings(settings, {"seed"}, "use --first-seed");
 }
 
-/// The scenario as text, with another problem.
-std::string stormy_text(scenario& x, const used_settings& used) {
+/// Returns the scenario as TOML, with its training task replaced.
+std::string chaos_scenario_text(scenario& x, const used_settings& used) {
   auto all = toml::parse(to_toml(x));
   for (const auto& key : replaced_tables)
     all.erase(key);
@@ -79,50 +80,50 @@ std::string stormy_text(scenario& x, const used_settings& used) {
   text << all << "\n"
        << fmt::format(fmt::runtime(problem), samples * x.nodes, epochs, batch,
                       epochs, used.consensus ? 1 : 0)
-       << (used.optimizer ? fmt::format(fmt::runtime(falling_rate), epochs)
+       << (used.optimizer ? fmt::format(fmt::runtime(cosine_decay_toml), epochs)
                           : "");
   return text.str();
 }
 
-class storm_runner {
+class chaos_runner {
 public:
-  storm_runner(const storm_options& options, const components& known,
-               const std::function<void(const storm_account&)>& tell)
-    : options_(options), known_(known), tell_(tell) {
+  chaos_runner(const chaos_options& options, const components& known,
+               const std::function<void(const chaos_summary&)>& tell)
+    : options_(options), known_(known), on_progress_(tell) {
     reject_replaced_settings(options.settings);
     auto loaded = load_scenario(options.scenario, options.settings, known);
     settle(loaded);
     auto& x = loaded.content;
-    auto swaps = draw_settled(x, loaded.places).second;
-    text_ = stormy_text(x, x.protocol.recipe()->uses(swaps));
-    auto calm = plan_with({}, options.first_seed);
-    ground_.nodes = x.nodes;
-    for (size_t i = 0; i < calm.topology.out.size(); ++i)
-      for (auto j : calm.topology.out[i])
+    auto communication = plan_communication(x, loaded.places).second;
+    text_ = chaos_scenario_text(x, x.protocol.factory()->uses(communication));
+    auto baseline = plan_with({}, options.first_seed);
+    targets_.nodes = x.nodes;
+    for (size_t i = 0; i < baseline.topology.out.size(); ++i)
+      for (auto j : baseline.topology.out[i])
         if (static_cast<int64_t>(i) < j && j < x.nodes)
-          ground_.edges.emplace_back(static_cast<int64_t>(i), j);
-    auto result = run_in_storm(calm, 1, {});
-    if (!result.broken.empty() || !result.gave_up.empty())
+          targets_.edges.emplace_back(static_cast<int64_t>(i), j);
+    auto result = run_with_invariant_checks(baseline, 1, {});
+    if (!result.violation.empty() || !result.aborted.empty())
       throw input_error(
         fmt::format("{}: without faults: {}", options.scenario.string(),
-                    result.broken.empty() ? "it gives up" : result.broken));
-    ground_.duration = result.duration;
-    auto drawn = std::ssize(draw_faults(ground_, options.first_seed));
+                    result.violation.empty() ? "the run aborts" : result.violation));
+    targets_.duration = result.duration;
+    auto drawn = std::ssize(sample_faults(targets_, options.first_seed));
     for (auto number : options.faults)
       if (number > drawn)
         throw input_error(fmt::format("--faults {}: seed {} has faults 1 to {}",
                                       number, options.first_seed, drawn));
-    limits_ = {patience * result.duration, result.farthest};
-    if (x.silence_max == "adaptive")
+    limits_ = {patience * result.duration, result.max_consensus_distance};
+    if (x.failure_timeout == "adaptive")
       deadline_ = to_text(result.duration / deadlines);
   }
 
-  storm_account run() {
+  chaos_summary run() {
     run_jobs(static_cast<size_t>(options_.runs), options_.jobs,
              options_.interrupted,
              [this](size_t i) { run(options_.first_seed + i); });
-    std::ranges::sort(account_.failures, {}, &storm_failure::seed);
-    return account_;
+    std::ranges::sort(summary_.failures, {}, &chaos_failure::seed);
+    return summary_;
   }
 
 private:
@@ -138,7 +139,7 @@ private:
       parse_scenario(text_, options_.scenario.string(), all, known_));
   }
 
-  /// The faults of these numbers, from 1.
+  /// Selects faults by 1-based index.
   static std::vector<std::string> chosen(const std::vector<std::string>& all,
                                          const std::vector<int64_t>& numbers) {
     std::vector<std::string> result;
@@ -148,81 +149,81 @@ private:
     return result;
   }
 
-  storm_result once(const std::vector<std::string>& faults, uint64_t seed) {
+  chaos_result once(const std::vector<std::string>& faults, uint64_t seed) {
     auto plan = plan_with(faults, seed);
-    auto result = run_in_storm(plan, 1, limits_);
-    if (!result.broken.empty())
+    auto result = run_with_invariant_checks(plan, 1, limits_);
+    if (!result.violation.empty())
       return result;
     auto again = plan_with(faults, seed);
-    if (run_in_storm(again, 2, limits_).digest != result.digest)
-      result.broken = "not the same on 1 and 2 threads";
+    if (run_with_invariant_checks(again, 2, limits_).digest != result.digest)
+      result.violation = "results differ between 1 and 2 threads";
     return result;
   }
 
-  /// Leaves out one fault after the other as long as a rule is broken.
-  storm_failure shrunk(storm_failure x, const std::vector<std::string>& all) {
+  /// Removes faults one at a time as long as an invariant is still violated.
+  chaos_failure shrink_failure(chaos_failure x, const std::vector<std::string>& all) {
     for (size_t i = 0; i < x.faults.size() && x.faults.size() > 1;) {
       auto fewer = x.faults;
       fewer.erase(fewer.begin() + static_cast<std::ptrdiff_t>(i));
       auto result = once(chosen(all, fewer), x.seed);
-      if (result.broken.empty()) {
+      if (result.violation.empty()) {
         ++i;
         continue;
       }
       x.faults = std::move(fewer);
-      x.broken = result.broken;
+      x.violation = result.violation;
     }
     x.texts = chosen(all, x.faults);
     return x;
   }
 
   void run(uint64_t seed) {
-    auto all = draw_faults(ground_, seed);
+    auto all = sample_faults(targets_, seed);
     auto numbers = options_.faults;
     if (numbers.empty())
       for (int64_t i = 1; i <= std::ssize(all); ++i)
         numbers.push_back(i);
     auto faults = chosen(all, numbers);
     auto result = once(faults, seed);
-    std::optional<storm_failure> failure;
-    if (!result.broken.empty())
-      failure = shrunk({seed, result.broken, numbers, faults}, all);
+    std::optional<chaos_failure> failure;
+    if (!result.violation.empty())
+      failure = shrink_failure({seed, result.violation, numbers, faults}, all);
     std::lock_guard lock{mutex_};
-    ++account_.runs;
-    if (!result.gave_up.empty()) {
-      ++account_.gave_up;
-      if (account_.first_gave_up.text.empty()
-          || seed < account_.first_gave_up.seed)
-        account_.first_gave_up = {seed, result.gave_up};
+    ++summary_.runs;
+    if (!result.aborted.empty()) {
+      ++summary_.aborted;
+      if (summary_.first_aborted.text.empty()
+          || seed < summary_.first_aborted.seed)
+        summary_.first_aborted = {seed, result.aborted};
     }
-    account_.views += result.views;
-    account_.events += result.events;
+    summary_.views += result.views;
+    summary_.events += result.events;
     for (const auto& x : faults) {
       auto kind = x.substr(x.find('"') + 1);
-      ++account_.faults[kind.substr(0, kind.find('"'))];
+      ++summary_.faults[kind.substr(0, kind.find('"'))];
     }
     if (failure)
-      account_.failures.push_back(std::move(*failure));
-    tell_(account_);
+      summary_.failures.push_back(std::move(*failure));
+    on_progress_(summary_);
   }
 
-  const storm_options& options_;
+  const chaos_options& options_;
   const components& known_;
-  const std::function<void(const storm_account&)>& tell_;
+  const std::function<void(const chaos_summary&)>& on_progress_;
   std::string text_;
-  storm_ground ground_;
-  storm_limits limits_;
-  /// Unless the scenario has one.
+  fault_targets targets_;
+  chaos_limits limits_;
+  /// Failure detection timeout; empty if the scenario sets its own.
   std::string deadline_;
   std::mutex mutex_;
-  storm_account account_;
+  chaos_summary summary_;
 };
 
 } // namespace
 
-storm_account storm(const storm_options& options, const components& known,
-                    const std::function<void(const storm_account&)>& tell) {
-  return storm_runner{options, known, tell}.run();
+chaos_summary chaos(const chaos_options& options, const components& known,
+                    const std::function<void(const chaos_summary&)>& tell) {
+  return chaos_runner{options, known, tell}.run();
 }
 
 } // namespace caps

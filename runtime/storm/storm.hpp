@@ -13,60 +13,59 @@
 
 namespace caps {
 
-/// Which storms to let loose, and on what.
-struct storm_options {
+/// Configuration of a chaos test (random fault injection).
+struct chaos_options {
   std::filesystem::path scenario;
-  /// key=value over what the scenario says.
+  /// Scenario overrides (key=value).
   std::vector<std::string> settings;
   int64_t runs = 1000;
-  /// Of the first run; the others have the next ones.
+  /// Runs use consecutive seeds, starting with this one.
   uint64_t first_seed = 1;
-  /// Which of the faults drawn for a seed befall, from 1; empty for all.
+  /// 1-based indices of the sampled faults to inject; empty for all.
   std::vector<int64_t> faults;
-  /// Runs at a time.
+  /// Number of concurrent runs.
   size_t jobs = 1;
-  /// Becomes true when the user wants no more of them.
+  /// No new run starts once this flag is set.
   const std::atomic<bool>* interrupted = nullptr;
 };
 
-/// A run in which a rule was broken.
-struct storm_failure {
+/// A run that violated an invariant.
+struct chaos_failure {
   uint64_t seed = 0;
-  /// The rule, in one line.
-  std::string broken;
-  /// The fewest of its faults with which one still is, from 1, and what they
-  /// are: inline tables of TOML.
+  /// One-line description of the violation.
+  std::string violation;
+  /// The shrunk set of faults that still causes a violation, as 1-based indices
+  /// and as TOML inline tables.
   std::vector<int64_t> faults;
   std::vector<std::string> texts;
 };
 
-/// What came of all runs so far.
-struct storm_account {
+/// The aggregated results of all runs so far.
+struct chaos_summary {
   int64_t runs = 0;
-  /// Runs that said that they cannot go on.
-  int64_t gave_up = 0;
-  /// The first of them, by seed, and what it said.
+  /// Runs that aborted cleanly because nodes were lost.
+  int64_t aborted = 0;
+  /// The aborted run with the lowest seed, and its error message.
   struct {
     uint64_t seed = 0;
     std::string text;
-  } first_gave_up;
+  } first_aborted;
   int64_t views = 0;
   int64_t events = 0;
-  /// By kind.
+  /// Number of injected faults by kind.
   std::map<std::string, int64_t> faults;
-  /// By seed.
-  std::vector<storm_failure> failures;
+  /// Sorted by seed.
+  std::vector<chaos_failure> failures;
 };
 
-/// Runs the scenario's nodes, graph and protocol on the virtual clock, with a
-/// logistic regression of 100 parameters in the place of data and model, in
-/// storms of faults drawn from consecutive seeds; on one compute thread and
-/// again on two, which must be the same. Looks at each as `run_in_storm` says,
-/// and once at a run without faults. Calls `tell` now and then, never twice at
-/// a time.
-///
-/// Throws `input_error` for a scenario that cannot be run so.
-storm_account storm(const storm_options& options, const components& known,
-                    const std::function<void(const storm_account&)>& tell);
+/// Tests a scenario's protocol and topology under random faults on the virtual
+/// clock. The model and data are replaced by a logistic regression with 100
+/// parameters. After a fault-free baseline, each seed runs on one and on two
+/// compute threads; the results must be identical and satisfy the invariants of
+/// `run_with_invariant_checks`. The progress callback is never invoked
+/// concurrently.
+/// @throws input_error if the scenario is unsuitable or fails without faults
+chaos_summary chaos(const chaos_options& options, const components& known,
+                    const std::function<void(const chaos_summary&)>& tell);
 
 } // namespace caps

@@ -14,23 +14,23 @@ namespace caps {
 
 namespace {
 
-/// Rounds after the last view in which nodes may still be on their way to each
-/// other, and how much farther than ever nodes may be in the end: a ring that
-/// became a line mixes four times as slowly.
+/// Rounds that nodes get to reconverge after the last view change, and the
+/// allowed growth of the consensus distance: a ring that became a line mixes
+/// four times as slowly.
 constexpr size_t settling_rounds = 10;
-constexpr double farther = 10;
+constexpr double distance_growth_max = 10;
 
-/// What a message does to a node's count of updates.
+/// Whether this kind of event may change a node's step counter arbitrarily.
 bool may_jump(std::string_view kind) {
-  return kind == "state_transfer" || event_kind::is_of_membership(kind);
+  return kind == "state_transfer" || event_kind::is_membership_event(kind);
 }
 
-/// Sees all that happens.
-class storm_watch final : public event_sink, public run_observer {
+/// Observes all events of a run and records the first invariant violation.
+class invariant_checker final : public event_sink, public run_observer {
 public:
-  storm_watch(const run_plan& plan, const storm_limits& limits)
+  invariant_checker(const run_plan& plan, const chaos_limits& limits)
     : plan_(plan), limits_(limits),
-      server_updates_(2 * plan.content.protocol.recipe()->local_steps() - 1),
+      server_updates_(2 * plan.content.protocol.factory()->local_steps() - 1),
       steps_(plan.nodes.size()) {}
 
   std::atomic<bool>& interrupted() noexcept { return interrupted_; }
@@ -54,7 +54,7 @@ public:
     auto& step = steps_[static_cast<size_t>(x.node)];
     auto made = x.node_step - step;
     if ((made < 0 || made > updates_at_once(x.node)) && !may_jump(origin.kind))
-      break_rule(fmt::format("node {} goes from update {} to {} with a {}",
+      report_violation(fmt::format("node {} jumped from update {} to {} on a {} event",
                              x.node, step, x.node_step, origin.kind));
     step = x.node_step;
     result_.duration = std::chrono::nanoseconds{x.ticket.time};
@@ -68,59 +68,59 @@ public:
 
   void on_view(const view_row& x) override {
     ++result_.views;
-    before_ = distances_.size();
-    living_ = x.living;
+    rounds_before_last_view_ = distances_.size();
+    live_nodes_ = x.live_nodes;
   }
 
   void on_lost(const node_event& x) override { gone_.insert(x.stamp.source); }
 
   void on_end(const run_end& x) override { end_ = x; }
 
-  storm_result conclude() {
+  chaos_result conclude() {
     if (interrupted_)
-      break_rule("it has not come to its end");
-    judge_end();
+      report_violation("the run did not finish within the time limit");
+    check_termination();
     if (end_.code == exit_code::success) {
-      judge_steps();
-      judge_distances();
+      check_step_counts();
+      check_consensus();
     }
     if (!distances_.empty())
-      result_.farthest = *std::ranges::max_element(distances_);
+      result_.max_consensus_distance = *std::ranges::max_element(distances_);
     result_.digest = digest_;
     return result_;
   }
 
 private:
-  /// A server's step counts for all updates of the round it is made with.
+  /// One server step accounts for all local updates of its round.
   int64_t updates_at_once(node_id node) const {
     auto is_server = plan_.nodes[static_cast<size_t>(node)].role
                      == node_role::parameter_server;
     return is_server ? server_updates_ : 1;
   }
 
-  void break_rule(const std::string& text) {
-    if (result_.broken.empty())
-      result_.broken = text;
+  void report_violation(const std::string& text) {
+    if (result_.violation.empty())
+      result_.violation = text;
   }
 
-  /// One after the other (FNV-1a, by words).
+  /// Adds a word to the order-dependent digest (FNV-1a over words).
   void mix(uint64_t x) noexcept { digest_ = (digest_ ^ x) * 0x100000001b3; }
 
-  void judge_end() {
+  void check_termination() {
     if (end_.code == exit_code::lost)
-      result_.gave_up = end_.text;
+      result_.aborted = end_.text;
     if (end_.code != exit_code::success && end_.code != exit_code::lost)
-      break_rule(end_.text);
-    if (end_.text.starts_with("the run stands still"))
-      break_rule(end_.text);
+      report_violation(end_.text);
+    if (end_.text.starts_with("the run is deadlocked"))
+      report_violation(end_.text);
   }
 
-  void judge_steps() {
+  void check_step_counts() {
     const auto& nodes = *plan_.environment;
-    // Servers make as many as their workers are there for.
+    // A server's step count depends on which workers were available.
     if (!nodes.servers.empty() && plan_.membership != nullptr)
       return;
-    std::set<node_id> counted{living_.begin(), living_.end()};
+    std::set<node_id> counted{live_nodes_.begin(), live_nodes_.end()};
     if (result_.views == 0)
       for (const auto& x : plan_.nodes)
         if (nodes.servers.empty() || x.role == node_role::parameter_server)
@@ -130,47 +130,46 @@ private:
       auto all = nodes.epochs * (epoch > 0 ? epoch : nodes.steps_per_epoch);
       auto made = steps_[static_cast<size_t>(id)];
       if (!gone_.contains(id) && made != all)
-        break_rule(
-          fmt::format("node {} has made {} updates of {}", id, made, all));
+        report_violation(
+          fmt::format("node {} completed {} of {} updates", id, made, all));
     }
   }
 
-  void judge_distances() {
-    if (distances_.size() < before_ + settling_rounds || distances_.empty()
-        || !limits_.farthest)
+  void check_consensus() {
+    if (distances_.size() < rounds_before_last_view_ + settling_rounds || distances_.empty()
+        || !limits_.max_consensus_distance)
       return;
-    auto begin = distances_.begin() + static_cast<std::ptrdiff_t>(before_);
+    auto begin = distances_.begin() + static_cast<std::ptrdiff_t>(rounds_before_last_view_);
     auto allowed
-      = std::max(*std::max_element(begin, begin + 3), *limits_.farthest);
-    if (distances_.back() > farther * allowed)
-      break_rule(fmt::format("nodes are {:.3g} apart in the end, after {:.3g} "
-                             "at the last view and {:.3g} without faults",
-                             distances_.back(), *begin, *limits_.farthest));
+      = std::max(*std::max_element(begin, begin + 3), *limits_.max_consensus_distance);
+    if (distances_.back() > distance_growth_max * allowed)
+      report_violation(fmt::format("final consensus distance is {:.3g}, compared with {:.3g} at the last view change and {:.3g} without faults",
+                             distances_.back(), *begin, *limits_.max_consensus_distance));
   }
 
   const run_plan& plan_;
-  const storm_limits& limits_;
-  /// The most that one message makes of a server's: a round, or the last one
-  /// and what would be left after it.
+  const chaos_limits& limits_;
+  /// Maximum advance of a server's step counter per message: one round, plus
+  /// the remainder in the last round.
   int64_t server_updates_;
   std::atomic<bool> interrupted_{false};
-  storm_result result_;
+  chaos_result result_;
   uint64_t digest_ = 0xcbf29ce484222325;
-  /// Updates of each node.
+  /// Step counter of each node.
   std::vector<int64_t> steps_;
   std::vector<double> distances_;
   /// Rounds measured before the last view.
-  size_t before_ = 0;
-  std::vector<node_id> living_;
+  size_t rounds_before_last_view_ = 0;
+  std::vector<node_id> live_nodes_;
   std::set<node_id> gone_;
   run_end end_;
 };
 
 } // namespace
 
-storm_result run_in_storm(run_plan& plan, size_t threads,
-                          const storm_limits& limits) {
-  storm_watch watch{plan, limits};
+chaos_result run_with_invariant_checks(run_plan& plan, size_t threads,
+                          const chaos_limits& limits) {
+  invariant_checker watch{plan, limits};
   plan.environment->events = &watch;
   run_settings how;
   how.threads = threads;

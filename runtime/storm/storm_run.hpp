@@ -8,41 +8,39 @@
 
 namespace caps {
 
-/// What a run in a storm has shown.
-struct storm_result {
-  /// Which rule was broken, in one line; empty for none.
-  std::string broken;
-  /// What the run said when it could not go on for want of nodes; else empty.
-  std::string gave_up;
+/// The result of one chaos run.
+struct chaos_result {
+  /// The first invariant violation, in one line; empty if there is none.
+  std::string violation;
+  /// The error message if the run aborted because nodes were lost; otherwise
+  /// empty.
+  std::string aborted;
   int64_t views = 0;
   int64_t events = 0;
-  /// On the run's clock.
+  /// Simulated time.
   std::chrono::nanoseconds duration{0};
-  /// Of everything that the nodes handled, in its order, and of their
-  /// parameters after it.
+  /// Hash of all handled events in order, and of the parameters after each.
   uint64_t digest = 0;
-  /// The largest consensus distance of a round; nothing if none was measured.
-  std::optional<double> farthest{};
+  /// Maximum over all rounds; `nullopt` if not measured.
+  std::optional<double> max_consensus_distance{};
 };
 
-/// What no fault may change.
-struct storm_limits {
-  /// When a run that has not ended has waited for nothing, on its clock.
+/// Bounds derived from the fault-free baseline.
+struct chaos_limits {
+  /// Simulated time after which a run counts as hung.
   std::chrono::nanoseconds duration{0};
-  /// How far apart nodes are at most without faults; nothing if that was not
-  /// measured.
-  std::optional<double> farthest{};
+  /// Maximum without faults; `nullopt` if not measured.
+  std::optional<double> max_consensus_distance{};
 };
 
-/// Runs a plan on the virtual clock and looks whether
+/// Runs a plan on the virtual clock and checks these invariants:
 ///
-/// - it comes to its end, or says who is missing and cannot be done without;
-/// - no node counts an update twice, or leaves one out: each has made as many
-///   in the end as there are, but for those that are gone or serve;
-/// - nodes that swap stay together after the last view: at most ten times as
-/// far
-///   apart as they were when it began, or ever are without faults.
-storm_result run_in_storm(run_plan& plan, size_t threads,
-                          const storm_limits& limits);
+/// - The run finishes, or aborts with an error that names the missing nodes.
+/// - No node repeats or skips an update, and every surviving peer completes all
+///   updates.
+/// - The final consensus distance is at most ten times the larger of its value
+///   at the last view change and its fault-free maximum.
+chaos_result run_with_invariant_checks(run_plan& plan, size_t threads,
+                          const chaos_limits& limits);
 
 } // namespace caps

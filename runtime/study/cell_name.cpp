@@ -7,7 +7,7 @@
 
 namespace caps {
 
-std::string path_word(const std::string& name) {
+std::string slugify(const std::string& name) {
   std::string result;
   for (auto c : name) {
     auto x = static_cast<unsigned char>(c);
@@ -21,13 +21,13 @@ std::string path_word(const std::string& name) {
   return result.empty() ? "-" : result;
 }
 
-bool study_cell::is_called(const std::string& text) const {
+bool study_cell::name_matches(const std::string& text) const {
   std::string words;
   for (auto rest = std::string_view{text};;) {
     auto end = rest.find('/');
     if (auto word = std::string{rest.substr(0, end)};
         word.find_first_not_of(' ') != word.npos)
-      words += path_word(word);
+      words += slugify(word);
     if (end == rest.npos)
       break;
     words += '/';

@@ -4,8 +4,9 @@
 
 namespace caps {
 
-/// A title of a study as part of the names of cells, and of paths: lower-case
-/// letters and digits, all else as single dashes.
-std::string path_word(const std::string& name);
+/// Converts a title to a path component for study cell names. Keeps digits,
+/// dots and lowercased letters, and replaces each run of other characters with
+/// a dash.
+std::string slugify(const std::string& name);
 
 } // namespace caps

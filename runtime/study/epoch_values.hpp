@@ -11,20 +11,20 @@
 
 namespace caps {
 
-/// Tells what a run is worth as soon as all its nodes were measured after an
-/// epoch: what a key of its summary would be if it ended there.
-class epoch_values final : public run_observer {
+/// Aggregates the nodes' accuracies after each epoch, for early stopping.
+/// Reports the value that a key of summary.json would have if the run ended
+/// there.
+class epoch_metric_observer final : public run_observer {
 public:
   using listener = std::function<void(int64_t epoch, double value)>;
 
-  /// The keys of a summary that it knows.
+  /// The supported keys of summary.json.
   static const std::vector<std::string>& keys();
   static bool knows(std::string_view key);
 
-  /// @param key one of `keys`
-  /// @param measured so many nodes are measured at an epoch, unless some are
-  /// lost
-  epoch_values(std::string_view key, size_t measured, listener tell);
+  /// @param key one of `keys()`
+  /// @param measured number of nodes evaluated per epoch if none is lost
+  epoch_metric_observer(std::string_view key, size_t measured, listener tell);
 
   void on_row(const metrics_row& row) override;
 
@@ -33,14 +33,14 @@ private:
   void close();
 
   bool on_validation_;
-  bool of_worst_;
+  bool use_minimum_;
   size_t expected_;
-  listener tell_;
-  /// The epoch that is being measured, or was last.
+  listener on_value_;
+  /// The current or most recently evaluated epoch.
   int64_t epoch_ = 0;
   size_t measured_ = 0;
   double sum_ = 0;
-  double least_ = 0;
+  double minimum_ = 0;
 };
 
 } // namespace caps

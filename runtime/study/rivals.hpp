@@ -10,46 +10,46 @@
 
 namespace caps {
 
-/// The runs of a search that differ in their settings alone, in the order of
-/// their rows, and what each was worth by epoch. Each is judged by those before
-/// it: so whoever runs side by side, and wherever a study was interrupted, the
-/// same ones are stopped. Thread-safe.
-class rivals {
+/// Applies the median stopping rule to the trials of a hyperparameter search.
+/// Each trial is compared only with those in earlier rows, so decisions do not
+/// depend on concurrency or interruptions. Thread-safe.
+class trials {
 public:
   /// @param interrupted ends all waits when it becomes true
-  explicit rivals(const std::atomic<bool>& interrupted)
+  explicit trials(const std::atomic<bool>& interrupted)
     : interrupted_(interrupted) {}
 
-  /// Adds the next run and returns its number.
+  /// Adds a trial and returns its index.
   size_t add();
 
-  /// The epochs of a run are reported from now on, from the first one.
+  /// Clears a trial's values, before it reports from its first epoch.
   void start(size_t run);
 
   void report(size_t run, int64_t epoch, double value);
 
-  /// It makes no further epoch.
+  /// Marks a trial as finished: it reports no more epochs.
   void end(size_t run);
 
-  /// Whether the median rule stops a run after this epoch; nothing if those
-  /// before it have not come to it yet.
-  std::optional<bool> falls_behind(size_t run, int64_t epoch) const;
+  /// Whether the median rule stops a trial after `epoch`; `nullopt` if an
+  /// earlier trial has not reached that epoch yet.
+  std::optional<bool> should_stop(size_t run, int64_t epoch) const;
 
-  /// The same, after a wait for those before it; false if interrupted.
-  bool wait_whether_behind(size_t run, int64_t epoch) const;
+  /// Like `should_stop`, but waits for earlier trials. Returns false if
+  /// interrupted.
+  bool wait_should_stop(size_t run, int64_t epoch) const;
 
 private:
-  struct rival {
+  struct trial_progress {
     learning_curve values;
     bool ended = false;
   };
 
-  std::optional<bool> judge(size_t run, int64_t epoch) const;
+  std::optional<bool> apply_median_rule(size_t run, int64_t epoch) const;
 
   const std::atomic<bool>& interrupted_;
   mutable std::mutex mutex_;
   mutable std::condition_variable changed_;
-  std::deque<rival> runs_;
+  std::deque<trial_progress> runs_;
 };
 
 } // namespace caps

@@ -18,10 +18,10 @@ namespace {
 [[noreturn]] void fail(const toml::node& x, std::string_view key,
                        const std::string& expected) {
   throw input_error(fmt::format("{}: {}: expected {}, found {}",
-                                place_of(x.source()), key, expected, found(x)));
+                                location_of(x.source()), key, expected, found(x)));
 }
 
-/// As it stands behind "key=" on the command line.
+/// Formats a value for a key=value override.
 std::string value_text(const toml::node& x, std::string_view key) {
   if (auto text = x.value_exact<std::string>())
     return *text;
@@ -44,7 +44,8 @@ std::vector<std::string> values_of(const toml::node& x, std::string_view key) {
   return result;
 }
 
-/// Adds a value to a line, whose name says all of them: "lr 0.1, momentum 0.9".
+/// Adds an override to a row and appends it to the row's name: "lr 0.1,
+/// momentum 0.9".
 void set(study_line& line, std::string_view key, const std::string& value) {
   auto last = key.substr(key.rfind('.') + 1);
   line.name
@@ -52,12 +53,12 @@ void set(study_line& line, std::string_view key, const std::string& value) {
   line.settings.push_back(fmt::format("{}={}", key, value));
 }
 
-/// One value of a range, with three digits that count.
+/// Samples a value from a range, with three significant digits.
 std::string drawn(const toml::table& range, std::string_view key,
                   random_stream& stream) {
   for (const auto& [name, x] : range)
     if (name != "from" && name != "to" && name != "log")
-      fail(x, key, "from, to and log alone");
+      fail(x, key, "only the keys from, to and log");
   auto from = range["from"].value<double>();
   auto to = range["to"].value<double>();
   auto log = range["log"].value_or(false);
@@ -74,7 +75,7 @@ std::string drawn(const toml::table& range, std::string_view key,
 
 } // namespace
 
-std::vector<study_line> grid_lines(const toml::table& grid) {
+std::vector<study_line> grid_search_rows(const toml::table& grid) {
   std::vector<study_line> result{{}};
   for (const auto& [name, x] : grid) {
     auto values = values_of(x, name.str());
@@ -89,7 +90,7 @@ std::vector<study_line> grid_lines(const toml::table& grid) {
   return result;
 }
 
-std::vector<study_line> drawn_lines(const toml::table& ranges, int64_t draws,
+std::vector<study_line> random_search_rows(const toml::table& ranges, int64_t draws,
                                     uint64_t seed) {
   random_stream stream{seed, no_node, "search"};
   std::vector<study_line> result;

@@ -37,7 +37,7 @@ bool is_below_median(const learning_curve& own, int64_t epoch,
       if (auto best = best_until(*x, epoch))
         values.push_back(*best);
   auto best = best_until(own, epoch);
-  return best && values.size() >= others_min
+  return best && values.size() >= median_trials_min
          && *best < median_of(std::move(values));
 }
 
@@ -46,12 +46,12 @@ std::vector<int64_t> rungs_of(const stopping_rule& rule, int64_t epochs) {
   for (auto at = rule.min_epochs; at < epochs; at *= rule.eta) {
     result.push_back(at);
     if (at > epochs / rule.eta)
-      break; // the next one would lie beyond, and may be no number
+      break; // the next rung is out of range and could overflow
   }
   return result;
 }
 
-std::vector<size_t> best_part(const std::vector<std::optional<double>>& values,
+std::vector<size_t> select_promoted(const std::vector<std::optional<double>>& values,
                               int64_t eta) {
   std::vector<size_t> result;
   for (size_t i = 0; i < values.size(); ++i)

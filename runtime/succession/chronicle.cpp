@@ -33,7 +33,7 @@ struct teller {
 };
 
 /// What is known of the way from a node to another one.
-edge_record& record_of(sent_account& account, node_id peer) {
+edge_record& record_of(traffic_counters& account, node_id peer) {
   auto i = std::ranges::find(account.edges, peer, &edge_record::peer);
   if (i != account.edges.end())
     return *i;
@@ -101,7 +101,7 @@ void chronicle::add(const nlohmann::json& letter) {
   }
 }
 
-void chronicle::go_on(run_observer& next) {
+void chronicle::resume(run_observer& next) {
   next_ = &next;
   for (const auto& x : all_)
     std::visit(teller{next}, x);
@@ -230,7 +230,7 @@ void chronicle::on_closed(int64_t epoch, int64_t round) {
   all_.emplace_back(heard_);
 }
 
-void chronicle::on_forgotten(node_id node, const sent_account& x) {
+void chronicle::on_forgotten(node_id node, const traffic_counters& x) {
   keep(forgetting{node, x});
 }
 

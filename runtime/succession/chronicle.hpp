@@ -22,14 +22,14 @@ namespace caps {
 struct run_past {
   /// When its nodes were started, on the machine's clock.
   std::chrono::nanoseconds started{0};
-  membership_past members;
+  membership_history members;
   /// The last epoch and round that all who live have ended.
   int64_t epoch = 0;
   int64_t round = -1;
   /// What each node had sent when it was measured last; and what it had sent
   /// before it lost its own account.
-  std::map<node_id, sent_account> sent;
-  std::map<node_id, sent_account> forgotten;
+  std::map<node_id, traffic_counters> sent;
+  std::map<node_id, traffic_counters> forgotten;
 };
 
 /// All that the head of a run has told those who look on, in its order: whoever
@@ -55,7 +55,7 @@ public:
   void add(const nlohmann::json& letter);
 
   /// This process is the head from here on: tells `next` all that has happened.
-  void go_on(run_observer& next);
+  void resume(run_observer& next);
 
   run_past past() const;
 
@@ -80,7 +80,7 @@ public:
   void on_edge(const edge_row& x) override;
   void on_round(const round_row& x) override;
   void on_closed(int64_t epoch, int64_t round) override;
-  void on_forgotten(node_id node, const sent_account& x) override;
+  void on_forgotten(node_id node, const traffic_counters& x) override;
   void on_view(const view_row& x) override;
   void on_links(const link_report& x) override { next_->on_links(x); }
   void on_event(const node_event& x) override;
@@ -103,7 +103,7 @@ public:
   };
   struct forgetting {
     node_id node = no_node;
-    sent_account before;
+    traffic_counters before;
   };
   struct saying {
     node_event what;

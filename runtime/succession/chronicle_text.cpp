@@ -22,7 +22,7 @@ void fields(F& f, T& x) {
   f(x.peer, x.bytes_sent, x.messages_sent, x.missed);
 }
 
-template <class F, is<sent_account> T>
+template <class F, is<traffic_counters> T>
 void fields(F& f, T& x) {
   f(x.bytes, x.messages, x.edges);
 }
@@ -67,7 +67,7 @@ void fields(F& f, T& x) {
 
 template <class F, is<view_row> T>
 void fields(F& f, T& x) {
-  f(x.number, x.time, x.caused, x.from_step, x.living, x.cause, x.begun,
+  f(x.number, x.time, x.caused, x.from_step, x.live_nodes, x.cause, x.begun,
     x.donors, x.happened, x.after_failure);
 }
 

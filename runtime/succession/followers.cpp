@@ -33,12 +33,12 @@ evaluator_after(const run_past& past, const std::set<node_id>& gone,
     result->reported[x.id] = past.epoch;
     auto is_away
       = gone.contains(x.id)
-        || (!views.empty() && std::ranges::count(views.back().living, x.id) == 0
+        || (!views.empty() && std::ranges::count(views.back().live_nodes, x.id) == 0
             && !past.members.ended.contains(x.id));
     if (is_away)
       result->away.insert(x.id);
     else
-      ++result->living_at[past.epoch];
+      ++result->live_count_by_epoch[past.epoch];
   }
   return result;
 }

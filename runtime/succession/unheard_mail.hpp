@@ -13,7 +13,7 @@ namespace caps {
 /// have to be told again: most of all the parameters of epochs that not all
 /// nodes have ended. Once another link leads to the head, nothing goes over it
 /// before that was asked for, so that a new head hears everything in its order.
-class unheard_mail final : public link_guard {
+class unheard_mail final : public send_filter {
 public:
   struct letter {
     node_id from;
@@ -27,7 +27,7 @@ public:
 
   /// What another head is to be told, in its order; it has asked, and whatever
   /// comes from here on passes again.
-  const std::deque<letter>& tell_again() {
+  const std::deque<letter>& resend_reports() {
     waits_ = false;
     return letters_;
   }

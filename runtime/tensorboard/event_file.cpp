@@ -9,8 +9,7 @@ namespace caps {
 
 namespace {
 
-/// TensorBoard wants a tensor even where nothing but the plug-in's data counts:
-/// one of no floats.
+/// DT_FLOAT. Plugin summaries require a tensor, so they get an empty one.
 constexpr int32_t float_type = 1;
 
 tensorboard::Event event_at(const event_time& when) {
@@ -20,8 +19,8 @@ tensorboard::Event event_at(const event_time& when) {
   return result;
 }
 
-/// A bucket of width 1 around every number that came, and empty ones over the
-/// gaps. All are as wide, so that TensorBoard draws them by their counts.
+/// Builds a unit-width bucket around each value and empty buckets for gaps, so
+/// that bar heights equal counts.
 tensorboard::Histogram histogram_of(const std::map<int64_t, double>& counts) {
   tensorboard::Histogram result;
   std::optional<double> end;

@@ -10,46 +10,44 @@
 
 namespace caps {
 
-/// When something was measured.
+/// Timestamp of a TensorBoard event.
 struct event_time {
-  /// Seconds since the beginning of 1970, UTC.
+  /// Unix time.
   double seconds = 0;
-  /// Of training, which TensorBoard draws curves by.
+  /// Training step, TensorBoard's default x-axis.
   int64_t step = 0;
 };
 
-/// A number under the name that TensorBoard shows it by: parts before a "/"
-/// are sections of its page.
+/// A scalar summary. Tag prefixes up to a "/" group charts into sections.
 struct tagged_scalar {
   std::string tag;
   double value = 0;
 };
 
-/// How often which whole numbers came.
+/// A histogram summary of integer values.
 struct tagged_counts {
   std::string tag;
   std::map<int64_t, double> counts;
 };
 
-/// What a part of TensorBoard reads that has a form of its own.
+/// A summary for a TensorBoard plugin.
 struct plugin_value {
   std::string tag;
-  /// The part, such as "hparams".
+  /// Plugin name, such as "hparams".
   std::string plugin;
-  /// In the form of that part, mostly a message of protobuf.
+  /// Plugin-specific data, usually a serialized protobuf message.
   std::string content;
 };
 
-/// An event file, which TensorBoard reads while it grows. All that is appended
-/// throws `error` naming the file when it cannot be written.
+/// Writes a TensorBoard event file that can be read during the run. All writes
+/// throw `error` on failure.
 class event_file {
 public:
-  /// Creates the file; throws `error` naming it when that fails. TensorBoard
-  /// only looks at files with "tfevents" in their names.
+  /// Creates the file. TensorBoard requires "tfevents" in its name.
   event_file(std::filesystem::path file, double seconds);
 
-  /// Appends what was measured at a time, as one event. TensorBoard keeps
-  /// scalars with 24 bits.
+  /// Appends scalars and histograms as one event. Scalars are stored as
+  /// float32.
   void append(const event_time& when, const std::vector<tagged_scalar>& scalars,
               const std::vector<tagged_counts>& histograms = {});
 

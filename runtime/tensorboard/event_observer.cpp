@@ -7,7 +7,7 @@ namespace caps {
 
 namespace {
 
-double seconds_since_1970() {
+double unix_time_seconds() {
   return std::chrono::duration<double>(
            std::chrono::system_clock::now().time_since_epoch())
     .count();
@@ -15,12 +15,12 @@ double seconds_since_1970() {
 
 } // namespace
 
-event_observer::event_observer(std::filesystem::path folder, event_run about)
+tensorboard_observer::tensorboard_observer(std::filesystem::path folder, tensorboard_run_info about)
   : folder_(std::move(folder)), about_(std::move(about)) {}
 
-run_events& event_observer::events() {
+tensorboard_session& tensorboard_observer::events() {
   if (!events_) {
-    about_.started = seconds_since_1970();
+    about_.started = unix_time_seconds();
     events_.emplace(folder_, about_);
     events_->describe_columns();
     events_->write_means_when_complete();
@@ -28,16 +28,16 @@ run_events& event_observer::events() {
   return *events_;
 }
 
-void event_observer::on_metrics(const node_metrics& x) {
-  events().add(event_numbers{x.stamp.source, x.stamp.step,
+void tensorboard_observer::on_metrics(const node_metrics& x) {
+  events().add(protocol_metrics_row{x.stamp.source, x.stamp.step,
                              static_cast<double>(x.time) / 1e9, x.values});
 }
 
-void event_observer::on_end(const run_end& x) {
+void tensorboard_observer::on_end(const run_end& x) {
   if (!events_)
     return;
   events_->write_means();
-  events_->end(x.code == exit_code::success, seconds_since_1970());
+  events_->end(x.code == exit_code::success, unix_time_seconds());
 }
 
 } // namespace caps

@@ -19,29 +19,29 @@ namespace caps {
 
 namespace {
 
-/// Keys, and tables of keys, that change nothing in what a run computes.
-const std::set<std::string> no_matter{"name",       "plugins",   "data.path",
+/// Keys and tables that do not affect training.
+const std::set<std::string> non_hyperparameter_keys{"name",       "plugins",   "data.path",
                                       "evaluation", "recording", "report"};
 
 std::optional<double> seconds_in(const std::string& text) {
   try {
     return std::chrono::duration<double>(parse_duration(text)).count();
   } catch (const input_error&) {
-    return std::nullopt; // some other text
+    return std::nullopt; // not a duration
   }
 }
 
-/// TensorBoard shows no line at all in which a number is infinite.
+/// TensorBoard hides rows that contain an infinite number.
 hyperparameter number_or_text(double x) {
   if (std::isfinite(x))
     return x;
   return to_text(x);
 }
 
-/// Puts a value of a scenario, or all of a table, to what was found so far.
+/// Flattens a value or table into `to`.
 void collect(const std::string& key, const toml::node& value,
              hyperparameters& to) {
-  if (no_matter.contains(key))
+  if (non_hyperparameter_keys.contains(key))
     return;
   if (auto table = value.as_table()) {
     for (const auto& [name, entry] : *table)
@@ -65,7 +65,7 @@ void collect(const std::string& key, const toml::node& value,
   }
 }
 
-/// As TensorBoard counts the kinds: text, truth value, number.
+/// Returns TensorBoard's DataType: 1 for string, 2 for bool, 3 for float64.
 int32_t type_of(const hyperparameter& x) {
   return std::holds_alternative<std::string>(x) ? 1
          : std::holds_alternative<bool>(x)      ? 2
@@ -88,7 +88,7 @@ hyperparameters hyperparameters_of(const std::string& scenario,
 
 plugin_value experiment_value(std::span<const hyperparameters> sessions,
                               double created) {
-  // What is a number here and a text there is shown as text.
+  // A key with mixed types is shown as a string.
   std::map<std::string, int32_t> types;
   for (const auto& session : sessions)
     for (const auto& [name, value] : session)

@@ -9,27 +9,27 @@
 
 namespace caps {
 
-/// What a run was made with: a truth value, a number or a text.
+/// A value in TensorBoard's HParams table.
 using hyperparameter = std::variant<bool, double, std::string>;
 
-/// By keys such as "optimizer.lr".
+/// Keyed by scenario key, such as "optimizer.lr".
 using hyperparameters = std::map<std::string, hyperparameter>;
 
-/// What a scenario (TOML with every key written out) says that can matter for
-/// what comes of a run; not what it is called, measured, recorded and reported,
-/// and where its data lies. Lengths of time are numbers, of seconds: their keys
-/// have " (s)" behind. Of [[node]], [[edge]] and [[fault]] there is the number
-/// of entries. Throws `input_error` naming `origin` for what is no TOML.
+/// Extracts the hyperparameters from a resolved scenario. Omits the name,
+/// plugins, data path, and evaluation, recording and report settings. Durations
+/// become seconds, with " (s)" appended to the key. [[node]], [[edge]] and
+/// [[fault]] become entry counts.
+/// @throws input_error naming `origin` for invalid TOML
 hyperparameters hyperparameters_of(const std::string& scenario,
                                    const std::string& origin);
 
-/// For TensorBoard's HPARAMS tab: the columns of its table, which are all that
-/// one of these sessions has, and the numbers of `mean_folder` that tell what
-/// came of it. @param created seconds since the beginning of 1970
+/// Returns the HParams experiment summary, which defines the table columns: all
+/// hyperparameters of `sessions` and the result metrics in `mean_folder`.
+/// @param created Unix time
 plugin_value experiment_value(std::span<const hyperparameters> sessions,
                               double created);
 
-/// For the same: a line of the table, and how it ended.
+/// Returns the HParams summary that starts or ends a session, one table row.
 plugin_value session_start_value(const hyperparameters& x, double started);
 plugin_value session_end_value(bool success, double ended);
 

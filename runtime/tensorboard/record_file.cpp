@@ -8,12 +8,12 @@ namespace caps {
 
 namespace {
 
-/// The polynomial of Castagnoli; bits go in and out with the lowest first.
+/// The Castagnoli polynomial, with reflected input and output.
 using crc32c
   = boost::crc_optimal<32, 0x1EDC6F41, 0xFFFFFFFF, 0xFFFFFFFF, true, true>;
 
 template <class Integer>
-std::string little_end_first(Integer x) {
+std::string little_endian_bytes(Integer x) {
   std::string result;
   for (size_t i = 0; i < sizeof x; ++i)
     result += static_cast<char>(x >> (8 * i) & 0xFF);
@@ -30,10 +30,10 @@ uint32_t masked_crc(std::string_view bytes) {
 }
 
 void record_file::append(std::string_view record) {
-  auto bytes = little_end_first(uint64_t{record.size()});
-  bytes += little_end_first(masked_crc(bytes));
+  auto bytes = little_endian_bytes(uint64_t{record.size()});
+  bytes += little_endian_bytes(masked_crc(bytes));
   bytes += record;
-  bytes += little_end_first(masked_crc(record));
+  bytes += little_endian_bytes(masked_crc(record));
   out_.append(bytes);
 }
 

@@ -6,7 +6,7 @@ namespace caps {
 
 namespace {
 
-void add_if_there(const char* tag, const std::optional<double>& value,
+void add_scalar_if_set(const char* tag, const std::optional<double>& value,
                   std::vector<tagged_scalar>& to) {
   if (value)
     to.push_back({tag, *value});
@@ -18,13 +18,13 @@ std::vector<tagged_scalar> scalars_of(const metrics_row& x) {
   std::vector<tagged_scalar> result{
     {"epoch", static_cast<double>(x.epoch)},
     {"bytes_sent", static_cast<double>(x.bytes_sent)}};
-  add_if_there("learning_rate", x.learning_rate, result);
-  add_if_there("loss/train", x.train.loss, result);
-  add_if_there("loss/validation", x.validation.loss, result);
-  add_if_there("loss/test", x.test.loss, result);
-  add_if_there("accuracy/train", x.train.accuracy, result);
-  add_if_there("accuracy/validation", x.validation.accuracy, result);
-  add_if_there("accuracy/test", x.test.accuracy, result);
+  add_scalar_if_set("learning_rate", x.learning_rate, result);
+  add_scalar_if_set("loss/train", x.train.loss, result);
+  add_scalar_if_set("loss/validation", x.validation.loss, result);
+  add_scalar_if_set("loss/test", x.test.loss, result);
+  add_scalar_if_set("accuracy/train", x.train.accuracy, result);
+  add_scalar_if_set("accuracy/validation", x.validation.accuracy, result);
+  add_scalar_if_set("accuracy/test", x.test.accuracy, result);
   return result;
 }
 
@@ -51,8 +51,8 @@ std::vector<tagged_scalar> row_mean::scalars() const {
   std::vector<tagged_scalar> result;
   for (const auto& [tag, x] : means_)
     result.push_back({tag, *x.value()});
-  add_if_there("consensus_distance", consensus_distance_, result);
-  add_if_there("accuracy/test_of_mean_model", mean_model_accuracy_, result);
+  add_scalar_if_set("consensus_distance", consensus_distance_, result);
+  add_scalar_if_set("accuracy/test_of_mean_model", mean_model_accuracy_, result);
   return result;
 }
 

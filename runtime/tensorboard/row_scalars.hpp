@@ -10,11 +10,10 @@
 
 namespace caps {
 
-/// The folder of what is about all nodes, beside those of single ones.
+/// TensorBoard subdirectory for metrics aggregated over all nodes.
 inline constexpr auto mean_folder = "mean";
 
-/// What is told in the HPARAMS tab of how a run came out: tags of the mean, and
-/// how they are called there.
+/// A result column of the HParams table: an aggregate tag and its display name.
 struct outcome_tag {
   const char* tag;
   const char* name;
@@ -22,34 +21,34 @@ struct outcome_tag {
 
 inline constexpr std::array outcomes{
   outcome_tag{"accuracy/test", "test accuracy"},
-  outcome_tag{"accuracy/test_of_mean_model", "test accuracy of the mean"},
+  outcome_tag{"accuracy/test_of_mean_model", "test accuracy of the mean model"},
   outcome_tag{"loss/test", "test loss"},
   outcome_tag{"loss/train", "training loss"},
   outcome_tag{"consensus_distance", "consensus distance"},
-  outcome_tag{"bytes_sent", "bytes sent by a node"}};
+  outcome_tag{"bytes_sent", "bytes sent per node"}};
 
-/// The numbers of a node's line of metrics.csv that are its own, as far as they
-/// exist.
+/// Returns the per-node values of a metrics row as scalars, omitting unset
+/// ones.
 std::vector<tagged_scalar> scalars_of(const metrics_row& x);
 
-/// The lines of several nodes at the end of one epoch, put together.
+/// Averages the metrics rows of several nodes for one epoch.
 class row_mean {
 public:
-  /// @param trains whether it is a node that trains: where one does, their
-  /// steps count, and not those of parameter servers
+  /// @param trains whether the row is from a training node, whose step count
+  ///   takes precedence over a server's
   void add(const metrics_row& x, double seconds, bool trains);
 
-  /// The last time, and the largest step.
+  /// The latest time and the largest step.
   const event_time& when() const noexcept { return when_; }
 
-  /// The means of the nodes' own numbers over those nodes that have them, and
-  /// the numbers that are about all nodes.
+  /// Returns each per-node metric averaged over the nodes that report it, and
+  /// the global metrics.
   std::vector<tagged_scalar> scalars() const;
 
 private:
   event_time when_;
   bool trains_ = false;
-  /// By tags.
+  /// Keyed by tag.
   std::map<std::string, weighted_mean> means_;
   std::optional<double> consensus_distance_;
   std::optional<double> mean_model_accuracy_;

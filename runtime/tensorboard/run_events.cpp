@@ -12,7 +12,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Names of numbers may come from a plug-in, and TensorBoard wants UTF-8.
+/// Sanitizes a metric name, which may come from a plugin. TensorBoard requires
+/// UTF-8.
 std::string tag_of(const metric_value& x) {
   auto counts = x.name == "staleness" || x.name == "steps_ahead";
   auto result = counts ? x.name : "protocol/" + x.name;
@@ -23,8 +24,8 @@ std::string tag_of(const metric_value& x) {
   return result;
 }
 
-/// A name in a folder that nothing else has, on the list of what is there.
-fs::path new_file(output_folder& folder, double started) {
+/// Reserves an event file name in the directory's manifest.
+fs::path new_file(output_directory& folder, double started) {
   auto name = event_file_name(started);
   folder.claim({name});
   return folder.path() / name;
@@ -32,28 +33,28 @@ fs::path new_file(output_folder& folder, double started) {
 
 } // namespace
 
-run_events::place::place(fs::path path, double started)
+tensorboard_session::place::place(fs::path path, double started)
   : folder(std::move(path), true), file(new_file(folder, started), started) {}
 
-run_events::run_events(fs::path folder, event_run about)
+tensorboard_session::tensorboard_session(fs::path folder, tensorboard_run_info about)
   : about_(std::move(about)), session_(std::move(folder), about_.started),
     last_(when(0, 0)) {
   session_.file.append_plugin(
     when(0, 0), session_start_value(about_.settings, about_.started));
 }
 
-void run_events::write_means_when_complete() {
+void tensorboard_session::write_means_when_complete() {
   waits_ = true;
   for (node_id i = 0; i < about_.nodes + about_.servers; ++i)
-    begin_to_wait_for(i);
+    expect_node(i);
 }
 
-void run_events::describe_columns() {
+void tensorboard_session::describe_columns() {
   session_.file.append_plugin(
     when(0, 0), experiment_value({&about_.settings, 1}, about_.started));
 }
 
-run_events::place& run_events::part(const std::string& name) {
+tensorboard_session::place& tensorboard_session::part(const std::string& name) {
   auto& result = parts_[name];
   if (!result) {
     session_.folder.claim({name});
@@ -63,8 +64,8 @@ run_events::place& run_events::part(const std::string& name) {
   return *result;
 }
 
-run_events::place* run_events::own_part(node_id node) {
-  if (about_.nodes + about_.servers > event_nodes_max)
+tensorboard_session::place* tensorboard_session::node_directory(node_id node) {
+  if (about_.nodes + about_.servers > tensorboard_nodes_max)
     return nullptr;
   auto kind = about_.servers == 0   ? "node"
               : node < about_.nodes ? "worker"
@@ -72,8 +73,8 @@ run_events::place* run_events::own_part(node_id node) {
   return &part(fmt::format("{}-{}", kind, node));
 }
 
-void run_events::add(const metrics_row& x) {
-  if (auto own = own_part(x.node))
+void tensorboard_session::add(const metrics_row& x) {
+  if (auto own = node_directory(x.node))
     own->file.append(when(x.time, x.step), scalars_of(x));
   if (x.epoch > closed_)
     open_[x.epoch].add(x, about_.started + x.time, x.node < about_.nodes);
@@ -81,18 +82,18 @@ void run_events::add(const metrics_row& x) {
   auto& last = ended_[x.node];
   last = std::max(last, x.epoch);
   if (waits_ && !x.crashed)
-    begin_to_wait_for(x.node);
+    expect_node(x.node);
   write_complete_means();
 }
 
-void run_events::add(const round_row& x) {
+void tensorboard_session::add(const round_row& x) {
   part(mean_folder)
     .file.append(when(x.time, x.step),
                  {{"consensus_distance_by_round", x.consensus_distance}});
 }
 
-void run_events::add(const event_numbers& x) {
-  auto own = own_part(x.node);
+void tensorboard_session::add(const protocol_metrics_row& x) {
+  auto own = node_directory(x.node);
   if (own == nullptr)
     return;
   std::map<std::string, std::map<int64_t, double>> counts;
@@ -114,7 +115,7 @@ void run_events::add(const event_numbers& x) {
   own->file.append(when(x.time, x.step), scalars, histograms);
 }
 
-void run_events::add_staleness(const std::map<int64_t, int64_t>& counts) {
+void tensorboard_session::add_staleness(const std::map<int64_t, int64_t>& counts) {
   if (counts.empty())
     return;
   tagged_counts all{"staleness", {}};
@@ -123,33 +124,33 @@ void run_events::add_staleness(const std::map<int64_t, int64_t>& counts) {
   part(mean_folder).file.append(last_, {}, {std::move(all)});
 }
 
-void run_events::begin_to_wait_for(node_id node) {
-  if (!waited_for_.insert(node).second)
+void tensorboard_session::expect_node(node_id node) {
+  if (!expected_nodes_.insert(node).second)
     return;
   auto last = ended_.find(node);
-  ++waited_for_at_[last == ended_.end() ? 0 : last->second];
+  ++expected_by_epoch_[last == ended_.end() ? 0 : last->second];
 }
 
-void run_events::lose(node_id node) {
-  if (waited_for_.erase(node) == 0)
+void tensorboard_session::lose(node_id node) {
+  if (expected_nodes_.erase(node) == 0)
     return;
   auto last = ended_.find(node);
-  auto at = waited_for_at_.find(last == ended_.end() ? 0 : last->second);
+  auto at = expected_by_epoch_.find(last == ended_.end() ? 0 : last->second);
   if (--at->second == 0)
-    waited_for_at_.erase(at);
+    expected_by_epoch_.erase(at);
 }
 
-void run_events::wait_for(const std::vector<node_id>& living) {
+void tensorboard_session::wait_for(const std::vector<node_id>& live_nodes) {
   for (node_id i = 0; i < about_.nodes; ++i)
     lose(i);
-  for (auto node : living)
-    begin_to_wait_for(node);
+  for (auto node : live_nodes)
+    expect_node(node);
 }
 
-void run_events::write_complete_means() {
-  auto all = std::ssize(waited_for_) == about_.nodes + about_.servers;
-  while (!open_.empty() && !waited_for_at_.empty()
-         && open_.begin()->first <= waited_for_at_.begin()->first
+void tensorboard_session::write_complete_means() {
+  auto all = std::ssize(expected_nodes_) == about_.nodes + about_.servers;
+  while (!open_.empty() && !expected_by_epoch_.empty()
+         && open_.begin()->first <= expected_by_epoch_.begin()->first
          && (all || open_.size() > 1)) {
     write_mean(open_.begin()->second);
     closed_ = open_.begin()->first;
@@ -157,18 +158,18 @@ void run_events::write_complete_means() {
   }
 }
 
-void run_events::write_mean(const row_mean& x) {
+void tensorboard_session::write_mean(const row_mean& x) {
   part(mean_folder).file.append(x.when(), x.scalars());
   last_ = x.when();
 }
 
-void run_events::write_means() {
+void tensorboard_session::write_means() {
   for (const auto& [epoch, mean] : open_)
     write_mean(mean);
   open_.clear();
 }
 
-void run_events::end(bool success, double ended) {
+void tensorboard_session::end(bool success, double ended) {
   session_.file.append_plugin(last_, session_end_value(success, ended));
 }
 

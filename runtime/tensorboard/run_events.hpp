@@ -16,95 +16,94 @@
 
 namespace caps {
 
-/// Of a run with more nodes than this, servers included, only what is about all
-/// of them is written: TensorBoard has a curve for each node, and a file.
-inline constexpr int64_t event_nodes_max = 100;
+/// Above this node count, including servers, only aggregates are written,
+/// because each node adds a file and a curve.
+inline constexpr int64_t tensorboard_nodes_max = 100;
 
-/// Of whom event files tell.
-struct event_run {
+/// Describes the run that a TensorBoard session belongs to.
+struct tensorboard_run_info {
   hyperparameters settings;
-  /// Nodes that train; parameter servers have the ids above.
+  /// Number of training nodes; parameter servers have higher ids.
   int64_t nodes = 0;
   int64_t servers = 0;
-  /// When it began, in seconds since the beginning of 1970.
+  /// Start of the run in Unix time.
   double started = 0;
 };
 
-/// The numbers of a protocol at the end of an epoch of a node.
-struct event_numbers {
+/// A node's protocol metrics at the end of an epoch.
+struct protocol_metrics_row {
   node_id node = no_node;
   int64_t step = 0;
-  /// Seconds on the run's clock.
+  /// Simulated or elapsed seconds since training started.
   double time = 0;
   std::vector<metric_value> values;
 };
 
-/// The event files of a run in a folder that TensorBoard shows as one session:
+/// Writes a run's event files as one TensorBoard session:
 ///
-///   events.out.tfevents.*         the line of the session in HPARAMS
-///   mean/events.out.tfevents.*    means of the nodes, and what is about all
-///   node-0/events.out.tfevents.*  a node; worker-0 and server-2 where some
-///                                 train and some hold parameters
+///   events.out.tfevents.*         the session's row in HParams
+///   mean/events.out.tfevents.*    means over the nodes and global metrics
+///   node-0/events.out.tfevents.*  one node; named worker-0 or server-2 with
+///                                 parameter servers
 ///
-/// Events have the time on the run's clock, counted from when it began: what
-/// TensorBoard calls relative is that clock, virtual or real. Each folder lists
-/// what is in it, as folders of results do (see output_folder). Everything here
-/// throws `error` when it cannot be written.
-class run_events {
+/// Timestamps are the start time plus the simulated or elapsed time, which
+/// TensorBoard's "relative" axis therefore shows. Each directory has a manifest
+/// (see `output_directory`). All methods throw `error` if writing fails.
+class tensorboard_session {
 public:
-  /// Makes the folder if it is not there, and begins the session.
-  run_events(std::filesystem::path folder, event_run about);
+  /// Creates the directory if necessary and starts the session.
+  tensorboard_session(std::filesystem::path folder, tensorboard_run_info about);
 
-  /// Tells which columns the table has.
+  /// Writes the column definitions of the HParams table.
   void describe_columns();
 
-  /// From now on the mean of an epoch is written once all nodes have ended it.
-  /// Where some crashed or are away, it is once all others have, and one of
-  /// them has ended the next: until then there may be a line of where a node
-  /// crashed. What comes later is in no mean. Before this call, means wait for
+  /// Enables writing each epoch's mean as soon as all nodes have completed it.
+  /// If some nodes are absent, also waits until one node completes the next
+  /// epoch, because a crashed node may still report a final row. Later rows are
+  /// excluded from the mean. Without this call, means are buffered until
   /// `write_means`.
   void write_means_when_complete();
 
-  /// A line of metrics.csv.
+  /// Adds a row of metrics.csv.
   void add(const metrics_row& x);
 
-  /// How far the nodes are apart, round by round.
+  /// Adds a round's consensus distance.
   void add(const round_row& x);
 
-  /// Lines of protocol.csv. What has places in a histogram becomes one, of all
-  /// that was counted so far.
-  void add(const event_numbers& x);
+  /// Adds rows of protocol.csv. Bucketed metrics become histograms of all
+  /// counts so far.
+  void add(const protocol_metrics_row& x);
 
-  /// How many messages were how many updates old when they were used.
+  /// Adds a histogram of message staleness, in updates.
   void add_staleness(const std::map<int64_t, int64_t>& counts);
 
-  /// No mean waits for this node from now on, unless it goes on all the same.
+  /// Stops waiting for a node's rows until it reports again.
   void lose(node_id node);
 
-  /// Of the nodes that train, means wait for these alone from now on.
-  void wait_for(const std::vector<node_id>& living);
+  /// Sets the training nodes whose rows a mean waits for.
+  void wait_for(const std::vector<node_id>& live_nodes);
 
-  /// Writes the means that are left: nothing more comes.
+  /// Flushes all remaining means.
   void write_means();
 
-  /// Writes how the run ended.
+  /// Writes the session's final status.
   void end(bool success, double ended);
 
 private:
-  /// A folder with one event file.
+  /// A directory with one event file.
   struct place {
     place(std::filesystem::path path, double started);
 
-    output_folder folder;
+    output_directory folder;
     event_file file;
   };
 
   place& part(const std::string& name);
 
-  /// The place of a node; null where there are too many.
-  place* own_part(node_id node);
+  /// Returns a node's directory, or null if the run has too many nodes.
+  place* node_directory(node_id node);
 
-  void begin_to_wait_for(node_id node);
+  void expect_node(node_id node);
   void write_complete_means();
   void write_mean(const row_mean& x);
 
@@ -112,29 +111,28 @@ private:
     return {about_.started + time, step};
   }
 
-  event_run about_;
+  tensorboard_run_info about_;
   place session_;
   std::map<std::string, std::unique_ptr<place>> parts_;
-  /// Epochs whose means have not been written, and the last one whose has.
+  /// Pending means by epoch, and the last written epoch.
   std::map<int64_t, row_mean> open_;
   int64_t closed_ = 0;
-  /// The last epoch of each node that has ended one.
+  /// Latest completed epoch of each node.
   std::map<node_id, int64_t> ended_;
   bool waits_ = false;
-  /// The nodes that means wait for, and how many of them have ended which epoch
-  /// last; 0 for none.
-  std::set<node_id> waited_for_;
-  std::map<int64_t, size_t> waited_for_at_;
-  /// Of the last mean.
+  /// The nodes that means wait for, and their count by latest completed epoch
+  /// (0 for none).
+  std::set<node_id> expected_nodes_;
+  std::map<int64_t, size_t> expected_by_epoch_;
+  /// Timestamp of the last written mean.
   event_time last_;
 };
 
-/// The name of the folder among a run's results that its event files are in.
-inline constexpr auto event_folder = "tensorboard";
+/// Subdirectory of the output directory for event files.
+inline constexpr auto tensorboard_directory = "tensorboard";
 
-/// The name of an event file of what began then. Two runs into one folder, one
-/// after the other, have different names, or TensorBoard would read the second
-/// one on from where the first one ended.
+/// Returns the event file name for a start time. Successive runs need different
+/// names, or TensorBoard would continue reading at the old offset.
 std::string event_file_name(double started);
 
 } // namespace caps

@@ -13,7 +13,7 @@ namespace caps {
 
 namespace {
 
-class ring final : public topology_recipe {
+class ring final : public topology_factory {
 public:
   graph make(int64_t nodes, random_stream&) const override {
     auto result = empty_graph(nodes);
@@ -24,7 +24,7 @@ public:
   }
 };
 
-class chain final : public topology_recipe {
+class chain final : public topology_factory {
 public:
   graph make(int64_t nodes, random_stream&) const override {
     auto result = empty_graph(nodes);
@@ -34,7 +34,7 @@ public:
   }
 };
 
-class star final : public topology_recipe {
+class star final : public topology_factory {
 public:
   graph make(int64_t nodes, random_stream&) const override {
     auto result = empty_graph(nodes);
@@ -44,7 +44,7 @@ public:
   }
 };
 
-class full final : public topology_recipe {
+class full final : public topology_factory {
 public:
   graph make(int64_t nodes, random_stream&) const override {
     auto result = empty_graph(nodes);
@@ -55,21 +55,21 @@ public:
   }
 };
 
-/// A rectangle of nodes, row by row; a torus also joins opposite borders.
-class grid final : public topology_recipe {
+/// A 2-D grid in row-major order; a torus also wraps around.
+class grid final : public topology_factory {
 public:
   explicit grid(bool wraps) : wraps_(wraps) {}
 
   void describe(option_visitor& visitor) override {
     visitor.integer("rows", rows_, at_least(0),
-                    "rows of the rectangle; 0 for the squarest that fits");
+                    "number of rows; 0: as close to square as possible");
   }
 
   graph make(int64_t nodes, random_stream&) const override {
-    auto rows = rows_ == 0 ? squarest_rows(nodes) : rows_;
+    auto rows = rows_ == 0 ? near_square_rows(nodes) : rows_;
     if (nodes % rows != 0)
       throw input_error(fmt::format(
-        "{} nodes cannot stand in {} rows of equal length", nodes, rows));
+        "{} nodes cannot be divided into {} rows of equal length", nodes, rows));
     auto columns = nodes / rows;
     auto result = empty_graph(nodes);
     auto join = [&](int64_t r, int64_t c, int64_t r2, int64_t c2) {
@@ -97,11 +97,11 @@ private:
 };
 
 /// Node i sends to i + 1, i + 2, i + 4, ... (Ying et al. 2021).
-class exponential final : public topology_recipe {
+class exponential final : public topology_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.boolean("one_way", one_way_,
-                    "edges lead forward only, making the graph directed");
+                    "make the graph directed, with forward edges only");
   }
 
   graph make(int64_t nodes, random_stream&) const override {
@@ -116,8 +116,8 @@ private:
   bool one_way_ = false;
 };
 
-/// Nodes whose numbers differ in one binary digit.
-class hypercube final : public topology_recipe {
+/// Connects nodes whose ids differ in one bit.
+class hypercube final : public topology_factory {
 public:
   graph make(int64_t nodes, random_stream&) const override {
     auto result = empty_graph(nodes);
@@ -129,20 +129,19 @@ public:
   }
 };
 
-/// Cells of a box, each joined to all in line with it.
-class hamming final : public topology_recipe {
+/// Hamming graph: connects grid points that differ in one coordinate.
+class hamming final : public topology_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.integers("sides", sides_, at_least(1),
-                     "nodes along each axis: [4, 4]; empty: the squarest "
-                     "rectangle");
+                     "grid shape, such as [4, 4]; empty: 2-D and as close to square as possible");
   }
 
   graph make(int64_t nodes, random_stream&) const override {
-    node_box box{nodes, sides_};
+    node_grid box{nodes, sides_};
     auto result = empty_graph(nodes);
     for (int64_t i = 0; i < nodes; ++i)
-      for (auto j : box.in_line_with(i))
+      for (auto j : box.axis_neighbors(i))
         add_edge(result, i, j);
     return result;
   }
@@ -151,12 +150,12 @@ private:
   std::vector<int64_t> sides_;
 };
 
-/// All edges of the graphs that communication.kind = "base_k" takes in turn.
-class all_of_base_k final : public topology_recipe {
+/// The union of the graphs that `communication.kind = "base_k"` cycles through.
+class base_k_union final : public topology_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.integer("peers", peers_, {.min = 1, .max = 1'000'000},
-                    "k, the most nodes that a node talks to in a step");
+                    "k, the maximum number of peers of a node in one step");
   }
 
   graph make(int64_t nodes, random_stream&) const override {
@@ -174,20 +173,19 @@ private:
   int64_t peers_ = 1;
 };
 
-class explicit_edges final : public topology_recipe {
+class explicit_edges final : public topology_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.integers("edges", edges_, at_least(0),
-                     "the ends of all edges one after the other: [0, 1, 1, 2] "
-                     "joins 0 with 1 and 1 with 2");
+                     "flat list of endpoint pairs: [0, 1, 1, 2] connects 0 to 1 and 1 to 2");
     visitor.boolean("one_way", one_way_,
-                    "edges lead from the first end to the second only");
+                    "make edges directed, from the first endpoint to the second");
   }
 
   graph make(int64_t nodes, random_stream&) const override {
     if (edges_.size() % 2 != 0)
       throw input_error(fmt::format(
-        "edges lists {} ends, but every edge has two", edges_.size()));
+        "edges must list pairs of endpoints, but has {} entries", edges_.size()));
     auto result = empty_graph(nodes, one_way_);
     std::map<std::pair<int64_t, int64_t>, size_t> first;
     for (size_t i = 0; i < edges_.size(); i += 2) {
@@ -199,7 +197,7 @@ public:
         throw input_error(fmt::format(
           "edges: edge {} - {} is given twice, as number {} and number {}{}",
           from, to, known->second, i / 2 + 1,
-          one_way_ ? "" : "; both ways are one edge without one_way"));
+          one_way_ ? "" : "; edges are undirected unless one_way is set"));
     }
     return result;
   }
@@ -210,41 +208,39 @@ private:
 };
 
 template <class T, class... Args>
-std::function<std::unique_ptr<topology_recipe>()> maker(Args... args) {
+std::function<std::unique_ptr<topology_factory>()> maker(Args... args) {
   return [=] { return std::make_unique<T>(args...); };
 }
 
 } // namespace
 
-registry<topology_recipe> built_in_topologies() {
-  registry<topology_recipe> result{"topology"};
-  result.add({"ring", "node i with i - 1 and i + 1, closed", maker<ring>()});
-  result.add({"chain", "node i with i - 1 and i + 1, open", maker<chain>()});
-  result.add({"star", "node 0 with all others", maker<star>()});
-  result.add({"full", "every node with every other", maker<full>()});
-  result.add({"grid", "a rectangle of nodes, row by row", maker<grid>(false)});
-  result.add({"torus", "a rectangle whose opposite borders are joined",
+registry<topology_factory> built_in_topologies() {
+  registry<topology_factory> result{"topology"};
+  result.add({"ring", "cycle: connects node i to i - 1 and i + 1", maker<ring>()});
+  result.add({"chain", "path: a ring without the closing edge", maker<chain>()});
+  result.add({"star", "connects node 0 to all others", maker<star>()});
+  result.add({"full", "complete graph", maker<full>()});
+  result.add({"grid", "2-D grid in row-major order", maker<grid>(false)});
+  result.add({"torus", "2-D grid with wraparound",
               maker<grid>(true)});
   result.add(
-    {"erdos_renyi", "each edge with the same probability", erdos_renyi});
+    {"erdos_renyi", "random graph with independent, equally likely edges", erdos_renyi});
   result.add(
-    {"random_regular", "a random graph of one degree", random_regular});
+    {"random_regular", "random graph in which all nodes have the same degree", random_regular});
   result.add({"exponential",
-              "node i with i + 1, i + 2, i + 4, ... (Ying et al. 2021)",
+              "connects node i to i + 1, i + 2, i + 4, ... (Ying et al. 2021)",
               maker<exponential>()});
-  result.add({"hypercube", "nodes whose numbers differ in one binary digit",
+  result.add({"hypercube", "connects nodes whose ids differ in one bit",
               maker<hypercube>()});
   result.add({"hamming",
-              "the cells of a box, each with all in its row, column, ...",
+              "connects grid points that differ in one coordinate",
               maker<hamming>()});
   result.add(
     {"base_k",
-     "all who meet in graphs of at most k neighbours each (Takezawa et "
-     "al. 2023)",
-     maker<all_of_base_k>()});
+     "union of the time-varying Base-(k+1) graphs (Takezawa et al. 2023)",
+     maker<base_k_union>()});
   result.add({"small_world",
-              "a ring of neighbourhoods with some edges that lead anywhere "
-              "(Watts and Strogatz 1998)",
+              "ring lattice with randomly rewired edges (Watts and Strogatz 1998)",
               small_world});
   result.add({"edges", "an explicit list of edges", maker<explicit_edges>()});
   return result;

@@ -7,7 +7,7 @@
 
 namespace caps {
 
-/// The fewest and the most nodes that one of a graph sends to.
+/// Minimum and maximum out-degree of a graph.
 struct degree_range {
   size_t min = 0;
   size_t max = 0;

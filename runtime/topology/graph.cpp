@@ -10,7 +10,7 @@ namespace caps {
 
 namespace {
 
-/// Inserts `x` into an ascending list unless it is there.
+/// Inserts `x` into a sorted list if it is absent.
 void insert(std::vector<int64_t>& xs, int64_t x) {
   auto i = std::lower_bound(xs.begin(), xs.end(), x);
   if (i == xs.end() || *i != x)
@@ -59,7 +59,7 @@ void add_edge(graph& g, int64_t from, int64_t to) {
                                     from, to, end, g.nodes() - 1));
   if (from == to)
     throw input_error(
-      fmt::format("edge {} - {} leads from a node to itself", from, to));
+      fmt::format("edge {} - {} is a self-loop", from, to));
   insert(g.out[static_cast<size_t>(from)], to);
   if (!g.directed)
     insert(g.out[static_cast<size_t>(to)], from);

@@ -12,15 +12,15 @@ namespace caps {
 
 namespace {
 
-/// How often a random graph is drawn again before giving up: each draw of a
-/// sensible one succeeds with probability above 1/100.
+/// Maximum sampling attempts. With reasonable options, each succeeds with
+/// probability above 1%.
 constexpr int draws_max = 10'000;
 
-class erdos_renyi_recipe final : public topology_recipe {
+class erdos_renyi_factory final : public topology_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.real("probability", probability_, between(0, 1),
-                 "probability of each edge; drawn again until connected");
+                 "edge probability; the graph is resampled until it is connected");
   }
 
   graph make(int64_t nodes, random_stream& stream) const override {
@@ -32,13 +32,12 @@ public:
             add_edge(result, i, j);
       if (is_connected(result))
         return result;
-      // A large graph costs too much to be drawn thousands of times.
+      // Large graphs are too expensive to resample thousands of times.
       if (draw > 100 && nodes > 100)
         break;
     }
     throw input_error(fmt::format(
-      "no connected graph of {} nodes came out with edge probability {}; "
-      "above {:.3f} they are common",
+      "cannot sample a connected graph of {} nodes with edge probability {}; use a probability above {:.3f}",
       nodes, probability_,
       std::log(static_cast<double>(nodes)) / static_cast<double>(nodes)));
   }
@@ -47,21 +46,19 @@ private:
   double probability_ = 0.5;
 };
 
-/// Every node has the same number of neighbours: half-edges are paired at
-/// random, and pairs that would repeat an edge or join a node to itself are
-/// mended by swapping ends with a random other pair.
-class random_regular_recipe final : public topology_recipe {
+/// Configuration model: pairs half-edges at random, then removes duplicate
+/// edges and self-loops by swapping endpoints with random other pairs.
+class random_regular_factory final : public topology_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.integer("degree", degree_, at_least(1),
-                    "neighbours of every node; drawn again until connected");
+                    "degree of every node; the graph is resampled until it is connected");
   }
 
   graph make(int64_t nodes, random_stream& stream) const override {
     if (degree_ >= nodes || (nodes * degree_) % 2 != 0)
       throw input_error(fmt::format(
-        "there is no graph of {} nodes with {} neighbours each: the degree "
-        "must be below the number of nodes and their product even",
+        "no regular graph has {} nodes of degree {}: the degree must be below the number of nodes, and their product must be even",
         nodes, degree_));
     for (int draw = 0; draw < draws_max; ++draw) {
       auto result = empty_graph(nodes);
@@ -69,7 +66,7 @@ public:
         return result;
     }
     throw input_error(fmt::format(
-      "no connected graph of {} nodes with {} neighbours each came out", nodes,
+      "cannot sample a connected regular graph with {} nodes of degree {}; increase the degree", nodes,
       degree_));
   }
 
@@ -79,14 +76,14 @@ private:
     for (int64_t i = 0; i < g.nodes(); ++i)
       ends.insert(ends.end(), static_cast<size_t>(degree_), i);
     stream.shuffle(std::span{ends});
-    // How often there is an edge.
+    // Multiplicity of each edge.
     std::map<std::pair<int64_t, int64_t>, int> times;
     auto count = [&](size_t k) -> int& {
       return times[std::minmax(ends[k], ends[k + 1])];
     };
     for (size_t k = 0; k < ends.size(); k += 2)
       ++count(k);
-    // Mended pair by pair; bounded, since mending one may break another.
+    // Bound the repair sweeps, because fixing one pair may break another.
     for (size_t sweep = 0; sweep < 100; ++sweep) {
       bool good = true;
       for (size_t k = 0; k < ends.size(); k += 2) {
@@ -112,14 +109,13 @@ private:
   int64_t degree_ = 3;
 };
 
-class small_world_recipe final : public topology_recipe {
+class small_world_factory final : public topology_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.integer("reach", reach_, {.min = 1, .max = 1'000'000},
-                    "neighbours of a node on each side of the ring");
+                    "neighbors of a node on each side of the ring");
     visitor.real("rewired", rewired_, between(0, 1),
-                 "share of the edges that lead to a random node instead; drawn "
-                 "again until connected");
+                 "probability of rewiring an edge to a random node; the graph is resampled until it is connected");
   }
 
   graph make(int64_t nodes, random_stream& stream) const override {
@@ -128,8 +124,7 @@ public:
       if (is_connected(result))
         return result;
     }
-    throw input_error(fmt::format("no connected small world of {} nodes came "
-                                  "out",
+    throw input_error(fmt::format("cannot sample a connected small-world graph of {} nodes; increase reach",
                                   nodes));
   }
 
@@ -159,16 +154,16 @@ private:
 
 } // namespace
 
-std::unique_ptr<topology_recipe> erdos_renyi() {
-  return std::make_unique<erdos_renyi_recipe>();
+std::unique_ptr<topology_factory> erdos_renyi() {
+  return std::make_unique<erdos_renyi_factory>();
 }
 
-std::unique_ptr<topology_recipe> random_regular() {
-  return std::make_unique<random_regular_recipe>();
+std::unique_ptr<topology_factory> random_regular() {
+  return std::make_unique<random_regular_factory>();
 }
 
-std::unique_ptr<topology_recipe> small_world() {
-  return std::make_unique<small_world_recipe>();
+std::unique_ptr<topology_factory> small_world() {
+  return std::make_unique<small_world_factory>();
 }
 
 } // namespace caps

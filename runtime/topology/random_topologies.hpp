@@ -6,15 +6,14 @@
 
 namespace caps {
 
-/// Each edge with the same probability.
-std::unique_ptr<topology_recipe> erdos_renyi();
+/// An Erdos-Renyi graph G(n, p), resampled until it is connected.
+std::unique_ptr<topology_factory> erdos_renyi();
 
-/// A random graph in which all nodes have as many neighbours.
-std::unique_ptr<topology_recipe> random_regular();
+/// A connected random graph in which all nodes have the same degree.
+std::unique_ptr<topology_factory> random_regular();
 
-/// A ring in which each node knows some on both sides, and some edges lead
-/// anywhere instead (Watts and Strogatz, "Collective dynamics of small-world
-/// networks", Nature 1998).
-std::unique_ptr<topology_recipe> small_world();
+/// A ring lattice with randomly rewired edges (Watts and Strogatz, "Collective
+/// dynamics of small-world networks", Nature 1998).
+std::unique_ptr<topology_factory> small_world();
 
 } // namespace caps

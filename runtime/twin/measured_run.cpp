@@ -17,7 +17,7 @@ node_id node_in(query& row, int column) {
 
 } // namespace
 
-double run_pace::mean_staleness() const {
+double run_throughput::mean_staleness() const {
   double sum = 0, count = 0;
   for (auto [late, messages] : staleness) {
     sum += static_cast<double>(late) * static_cast<double>(messages);
@@ -26,8 +26,8 @@ double run_pace::mean_staleness() const {
   return count > 0 ? sum / count : 0;
 }
 
-measured_run measure_run(recording_file& file) {
-  measured_run result;
+run_timings measure_run(recording_file& file) {
+  run_timings result;
   std::optional<int64_t> first;
   int64_t last = 0;
   double busy = 0;
@@ -40,9 +40,9 @@ measured_run measure_run(recording_file& file) {
     auto sent = rows.integer(4);
     first = first.value_or(time);
     if (auto staleness = rows.integer(5))
-      ++result.pace.staleness[*staleness];
+      ++result.throughput.staleness[*staleness];
     if (rows.text(0) == event_kind::gradient_ready) {
-      ++result.pace.gradients;
+      ++result.throughput.gradients;
       last = time;
       if (sent) {
         result.step_times[destination].push_back(time - *sent);
@@ -53,9 +53,9 @@ measured_run measure_run(recording_file& file) {
     }
   }
   auto length = static_cast<double>(last - first.value_or(last));
-  result.pace.seconds = length / 1e9;
+  result.throughput.seconds = length / 1e9;
   if (length > 0 && !result.step_times.empty())
-    result.pace.waiting
+    result.throughput.waiting
       = 1 - busy / (length * static_cast<double>(result.step_times.size()));
   return result;
 }

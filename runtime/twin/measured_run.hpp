@@ -11,40 +11,40 @@ namespace caps {
 
 class recording_file;
 
-/// How fast a run went, and how its nodes waited: what a twin is to have in
-/// common with it.
-struct run_pace {
-  /// Gradients of all nodes.
+/// Throughput, idle time and staleness of a run, which a calibrated simulation
+/// should reproduce.
+struct run_throughput {
+  /// Total over all nodes.
   int64_t gradients = 0;
-  /// From the first event to the last gradient, in seconds of the run's clock.
+  /// Simulated or elapsed time from the first event to the last gradient.
   double seconds = 0;
-  /// Share of that time in which a node computed no gradient, of those that
-  /// compute some.
+  /// Fraction of that time spent not computing gradients, averaged over the
+  /// nodes that compute any.
   double waiting = 0;
-  /// How many messages had which staleness (`event.staleness`).
+  /// Histogram of `event.staleness`: message count by staleness.
   std::map<int64_t, int64_t> staleness;
 
   double gradients_per_second() const {
     return seconds > 0 ? static_cast<double>(gradients) / seconds : 0;
   }
 
-  /// 0 where no message says of what version it speaks.
+  /// Returns 0 if no message carries a version.
   double mean_staleness() const;
 };
 
-/// What a recording tells of the time that things took. All times are in
-/// nanoseconds, from the event that caused something to the one that it was: a
-/// step has the node's own arithmetic in it, and a latency the receiver's
-/// queue.
-struct measured_run {
-  /// Of each gradient, in the order of a node's.
+/// Step times and message latencies measured from a recording. Each is in
+/// nanoseconds from the causing event to the resulting event, so a step time
+/// includes the node's update and a latency includes queueing at the receiver.
+struct run_timings {
+  /// Duration of each gradient computation, by node, in order.
   std::map<node_id, std::vector<int64_t>> step_times;
-  /// Of each message from a node to another, as they came.
+  /// Latency of each message, by (source, destination), in arrival order.
   std::map<std::pair<node_id, node_id>, std::vector<int64_t>> latencies;
-  run_pace pace;
+  run_throughput throughput;
 };
 
-/// Measures a recording with events of any clock. Throws what reading does.
-measured_run measure_run(recording_file& file);
+/// Extracts the timings from a recording with events, made on either clock.
+/// Propagates read errors.
+run_timings measure_run(recording_file& file);
 
 } // namespace caps

@@ -15,12 +15,12 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Of longer runs every so-and-so-many-th time is kept.
+/// Longer traces are subsampled at a fixed stride.
 constexpr size_t times_max = 50'000;
 
 using times = std::vector<int64_t>;
 
-/// Writes times in seconds; returns the file as a scenario names it.
+/// Writes the times in seconds and returns the path to use in the scenario.
 std::string write_trace(const fs::path& folder, const std::string& name,
                         const times& all, const std::string& what) {
   auto file = folder / name;
@@ -32,7 +32,7 @@ std::string write_trace(const fs::path& folder, const std::string& name,
                        static_cast<double>(std::max<int64_t>(0, all[i])) / 1e9);
   out.close();
   if (!out)
-    throw error(fmt::format("{}: cannot be written", file.string()));
+    throw error(fmt::format("{}: cannot write file", file.string()));
   return file.string();
 }
 
@@ -44,14 +44,14 @@ times pooled(const Map& all) {
   return result;
 }
 
-compute_model computing(const std::string& trace) {
+compute_model compute_with_trace(const std::string& trace) {
   compute_model result;
   result.trace = trace;
   return result;
 }
 
-/// A link as the scenario has it, with other latencies.
-link_model carrying(link_model link, const std::string& trace) {
+/// Returns `link` with its delay model replaced by a trace.
+link_model link_with_trace(link_model link, const std::string& trace) {
   link_model fresh;
   link.latency = fresh.latency;
   link.jitter = fresh.jitter;
@@ -61,7 +61,7 @@ link_model carrying(link_model link, const std::string& trace) {
   return link;
 }
 
-/// What the scenario says of an edge, in one direction.
+/// Returns the scenario's link settings for a directed edge.
 link_override edge_of(const scenario& x, node_id from, node_id to) {
   link_override result;
   result.link = x.link;
@@ -77,41 +77,41 @@ link_override edge_of(const scenario& x, node_id from, node_id to) {
 
 } // namespace
 
-scenario make_twin(scenario run, const measured_run& measured,
-                   twin_detail detail, const fs::path& traces) {
+scenario calibrate_scenario(scenario run, const run_timings& measured,
+                   calibration_detail detail, const fs::path& traces) {
   if (measured.step_times.empty())
-    throw input_error("no gradient was computed in this run");
+    throw input_error("cannot calibrate: no gradient was computed in this run");
   std::error_code problem;
   fs::create_directories(traces, problem);
   if (problem)
-    throw error(fmt::format("{}: cannot be made: {}", traces.string(),
+    throw error(fmt::format("{}: cannot create directory: {}", traces.string(),
                             problem.message()));
   const auto original = run;
   run.name += "-twin";
   run.clock = "virtual";
   run.node_overrides.clear();
   run.link_overrides.clear();
-  run.compute = computing(write_trace(
+  run.compute = compute_with_trace(write_trace(
     traces, "steps.txt", pooled(measured.step_times), "steps of all nodes"));
   auto latencies = pooled(measured.latencies);
   if (!latencies.empty())
     run.link
-      = carrying(original.link, write_trace(traces, "latencies.txt", latencies,
+      = link_with_trace(original.link, write_trace(traces, "latencies.txt", latencies,
                                             "latencies of all edges"));
-  if (detail == twin_detail::pooled)
+  if (detail == calibration_detail::pooled)
     return run;
   for (const auto& [id, all] : measured.step_times)
     run.node_overrides.push_back(
       {id,
        {},
-       computing(write_trace(traces, fmt::format("steps-{}.txt", id), all,
+       compute_with_trace(write_trace(traces, fmt::format("steps-{}.txt", id), all,
                              fmt::format("steps of node {}", id)))});
-  if (detail == twin_detail::nodes)
+  if (detail == calibration_detail::nodes)
     return run;
   for (const auto& [ends, all] : measured.latencies) {
     auto [from, to] = ends;
     auto edge = edge_of(original, from, to);
-    edge.link = carrying(
+    edge.link = link_with_trace(
       edge.link,
       write_trace(traces, fmt::format("latencies-{}-{}.txt", from, to), all,
                   fmt::format("latencies from node {} to node {}", from, to)));

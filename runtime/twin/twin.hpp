@@ -7,26 +7,26 @@
 
 namespace caps {
 
-/// How a twin describes the machines of a run.
-enum class twin_detail : uint8_t {
-  /// Each node and each edge as it was.
+/// The granularity of the timing traces in a calibrated scenario.
+enum class calibration_detail : uint8_t {
+  /// One trace per node and one per edge.
   each,
-  /// Each node as it was, all edges alike: their links can be changed as one.
+  /// One trace per node and one for all edges, so that all links can be changed
+  /// together.
   nodes,
-  /// All nodes alike and all edges alike, with the times of all of them: such a
-  /// twin can have more nodes than the run, or another graph.
+  /// One trace for all nodes and one for all edges, which allows more nodes or
+  /// another topology.
   pooled,
 };
 
-/// Makes the scenario of a run one for the virtual clock on which steps and
-/// messages take the times that were measured: the run's twin. The times are
-/// written into files in `traces`, which is made; the delays that the scenario
-/// itself asked for are in them. What it says of lost, doubled and held back
-/// messages stays.
-///
-/// Throws `input_error` for a run in which no gradient was computed, `error` if
-/// a file cannot be written.
-scenario make_twin(scenario run, const measured_run& measured,
-                   twin_detail detail, const std::filesystem::path& traces);
+/// Calibrates the simulator to a run: returns its scenario for the virtual
+/// clock, with step times and latencies taken from the measurements. These
+/// include the delays that the scenario injected. Drop, duplication and
+/// reordering settings are preserved.
+/// @param traces directory for the timing traces; created if missing
+/// @throws input_error if the run computed no gradient
+/// @throws error if a file cannot be written
+scenario calibrate_scenario(scenario run, const run_timings& measured,
+                   calibration_detail detail, const std::filesystem::path& traces);
 
 } // namespace caps

@@ -15,8 +15,8 @@ namespace caps {
 
 namespace {
 
-/// Names whose values are kept in memory.
-constexpr size_t names_kept = 8;
+/// Maximum number of series in the cache.
+constexpr size_t cached_series_max = 8;
 
 constexpr auto digits = "0123456789";
 
@@ -35,9 +35,9 @@ float value_of(const indexed_event& x, const std::string& name) {
   return x.travels() ? static_cast<float>(x.bytes) : std::nanf("");
 }
 
-std::vector<measured_value> read_events(const event_index& events,
+std::vector<metric_point> read_events(const event_index& events,
                                         const std::string& name) {
-  std::vector<measured_value> result;
+  std::vector<metric_point> result;
   for (size_t i = 0; i < events.size(); ++i) {
     const auto& x = events[i];
     auto value = value_of(x, name);
@@ -48,17 +48,17 @@ std::vector<measured_value> read_events(const event_index& events,
   return result;
 }
 
-std::vector<measured_value> read_metric(recording_file& file,
+std::vector<metric_point> read_metric(recording_file& file,
                                         const std::string& name) {
   std::unordered_map<int64_t, uint32_t> places;
   for (const auto& node : file.nodes())
     places.emplace(node.id, static_cast<uint32_t>(places.size()));
   auto all = static_cast<uint32_t>(places.size());
-  std::vector<measured_value> result;
+  std::vector<metric_point> result;
   query q{file, "SELECT time, sequence, node, value FROM metric WHERE name = ? "
                 "ORDER BY time, id"};
   q.bind(name);
-  int64_t latest = 0; // those of one time may have changed places
+  int64_t latest = 0; // rows with equal times may be out of sequence
   while (q.next()) {
     auto node = places.find(q.integer(2).value_or(-1));
     auto value = q.real(3);
@@ -89,11 +89,11 @@ std::vector<std::string> curves::names() const {
   return result;
 }
 
-const std::vector<measured_value>& curves::values_of(const std::string& name) {
+const std::vector<metric_point>& curves::values_of(const std::string& name) {
   auto known = kept_.find(name);
   if (known != kept_.end())
     return known->second;
-  if (kept_.size() == names_kept)
+  if (kept_.size() == cached_series_max)
     kept_.clear();
   const auto& metrics = file_.metrics();
   if (std::ranges::find(metrics, name) != metrics.end())
@@ -104,15 +104,15 @@ const std::vector<measured_value>& curves::values_of(const std::string& name) {
     return kept_[name] = distances_to_mean(file_, events_);
   auto names = series_names(file_);
   if (std::ranges::find(names, name) == names.end())
-    throw input_error(fmt::format("there is no metric '{}'", name));
+    throw input_error(fmt::format("unknown metric '{}'", name));
   return kept_[name] = read_events(events_, name);
 }
 
 curve_bundle curves::between(const std::string& name, int64_t from, int64_t to,
                              size_t points) {
   const auto& all = values_of(name);
-  auto begin = std::ranges::lower_bound(all, from, {}, &measured_value::time);
-  auto end = std::ranges::upper_bound(all, to, {}, &measured_value::time);
+  auto begin = std::ranges::lower_bound(all, from, {}, &metric_point::time);
+  auto end = std::ranges::upper_bound(all, to, {}, &metric_point::time);
   auto nodes = file_.nodes().size() + 1;
   auto width = static_cast<double>(to - from) / static_cast<double>(points);
   struct sum {
@@ -158,11 +158,11 @@ std::vector<float> curves::at(const std::string& name, uint32_t event) {
   if (event == indexed_event::no_event)
     return result;
   auto i = std::ranges::upper_bound(all, events_.number_of(event), {},
-                                    &measured_value::sequence);
-  // Nodes that have no value yet are looked for all the way back, but no
-  // further than it takes to draw.
-  constexpr std::ptrdiff_t looks_max = 2'000'000;
-  auto last = i - std::min(i - all.begin(), looks_max);
+                                    &metric_point::sequence);
+  // A node without a value forces a scan back to the start. Bound the scan to
+  // keep the viewer responsive.
+  constexpr std::ptrdiff_t lookback_max = 2'000'000;
+  auto last = i - std::min(i - all.begin(), lookback_max);
   for (size_t missing = nodes; missing > 0 && i != last;) {
     --i;
     if (i->node < nodes && std::isnan(result[i->node])) {

@@ -11,46 +11,46 @@
 
 namespace caps {
 
-/// Curves of all nodes over the same points in time.
+/// The time series of all nodes on a shared time axis.
 struct curve_bundle {
   /// Nanoseconds, ascending.
   std::vector<int64_t> times;
-  /// By place of the node: a value for each time, NaN for none; empty where a
-  /// node has none at all.
+  /// By node index: one value per time, NaN if missing. Empty for a node
+  /// without values.
   std::vector<std::vector<float>> nodes;
 };
 
-/// The numbers of a run over time: metrics; loss, norm, staleness and bytes of
-/// events; and what follows from these (`derived_values.hpp`).
+/// Provides a run's time series to the viewer: recorded metrics, event fields
+/// (loss, norm, staleness, bytes) and derived metrics (`derived_metrics.hpp`).
 class curves {
 public:
-  /// Neither may go before this does.
+  /// Both arguments must outlive this object.
   curves(recording_file& file, const event_index& events)
     : file_(file), events_(events) {}
 
-  /// The names of all of them, without those of single edges and of places in
-  /// histograms.
+  /// Returns all series names, except per-edge metrics and histogram bins.
   std::vector<std::string> names() const;
 
-  /// The values of a node from `from` to `to`, averaged within each of at most
-  /// `points` equal parts of that time. Throws `input_error` for a name that
-  /// there is not.
+  /// Returns each node's values in [from, to] (nanoseconds), averaged in
+  /// `points` equal time bins.
+  /// @throws input_error if `name` is unknown
   curve_bundle between(const std::string& name, int64_t from, int64_t to,
                        size_t points);
 
-  /// By place of the node: the last value up to an event; NaN for none.
+  /// Returns each node's latest value at `event`, by node index; NaN if it has
+  /// none.
   std::vector<float> at(const std::string& name, uint32_t event);
 
-  /// Reads again what is asked for next: there are more events, or metrics.
+  /// Clears the cache. Call when the recording has grown.
   void forget() { kept_.clear(); }
 
 private:
-  const std::vector<measured_value>& values_of(const std::string& name);
+  const std::vector<metric_point>& values_of(const std::string& name);
 
   recording_file& file_;
   const event_index& events_;
-  /// The last names that were asked for.
-  std::map<std::string, std::vector<measured_value>> kept_;
+  /// Cache of recently requested series.
+  std::map<std::string, std::vector<metric_point>> kept_;
 };
 
 } // namespace caps

@@ -13,7 +13,7 @@ namespace caps {
 
 namespace {
 
-/// Numbers that are read for one curve.
+/// Maximum number of parameter values to read for one curve.
 constexpr size_t numbers_max = 20'000'000;
 
 /// The last events of epochs that have snapshots.
@@ -45,23 +45,23 @@ size_t size_of(const node_state& x) {
 
 } // namespace
 
-std::vector<measured_value> waiting_times(const event_index& events,
+std::vector<metric_point> waiting_times(const event_index& events,
                                           size_t nodes) {
-  std::vector<measured_value> result;
+  std::vector<metric_point> result;
   for (size_t i = 0; i < nodes; ++i) {
-    node_stretches own{i};
+    node_spans own{i};
     own.follow(events);
     for (const auto& x : own.all())
-      if (x.what == doing::waiting)
+      if (x.what == node_activity::waiting)
         result.push_back(
           {x.end, events.number_of(x.last), static_cast<uint32_t>(i),
            static_cast<float>(1e-9 * static_cast<double>(x.end - x.begin))});
   }
-  std::ranges::sort(result, {}, &measured_value::sequence);
+  std::ranges::sort(result, {}, &metric_point::sequence);
   return result;
 }
 
-std::vector<measured_value> distances_to_mean(recording_file& file,
+std::vector<metric_point> distances_to_mean(recording_file& file,
                                               const event_index& events) {
   std::vector<int64_t> peers;
   std::vector<uint32_t> places;
@@ -70,7 +70,7 @@ std::vector<measured_value> distances_to_mean(recording_file& file,
       peers.push_back(file.nodes()[i].id);
       places.push_back(static_cast<uint32_t>(i));
     }
-  std::vector<measured_value> result;
+  std::vector<metric_point> result;
   auto ends = ends_of_epochs(file);
   snapshot_states states{file};
   size_t stride = 1;
@@ -88,7 +88,7 @@ std::vector<measured_value> distances_to_mean(recording_file& file,
            static_cast<float>(distance(
              *states.find(state_kind::weights, peers[k], ends[i]), mean))});
     } catch (const input_error&) {
-      // Somebody has no parameters yet, or no more.
+      // A peer has no parameters at this event.
     }
   }
   return result;

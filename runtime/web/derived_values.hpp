@@ -8,16 +8,17 @@
 
 namespace caps {
 
-// Numbers that stand in no row of a recording, but follow from it.
+// Viewer metrics that are computed from a recording rather than stored in it.
 
-/// "waited": for how many seconds a node had waited when it went on.
-std::vector<measured_value> waiting_times(const event_index& events,
+/// Computes "waited": the duration in seconds of each wait, at the time it
+/// ended.
+std::vector<metric_point> waiting_times(const event_index& events,
                                           size_t nodes);
 
-/// "mean_distance": how far the parameters of each peer were from the mean of
-/// all of them, at the ends of epochs with snapshots; of some epochs alone
-/// where there are too many to be read at once.
-std::vector<measured_value> distances_to_mean(recording_file& file,
+/// Computes "mean_distance": the L2 distance of each peer's parameters from the
+/// mean, at the end of each epoch with snapshots. Subsamples the epochs if
+/// there is too much to read.
+std::vector<metric_point> distances_to_mean(recording_file& file,
                                               const event_index& events);
 
 } // namespace caps

@@ -13,15 +13,15 @@ namespace caps {
 
 namespace {
 
-/// What is more stays out: these take 2 GiB.
+/// Limits the index to about 2 GiB; later events are omitted.
 constexpr int64_t indexed_max = 40'000'000;
 
 constexpr auto index_columns
   = "SELECT sequence, time, cause, source, destination, node_step, staleness, "
     "bytes, loss, norm, kind FROM event WHERE sequence >= ? ORDER BY sequence";
 
-/// How many events are read before somebody looks at the time.
-constexpr size_t events_unwatched = 4096;
+/// Number of events to read between checks of the deadline.
+constexpr size_t events_per_deadline_check = 4096;
 
 template <class T>
 T narrowed(int64_t x) {
@@ -45,7 +45,7 @@ bool event_index::read(recording_file& file, std::chrono::nanoseconds time) {
   if (!problem_.empty())
     return false;
   if (events_.empty()) {
-    first_ = file.first(); // a run that has just begun had none
+    first_ = file.first(); // a live run may have had no events at construction
     events_.reserve(
       static_cast<size_t>(std::clamp<int64_t>(file.events(), 0, indexed_max)));
   }
@@ -67,7 +67,7 @@ bool event_index::read_until(recording_file& file,
   query q{file, index_columns};
   q.bind(number_of(events_.size()));
   while (number_of(events_.size()) <= file.last()) {
-    if (events_.size() % events_unwatched == events_unwatched - 1
+    if (events_.size() % events_per_deadline_check == events_per_deadline_check - 1
         && std::chrono::steady_clock::now() > end)
       return true;
     auto expected = number_of(events_.size());
@@ -82,7 +82,7 @@ bool event_index::read_until(recording_file& file,
     if (auto cause = q.integer(2); cause && *cause >= first_) {
       if (*cause >= expected)
         throw data_error(
-          fmt::format("event {} has no cause before it", expected));
+          fmt::format("event {} has a cause that does not precede it", expected));
       x.cause = static_cast<uint32_t>(*cause - first_);
     }
     x.source = place(q.integer(3));
@@ -105,8 +105,8 @@ void event_index::add(const indexed_event& x) {
   if (x.node >= 0)
     by_node_[static_cast<size_t>(x.node)].push_back(static_cast<uint32_t>(i));
   if (x.travels() && x.cause != indexed_event::no_event) {
-    longest_way_ = std::max(longest_way_, x.time - begin_of(x));
-    most_between_ = std::max(most_between_, i - x.cause);
+    max_latency_ = std::max(max_latency_, x.time - begin_of(x));
+    max_event_gap_ = std::max(max_event_gap_, i - x.cause);
   }
 }
 
@@ -114,7 +114,7 @@ uint8_t event_index::kind_of(std::string_view name) {
   auto i = std::ranges::find(kinds_, name);
   if (i == kinds_.end()) {
     if (kinds_.size() == std::numeric_limits<uint8_t>::max())
-      throw data_error("there are too many kinds of events");
+      throw data_error("too many distinct event kinds");
     i = kinds_.emplace(i, name);
   }
   return static_cast<uint8_t>(i - kinds_.begin());
@@ -127,7 +127,7 @@ uint32_t event_index::place_of(int64_t number) const {
     std::min<int64_t>(number - first_, static_cast<int64_t>(size()) - 1));
 }
 
-size_t event_index::same_as(const event_index& other) const {
+size_t event_index::common_prefix_length(const event_index& other) const {
   auto bits = [](float x) { return std::bit_cast<uint32_t>(x); };
   auto same = [&](const indexed_event& x, const indexed_event& y) {
     return x.time == y.time && x.cause == y.cause && x.source == y.source
@@ -136,8 +136,8 @@ size_t event_index::same_as(const event_index& other) const {
            && bits(x.norm) == bits(y.norm)
            && kinds_[x.kind] == other.kinds_[y.kind];
   };
-  auto parted = std::ranges::mismatch(events_, other.events_, same);
-  return static_cast<size_t>(parted.in1 - events_.begin());
+  auto first_difference = std::ranges::mismatch(events_, other.events_, same);
+  return static_cast<size_t>(first_difference.in1 - events_.begin());
 }
 
 size_t event_index::count_until(int64_t time) const {

@@ -14,12 +14,12 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// A run that has ended makes its recording whole as soon as nobody has it
-/// open, and waits for that a little less than this.
-constexpr auto writer_patience = std::chrono::seconds{4};
+/// Slightly longer than a finished run waits for readers to close its recording
+/// before finalizing it.
+constexpr auto finalization_timeout = std::chrono::seconds{4};
 
-/// Of "part-12.caps" 12, of another name nothing.
-std::optional<int> number_of_part(const std::string& name) {
+/// Returns 12 for "part-12.caps", and `nullopt` for other names.
+std::optional<int> shard_index_of(const std::string& name) {
   constexpr std::string_view begin = "part-", end = ".caps";
   if (!name.starts_with(begin) || !name.ends_with(end))
     return std::nullopt;
@@ -42,15 +42,15 @@ bool has_log(const fs::path& recording) {
 
 } // namespace
 
-fs::path place_of_recording(const fs::path& path) {
+fs::path resolve_live_recording(const fs::path& path) {
   if (fs::exists(path))
     return path;
   auto result = path;
-  // The head's is the last one.
+  // The head's shard has the highest index.
   int last = 0;
   std::error_code missing;
   for (const auto& x : fs::directory_iterator{path.parent_path(), missing})
-    if (auto number = number_of_part(x.path().filename());
+    if (auto number = shard_index_of(x.path().filename());
         number && *number > last) {
       last = *number;
       result = x.path();
@@ -58,65 +58,65 @@ fs::path place_of_recording(const fs::path& path) {
   return result;
 }
 
-followed_recording::followed_recording(fs::path path,
-                                       const std::atomic<bool>& cancelled,
+live_recording::live_recording(fs::path path,
+                                       const std::atomic<bool>& canceled,
                                        bool written_here)
-  : path_(std::move(path)), cancelled_(cancelled), written_here_(written_here) {
-  open(place_of_recording(path_));
+  : path_(std::move(path)), canceled_(canceled), written_here_(written_here) {
+  open(resolve_live_recording(path_));
 }
 
-void followed_recording::open(const fs::path& path) {
+void live_recording::open(const fs::path& path) {
   file_.reset();
   if (path != opened_)
     user_.emplace(path);
   opened_ = path;
   file_.emplace(path);
-  file_->guard().watch(&cancelled_);
+  file_->guard().watch(&canceled_);
   has_ended_ = file_->meta("ended").has_value();
 }
 
-recording_file& followed_recording::file() {
+recording_file& live_recording::file() {
   if (!file_)
     open(opened_);
   return *file_;
 }
 
-followed_recording::news followed_recording::let_go() {
+live_recording::news live_recording::release_for_finalization() {
   file_.reset();
-  auto end = std::chrono::steady_clock::now() + writer_patience;
-  while (has_log(opened_) && !cancelled_
+  auto end = std::chrono::steady_clock::now() + finalization_timeout;
+  while (has_log(opened_) && !canceled_
          && std::chrono::steady_clock::now() < end)
     std::this_thread::sleep_for(std::chrono::milliseconds{5});
-  // A part goes when the whole is there.
+  // Shards are deleted after the merge.
   if (!fs::exists(opened_))
     return replace();
   open(opened_);
   return news::more;
 }
 
-followed_recording::news followed_recording::replace() {
+live_recording::news live_recording::replace() {
   auto part = opened_;
   try {
     open(path_);
     return news::another;
   } catch (const data_error&) {
-    open(part); // nothing is written yet
+    open(part); // the merged recording is not readable yet
     return news::nothing;
   }
 }
 
-followed_recording::news followed_recording::look() {
+live_recording::news live_recording::look() {
   if (opened_ != path_ && fs::exists(path_))
     return replace();
   if (has_ended_)
     return news::nothing;
   if (file().meta("ended"))
-    return let_go();
+    return release_for_finalization();
   return file().refresh() ? news::more : news::nothing;
 }
 
-bool followed_recording::goes_on() const {
-  // Parts that are whole are about to become one.
+bool live_recording::goes_on() const {
+  // A finalized shard is about to be merged.
   if (has_ended_)
     return opened_ != path_;
   return written_here_ || user_->find();

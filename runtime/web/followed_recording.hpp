@@ -10,53 +10,52 @@
 
 namespace caps {
 
-/// The recording of a run that may still go on: reads what is written, and lets
-/// go of the file when the run has ended, which makes it whole then. As long as
-/// several processes record a run together, it is the part of the run's head,
-/// with its metrics; then the whole takes its place.
-class followed_recording {
+/// Follows a recording that may still be growing. When the run ends, closes the
+/// file briefly so that the writer can finalize it. In a multi-process run,
+/// reads the head's shard (metrics only) until the merged recording replaces
+/// it.
+class live_recording {
 public:
-  /// What has become of it since somebody looked last.
+  /// The change since the previous poll.
   enum class news : uint8_t {
     nothing,
-    /// There are more events or metrics, or it is whole now.
+    /// Events or metrics were added, or the recording was finalized.
     more,
-    /// Another file is there in its place.
+    /// The file was replaced.
     another,
   };
 
-  /// Opens the recording; throws what `recording_file` throws. All that takes
-  /// long is stopped once `cancelled` is true.
-  ///
-  /// @param written_here whether this process writes it, and not another one
-  followed_recording(std::filesystem::path path,
-                     const std::atomic<bool>& cancelled, bool written_here);
+  /// Opens the recording. Throws like `recording_file`.
+  /// @param canceled aborts long operations when set
+  /// @param written_here whether this process is the writer
+  live_recording(std::filesystem::path path,
+                     const std::atomic<bool>& canceled, bool written_here);
 
-  /// Always the same object, whichever file it reads. Throws what
-  /// `recording_file` throws if that could not be opened again.
+  /// Returns the reader, whose address is stable when the file is replaced.
+  /// Throws like `recording_file` if reopening fails.
   recording_file& file();
 
   news look();
 
-  /// Whether its run goes on, and may write more.
+  /// Whether the run is in progress and may write more.
   bool goes_on() const;
 
 private:
   void open(const std::filesystem::path& path);
-  news let_go();
+  news release_for_finalization();
   news replace();
 
   std::filesystem::path path_;
-  const std::atomic<bool>& cancelled_;
+  const std::atomic<bool>& canceled_;
   bool written_here_;
   std::filesystem::path opened_;
   bool has_ended_ = false;
-  std::optional<file_user> user_;
+  std::optional<lock_probe> user_;
   std::optional<recording_file> file_;
 };
 
-/// Where the recording of a run is, given where it will be: there, or in the
-/// part of the run's head. The path itself if there is neither.
-std::filesystem::path place_of_recording(const std::filesystem::path& path);
+/// Returns `path` if it exists, or else the head's shard next to it. Returns
+/// `path` if neither exists.
+std::filesystem::path resolve_live_recording(const std::filesystem::path& path);
 
 } // namespace caps

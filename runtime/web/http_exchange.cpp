@@ -19,16 +19,16 @@ namespace asio = boost::asio;
 namespace beast = boost::beast;
 namespace http = beast::http;
 
-/// For a request to come in as a whole, the time between two included, and for
-/// an answer to get out.
+/// Timeout for reading a request, including idle time before it, and for
+/// writing a response.
 constexpr auto patience = std::chrono::seconds{30};
 constexpr uint32_t header_max = 8192;
-constexpr uint64_t question_max = 64 * 1024;
+constexpr uint64_t request_body_max = 64 * 1024;
 
 constexpr std::string_view api_path = "/api/1/";
 constexpr std::string_view bearer = "Bearer ";
 
-/// The page runs its own script, asks its own server, and nothing else.
+/// Content Security Policy: only same-origin scripts and requests.
 constexpr auto policy
   = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' "
     "data:; connect-src 'self'; base-uri 'none'; form-action 'none'; "
@@ -53,7 +53,7 @@ public:
   void read() {
     parser_.emplace();
     parser_->header_limit(header_max);
-    parser_->body_limit(question_max);
+    parser_->body_limit(request_body_max);
     stream_.expires_after(patience);
     http::async_read(
       stream_, buffer_, *parser_,
@@ -63,7 +63,7 @@ public:
         else if (problem == http::error::header_limit
                  || problem == http::error::body_limit)
           self->refuse(http::status::payload_too_large,
-                       "this is more than a question");
+                       "request too large");
       });
   }
 
@@ -72,38 +72,38 @@ private:
     const auto& asked = parser_->get();
     keep_alive_ = asked.keep_alive();
     auto field = [&](http::field name) { return view_of(asked[name]); };
-    const auto& visitors = service_->visitors;
-    if (!visitors.comes_from_here(field(http::field::host),
+    const auto& auth = service_->auth;
+    if (!auth.is_same_origin(field(http::field::host),
                                   field(http::field::origin)))
-      return refuse(http::status::forbidden, "this is the page of another");
+      return refuse(http::status::forbidden, "invalid Host or Origin header");
     auto target = view_of(asked.target());
     if (target.starts_with(api_path))
-      return answer_question(std::string{target.substr(api_path.size())});
+      return handle_api_request(std::string{target.substr(api_path.size())});
     auto path = target.substr(0, target.find('?'));
-    auto file = find_page_file(path);
+    auto file = find_embedded_asset(path);
     if (file == nullptr)
-      return refuse(http::status::not_found, "there is nothing here");
+      return refuse(http::status::not_found, "not found");
     if (asked.method() != http::verb::get)
       return refuse(http::status::method_not_allowed, "expected GET");
-    if (path == "/" && !visitors.is_token(visitor_check::token_in(target)))
+    if (path == "/" && !auth.is_token(http_auth::token_in(target)))
       return refuse(http::status::forbidden,
-                    "expected the address that the program printed, with its "
-                    "token");
+                    "missing or invalid token; open the full URL that caps_runtime printed");
     send(http::status::ok, file->type, std::string{file->content});
   }
 
-  void answer_question(const std::string& view) {
+  void handle_api_request(const std::string& view) {
     const auto& asked = parser_->get();
     if (asked.method() != http::verb::post)
       return refuse(http::status::method_not_allowed, "expected POST");
     auto who = view_of(asked[http::field::authorization]);
     if (!who.starts_with(bearer)
-        || !service_->visitors.is_token(who.substr(bearer.size())))
-      return refuse(http::status::unauthorized, "expected the token");
-    stream_.expires_never(); // those who answer have limits of their own
+        || !service_->auth.is_token(who.substr(bearer.size())))
+      return refuse(http::status::unauthorized, "missing or invalid bearer token");
+    stream_.expires_never(); // handlers enforce their own time limits
     auto known = service_->ask(
-      view, asked.body(), [self = shared_from_this()](view_answer x) mutable {
-        // Whoever answers keeps no hold of the connection.
+      view, asked.body(), [self = shared_from_this()](api_response x) mutable {
+        // Move the reference, so that the handler's thread does not keep the
+        // connection alive.
         auto home = self->stream_.get_executor();
         asio::post(home, [self = std::move(self), x = std::move(x)]() mutable {
           self->send(http::int_to_status(x.status), "application/json",
@@ -111,7 +111,7 @@ private:
         });
       });
     if (!known)
-      refuse(http::status::not_found, "there is no such view");
+      refuse(http::status::not_found, "unknown API endpoint");
   }
 
   void refuse(http::status status, std::string_view why) {
@@ -120,21 +120,21 @@ private:
   }
 
   void send(http::status status, std::string_view type, std::string text) {
-    answer_ = {};
-    answer_.result(status);
-    answer_.version(11);
-    answer_.keep_alive(keep_alive_);
-    answer_.set(http::field::content_type, {type.data(), type.size()});
-    answer_.set(http::field::cache_control, "no-store");
-    answer_.set("Content-Security-Policy", policy);
-    answer_.set("X-Content-Type-Options", "nosniff");
-    answer_.set("Referrer-Policy", "no-referrer");
-    answer_.set("Cross-Origin-Resource-Policy", "same-origin");
-    answer_.body() = std::move(text);
-    answer_.prepare_payload();
+    response_ = {};
+    response_.result(status);
+    response_.version(11);
+    response_.keep_alive(keep_alive_);
+    response_.set(http::field::content_type, {type.data(), type.size()});
+    response_.set(http::field::cache_control, "no-store");
+    response_.set("Content-Security-Policy", policy);
+    response_.set("X-Content-Type-Options", "nosniff");
+    response_.set("Referrer-Policy", "no-referrer");
+    response_.set("Cross-Origin-Resource-Policy", "same-origin");
+    response_.body() = std::move(text);
+    response_.prepare_payload();
     stream_.expires_after(patience);
     http::async_write(
-      stream_, answer_,
+      stream_, response_,
       [self = shared_from_this()](beast::error_code problem, size_t) {
         if (!problem && self->keep_alive_)
           return self->read();
@@ -146,9 +146,9 @@ private:
 
   beast::tcp_stream stream_;
   std::shared_ptr<web_service> service_;
-  beast::flat_buffer buffer_{header_max + question_max};
+  beast::flat_buffer buffer_{header_max + request_body_max};
   std::optional<http::request_parser<http::string_body>> parser_;
-  http::response<http::string_body> answer_;
+  http::response<http::string_body> response_;
   bool keep_alive_ = false;
 };
 

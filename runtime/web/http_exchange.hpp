@@ -10,27 +10,27 @@
 
 namespace caps {
 
-/// What becomes of a question to the program: an HTTP status and a JSON text.
-struct view_answer {
+/// The HTTP status and JSON body of a viewer API response.
+struct api_response {
   unsigned status = 200;
   std::string text;
 };
 
-/// What the connections of a server have in common.
+/// State shared by all connections of a server.
 struct web_service {
-  visitor_check visitors;
-  /// Has somebody answer a question about a view, and calls `done`, once, from
-  /// whatever thread. False if there is no such view.
+  http_auth auth;
+  /// Dispatches an API request and calls `done` exactly once, from any thread.
+  /// Returns false if the endpoint is unknown.
   std::function<bool(const std::string& view, std::string question,
-                     std::function<void(view_answer)> done)>
+                     std::function<void(api_response)> done)>
     ask;
-  /// Connections that are open.
+  /// Number of open connections.
   size_t open = 0;
 };
 
-/// Reads requests from a connection and answers them, one after the other,
-/// until the visitor leaves, is silent for too long or sends what no page
-/// would. Lives as long as it has something to do, in the thread of its socket.
+/// Serves HTTP requests on a connection, in order, until the client
+/// disconnects, times out or sends an invalid request. The session runs on the
+/// socket's executor and keeps itself alive.
 void serve(boost::asio::ip::tcp::socket socket,
            std::shared_ptr<web_service> service);
 

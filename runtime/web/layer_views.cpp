@@ -17,10 +17,10 @@ using json = nlohmann::ordered_json;
 
 constexpr size_t bins = 24;
 
-/// More values than these are no picture.
+/// Larger layers are not plotted element by element.
 constexpr size_t values_max = 65'536;
 
-/// How many values lie in each of as many equal parts of the range.
+/// Counts the finite values in equal-width bins over [low, high].
 std::array<int64_t, bins> histogram_of(const std::vector<double>& values,
                                        double low, double high) {
   std::array<int64_t, bins> result{};
@@ -31,9 +31,9 @@ std::array<int64_t, bins> histogram_of(const std::vector<double>& values,
   return result;
 }
 
-double distance_of(const state_part& x, const state_part& y) {
+double distance_of(const state_tensor& x, const state_tensor& y) {
   if (x.name != y.name || x.values.size() != y.values.size())
-    throw input_error(fmt::format("'{}' and '{}' are layers of different nets",
+    throw input_error(fmt::format("cannot compare layers '{}' and '{}': they belong to different models",
                                   x.name, y.name));
   double squares = 0;
   for (size_t i = 0; i < x.values.size(); ++i)
@@ -41,7 +41,7 @@ double distance_of(const state_part& x, const state_part& y) {
   return std::sqrt(squares);
 }
 
-bool have_same_size(const state_part& x, const state_part& y) {
+bool have_same_size(const state_tensor& x, const state_tensor& y) {
   return x.values.size() == y.values.size();
 }
 
@@ -49,17 +49,17 @@ json number_of(double x) {
   return std::isfinite(x) ? json(x) : json(nullptr);
 }
 
-json layer_of(const state_part& x) {
+json layer_of(const state_tensor& x) {
   double squares = 0;
   auto low = std::numeric_limits<double>::infinity(), high = -low;
-  int64_t no_numbers = 0;
+  int64_t non_finite_count = 0;
   for (auto value : x.values) {
     squares += value * value;
     if (std::isfinite(value)) {
       low = std::min(low, value);
       high = std::max(high, value);
     } else {
-      ++no_numbers;
+      ++non_finite_count;
     }
   }
   return {{"name", x.name},
@@ -67,7 +67,7 @@ json layer_of(const state_part& x) {
           {"norm", number_of(std::sqrt(squares))},
           {"min", number_of(low)},
           {"max", number_of(high)},
-          {"no_numbers", no_numbers},
+          {"no_numbers", non_finite_count},
           {"histogram", histogram_of(x.values, low, high)}};
 }
 
@@ -76,7 +76,7 @@ json layer_of(const state_part& x) {
 json layers_of(const node_state& x, const node_state* other,
                const std::string& chosen) {
   if (other != nullptr && other->parts.size() != x.parts.size())
-    throw input_error("these are states of different nets");
+    throw input_error("cannot compare the states of different models");
   auto layers = json::array();
   for (size_t i = 0; i < x.parts.size(); ++i) {
     const auto& part = x.parts[i];
@@ -105,7 +105,7 @@ node_state mean_of(node_states& states, const std::vector<int64_t>& nodes,
     auto x = states.find(state_kind::weights, node, event);
     if (!x)
       throw input_error(
-        fmt::format("no parameters of node {} are known there", node));
+        fmt::format("no parameters of node {} are available at this event", node));
     if (result.parts.empty()) {
       result.parts = x->parts;
       for (auto& part : result.parts)
@@ -113,7 +113,7 @@ node_state mean_of(node_states& states, const std::vector<int64_t>& nodes,
     }
     if (!std::ranges::equal(result.parts, x->parts, have_same_size))
       throw input_error(fmt::format(
-        "node {} does not have the parameters of the others", node));
+        "cannot average: the parameter shapes of node {} differ from the other nodes'", node));
     for (size_t i = 0; i < result.parts.size(); ++i)
       std::ranges::transform(
         result.parts[i].values, x->parts[i].values,

@@ -10,16 +10,17 @@
 
 namespace caps {
 
-/// A state layer by layer, as numbers to draw: of each its norm, extremes and
-/// histogram, and how far it is from that of `other`, null for none. The values
-/// themselves come of the layer `chosen`, if they are no more than a picture
-/// can show. runtime/web/README.md lists the fields. Throws `input_error` for
-/// states of different nets.
+/// Returns the norm, minimum, maximum and histogram of each layer of a node
+/// state. See runtime/web/README.md for the fields.
+/// @param other if not null, adds each layer's L2 distance to this state
+/// @param chosen a layer whose values are included if it is small enough to
+///   plot
+/// @throws input_error if the states belong to different models
 nlohmann::ordered_json layers_of(const node_state& x, const node_state* other,
                                  const std::string& chosen);
 
-/// The parameters of these nodes on average, as they are known at an event.
-/// Throws `input_error` if one has none there.
+/// Averages the parameters of `nodes`, as known at `event`.
+/// @throws input_error if a node has no parameters at that event
 node_state mean_of(node_states& states, const std::vector<int64_t>& nodes,
                    int64_t event);
 

@@ -4,13 +4,13 @@
 
 namespace caps {
 
-/// A number that was measured at a node.
-struct measured_value {
-  /// Nanoseconds on the run's clock.
+/// One data point of a node's time series.
+struct metric_point {
+  /// Simulated or elapsed time in nanoseconds.
   int64_t time = 0;
-  /// The last event begun when it was measured, as the recording numbers it.
+  /// Sequence number of the last event that started before the measurement.
   int64_t sequence = 0;
-  /// Place of the node; the number of nodes for those of the whole run.
+  /// Node index; equal to the node count for a run-level metric.
   uint32_t node = 0;
   float value = 0;
 };

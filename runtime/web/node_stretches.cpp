@@ -6,15 +6,15 @@
 
 namespace caps {
 
-void node_stretches::add(int64_t end, uint32_t last, doing what, int32_t whom) {
+void node_spans::add(int64_t end, uint32_t last, node_activity what, int32_t waited_for) {
   if (last <= last_ && end <= end_)
     return;
-  all_.push_back({end_, end, last, whom, what});
+  all_.push_back({end_, end, last, waited_for, what});
   end_ = end;
   last_ = last;
 }
 
-void node_stretches::follow(const event_index& events) {
+void node_spans::follow(const event_index& events) {
   const auto& own = events.of_node(node_);
   if (own.empty())
     return;
@@ -22,7 +22,7 @@ void node_stretches::follow(const event_index& events) {
     end_ = events[own.front()].time;
     last_ = own.front();
   }
-  if (goes_on_)
+  if (last_span_open_)
     all_.pop_back();
   enum class kind : uint8_t { other, gradient, death };
   std::vector<kind> kinds;
@@ -34,38 +34,38 @@ void node_stretches::follow(const event_index& events) {
     auto i = own[seen_];
     const auto& x = events[i];
     if (is_down_) {
-      add(x.time, i, doing::down);
+      add(x.time, i, node_activity::down);
       is_down_ = false;
     }
     if (kinds[x.kind] == kind::death) {
-      add(x.time, i, doing::idle);
+      add(x.time, i, node_activity::idle);
       is_down_ = true;
     } else if (kinds[x.kind] == kind::gradient
                && x.cause != indexed_event::no_event) {
       const auto& cause = events[x.cause];
       if (x.cause > last_)
-        add(cause.time, x.cause, doing::waiting,
+        add(cause.time, x.cause, node_activity::waiting,
             cause.travels() ? cause.source : -1);
-      add(x.time, i, doing::computing);
+      add(x.time, i, node_activity::computing);
     }
   }
-  // More may come of what it does now.
+  // Append a provisional span for the current activity.
   auto end = end_;
   auto last = last_;
   auto count = all_.size();
   add(events.end(), static_cast<uint32_t>(events.size()),
-      is_down_ ? doing::down : doing::idle);
-  goes_on_ = all_.size() > count;
+      is_down_ ? node_activity::down : node_activity::idle);
+  last_span_open_ = all_.size() > count;
   end_ = end;
   last_ = last;
 }
 
-std::vector<stretch>::const_iterator
-first_after(const std::vector<stretch>& all, int64_t time) {
-  return std::ranges::upper_bound(all, time, {}, &stretch::end);
+std::vector<timeline_span>::const_iterator
+first_after(const std::vector<timeline_span>& all, int64_t time) {
+  return std::ranges::upper_bound(all, time, {}, &timeline_span::end);
 }
 
-std::string shades_of(const std::vector<stretch>& all, int64_t from, int64_t to,
+std::string summarize_spans(const std::vector<timeline_span>& all, int64_t from, int64_t to,
                       size_t columns) {
   std::string result;
   auto width = static_cast<double>(to - from) / static_cast<double>(columns);
@@ -79,7 +79,7 @@ std::string shades_of(const std::vector<stretch>& all, int64_t from, int64_t to,
         += std::max(0.0, std::min(end, static_cast<double>(x->end))
                            - std::max(begin, static_cast<double>(x->begin)));
       if (static_cast<double>(x->end) > end)
-        break; // goes on in the next column
+        break; // continues in the next column
     }
     auto [idle, computing, waiting, down] = time;
     auto busy = computing + waiting;

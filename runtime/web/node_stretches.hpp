@@ -8,68 +8,68 @@
 
 namespace caps {
 
-/// What a node does for a while.
-enum class doing : uint8_t {
-  /// Nothing, and nobody says that it waits: it has not begun, has ended, or
-  /// only answers others, as a parameter server does.
+/// A node's activity during a span of the viewer's timeline.
+enum class node_activity : uint8_t {
+  /// Neither computing nor known to be waiting: not started, finished, or only
+  /// responding, like a parameter server.
   idle,
-  /// A gradient.
+  /// Computing a gradient.
   computing,
-  /// For the message after which it computes again.
+  /// Waiting for the message that starts its next computation.
   waiting,
-  /// Crashed, stopped or gone with its process.
+  /// Crashed, stopped or lost with its process.
   down,
 };
 
-/// A node does one thing from the handling of one event until that of another;
-/// on the virtual clock that may take no time.
-struct stretch {
-  /// Nanoseconds on the run's clock.
+/// An interval between two events during which a node has one activity. May
+/// have zero length on the virtual clock.
+struct timeline_span {
+  /// Simulated or elapsed time in nanoseconds.
   int64_t begin = 0;
   int64_t end = 0;
-  /// Places of the events; it ends with the handling of `last`.
+  /// Index of the event that ends the span.
   uint32_t last = 0;
-  /// Who sent the message that was waited for; -1: nobody, or the node itself.
-  int32_t whom = -1;
-  doing what = doing::idle;
+  /// Sender of the awaited message; -1 if there is none or it is the node
+  /// itself.
+  int32_t waited_for = -1;
+  node_activity what = node_activity::idle;
 };
 
-/// All stretches of a node, without gaps from its first event to the last one
-/// of the run. Computations that overlap are one.
-class node_stretches {
+/// Builds a node's timeline: contiguous spans from its first event to the end
+/// of the run. Overlapping computations are merged.
+class node_spans {
 public:
-  explicit node_stretches(size_t node) : node_(node) {}
+  explicit node_spans(size_t node) : node_(node) {}
 
-  /// Takes in what the index has read since it did so last.
+  /// Processes the events added to the index since the previous call.
   void follow(const event_index& events);
 
-  const std::vector<stretch>& all() const noexcept { return all_; }
+  const std::vector<timeline_span>& all() const noexcept { return all_; }
 
 private:
-  /// Until the handling of event `last` at `end`.
-  void add(int64_t end, uint32_t last, doing what, int32_t whom = -1);
+  /// Appends a span that ends with event `last` at time `end`.
+  void add(int64_t end, uint32_t last, node_activity what, int32_t waited_for = -1);
 
   size_t node_;
-  std::vector<stretch> all_;
-  /// Of the node's events, those that were taken in.
+  std::vector<timeline_span> all_;
+  /// Number of the node's events processed so far.
   size_t seen_ = 0;
-  /// Where the last stretch that is over ends.
+  /// End of the last closed span.
   int64_t end_ = 0;
   uint32_t last_ = 0;
   bool is_down_ = false;
-  /// Whether the last one of `all_` is what the node does now, and may go on.
-  bool goes_on_ = false;
+  /// Whether the last span in `all_` is provisional and may be extended.
+  bool last_span_open_ = false;
 };
 
-/// The first stretch that ends after this time.
-std::vector<stretch>::const_iterator
-first_after(const std::vector<stretch>& all, int64_t time);
+/// Returns the first span that ends after `time`.
+std::vector<timeline_span>::const_iterator
+first_after(const std::vector<timeline_span>& all, int64_t time);
 
-/// What a node does in a part of the run that has too many stretches to be
-/// drawn one by one: a letter for each of `columns` equal parts of it. From 'A'
-/// (waiting) to 'Z' (computing) it is how much of the part was computed; '-'
-/// stands for a part that was idle for the most part, '!' for one down.
-std::string shades_of(const std::vector<stretch>& all, int64_t from, int64_t to,
+/// Summarizes a time range that has too many spans to draw, as one character
+/// for each of `columns` equal bins. 'A' (waiting) to 'Z' (computing) encode
+/// the compute fraction, '-' means mostly idle, and '!' mostly down.
+std::string summarize_spans(const std::vector<timeline_span>& all, int64_t from, int64_t to,
                       size_t columns);
 
 } // namespace caps

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-// The assembler puts the files into the program as they are.
+// Embeds a file verbatim with the assembler's `.incbin`.
 #define CAPS_EMBED(name, file)                                                 \
   asm(".pushsection .rodata\n"                                                 \
       "caps_" #name "_begin: .incbin \"" CAPS_PAGE "/" file "\"\n"             \
@@ -21,22 +21,22 @@ CAPS_EMBED(licences, "licences.txt");
 
 namespace caps {
 
-const page_file* find_page_file(std::string_view target) {
+const embedded_asset* find_embedded_asset(std::string_view target) {
   static const std::array files{
-    page_file{"/",
+    embedded_asset{"/",
               "text/html; charset=utf-8",
               {caps_page_html_begin, caps_page_html_end}},
-    page_file{"/page.css",
+    embedded_asset{"/page.css",
               "text/css; charset=utf-8",
               {caps_page_css_begin, caps_page_css_end}},
-    page_file{"/page.js",
+    embedded_asset{"/page.js",
               "text/javascript; charset=utf-8",
               {caps_page_js_begin, caps_page_js_end}},
-    // Of the packages in it, as these ask for.
-    page_file{"/licences.txt",
+    // License notices that the bundled packages require.
+    embedded_asset{"/licences.txt",
               "text/plain; charset=utf-8",
               {caps_licences_begin, caps_licences_end}}};
-  auto i = std::ranges::find(files, target, &page_file::target);
+  auto i = std::ranges::find(files, target, &embedded_asset::target);
   return i == files.end() ? nullptr : &*i;
 }
 

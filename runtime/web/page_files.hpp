@@ -4,16 +4,16 @@
 
 namespace caps {
 
-/// A file of the page, which is part of the program.
-struct page_file {
-  /// "/page.js"; of the page itself "/".
+/// A static file of the viewer, embedded in the executable.
+struct embedded_asset {
+  /// URL path, such as "/page.js"; "/" for the HTML page.
   std::string_view target;
-  /// "text/javascript; charset=utf-8".
+  /// Content type, such as "text/javascript; charset=utf-8".
   std::string_view type;
   std::string_view content;
 };
 
-/// Null if there is none at this target.
-const page_file* find_page_file(std::string_view target);
+/// Returns the asset at a URL path; null if there is none.
+const embedded_asset* find_embedded_asset(std::string_view target);
 
 } // namespace caps

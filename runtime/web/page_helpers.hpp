@@ -14,26 +14,25 @@
 
 namespace caps {
 
-/// What a page can do only where the whole program stands behind it: running
-/// scenarios, and nets. Each may be empty, and throws `input_error` for what
-/// its user can mend.
-struct page_helpers {
-  /// The states of nodes at every event, from running the recording again. They
-  /// may not outlive it.
+/// Callbacks for the viewer features that need the training runtime. Each may
+/// be empty, and throws `input_error` for errors that the user can fix.
+struct viewer_hooks {
+  /// Provides exact node states at any event by re-execution. The result must
+  /// not outlive the recording.
   std::function<std::unique_ptr<node_states>(recording_file&)> exact_states{};
 
-  /// Begins a run that goes on from a recorded one after an event, with other
-  /// settings ("link.drop=0.2"), and returns where it records.
+  /// Forks a recording after an event with new settings ("link.drop=0.2"), and
+  /// returns the path of the new recording.
   std::function<std::filesystem::path(const std::filesystem::path& recording,
                                       int64_t after,
                                       const std::vector<std::string>& settings)>
     fork{};
 
-  /// Records a small run that a page can be explained with.
+  /// Records the demo run for the guided tour.
   std::function<std::filesystem::path()> tour{};
 
-  /// What the net of a recording makes of some test samples, given parameters
-  /// and buffers: runtime/web/README.md lists the fields.
+  /// Returns the model's predictions on a few test samples, given parameters
+  /// and buffers. See runtime/web/README.md for the fields.
   std::function<nlohmann::ordered_json(recording_file&, const node_state&,
                                        const node_state*)>
     predict{};

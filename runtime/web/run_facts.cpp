@@ -15,7 +15,7 @@ namespace {
 
 using json = nlohmann::ordered_json;
 
-/// More edges than these are no picture.
+/// Graphs with more edges are not drawn.
 constexpr size_t edges_max = 20'000;
 
 struct edge_sum {
@@ -24,15 +24,15 @@ struct edge_sum {
   int64_t way = 0;
 };
 
-/// The scenario's name and what a run is called by.
-json scenario_facts(recording_file& file) {
+/// Returns the names of the protocol, topology, model and dataset.
+json scenario_overview(recording_file& file) {
   json result;
   toml::table scenario;
   try {
     scenario
       = parse_recorded_toml(file.meta("scenario").value_or(""), "scenario");
   } catch (const input_error&) {
-    // The prompt says what is wrong with it.
+    // The debugger reports the parse error.
   }
   for (auto [table, key] : {std::pair{"protocol", "name"},
                             {"topology", "kind"},
@@ -55,7 +55,7 @@ json nodes_json(const recording_file& file, const event_index& events) {
   return result;
 }
 
-/// Edges of the graph, and those that messages went over besides.
+/// Returns the topology's edges and any others that carried messages.
 json edges_json(const recording_file& file, const event_index& events) {
   auto key = [](size_t from, size_t to) {
     return static_cast<uint64_t>(from) << 32 | static_cast<uint64_t>(to);
@@ -65,7 +65,7 @@ json edges_json(const recording_file& file, const event_index& events) {
   for (size_t i = 0; i < file.nodes().size(); ++i)
     places[file.nodes()[i].id] = i;
   for (size_t i = 0; i < file.nodes().size(); ++i)
-    for (auto id : file.nodes()[i].neighbours)
+    for (auto id : file.nodes()[i].neighbors)
       if (auto other = places.find(id); other != places.end())
         sums[key(i, other->second)];
   for (size_t i = 0; i < events.size(); ++i) {
@@ -106,7 +106,7 @@ json facts_of(recording_file& file, const event_index& events) {
   return {{"name", file.meta("scenario_name")
                      .value_or(file.path().parent_path().filename().string())},
           {"file", file.path().string()},
-          {"scenario", scenario_facts(file)},
+          {"scenario", scenario_overview(file)},
           {"clock", file.meta("clock").value_or("")},
           {"seed", file.meta("seed").value_or("")},
           {"level", file.meta("level").value_or("")},

@@ -7,11 +7,12 @@
 
 namespace caps {
 
-/// When the last event or measurement was, in nanoseconds on the run's clock.
+/// Returns the time of the last event or metric, in nanoseconds since the start
+/// of the run.
 int64_t end_of(recording_file& file, const event_index& events);
 
-/// What holds for the whole of a recording: its scenario in a few words, its
-/// nodes, and what went over the edges between them.
+/// Returns the viewer's overview of a recording: scenario summary, nodes and
+/// traffic per edge.
 nlohmann::ordered_json facts_of(recording_file& file,
                                 const event_index& events);
 

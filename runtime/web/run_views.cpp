@@ -10,8 +10,8 @@ namespace {
 
 using json = nlohmann::ordered_json;
 
-/// Stretches of a node that tell how long a gradient takes.
-constexpr size_t looked_at = 100;
+/// Number of spans per node used to estimate the step time.
+constexpr size_t sampled_spans_max = 100;
 
 json json_number(float x) {
   return std::isfinite(x) ? json(x) : json(nullptr);
@@ -24,7 +24,7 @@ json list_of(const std::vector<float>& all) {
   return result;
 }
 
-/// The lowest, middle and highest value at each time.
+/// Returns the minimum, median and maximum over nodes at each time.
 json spread_of(const curve_bundle& all) {
   auto low = json::array(), middle = json::array(), high = json::array();
   std::vector<float> values;
@@ -49,12 +49,12 @@ run_views::run_views(recording_file& file)
   : file_(file), events_(file), curves_(file, events_),
     nodes_(file.nodes().size()) {
   for (size_t i = 0; i < nodes_; ++i)
-    stretches_.emplace_back(i);
+    spans_.emplace_back(i);
 }
 
 bool run_views::read(std::chrono::nanoseconds time) {
   auto more = events_.read(file_, time);
-  for (auto& own : stretches_)
+  for (auto& own : spans_)
     own.follow(events_);
   curves_.forget();
   return more;
@@ -62,10 +62,10 @@ bool run_views::read(std::chrono::nanoseconds time) {
 
 int64_t run_views::pace() const {
   std::vector<int64_t> lengths;
-  for (const auto& node : stretches_)
+  for (const auto& node : spans_)
     for (const auto& x :
-         std::span{node.all()}.first(std::min(node.all().size(), looked_at)))
-      if (x.what == doing::computing && x.end > x.begin)
+         std::span{node.all()}.first(std::min(node.all().size(), sampled_spans_max)))
+      if (x.what == node_activity::computing && x.end > x.begin)
         lengths.push_back(x.end - x.begin);
   if (lengths.empty())
     return std::max<int64_t>(1, events_.end() / 100);
@@ -78,18 +78,18 @@ json run_views::lanes(time_window window, size_t first, size_t count,
                       size_t columns) const {
   auto all = json::array();
   for (auto i = first; i < std::min(nodes_, first + count); ++i) {
-    const auto& own = stretches_[i].all();
+    const auto& own = spans_[i].all();
     auto begin = first_after(own, window.from);
     auto end = std::partition_point(
-      begin, own.end(), [&](const stretch& x) { return x.begin <= window.to; });
+      begin, own.end(), [&](const timeline_span& x) { return x.begin <= window.to; });
     json lane{{"node", i}};
     if (end - begin > static_cast<std::ptrdiff_t>(columns / 3)) {
-      lane["shades"] = shades_of(own, window.from, window.to, columns);
+      lane["shades"] = summarize_spans(own, window.from, window.to, columns);
     } else {
       auto list = json::array();
       for (; begin != end; ++begin)
         if (begin->end > begin->begin)
-          list.push_back({begin->begin, begin->end, begin->what, begin->whom});
+          list.push_back({begin->begin, begin->end, begin->what, begin->waited_for});
       lane["stretches"] = std::move(list);
     }
     all.push_back(std::move(lane));
@@ -99,7 +99,7 @@ json run_views::lanes(time_window window, size_t first, size_t count,
 
 json run_views::traffic(time_window window, size_t limit) const {
   auto begin = events_.count_until(window.from - 1);
-  auto end = events_.count_until(window.to + events_.longest_way());
+  auto end = events_.count_until(window.to + events_.max_latency());
   auto belongs = [&](const indexed_event& x) {
     return x.travels() ? events_.begin_of(x) <= window.to : x.time <= window.to;
   };
@@ -134,7 +134,7 @@ json run_views::moment(uint32_t event, const std::string& metric) {
   std::vector<size_t> inbox(nodes_);
   auto begun = event != indexed_event::no_event;
   auto next = begun ? event + 1 : 0;
-  auto sent_before = std::min(events_.size(), next + events_.most_between());
+  auto sent_before = std::min(events_.size(), next + events_.max_event_gap());
   for (size_t i = next; begun && i < sent_before; ++i) {
     const auto& x = events_[i];
     if (x.travels() && x.node >= 0 && x.cause <= event)
@@ -144,12 +144,12 @@ json run_views::moment(uint32_t event, const std::string& metric) {
     const auto& own = events_.of_node(i);
     auto later = std::ranges::lower_bound(own, next);
     auto last = later == own.begin() ? indexed_event::no_event : *(later - 1);
-    const auto& all = stretches_[i].all();
+    const auto& all = spans_[i].all();
     auto now = std::ranges::partition_point(
-      all, [&](const stretch& x) { return x.last < next; });
+      all, [&](const timeline_span& x) { return x.last < next; });
     auto known = last != indexed_event::no_event && now != all.end();
     nodes.push_back(
-      {known ? now->what : doing::idle, known ? now->whom : -1,
+      {known ? now->what : node_activity::idle, known ? now->waited_for : -1,
        last == indexed_event::no_event ? 0 : events_[last].step, inbox[i],
        last == indexed_event::no_event ? json(nullptr)
                                        : json(events_.number_of(last))});

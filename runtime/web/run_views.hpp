@@ -13,44 +13,45 @@
 
 namespace caps {
 
-/// A part of a run, in nanoseconds on its clock.
+/// A time range, in nanoseconds since the start of the run.
 struct time_window {
   int64_t from = 0;
   int64_t to = 0;
 };
 
-/// Pictures of a run as numbers: whatever part of it is asked for, no more than
-/// a screen can show. runtime/web/README.md lists their fields.
+/// Computes the JSON data for the viewer's timeline, graph and charts,
+/// downsampled to screen resolution. See runtime/web/README.md for the fields.
 class run_views {
 public:
-  /// Reads nothing yet; `file` may not go before this does.
+  /// Reads nothing yet. `file` must outlive this object.
   explicit run_views(recording_file& file);
 
-  /// Reads on for about so long, and returns whether the file holds more. All
-  /// else is about what was read.
+  /// Loads events for approximately `time` and returns whether more remain.
+  /// Queries cover only the loaded events.
   bool read(std::chrono::nanoseconds time);
 
   const event_index& events() const noexcept { return events_; }
   const curves& numbers() const noexcept { return curves_; }
 
-  /// What a step of this run takes, about: the median time of a gradient, or a
-  /// hundredth of the run if there is none.
+  /// Returns the typical step time in nanoseconds: the median gradient time, or
+  /// 1% of the run if there are no gradients.
   int64_t pace() const;
 
-  /// What `count` nodes from place `first` on do, drawn `columns` wide.
+  /// Returns the timelines of `count` nodes from index `first`, at a width of
+  /// `columns`.
   nlohmann::ordered_json lanes(time_window x, size_t first, size_t count,
                                size_t columns) const;
 
-  /// Messages that are on their way in a window, and, if all of them fit, all
-  /// else that is handled in it: at most `limit`, evenly chosen if there are
-  /// more.
+  /// Returns the messages in flight during a window, evenly subsampled to
+  /// `limit`. Includes all other events if the total is within the limit.
   nlohmann::ordered_json traffic(time_window x, size_t limit) const;
 
-  /// What each node is at after an event, and the last value of a metric there
-  /// if a name is given.
+  /// Returns each node's status after `event` and, unless `metric` is empty,
+  /// its latest value of that metric.
   nlohmann::ordered_json moment(uint32_t event, const std::string& metric);
 
-  /// Curves of `nodes`, or of all, and where all of them lie.
+  /// Returns the series of `nodes` (all if empty), and the minimum, median and
+  /// maximum over all nodes.
   nlohmann::ordered_json curve(const std::string& name, time_window x,
                                size_t points, const std::vector<size_t>& nodes);
 
@@ -59,7 +60,7 @@ private:
   event_index events_;
   curves curves_;
   size_t nodes_;
-  std::vector<node_stretches> stretches_;
+  std::vector<node_spans> spans_;
 };
 
 } // namespace caps

@@ -15,22 +15,22 @@ namespace {
 
 using json = nlohmann::ordered_json;
 
-/// Nothing is wider than this, and no list longer.
+/// Upper bounds on request parameters.
 constexpr int64_t columns_max = 4000;
 constexpr int64_t lanes_max = 2000;
-constexpr int64_t passing_max = 20'000;
+constexpr int64_t traffic_events_max = 20'000;
 constexpr size_t text_max = 4000;
 constexpr size_t settings_max = 100;
 
-/// Nanoseconds and numbers of events; the largest that every JavaScript knows.
+/// Bounds times and event numbers: JavaScript's `Number.MAX_SAFE_INTEGER`.
 constexpr int64_t number_max = (int64_t{1} << 53) - 1;
 
-/// The fields of a question.
+/// Validated access to the fields of a request.
 class fields {
 public:
   explicit fields(const nlohmann::json& all) : all_(all) {
     if (!all.is_object())
-      throw input_error("a question is a JSON object");
+      throw input_error("the request must be a JSON object");
   }
 
   int64_t number(const char* name, int64_t least, int64_t most) const {
@@ -56,14 +56,14 @@ public:
     std::vector<std::string> result;
     auto i = all_.find(name);
     if (i == all_.end() || !i->is_array() || i->size() > settings_max)
-      throw input_error(fmt::format("'{}': expected a list of at most {} texts",
+      throw input_error(fmt::format("'{}': expected an array of at most {} strings",
                                     name, settings_max));
     for (const auto& x : *i)
       result.push_back(checked_text(name, x));
     return result;
   }
 
-  /// An object in this one, which stays there.
+  /// Returns a non-owning view of a nested object.
   fields inside(const char* name) const { return fields{all_.at(name)}; }
 
   std::vector<size_t> places(const char* name) const {
@@ -72,7 +72,7 @@ public:
     if (i == all_.end())
       return result;
     if (!i->is_array() || i->size() > static_cast<size_t>(lanes_max))
-      throw input_error(fmt::format("'{}': expected a list of nodes", name));
+      throw input_error(fmt::format("'{}': expected an array of node indices", name));
     for (const auto& x : *i)
       result.push_back(static_cast<size_t>(checked(name, x, 0, number_max)));
     return result;
@@ -87,7 +87,7 @@ private:
   static std::string checked_text(const char* name, const nlohmann::json& x) {
     if (!x.is_string() || x.get_ref<const std::string&>().size() > text_max)
       throw input_error(
-        fmt::format("'{}': expected text of at most {} bytes", name, text_max));
+        fmt::format("'{}': expected a string of at most {} bytes", name, text_max));
     return x.get<std::string>();
   }
 
@@ -97,8 +97,7 @@ private:
                 && (!x.is_number_unsigned() || x.get<uint64_t>() <= number_max)
                 && x.get<int64_t>() >= least && x.get<int64_t>() <= most;
     if (!good)
-      throw input_error(fmt::format("'{}': expected a whole number from {} to "
-                                    "{}",
+      throw input_error(fmt::format("'{}': expected an integer from {} to {}",
                                     name, least, most));
     return x.get<int64_t>();
   }
@@ -112,7 +111,7 @@ viewed_run& run_of(view_api& api, const fields& in,
   return api.run(static_cast<size_t>(in.number_or(name, 0, 0, last)));
 }
 
-// -- pictures -----------------------------------------------------------------
+// -- timeline and charts ------------------------------------------------------
 
 json recordings_view(view_api& api, const fields&) {
   auto list = json::array();
@@ -131,11 +130,11 @@ json recordings_view(view_api& api, const fields&) {
             {"predict", helpers.predict != nullptr}}}};
 }
 
-/// What changes of a run that goes on, or of a recording that is being read.
+/// Returns the properties that change while a recording loads or grows.
 json growth_of(viewed_run& run) {
   auto& views = run.views();
   const auto& events = views.events();
-  return {{"edition", run.edition()},
+  return {{"edition", run.generation()},
           {"state", run.state()},
           {"events", events.size()},
           {"end", end_of(run.file(), events)},
@@ -165,7 +164,7 @@ json lanes_view(view_api& api, const fields& in) {
 
 json traffic_view(view_api& api, const fields& in) {
   return run_of(api, in).views().traffic(
-    in.window(), static_cast<size_t>(in.number("limit", 1, passing_max)));
+    in.window(), static_cast<size_t>(in.number("limit", 1, traffic_events_max)));
 }
 
 json moment_view(view_api& api, const fields& in) {
@@ -189,24 +188,24 @@ json curves_view(view_api& api, const fields& in) {
     in.places("nodes"));
 }
 
-/// The first event that two runs do not have in common.
-json apart_view(view_api& api, const fields& in) {
+/// Returns the first event at which two runs diverge.
+json divergence_view(view_api& api, const fields& in) {
   const auto& one = run_of(api, in).views(number_max).events();
   const auto& other = run_of(api, in, "other").views(number_max).events();
-  auto same = one.same_as(other);
+  auto same = one.common_prefix_length(other);
   auto ends = same == one.size() && same == other.size();
   return {{"event", ends ? json(nullptr) : json(one.number_of(same))},
           {"time", same < one.size() ? json(one[same].time) : json(nullptr)}};
 }
 
-// -- the prompt, and states ---------------------------------------------------
+// -- debugger and node states -------------------------------------------------
 
 json command_view(view_api& api, const fields& in) {
   return run_of(api, in).command(in.number_or("event", 0, 0, number_max),
                                  in.text("line"));
 }
 
-json words_view(view_api& api, const fields& in) {
+json completions_view(view_api& api, const fields& in) {
   return {{"words", run_of(api, in).completions(in.text("line"))}};
 }
 
@@ -215,14 +214,14 @@ int64_t id_of(const recording_file& file, const fields& in) {
   return file.nodes()[static_cast<size_t>(in.number("node", 0, last))].id;
 }
 
-/// What is known of a node at an event.
+/// Returns a node's state at an event.
 node_state state_of(view_api& api, const fields& in, state_kind kind) {
   auto& run = run_of(api, in);
-  auto id = id_of(run.walked_file(), in);
+  auto id = id_of(run.debugger_file(), in);
   auto event = in.number("event", 0, number_max);
   auto result = run.states().find(kind, id, event);
   if (!result)
-    throw input_error(fmt::format("no {} of node {} {} known there",
+    throw input_error(fmt::format("no {} of node {} {} available at this event",
                                   to_text(kind), id,
                                   kind == state_kind::gradient ? "is" : "are"));
   return *std::move(result);
@@ -231,11 +230,11 @@ node_state state_of(view_api& api, const fields& in, state_kind kind) {
 node_state mean_state(view_api& api, const fields& in) {
   auto& run = run_of(api, in);
   std::vector<int64_t> nodes;
-  for (const auto& x : run.walked_file().nodes())
+  for (const auto& x : run.debugger_file().nodes())
     if (x.role == "peer")
       nodes.push_back(x.id);
   if (nodes.empty())
-    throw input_error("there are no peers whose parameters have a mean");
+    throw input_error("cannot average parameters: the run has no peer nodes");
   return mean_of(run.states(), nodes, in.number("event", 0, number_max));
 }
 
@@ -246,7 +245,7 @@ json layers_view(view_api& api, const fields& in) {
                              state_kind::gradient, state_kind::optimizer};
     auto i = std::ranges::find(all, name, [](auto x) { return to_text(x); });
     if (i == all.end())
-      throw input_error(fmt::format("'kind': there is no '{}'", name));
+      throw input_error(fmt::format("'kind': unknown value '{}'", name));
     kind = *i;
   }
   auto own = state_of(api, in, kind);
@@ -260,20 +259,20 @@ json layers_view(view_api& api, const fields& in) {
 
 json predictions_view(view_api& api, const fields& in) {
   if (!api.helpers().predict)
-    throw input_error("nets run only in `caps_runtime view`");
+    throw input_error("predictions are available only in `caps_runtime view`");
   auto weights = state_of(api, in, state_kind::weights);
   auto& run = run_of(api, in);
   auto buffers = run.states().find(state_kind::buffers, weights.node,
                                    in.number("event", 0, number_max));
-  return api.helpers().predict(run.walked_file(), weights,
+  return api.helpers().predict(run.debugger_file(), weights,
                                buffers ? &*buffers : nullptr);
 }
 
-// -- other runs ---------------------------------------------------------------
+// -- starting runs ------------------------------------------------------------
 
 json fork_view(view_api& api, const fields& in) {
   if (!api.helpers().fork)
-    throw input_error("runs are forked only in `caps_runtime view`");
+    throw input_error("forking is available only in `caps_runtime view`");
   auto number
     = in.number_or("recording", 0, 0, static_cast<int64_t>(api.size()) - 1);
   auto path = api.run(static_cast<size_t>(number)).path();
@@ -284,14 +283,14 @@ json fork_view(view_api& api, const fields& in) {
 
 json tour_view(view_api& api, const fields&) {
   if (!api.helpers().tour)
-    throw input_error("the tour is only in `caps_runtime view`");
+    throw input_error("the tour is available only in `caps_runtime view`");
   return {{"recording", api.add(api.helpers().tour())}};
 }
 
 struct view {
   std::string_view name;
   json (*answer)(view_api&, const fields&);
-  view_api::thread who = view_api::thread::looks;
+  view_api::thread who = view_api::thread::indexer;
 };
 
 constexpr std::array views{
@@ -302,19 +301,19 @@ constexpr std::array views{
   view{"traffic", traffic_view},
   view{"moment", moment_view},
   view{"curves", curves_view},
-  view{"apart", apart_view},
-  view{"command", command_view, view_api::thread::walks},
-  view{"words", words_view, view_api::thread::walks},
-  view{"layers", layers_view, view_api::thread::walks},
-  view{"predictions", predictions_view, view_api::thread::walks},
-  view{"fork", fork_view, view_api::thread::makes},
-  view{"tour", tour_view, view_api::thread::makes},
+  view{"apart", divergence_view},
+  view{"command", command_view, view_api::thread::debugger},
+  view{"words", completions_view, view_api::thread::debugger},
+  view{"layers", layers_view, view_api::thread::debugger},
+  view{"predictions", predictions_view, view_api::thread::debugger},
+  view{"fork", fork_view, view_api::thread::launcher},
+  view{"tour", tour_view, view_api::thread::launcher},
 };
 
 } // namespace
 
-view_api::view_api(options x, const std::atomic<bool>& cancelled)
-  : options_(std::move(x)), cancelled_(cancelled) {
+view_api::view_api(options x, const std::atomic<bool>& canceled)
+  : options_(std::move(x)), canceled_(canceled) {
   for (const auto& path : options_.recordings)
     add(path);
 }
@@ -324,7 +323,7 @@ size_t view_api::add(const std::filesystem::path& recording) {
   auto known = std::ranges::find(runs_, recording, &viewed_run::path);
   if (known != runs_.end())
     return static_cast<size_t>(known - runs_.begin());
-  runs_.emplace_back(recording, options_.helpers, cancelled_,
+  runs_.emplace_back(recording, options_.helpers, canceled_,
                      options_.time_limit,
                      options_.written_here.contains(recording));
   return runs_.size() - 1;
@@ -350,7 +349,7 @@ std::optional<view_api::thread> view_api::thread_of(std::string_view name) {
 json view_api::answer(std::string_view name, const nlohmann::json& question) {
   auto i = std::ranges::find(views, name, &view::name);
   if (i == views.end())
-    throw input_error("there is no such view");
+    throw input_error("unknown API endpoint");
   return i->answer(*this, fields{question});
 }
 

@@ -18,49 +18,50 @@
 
 namespace caps {
 
-/// What a page may ask of recordings: views by name, each a function of a JSON
-/// object. runtime/web/README.md lists them all. Knows no network.
+/// The viewer's JSON API, independent of the transport. Each named endpoint
+/// maps a JSON request to a JSON response; see runtime/web/README.md.
 class view_api {
 public:
   struct options {
     std::vector<std::filesystem::path> recordings;
-    /// Those of them that this process writes meanwhile.
+    /// The recordings that this process is writing.
     std::set<std::filesystem::path> written_here{};
-    page_helpers helpers{};
-    /// Longest time that a command of the prompt may take.
+    viewer_hooks helpers{};
+    /// Time limit per debugger command.
     std::chrono::nanoseconds time_limit = std::chrono::minutes{1};
   };
 
-  /// Opens the recordings; throws what `recording_file` throws. `cancelled`
-  /// stops whatever takes long.
-  view_api(options x, const std::atomic<bool>& cancelled);
+  /// Opens the recordings. Throws like `recording_file`.
+  /// @param canceled aborts long operations when set
+  view_api(options x, const std::atomic<bool>& canceled);
 
-  /// Who answers: questions of one kind come one by one, those of the others
-  /// may be answered meanwhile by other threads.
-  enum class thread : uint8_t { looks, walks, makes };
+  /// The thread that serves an endpoint. Requests for one thread are
+  /// serialized; different threads run concurrently.
+  enum class thread : uint8_t { indexer, debugger, launcher };
 
-  /// Nothing if there is no view of that name.
+  /// Returns `nullopt` if the endpoint is unknown.
   static std::optional<thread> thread_of(std::string_view view);
 
-  /// Throws `input_error` for what is wrong with the question.
+  /// Handles a request.
+  /// @throws input_error if the request is invalid
   nlohmann::ordered_json answer(std::string_view view,
                                 const nlohmann::json& question);
 
-  // -- from any thread --------------------------------------------------------
+  // -- thread-safe ------------------------------------------------------------
 
-  /// Opens another recording, if it is not there yet, and returns its number.
+  /// Opens a recording, unless it is already open, and returns its index.
   size_t add(const std::filesystem::path& recording);
 
   size_t size() const;
   viewed_run& run(size_t number);
 
-  const page_helpers& helpers() const noexcept { return options_.helpers; }
+  const viewer_hooks& helpers() const noexcept { return options_.helpers; }
 
 private:
   options options_;
-  const std::atomic<bool>& cancelled_;
+  const std::atomic<bool>& canceled_;
   mutable std::mutex mutex_;
-  /// Never fewer.
+  /// Append-only.
   std::deque<viewed_run> runs_;
 };
 

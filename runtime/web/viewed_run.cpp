@@ -14,32 +14,32 @@ namespace {
 
 using namespace std::string_view_literals;
 
-/// Commands that a page may give: they read the recording and nothing else.
-constexpr std::array harmless{
+/// The read-only debugger commands that the viewer may execute.
+constexpr std::array viewer_command_allowlist{
   "back"sv,  "diff"sv,     "goto"sv,  "help"sv, "mark"sv,      "marks"sv,
   "nodes"sv, "messages"sv, "print"sv, "show"sv, "step"sv,      "until"sv,
   "views"sv, "when"sv,     "where"sv, "why"sv,  "until-back"sv};
 
-/// Time for which questions wait while events are read.
+/// Time slice for loading events, during which requests wait.
 constexpr auto reading_time = std::chrono::milliseconds{50};
 
-/// Time for which the first of them waits: most recordings are read by then.
+/// The first time slice, long enough to load most recordings.
 constexpr auto first_reading_time = std::chrono::milliseconds{250};
 
 } // namespace
 
 viewed_run::viewed_run(const std::filesystem::path& path,
-                       const page_helpers& helpers,
-                       const std::atomic<bool>& cancelled,
+                       const viewer_hooks& helpers,
+                       const std::atomic<bool>& canceled,
                        std::chrono::nanoseconds time_limit, bool written_here)
   : path_(path), helpers_(helpers), time_limit_(time_limit),
-    seen_(path, cancelled, written_here),
-    walked_(path, cancelled, written_here) {
-  begin_walk();
+    seen_(path, canceled, written_here),
+    debugger_recording_(path, canceled, written_here) {
+  reset_debugger();
 }
 
 run_views& viewed_run::views(int64_t until) {
-  auto& file = seen_.file(); // is there, whatever was in the way of it
+  auto& file = seen_.file(); // reopens the file if needed
   if (!views_) {
     views_.emplace(file);
     views_->read(first_reading_time);
@@ -51,57 +51,55 @@ run_views& viewed_run::views(int64_t until) {
   return *views_;
 }
 
-viewed_run::progress viewed_run::read_on() {
-  using news = followed_recording::news;
+viewed_run::progress viewed_run::load_more() {
+  using news = live_recording::news;
   if (views().read(reading_time))
     return state_ = progress::reading;
   auto what = seen_.look();
   if (what == news::another) {
     views_.reset();
-    ++edition_;
+    ++generation_;
   }
   if (what != news::nothing)
     return state_ = progress::reading;
   return state_ = seen_.goes_on() ? progress::growing : progress::whole;
 }
 
-void viewed_run::begin_walk() {
-  walk_.emplace(walked_.file());
-  auto& walk = walk_->commands;
+void viewed_run::reset_debugger() {
+  debugger_.emplace(debugger_recording_.file());
+  auto& walk = debugger_->commands;
   walk.limit(time_limit_);
   if (helpers_.exact_states)
-    walk.offer([this] { return helpers_.exact_states(walked_.file()); });
+    walk.set_exact_provider([this] { return helpers_.exact_states(debugger_recording_.file()); });
 }
 
-bool viewed_run::walk_on() {
-  auto marks = walk_->commands.marks();
-  auto what = walked_.look();
-  if (what != followed_recording::news::nothing) {
-    // What was kept of the way is about the file as it was.
-    begin_walk();
-    if (what == followed_recording::news::more)
-      walk_->commands.marks() = std::move(marks);
+bool viewed_run::refresh_debugger() {
+  auto marks = debugger_->commands.marks();
+  auto what = debugger_recording_.look();
+  if (what != live_recording::news::nothing) {
+    // The debugger's caches refer to the old file contents.
+    reset_debugger();
+    if (what == live_recording::news::more)
+      debugger_->commands.marks() = std::move(marks);
   }
-  return walked_.goes_on();
+  return debugger_recording_.goes_on();
 }
 
-bool viewed_run::is_harmless(std::string_view command) const {
-  return std::ranges::find(harmless, command) != harmless.end()
+bool viewed_run::is_command_allowed(std::string_view command) const {
+  return std::ranges::find(viewer_command_allowlist, command) != viewer_command_allowlist.end()
          || (command == "exact" && helpers_.exact_states);
 }
 
 nlohmann::ordered_json viewed_run::command(int64_t from,
                                            std::string_view line) {
-  if (from > walked_.file().last())
-    walk_on();
-  auto& walk = walk_->commands;
+  if (from > debugger_recording_.file().last())
+    refresh_debugger();
+  auto& walk = debugger_->commands;
   auto& place = walk.place();
   place.to_position(std::clamp(from, place.start(), place.end()));
   if (words in{line}; !in.done())
-    if (auto name = in.word("command"); !is_harmless(name))
-      throw input_error(fmt::format("'{}' is no command of this page; 'help' "
-                                    "lists those of the prompt, most of which "
-                                    "are",
+    if (auto name = in.word("command"); !is_command_allowed(name))
+      throw input_error(fmt::format("'{}' is not available in the viewer; 'help' lists the debugger commands, most of which work here",
                                     name));
   auto result = walk.execute(line);
   return {{"position", place.position()},
@@ -109,16 +107,16 @@ nlohmann::ordered_json viewed_run::command(int64_t from,
           {"answer", result.json}};
 }
 
-recording_file& viewed_run::walked_file() {
-  auto& result = walked_.file();
+recording_file& viewed_run::debugger_file() {
+  auto& result = debugger_recording_.file();
   result.guard().limit(time_limit_);
   return result;
 }
 
 std::vector<std::string> viewed_run::completions(std::string_view line) const {
-  auto result = walk_->commands.completions(line);
+  auto result = debugger_->commands.completions(line);
   if (line.find(' ') == std::string_view::npos)
-    std::erase_if(result, [&](const auto& x) { return !is_harmless(x); });
+    std::erase_if(result, [&](const auto& x) { return !is_command_allowed(x); });
   return result;
 }
 

@@ -14,89 +14,89 @@
 
 namespace caps {
 
-/// A recording that is looked at: as numbers to draw, and by the commands of
-/// the prompt. Each of the two has the file open for itself, so that one thread
-/// may look while another one walks. Its run may still go on.
+/// A finished or live recording that is open in the viewer. The event index and
+/// the debugger each open the file separately, so that they can run on
+/// different threads.
 class viewed_run {
 public:
-  /// Opens the recording; all that takes long is stopped once `cancelled` is
-  /// true. Throws what `recording_file` throws. The helpers outlive it.
-  ///
-  /// @param written_here whether this process writes it, and not another one
-  viewed_run(const std::filesystem::path& path, const page_helpers& helpers,
-             const std::atomic<bool>& cancelled,
+  /// Opens the recording. Throws like `recording_file`.
+  /// @param helpers must outlive this object
+  /// @param canceled aborts long operations when set
+  /// @param written_here whether this process is the writer
+  viewed_run(const std::filesystem::path& path, const viewer_hooks& helpers,
+             const std::atomic<bool>& canceled,
              std::chrono::nanoseconds time_limit, bool written_here = false);
 
   viewed_run(const viewed_run&) = delete;
   viewed_run& operator=(const viewed_run&) = delete;
 
-  /// Where it was asked for, whatever is read in its place.
+  /// The requested path, even while a shard is read instead.
   const std::filesystem::path& path() const noexcept { return path_; }
 
-  // -- for the thread that looks ----------------------------------------------
+  // -- indexer thread ---------------------------------------------------------
 
   recording_file& file() { return seen_.file(); }
 
-  /// What has been read, at least up to event `until` if there is such a one.
+  /// Returns the loaded data, after loading up to event `until` if it exists.
   run_views& views(int64_t until = 0);
 
   enum class progress : uint8_t {
-    /// The file holds more.
+    /// The file has unread events.
     reading,
-    /// Its run may write more.
+    /// The run may write more events.
     growing,
     whole,
   };
 
-  /// Reads on for a moment; returns what is left to read.
-  progress read_on();
+  /// Loads events for one time slice and returns the progress.
+  progress load_more();
 
-  /// What `read_on` has returned last.
+  /// The last result of `load_more`.
   progress state() const noexcept { return state_; }
 
-  /// Another number once another recording has taken the place of this one.
-  int64_t edition() const noexcept { return edition_; }
+  /// Increases whenever the file is replaced.
+  int64_t generation() const noexcept { return generation_; }
 
-  // -- for the thread that walks ----------------------------------------------
+  // -- debugger thread --------------------------------------------------------
 
-  /// Looks whether there are more events to walk over; returns whether more may
-  /// come.
-  bool walk_on();
+  /// Picks up new events and returns whether more may follow.
+  bool refresh_debugger();
 
-  /// Executes a command of the prompt as if the walk had come to event `from`.
-  /// Refuses those that write files, run programs or are about the prompt
-  /// itself, and throws what `session::execute` throws.
+  /// Executes a debugger command with the cursor at event `from`. Propagates
+  /// errors from `session::execute`.
+  /// @throws input_error for commands that write files, run programs or control
+  ///   the terminal prompt
   nlohmann::ordered_json command(int64_t from, std::string_view line);
 
-  /// What may stand in place of the last word of a line.
+  /// Returns completions for the last word of `line`.
   std::vector<std::string> completions(std::string_view line) const;
 
-  /// The recording, and the states of its nodes, for a question that takes no
-  /// longer than a command may.
-  recording_file& walked_file();
-  node_states& states() noexcept { return walk_->commands.states(); }
+  /// The debugger's recording and node states, subject to the command time
+  /// limit.
+  recording_file& debugger_file();
+  node_states& states() noexcept { return debugger_->commands.states(); }
 
 private:
-  struct walk_state {
-    explicit walk_state(recording_file& file)
+  struct debugger_state {
+    explicit debugger_state(recording_file& file)
       : states(file), commands(file, states) {}
 
     snapshot_states states;
     session commands;
   };
 
-  void begin_walk();
-  bool is_harmless(std::string_view command) const;
+  void reset_debugger();
+  bool is_command_allowed(std::string_view command) const;
 
   std::filesystem::path path_;
-  const page_helpers& helpers_;
+  const viewer_hooks& helpers_;
   std::chrono::nanoseconds time_limit_;
-  followed_recording seen_;
-  followed_recording walked_;
-  std::optional<walk_state> walk_;
+  live_recording seen_;
+  live_recording debugger_recording_;
+  std::optional<debugger_state> debugger_;
   std::optional<run_views> views_;
   progress state_ = progress::reading;
-  int64_t edition_ = 1;
+  int64_t generation_ = 1;
 };
 
 } // namespace caps

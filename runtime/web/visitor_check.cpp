@@ -10,19 +10,19 @@
 
 namespace caps {
 
-visitor_check::visitor_check(uint16_t port) : port_(port) {
+http_auth::http_auth(uint16_t port) : port_(port) {
   std::array<unsigned char, 16> bits{};
   if (RAND_bytes(bits.data(), static_cast<int>(bits.size())) != 1)
-    throw error("this machine has no random numbers for a token");
+    throw error("cannot generate an access token: no secure random source is available");
   for (auto x : bits)
     token_ += fmt::format("{:02x}", x);
 }
 
-std::string visitor_check::address() const {
+std::string http_auth::address() const {
   return fmt::format("http://127.0.0.1:{}/?token={}", port_, token_);
 }
 
-bool visitor_check::comes_from_here(std::string_view host,
+bool http_auth::is_same_origin(std::string_view host,
                                     std::string_view origin) const {
   for (auto name : {"127.0.0.1", "localhost"}) {
     auto own = fmt::format("{}:{}", name, port_);
@@ -32,12 +32,12 @@ bool visitor_check::comes_from_here(std::string_view host,
   return false;
 }
 
-bool visitor_check::is_token(std::string_view text) const {
+bool http_auth::is_token(std::string_view text) const {
   return text.size() == token_.size()
          && CRYPTO_memcmp(text.data(), token_.data(), token_.size()) == 0;
 }
 
-std::string_view visitor_check::token_in(std::string_view target) {
+std::string_view http_auth::token_in(std::string_view target) {
   constexpr std::string_view name = "token=";
   auto at = target.find('?');
   while (at != std::string_view::npos) {

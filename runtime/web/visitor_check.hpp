@@ -6,29 +6,28 @@
 
 namespace caps {
 
-/// Who may look: whoever was given the address that the program printed, from a
-/// page that came from there. Other users of this machine do not know the
-/// token, and pages of elsewhere that a browser shows come with other names.
-class visitor_check {
+/// Authenticates viewer requests. A secret token in the URL keeps out other
+/// local users, and Host and Origin checks keep out other websites.
+class http_auth {
 public:
-  /// Makes a token of 128 random bits.
-  explicit visitor_check(uint16_t port);
+  /// Generates a random 128-bit token.
+  explicit http_auth(uint16_t port);
 
   const std::string& token() const noexcept { return token_; }
 
   /// "http://127.0.0.1:8080/?token=..."
   std::string address() const;
 
-  /// Whether a browser means this server by its own name (not by one that leads
-  /// here by a trick), and the page that asks, if it says so, is its own.
-  /// @param host the field Host of the request
-  /// @param origin the field Origin; empty if there is none
-  bool comes_from_here(std::string_view host, std::string_view origin) const;
+  /// Whether the request addresses this server by a loopback name, which
+  /// prevents DNS rebinding, and has no foreign origin.
+  /// @param host the Host header
+  /// @param origin the Origin header; empty if absent
+  bool is_same_origin(std::string_view host, std::string_view origin) const;
 
-  /// Takes as long for every text of the right length.
+  /// Compares `text` with the token, in constant time if the lengths match.
   bool is_token(std::string_view text) const;
 
-  /// The value of `token` in the query of a request's target.
+  /// Extracts the `token` query parameter from a request target.
   static std::string_view token_in(std::string_view target);
 
 private:

@@ -23,14 +23,14 @@ namespace {
 namespace asio = boost::asio;
 using tcp = asio::ip::tcp;
 
-/// A browser opens six.
+/// A browser typically opens six.
 constexpr size_t connections_max = 64;
 
-/// Until there are files again, or connections.
-constexpr auto pause_time = std::chrono::milliseconds{100};
+/// Delay before accepting again when out of descriptors or connections.
+constexpr auto accept_retry_delay = std::chrono::milliseconds{100};
 
-/// How often somebody looks whether a run has gone on.
-constexpr auto look_interval = std::chrono::milliseconds{400};
+/// Interval between polls of a live recording.
+constexpr auto recording_poll_interval = std::chrono::milliseconds{400};
 
 tcp::acceptor listen(asio::io_context& io, uint16_t port) {
   tcp::acceptor result{io};
@@ -42,7 +42,7 @@ tcp::acceptor listen(asio::io_context& io, uint16_t port) {
   if (!problem)
     result.listen(static_cast<int>(connections_max), problem);
   if (problem)
-    throw error(fmt::format("--port: cannot listen at 127.0.0.1:{}: {}", port,
+    throw error(fmt::format("--port: cannot listen on 127.0.0.1:{}: {}", port,
                             problem.message()));
   return result;
 }
@@ -52,20 +52,20 @@ std::string text_of(const nlohmann::ordered_json& x) {
                 nlohmann::ordered_json::error_handler_t::replace);
 }
 
-view_answer problem_of(unsigned status, const std::string& what) {
+api_response api_error_response(unsigned status, const std::string& what) {
   return {status, text_of({{"error", what}})};
 }
 
-view_answer answer_of(view_api& api, const std::string& view,
+api_response answer_of(view_api& api, const std::string& view,
                       const std::string& question) {
   try {
     return {200, text_of(api.answer(view, nlohmann::json::parse(question)))};
   } catch (const nlohmann::json::exception&) {
-    return problem_of(400, "the question is no JSON");
+    return api_error_response(400, "the request body is not valid JSON");
   } catch (const input_error& e) {
-    return problem_of(400, e.what());
+    return api_error_response(400, e.what());
   } catch (const std::exception& e) {
-    return problem_of(500, e.what());
+    return api_error_response(500, e.what());
   }
 }
 
@@ -74,11 +74,11 @@ view_answer answer_of(view_api& api, const std::string& view,
 class web_server::state {
 public:
   state(view_api::options x, uint16_t port)
-    : api_(std::move(x), cancelled_), acceptor_(listen(io_, port)),
+    : api_(std::move(x), canceled_), acceptor_(listen(io_, port)),
       service_(std::make_shared<web_service>(
-        web_service{visitor_check{acceptor_.local_endpoint().port()}, {}, 0})) {
+        web_service{http_auth{acceptor_.local_endpoint().port()}, {}, 0})) {
     service_->ask = [this](const std::string& view, std::string question,
-                           std::function<void(view_answer)> done) {
+                           std::function<void(api_response)> done) {
       auto who = view_api::thread_of(view);
       if (!who)
         return false;
@@ -92,15 +92,15 @@ public:
   }
 
   ~state() {
-    cancelled_ = true;
-    for (auto threads : {&makes_, &looks_, &walks_})
+    canceled_ = true;
+    for (auto threads : {&launcher_thread_, &indexer_thread_, &debugger_thread_})
       threads->join();
   }
 
   state(const state&) = delete;
   state& operator=(const state&) = delete;
 
-  std::string address() const { return service_->visitors.address(); }
+  std::string address() const { return service_->auth.address(); }
 
   void run() {
     accept();
@@ -113,66 +113,66 @@ public:
   }
 
   void stop() {
-    cancelled_ = true;
+    canceled_ = true;
     io_.stop();
   }
 
 private:
   asio::thread_pool& thread_of(view_api::thread who) {
     switch (who) {
-      case view_api::thread::walks:
-        return walks_;
-      case view_api::thread::makes:
-        return makes_;
-      case view_api::thread::looks:
+      case view_api::thread::debugger:
+        return debugger_thread_;
+      case view_api::thread::launcher:
+        return launcher_thread_;
+      case view_api::thread::indexer:
         break;
     }
-    return looks_;
+    return indexer_thread_;
   }
 
-  /// Begins to read recordings that nobody reads yet.
+  /// Starts loading newly added recordings.
   void follow_new() {
     for (; followed_ < api_.size(); ++followed_) {
       auto& run = api_.run(followed_);
-      read_on(run);
-      walk_on(run);
+      load_more(run);
+      refresh_debugger(run);
     }
   }
 
-  /// Reads while the browser starts, and while the run goes on. Questions come
-  /// in between.
-  void read_on(viewed_run& run) {
-    asio::post(looks_, [this, &run] {
+  /// Loads events in the background, in time slices that interleave with
+  /// requests.
+  void load_more(viewed_run& run) {
+    asio::post(indexer_thread_, [this, &run] {
       using progress = viewed_run::progress;
       auto left = progress::whole;
       try {
-        left = run.read_on();
+        left = run.load_more();
       } catch (const std::exception&) {
-        // Whoever asks is told.
+        // Reported to the next request that needs the data.
       }
-      if (left == progress::reading && !cancelled_)
-        read_on(run);
+      if (left == progress::reading && !canceled_)
+        load_more(run);
       else if (left == progress::growing)
-        later([this, &run] { read_on(run); });
+        later([this, &run] { load_more(run); });
     });
   }
 
-  void walk_on(viewed_run& run) {
-    asio::post(walks_, [this, &run] {
+  void refresh_debugger(viewed_run& run) {
+    asio::post(debugger_thread_, [this, &run] {
       auto goes_on = false;
       try {
-        goes_on = run.walk_on();
+        goes_on = run.refresh_debugger();
       } catch (const std::exception&) {
         // As above.
       }
       if (goes_on)
-        later([this, &run] { walk_on(run); });
+        later([this, &run] { refresh_debugger(run); });
     });
   }
 
   void later(std::function<void()> what) {
     asio::post(io_, [this, what = std::move(what)] {
-      auto timer = std::make_shared<asio::steady_timer>(io_, look_interval);
+      auto timer = std::make_shared<asio::steady_timer>(io_, recording_poll_interval);
       timer->async_wait([timer, what](boost::system::error_code stopped) {
         if (!stopped)
           what();
@@ -192,7 +192,7 @@ private:
   }
 
   void pause() {
-    pause_.expires_after(pause_time);
+    pause_.expires_after(accept_retry_delay);
     pause_.async_wait([this](boost::system::error_code stopped) {
       if (stopped)
         return;
@@ -203,18 +203,18 @@ private:
     });
   }
 
-  std::atomic<bool> cancelled_{false};
+  std::atomic<bool> canceled_{false};
   view_api api_;
   asio::io_context io_{1};
   asio::signal_set signals_{io_, SIGINT, SIGTERM};
   asio::steady_timer pause_{io_};
   tcp::acceptor acceptor_;
   std::shared_ptr<web_service> service_;
-  /// Recordings that somebody reads.
+  /// Number of recordings whose loading has started.
   size_t followed_ = 0;
-  asio::thread_pool looks_{1};
-  asio::thread_pool walks_{1};
-  asio::thread_pool makes_{1};
+  asio::thread_pool indexer_thread_{1};
+  asio::thread_pool debugger_thread_{1};
+  asio::thread_pool launcher_thread_{1};
 };
 
 web_server::web_server(view_api::options x, uint16_t port)

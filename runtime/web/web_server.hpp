@@ -8,25 +8,26 @@
 
 namespace caps {
 
-/// Shows recordings to a browser on this machine.
+/// The HTTP server of the browser viewer, bound to the loopback interface.
 class web_server {
 public:
-  /// Opens the recordings and listens at 127.0.0.1, at any port that is free if
-  /// `port` is 0. Throws what `recording_file` throws, and `error` if nobody
-  /// can listen there.
+  /// Opens the recordings and listens on 127.0.0.1. Throws like
+  /// `recording_file`.
+  /// @param port 0 selects a free port
+  /// @throws error if the port cannot be bound
   explicit web_server(view_api::options x, uint16_t port = 0);
   ~web_server();
 
   web_server(const web_server&) = delete;
   web_server& operator=(const web_server&) = delete;
 
-  /// Where to look: "http://127.0.0.1:8080/?token=...".
+  /// Returns the URL to open: "http://127.0.0.1:8080/?token=...".
   std::string address() const;
 
-  /// Answers until somebody calls `stop`, or SIGINT or SIGTERM comes.
+  /// Serves requests until `stop` is called or SIGINT or SIGTERM arrives.
   void run();
 
-  /// From any thread.
+  /// Stops the server. Thread-safe.
   void stop();
 
 private:

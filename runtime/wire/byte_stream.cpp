@@ -10,18 +10,18 @@ namespace caps {
 
 namespace {
 
-/// What a call takes of a message's parts.
-constexpr size_t parts_of_a_call = 64;
+/// Maximum number of buffers per system call.
+constexpr size_t iovecs_per_call = 64;
 
 msghdr header_of(std::span<const iovec> parts) {
   msghdr result{};
   result.msg_iov = const_cast<iovec*>(parts.data());
-  result.msg_iovlen = std::min(parts.size(), parts_of_a_call);
+  result.msg_iovlen = std::min(parts.size(), iovecs_per_call);
   return result;
 }
 
-/// Of a call that failed.
-std::optional<size_t> nothing_now() {
+/// Returns 0 if the failed call would have blocked, and `nullopt` otherwise.
+std::optional<size_t> result_from_errno() {
   if (errno == EAGAIN || errno == ENOBUFS)
     return 0;
   return std::nullopt;
@@ -40,7 +40,7 @@ std::optional<size_t> plain_stream::write(std::span<const iovec> parts) {
     if (count >= 0)
       return static_cast<size_t>(count);
     if (errno != EINTR)
-      return nothing_now();
+      return result_from_errno();
   }
 }
 
@@ -53,7 +53,7 @@ std::optional<size_t> plain_stream::read(std::span<const iovec> parts) {
     if (count == 0)
       return std::nullopt;
     if (errno != EINTR)
-      return nothing_now();
+      return result_from_errno();
   }
 }
 

@@ -8,35 +8,35 @@
 
 namespace caps {
 
-/// Bytes to and from another process, in order; nothing waits.
+/// A non-blocking, ordered byte stream to another process.
 class byte_stream {
 public:
   virtual ~byte_stream() = default;
 
-  /// The socket, to wait at.
+  /// The underlying socket, for polling.
   virtual int handle() const noexcept = 0;
 
-  /// Whether both ends are on one host, which can share memory.
+  /// Whether both ends are on one host and can share memory.
   virtual bool local() const noexcept { return false; }
 
-  /// Sends what goes at once and returns how many bytes were taken; nothing if
-  /// the other end is gone. What was not taken comes first the next time. One
-  /// thread at a time writes.
+  /// Writes as much as possible without blocking. The next call must start with
+  /// the bytes that were not accepted. Only one thread may write at a time.
+  /// @returns the number of bytes accepted; `nullopt` if the peer has
+  ///   disconnected
   virtual std::optional<size_t> write(std::span<const iovec> parts) = 0;
 
-  /// Whether bytes were taken that have not gone: they go with the next call of
-  /// `write`.
+  /// Whether accepted bytes are still buffered. The next `write` sends them.
   virtual bool unsent() const noexcept { return false; }
 
-  /// Reads what has come and returns how many bytes that were; nothing if the
-  /// other end is gone. One thread at a time reads.
+  /// Reads the available bytes. Only one thread may read at a time.
+  /// @returns the number of bytes read; `nullopt` if the peer has disconnected
   virtual std::optional<size_t> read(std::span<const iovec> parts) = 0;
 };
 
-/// A connected stream socket as it is: for processes of one host.
+/// An unencrypted stream socket between processes on one host.
 class plain_stream final : public byte_stream {
 public:
-  /// Takes over `socket`.
+  /// Takes ownership of `socket`.
   explicit plain_stream(int socket) noexcept : socket_(socket) {}
   ~plain_stream() override;
 

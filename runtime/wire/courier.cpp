@@ -8,15 +8,15 @@
 
 namespace caps {
 
-courier::courier(caf::actor_config& config, std::shared_ptr<link_place> place,
+remote_proxy::remote_proxy(caf::actor_config& config, std::shared_ptr<connection_slot> place,
                  node_id from, node_id to)
   : actor_proxy(config), place_(std::move(place)), from_(from), to_(to) {}
 
-void courier::enqueue(caf::mailbox_element_ptr x, caf::execution_unit*) {
+void remote_proxy::enqueue(caf::mailbox_element_ptr x, caf::execution_unit*) {
   place_->send(from_, to_, with_trace(x->move_content_to_message()));
 }
 
-void courier::kill_proxy(caf::execution_unit* context, caf::error reason) {
+void remote_proxy::kill_proxy(caf::execution_unit* context, caf::error reason) {
   cleanup(std::move(reason), context);
 }
 

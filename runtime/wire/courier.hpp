@@ -9,21 +9,20 @@
 
 namespace caps {
 
-/// Stands for a node of another process at a node of this one: takes any
-/// registered message and sends it over the link of the two processes, if there
-/// is one. It does so at once, in the thread of the sender: what an actor says
-/// to several of another process comes there in the order in which it was said,
-/// as within a process.
-class courier : public caf::actor_proxy {
+/// A local proxy for an actor in another process. Forwards any registered
+/// message over the link to that process, if it is connected. Sends
+/// synchronously on the sender's thread, so that an actor's messages to several
+/// actors of one process arrive in order, as they do locally.
+class remote_proxy : public caf::actor_proxy {
 public:
-  courier(caf::actor_config& config, std::shared_ptr<link_place> place,
+  remote_proxy(caf::actor_config& config, std::shared_ptr<connection_slot> place,
           node_id from, node_id to);
 
   void enqueue(caf::mailbox_element_ptr x, caf::execution_unit*) override;
   void kill_proxy(caf::execution_unit* context, caf::error reason) override;
 
 private:
-  std::shared_ptr<link_place> place_;
+  std::shared_ptr<connection_slot> place_;
   node_id from_;
   node_id to_;
 };

@@ -17,13 +17,13 @@ namespace caps {
 
 namespace {
 
-constexpr int64_t trial_bytes = 64;
+constexpr int64_t test_buffer_bytes = 64;
 
-/// What a slot holds of a payload that is on a device.
-struct device_note {
+/// The contents of a slot whose payload is on a device.
+struct device_buffer_handle {
   uint32_t offer = 0;
   uint32_t unused = 0;
-  device_memory_name name{};
+  device_ipc_handle name{};
 };
 
 at::Tensor bytes_on(c10::Device device, size_t bytes) {
@@ -38,7 +38,7 @@ payload_segment in_host_memory(payload_segment x) {
     return x;
   const auto* there = tensor_in(*x.storage);
   if (there != nullptr && there->is_cuda()) {
-    // A GPU writes to memory that stays in its place several times as fast.
+    // Copies from a GPU to pinned memory are several times faster.
     auto here = at::empty(
       there->sizes(), there->options().device(at::kCPU).pinned_memory(true));
     here.copy_(*there);
@@ -55,8 +55,8 @@ struct device_writer::state {
   std::vector<c10::Device> devices;
   std::span<device_offer> offers;
   size_t slot_bytes;
-  std::vector<shared_memory> trials;
-  /// Of each slot, by device.
+  std::vector<shared_memory> test_buffers;
+  /// Device buffers by slot and device.
   std::vector<std::array<std::optional<shared_memory>, device_offers_max>>
     pieces;
 };
@@ -73,7 +73,7 @@ device_writer::device_writer(const std::vector<c10::Device>& devices,
     if (sharing == nullptr)
       continue;
     const auto& trial
-      = state_->trials.emplace_back(sharing->make(device, trial_bytes));
+      = state_->test_buffers.emplace_back(sharing->make(device, test_buffer_bytes));
     offers[i].device = sharing->identity(device);
     offers[i].piece = trial.name;
   }
@@ -85,7 +85,7 @@ bool device_writer::write(uint32_t slot, const payload_segment& x,
                           std::byte* note) {
   const auto* vector = tensor_in(*x.storage);
   if (vector == nullptr || vector->is_cpu()
-      || state_->slot_bytes < sizeof(device_note))
+      || state_->slot_bytes < sizeof(device_buffer_handle))
     return false;
   auto device = vector->device();
   auto place = std::ranges::find(state_->devices, device);
@@ -101,7 +101,7 @@ bool device_writer::write(uint32_t slot, const payload_segment& x,
   piece->memory.narrow(0, 0, static_cast<int64_t>(x.bytes))
     .copy_(bytes_in(*vector));
   wait_for(device);
-  device_note text{static_cast<uint32_t>(offer), 0, piece->name};
+  device_buffer_handle text{static_cast<uint32_t>(offer), 0, piece->name};
   std::memcpy(note, &text, sizeof text);
   return true;
 }
@@ -109,11 +109,11 @@ bool device_writer::write(uint32_t slot, const payload_segment& x,
 // -- reading ------------------------------------------------------------------
 
 struct device_reader::state {
-  /// The device of each offer, if it was found.
+  /// The device of each accepted offer.
   std::array<std::optional<c10::Device>, device_offers_max> devices;
-  /// The pieces beside slots that have been read from.
-  std::map<std::pair<uint32_t, device_memory_name>,
-           std::unique_ptr<memory_elsewhere>>
+  /// Cache of opened device buffers.
+  std::map<std::pair<uint32_t, device_ipc_handle>,
+           std::unique_ptr<device_ipc_mapping>>
     pieces;
 };
 
@@ -128,10 +128,10 @@ device_reader::device_reader(const std::vector<c10::Device>& devices,
       if (offers[i].device != sharing->identity(device))
         continue;
       try {
-        sharing->open(device, offers[i].piece, trial_bytes)
-          ->copy_to(bytes_on(device, trial_bytes));
+        sharing->open(device, offers[i].piece, test_buffer_bytes)
+          ->copy_to(bytes_on(device, test_buffer_bytes));
       } catch (const std::exception&) {
-        continue; // payloads come through host memory
+        continue; // fall back to host memory
       }
       state_->devices.at(i) = device;
       offers[i].found.store(1, std::memory_order_release);
@@ -143,7 +143,7 @@ device_reader::~device_reader() = default;
 
 std::shared_ptr<const payload_storage>
 device_reader::read(uint32_t slot, const std::byte* note, size_t bytes) {
-  device_note text;
+  device_buffer_handle text;
   std::memcpy(&text, note, sizeof text);
   if (text.offer >= device_offers_max || !state_->devices[text.offer])
     throw error("a payload on a device that was not offered");

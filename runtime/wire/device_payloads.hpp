@@ -12,33 +12,33 @@
 #include <span>
 #include <vector>
 
-/// Payloads between two processes that compute on the same device: each slot
-/// that they share (shared_slots.hpp) has a piece of the device's memory beside
-/// it, and holds where that is. So nothing comes over to host memory.
+/// Transfers payloads between two processes on the same GPU without going
+/// through host memory. Each shared-memory slot (shared_slots.hpp) is paired
+/// with a device buffer and holds its IPC handle.
 namespace caps {
 
-/// A device whose memory one process offers to another, in memory that both
-/// see.
+/// A record in shared memory with which the writer offers a device's memory to
+/// the reader.
 struct device_offer {
-  /// Set by the reader once it has found `piece`.
+  /// Set by the reader once it has opened `piece`.
   std::atomic<uint32_t> found;
   uint32_t unused;
-  /// Tells the device from all others of the host; 0 for no offer.
+  /// Identifies the device within the host; 0 for no offer.
   uint64_t device;
-  /// A little memory to try it with.
+  /// IPC handle of a small test buffer.
   std::array<std::byte, 64> piece;
 };
 
-/// Devices of which two processes talk at most.
+/// Maximum number of devices shared by two processes.
 constexpr size_t device_offers_max = 4;
 
-/// The same bytes where a socket can read them.
+/// Returns the payload in host memory, copying it from the device if needed.
 payload_segment in_host_memory(payload_segment x);
 
-/// The writing end.
+/// The sending side of device-to-device transfers.
 class device_writer {
 public:
-  /// Offers the memory of `devices`; `offers` outlives this.
+  /// Offers the memory of `devices`. `offers` must outlive this object.
   device_writer(const std::vector<c10::Device>& devices,
                 std::span<device_offer> offers, uint32_t slots,
                 size_t slot_bytes);
@@ -47,9 +47,10 @@ public:
   device_writer(const device_writer&) = delete;
   device_writer& operator=(const device_writer&) = delete;
 
-  /// Copies a payload beside a slot if it lies on a device whose memory the
-  /// reader has found, and writes to `note`, in the slot, where it is. Else
-  /// does nothing and returns false. A slot belongs to one thread at a time.
+  /// Copies a payload to the slot's device buffer and writes the IPC handle to
+  /// `note`. Only one thread may use a slot at a time.
+  /// @returns false, without copying, unless the payload is on a device that
+  ///   the reader has opened
   bool write(uint32_t slot, const payload_segment& x, std::byte* note);
 
 private:
@@ -58,10 +59,10 @@ private:
   std::unique_ptr<state> state_;
 };
 
-/// The reading end; for one thread.
+/// The receiving side of device-to-device transfers. Not thread-safe.
 class device_reader {
 public:
-  /// Says in `offers` of which of `devices` it finds the memory.
+  /// Accepts the offers whose memory it can open on one of `devices`.
   device_reader(const std::vector<c10::Device>& devices,
                 std::span<device_offer> offers);
   ~device_reader();
@@ -69,8 +70,9 @@ public:
   device_reader(const device_reader&) = delete;
   device_reader& operator=(const device_reader&) = delete;
 
-  /// A copy of the payload beside a slot, on the same device. Throws `error`
-  /// for a note that no `device_writer` wrote, and what the device throws.
+  /// Returns a copy of the slot's device buffer, on the same device. Propagates
+  /// device errors.
+  /// @throws error if `note` does not refer to an accepted offer
   std::shared_ptr<const payload_storage>
   read(uint32_t slot, const std::byte* note, size_t bytes);
 

@@ -14,7 +14,7 @@ namespace {
 
 using clock = std::chrono::steady_clock;
 
-/// Whoever answers has shown its certificate by then.
+/// The limit is generous because the peer is already authenticated.
 constexpr size_t reply_bytes_max = size_t{16} << 20;
 
 std::unique_ptr<tls_stream> connect_tls(const endpoint& where,
@@ -24,15 +24,15 @@ std::unique_ptr<tls_stream> connect_tls(const endpoint& where,
                                       tls_role::client);
 }
 
-void shake_hands(tls_stream& stream, clock::time_point deadline) {
+void client_handshake(tls_stream& stream, clock::time_point deadline) {
   for (;;) {
     auto status = stream.handshake();
     if (status == handshake_status::complete)
       return;
     if (status == handshake_status::peer_closed)
-      throw error("closed the connection; is that a head of a cluster?");
-    if (!wait_at(stream.handle(), stream.unsent(), deadline))
-      throw error("gave no answer in time");
+      throw error("connection closed during the TLS handshake; is this a cluster head?");
+    if (!wait_for_socket(stream.handle(), stream.unsent(), deadline))
+      throw error("TLS handshake timed out");
   }
 }
 
@@ -43,15 +43,14 @@ nlohmann::json ask(letterbox& box, const nlohmann::json& request,
     box.post(request);
     reply = box.wait(deadline);
   } catch (const error&) {
-    throw error("closed the connection; is the certificate of this host from "
-                "its authority, and good now on its clock?");
+    throw error("closed the connection; check that this host's certificate is from the peer's CA and valid by the peer's clock");
   }
   if (!reply)
-    throw error("gave no answer in time");
+    throw error("timed out waiting for a reply");
   if (reply->contains("refused")) {
-    auto text = "refuses: " + reply->value("refused", std::string{"?"});
+    auto text = "request refused: " + reply->value("refused", std::string{"?"});
     if (reply->value("later", false))
-      throw not_now(text);
+      throw retryable_error(text);
     throw error(text);
   }
   return *reply;
@@ -62,39 +61,39 @@ void check_subject(const certificate_subject& expected,
   auto right = expected.name.empty() ? found.role == cluster_role::head
                                      : found.name == expected.name;
   if (!right)
-    throw error(fmt::format("is {} {}, expected {} {}", to_string(found.role),
+    throw error(fmt::format("peer is {} {}, expected {} {}", to_string(found.role),
                             found.name, to_string(expected.role),
                             expected.name));
 }
 
 } // namespace
 
-dialled dial(const endpoint& where, const tls_context& tls,
+dialed_connection dial(const endpoint& where, const tls_context& tls,
              const certificate_subject& expected, const nlohmann::json& request,
              clock::time_point deadline) {
   auto stream = connect_tls(where, tls, deadline);
   try {
-    shake_hands(*stream, deadline);
+    client_handshake(*stream, deadline);
     auto subject = peer_of(stream->native_handle());
     if (!subject)
-      throw error("shows no certificate");
+      throw error("peer presented no certificate");
     check_subject(expected, *subject);
     letterbox box{std::move(stream), reply_bytes_max};
     auto reply = ask(box, request, deadline);
     return {box.release(), *subject, std::move(reply)};
-  } catch (const not_now& e) {
-    throw not_now(fmt::format("{}: {}", where.text(), e.what()));
+  } catch (const retryable_error& e) {
+    throw retryable_error(fmt::format("{}: {}", where.text(), e.what()));
   } catch (const error& e) {
     throw error(fmt::format("{}: {}", where.text(), e.what()));
   }
 }
 
-enrolment enrol(const endpoint& where, const host_token& token, EVP_PKEY* key,
+enrollment enroll(const endpoint& where, const host_token& token, EVP_PKEY* key,
                 clock::time_point deadline) {
   auto stream = connect_tls(where, tls_context{}, deadline);
   try {
-    shake_hands(*stream, deadline);
-    enrolment result;
+    client_handshake(*stream, deadline);
+    enrollment result;
     result.authority = authority_by_fingerprint(stream->native_handle(),
                                                 token.authority_fingerprint);
     letterbox box{std::move(stream), reply_bytes_max};

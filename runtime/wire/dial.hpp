@@ -11,31 +11,32 @@
 
 namespace caps {
 
-/// A connection that a door has let in.
-struct dialled {
+/// An outgoing TLS connection that the peer has accepted.
+struct dialed_connection {
   std::unique_ptr<byte_stream> stream;
-  /// Whom the other end proved to be.
+  /// The peer's authenticated identity.
   certificate_subject subject;
   nlohmann::json reply;
 };
 
-/// Connects to a door and asks to be let in. Throws `error`, which begins with
-/// where it is, if there is none, if it refuses, or if it does not answer until
-/// `deadline`; `not_now` if that may be otherwise later.
-///
-/// @param expected whom the other end has to be; any head if the name is empty
-dialled dial(const endpoint& where, const tls_context& tls,
+/// Connects to a `tls_listener`, authenticates the peer and sends `request`.
+/// @param expected the required peer identity; any head if the name is empty
+/// @throws retryable_error if a later attempt may succeed
+/// @throws error naming the endpoint if it is unreachable, rejects the request,
+///   or does not reply by `deadline`
+dialed_connection dial(const endpoint& where, const tls_context& tls,
              const certificate_subject& expected, const nlohmann::json& request,
              std::chrono::steady_clock::time_point deadline);
 
-/// What a head gives to a host that it takes in (PEM).
-struct enrolment {
+/// The CA certificate and host certificate (PEM) obtained by enrollment.
+struct enrollment {
   std::string authority;
   std::string certificate;
 };
 
-/// Asks the head at a door to take this host in. Throws `error`.
-enrolment enrol(const endpoint& where, const host_token& token, EVP_PKEY* key,
+/// Redeems a token at the head to obtain a certificate for `key`.
+/// @throws error if the connection fails or the head rejects the token
+enrollment enroll(const endpoint& where, const host_token& token, EVP_PKEY* key,
                 std::chrono::steady_clock::time_point deadline);
 
 } // namespace caps

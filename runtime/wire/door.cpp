@@ -29,23 +29,23 @@ namespace asio = boost::asio;
 using namespace std::chrono_literals;
 using descriptor = asio::posix::stream_descriptor;
 
-constexpr auto visit_time = 5s;
-constexpr size_t visits_max = 128;
+constexpr auto handshake_timeout = 5s;
+constexpr size_t pending_connections_max = 128;
 constexpr size_t request_bytes_max = size_t{64} << 10;
 
 } // namespace
 
-door_answer refused(const std::string& why) {
+connection_decision refused(const std::string& why) {
   return {{{"refused", why}}, {}};
 }
 
-door_answer refused_for_now(const std::string& why) {
+connection_decision refused_temporarily(const std::string& why) {
   return {{{"refused", why}, {"later", true}}, {}};
 }
 
-class door::keeper {
+class tls_listener::impl {
 public:
-  explicit keeper(settings all)
+  explicit impl(settings all)
     : settings_(std::move(all)), log_(settings_.log),
       listener_(io_, settings_.socket), port_(port_of(settings_.socket)),
       pause_(io_) {
@@ -53,36 +53,37 @@ public:
     thread_ = std::thread{[this] { io_.run(); }};
   }
 
-  ~keeper() {
+  ~impl() {
     io_.stop();
     thread_.join();
-    for (const auto& x : visits_)
+    for (const auto& x : pending_)
       x->detach();
-    visits_.clear();
+    pending_.clear();
   }
 
   uint16_t port() const noexcept { return port_; }
 
 private:
-  /// A connection that has not come in yet.
-  struct visit : std::enable_shared_from_this<visit> {
-    visit(keeper& own, int socket)
+  /// A connection that has not been admitted yet.
+  struct pending_connection : std::enable_shared_from_this<pending_connection> {
+    pending_connection(impl& own, int socket)
       : all(own), handle(socket), where(peer_address(socket)),
         waits(std::in_place, own.io_, socket), timer(std::in_place, own.io_) {}
 
-    ~visit() {
+    ~pending_connection() {
       detach();
       close();
     }
 
     void start() {
-      timer->expires_after(visit_time);
+      timer->expires_after(handshake_timeout);
       timer->async_wait([self = shared_from_this()](const auto& problem) {
         if (!problem)
-          self->end("said nothing for 5 s that could be understood");
+          self->end("no valid request within 5 s");
       });
-      // Who says nothing costs next to nothing.
-      later(false, &visit::begin);
+      // Allocate TLS state only once data arrives, so that idle connections are
+      // cheap.
+      when_ready(false, &pending_connection::begin);
     }
 
     void begin() {
@@ -93,11 +94,11 @@ private:
         end(e.what());
         return;
       }
-      shake_hands();
+      continue_handshake();
     }
 
-    /// Goes on when the socket can be read from, or written to.
-    void later(bool to_write, void (visit::*next)()) {
+    /// Calls `next` when the socket is readable or writable.
+    void when_ready(bool to_write, void (pending_connection::*next)()) {
       waits->async_wait(to_write ? descriptor::wait_write
                                  : descriptor::wait_read,
                         [self = shared_from_this(), next](const auto& problem) {
@@ -106,26 +107,26 @@ private:
                         });
     }
 
-    void shake_hands() {
+    void continue_handshake() {
       try {
         switch (connection->handshake()) {
           case handshake_status::pending:
-            return later(connection->unsent(), &visit::shake_hands);
+            return when_ready(connection->unsent(), &pending_connection::continue_handshake);
           case handshake_status::complete:
-            return begin_to_listen();
+            return finish_handshake();
           case handshake_status::peer_closed:
-            return end("went away before it said anything");
+            return end("disconnected during the TLS handshake");
         }
       } catch (const error& e) {
         end(e.what());
       }
     }
 
-    void begin_to_listen() {
-      visitor.subject = peer_of(connection->native_handle());
+    void finish_handshake() {
+      client.subject = peer_of(connection->native_handle());
       box
         = std::make_unique<letterbox>(std::move(connection), request_bytes_max);
-      visitor.address = where;
+      client.address = where;
       listen();
     }
 
@@ -133,24 +134,24 @@ private:
       try {
         auto request = box->take();
         if (!request) {
-          later(false, &visit::listen);
+          when_ready(false, &pending_connection::listen);
           return;
         }
-        visitor.request = std::move(*request);
-        answer = all.settings_.decide(visitor);
+        client.request = std::move(*request);
+        answer = all.settings_.decide(client);
         box->post(answer.reply);
         if (!answer.take)
           note(answer.reply.value("refused", ""));
-        hand_over();
+        send_reply();
       } catch (const std::exception& e) {
         end(e.what());
       }
     }
 
-    void hand_over() {
+    void send_reply() {
       try {
         if (!box->flush()) {
-          later(true, &visit::hand_over);
+          when_ready(true, &pending_connection::send_reply);
           return;
         }
       } catch (const error& e) {
@@ -158,7 +159,7 @@ private:
         return;
       }
       auto take = std::move(answer.take);
-      leave();
+      unregister();
       if (take)
         take(box->release());
     }
@@ -166,8 +167,8 @@ private:
     void note(const std::string& why) {
       if (why.empty())
         return;
-      auto who = visitor.subject
-                   ? fmt::format("host {} ({})", visitor.subject->name, where)
+      auto who = client.subject
+                   ? fmt::format("host {} ({})", client.subject->name, where)
                    : where;
       all.log_.write(fmt::format("refused {}: {}", who, why));
     }
@@ -176,7 +177,7 @@ private:
       if (over)
         return;
       note(why);
-      leave();
+      unregister();
       box.reset();
       close();
     }
@@ -187,14 +188,14 @@ private:
         ::close(std::exchange(handle, -1));
     }
 
-    /// Is no visit any more.
-    void leave() {
+    /// Removes this connection from the pending list.
+    void unregister() {
       over = true;
       detach();
-      all.visits_.remove_if([&](const auto& x) { return x.get() == this; });
+      all.pending_.remove_if([&](const auto& x) { return x.get() == this; });
     }
 
-    /// Lets go of the io context, which it may outlive.
+    /// Detaches from the I/O context, which this object may outlive.
     void detach() {
       timer.reset();
       if (waits)
@@ -202,83 +203,83 @@ private:
       waits.reset();
     }
 
-    keeper& all;
+    impl& all;
     int handle;
     std::string where;
     std::optional<descriptor> waits;
     std::optional<asio::steady_timer> timer;
     std::unique_ptr<tls_stream> connection;
     std::unique_ptr<letterbox> box;
-    door_visitor visitor;
-    door_answer answer;
+    connection_request client;
+    connection_decision answer;
     bool over = false;
   };
 
   void accept() {
     listener_.async_wait(descriptor::wait_read, [this](const auto& problem) {
       if (!problem)
-        take_some();
+        accept_batch();
     });
   }
 
-  void take_some() {
-    // So few that those that made way are gone before more come.
-    constexpr size_t visits_at_once = 16;
+  void accept_batch() {
+    // Small enough that evicted connections are freed before more are accepted.
+    constexpr size_t accept_batch_size = 16;
     int problem = 0;
-    for (size_t i = 0; i < visits_at_once && problem == 0; ++i) {
+    for (size_t i = 0; i < accept_batch_size && problem == 0; ++i) {
       auto socket = ::accept4(listener_.native_handle(), nullptr, nullptr,
                               SOCK_NONBLOCK | SOCK_CLOEXEC);
       if (socket < 0)
         problem = errno;
       else
-        begin_visit(socket);
+        add_pending(socket);
     }
     if (problem == EMFILE || problem == ENFILE || problem == ENOBUFS
         || problem == ENOMEM) {
-      // Until others have gone.
+      // Out of resources: retry after other connections have closed.
       pause_.expires_after(100ms);
       pause_.async_wait([this](const auto& stopped) {
         if (!stopped)
-          take_some();
+          accept_batch();
       });
       return;
     }
     accept();
   }
 
-  void begin_visit(int socket) {
-    set_up_connection(socket);
-    if (visits_.size() >= visits_max) {
-      auto oldest = visits_.front();
-      oldest->end("made way for newer connections");
+  void add_pending(int socket) {
+    set_tcp_options(socket);
+    if (pending_.size() >= pending_connections_max) {
+      auto oldest = pending_.front();
+      oldest->end("evicted: too many pending connections");
     }
     try {
-      visits_.push_back(std::make_shared<visit>(*this, socket));
+      pending_.push_back(std::make_shared<pending_connection>(*this, socket));
     } catch (const std::exception& e) {
       ::close(socket);
       log_.write(e.what());
       return;
     }
-    auto newest = visits_.back();
+    auto newest = pending_.back();
     newest->start();
   }
 
   settings settings_;
-  scarce_log log_;
+  rate_limited_log log_;
   asio::io_context io_{1};
   descriptor listener_;
   uint16_t port_;
   asio::steady_timer pause_;
-  std::list<std::shared_ptr<visit>> visits_;
+  std::list<std::shared_ptr<pending_connection>> pending_;
   std::thread thread_;
 };
 
-door::door(settings all) : keeper_(std::make_unique<keeper>(std::move(all))) {}
+tls_listener::tls_listener(settings all) : impl_(std::make_unique<impl>(std::move(all))) {}
 
-door::~door() = default;
+tls_listener::~tls_listener() = default;
 
-uint16_t door::port() const noexcept {
-  return keeper_->port();
+uint16_t tls_listener::port() const noexcept {
+  return impl_->port();
 }
 
 } // namespace caps

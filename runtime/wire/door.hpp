@@ -12,59 +12,61 @@
 
 namespace caps {
 
-/// Who knocks at a door: whom its certificate speaks of (nothing if it showed
-/// none), where it comes from, and what it asks for.
-struct door_visitor {
+/// An incoming request with the client's address and certificate subject
+/// (`nullopt` if it presented no certificate).
+struct connection_request {
   std::optional<certificate_subject> subject;
   std::string address;
   nlohmann::json request;
 };
 
-/// What becomes of a visitor.
-struct door_answer {
+/// The response to a `connection_request`.
+struct connection_decision {
   nlohmann::json reply;
-  /// Gets the connection once the reply has gone; empty to end it then.
+  /// Receives the connection after the reply is sent. If empty, the connection
+  /// is closed.
   std::function<void(std::unique_ptr<byte_stream>)> take;
 };
 
-/// Refuses a visitor, for a reason.
-door_answer refused(const std::string& why);
+/// Rejects a request with a reason.
+connection_decision refused(const std::string& why);
 
-/// Refuses one who may come again later: `dial` throws `not_now` there.
-door_answer refused_for_now(const std::string& why);
+/// Rejects a request that may be retried; the client's `dial` throws
+/// `retryable_error`.
+connection_decision refused_temporarily(const std::string& why);
 
-/// Where other hosts come in: takes connections at a port, has both ends show
-/// their certificates, and lets somebody else decide about who asks.
+/// Accepts TCP connections from other hosts, completes the mutual TLS
+/// handshake, and passes each client's request to a callback.
 ///
-/// Strangers get nowhere: a connection has five seconds and 64 KiB to show what
-/// it wants, there are at most 128 of those, the oldest make way for newer
-/// ones, and the log has a line a second about them at most.
-class door {
+/// To resist denial of service, a client has five seconds and 64 KiB for its
+/// request, at most 128 connections are pending (the oldest is evicted), and
+/// rejections are logged at most once per second.
+class tls_listener {
 public:
   struct settings {
-    /// Takes over this socket, which listens and does not block.
+    /// A non-blocking listening socket; the listener takes ownership.
     int socket = -1;
     std::shared_ptr<const tls_context> tls;
-    /// Decides; called by the door's thread.
-    std::function<door_answer(const door_visitor&)> decide;
-    /// Gets lines about those that did not come in.
+    /// Accepts or rejects a request. Called on the listener thread.
+    std::function<connection_decision(const connection_request&)> decide;
+    /// Receives log lines about rejected connections.
     std::function<void(const std::string& line)> log;
   };
 
-  explicit door(settings all);
+  explicit tls_listener(settings all);
 
-  /// Closes it.
-  ~door();
+  /// Closes the socket and all pending connections.
+  ~tls_listener();
 
-  door(const door&) = delete;
-  door& operator=(const door&) = delete;
+  tls_listener(const tls_listener&) = delete;
+  tls_listener& operator=(const tls_listener&) = delete;
 
   uint16_t port() const noexcept;
 
 private:
-  class keeper;
+  class impl;
 
-  std::unique_ptr<keeper> keeper_;
+  std::unique_ptr<impl> impl_;
 };
 
 } // namespace caps

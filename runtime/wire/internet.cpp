@@ -43,12 +43,12 @@ addresses resolve(const endpoint& where, int flags) {
   auto code = getaddrinfo(where.host.empty() ? nullptr : where.host.c_str(),
                           std::to_string(where.port).c_str(), &hints, &result);
   if (code != 0)
-    throw error(fmt::format("{}: there is no such host ({})", where.text(),
+    throw error(fmt::format("{}: cannot resolve host ({})", where.text(),
                             gai_strerror(code)));
   return addresses{result};
 }
 
-/// Closes a socket unless it is let go.
+/// Closes a socket on destruction unless it is released.
 class socket_guard {
 public:
   explicit socket_guard(int socket) noexcept : socket_(socket) {}
@@ -70,13 +70,13 @@ int socket_for(const addrinfo& x) {
                   x.ai_protocol);
 }
 
-/// Whether the connection that was begun stands; else errno says why.
+/// Connects a socket. Returns false and sets `errno` on failure.
 bool connected(int socket, const addrinfo& to, clock::time_point deadline) {
   if (::connect(socket, to.ai_addr, to.ai_addrlen) == 0)
     return true;
   if (errno != EINPROGRESS)
     return false;
-  if (!wait_at(socket, true, deadline)) {
+  if (!wait_for_socket(socket, true, deadline)) {
     errno = ETIMEDOUT;
     return false;
   }
@@ -105,7 +105,7 @@ std::string endpoint::text() const {
                                      : fmt::format("[{}]:{}", host, port);
 }
 
-endpoint endpoint_from(const std::string& text, const std::string& what,
+endpoint parse_endpoint(const std::string& text, const std::string& what,
                        uint16_t port) {
   endpoint result;
   auto fail = [&] {
@@ -140,7 +140,7 @@ endpoint endpoint_from(const std::string& text, const std::string& what,
   return result;
 }
 
-int listen_at(const endpoint& where) {
+int listen_on(const endpoint& where) {
   auto found = resolve(where, AI_PASSIVE);
   int problem = 0;
   for (auto x = found.get(); x != nullptr; x = x->ai_next) {
@@ -155,17 +155,17 @@ int listen_at(const endpoint& where) {
     }
     problem = errno;
   }
-  throw error(fmt::format("cannot listen at {}: {}", where.text(),
+  throw error(fmt::format("cannot listen on {}: {}", where.text(),
                           std::strerror(problem)));
 }
 
-std::string name_of_this_host() {
+std::string local_host_name() {
   std::array<char, 256> result{};
   return ::gethostname(result.data(), result.size() - 1) == 0 ? result.data()
                                                               : "";
 }
 
-std::string full_name_of(const std::string& host) {
+std::string canonical_host_name(const std::string& host) {
   addrinfo hints{};
   hints.ai_flags = AI_CANONNAME;
   addrinfo* found = nullptr;
@@ -188,7 +188,7 @@ std::string peer_address(int socket) {
   sockaddr_storage address{};
   socklen_t size = sizeof address;
   if (getpeername(socket, reinterpret_cast<sockaddr*>(&address), &size) != 0)
-    return "a host that is gone";
+    return "a disconnected peer";
   return text_of(address);
 }
 
@@ -201,10 +201,11 @@ int connect_to(const endpoint& where, clock::time_point deadline) {
   for (auto x = found.get(); x != nullptr; x = x->ai_next, --left) {
     auto handle = socket_for(*x);
     socket_guard guard{handle};
-    // One that does not answer leaves their time to the others.
+    // Split the remaining time, so that one unresponsive address cannot use all
+    // of it.
     auto until = clock::now() + (deadline - clock::now()) / left;
     if (handle >= 0 && connected(handle, *x, until)) {
-      set_up_connection(handle);
+      set_tcp_options(handle);
       return guard.release();
     }
     problem = errno;
@@ -212,11 +213,11 @@ int connect_to(const endpoint& where, clock::time_point deadline) {
   auto text = fmt::format("cannot connect to {}: {}", where.text(),
                           std::strerror(problem));
   if (problem == ECONNREFUSED)
-    throw not_now(text);
+    throw retryable_error(text);
   throw error(text);
 }
 
-bool wait_at(int socket, bool to_write, clock::time_point deadline) {
+bool wait_for_socket(int socket, bool to_write, clock::time_point deadline) {
   for (;;) {
     auto rest
       = std::chrono::ceil<std::chrono::milliseconds>(deadline - clock::now());
@@ -230,7 +231,7 @@ bool wait_at(int socket, bool to_write, clock::time_point deadline) {
   }
 }
 
-void set_up_connection(int socket) {
+void set_tcp_options(int socket) {
   int yes = 1;
   setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
   setsockopt(socket, SOL_SOCKET, SO_KEEPALIVE, &yes, sizeof yes);

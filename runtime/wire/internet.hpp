@@ -8,7 +8,7 @@
 
 namespace caps {
 
-/// A place in a network: "10.0.0.1:7470", "[fd00::1]:7470", "head.lab:7470".
+/// A TCP endpoint: "10.0.0.1:7470", "[fd00::1]:7470" or "head.lab:7470".
 struct endpoint {
   std::string host;
   uint16_t port = 0;
@@ -16,46 +16,48 @@ struct endpoint {
   std::string text() const;
 };
 
-/// Throws `input_error`, which begins with `what`, for text that names none.
-/// Without a port it has `port`, if that is not 0.
-endpoint endpoint_from(const std::string& text, const std::string& what,
+/// Parses "HOST[:PORT]".
+/// @param port the default port; 0 makes the port mandatory
+/// @throws input_error prefixed with `what` if `text` is malformed
+endpoint parse_endpoint(const std::string& text, const std::string& what,
                        uint16_t port = 0);
 
-/// A socket that listens there, at a free port for port 0. Does not block; the
-/// caller closes it. Throws `error`.
-int listen_at(const endpoint& where);
+/// Returns a non-blocking listening socket, which the caller must close. Port 0
+/// selects a free port.
+/// @throws error if the address cannot be resolved or bound
+int listen_on(const endpoint& where);
 
-/// What the system calls this host; empty if it does not say.
-std::string name_of_this_host();
+/// Returns the system's host name; empty if unavailable.
+std::string local_host_name();
 
-/// The name of a host with its domain, if it has one that is known; else the
-/// name.
-std::string full_name_of(const std::string& host);
+/// Returns the fully qualified domain name, or `host` if it cannot be resolved.
+std::string canonical_host_name(const std::string& host);
 
-/// The port that a socket listens at.
+/// Returns the local port of a socket.
 uint16_t port_of(int socket);
 
-/// The address that a socket is connected to, without its port.
+/// Returns the peer's IP address, without the port.
 std::string peer_address(int socket);
 
-/// Nobody is there, or nobody who wants company at the moment: another try
-/// later may succeed.
-class not_now : public error {
+/// A temporary failure: the peer is not listening or not accepting requests
+/// yet.
+class retryable_error : public error {
 public:
   using error::error;
 };
 
-/// A connection to there. Does not block; the caller closes it. Throws `error`;
-/// `not_now` if there is the host, but nobody listens.
+/// Returns a connected non-blocking socket, which the caller must close.
+/// @throws retryable_error if the connection is refused
+/// @throws error on any other failure
 int connect_to(const endpoint& where,
                std::chrono::steady_clock::time_point deadline);
 
-/// Waits until a socket can be read from or written to; returns whether it can.
-bool wait_at(int socket, bool to_write,
+/// Waits until a socket is readable or, with `to_write`, writable. Returns
+/// false on timeout.
+bool wait_for_socket(int socket, bool to_write,
              std::chrono::steady_clock::time_point deadline);
 
-/// Settings of connections between hosts: small messages go at once, and who
-/// is gone without a word is noticed in the end.
-void set_up_connection(int socket);
+/// Enables TCP_NODELAY and keepalive.
+void set_tcp_options(int socket);
 
 } // namespace caps

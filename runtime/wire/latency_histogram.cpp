@@ -21,7 +21,7 @@ std::optional<double> latency_histogram::quantile(double share) const {
     seen += counts_[++i];
   if (i < steps_per_octave)
     return double(i) * 1e-9;
-  // The middle of the step.
+  // Return the midpoint of the bucket.
   auto octave = static_cast<int>(i) / steps_per_octave - 1;
   auto step = static_cast<double>(i % steps_per_octave) + 0.5;
   return std::ldexp(steps_per_octave + step, octave) * 1e-9;
@@ -31,7 +31,8 @@ size_t latency_histogram::place_of(uint64_t nanoseconds) noexcept {
   constexpr int first_bits = std::bit_width(unsigned{steps_per_octave}) - 1;
   if (nanoseconds < steps_per_octave)
     return nanoseconds;
-  // The highest bits of a number that has `first_bits + 1 + octave` of them.
+  // The value has `first_bits + 1 + octave` bits; the leading ones select the
+  // bucket.
   auto octave = std::bit_width(nanoseconds) - 1 - first_bits;
   auto step = (nanoseconds >> octave) % steps_per_octave;
   return static_cast<size_t>(octave + 1) * steps_per_octave + step;

@@ -6,15 +6,15 @@
 
 namespace caps {
 
-/// How often which time was seen. Times up to an hour are told apart to 9 %,
-/// in a kilobyte, however many there are.
+/// A log-scale latency histogram of fixed size (about 1 KB), with a resolution
+/// of about 9% up to one hour.
 class latency_histogram {
 public:
-  /// @param nanoseconds below 0 counts as 0
+  /// @param nanoseconds negative values count as 0
   void add(int64_t nanoseconds) noexcept;
 
-  /// The time, in seconds, that this share of those seen does not exceed; none
-  /// if there are none.
+  /// Returns the quantile, in seconds, for a fraction in [0, 1]; `nullopt` if
+  /// the histogram is empty.
   std::optional<double> quantile(double share) const;
 
 private:

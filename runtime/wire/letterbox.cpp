@@ -84,7 +84,7 @@ std::optional<nlohmann::json> letterbox::wait(clock::time_point deadline) {
     if (auto result = take())
       return result;
     auto sends = !flush();
-    if (!wait_at(handle(), sends, deadline))
+    if (!wait_for_socket(handle(), sends, deadline))
       return std::nullopt;
   }
 }

@@ -5,34 +5,32 @@
 
 namespace caps {
 
-/// How the clock of the other end of a link differs from this one's, from
-/// questions and answers with the time: the one that took the shortest says
-/// most (as NTP does it, RFC 5905). It is off by half of that time at most.
-class link_clock {
+/// Estimates the peer's clock offset from the probe with the shortest
+/// round-trip time, as NTP does (RFC 5905). The error is at most half that
+/// time.
+class clock_offset_estimator {
 public:
-  /// An answer has come. All in nanoseconds.
-  ///
-  /// @param asked when the question was sent, by this clock
-  /// @param answered when it was answered, by the other's
-  /// @param now by this clock
+  /// Records a probe reply. All times are in nanoseconds.
+  /// @param asked local time when the probe was sent
+  /// @param answered peer time when it was answered
+  /// @param now local time when the reply arrived
   void take(int64_t asked, int64_t answered, int64_t now) noexcept {
     auto took = now - asked;
-    // Clocks drift: what is old is less and less worth.
+    // Age the best sample, because clocks drift.
     if (offset_)
-      shortest_ += shortest_ / 16;
-    if (offset_ && took > shortest_)
+      min_round_trip_ += min_round_trip_ / 16;
+    if (offset_ && took > min_round_trip_)
       return;
-    shortest_ = took;
+    min_round_trip_ = took;
     offset_ = answered - asked - took / 2;
   }
 
-  /// What the other's clock shows more than this one; none before the first
-  /// answer.
+  /// Peer time minus local time; `nullopt` before the first reply.
   std::optional<int64_t> offset() const noexcept { return offset_; }
 
 private:
   std::optional<int64_t> offset_;
-  int64_t shortest_ = 0;
+  int64_t min_round_trip_ = 0;
 };
 
 } // namespace caps

@@ -9,26 +9,27 @@
 
 namespace caps {
 
-/// Counts what passes over a link, by the edges between nodes; what is said
-/// beside them is not counted. Any thread may call.
+/// Collects traffic and latency statistics for each node-to-node edge of a
+/// link. Control messages are not counted. Thread-safe.
 class link_meter {
 public:
-  /// A message was handed to the link.
+  /// Records that a message was queued.
   void take(node_id from, node_id to);
 
-  /// It begins to go, with so many bytes: without those that are there already.
+  /// Records the start of a transmission; `bytes` excludes deduplicated
+  /// payloads.
   void begin(node_id from, node_id to, size_t bytes);
 
-  /// It waits no more: it has gone as a whole, or never will.
+  /// Records that a message left the queue, either sent or discarded.
   void leave(node_id from, node_id to);
 
-  /// A newer one has taken its place.
+  /// Records that a queued message was superseded by a newer one.
   void replace(node_id from, node_id to);
 
-  /// A message has come, so long after it was handed to the link.
+  /// Records a received message and its latency since it was queued.
   void receive(node_id from, node_id to, int64_t nanoseconds);
 
-  /// Adds what was counted so far.
+  /// Appends the cumulative statistics to `result`.
   void add_to(link_report& result) const;
 
 private:

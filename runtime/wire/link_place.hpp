@@ -10,32 +10,32 @@
 
 namespace caps {
 
-/// Decides what goes over a link that another one may take the place of. It is
-/// called once at a time.
-class link_guard {
+/// Intercepts the messages sent through a `connection_slot`. Calls are
+/// serialized.
+class send_filter {
 public:
-  virtual ~link_guard() = default;
+  virtual ~send_filter() = default;
 
-  /// Whether something is sent now, if there is a link.
+  /// Whether to send the message now, if a link is connected.
   virtual bool passes(node_id from, node_id to, const caf::message& content)
     = 0;
 
-  /// From here on another link leads there.
+  /// Called when the link is replaced.
   virtual void change() = 0;
 };
 
-/// Where the link to another process is found: the process may be lost, and
-/// come back over another one. Any thread may call.
-class link_place {
+/// Holds the current link to another process, which is replaced when that
+/// process restarts. Thread-safe.
+class connection_slot {
 public:
-  /// Null while there is none: what is sent then is lost, unless a guard keeps
-  /// it.
+  /// Returns null while disconnected. Messages sent then are dropped unless a
+  /// filter buffers them.
   std::shared_ptr<wire_link> get() const {
     std::lock_guard lock{mutex_};
     return link_;
   }
 
-  /// Returns the one before.
+  /// Replaces the link and returns the previous one.
   std::shared_ptr<wire_link> put(std::shared_ptr<wire_link> next) {
     std::lock_guard lock{mutex_};
     if (guard_)
@@ -43,13 +43,14 @@ public:
     return std::exchange(link_, std::move(next));
   }
 
-  /// Has somebody decide what is sent.
-  void post(std::shared_ptr<link_guard> guard) {
+  /// Installs a filter for outgoing messages.
+  void post(std::shared_ptr<send_filter> guard) {
     std::lock_guard lock{mutex_};
     guard_ = std::move(guard);
   }
 
-  /// Calls `f` with the link, or null, while nobody else sends.
+  /// Calls `f` with the link (or null) while holding the lock that filtered
+  /// sends take.
   template <class F>
   void hold(F f) {
     std::lock_guard lock{mutex_};
@@ -70,13 +71,13 @@ public:
       link->send(from, to, content);
   }
 
-  /// Counts what passes over all links that are here in turn.
+  /// Statistics accumulated over all successive links.
   const std::shared_ptr<link_meter>& meter() const noexcept { return meter_; }
 
 private:
   mutable std::mutex mutex_;
   std::shared_ptr<wire_link> link_;
-  std::shared_ptr<link_guard> guard_;
+  std::shared_ptr<send_filter> guard_;
   std::shared_ptr<link_meter> meter_ = std::make_shared<link_meter>();
 };
 

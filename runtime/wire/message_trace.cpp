@@ -19,17 +19,17 @@ caf::message with_trace(caf::message x) {
 caf::message from_trace(caf::message x) {
   if (!x.match_elements<traced_message>())
     return x;
-  auto& letter = x.get_mutable_as<traced_message>(0);
+  auto& traced = x.get_mutable_as<traced_message>(0);
   observed_message result;
   auto& origin = result.origin;
-  origin.kind = message_kind(letter.content);
-  origin.stamp = letter.stamp;
-  origin.versioned = letter.versioned;
-  origin.bytes = letter.bytes;
-  origin.digest = letter.digest;
-  origin.cause = letter.cause;
-  origin.states = letter.states;
-  result.content = std::move(letter.content);
+  origin.kind = message_kind(traced.content);
+  origin.stamp = traced.stamp;
+  origin.versioned = traced.versioned;
+  origin.bytes = traced.bytes;
+  origin.digest = traced.digest;
+  origin.cause = traced.cause;
+  origin.states = traced.states;
+  result.content = std::move(traced.content);
   return caf::make_message(std::move(result));
 }
 

@@ -4,13 +4,13 @@
 
 namespace caps {
 
-/// What a recorded run tells of a message inside of a process
-/// (`observed_message`), in a form that goes to another one
-/// (`traced_message`). Any other message is left as it is.
+/// Converts an `observed_message`, the in-process envelope with recording
+/// metadata, to a serializable `traced_message`. Other messages are returned
+/// unchanged.
 caf::message with_trace(caf::message x);
 
-/// The way back, at the receiver. The numbers of events are those of the
-/// process that the message comes from.
+/// The inverse of `with_trace`, applied by the receiver. Event numbers refer to
+/// the sending process.
 caf::message from_trace(caf::message x);
 
 } // namespace caps

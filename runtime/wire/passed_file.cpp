@@ -10,8 +10,8 @@ namespace caps {
 
 namespace {
 
-/// Room for so many files beside a message, aligned as the kernel wants it.
-std::vector<std::max_align_t> room_for(size_t files) {
+/// Allocates an aligned ancillary data buffer for `files` descriptors.
+std::vector<std::max_align_t> make_cmsg_buffer(size_t files) {
   auto bytes = CMSG_SPACE(files * sizeof(int));
   return std::vector<std::max_align_t>((bytes + sizeof(std::max_align_t) - 1)
                                        / sizeof(std::max_align_t));
@@ -19,11 +19,11 @@ std::vector<std::max_align_t> room_for(size_t files) {
 
 } // namespace
 
-bool send_files(int socket, std::string_view text,
+bool send_fds(int socket, std::string_view text,
                 const std::vector<int>& files, int flags) {
   iovec part{const_cast<char*>(text.data()), text.size()};
   auto bytes = files.size() * sizeof(int);
-  auto control = room_for(files.size());
+  auto control = make_cmsg_buffer(files.size());
   msghdr message{};
   message.msg_iov = &part;
   message.msg_iovlen = 1;
@@ -38,12 +38,12 @@ bool send_files(int socket, std::string_view text,
          == static_cast<ssize_t>(text.size());
 }
 
-std::optional<passed_files> receive_files(int socket, size_t text_max,
+std::optional<passed_fds> receive_fds(int socket, size_t text_max,
                                           size_t files_max, int flags) {
-  passed_files result;
+  passed_fds result;
   result.text.resize(text_max);
   iovec part{result.text.data(), result.text.size()};
-  auto control = room_for(files_max);
+  auto control = make_cmsg_buffer(files_max);
   msghdr message{};
   message.msg_iov = &part;
   message.msg_iovlen = 1;
@@ -65,15 +65,15 @@ std::optional<passed_files> receive_files(int socket, size_t text_max,
   return result;
 }
 
-bool send_file(int socket, int file, uint32_t number) {
-  return send_files(socket,
+bool send_fd(int socket, int file, uint32_t number) {
+  return send_fds(socket,
                     {reinterpret_cast<const char*>(&number), sizeof number},
                     {file}, MSG_DONTWAIT);
 }
 
-std::optional<passed_file> receive_file(int socket) {
-  passed_file result;
-  auto x = receive_files(socket, sizeof result.number, 1, MSG_DONTWAIT);
+std::optional<passed_fd> receive_fd(int socket) {
+  passed_fd result;
+  auto x = receive_fds(socket, sizeof result.number, 1, MSG_DONTWAIT);
   if (!x || x->files.empty())
     return std::nullopt;
   result.file = x->files.front();

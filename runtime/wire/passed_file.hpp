@@ -9,34 +9,36 @@
 
 namespace caps {
 
-// An open file on its way to another process of this host, over a socket of
-// the Unix kind.
+// Passes file descriptors between local processes over a Unix socket
+// (SCM_RIGHTS).
 
-/// What came: the caller's to close, and a number that says what it is.
-struct passed_file {
+/// A received descriptor, which the caller must close, and the sender's tag for
+/// it.
+struct passed_fd {
   int file = -1;
   uint32_t number = 0;
 };
 
-/// Sends an open file, which stays open here; whether it has gone.
-bool send_file(int socket, int file, uint32_t number = 0);
+/// Sends a descriptor without blocking and returns whether it was sent. It
+/// stays open in this process.
+bool send_fd(int socket, int file, uint32_t number = 0);
 
-/// What has come, if something has.
-std::optional<passed_file> receive_file(int socket);
+/// Receives a descriptor, if one is available, without blocking.
+std::optional<passed_fd> receive_fd(int socket);
 
-/// The same of several, and a text with them.
-struct passed_files {
+/// Several received descriptors and the accompanying data.
+struct passed_fds {
   std::string text;
   std::vector<int> files;
 };
 
-/// Sends both as one message, with flags of `sendmsg`.
-bool send_files(int socket, std::string_view text,
+/// Sends data and descriptors in one message; `flags` are passed to `sendmsg`.
+bool send_fds(int socket, std::string_view text,
                 const std::vector<int>& files, int flags = 0);
 
-/// The next message of at most so many bytes and files, with flags of
-/// `recvmsg`; nothing once the other end is gone.
-std::optional<passed_files> receive_files(int socket, size_t text_max,
+/// Receives one message within the given limits; `flags` are passed to
+/// `recvmsg`. Returns `nullopt` on error or if the peer has disconnected.
+std::optional<passed_fds> receive_fds(int socket, size_t text_max,
                                           size_t files_max, int flags = 0);
 
 } // namespace caps

@@ -7,12 +7,12 @@ namespace caps {
 
 namespace {
 
-/// The heap has these at hand itself.
+/// The allocator already reuses blocks below this size.
 constexpr size_t small_payload = size_t{64} << 10;
 
 } // namespace
 
-/// A piece of memory of the pool while somebody holds it.
+/// Payload storage that returns its buffer to the pool on destruction.
 class receive_pool::lease final : public payload_storage {
 public:
   lease(std::shared_ptr<receive_pool> pool,

@@ -8,16 +8,16 @@
 
 namespace caps {
 
-/// Memory for payloads that come over a socket. What nobody holds any more is
-/// used again: fresh pages cost as much as the bytes that go into them.
+/// A pool of buffers for payloads received over a socket. Buffers are reused
+/// because faulting in fresh pages costs as much as filling them.
 class receive_pool : public std::enable_shared_from_this<receive_pool> {
 public:
-  /// Payloads have at most `bytes` bytes; up to `spare` pieces of memory of
-  /// that size are kept for later.
+  /// @param bytes maximum payload size
+  /// @param spare maximum number of free buffers to retain
   receive_pool(size_t bytes, size_t spare) : bytes_(bytes), spare_(spare) {}
 
-  /// Room for a payload, to be written before anybody else sees it. Small ones
-  /// come from the heap.
+  /// A payload buffer, which must be filled before it is shared. Small buffers
+  /// bypass the pool.
   struct place {
     std::shared_ptr<const payload_storage> storage;
     std::byte* data = nullptr;

@@ -11,45 +11,45 @@
 
 namespace caps {
 
-// A node often sends one payload to several nodes of another host: its
-// parameters to its neighbours, or a server's to its workers. The bytes cross
-// the link once. The other end keeps them, and later messages refer to them.
+// Deduplicates payloads on a link. A node often sends the same tensor to
+// several neighbors or workers on another host. The receiver caches the bytes,
+// and later messages refer to them.
 
-/// What becomes of the bytes of a payload. Part of the wire format.
+/// How a payload uses the receiver's cache. Part of the wire format.
 enum class payload_reuse : uint16_t {
   none,
-  /// They follow, and are kept instead of the last ones of their place.
+  /// The bytes follow and replace the cache entry for their key.
   keep,
-  /// They do not follow: they are those that were kept.
+  /// The bytes are omitted; the receiver uses the cache entry.
   kept,
 };
 
-/// Who sends a payload, and which one of its message it is.
-using payload_place = std::pair<node_id, size_t>;
+/// The sending node and the payload's index within its message.
+using dedup_key = std::pair<node_id, size_t>;
 
-/// At the sending end of a link: knows what the other end keeps. Keeps no
-/// payload alive, nor has the other end do so for a node that has never
-/// repeated one.
-class repeated_payloads {
+/// Tracks the receiver's cache on the sending side. Holds only weak references,
+/// and enables caching for a key only after a payload has been repeated.
+class dedup_cache {
 public:
-  /// To be asked once for each payload, in the order in which they leave.
-  payload_reuse next(payload_place place, const payload_segment& x) {
+  /// Returns how to send a payload. Call once per payload, in transmission
+  /// order.
+  payload_reuse next(dedup_key place, const payload_segment& x) {
     auto& last = last_[place];
     auto is_same = last.storage.lock() == x.storage && last.bytes == x.bytes;
-    if (is_same && last.is_kept)
+    if (is_same && last.is_cached)
       return payload_reuse::kept;
-    last = {x.storage, x.bytes, is_same || last.is_kept};
-    return last.is_kept ? payload_reuse::keep : payload_reuse::none;
+    last = {x.storage, x.bytes, is_same || last.is_cached};
+    return last.is_cached ? payload_reuse::keep : payload_reuse::none;
   }
 
 private:
   struct sent {
     std::weak_ptr<const payload_storage> storage;
     size_t bytes = 0;
-    bool is_kept = false;
+    bool is_cached = false;
   };
 
-  std::map<payload_place, sent> last_;
+  std::map<dedup_key, sent> last_;
 };
 
 } // namespace caps

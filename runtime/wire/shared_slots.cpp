@@ -35,7 +35,7 @@ std::span<device_offer> offers_in(const mapped_memory& table) {
   return {reinterpret_cast<device_offer*>(table.data()), device_offers_max};
 }
 
-/// Flags are plain numbers that both processes change atomically.
+/// Flags are lock-free atomics shared by both processes.
 std::atomic<uint32_t>& flag_in(const mapped_memory& table, uint32_t slot) {
   static_assert(std::atomic<uint32_t>::is_always_lock_free);
   return reinterpret_cast<std::atomic<uint32_t>*>(table.data()
@@ -123,7 +123,7 @@ std::atomic<uint32_t>& slot_writer::flag(uint32_t slot) const noexcept {
 std::optional<uint32_t> slot_writer::take(size_t bytes) {
   if (bytes > shape_.bytes)
     return std::nullopt;
-  // The lowest free one: its pages are most likely there already.
+  // Prefer the lowest free slot, whose pages are most likely resident.
   for (uint32_t i = 0; i < shape_.count; ++i) {
     uint32_t free = 0;
     if (flag(i).load(std::memory_order_relaxed) == free
@@ -160,7 +160,7 @@ slot_reader::slot_reader(int file, const slot_shape& shape,
   if (fstat(file, &facts) != 0
       || static_cast<size_t>(facts.st_size) != shape_.total_bytes() || seals < 0
       || (seals & slot_seals) != slot_seals)
-    throw error("the other process shares memory of another size");
+    throw error("a shared memory region that is unsealed or has the wrong size");
   table_.emplace(file, 0, shape_.table_bytes(), true);
   slots_.emplace(file, shape_.table_bytes(),
                  shape_.total_bytes() - shape_.table_bytes(), false);

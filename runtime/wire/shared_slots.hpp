@@ -12,19 +12,19 @@
 
 namespace caps {
 
-// Memory that two processes of one host share, in slots of one size: one
-// process writes a payload into a free slot, the other reads it there and frees
-// the slot when nobody holds the payload any more. Pages that were never
-// written take no memory.
+// Transfers payloads between two local processes through fixed-size slots in
+// shared memory. The writer copies a payload into a free slot; the reader uses
+// it in place and frees the slot when the last reference is dropped. Untouched
+// pages use no memory.
 //
-// Layout: a table of devices whose memory is offered (device_payloads.hpp) and
-// one flag a slot (0 free, 1 taken), then the slots, both from the beginning of
-// a page on.
+// Layout: a table with the device offers (device_payloads.hpp) and one flag per
+// slot (0 free, 1 in use), followed by the slots. Both are page-aligned.
 
-/// Memory mapped into this process; unmapped at the end.
+/// A shared memory mapping that is unmapped on destruction.
 class mapped_memory {
 public:
-  /// Maps `bytes` of `file` from `offset` on; throws `error`.
+  /// Maps `bytes` bytes of `file`, starting at `offset`.
+  /// @throws error if `mmap` fails
   mapped_memory(int file, size_t offset, size_t bytes, bool writable);
   ~mapped_memory();
 
@@ -38,24 +38,23 @@ private:
   size_t bytes_;
 };
 
-/// How large the slots of a pair of processes are, and how many there are; both
-/// ends know it from the plan of the run.
+/// The size and number of slots, which both processes derive from the run plan.
 struct slot_shape {
   size_t bytes = 0;
   uint32_t count = 0;
 
-  /// Bytes of a slot in memory: whole pages.
+  /// Slot size rounded up to whole pages.
   size_t stride() const noexcept;
   size_t table_bytes() const noexcept;
   size_t total_bytes() const noexcept;
 };
 
-/// The writing end.
+/// The sending side of a shared-memory region.
 class slot_writer {
 public:
-  /// Makes the memory; throws `error`.
-  ///
-  /// @param devices on which payloads may lie
+  /// Creates the region.
+  /// @param devices the devices that payloads may reside on
+  /// @throws error if the memory cannot be created or mapped
   explicit slot_writer(const slot_shape& shape,
                        const std::vector<c10::Device>& devices = {});
   ~slot_writer();
@@ -63,18 +62,18 @@ public:
   slot_writer(const slot_writer&) = delete;
   slot_writer& operator=(const slot_writer&) = delete;
 
-  /// To be handed to the other process; stays open until the end.
+  /// The descriptor to pass to the reader; owned by this object.
   int file() const noexcept { return file_; }
 
-  /// Takes a free slot; nothing if `bytes` do not fit into one, or all are
-  /// taken. Any thread may ask.
+  /// Acquires a free slot; `nullopt` if the payload is too large or all slots
+  /// are in use. Thread-safe.
   std::optional<uint32_t> take(size_t bytes);
 
-  /// Gives back a slot that the other end was never told of.
+  /// Releases a slot that was never announced to the reader.
   void give_back(uint32_t slot);
 
-  /// Writes a payload into a slot that was taken. Returns true if it stayed on
-  /// its device and the slot says where it is.
+  /// Writes a payload to an acquired slot. Returns true if the data stayed on
+  /// its device and the slot holds an IPC handle.
   bool write(uint32_t slot, const payload_segment& x);
 
 private:
@@ -88,18 +87,19 @@ private:
   std::optional<device_writer> on_devices_;
 };
 
-/// The reading end; lives as long as any payload in its slots.
+/// The receiving side of a shared-memory region. Payloads in its slots keep it
+/// alive.
 class slot_reader : public std::enable_shared_from_this<slot_reader> {
 public:
-  /// Maps what another process made; throws `error` if it has another size or
-  /// could still be cut off. Closes `file`.
+  /// Maps the writer's region and closes `file`.
+  /// @throws error if the region has the wrong size or is not sealed against
+  ///   resizing
   slot_reader(int file, const slot_shape& shape,
               const std::vector<c10::Device>& devices = {});
 
-  /// The payload in a slot; null for what is no slot of this size. The slot is
-  /// free again when the payload is gone.
-  ///
-  /// @param on_device as `slot_writer::write` returned
+  /// Returns the payload in a slot, or null if the index or size is invalid.
+  /// Destroying the payload frees the slot.
+  /// @param on_device the result of `slot_writer::write`
   std::shared_ptr<const payload_storage> read(uint32_t slot, size_t bytes,
                                               bool on_device);
 

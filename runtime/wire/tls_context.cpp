@@ -10,7 +10,7 @@ namespace caps {
 
 namespace {
 
-/// The fast ones first; all of TLS 1.3.
+/// TLS 1.3 cipher suites, fastest first.
 constexpr auto ciphers = "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:"
                          "TLS_CHACHA20_POLY1305_SHA256";
 
@@ -26,8 +26,8 @@ std::shared_ptr<boost::asio::ssl::context> blank_context() {
   return result;
 }
 
-/// A handshake that another one's certificate is missing in goes on: a host
-/// that is to be taken in has none. Who needs one looks at it.
+/// The handshake allows a missing client certificate, because an enrolling host
+/// has none. Request handlers must check for one.
 constexpr int verify_mode = SSL_VERIFY_PEER;
 
 } // namespace
@@ -59,7 +59,7 @@ std::string authority_by_fingerprint(SSL* x, const std::string& fingerprint) {
   openssl_ptr<X509> certificate{SSL_get1_peer_certificate(x)};
   auto chain = SSL_get_peer_cert_chain(x);
   if (certificate == nullptr || chain == nullptr)
-    throw error("the other end shows no certificate");
+    throw error("the peer presented no certificate");
   for (int i = 0; i < sk_X509_num(chain); ++i) {
     auto authority = sk_X509_value(chain, i);
     if (fingerprint_of(authority) != fingerprint)
@@ -70,7 +70,7 @@ std::string authority_by_fingerprint(SSL* x, const std::string& fingerprint) {
     return to_pem(authority);
   }
   ERR_clear_error();
-  throw error("the other end is not the head that the token is from");
+  throw error("the peer is not the head that issued the token");
 }
 
 } // namespace caps

@@ -12,15 +12,16 @@ class context;
 
 namespace caps {
 
-/// How a connection with TLS 1.3 is made: both ends show certificates of the
-/// same authority.
+/// The OpenSSL context for mutual TLS 1.3, in which both peers present
+/// certificates from the cluster's CA.
 class tls_context {
 public:
-  /// Throws `error`.
+  /// @throws error if OpenSSL rejects the identity
   explicit tls_context(const identity& own);
 
-  /// For a host that has no identity yet: shows none and believes any; whom it
-  /// talks to it must find out itself (see `subject_by_fingerprint`).
+  /// Creates a context for enrollment that presents no certificate and verifies
+  /// none. The caller must authenticate the peer with
+  /// `authority_by_fingerprint`.
   tls_context();
 
   /// The configured context. Streams created from it may outlive it.
@@ -30,12 +31,14 @@ private:
   std::shared_ptr<boost::asio::ssl::context> context_;
 };
 
-/// Whom the other end of a connection proved to be; nothing if it showed no
-/// certificate. Throws `error` for one that is no host.
+/// Returns the peer's authenticated identity; `nullopt` if it presented no
+/// certificate.
+/// @throws error if the certificate is not a cluster certificate
 std::optional<certificate_subject> peer_of(SSL* x);
 
-/// The certificate of the authority with this fingerprint, PEM, if the other
-/// end is a head that it has signed; throws `error` if not.
+/// Returns the CA certificate (PEM) with this fingerprint from the peer's
+/// chain.
+/// @throws error unless the peer is a head whose certificate that CA signed
 std::string authority_by_fingerprint(SSL* x, const std::string& fingerprint);
 
 } // namespace caps

@@ -20,24 +20,24 @@ wire_frame::wire_frame(caf::actor_system& system, node_id from, node_id to,
                        const caf::message& content,
                        std::shared_ptr<slot_writer> slots)
   : writer_(std::move(slots)) {
-  text_.resize(sizeof(wire_head));
+  text_.resize(sizeof(wire_header));
   std::vector<payload_segment> payloads;
   {
-    payloads_apart apart{payloads};
+    out_of_band_payloads apart{payloads};
     caf::binary_serializer sink{system, text_};
     auto copy = content;
     if (auto problem = sink(copy))
       throw error("cannot send a message: " + describe(system, problem));
   }
-  auto message_bytes = text_.size() - sizeof(wire_head);
+  auto message_bytes = text_.size() - sizeof(wire_header);
   for (const auto& x : payloads)
     add_entry(x);
-  finish_head(message_bytes, from, to);
+  finish_header(message_bytes, from, to);
 }
 
 wire_frame::wire_frame(const wire_probe& probe, int64_t now) {
-  wire_head head;
-  head.magic = wire_probe::sign;
+  wire_header head;
+  head.magic = wire_probe::magic_number;
   head.sent_at = now;
   text_.resize(sizeof head + sizeof probe);
   std::memcpy(text_.data(), &head, sizeof head);
@@ -64,13 +64,13 @@ void wire_frame::add_entry(const payload_segment& x) {
     }
   entries_.push_back(entry);
   if (entry.slot == wire_entry::no_slot) {
-    loose_.push_back({entries_.size() - 1, x, in_host_memory(x)});
+    inline_payloads_.push_back({entries_.size() - 1, x, in_host_memory(x)});
     bytes_ += x.bytes;
   }
 }
 
-void wire_frame::finish_head(size_t message_bytes, node_id from, node_id to) {
-  wire_head head;
+void wire_frame::finish_header(size_t message_bytes, node_id from, node_id to) {
+  wire_header head;
   head.from = from;
   head.to = to;
   head.message_bytes = static_cast<uint32_t>(message_bytes);
@@ -83,9 +83,9 @@ void wire_frame::finish_head(size_t message_bytes, node_id from, node_id to) {
   bytes_ += text_.size();
 }
 
-void wire_frame::leave_out(repeated_payloads& known, node_id from) {
+void wire_frame::deduplicate(dedup_cache& known, node_id from) {
   auto table = text_.size() - entries_.size() * sizeof(wire_entry);
-  for (const auto& x : loose_) {
+  for (const auto& x : inline_payloads_) {
     auto& entry = entries_[x.entry];
     entry.reuse = known.next({from, x.entry}, x.own);
     if (entry.reuse == payload_reuse::kept)
@@ -94,7 +94,7 @@ void wire_frame::leave_out(repeated_payloads& known, node_id from) {
   }
 }
 
-void wire_frame::add_rest(std::vector<iovec>& result) const {
+void wire_frame::append_unsent(std::vector<iovec>& result) const {
   auto skip = sent_;
   auto add = [&](const void* data, size_t size) {
     auto left_out = std::min(skip, size);
@@ -104,7 +104,7 @@ void wire_frame::add_rest(std::vector<iovec>& result) const {
                         size - left_out});
   };
   add(text_.data(), text_.size());
-  for (const auto& x : loose_)
+  for (const auto& x : inline_payloads_)
     if (entries_[x.entry].reuse != payload_reuse::kept)
       add(x.in_host.storage->host_data(), x.in_host.bytes);
 }

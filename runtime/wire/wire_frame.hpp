@@ -19,67 +19,68 @@
 
 namespace caps {
 
-// A message on its way to another process:
+// The frame format for messages between processes:
 //
-//     head | message, without the bytes of its payloads | one entry a payload |
-//     bytes of the payloads that lie in no slot and were not kept
+//     header | message without payload bytes | one entry per payload |
+//     bytes of the payloads that are neither in shared memory nor cached
 //
-// Both ends are the same version of this program, so numbers are as in memory;
-// that of a little-endian machine.
+// Both ends run the same program version, so fields use their little-endian
+// in-memory layout.
 static_assert(std::endian::native == std::endian::little);
 
-/// Grows when frames change. Processes that differ in it are refused.
+/// Increment when the frame format changes. Peers with another version are
+/// rejected.
 constexpr int wire_version = 2;
 
-struct wire_head {
-  static constexpr uint32_t sign = 0x63617073;
-  uint32_t magic = sign;
+struct wire_header {
+  static constexpr uint32_t magic_number = 0x63617073;
+  uint32_t magic = magic_number;
   node_id from = no_node;
   node_id to = no_node;
   uint32_t message_bytes = 0;
   uint32_t payloads = 0;
   uint32_t unused = 0;
-  /// Nanoseconds of the sender's clock, when it was handed to the link.
+  /// When the frame was queued, in nanoseconds on the sender's clock.
   int64_t sent_at = 0;
 };
 
-/// A question for the time at the other end, or the answer to one.
+/// A request for the peer's clock, or the reply to one.
 struct wire_probe {
-  /// Of a head that no message follows, but this.
-  static constexpr uint32_t sign = 0x63617074;
-  /// Nanoseconds of the clock of who asks; 0 in a question.
+  /// Marks a header that is followed by a probe instead of a message.
+  static constexpr uint32_t magic_number = 0x63617074;
+  /// In a reply, the request's `sent_at`; 0 in a request.
   int64_t asked_at = 0;
 };
 
-/// Nanoseconds of this host's clock, the same in all its processes.
+/// Returns the host's monotonic time in nanoseconds, which all its processes
+/// share.
 int64_t wire_time() noexcept;
 
-/// Where the bytes of a payload are.
+/// The size and location of a payload.
 struct wire_entry {
   static constexpr uint32_t no_slot = UINT32_MAX;
   uint64_t bytes = 0;
   uint32_t slot = no_slot;
-  /// Whether they are on a device, and the slot says where.
+  /// Whether the data is on a device and the slot holds its IPC handle.
   uint16_t on_device = 0;
-  /// Of those in no slot.
+  /// Applies only to payloads without a slot.
   payload_reuse reuse = payload_reuse::none;
 };
 
-/// More payloads than any message has.
+/// Upper bound on the number of payloads per message.
 constexpr uint32_t wire_payloads_max = 64;
 
-/// Payloads smaller than this cost less in the socket than in a slot.
+/// Smaller payloads are cheaper to send through the socket than through a slot.
 constexpr size_t slot_payload_min = size_t{16} << 10;
 
-/// One message to be sent. Slots that it took are given back unless it is
-/// handed over.
+/// A serialized outgoing message. Releases its shared-memory slots on
+/// destruction unless it was sent completely.
 class wire_frame {
 public:
-  /// Takes slots for the payloads of `content` while there are some and copies
-  /// them there; what lies in no slot is held until it is sent. Throws `error`
-  /// for a message that cannot be written.
-  ///
+  /// Serializes `content` and copies its payloads into slots where possible.
+  /// Other payloads are referenced until they are sent.
   /// @param slots null between hosts
+  /// @throws error if the message cannot be serialized
   wire_frame(caf::actor_system& system, node_id from, node_id to,
              const caf::message& content, std::shared_ptr<slot_writer> slots);
   wire_frame(const wire_probe& probe, int64_t now);
@@ -88,40 +89,41 @@ public:
   wire_frame(wire_frame&&) = default;
   wire_frame& operator=(wire_frame&&) = delete;
 
-  /// Bytes for the socket.
+  /// Number of bytes to write to the socket.
   size_t bytes() const noexcept { return bytes_; }
 
-  /// The same with those that lie in slots.
+  /// Like `bytes`, plus the payloads in slots.
   size_t all_bytes() const noexcept { return bytes_ + slot_bytes_; }
 
   /// Bytes that were not sent yet.
   size_t rest() const noexcept { return bytes_ - sent_; }
 
-  /// Leaves out the payloads of `from` that the other end has. After that it
-  /// must be sent, as the next one: others may refer to its own.
-  void leave_out(repeated_payloads& known, node_id from);
+  /// Omits the payloads that the receiver has cached. The frame must then be
+  /// sent next, because later frames may refer to its payloads.
+  void deduplicate(dedup_cache& known, node_id from);
 
-  /// What is to be sent next, appended to `result`.
-  void add_rest(std::vector<iovec>& result) const;
+  /// Appends the unsent byte ranges to `result`.
+  void append_unsent(std::vector<iovec>& result) const;
 
-  /// So many bytes more have gone; with the last one slots are the receiver's.
+  /// Marks `bytes` more bytes as sent. After the last byte, the receiver owns
+  /// the slots.
   void advance(size_t bytes) noexcept;
 
 private:
   /// A payload that goes through the socket.
-  struct loose_payload {
+  struct inline_payload {
     size_t entry;
-    /// As the message has it, and in host memory.
+    /// The original payload, and its bytes in host memory.
     payload_segment own;
     payload_segment in_host;
   };
 
   void add_entry(const payload_segment& x);
-  void finish_head(size_t message_bytes, node_id from, node_id to);
+  void finish_header(size_t message_bytes, node_id from, node_id to);
 
   std::shared_ptr<slot_writer> writer_;
   caf::binary_serializer::container_type text_;
-  std::vector<loose_payload> loose_;
+  std::vector<inline_payload> inline_payloads_;
   std::vector<wire_entry> entries_;
   size_t bytes_ = 0;
   size_t slot_bytes_ = 0;

@@ -21,17 +21,16 @@ namespace asio = boost::asio;
 
 using descriptor = asio::posix::stream_descriptor;
 
-/// Parts of messages that go with one call, and the bytes after which no
-/// further message does.
+/// Maximum number of buffers per write, and the size beyond which no more
+/// messages are batched.
 constexpr size_t parts_max = 64;
 constexpr size_t call_bytes = size_t{64} << 10;
 
-/// Payloads that have been received and that somebody holds, of an edge; so
-/// many pieces of memory are kept for more.
+/// Free receive buffers to retain: the number of payloads that one edge can
+/// have in use.
 constexpr size_t spare_payloads = 8;
 
-/// Segments that had to be sent again, if this is a connection that counts
-/// them.
+/// Returns the number of retransmitted TCP segments; 0 for other sockets.
 uint64_t retransmissions_of(int socket) {
   tcp_info info{};
   socklen_t size = sizeof info;
@@ -61,7 +60,7 @@ wire_link::~wire_link() {
 void wire_link::stop() {
   std::lock_guard lock{mutex_};
   give_up();
-  next_question_.reset();
+  probe_timer_.reset();
   if (socket_) {
     socket_->release(); // the stream closes it
     socket_.reset();
@@ -73,19 +72,19 @@ void wire_link::start() {
     asio::post(socket_->get_executor(), [self = shared_from_this()] {
       self->open();
       if (!self->stream_->local())
-        self->ask_for_time();
+        self->probe_peer_clock();
       self->read();
     });
     return;
   }
-  // The other one may have ended before it began.
-  send_file(stream_->handle(), writer_->file()) ? read_greeting() : close();
+  // The peer may have exited before the handshake.
+  send_fd(stream_->handle(), writer_->file()) ? read_handshake() : close();
 }
 
 void wire_link::end() {
   std::lock_guard lock{mutex_};
   give_up();
-  // Whoever reads hears of it, and lets go of this.
+  // Wakes the pending read, which then releases its reference to this link.
   if (socket_)
     ::shutdown(stream_->handle(), SHUT_RDWR);
 }
@@ -95,7 +94,7 @@ void wire_link::end() {
 void wire_link::send(node_id from, node_id to, const caf::message& content) {
   wire_frame frame{system_, from, to, content, writer_};
   std::unique_lock lock{mutex_};
-  if (limits_.newest_suffices && from > no_node && to > no_node)
+  if (limits_.drop_superseded && from > no_node && to > no_node)
     make_room(from, to, frame.bytes());
   else if (!has_room(frame.bytes())
            && !io_.get_executor().running_in_this_thread())
@@ -115,7 +114,7 @@ void wire_link::push(node_id from, node_id to, wire_frame frame) {
   queued_bytes_ += frame.bytes();
   queue_.push_back({from, to, std::move(frame)});
   if (writing_)
-    return; // once the stream takes more
+    return; // sent when the stream becomes writable
   write();
   if (has_more()) {
     writing_ = true;
@@ -131,7 +130,7 @@ bool wire_link::has_room(size_t bytes) const {
 
 void wire_link::make_room(node_id from, node_id to, size_t bytes) {
   while (!has_room(bytes)) {
-    auto i = std::ranges::find_if(queue_, [&](const waiting_frame& x) {
+    auto i = std::ranges::find_if(queue_, [&](const queued_frame& x) {
       return x.from == from && x.to == to && !x.begun;
     });
     if (i == queue_.end())
@@ -160,11 +159,11 @@ bool wire_link::has_more() const {
   return !closed_ && (!queue_.empty() || stream_->unsent());
 }
 
-void wire_link::begin(waiting_frame& x) {
+void wire_link::begin(queued_frame& x) {
   x.begun = true;
   auto whole = x.frame.bytes();
   if (limits_.has_node(x.from))
-    x.frame.leave_out(repeated_, x.from);
+    x.frame.deduplicate(dedup_, x.from);
   queued_bytes_ -= whole - x.frame.bytes();
   meter_->begin(x.from, x.to, x.frame.all_bytes());
 }
@@ -178,12 +177,12 @@ void wire_link::write() {
         break;
       if (!x.begun)
         begin(x);
-      x.frame.add_rest(parts_);
+      x.frame.append_unsent(parts_);
       bytes += x.frame.rest();
     }
     auto sent = stream_->write(parts_);
     if (!sent)
-      give_up(); // whoever reads tells of it
+      give_up(); // the read side reports the disconnect
     if (!sent || *sent == 0)
       return;
     while (*sent > 0) {

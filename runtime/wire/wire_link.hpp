@@ -24,47 +24,47 @@
 
 namespace caps {
 
-/// What two processes may expect of each other.
+/// The size limits and queueing policy of a link, identical at both ends.
 struct wire_limits {
-  /// Of the largest payload of the run.
+  /// Size of the run's largest payload.
   size_t payload_bytes = 0;
-  /// None between hosts.
+  /// Shared-memory slots; none between hosts.
   slot_shape slots;
-  /// Of all messages that wait for a process that does not read.
+  /// Capacity of the send queue.
   size_t waiting_bytes = 0;
   /// Devices on which nodes of the run compute.
   std::vector<c10::Device> devices{};
-  /// Whether a node needs only the newest message of another one: then older
-  /// ones make room, and nobody waits.
-  bool newest_suffices = false;
-  /// Of the run: for so many senders payloads may be kept that they repeat.
+  /// Whether nodes need only each neighbor's latest message. If so, a full
+  /// queue drops older messages instead of blocking the sender.
+  bool drop_superseded = false;
+  /// Number of nodes in the run, which bounds the deduplication cache.
   node_id nodes = 0;
 
   bool has_node(node_id x) const noexcept { return x > no_node && x < nodes; }
 };
 
-/// Who is told what comes over a link; called by its io thread.
+/// The callbacks of a link, invoked on its I/O thread unless noted.
 struct wire_events {
-  /// A message has come. What it may not be is said in one line, and ends the
-  /// link.
+  /// Delivers a message. Returning a nonempty, one-line error closes the link.
   std::function<std::string(node_id from, node_id to, caf::message content)>
     arrived;
-  /// The other process sent what it may not send; the link is closed. One line.
+  /// Reports a protocol violation by the peer in one line; the link is then
+  /// closed.
   std::function<void(const std::string& why)> broken;
-  /// The other process has closed the link; may be empty.
+  /// Called when the link has closed; may be empty.
   std::function<void()> closed;
-  /// For the first message on each edge that a newer one took the place of;
-  /// called by the thread that sends.
+  /// Called on the sending thread the first time a message on an edge is
+  /// superseded.
   std::function<void(node_id from, node_id to)> replaced;
-  /// Both ends are there; may be empty.
+  /// Called when the link is established; may be empty.
   std::function<void()> opened{};
 };
 
-/// The connection of two processes: a stream, and between processes of one host
-/// slots of shared memory each way. Messages of one thread arrive in order.
+/// A message connection between two processes: a byte stream plus, within one
+/// host, shared-memory slots in each direction. Messages from one thread arrive
+/// in order.
 ///
-/// Nodes have numbers from 0; what else can be sent to has numbers below
-/// `no_node`.
+/// Node addresses start at 0; other actors have addresses below `no_node`.
 class wire_link : public std::enable_shared_from_this<wire_link> {
 public:
   wire_link(boost::asio::io_context& io, std::unique_ptr<byte_stream> stream,
@@ -76,82 +76,81 @@ public:
   wire_link(const wire_link&) = delete;
   wire_link& operator=(const wire_link&) = delete;
 
-  /// Shows the other process this one's memory and listens.
+  /// Passes the shared-memory descriptor to the peer and starts receiving.
   void start();
 
-  /// Sends a message to a node of the other process. What the stream does not
-  /// take is kept. Where too much is kept, a message between nodes takes the
-  /// place of an older one of the same edge, if the newest suffices; else this
-  /// waits until there is room or the link has ended, but for the io thread.
-  /// Any thread may call.
+  /// Sends or queues a message. If the queue is full and `drop_superseded` is
+  /// set, a node-to-node message replaces older ones on the same edge.
+  /// Otherwise the call blocks until there is space or the link closes, except
+  /// on the I/O thread. Thread-safe.
   void send(node_id from, node_id to, const caf::message& content);
 
-  /// Adds what has passed so far. Any thread may call.
+  /// Appends the cumulative traffic statistics to `result`. Thread-safe.
   void add_to(link_report& result);
 
-  /// How long nothing has come. Any thread may call.
+  /// Time since data was last received. Thread-safe.
   std::chrono::nanoseconds silent_for() const;
 
-  /// Ends the link as if the other process had closed it. Any thread may call.
+  /// Closes the link as if the peer had disconnected. Thread-safe.
   void end();
 
-  /// Sends and listens no more. For when the io thread has ended: links may
+  /// Stops all I/O. Call after the I/O thread has exited, since links may
   /// outlive it.
   void stop();
 
 private:
-  struct waiting_frame {
+  struct queued_frame {
     node_id from;
     node_id to;
     wire_frame frame;
-    /// Whether it is its turn: no other one takes its place any more.
+    /// Whether transmission has started, after which the frame cannot be
+    /// superseded.
     bool begun = false;
   };
 
-  // -- sending; under the mutex -----------------------------------------------
+  // -- sending (guarded by mutex_) --------------------------------------------
 
   void send_probe(const wire_probe& x, int64_t now);
   void push(node_id from, node_id to, wire_frame frame);
   bool has_room(size_t bytes) const;
   /// Drops older messages of the edge.
   void make_room(node_id from, node_id to, size_t bytes);
-  /// Whether something waits until the stream takes more.
+  /// Whether data is waiting for the stream to become writable.
   bool has_more() const;
-  void begin(waiting_frame& x);
-  /// Sends what the stream takes.
+  void begin(queued_frame& x);
+  /// Writes as much as the stream accepts.
   void write();
-  /// Sends nothing any more, and lets go of what waits.
+  /// Stops sending and discards the queue.
   void give_up();
   void wait_to_write();
 
-  // -- receiving; in the io thread --------------------------------------------
+  // -- receiving (I/O thread only) --------------------------------------------
 
-  /// What is read next: where it goes, and what becomes of it. Each step but
-  /// the last one of a message says what comes after it; false if there is
-  /// nothing more to read.
+  /// A step of the receive state machine, called when the expected bytes have
+  /// arrived. Sets up the next read, or returns false to stop reading.
   using step = bool (wire_link::*)();
 
-  void want(void* data, size_t bytes, step next);
-  void read_greeting();
+  void expect_bytes(void* data, size_t bytes, step next);
+  void read_handshake();
   void open();
   void read();
   void wait_to_read();
-  bool read_head();
-  bool take_head();
-  bool take_text();
-  bool take_loose(const wire_entry& x);
-  bool take_payloads();
-  bool take_probe();
+  bool read_frame_header();
+  bool on_header();
+  bool on_body();
+  bool expect_inline_payload(const wire_entry& x);
+  bool on_payloads();
+  bool on_probe();
   bool fail(const std::string& why);
   void close();
 
-  /// Asks for the time at the other end, now and then.
-  void ask_for_time();
-  void note_arrival();
+  /// Sends a clock probe and schedules the next one.
+  void probe_peer_clock();
+  void record_latency();
 
   boost::asio::io_context& io_;
   std::optional<boost::asio::posix::stream_descriptor> socket_;
-  std::optional<boost::asio::steady_timer> next_question_;
+  std::optional<boost::asio::steady_timer> probe_timer_;
   std::unique_ptr<byte_stream> stream_;
   caf::actor_system& system_;
   wire_limits limits_;
@@ -162,28 +161,28 @@ private:
 
   std::mutex mutex_;
   std::condition_variable emptied_;
-  std::list<waiting_frame> queue_;
+  std::list<queued_frame> queue_;
   size_t queued_bytes_ = 0;
   bool writing_ = false;
   bool closed_ = false;
   std::vector<std::pair<node_id, node_id>> replaced_;
   std::vector<iovec> parts_;
-  repeated_payloads repeated_;
+  dedup_cache dedup_;
   std::shared_ptr<link_meter> meter_;
 
-  /// When something has come the last time.
-  std::atomic<int64_t> heard_at_{wire_time()};
+  /// In `wire_time` nanoseconds.
+  std::atomic<int64_t> last_received_at_{wire_time()};
 
   std::vector<iovec> wanted_;
-  size_t wanted_from_ = 0;
+  size_t next_buffer_ = 0;
   step next_ = nullptr;
-  wire_head head_;
+  wire_header head_;
   wire_probe probe_;
-  link_clock clock_;
-  int64_t asked_at_ = 0;
+  clock_offset_estimator clock_;
+  int64_t probe_sent_at_ = 0;
   std::vector<char> text_;
   std::vector<payload_segment> payloads_;
-  std::map<payload_place, payload_segment> kept_;
+  std::map<dedup_key, payload_segment> kept_;
 };
 
 } // namespace caps

@@ -18,7 +18,7 @@ const at::TensorOptions& bench_floats() {
 }
 
 void wait_for_device() {
-  // It works in order, so what it was given last comes back last.
+  // The stream runs in order, so a copy to the host waits for all earlier work.
   if (!bench_floats().device().is_cpu())
     at::zeros({1}, bench_floats()).cpu();
 }

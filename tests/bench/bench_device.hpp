@@ -4,11 +4,11 @@
 
 namespace caps::bench {
 
-/// Floats where rules and optimizers are measured: on the CPU, or on the device
-/// that CAPS_BENCH_DEVICE names as scenarios do.
+/// Returns float32 tensor options for the benchmark device: CAPS_BENCH_DEVICE
+/// (same syntax as `model.device`), or the CPU.
 const at::TensorOptions& bench_floats();
 
-/// Returns once that device has done all that it was given.
+/// Blocks until the benchmark device has finished all queued work.
 void wait_for_device();
 
 } // namespace caps::bench

@@ -4,8 +4,8 @@
 
 namespace caps::bench {
 
-// Each part of the program brings benchmarks for Google Benchmark to run, and
-// lines for the table of ratios.
+// Each module registers Google Benchmark cases and provides rows for the ratio
+// table.
 
 void register_optimizer_benchmarks();
 std::vector<ratio> optimizer_ratios();
@@ -16,7 +16,8 @@ std::vector<ratio> consensus_ratios();
 void register_compression_benchmarks();
 std::vector<ratio> compression_ratios();
 
-/// Ratios alone: the time by itself says little.
+/// These modules provide only ratios, because their absolute times are not
+/// informative.
 std::vector<ratio> skipping_ratios();
 
 std::vector<ratio> landscape_ratios();

@@ -1,6 +1,6 @@
-// Compressors over a gradient as long as that of ResNet-18, one thread. Counted
-// are the 4 bytes of every element and what is sent; the yardstick is memcpy
-// of the gradient (4 bytes read, 4 written).
+// Benchmarks compressors on a ResNet-18-sized gradient with one thread.
+// Throughput counts 4 bytes per element plus the output. The baseline is a
+// memcpy of the gradient (4 bytes read, 4 written).
 
 #include "tests/bench/benchmarks.hpp"
 #include "tests/bench/layouts.hpp"
@@ -38,15 +38,15 @@ std::vector<method> methods() {
   };
 }
 
-/// What one method works on.
-struct workplace {
+/// The compressor and buffers of one benchmark.
+struct compression_fixture {
   std::unique_ptr<compressor> subject;
   random_stream stream{1};
   at::Tensor gradient;
   at::Tensor target;
   compressed_vector sent;
 
-  explicit workplace(const method& x)
+  explicit compression_fixture(const method& x)
     : subject(test::configured(built_in_compressors(), x.compressor, x.options)
                 ->make()),
       gradient(at::empty({layout_of("resnet18")->numel()}, at::kFloat)),
@@ -67,12 +67,12 @@ struct workplace {
   }
 };
 
-using step = void (workplace::*)();
+using step = void (compression_fixture::*)();
 
 void add_benchmark(const std::string& name, const method& how, step run) {
   benchmark::RegisterBenchmark((name + "/resnet18").c_str(),
                                [=](benchmark::State& state) {
-                                 workplace place{how};
+                                 compression_fixture place{how};
                                  for (auto _ : state)
                                    (place.*run)();
                                  state.counters["bytes sent"]
@@ -82,10 +82,10 @@ void add_benchmark(const std::string& name, const method& how, step run) {
     ->Unit(benchmark::kMicrosecond);
 }
 
-/// A contest of one step against a copy of the gradient.
-std::function<contest()> against_copy(const method& how, step run) {
-  return [=]() -> contest {
-    auto place = std::make_shared<workplace>(how);
+/// Compares one operation with a memcpy of the gradient.
+std::function<workload_pair()> against_copy(const method& how, step run) {
+  return [=]() -> workload_pair {
+    auto place = std::make_shared<compression_fixture>(how);
     return {[=] { (*place.*run)(); }, [=] { place->copy(); }};
   };
 }
@@ -94,28 +94,28 @@ std::function<contest()> against_copy(const method& how, step run) {
 
 void register_compression_benchmarks() {
   for (const auto& x : methods()) {
-    add_benchmark(x.name, x, &workplace::compress);
-    add_benchmark(x.name + ", adding", x, &workplace::decompress);
+    add_benchmark(x.name, x, &compression_fixture::compress);
+    add_benchmark(x.name + ", adding", x, &compression_fixture::decompress);
   }
 }
 
 std::vector<ratio> compression_ratios() {
   std::vector<ratio> result;
   for (const auto& x : methods()) {
-    workplace place{x};
+    compression_fixture place{x};
     auto bytes = static_cast<double>(place.gradient.nbytes());
     result.push_back(
       {.name = x.name + ", resnet18",
-       .yardstick = "memcpy",
-       .how = reading::share_of_memcpy,
+       .baseline = "memcpy",
+       .how = ratio_kind::relative_throughput,
        .subject_bytes = bytes + static_cast<double>(size_bytes(place.sent)),
-       .yardstick_bytes = 2 * bytes,
-       .prepare = against_copy(x, &workplace::compress)});
-    // How much memory this touches depends on what was sent.
+       .baseline_bytes = 2 * bytes,
+       .prepare = against_copy(x, &compression_fixture::compress)});
+    // The memory traffic depends on the compressed data.
     result.push_back({.name = x.name + ", adding, resnet18",
-                      .yardstick = "memcpy",
-                      .how = reading::times_the_cost,
-                      .prepare = against_copy(x, &workplace::decompress)});
+                      .baseline = "memcpy",
+                      .how = ratio_kind::relative_cost,
+                      .prepare = against_copy(x, &compression_fixture::decompress)});
   }
   return result;
 }

@@ -1,7 +1,6 @@
-// The update rules and CaPS change detection over ResNet-18, one thread, in
-// bytes per second: every vector a rule must read or write once counts once
-// per element. The yardstick is memcpy of one such vector, counted likewise
-// (4 bytes read, 4 written).
+// Benchmarks update rules and CaPS change detection on ResNet-18 with one
+// thread. Throughput counts each required vector read or write once. The
+// baseline is a memcpy of one vector (4 bytes read and 4 written per element).
 
 #include "tests/bench/bench_device.hpp"
 #include "tests/bench/benchmarks.hpp"
@@ -25,8 +24,8 @@ namespace caps::bench {
 
 namespace {
 
-/// A node with two neighbours, as in a ring.
-constexpr int neighbours = 2;
+/// A node with two neighbors, as in a ring.
+constexpr int neighbors = 2;
 
 /// All vectors any rule needs.
 struct vectors {
@@ -41,7 +40,7 @@ struct vectors {
   std::vector<element_range> regions = change_regions(*layout);
 
   vectors() {
-    for (int j = 0; j < neighbours; ++j) {
+    for (int j = 0; j < neighbors; ++j) {
       received.push_back(fresh());
       sent.push_back(fresh());
       edges.push_back({.sign = j == 0 ? 1.0 : -1.0,
@@ -65,7 +64,7 @@ struct rule {
 };
 
 std::vector<rule> rules() {
-  constexpr int e = neighbours;
+  constexpr int e = neighbors;
   return {
     {"D-SGD averaging", e + 2,
      [](vectors& x) { average_uniformly(x.weights, x.received, x.next); }},
@@ -145,11 +144,11 @@ std::vector<ratio> consensus_ratios() {
   std::vector<ratio> result;
   for (const auto& x : rules())
     result.push_back({.name = x.name + ", resnet18",
-                      .yardstick = "memcpy",
-                      .how = reading::share_of_memcpy,
+                      .baseline = "memcpy",
+                      .how = ratio_kind::relative_throughput,
                       .subject_bytes = numel * 4 * x.streams,
-                      .yardstick_bytes = numel * 8,
-                      .prepare = [x]() -> contest {
+                      .baseline_bytes = numel * 8,
+                      .prepare = [x]() -> workload_pair {
                         auto memory = std::make_shared<vectors>();
                         return {[=] { x.run(*memory); }, copy_of(memory)};
                       }});

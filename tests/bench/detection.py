@@ -76,7 +76,7 @@ def main():
     run.wait()
     noticed = []
     for row in csv.DictReader((out / "views.csv").open()):
-        for pid in re.findall(r"\(pid (\d+)\)? (?:was|has)", row["cause"]):
+        for pid in re.findall(r"\(pid (\d+)\)? (?:was|has|killed|exited|sent|closed)", row["cause"]):
             noticed.append(start + float(row["noticed"]) - signals[int(pid)])
     report("noticed", noticed)
     report("back", back)

@@ -5,9 +5,9 @@
 
 namespace caps::bench {
 
-/// Two ends of gloo, the transport of PyTorch's own distributed training, over
-/// TCP on loopback, each with its thread: one sends bytes, the other sends them
-/// back or not.
+/// Baseline transfer between two threads with Gloo (a torch.distributed
+/// backend) over loopback TCP. The receiver echoes the data if `answers` is
+/// set.
 class gloo_ping_pong {
 public:
   gloo_ping_pong(size_t bytes, bool answers);

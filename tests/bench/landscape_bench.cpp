@@ -1,4 +1,4 @@
-// Losses on a plane: LeNet-5 beside a plain LibTorch loop over the points, one
+// Compares LeNet-5 loss landscape evaluation with a plain LibTorch loop, on one
 // thread each.
 
 #include "tests/bench/benchmarks.hpp"
@@ -29,9 +29,9 @@ namespace {
 
 constexpr int64_t samples = 2000;
 
-/// A plane through fresh parameters, and samples that are made up: values do
-/// not matter for the time.
-struct plane_memory {
+/// A plane through random initial weights, with synthetic data. The values do
+/// not affect timing.
+struct plane_fixture {
   std::shared_ptr<const net> model;
   dataset_pair data;
   std::vector<int64_t> indices = std::vector<int64_t>(samples);
@@ -40,11 +40,11 @@ struct plane_memory {
   batch all;
   double at = 0;
 
-  plane_memory() {
+  plane_fixture() {
     data = test::configured(built_in_datasets(), "synthetic",
                             {{"train", samples}, {"test", int64_t{1}}})
              ->make({{}, 1});
-    model = built_in_nets().at("lenet5").recipe()->make(data.train->shape());
+    model = built_in_nets().at("lenet5").factory()->make(data.train->shape());
     const auto& layout = model->layout();
     plane.origin = at::empty({layout.numel()}, at::kFloat);
     initialize(layout, initialization::uniform_fan_in,
@@ -59,7 +59,7 @@ struct plane_memory {
   /// The next point of a grid.
   double next() { return at = at < 1 ? at + 0.04 : -1; }
 
-  /// As a LibTorch program evaluates a point, in batches of `size`.
+  /// Evaluates a point with plain LibTorch, in batches of `size`.
   double plain(double a, double b, int64_t size) const {
     at::NoGradGuard no_grad;
     auto weights = plane.origin + plane.first * a + plane.second * b;
@@ -80,8 +80,8 @@ struct plane_memory {
   }
 };
 
-contest against_plain(int64_t size) {
-  auto memory = std::make_shared<plane_memory>();
+workload_pair against_plain(int64_t size) {
+  auto memory = std::make_shared<plane_fixture>();
   auto losses = std::make_shared<plane_losses>(
     memory->model, memory->plane, memory->buffers, *memory->data.train,
     memory->indices);
@@ -95,8 +95,8 @@ std::vector<ratio> landscape_ratios() {
   std::vector<ratio> result;
   for (int64_t size : {100, 500})
     result.push_back({.name = "landscape, LeNet-5, 2,000 samples",
-                      .yardstick = "LibTorch, by " + std::to_string(size),
-                      .how = reading::times_faster,
+                      .baseline = "LibTorch, by " + std::to_string(size),
+                      .how = ratio_kind::speedup,
                       .goal = 2,
                       .prepare = [=] { return against_plain(size); }});
   return result;

@@ -7,8 +7,8 @@
 
 namespace caps::bench {
 
-/// The layout of the built-in net `name` for small colour pictures
-/// ("resnet18") or handwritten digits ("lenet5").
+/// Returns the parameter layout of a built-in model, for MNIST-sized ("lenet5")
+/// or CIFAR-sized (all others) images.
 std::shared_ptr<const parameter_layout> layout_of(const std::string& name);
 
 } // namespace caps::bench

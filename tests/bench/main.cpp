@@ -1,7 +1,7 @@
-// caps_bench: Google Benchmark's own output, then a table of ratios whose two
-// sides were measured in turns in this same run. Options of Google Benchmark
-// apply to the first part; --ratios leaves it out, and --ratios=TEXT also all
-// lines whose subject does not hold TEXT.
+// caps_bench runs the Google Benchmark cases, then prints a table of ratios
+// against baselines measured in the same process. Google Benchmark options
+// apply to the first part. --ratios prints only the table, and --ratios=TEXT
+// only the rows whose name contains TEXT.
 
 #include "tests/bench/benchmarks.hpp"
 

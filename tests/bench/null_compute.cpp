@@ -11,7 +11,7 @@ class null_compute final : public compute_service {
 public:
   compute_pool::ticket compute(caf::event_based_actor* self, compute_work,
                                const cost& price) override {
-    answer_after(price.step_time, self);
+    schedule_computed(price.step_time, self);
     return nullptr;
   }
 
@@ -25,8 +25,8 @@ private:
 
 int64_t run_events(run_plan& plan) {
   null_compute compute;
-  run_observer nobody;
-  auto result = run_virtual(plan, {}, nobody, compute);
+  run_observer null_observer;
+  auto result = run_virtual(plan, {}, null_observer, compute);
   if (result.end.code != exit_code::success)
     throw error(result.end.text);
   return result.events;

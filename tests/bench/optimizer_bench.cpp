@@ -1,5 +1,5 @@
-// Optimizer steps on the parameter lists of ResNet-18 and LeNet-5, one thread.
-// Both sides keep a momentum and decay weights, the usual way to train.
+// Benchmarks optimizer steps on ResNet-18 and LeNet-5 with one thread. Both
+// sides use momentum and weight decay.
 
 #include "tests/bench/bench_device.hpp"
 #include "tests/bench/benchmarks.hpp"
@@ -46,7 +46,7 @@ std::shared_ptr<optimizer> make_adam(const layout_ptr& layout) {
 
 using maker = std::shared_ptr<optimizer> (*)(const layout_ptr&);
 
-/// One step in place, as a node does whose weights nobody else holds.
+/// An in-place step, used when a node's weights are not shared.
 std::function<void()> step_in_place(const layout_ptr& layout, maker make) {
   auto weights = at::full({layout->numel()}, 0.5, bench_floats());
   auto gradient = at::full({layout->numel()}, 1e-3, bench_floats());
@@ -54,8 +54,8 @@ std::function<void()> step_in_place(const layout_ptr& layout, maker make) {
     [=, subject = make(layout)] { subject->step(weights, gradient, weights); };
 }
 
-/// One step into another buffer, as a node does whose weights were sent.
-std::function<void()> step_elsewhere(const layout_ptr& layout, maker make) {
+/// An out-of-place step, used when a message still references the weights.
+std::function<void()> step_out_of_place(const layout_ptr& layout, maker make) {
   auto weights = at::full({layout->numel()}, 0.5, bench_floats());
   auto gradient = at::full({layout->numel()}, 1e-3, bench_floats());
   auto next = at::full({layout->numel()}, 0.5, bench_floats());
@@ -82,7 +82,7 @@ void register_net(const std::string& net) {
     return torch_sgd_step(*layout, learning_rate, momentum, weight_decay);
   });
   add("sgd", [=] { return step_in_place(layout, make_sgd); });
-  add("sgd, other buffer", [=] { return step_elsewhere(layout, make_sgd); });
+  add("sgd, other buffer", [=] { return step_out_of_place(layout, make_sgd); });
   add("lars", [=] { return step_in_place(layout, make_lars); });
   add("adam", [=] { return step_in_place(layout, make_adam); });
 }
@@ -99,28 +99,28 @@ std::vector<ratio> optimizer_ratios() {
   for (std::string net : {"resnet18", "lenet5"}) {
     auto layout = layout_of(net);
     auto against_torch = [=](auto step) {
-      return [=]() -> contest {
+      return [=]() -> workload_pair {
         return {step(layout, make_sgd),
                 torch_sgd_step(*layout, learning_rate, momentum, weight_decay)};
       };
     };
     result.push_back({.name = "SGD step, " + net,
-                      .yardstick = "torch::optim::SGD",
-                      .how = reading::times_faster,
+                      .baseline = "torch::optim::SGD",
+                      .how = ratio_kind::speedup,
                       .goal = 1.5,
                       .prepare = against_torch(step_in_place)});
     result.push_back({.name = "SGD step, other buffer, " + net,
-                      .yardstick = "torch::optim::SGD",
-                      .how = reading::times_faster,
-                      .prepare = against_torch(step_elsewhere)});
+                      .baseline = "torch::optim::SGD",
+                      .how = ratio_kind::speedup,
+                      .prepare = against_torch(step_out_of_place)});
   }
   for (std::string net : {"resnet18", "lenet5"}) {
     auto layout = layout_of(net);
     result.push_back({.name = "LARS step, " + net,
-                      .yardstick = "SGD step",
-                      .how = reading::times_the_cost,
+                      .baseline = "SGD step",
+                      .how = ratio_kind::relative_cost,
                       .goal = net == "resnet18" ? 1.4 : 0,
-                      .prepare = [=]() -> contest {
+                      .prepare = [=]() -> workload_pair {
                         return {step_in_place(layout, make_lars),
                                 step_in_place(layout, make_sgd)};
                       }});

@@ -33,12 +33,12 @@ void receive_all(int socket, std::span<std::byte> data) {
   }
 }
 
-void let_wait(const std::array<int, 2>& sockets) {
+void make_blocking(const std::array<int, 2>& sockets) {
   for (auto x : sockets)
     ::fcntl(x, F_SETFL, 0);
 }
 
-/// Does so again and again, until the socket is closed.
+/// Starts a thread that calls `f` until the socket is closed.
 std::thread repeat(std::function<void()> f) {
   return std::thread{[f = std::move(f)] {
     try {
@@ -62,20 +62,20 @@ void end(const std::array<int, 2>& sockets, std::thread& thread) {
 std::array<int, 2> socket_pair() {
   std::array<int, 2> result{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, result.data()) != 0)
-    throw error("no sockets");
+    throw error("cannot create a socket pair");
   return result;
 }
 
 std::array<int, 2> tcp_pair() {
   endpoint where{"127.0.0.1", 0};
-  auto listener = listen_at(where);
+  auto listener = listen_on(where);
   where.port = port_of(listener);
   auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{10};
   auto near = connect_to(where, deadline);
-  if (!wait_at(listener, false, deadline))
-    throw error("no connection");
+  if (!wait_for_socket(listener, false, deadline))
+    throw error("timed out waiting for the loopback connection");
   auto far = ::accept4(listener, nullptr, nullptr, SOCK_NONBLOCK);
-  set_up_connection(far);
+  set_tcp_options(far);
   ::close(listener);
   return {near, far};
 }
@@ -83,7 +83,7 @@ std::array<int, 2> tcp_pair() {
 plain_ping_pong::plain_ping_pong(between what, size_t bytes, bool answers)
   : sockets_(what == between::processes ? socket_pair() : tcp_pair()),
     data_(bytes), answers_(answers) {
-  let_wait(sockets_);
+  make_blocking(sockets_);
   thread_ = repeat([this, data = std::vector<std::byte>(bytes)]() mutable {
     receive_all(sockets_[1], data);
     if (answers_)

@@ -8,17 +8,18 @@
 
 namespace caps::bench {
 
-/// Between what two ends are.
+/// Selects the transport: a Unix socket between processes, or TCP between
+/// hosts.
 enum class between { processes, hosts };
 
 /// Two ends of a Unix socket.
 std::array<int, 2> socket_pair();
 
-/// Two ends of a connection over TCP on loopback, which do not wait.
+/// Returns both ends of a non-blocking loopback TCP connection.
 std::array<int, 2> tcp_pair();
 
-/// Two ends with nothing but send and recv, each with its thread: one sends
-/// bytes, the other sends them back or not.
+/// Baseline transfer between two threads with plain `send` and `recv`. The
+/// receiver echoes the data if `answers` is set.
 class plain_ping_pong {
 public:
   plain_ping_pong(between what, size_t bytes, bool answers);

@@ -33,5 +33,5 @@ while sleep "$gap"; [[ $(said 'the run ends') -eq 0 ]]; do
 done
 while [[ -n $(processes) ]]; do sleep 0.2; done
 
-echo "$kills killed, another head took over $(said 'has taken the place') times"
+echo "$kills killed, another head took over $(said 'has taken over as head') times"
 grep -E '"(exit_code|steps|wall_seconds|mean_test_acc)"' "$out/summary.json"

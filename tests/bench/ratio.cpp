@@ -25,7 +25,7 @@ double time_of(const std::function<void()>& work, int repetitions) {
   return seconds{clock::now() - start}.count() / repetitions;
 }
 
-/// Repetitions that fill a turn; also warms up.
+/// Warms up and returns the number of repetitions that fill `turn_length`.
 int repetitions_for(const std::function<void()>& work) {
   time_of(work, 2);
   auto once = time_of(work, 2);
@@ -40,18 +40,18 @@ double median(std::vector<double> xs) {
 
 struct timing {
   double subject;
-  double yardstick;
+  double baseline;
 };
 
-timing run(const contest& x) {
+timing run(const workload_pair& x) {
   auto subject_repetitions = repetitions_for(x.subject);
-  auto yardstick_repetitions = repetitions_for(x.yardstick);
-  std::vector<double> subject, yardstick;
+  auto baseline_repetitions = repetitions_for(x.baseline);
+  std::vector<double> subject, baseline;
   for (int turn = 0; turn < turns; ++turn) {
     subject.push_back(time_of(x.subject, subject_repetitions));
-    yardstick.push_back(time_of(x.yardstick, yardstick_repetitions));
+    baseline.push_back(time_of(x.baseline, baseline_repetitions));
   }
-  return {median(std::move(subject)), median(std::move(yardstick))};
+  return {median(std::move(subject)), median(std::move(baseline))};
 }
 
 std::string human_time(double time) {
@@ -68,17 +68,17 @@ std::string speed(double bytes, double time) {
 bool print_ratios(const std::vector<ratio>& ratios) {
   auto all_met = true;
   fmt::print("\n{:<38} {:>10} {:>11}   {:<18} {:>10} {:>11} {:>7}  {}\n",
-             "subject", "time", "", "yardstick", "time", "", "ratio", "goal");
+             "subject", "time", "", "baseline", "time", "", "ratio", "goal");
   for (const auto& x : ratios) {
-    auto [subject, yardstick] = run(x.prepare());
+    auto [subject, baseline] = run(x.prepare());
     auto value
-      = x.how == reading::times_faster ? yardstick / subject
-        : x.how == reading::times_the_cost
-          ? subject / yardstick
-          : (x.subject_bytes / subject) / (x.yardstick_bytes / yardstick);
+      = x.how == ratio_kind::speedup ? baseline / subject
+        : x.how == ratio_kind::relative_cost
+          ? subject / baseline
+          : (x.subject_bytes / subject) / (x.baseline_bytes / baseline);
     std::string verdict;
     if (x.goal > 0) {
-      auto at_least = x.how != reading::times_the_cost;
+      auto at_least = x.how != ratio_kind::relative_cost;
       auto met = at_least ? value >= x.goal : value <= x.goal;
       all_met = all_met && met;
       verdict = fmt::format("{} {} {}", at_least ? ">=" : "<=", x.goal,
@@ -86,8 +86,8 @@ bool print_ratios(const std::vector<ratio>& ratios) {
     }
     fmt::print("{:<38} {:>10} {:>11}   {:<18} {:>10} {:>11} {:>7.2f}  {}\n",
                x.name, human_time(subject), speed(x.subject_bytes, subject),
-               x.yardstick, human_time(yardstick),
-               speed(x.yardstick_bytes, yardstick), value, verdict);
+               x.baseline, human_time(baseline),
+               speed(x.baseline_bytes, baseline), value, verdict);
     std::fflush(stdout);
   }
   return all_met;

@@ -6,42 +6,40 @@
 
 namespace caps::bench {
 
-/// Two pieces of work to be timed against each other. They share whatever
-/// they hold on to; both run one unit of work a call.
-struct contest {
+/// Two workloads to compare. Each call runs one unit of work. They may share
+/// captured state.
+struct workload_pair {
   std::function<void()> subject;
-  std::function<void()> yardstick;
+  std::function<void()> baseline;
 };
 
-/// How a ratio is read and what is good enough.
-enum class reading {
-  /// Time of the yardstick over time of the subject; at least the goal.
-  times_faster,
-  /// Time of the subject over time of the yardstick; at most the goal.
-  times_the_cost,
-  /// Bytes per second of the subject over those of the yardstick, a copy of
-  /// memory. Of interest as it is.
-  share_of_memcpy,
+/// Defines a ratio and the direction of its goal.
+enum class ratio_kind {
+  /// Baseline time divided by subject time; the goal is a minimum.
+  speedup,
+  /// Subject time divided by baseline time; the goal is a maximum.
+  relative_cost,
+  /// Subject throughput divided by memcpy throughput; the goal is a minimum.
+  relative_throughput,
 };
 
-/// A line of the table.
+/// One row of the ratio table.
 struct ratio {
   std::string name;
-  std::string yardstick;
-  reading how;
+  std::string baseline;
+  ratio_kind how;
   /// 0 for none.
   double goal = 0;
-  /// Memory the subject and the yardstick read and write in one call; 0 where
-  /// that is not the point.
+  /// Bytes read and written per call; 0 omits the throughput.
   double subject_bytes = 0;
-  double yardstick_bytes = 0;
-  /// Allocates what the contest works on; called right before it.
-  std::function<contest()> prepare;
+  double baseline_bytes = 0;
+  /// Allocates the workloads. Called immediately before timing.
+  std::function<workload_pair()> prepare;
 };
 
-/// Times every contest, subject and yardstick taking turns so that both see
-/// the same machine, and prints one line each: medians, ratio, goal. Returns
-/// whether all goals were met.
+/// Times each subject and its baseline alternately, so that both see the same
+/// machine load, and prints the medians, ratio and goal. Returns whether all
+/// goals were met.
 bool print_ratios(const std::vector<ratio>& ratios);
 
 } // namespace caps::bench

@@ -1,5 +1,5 @@
-// Whole runs on the virtual clock: ring3 against a plain LibTorch loop, and
-// the events alone.
+// Benchmarks complete runs on the virtual clock: ring3 against a plain LibTorch
+// loop, and event throughput.
 
 #include "tests/bench/benchmarks.hpp"
 #include "tests/bench/null_compute.hpp"
@@ -24,12 +24,12 @@ namespace caps::bench {
 
 namespace {
 
-/// Steps of a node in one unit of work: so many that its start and its end,
-/// where one thread works, do not matter.
-constexpr int64_t batches_a_run = 100;
+/// Steps per node and run; enough to amortize single-threaded startup and
+/// shutdown.
+constexpr int64_t batches_per_run = 100;
 
-/// scenarios/ring3.toml with fewer steps and next to no evaluation. The data is
-/// made up: its values do not matter for the time.
+/// scenarios/ring3.toml with fewer steps, minimal evaluation and synthetic
+/// data. The values do not affect timing.
 const std::string ring3 = fmt::format(R"(
 seed = 1
 [nodes]
@@ -51,7 +51,7 @@ momentum = 0.9
 [protocol]
 name = "dsgd"
 )",
-                                      32 * batches_a_run);
+                                      32 * batches_per_run);
 
 std::shared_ptr<run_plan> plan_of(const std::string& text) {
   static const auto known = built_in_components();
@@ -69,24 +69,24 @@ void run_to_end(run_plan& plan, size_t threads, run_observer& observer) {
 
 std::function<void()> ring3_run(size_t threads) {
   return [plan = plan_of(ring3), threads] {
-    run_observer nobody;
-    run_to_end(*plan, threads, nobody);
+    run_observer null_observer;
+    run_to_end(*plan, threads, null_observer);
   };
 }
 
 /// The same on two threads with a default recording, until it is fully written.
 std::function<void()> recorded_ring3_run() {
   return [plan = plan_of(ring3)] {
-    scratch_folder folder;
+    scratch_directory folder;
     recorder_options options;
     options.file = folder.path() / "run.caps";
-    recorder recording{options, facts_of(*plan)};
+    recorder recording{options, recording_metadata_of(*plan)};
     plan->environment->events = &recording;
     run_to_end(*plan, 2, recording);
   };
 }
 
-/// Peers that swap parameters of 16 elements and compute nothing.
+/// Returns a scenario in which peers exchange 16 parameters.
 std::string ring_of(int64_t nodes, int64_t steps) {
   return fmt::format(R"(
 [nodes]
@@ -121,7 +121,7 @@ void measure_events(benchmark::State& state) {
   state.SetItemsProcessed(events);
 }
 
-/// The same with a recording, until all of it is written.
+/// Measures event throughput with recording, including the final flush.
 void measure_recorded_events(benchmark::State& state) {
   auto nodes = state.range(0);
   auto plan = plan_of(ring_of(nodes, 200'000 / nodes));
@@ -132,7 +132,7 @@ void measure_recorded_events(benchmark::State& state) {
   int64_t events = 0;
   for (auto _ : state) {
     {
-      recorder recording{options, facts_of(*plan)};
+      recorder recording{options, recording_metadata_of(*plan)};
       plan->environment->events = &recording;
       events += run_events(*plan);
     }
@@ -163,23 +163,23 @@ std::vector<ratio> run_ratios() {
   for (int threads : {1, 2})
     result.push_back({.name = fmt::format("ring3, {} thread{}", threads,
                                           threads == 1 ? "" : "s"),
-                      .yardstick = "LibTorch loop",
-                      .how = reading::times_faster,
+                      .baseline = "LibTorch loop",
+                      .how = ratio_kind::speedup,
                       .goal = 0.9,
-                      .prepare = [=]() -> contest {
+                      .prepare = [=]() -> workload_pair {
                         return {ring3_run(static_cast<size_t>(threads)),
-                                torch_ring(batches_a_run, threads)};
+                                torch_ring(batches_per_run, threads)};
                       }});
   result.push_back(
     {.name = "ring3, 2 threads",
-     .yardstick = "1 thread",
-     .how = reading::times_faster,
-     .prepare = []() -> contest { return {ring3_run(2), ring3_run(1)}; }});
+     .baseline = "1 thread",
+     .how = ratio_kind::speedup,
+     .prepare = []() -> workload_pair { return {ring3_run(2), ring3_run(1)}; }});
   result.push_back({.name = "ring3, recorded",
-                    .yardstick = "not recorded",
-                    .how = reading::times_the_cost,
+                    .baseline = "not recorded",
+                    .how = ratio_kind::relative_cost,
                     .goal = 1.05,
-                    .prepare = []() -> contest {
+                    .prepare = []() -> workload_pair {
                       return {recorded_ring3_run(), ring3_run(2)};
                     }});
   return result;

@@ -1,5 +1,5 @@
-// What CaPS costs: deciding which parts to send, beside computing a gradient.
-// One thread, batches of 32 as the published runs have them.
+// Compares the cost of CaPS change detection with a gradient computation. Uses
+// one thread and batch size 32, as in the published runs.
 
 #include "tests/bench/benchmarks.hpp"
 #include "tests/support/set_options.hpp"
@@ -20,20 +20,20 @@ namespace {
 
 constexpr int64_t batch_size = 32;
 
-/// The published program's detection takes 5 to 83 % of a step.
+/// In the reference implementation, detection takes 5 to 83% of a step.
 constexpr double goal = 0.02;
 
-/// A net with a batch to compute gradients of, and what sends them.
-struct worker_memory {
+/// A model, a batch and a CaPS compressor.
+struct skipping_fixture {
   std::shared_ptr<const net> model;
   at::Tensor weights, gradient, computed, buffers;
   at::Generator dropout = at::detail::createCPUGenerator(1);
   batch data;
   random_stream stream{1};
-  std::unique_ptr<reducer> sender;
+  std::unique_ptr<stream_compressor> sender;
 
-  worker_memory(const std::string& name, test::option_values options) {
-    model = built_in_nets().at(name).recipe()->make(
+  skipping_fixture(const std::string& name, test::option_values options) {
+    model = built_in_nets().at(name).factory()->make(
       {.sample = {1, 28, 28}, .classes = 10});
     const auto& layout = model->layout();
     weights = at::full({layout.numel()}, 0.01, at::kFloat);
@@ -42,7 +42,7 @@ struct worker_memory {
     buffers = at::zeros({layout.buffer_numel()}, at::kFloat);
     data.input = at::full({batch_size, 1, 28, 28}, 0.5, at::kFloat);
     data.target = at::zeros({batch_size}, at::kLong);
-    sender = test::configured(built_in_reducers(), "caps", std::move(options))
+    sender = test::configured(built_in_stream_compressors(), "caps", std::move(options))
                ->make(layout, stream);
     sender->start(weights);
   }
@@ -51,16 +51,16 @@ struct worker_memory {
     compute_gradient(*model, {weights, computed, buffers}, data, dropout);
   }
 
-  // Nothing is sent: what is measured is the decision.
+  // All regions are skipped, so only detection is timed.
 
   void skip_parameters() {
-    static_cast<void>(sender->reduce_parameters(weights, stream));
+    static_cast<void>(sender->encode_parameters(weights, stream));
   }
 
-  /// Keeps account of what is not sent as well.
+  /// Also accumulates the error feedback residual.
   void skip_gradient() {
     static_cast<void>(
-      sender->reduce_gradient({gradient, weights, 1e-9}, stream));
+      sender->encode_gradient({gradient, weights, 1e-9}, stream));
   }
 };
 
@@ -68,11 +68,11 @@ ratio detection(const std::string& net, const std::string& elements,
                 const std::string& values = "full") {
   return {
     .name = fmt::format("CaPS detection, {}, {}, {}", elements, values, net),
-    .yardstick = "gradient",
-    .how = reading::times_the_cost,
+    .baseline = "gradient",
+    .how = ratio_kind::relative_cost,
     .goal = goal,
-    .prepare = [=]() -> contest {
-      auto memory = std::make_shared<worker_memory>(
+    .prepare = [=]() -> workload_pair {
+      auto memory = std::make_shared<skipping_fixture>(
         net, test::option_values{{"detection", elements}, {"values", values}});
       return {[=] { memory->skip_parameters(); }, [=] { memory->compute(); }};
     }};
@@ -83,11 +83,11 @@ ratio skipped_gradient(const std::string& net, int64_t block) {
     .name = block > 0
               ? fmt::format("CaPS, blocks of {} left out, {}", block, net)
               : "CaPS, gradient left out, " + net,
-    .yardstick = "gradient",
-    .how = reading::times_the_cost,
+    .baseline = "gradient",
+    .how = ratio_kind::relative_cost,
     .goal = goal,
-    .prepare = [=]() -> contest {
-      auto memory = std::make_shared<worker_memory>(
+    .prepare = [=]() -> workload_pair {
+      auto memory = std::make_shared<skipping_fixture>(
         net, test::option_values{{"block", block}});
       return {[=] { memory->skip_gradient(); }, [=] { memory->compute(); }};
     }};

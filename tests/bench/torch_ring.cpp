@@ -53,7 +53,7 @@ struct ring_node {
 class ring {
 public:
   explicit ring(int threads)
-    : pictures_(torch::randn({node_samples, 1, 28, 28})),
+    : images_(torch::randn({node_samples, 1, 28, 28})),
       labels_(torch::randint(10, {node_samples}, torch::kLong)), nodes_(nodes),
       threads_(threads) {}
 
@@ -78,9 +78,9 @@ private:
     auto first = k * batch % (node_samples - batch);
     auto indices = node.order.narrow(0, first, batch);
     node.optimizer.zero_grad();
-    auto scores = node.net->forward(pictures_.index_select(0, indices));
+    auto logits = node.net->forward(images_.index_select(0, indices));
     auto loss
-      = torch::cross_entropy_loss(scores, labels_.index_select(0, indices));
+      = torch::cross_entropy_loss(logits, labels_.index_select(0, indices));
     loss.backward();
     node.optimizer.step();
     loss_ = loss.item<float>();
@@ -98,7 +98,7 @@ private:
     }
   }
 
-  torch::Tensor pictures_, labels_;
+  torch::Tensor images_, labels_;
   std::vector<ring_node> nodes_;
   int threads_;
   std::atomic<float> loss_ = 0;

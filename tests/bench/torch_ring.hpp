@@ -5,13 +5,11 @@
 
 namespace caps::bench {
 
-/// D-SGD of three nodes in a ring as a plain LibTorch loop would do it: LeNet-5
-/// modules, torch::optim::SGD, one picture tensor from which batches are
-/// gathered, and the mean of all three parameters after each step. No actors,
-/// no messages, no metrics.
-///
-/// @param batches steps of each node in one call of the result
-/// @param threads that share the nodes' gradients of a step
+/// Returns a baseline for D-SGD on a ring of three nodes in plain LibTorch:
+/// LeNet-5 modules, torch::optim::SGD, batches from one image tensor, and
+/// parameter averaging after each step. It has no actors, messages or metrics.
+/// @param batches steps per node in one call of the result
+/// @param threads number of threads that compute gradients
 std::function<void()> torch_ring(int64_t batches, int threads);
 
 } // namespace caps::bench

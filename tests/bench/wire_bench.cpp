@@ -1,8 +1,7 @@
-// Messages between processes of one host, against a copy of memory, a plain
-// socket and, where it is installed, gloo, and between hosts, with TLS over TCP
-// on loopback, against plain TCP.
-// Both ends are in this process, each with its thread, socket and mapping, as
-// two processes have them.
+// Benchmarks the transport. Local transfers are compared with memcpy, a plain
+// socket and Gloo (if installed); TLS over loopback is compared with plain TCP.
+// Both endpoints run in this process, each with its own thread, socket and
+// memory mapping.
 
 #include "runtime/process/scratch_folder.hpp"
 #include "tests/bench/benchmarks.hpp"
@@ -33,7 +32,7 @@ namespace caps::bench {
 
 namespace {
 
-/// The parameters of a ResNet-18.
+/// Size of the ResNet-18 parameters in bytes.
 constexpr size_t large = 46'000'000;
 
 using stream_pair = std::array<std::unique_ptr<byte_stream>, 2>;
@@ -44,7 +43,7 @@ stream_pair streams_between(between what) {
     return {std::make_unique<plain_stream>(sockets[0]),
             std::make_unique<plain_stream>(sockets[1])};
   }
-  scratch_folder folder;
+  scratch_directory folder;
   auto cluster = folder.path() / "cluster";
   make_cluster(cluster, "head");
   tls_context tls{load_identity(cluster)};
@@ -56,7 +55,7 @@ stream_pair streams_between(between what) {
   return {std::move(client), std::move(server)};
 }
 
-/// Two ends of a link; one sends a message, the other sends it back or not.
+/// Sends a message over a link. The receiver echoes it if `answers` is set.
 class ping_pong {
 public:
   ping_pong(between what, size_t payload_bytes, bool answers) {
@@ -122,24 +121,24 @@ private:
   std::binary_semaphore done_{0};
 };
 
-template <class Subject, class Yardstick>
-std::function<contest()> contest_of(Subject subject, Yardstick yardstick) {
+template <class Subject, class Baseline>
+std::function<workload_pair()> contest_of(Subject subject, Baseline baseline) {
   return [=] {
     auto a = subject();
-    auto b = yardstick();
-    return contest{[a] { (*a)(); }, [b] { (*b)(); }};
+    auto b = baseline();
+    return workload_pair{[a] { (*a)(); }, [b] { (*b)(); }};
   };
 }
 
-/// How many times as fast as `yardstick` the wire takes `bytes`.
-template <class Subject, class Yardstick>
-ratio against(std::string yardstick, std::string name, size_t bytes,
-              Subject subject, Yardstick other) {
+/// Defines the speedup over `baseline` for a transfer of `bytes` bytes.
+template <class Subject, class Baseline>
+ratio against(std::string baseline, std::string name, size_t bytes,
+              Subject subject, Baseline other) {
   return {.name = std::move(name),
-          .yardstick = std::move(yardstick),
-          .how = reading::times_faster,
+          .baseline = std::move(baseline),
+          .how = ratio_kind::speedup,
           .subject_bytes = static_cast<double>(bytes),
-          .yardstick_bytes = static_cast<double>(bytes),
+          .baseline_bytes = static_cast<double>(bytes),
           .prepare = contest_of(subject, other)};
 }
 
@@ -156,7 +155,7 @@ ratio against_socket(const std::string& name, between what, size_t bytes,
 }
 
 #ifdef CAPS_BENCH_GLOO
-/// Processes of one host against what PyTorch has for them.
+/// Compares local transfers with Gloo.
 void add_gloo(std::vector<ratio>& result) {
   auto add = [&](const char* name, size_t bytes, bool answers) {
     result.push_back(against(

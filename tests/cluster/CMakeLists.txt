@@ -1,4 +1,4 @@
-# Runs over several hosts: identities, doors, and the program itself on hosts
+# Cluster tests: identities, TLS listeners, and end-to-end runs on hosts
 # that are processes or network namespaces of this machine.
 caps_test_program(tests_cluster LINK caps::runtime)
 target_sources(tests_cluster PRIVATE

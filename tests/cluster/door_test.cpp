@@ -1,4 +1,4 @@
-// What strangers can do at a door: nothing.
+// Tests that the TLS listener rejects unauthenticated and hostile peers.
 
 #include "tests/support/catch.hpp"
 
@@ -21,7 +21,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-namespace door_test {
+namespace listener_test {
 
 using namespace caps;
 using namespace caps::test;
@@ -37,42 +37,42 @@ clock_type::time_point in(std::chrono::milliseconds x) {
   return clock_type::now() + x;
 }
 
-/// A cluster with a head and a host "b", and a door of the head.
+/// A cluster with a head, a host "b", and the head's listener.
 class cluster_fixture {
 public:
   cluster_fixture() {
     std::signal(SIGPIPE, SIG_IGN);
     make_cluster(folder / "head", "head");
-    make_host(folder / "head", "b", folder / "b");
+    create_host_identity(folder / "head", "b", folder / "b");
     tls = std::make_shared<tls_context>(load_identity(folder / "head"));
     open();
   }
 
-  /// The door's thread writes into the log.
-  ~cluster_fixture() { entrance.reset(); }
+  /// Stops the listener first, because its thread writes to `log`.
+  ~cluster_fixture() { server.reset(); }
 
   cluster_fixture(const cluster_fixture&) = delete;
   cluster_fixture& operator=(const cluster_fixture&) = delete;
 
   void open() {
-    auto socket = listen_at(here);
-    entrance = std::make_unique<door>(door::settings{
+    auto socket = listen_on(here);
+    server = std::make_unique<tls_listener>(tls_listener::settings{
       socket, tls,
-      [this](const door_visitor& x) {
-        ++decided;
+      [this](const connection_request& x) {
+        ++requests_handled;
         if (!x.subject)
-          return refused("shows no certificate");
-        return door_answer{{{"hello", x.subject->name}},
-                           [this](std::unique_ptr<byte_stream>) { ++let_in; }};
+          return refused("no client certificate");
+        return connection_decision{{{"hello", x.subject->name}},
+                           [this](std::unique_ptr<byte_stream>) { ++accepted; }};
       },
       [this](const std::string& line) {
         std::lock_guard lock{mutex};
         log.push_back(line);
       }});
-    where = {"127.0.0.1", entrance->port()};
+    where = {"127.0.0.1", server->port()};
   }
 
-  /// The log, once it says something that holds `text`.
+  /// Waits until a log line contains `text`.
   bool logged(const std::string& text) {
     for (auto deadline = in(8s); clock_type::now() < deadline;
          std::this_thread::sleep_for(10ms)) {
@@ -84,27 +84,27 @@ public:
     return false;
   }
 
-  /// Somebody who belongs to the cluster comes in.
-  void check_that_others_come_in() {
-    auto before = let_in.load();
+  /// Checks that a member of the cluster can connect.
+  void check_valid_host_is_accepted() {
+    auto before = accepted.load();
     auto got = dial(where, tls_context{load_identity(folder / "b")},
                     {"head", cluster_role::head}, {{"ask", 1}}, in(10s));
     CHECK(got.reply["hello"] == "b");
     CHECK(got.subject.name == "head");
     for (auto deadline = in(5s);
-         let_in == before && clock_type::now() < deadline;)
+         accepted == before && clock_type::now() < deadline;)
       std::this_thread::sleep_for(1ms);
-    CHECK(let_in == before + 1);
+    CHECK(accepted == before + 1);
   }
 
   int connect() const { return connect_to(where, in(5s)); }
 
   temporary_folder folder;
   std::shared_ptr<tls_context> tls;
-  std::unique_ptr<door> entrance;
+  std::unique_ptr<tls_listener> server;
   endpoint where;
-  std::atomic<int> decided{0};
-  std::atomic<int> let_in{0};
+  std::atomic<int> requests_handled{0};
+  std::atomic<int> accepted{0};
   std::mutex mutex;
   std::vector<std::string> log;
 };
@@ -113,11 +113,11 @@ void send_text(int socket, const std::string& text) {
   static_cast<void>(::send(socket, text.data(), text.size(), MSG_NOSIGNAL));
 }
 
-/// Whether the other end closes within this time.
+/// Returns whether the peer closes the connection within `time`.
 bool closes(int socket, std::chrono::milliseconds time) {
   auto deadline = in(time);
   char bytes[4096];
-  while (wait_at(socket, false, deadline))
+  while (wait_for_socket(socket, false, deadline))
     if (::recv(socket, bytes, sizeof bytes, 0) <= 0)
       return true;
   return false;
@@ -133,45 +133,45 @@ size_t resident_bytes() {
 
 } // namespace
 
-TEST_CASE_METHOD(cluster_fixture, "a host of the cluster comes in", "[door]") {
-  check_that_others_come_in();
+TEST_CASE_METHOD(cluster_fixture, "the listener accepts a cluster member", "[door]") {
+  check_valid_host_is_accepted();
   CHECK(log.empty());
 }
 
-TEST_CASE_METHOD(cluster_fixture, "a head shows that it is one", "[door]") {
+TEST_CASE_METHOD(cluster_fixture, "the client verifies the server's name and role", "[door]") {
   tls_context b{load_identity(folder / "b")};
   CHECK_THROWS_WITH(
     dial(where, b, {"c", cluster_role::host}, {{"ask", 1}}, in(10s)),
     contains("is head head, expected host c"));
-  CHECK(decided == 0);
-  // Nor does a host pass for a head.
+  CHECK(requests_handled == 0);
+  // A host cannot impersonate a head either.
   tls = std::make_shared<tls_context>(load_identity(folder / "b"));
-  entrance.reset();
+  server.reset();
   open();
   CHECK_THROWS_WITH(
     dial(where, b, {"", cluster_role::head}, {{"ask", 1}}, in(10s)),
     contains("is host b, expected head"));
 }
 
-TEST_CASE_METHOD(cluster_fixture, "certificates that are not good", "[door]") {
+TEST_CASE_METHOD(cluster_fixture, "invalid certificates are rejected", "[door]") {
   auto& identity_folder = folder;
   SECTION("none") {
     CHECK_THROWS_WITH(dial(where, tls_context{}, {"head", cluster_role::head},
                            {{"ask", 1}}, in(10s)),
-                      contains("refuses: shows no certificate"));
-    CHECK(decided == 1);
-    CHECK(logged("shows no certificate"));
+                      contains("request refused: no client certificate"));
+    CHECK(requests_handled == 1);
+    CHECK(logged("no client certificate"));
   }
-  SECTION("of another authority") {
+  SECTION("issued by another CA") {
     make_cluster(identity_folder / "other", "head");
     tls_context stranger{load_identity(identity_folder / "other")};
-    // Neither believes the other.
+    // Neither side trusts the other.
     CHECK_THROWS_WITH(dial(where, stranger, {"head", cluster_role::head},
                            {{"ask", 1}}, in(10s)),
-                      contains("the certificate of the other end"));
-    CHECK(decided == 0);
+                      contains("invalid peer certificate"));
+    CHECK(requests_handled == 0);
   }
-  SECTION("too old, or too new") {
+  SECTION("expired or not yet valid") {
     auto offset = GENERATE(-3600L, 3600L);
     auto x = load_identity(identity_folder / "b");
     auto authority_key
@@ -184,14 +184,14 @@ TEST_CASE_METHOD(cluster_fixture, "certificates that are not good", "[door]") {
     CHECK_THROWS_AS(dial(where, tls_context{x}, {"head", cluster_role::head},
                          {{"ask", 1}}, in(10s)),
                     error);
-    CHECK(decided == 0);
+    CHECK(requests_handled == 0);
     CHECK(logged(offset < 0 ? "certificate has expired" : "not yet valid"));
   }
-  CHECK(let_in == 0);
-  check_that_others_come_in();
+  CHECK(accepted == 0);
+  check_valid_host_is_accepted();
 }
 
-TEST_CASE_METHOD(cluster_fixture, "what is no TLS is sent away", "[door]") {
+TEST_CASE_METHOD(cluster_fixture, "non-TLS traffic is rejected", "[door]") {
   std::string random;
   for (uint32_t i = 0, x = 1; i < 100'000; ++i, x = x * 1664525 + 1013904223)
     random += static_cast<char>(x >> 24);
@@ -201,29 +201,29 @@ TEST_CASE_METHOD(cluster_fixture, "what is no TLS is sent away", "[door]") {
   send_text(socket, text);
   CHECK(closes(socket, 7s));
   ::close(socket);
-  CHECK(decided == 0);
+  CHECK(requests_handled == 0);
   CHECK(logged("refused 127.0.0.1"));
-  check_that_others_come_in();
+  check_valid_host_is_accepted();
 }
 
-TEST_CASE_METHOD(cluster_fixture, "a letter of 1 GiB is not waited for",
+TEST_CASE_METHOD(cluster_fixture, "a 1 GiB control message is rejected immediately",
                  "[door]") {
   tls_context b{load_identity(folder / "b")};
   tls_stream stream{connect(), b, tls_role::client};
   while (stream.handshake() == handshake_status::pending)
-    REQUIRE(wait_at(stream.handle(), stream.unsent(), in(5s)));
+    REQUIRE(wait_for_socket(stream.handle(), stream.unsent(), in(5s)));
   uint32_t length = 1u << 30;
   iovec part{&length, sizeof length};
   REQUIRE(stream.write({&part, 1}) == sizeof length);
   CHECK(closes(stream.handle(), 3s));
   CHECK(logged("announced 1073741824 bytes"));
-  CHECK(decided == 0);
+  CHECK(requests_handled == 0);
 }
 
-TEST_CASE_METHOD(cluster_fixture, "bytes that were seen before are no use",
+TEST_CASE_METHOD(cluster_fixture, "a replayed handshake is rejected",
                  "[door]") {
-  // Between a host and the door, somebody listens.
-  auto listener = listen_at(here);
+  // An eavesdropper relays the traffic between the host and the listener.
+  auto listener = listen_on(here);
   endpoint between{"127.0.0.1", port_of(listener)};
   std::string seen;
   std::thread relay{[&] {
@@ -254,31 +254,31 @@ TEST_CASE_METHOD(cluster_fixture, "bytes that were seen before are no use",
   relay.join();
   ::close(listener);
   REQUIRE(seen.size() > 500);
-  auto before = decided.load();
+  auto before = requests_handled.load();
   auto socket = connect();
   send_text(socket, seen);
   CHECK(closes(socket, 7s));
   ::close(socket);
-  CHECK(decided == before);
+  CHECK(requests_handled == before);
 }
 
-TEST_CASE_METHOD(cluster_fixture, "a thousand connections that say nothing",
+TEST_CASE_METHOD(cluster_fixture, "the listener withstands 1000 idle connections",
                  "[door]") {
   rlimit files{};
   getrlimit(RLIMIT_NOFILE, &files);
   files.rlim_cur
     = std::max<rlim_t>(files.rlim_cur, std::min<rlim_t>(files.rlim_max, 4096));
   setrlimit(RLIMIT_NOFILE, &files);
-  check_that_others_come_in();
+  check_valid_host_is_accepted();
   auto before = resident_bytes();
   auto began = clock_type::now();
   std::vector<int> sockets;
   for (size_t i = 0; i < 1000; ++i)
     sockets.push_back(connect());
-  check_that_others_come_in();
+  check_valid_host_is_accepted();
   auto grown = resident_bytes() - std::min(before, resident_bytes());
   CHECK(grown < size_t{8} << 20);
-  // Those that are still there say a byte a second, but not for long.
+  // Sending one byte per second does not keep a connection alive.
   for (size_t i = 0; i < 7; ++i) {
     for (auto x : sockets)
       send_text(x, "\x16");
@@ -288,8 +288,8 @@ TEST_CASE_METHOD(cluster_fixture, "a thousand connections that say nothing",
     CHECK(closes(x, 0ms));
     ::close(x);
   }
-  CHECK(let_in == 2);
-  check_that_others_come_in();
+  CHECK(accepted == 2);
+  check_valid_host_is_accepted();
   auto seconds = std::chrono::duration_cast<std::chrono::seconds>(
     clock_type::now() - began);
   std::lock_guard lock{mutex};
@@ -297,4 +297,4 @@ TEST_CASE_METHOD(cluster_fixture, "a thousand connections that say nothing",
   CHECK_FALSE(log.empty());
 }
 
-} // namespace door_test
+} // namespace listener_test

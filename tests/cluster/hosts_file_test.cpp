@@ -25,7 +25,7 @@ const std::string listen = "listen = \"10.0.0.1\"\n";
 
 } // namespace
 
-TEST_CASE("a hosts file says who takes part, and how", "[hosts_file]") {
+TEST_CASE("a hosts file defines the hosts and their settings", "[hosts_file]") {
   auto got = read(listen + R"(
 identity = "id"
 wait = "5s"
@@ -48,7 +48,7 @@ nodes = [4, 0]
   CHECK(got.head);
 }
 
-TEST_CASE("nodes are dealt out", "[hosts_file]") {
+TEST_CASE("nodes are distributed over the hosts", "[hosts_file]") {
   using list = std::vector<uint32_t>;
   auto two = listen + "[[host]]\nname = \"b\"\n[[host]]\nname = \"c\"\n";
   CHECK(placed(two, 3) == list{0, 1, 2});
@@ -58,9 +58,9 @@ TEST_CASE("nodes are dealt out", "[hosts_file]") {
   CHECK(placed(two + "nodes = 3\n", 5) == list{0, 1, 2, 2, 2});
 }
 
-TEST_CASE("GPUs are for nodes that train", "[hosts_file]") {
+TEST_CASE("training nodes are placed on hosts with GPUs", "[hosts_file]") {
   using list = std::vector<uint32_t>;
-  // The head and c have none: a node each, the rest is for b and d.
+  // The head and c have no GPU and get one node each; b and d get the rest.
   auto some = listen + R"(
 [[host]]
 name = "b"
@@ -73,48 +73,48 @@ gpus = 4
 )";
   CHECK(placed(some, 8) == list{1, 3, 1, 3, 1, 3, 0, 2});
   CHECK(placed(some, 8, {0, 7}) == list{0, 1, 3, 1, 3, 1, 3, 2});
-  // Who asks for nodes gets them.
+  // Explicit node counts take precedence.
   CHECK(placed("nodes = 4\n" + some, 8) == list{1, 3, 1, 2, 0, 0, 0, 0});
   CHECK(placed("gpus = 2\n" + some, 8) == list{0, 1, 3, 0, 1, 3, 0, 2});
-  // Where all have some, or none, it makes no difference.
+  // GPUs do not affect the placement if all hosts have them, or none does.
   auto all = "gpus = 1\n" + listen + "[[host]]\nname = \"b\"\ngpus = 1\n";
   CHECK(placed(all, 4) == list{0, 1, 0, 1});
   CHECK(placed(all, 4, {1}) == list{0, 1, 0, 1});
 }
 
-TEST_CASE("what is wrong in a hosts file is said with its place",
+TEST_CASE("errors in a hosts file include their location",
           "[hosts_file]") {
   auto check = [](const std::string& text, const std::string& what) {
     INFO(text);
     CHECK_THROWS_WITH(read(text), contains(what));
   };
   check("", "listen is missing");
-  check(listen, "names no [[host]]");
-  check("listen = 3", "hosts.toml:1:10: listen: expected a text");
+  check(listen, "expected at least one [[host]]");
+  check("listen = 3", "hosts.toml:1:10: listen: expected a string");
   check("listen = \":\"", "expected HOST:PORT");
   check("listen = \"a:70000\"", "expected HOST:PORT");
-  check(listen + "colour = 3\n[[host]]\nname = \"b\"",
-        "hosts.toml:2:10: unknown key 'colour'");
+  check(listen + "color = 3\n[[host]]\nname = \"b\"",
+        "hosts.toml:2:9: unknown key 'color'");
   check(listen + "wait = \"long\"", "hosts.toml:2:8");
   CHECK_THROWS_WITH(read(listen + "wait = 5"),
-                    contains("hosts.toml:2:8: wait: expected a text")
-                      && !contains(":2:8: /")); // the place once
-  check(listen + "[[host]]\nnodes = 1", "a [[host]] without a name");
-  check(listen + "[[host]]\nname = \"a b\"", "expected the name of a host");
+                    contains("hosts.toml:2:8: wait: expected a string")
+                      && !contains(":2:8: /")); // location printed once
+  check(listen + "[[host]]\nnodes = 1", "[[host]] requires a name");
+  check(listen + "[[host]]\nname = \"a b\"", "invalid host name");
   check(listen + "[[host]]\nname = \"b\"\nnodes = -1",
-        "hosts.toml:4:9: nodes: expected a number");
+        "hosts.toml:4:9: nodes: expected an integer");
   check(listen + "[[host]]\nname = \"b\"\n[[host]]\nname = \"b\"",
-        "a second host 'b'");
+        "duplicate host 'b'");
   check(listen + "[host]\nname = \"b\"", "expected [[host]] tables");
   check(listen + "[[host]]\nname = \"b\"\ngpus = -1",
-        "hosts.toml:4:8: gpus: expected a number");
+        "hosts.toml:4:8: gpus: expected an integer");
   auto one = listen + "[[host]]\nname = \"b\"\n";
   CHECK_THROWS_WITH(placed("nodes = 1\n" + one + "nodes = 1\n", 3),
-                    contains("has room for 2 nodes, the scenario has 3"));
+                    contains("places 2 nodes, but the scenario has 3"));
   CHECK_THROWS_WITH(placed(one + "nodes = [7]\n", 3),
-                    contains("there is no node 7"));
+                    contains("node 7 does not exist"));
   CHECK_THROWS_WITH(placed(one + "nodes = [1, 1]\n", 3),
-                    contains("node 1 has a host already"));
+                    contains("node 1 is already assigned"));
   CHECK_THROWS_WITH(placed(one + "nodes = 3\n", 3),
                     contains("no node is left for the head"));
 }

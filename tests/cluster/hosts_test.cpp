@@ -1,5 +1,4 @@
-// Runs on several hosts, which are processes of this machine here. The program
-// itself is run.
+// End-to-end tests of cluster runs, with local processes as hosts.
 
 #include "tests/support/catch.hpp"
 
@@ -25,19 +24,19 @@ nlohmann::json summary_of(const host_cluster& x) {
   return nlohmann::json::parse(read_text(x / "out" / "summary.json"));
 }
 
-bool has_said(host_cluster& x, const std::string& host,
+bool wait_for_host_log(host_cluster& x, const std::string& host,
               const std::string& text) {
   return wait_until(
     [&] { return x.said(host).find(text) != std::string::npos; }, 20s);
 }
 
-bool all_start(host_cluster& x) {
-  return log_says(x / "out", "all nodes start");
+bool wait_for_start(host_cluster& x) {
+  return wait_for_log(x / "out", "all nodes start");
 }
 
 } // namespace
 
-TEST_CASE("three hosts end where one process on the virtual clock does",
+TEST_CASE("three hosts produce the same weights as the simulator",
           "[hosts]") {
   auto protocol = GENERATE("dsgd", "pdmm_sgd", "sync_sgd");
   INFO(protocol);
@@ -50,26 +49,26 @@ TEST_CASE("three hosts end where one process on the virtual clock does",
   INFO(got.err);
   REQUIRE(got.code == 0);
   auto summary = summary_of(hosts);
-  workshop shop;
+  cli_sandbox sandbox;
   auto more = setting;
-  REQUIRE(shop.train(more).code == 0);
-  // With a server, its parameters are the model.
+  REQUIRE(sandbox.train(more).code == 0);
+  // With a parameter server, the server holds the model.
   auto nodes = protocol == std::string{"sync_sgd"}
                  ? std::vector<const char*>{"3"}
                  : std::vector<const char*>{"0", "1", "2"};
   for (auto node : nodes) {
     auto file = std::string{node} + ".safetensors";
     INFO(file);
-    CHECK(read_text(hosts / "out" / file) == read_text(shop / "out" / file));
+    CHECK(read_text(hosts / "out" / file) == read_text(sandbox / "out" / file));
     CHECK_FALSE(read_text(hosts / "out" / file).empty());
   }
 }
 
-TEST_CASE("edges.csv has what the links measured", "[hosts]") {
+TEST_CASE("edges.csv contains link statistics", "[hosts]") {
   host_cluster hosts;
   hosts.add("b");
   hosts.add("c");
-  // Two seconds at least: links are told of four times a second.
+  // Run for at least 2 s; link statistics are reported four times per second.
   auto got = hosts.train(
     {"--set", "training.epochs=20", "--set", "compute.delay=20ms"});
   INFO(got.err);
@@ -89,9 +88,9 @@ TEST_CASE("edges.csv has what the links measured", "[hosts]") {
 
 namespace {
 
-/// Runs a command where `mount`, done first in the folder of the hosts, is seen
-/// by nobody else; empty if this user may not do that.
-std::vector<std::string> with_own_mount(const host_cluster& hosts,
+/// Returns a command prefix that first runs `mount` in a private mount
+/// namespace, in the cluster's directory; empty if that is not permitted.
+std::vector<std::string> with_private_mount(const host_cluster& hosts,
                                         const std::string& mount) {
   std::vector<std::string> result{
     "/usr/bin/unshare", "--mount", "sh", "-c", mount + " && exec \"$@\"", "sh"};
@@ -101,16 +100,16 @@ std::vector<std::string> with_own_mount(const host_cluster& hosts,
   here.folder = hosts / "";
   if (process{trial, here}.wait().code == 0)
     return result;
-  WARN("skipped: this user may not make a mount namespace");
+  WARN("skipped: no permission to create a mount namespace");
   return {};
 }
 
 } // namespace
 
-TEST_CASE("a host whose disk is full says so at the head", "[hosts]") {
+TEST_CASE("the head reports a full disk on a host", "[hosts]") {
   host_cluster hosts;
   std::filesystem::create_directory(hosts / "full");
-  auto there = with_own_mount(
+  auto there = with_private_mount(
     hosts, "mount -t tmpfs -o size=4k none full && head -c 4096 /dev/zero > "
            "full/x && export TMPDIR=full");
   if (there.empty())
@@ -120,13 +119,13 @@ TEST_CASE("a host whose disk is full says so at the head", "[hosts]") {
   CHECK(got.code == 5);
   CHECK_THAT(got.err, contains("host b cannot start: full/caps-")
                         && contains("is the disk full?"));
-  CHECK(hosts.is_there("b"));
+  CHECK(hosts.is_running("b"));
 }
 
-TEST_CASE("what a host lacks is said at the head", "[hosts]") {
+TEST_CASE("the head reports a file that is missing on a host", "[hosts]") {
   host_cluster hosts;
   std::filesystem::create_directory(hosts / "data");
-  auto there = with_own_mount(hosts, "mount -t tmpfs none data");
+  auto there = with_private_mount(hosts, "mount -t tmpfs none data");
   if (there.empty())
     return;
   std::string table = "width,length,kind\n";
@@ -139,11 +138,11 @@ TEST_CASE("what a host lacks is said at the head", "[hosts]") {
     = hosts.train({"--set", "data={name=\"csv\", path=\"data/flowers.csv\"}"});
   CHECK(got.code == 5);
   CHECK_THAT(got.err,
-             contains("host b ended with code") && contains("flowers.csv"));
-  CHECK(hosts.is_there("b"));
+             contains("host b exited with code") && contains("flowers.csv"));
+  CHECK(hosts.is_running("b"));
 }
 
-TEST_CASE("hosts survive a run and take the next one", "[hosts]") {
+TEST_CASE("hosts serve consecutive runs", "[hosts]") {
   host_cluster hosts;
   hosts.add("b");
   for (int i = 0; i < 2; ++i) {
@@ -151,15 +150,15 @@ TEST_CASE("hosts survive a run and take the next one", "[hosts]") {
     INFO(got.err << hosts.said("b"));
     REQUIRE(got.code == 0);
   }
-  CHECK(hosts.is_there("b"));
+  CHECK(hosts.is_running("b"));
   hosts.leave("b", SIGINT);
-  CHECK_THAT(hosts.said("b"), contains("its process ended with code 0"));
+  CHECK_THAT(hosts.said("b"), contains("worker process exited with code 0"));
 }
 
-TEST_CASE("a new host is taken in with a token", "[hosts]") {
+TEST_CASE("a new host enrolls with a token", "[hosts]") {
   host_cluster hosts;
   hosts.add("b");
-  workshop elsewhere;
+  cli_sandbox elsewhere;
   auto invitation = elsewhere.caps(
     {"cluster", "add", "c", "--identity", (hosts / "cluster").string()});
   REQUIRE(invitation.code == 0);
@@ -171,25 +170,25 @@ TEST_CASE("a new host is taken in with a token", "[hosts]") {
   auto got = hosts.train();
   INFO(got.err << hosts.said("c"));
   CHECK(got.code == 0);
-  CHECK_THAT(hosts.said("c"), contains("taken in as host c"));
+  CHECK_THAT(hosts.said("c"), contains("enrolled as host c"));
   CHECK(exists(hosts / "c" / "host.key"));
-  // Not twice.
+  // The token is single-use.
   hosts.join("d", {}, {"--token", token});
   hosts.write_hosts("wait = \"3s\"");
   got = hosts.train({"--set", "nodes.count=4"});
   CHECK(got.code == 5);
-  CHECK_THAT(got.err, contains("for hosts c, d, which did not come"));
-  CHECK_THAT(hosts.said("d"), contains("there is no such token"));
-  CHECK_FALSE(hosts.is_there("d"));
+  CHECK_THAT(got.err, contains("waiting for hosts c, d; run"));
+  CHECK_THAT(hosts.said("d"), contains("unknown token"));
+  CHECK_FALSE(hosts.is_running("d"));
 }
 
-TEST_CASE("a host that is lost ends the run by name", "[hosts]") {
+TEST_CASE("a lost host fails the run and is named in the error", "[hosts]") {
   auto signal = GENERATE(SIGKILL, SIGSTOP);
   host_cluster hosts;
   hosts.add("b");
   hosts.add("c");
   auto run = hosts.start({"--set", "training.epochs=50000"});
-  REQUIRE(all_start(hosts));
+  REQUIRE(wait_for_start(hosts));
   kill(hosts.pid_of("b"), signal);
   auto got = run->wait(40s);
   kill(hosts.pid_of("b"), SIGCONT);
@@ -197,17 +196,17 @@ TEST_CASE("a host that is lost ends the run by name", "[hosts]") {
   CHECK(got.code == 5);
   CHECK_THAT(got.err, contains("error: host b") && contains("node 1 lost"));
   CHECK(summary_of(hosts)["exit_code"] == 5);
-  CHECK(has_said(hosts, "c", "its process ended"));
+  CHECK(wait_for_host_log(hosts, "c", "worker process exited"));
 }
 
-TEST_CASE("a host that is lost comes back", "[hosts]") {
+TEST_CASE("a lost host rejoins", "[hosts]") {
   host_cluster hosts;
   hosts.add("b");
   hosts.add("c");
   auto run = hosts.start({"--set", "training.epochs=1000000", "--set",
                           "membership.views=true", "--set",
                           "evaluation.mean_model=false"});
-  REQUIRE(all_start(hosts));
+  REQUIRE(wait_for_start(hosts));
   auto logged = [&](const std::string& text) {
     return wait_until(
       [&] {
@@ -216,29 +215,29 @@ TEST_CASE("a host that is lost comes back", "[hosts]") {
       },
       60s);
   };
-  SECTION("its process alone") {
+  SECTION("only the worker process is killed") {
     kill(children_of(hosts.pid_of("b")).front(), SIGKILL);
-    CHECK(has_said(hosts, "b", "its process was killed by signal 9"));
+    CHECK(wait_for_host_log(hosts, "b", "worker process was killed by signal 9"));
     REQUIRE(logged("node 1 begins in view"));
   }
-  SECTION("the process of the head's own nodes") {
+  SECTION("the worker process on the head is killed") {
     kill(children_of(run->pid()).front(), SIGKILL);
     REQUIRE(logged("node 0 begins in view"));
   }
-  SECTION("all of it, and two after each other") {
+  SECTION("two hosts are killed in sequence") {
     hosts.leave("b", SIGKILL);
-    REQUIRE(logged("host b closed the connection: node 1 gone"));
+    REQUIRE(logged("host b closed the connection: node 1 lost"));
     hosts.join("b");
     REQUIRE(logged("node 1 begins in view"));
     hosts.leave("c", SIGKILL);
-    REQUIRE(logged("host c closed the connection: node 2 gone"));
+    REQUIRE(logged("host c closed the connection: node 2 lost"));
     hosts.join("c");
     REQUIRE(logged("node 2 begins in view"));
   }
-  SECTION("it sleeps, and wakes up in another time") {
+  SECTION("the host is suspended and resumes after its eviction") {
     kill(hosts.pid_of("b"), SIGSTOP);
-    REQUIRE(logged("node 1 gone"));
-    // Its process hears that nobody counts on it any more.
+    REQUIRE(logged("node 1 lost"));
+    // The worker process learns of the eviction and exits.
     CHECK(
       wait_until([&] { return children_of(hosts.pid_of("b")).empty(); }, 20s));
     kill(hosts.pid_of("b"), SIGCONT);
@@ -251,7 +250,7 @@ TEST_CASE("a host that is lost comes back", "[hosts]") {
   auto summary = summary_of(hosts);
   CHECK(summary["lost_nodes"].empty());
   CHECK(summary["nodes"].size() == 3);
-  // Both lives of a host are in the recording.
+  // The recording covers both incarnations of the host.
   process_options options;
   options.folder = hosts / "";
   auto again
@@ -262,23 +261,23 @@ TEST_CASE("a host that is lost comes back", "[hosts]") {
   CHECK_THAT(again.out, contains("all as recorded"));
 }
 
-TEST_CASE("a head that is gone ends the run of its hosts", "[hosts]") {
+TEST_CASE("hosts stop the run when the head is lost", "[hosts]") {
   host_cluster hosts;
   hosts.add("b");
   auto run = hosts.start({"--set", "training.epochs=50000"});
-  REQUIRE(all_start(hosts));
+  REQUIRE(wait_for_start(hosts));
   kill(run->pid(), SIGKILL);
-  CHECK(has_said(hosts, "b", "its run ends here"));
+  CHECK(wait_for_host_log(hosts, "b", "the run stops on this host"));
   CHECK(wait_until([&] { return children_of(hosts.pid_of("b")).empty(); }, 5s));
-  CHECK(hosts.is_there("b"));
+  CHECK(hosts.is_running("b"));
 }
 
-TEST_CASE("a head tells hosts what its run is at", "[hosts]") {
+TEST_CASE("the head serves the run status to hosts", "[hosts]") {
   host_cluster hosts;
   hosts.add("b");
   auto run = hosts.start({"--set", "training.epochs=50000"});
-  REQUIRE(all_start(hosts));
-  workshop elsewhere;
+  REQUIRE(wait_for_start(hosts));
+  cli_sandbox elsewhere;
   auto ask = [&](const std::string& identity,
                  const std::vector<std::string>& more) {
     std::vector<std::string> all{"status",
@@ -318,11 +317,11 @@ TEST_CASE("a head tells hosts what its run is at", "[hosts]") {
   CHECK_THAT(got.err, contains("Connection refused"));
 }
 
-TEST_CASE("an interrupt keeps what was computed", "[hosts]") {
+TEST_CASE("an interrupted cluster run saves its results", "[hosts]") {
   host_cluster hosts;
   hosts.add("b");
   auto run = hosts.start({"--set", "training.epochs=50000"});
-  REQUIRE(all_start(hosts));
+  REQUIRE(wait_for_start(hosts));
   run->send_signal(SIGINT);
   auto got = run->wait(20s);
   CHECK(got.code == 130);
@@ -330,7 +329,7 @@ TEST_CASE("an interrupt keeps what was computed", "[hosts]") {
   CHECK(exists(hosts / "out" / "2.safetensors"));
 }
 
-TEST_CASE("IPv6 will do", "[hosts]") {
+TEST_CASE("a cluster run works over IPv6", "[hosts]") {
   host_cluster hosts{"::1"};
   hosts.add("b");
   auto got = hosts.train();
@@ -338,7 +337,7 @@ TEST_CASE("IPv6 will do", "[hosts]") {
   CHECK(got.code == 0);
 }
 
-TEST_CASE("what keeps a head from its hosts is said", "[hosts]") {
+TEST_CASE("the head reports connection and identity errors", "[hosts]") {
   host_cluster hosts;
   hosts.add("b");
   auto hosts_with = [&](const std::string& listen) {
@@ -349,23 +348,22 @@ TEST_CASE("what keeps a head from its hosts is said", "[hosts]") {
   };
   auto got = hosts_with("no.such.host.invalid:7470");
   CHECK(got.code == 1);
-  CHECK_THAT(got.err, contains("no.such.host.invalid:7470: there is no such "
-                               "host"));
+  CHECK_THAT(got.err, contains("no.such.host.invalid:7470: cannot resolve host"));
   got = hosts_with("127.0.0.1:1x");
   CHECK(got.code == 2);
   CHECK_THAT(got.err, contains("hosts.toml:1:10: listen: '127.0.0.1:1x'"));
   got = hosts_with("127.0.0.1:" + std::to_string(hosts.port()));
   CHECK(got.code == 5);
-  CHECK_THAT(got.err, contains("waited 1s for host x, which did not come"));
-  CHECK_THAT(hosts.said("b"), contains("does not name a host 'b'"));
+  CHECK_THAT(got.err, contains("timed out after 1s waiting for host x; run"));
+  CHECK_THAT(hosts.said("b"), contains("host 'b' is not listed"));
   std::filesystem::remove_all(hosts / "cluster");
   got = hosts_with("127.0.0.1:7470");
   CHECK(got.code == 2);
   CHECK_THAT(got.err,
-             contains("`caps_runtime cluster init` makes an identity"));
+             contains("create a head identity with `caps_runtime cluster init`"));
 }
 
-TEST_CASE("a port that is in use is said", "[hosts]") {
+TEST_CASE("the head reports a port that is in use", "[hosts]") {
   host_cluster first;
   first.add("b");
   first.write_hosts("wait = \"30s\"", {});
@@ -373,15 +371,15 @@ TEST_CASE("a port that is in use is said", "[hosts]") {
              "listen = \"127.0.0.1:" + std::to_string(first.port())
                + "\"\n[[host]]\nname = \"x\"\n");
   auto waiting = first.start();
-  REQUIRE(has_said(first, "b", "does not name a host"));
-  workshop other;
+  REQUIRE(wait_for_host_log(first, "b", "is not listed in the hosts file"));
+  cli_sandbox other;
   auto got = other.caps({"--scenario", "scenario.toml", "--hosts",
                          (first / "hosts.toml").string(), "--out", "out2"});
   CHECK(got.code == 1);
   CHECK_THAT(got.err, contains("Address already in use"));
 }
 
-TEST_CASE("hosts and processes do not go together", "[hosts]") {
+TEST_CASE("options that conflict with --hosts are rejected", "[hosts]") {
   host_cluster hosts;
   hosts.add("b");
   auto check
@@ -390,31 +388,31 @@ TEST_CASE("hosts and processes do not go together", "[hosts]") {
         CHECK(got.code == 2);
         CHECK_THAT(got.err, contains(what));
       };
-  check({"--processes", "2"}, "leave out --processes or --hosts");
+  check({"--processes", "2"}, "remove --processes or --hosts");
   check({"--clock", "virtual"},
         "the virtual clock cannot run on several hosts");
-  workshop shop;
-  CHECK_THAT(shop.train({"--head-only"}).err, contains("--hosts as well"));
+  cli_sandbox sandbox;
+  CHECK_THAT(sandbox.train({"--head-only"}).err, contains("add --hosts"));
 }
 
-TEST_CASE("a host that wants to go is let go, and may come back", "[hosts]") {
+TEST_CASE("a host can leave gracefully and rejoin", "[hosts]") {
   host_cluster hosts;
   hosts.add("b");
   hosts.add("c");
-  // Whoever waited for it would wait for good. Who is stopped below, while two
-  // programs start, is not to be taken for gone.
+  // With this timeout, a node that waited for the departed host would hang. The
+  // deadline keeps the process that is suspended below from being evicted.
   auto run = hosts.start(
     {"--set", "training.epochs=1000000", "--set", "membership.views=true",
      "--set", "communication.timeout=1000s", "--set",
      "evaluation.mean_model=false", "--set", "membership.deadline=30s"});
-  REQUIRE(all_start(hosts));
-  workshop here;
+  REQUIRE(wait_for_start(hosts));
+  cli_sandbox here;
   auto leave = [&](const std::string& identity) {
     return here.caps({"leave", "127.0.0.1:" + std::to_string(hosts.port()),
                       "--identity", (hosts / identity).string()});
   };
-  CHECK_THAT(leave("cluster").err, contains("takes no part in this run"));
-  // Whoever does not see at once that it is on its way may say so again.
+  CHECK_THAT(leave("cluster").err, contains("is not part of this run"));
+  // A leave request may be repeated while the first is pending.
   auto slow = children_of(hosts.pid_of("c")).front();
   REQUIRE(kill(slow, SIGSTOP) == 0);
   for (int i = 0; i < 2; ++i) {
@@ -423,20 +421,20 @@ TEST_CASE("a host that wants to go is let go, and may come back", "[hosts]") {
     REQUIRE(got.code == 0);
   }
   REQUIRE(kill(slow, SIGCONT) == 0);
-  REQUIRE(has_said(hosts, "b", "host b: has left"));
-  REQUIRE(wait_until([&] { return !hosts.is_there("b"); }));
-  CHECK(log_says(hosts / "out", "process 1 wants to go: node 1 away"));
-  CHECK_THAT(hosts.said("b"), contains("its process ended with code 0"));
+  REQUIRE(wait_for_host_log(hosts, "b", "host b: left the run"));
+  REQUIRE(wait_until([&] { return !hosts.is_running("b"); }));
+  CHECK(wait_for_log(hosts / "out", "process 1 is draining: node 1 leaving"));
+  CHECK_THAT(hosts.said("b"), contains("worker process exited with code 0"));
   auto said = [&] { return read_text(hosts / "out" / "log.txt").size(); };
   CHECK(wait_until([&, then = said()] { return said() > then + 2000; }));
   hosts.join("b");
-  CHECK(log_says(hosts / "out", "node 1 begins in view"));
+  CHECK(wait_for_log(hosts / "out", "node 1 begins in view"));
   run->send_signal(SIGINT);
   CHECK(run->wait().code == 130);
   CHECK(summary_of(hosts)["lost_nodes"].empty());
 }
 
-TEST_CASE("another host takes the place of a head that dies", "[hosts]") {
+TEST_CASE("a standby host takes over when the head dies", "[hosts]") {
   host_cluster hosts;
   hosts.add("b");
   hosts.add("c");
@@ -445,14 +443,14 @@ TEST_CASE("another host takes the place of a head that dies", "[hosts]") {
                           "membership.standby=true", "--set",
                           "evaluation.mean_model=false", "--metrics",
                           std::to_string(metrics)});
-  REQUIRE(log_says(hosts / "out", "host b stands by"));
+  REQUIRE(wait_for_log(hosts / "out", "host b stands by"));
   auto own = children_of(run->pid());
   run->send_signal(SIGKILL);
   run->wait();
-  // Its process goes on, without its port.
-  CHECK_NOTHROW(::close(caps::listen_at({"127.0.0.1", metrics})));
+  // The head's worker process survives, but does not hold the metrics port.
+  CHECK_NOTHROW(::close(caps::listen_on({"127.0.0.1", metrics})));
   const std::string sign = "takes its place, and ends the run with `kill -INT ";
-  REQUIRE(has_said(hosts, "b", sign));
+  REQUIRE(wait_for_host_log(hosts, "b", sign));
   auto said = hosts.said("b");
   auto next = std::stoi(said.substr(said.find(sign) + sign.size()));
   std::filesystem::path results;
@@ -462,13 +460,13 @@ TEST_CASE("another host takes the place of a head that dies", "[hosts]") {
         results = x.path();
     return exists(results / "log.txt");
   }));
-  REQUIRE(log_says(results, "view 1 from step"));
+  REQUIRE(wait_for_log(results, "view 1 from step"));
   auto rows = [&] { return read_csv(results / "metrics.csv").rows.size(); };
   auto before = rows();
   CHECK(wait_until([&] { return rows() > before + 60; }));
   REQUIRE(kill(next, SIGINT) == 0);
-  CHECK(has_said(hosts, "b", "its part of the recording stays"));
-  CHECK(has_said(hosts, "c", "its part of the recording stays"));
+  CHECK(wait_for_host_log(hosts, "b", "recording shard kept"));
+  CHECK(wait_for_host_log(hosts, "c", "recording shard kept"));
   CHECK(wait_until([&] { return !is_alive(next) && !is_alive(own.front()); }));
   auto summary = nlohmann::json::parse(read_text(results / "summary.json"));
   CHECK(summary["exit_code"] == 130);
@@ -476,12 +474,12 @@ TEST_CASE("another host takes the place of a head that dies", "[hosts]") {
   std::set<std::pair<std::string, std::string>> seen;
   for (auto& row : read_csv(results / "metrics.csv").rows)
     CHECK(seen.insert({row["node"], row["epoch"]}).second);
-  // Nothing that the first head had written is lost.
+  // All rows written by the first head are preserved.
   for (auto& row : read_csv(hosts / "out" / "metrics.csv").rows)
     CHECK(seen.contains({row["node"], row["epoch"]}));
   // Both hosts wait for the next run.
-  CHECK(hosts.is_there("b"));
-  CHECK(hosts.is_there("c"));
+  CHECK(hosts.is_running("b"));
+  CHECK(hosts.is_running("c"));
 }
 
 } // namespace hosts_test

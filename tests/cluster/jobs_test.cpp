@@ -1,5 +1,5 @@
-// Runs that a scheduler has started, with the variables that it sets. Hosts are
-// processes of this machine; the first one is reached as localhost.
+// End-to-end tests of runs under a scheduler, emulated by its environment
+// variables. Hosts are local processes; the first is reached as localhost.
 
 #include "tests/support/catch.hpp"
 
@@ -15,24 +15,24 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// A folder that all hosts of a job can read, and the programs of a job.
+/// Starts the processes of a job in a shared directory.
 class job_hosts {
 public:
-  job_hosts() { caps::make_cluster(shop / "cluster", "head"); }
+  job_hosts() { caps::make_cluster(sandbox / "cluster", "head"); }
 
   std::unique_ptr<process> start(const std::vector<std::string>& arguments,
                                  const std::vector<std::string>& variables,
                                  const std::filesystem::path& errors = {}) {
     process_options how;
     how.errors = errors;
-    how.folder = shop.path();
+    how.folder = sandbox.path();
     how.environment = variables;
     auto all = arguments;
     all.insert(all.begin(), program_path());
     return std::make_unique<process>(all, how);
   }
 
-  workshop shop;
+  cli_sandbox sandbox;
   std::string port = std::to_string(host_cluster::free_port());
 };
 
@@ -49,12 +49,12 @@ std::vector<std::string> run_with(std::vector<std::string> more) {
 }
 
 void check_results(const job_hosts& got) {
-  workshop alone;
+  cli_sandbox alone;
   REQUIRE(alone.train().code == 0);
   for (auto node : {"0.safetensors", "1.safetensors", "2.safetensors"}) {
-    CHECK(read_text(got.shop / "out" / node)
+    CHECK(read_text(got.sandbox / "out" / node)
           == read_text(alone / "out" / node));
-    CHECK_FALSE(read_text(got.shop / "out" / node).empty());
+    CHECK_FALSE(read_text(got.sandbox / "out" / node).empty());
   }
 }
 
@@ -73,12 +73,12 @@ TEST_CASE("srun starts the same command on all hosts", "[jobs]") {
     auto end = x->wait();
     INFO(end.err);
     CHECK(end.code == 0);
-    CHECK_THAT(end.err, contains("takes part in 'tiny'"));
+    CHECK_THAT(end.err, contains("running 'tiny'"));
   }
   check_results(all);
 }
 
-TEST_CASE("join --slurm leaves the head to whoever starts a run", "[jobs]") {
+TEST_CASE("join --slurm reserves the first host for the head", "[jobs]") {
   job_hosts all;
   std::vector<std::string> join{"join", "--slurm", "--port", all.port};
   auto b = all.start(join, slurm("b"));
@@ -99,9 +99,9 @@ TEST_CASE("join --slurm leaves the head to whoever starts a run", "[jobs]") {
   CHECK(b->wait().code == 130);
 }
 
-TEST_CASE("mpirun with a file of hosts", "[jobs]") {
+TEST_CASE("mpirun starts a run from a hostfile", "[jobs]") {
   job_hosts all;
-  write_text(all.shop / "hostfile",
+  write_text(all.sandbox / "hostfile",
              "localhost slots=1\nb slots=1\nc slots=1\n");
   auto words = run_with({"--mpi", "hostfile", "--port", all.port});
   auto mpi = [](const std::string& rank) {
@@ -120,9 +120,9 @@ TEST_CASE("mpirun with a file of hosts", "[jobs]") {
 }
 
 TEST_CASE("pods of a StatefulSet wait for runs", "[jobs]") {
-  // Names as a headless service gives them, for these processes alone.
+  // Emulate the DNS names of a headless service, for these processes only.
   job_hosts all;
-  write_text(all.shop / "hosts", "127.0.0.1 localhost\n"
+  write_text(all.sandbox / "hosts", "127.0.0.1 localhost\n"
                                  "127.0.0.1 t-0.ts.lab t-0\n"
                                  "127.0.0.1 t-1.ts.lab t-1\n"
                                  "127.0.0.1 t-2.ts.lab t-2\n");
@@ -134,11 +134,11 @@ TEST_CASE("pods of a StatefulSet wait for runs", "[jobs]") {
     "mount --bind hosts /etc/hosts && exec \"$@\"",
     "sh"};
   process_options here;
-  here.folder = all.shop.path();
+  here.folder = all.sandbox.path();
   auto trial = in_pod;
   trial.push_back("true");
   if (process{trial, here}.wait().code != 0) {
-    WARN("skipped: this user may not make a mount namespace");
+    WARN("skipped: no permission to create a mount namespace");
     return;
   }
   auto start = [&](const std::string& pod, std::vector<std::string> words) {
@@ -160,7 +160,7 @@ TEST_CASE("pods of a StatefulSet wait for runs", "[jobs]") {
                  ->wait();
     INFO(got.err);
     REQUIRE(got.code == 0);
-    CHECK_THAT(got.err, contains("the head listens at t-0.ts.lab:" + all.port));
+    CHECK_THAT(got.err, contains("head listening on t-0.ts.lab:" + all.port));
     check_results(all);
   }
   CHECK(head->running());
@@ -172,12 +172,12 @@ TEST_CASE("pods of a StatefulSet wait for runs", "[jobs]") {
 
 TEST_CASE("a host of a job waits for its head", "[jobs]") {
   job_hosts all;
-  auto said = all.shop / "said";
+  auto said = all.sandbox / "said";
   write_text(said, "");
   auto b
     = all.start(run_with({"--slurm", "--port", all.port}), slurm("b"), said);
   CHECK(wait_until([&] {
-    return read_text(said).find("host b waits for a head at localhost:")
+    return read_text(said).find("host b: waiting for a head at localhost:")
            != std::string::npos;
   }));
   CHECK(b->running());
@@ -185,7 +185,7 @@ TEST_CASE("a host of a job waits for its head", "[jobs]") {
   CHECK(b->wait(20s).code == 130);
 }
 
-TEST_CASE("what is wrong with a job is said", "[jobs]") {
+TEST_CASE("invalid scheduler options are rejected", "[jobs]") {
   job_hosts all;
   auto fails
     = [&](const std::vector<std::string>& words,
@@ -196,19 +196,19 @@ TEST_CASE("what is wrong with a job is said", "[jobs]") {
       };
   fails(run_with({"--slurm"}), {}, "SLURM_JOB_NODELIST is not set");
   fails(run_with({"--slurm", "--hosts", "x.toml"}), slurm("b"),
-        "give one of them");
-  fails(run_with({"--port", "7470"}), {}, "are for --slurm");
+        "are mutually exclusive");
+  fails(run_with({"--port", "7470"}), {}, "require --slurm");
   fails(run_with({"--slurm", "--cluster", "none"}), slurm("b"),
         "none/authority.key");
   fails(run_with({"--slurm", "--cluster", "none"}), slurm("localhost"),
         "none/host.key");
-  fails(run_with({"--mpi", "/dev/zero"}), {}, "is longer than 64 MiB");
+  fails(run_with({"--mpi", "/dev/zero"}), {}, "is larger than 64 MiB");
   fails(run_with({"--mpi", "none"}), {}, "none: cannot read the hosts");
   fails({"join"}, {}, "expected HEAD:PORT, --slurm");
   fails({"join", "--slurm", "--token", "x"}, slurm("b"), "--token");
-  fails({"join", "localhost", "--slurm"}, slurm("b"), "give one of them");
+  fails({"join", "localhost", "--slurm"}, slurm("b"), "are mutually exclusive");
   fails(run_with({"--kubernetes", "3"}), {"HOSTNAME=laptop"},
-        "expected one of a StatefulSet");
+        "expected a StatefulSet pod");
 }
 
 } // namespace jobs_test

@@ -1,5 +1,4 @@
-// Runs on four hosts, each in a network namespace that the test has made, with
-// an address, a cable and a bridge between them.
+// End-to-end tests on four hosts in bridged network namespaces.
 
 #include "tests/support/catch.hpp"
 
@@ -39,7 +38,7 @@ epochs = 3
 batch = 10
 )";
 
-/// Four hosts on a network: the head on the first.
+/// Four hosts on a network; the first is the head.
 struct four_hosts {
   explicit four_hosts(const std::string& scenario = four_nodes)
     : cluster(network::address(0), net.on(0), scenario) {
@@ -52,7 +51,7 @@ struct four_hosts {
   host_cluster cluster;
 };
 
-/// Says why and returns true where no network can be made.
+/// Warns and returns true if network namespaces are unavailable.
 bool skipped() {
   if (network::allowed())
     return false;
@@ -71,7 +70,7 @@ double accuracy_of(const nlohmann::json& summary) {
 
 } // namespace
 
-TEST_CASE("four hosts reach what one process does", "[network]") {
+TEST_CASE("four hosts reproduce a single-process run", "[network]") {
   if (skipped())
     return;
   auto protocol = GENERATE("dsgd", "pdmm_isvr", "async_sgd");
@@ -84,29 +83,29 @@ TEST_CASE("four hosts reach what one process does", "[network]") {
   auto got = hosts.cluster.train(more);
   INFO(got.err);
   REQUIRE(got.code == 0);
-  workshop shop{four_nodes};
+  cli_sandbox sandbox{four_nodes};
   auto alone = more;
   alone.insert(alone.end(), {"--clock", "virtual"});
-  REQUIRE(shop.train(alone).code == 0);
+  REQUIRE(sandbox.train(alone).code == 0);
   if (protocol == std::string{"async_sgd"}) {
     CHECK(accuracy_of(result_of(hosts.cluster / "out"))
-          == Approx(accuracy_of(result_of(shop / "out"))).margin(0.1));
+          == Approx(accuracy_of(result_of(sandbox / "out"))).margin(0.1));
     return;
   }
   for (auto node : {"0", "1", "2", "3"}) {
     auto file = std::string{node} + ".safetensors";
     INFO(file);
     CHECK(read_text(hosts.cluster / "out" / file)
-          == read_text(shop / "out" / file));
+          == read_text(sandbox / "out" / file));
   }
 }
 
-TEST_CASE("a cable that is cut for five seconds does not end a run",
+TEST_CASE("a run survives a five-second network outage",
           "[network]") {
   if (skipped())
     return;
   four_hosts hosts;
-  // Eight seconds at least, on any machine.
+  // Takes at least 8 s on any machine.
   const std::vector<std::string> slowly{"--set", "training.epochs=40", "--set",
                                         "compute.delay=20ms"};
   auto run = hosts.cluster.start(slowly);
@@ -117,14 +116,14 @@ TEST_CASE("a cable that is cut for five seconds does not end a run",
   hosts.net.cut(2);
   std::this_thread::sleep_for(5s);
   CHECK(run->running());
-  hosts.net.mend(2);
+  hosts.net.restore(2);
   auto got = run->wait(120s);
   INFO(got.err);
   CHECK(got.code == 0);
-  workshop shop{four_nodes};
-  REQUIRE(shop.train(slowly).code == 0);
+  cli_sandbox sandbox{four_nodes};
+  REQUIRE(sandbox.train(slowly).code == 0);
   CHECK(read_text(out / "2.safetensors")
-        == read_text(shop / "out" / "2.safetensors"));
+        == read_text(sandbox / "out" / "2.safetensors"));
 }
 
 TEST_CASE("hosts are started over ssh", "[network]") {
@@ -132,7 +131,7 @@ TEST_CASE("hosts are started over ssh", "[network]") {
   if (skipped())
     return;
   if (::access(server, X_OK) != 0) {
-    WARN("skipped: there is no sshd (Debian: openssh-server)");
+    WARN("skipped: sshd not found (Debian: openssh-server)");
     return;
   }
   network net{2};
@@ -168,29 +167,28 @@ TEST_CASE("hosts are started over ssh", "[network]") {
                  "[[host]]\nname = \"b\"\naddress = \""
                + network::address(1) + "\"\nthreads = 1\n");
   REQUIRE(wait_until([&] { return exists(cluster / "sshd.pid"); }));
-  // The second time the host has its identity.
+  // In the second run, the host is already enrolled.
   for (int i = 0; i < 2; ++i) {
     auto got = cluster.train();
     INFO(got.err);
     CHECK(got.code == 0);
-    CHECK_THAT(got.err, contains("host b: takes part in 'four'"));
+    CHECK_THAT(got.err, contains("host b: running 'four'"));
   }
   sshd.send_signal(SIGTERM);
   sshd.wait();
   auto got = cluster.train();
   CHECK(got.code == 5);
-  CHECK_THAT(got.err, contains("host b did not come: the command that starts "
-                               "it has ended"));
+  CHECK_THAT(got.err, contains("host b did not join: its launch command exited"));
 }
 
-TEST_CASE("links of a slow network are never idle", "[network]") {
+TEST_CASE("overlapped communication saturates a slow network", "[network]") {
   if (skipped())
     return;
-  // 0.8 MB to each neighbour a step, and next to nothing to compute.
+  // 0.8 MB per neighbor and step, with negligible computation.
   auto scenario = four_nodes;
   scenario.replace(scenario.find("[8]"), 3, "[4000]");
   scenario
-    += "[communication]\nmode = \"overlap\"\n"; // nobody waits for others
+    += "[communication]\nmode = \"overlap\"\n"; // nodes never wait
   four_hosts hosts{scenario};
   for (size_t i = 0; i < 4; ++i)
     hosts.net.limit(i, "100mbit");
@@ -219,10 +217,10 @@ TEST_CASE("links of a slow network are never idle", "[network]") {
   CHECK(got.code == 130);
 }
 
-TEST_CASE("a slow network is used as far as it goes", "[network]") {
+TEST_CASE("synchronous communication uses most of a slow network's bandwidth", "[network]") {
   if (skipped())
     return;
-  // 0.8 MB to each neighbour a step, and next to nothing to compute.
+  // 0.8 MB per neighbor and step, with negligible computation.
   auto scenario = four_nodes;
   scenario.replace(scenario.find("[8]"), 3, "[4000]");
   four_hosts hosts{scenario};
@@ -233,9 +231,9 @@ TEST_CASE("a slow network is used as far as it goes", "[network]") {
                                   "training.batch=100"});
   INFO(got.err);
   REQUIRE(got.code == 0);
-  CHECK(got.err.find("take the place") == std::string::npos);
+  CHECK(got.err.find("dropping older messages") == std::string::npos);
   auto summary = result_of(hosts.cluster / "out");
-  // A host sends to two neighbours; its evaluations go to the head.
+  // A host sends to two neighbors; its evaluations go to the head.
   auto sent = summary["nodes"][1]["bytes_sent"].get<double>();
   auto rate = sent / summary["virtual_seconds"].get<double>();
   INFO("a host sent at " << rate / 1e6 << " MB/s of 12.5");

@@ -1,4 +1,4 @@
-// Two ends of a link with TLS in one process, as two hosts have them.
+// Tests a TLS link between hosts, with both endpoints in one process.
 
 #include "tests/support/catch.hpp"
 
@@ -40,19 +40,19 @@ const parameters& at(const link_end& end, size_t i) {
 
 constexpr size_t large = 300'000;
 
-/// Without shared memory.
+/// Shared memory is disabled.
 const wire_limits limits{large * sizeof(float), {}, 64 * large * sizeof(float)};
 
 } // namespace
 
-TEST_CASE_METHOD(system_fixture, "messages with TLS arrive whole and in order",
+TEST_CASE_METHOD(system_fixture, "messages arrive intact and in order over TLS",
                  "[tls_link]") {
   auto numel = GENERATE(size_t{0}, size_t{500}, size_t{4096}, large);
   auto streams = connected_streams();
   link_end a{system, std::move(streams[0]), limits};
   link_end b{system, std::move(streams[1]), limits};
   constexpr int64_t count = 40;
-  // Both ways at once, from two threads each.
+  // Send in both directions concurrently.
   std::thread other{[&] {
     for (int64_t i = 0; i < count; ++i)
       send(b, parameters_of(-i, numel));
@@ -72,14 +72,14 @@ TEST_CASE_METHOD(system_fixture, "messages with TLS arrive whole and in order",
 }
 
 TEST_CASE_METHOD(system_fixture,
-                 "a message that was begun goes on when others take its place",
+                 "a partially sent message is completed when superseded",
                  "[tls_link]") {
   auto streams = connected_streams();
   auto small = limits;
   small.waiting_bytes = 3 * large * sizeof(float);
-  small.newest_suffices = true;
+  small.drop_superseded = true;
   link_end a{system, std::move(streams[0]), small};
-  // Nobody reads yet, so what waits is bounded.
+  // The receiver is not reading yet; the send queue must stay bounded.
   std::weak_ptr<const payload_storage> kept[50];
   for (int64_t i = 0; i < 50; ++i) {
     auto x = parameters_of(i, large);
@@ -105,7 +105,7 @@ TEST_CASE_METHOD(system_fixture,
   CHECK(late.broken == "");
 }
 
-TEST_CASE_METHOD(system_fixture, "an end that goes away is noticed",
+TEST_CASE_METHOD(system_fixture, "a closed peer is detected",
                  "[tls_link]") {
   auto streams = connected_streams();
   link_end a{system, std::move(streams[0]), limits};

@@ -1,5 +1,5 @@
-// Two ends of a link in one process, as two processes of a host have them that
-// compute on one device.
+// Tests payload transfer between processes that share a device. Both ends of
+// the link run in this process.
 
 #include "tests/support/catch.hpp"
 
@@ -45,7 +45,7 @@ TEST_CASE_METHOD(link_pair, "payloads stay on their device",
                  "[device_payloads]") {
   auto a = end(0, {far_device});
   auto b = end(1, {far_device});
-  // The first message may go before the other end has looked around.
+  // The first message may be sent before the peer's devices are known.
   a.send(caf::make_message(parameters_of(at::arange(10))));
   b.send(caf::make_message(parameters_of(at::arange(10))), 1, 0);
   REQUIRE(b.wait([&] { return b.arrived.size() == 1; }));
@@ -61,7 +61,7 @@ TEST_CASE_METHOD(link_pair, "payloads stay on their device",
     auto y = to_tensor(b.arrived[0].get_as<parameters>(0).weights);
     CHECK(y.device() == far_device);
     CHECK(at::equal(y.cpu(), x.cpu()));
-    // What was sent is another copy, which nobody writes to.
+    // Changing the source must not affect the received copy.
     x.zero_();
     CHECK(y.cpu()[1].item<double>() == i + 1);
     b.drop();

@@ -1,5 +1,5 @@
-// The files of data sets: IDX with 1 or 3 dimensions, plain or gzip, pictures
-// joined with labels, CIFAR-10 and CIFAR-100.
+// Fuzzes the dataset readers: IDX with 1 or 3 dimensions (plain or gzip),
+// joining images with labels, CIFAR-10 and CIFAR-100.
 
 #include "models/data/dataset.hpp"
 #include "models/data/idx.hpp"
@@ -13,10 +13,10 @@
 namespace {
 
 void read_cifar(const caps::test::temporary_folder& folder,
-                const caps::dataset_recipe& recipe) {
+                const caps::dataset_factory& factory) {
   caps::data_source source;
   source.path = folder.path();
-  recipe.make(source);
+  factory.make(source);
 }
 
 } // namespace
@@ -33,7 +33,7 @@ void caps::test::fuzz(std::string_view input) {
     } else if (which == 1) {
       read_idx(write("input"), 3);
     } else if (which == 2) {
-      // The same labels as pictures of one pixel.
+      // Reuse the labels as one-pixel images.
       auto path = write("input");
       auto labels = read_idx(path, 1);
       auto images = labels;
@@ -43,11 +43,11 @@ void caps::test::fuzz(std::string_view input) {
       for (int i = 1; i <= 5; ++i)
         write(fmt::format("data_batch_{}.bin", i));
       write("test_batch.bin");
-      read_cifar(folder, *make_cifar10_recipe());
+      read_cifar(folder, *make_cifar10_factory());
     } else {
       write("train.bin");
       write("test.bin");
-      read_cifar(folder, *make_cifar100_recipe());
+      read_cifar(folder, *make_cifar100_factory());
     }
   } catch (const error&) {
   }

@@ -1,5 +1,5 @@
-// What another process, or another host, may send over a link, and the letters
-// of hosts: any bytes, in pieces of any size.
+// Fuzzes the frame and control message parsers with arbitrary bytes in chunks
+// of varying size.
 
 #include "messages/actors.hpp"
 #include "models/errors.hpp"
@@ -16,7 +16,7 @@
 
 namespace {
 
-/// The input, as it comes from the other end; sends go nowhere.
+/// A stream that reads the fuzzer input and discards writes.
 class input_stream final : public caps::byte_stream {
 public:
   input_stream(std::string_view input, size_t piece)
@@ -54,20 +54,20 @@ private:
 constexpr size_t payload_bytes = size_t{1} << 16;
 
 void read_frames(std::unique_ptr<input_stream> stream) {
-  // Lives until the program ends: its threads are no part of an input.
+  // Deliberately leaked: its threads are shared by all inputs.
   static auto& here = *new caps::test::system_fixture;
   caps::payload_bytes_max(payload_bytes);
   boost::asio::io_context io{1};
   bool over = false;
   caps::wire_events events;
   events.arrived = [&](caps::node_id, caps::node_id, const caf::message& x) {
-    caps::test::require(!over, "nothing comes after the end");
-    caps::test::require(!x.empty(), "a message has a content");
+    caps::test::require(!over, "no message arrives after close");
+    caps::test::require(!x.empty(), "a message is not empty");
     return std::string{};
   };
   events.broken = [&](const std::string& why) {
-    caps::test::require(!over, "a link breaks once");
-    caps::test::require(why.find('\n') == why.npos, "why is one line");
+    caps::test::require(!over, "no error is reported after close");
+    caps::test::require(why.find('\n') == why.npos, "the error is a single line");
   };
   events.closed = [&] { over = true; };
   caps::wire_limits limits{payload_bytes, {}, 4 * payload_bytes};
@@ -76,15 +76,15 @@ void read_frames(std::unique_ptr<input_stream> stream) {
                                                 here.system, limits, events);
   link->start();
   io.run();
-  caps::test::require(over, "a link ends");
+  caps::test::require(over, "the link closes");
   link->stop();
 }
 
-void read_letters(std::unique_ptr<input_stream> stream) {
+void read_control_messages(std::unique_ptr<input_stream> stream) {
   caps::letterbox box{std::move(stream), payload_bytes};
   try {
     while (auto letter = box.take())
-      caps::test::require(letter->is_object(), "a letter is an object");
+      caps::test::require(letter->is_object(), "a control message is a JSON object");
   } catch (const caps::error&) {
   }
 }
@@ -97,7 +97,7 @@ void caps::test::fuzz(std::string_view input) {
   auto piece = pieces[choose(input, std::size(pieces))];
   auto stream = std::make_unique<input_stream>(input, piece);
   if (letters)
-    read_letters(std::move(stream));
+    read_control_messages(std::move(stream));
   else
     read_frames(std::move(stream));
 }

@@ -9,7 +9,7 @@ namespace caps::test {
 void require(bool holds, std::string_view what) {
   if (holds)
     return;
-  std::fprintf(stderr, "does not hold: %.*s\n", static_cast<int>(what.size()),
+  std::fprintf(stderr, "invariant violated: %.*s\n", static_cast<int>(what.size()),
                what.data());
   std::abort();
 }
@@ -24,7 +24,7 @@ size_t choose(std::string_view& input, size_t count) {
 
 } // namespace caps::test
 
-/// What libFuzzer calls, and what the corpus is replayed through.
+/// Entry point for libFuzzer and for corpus replay.
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   caps::test::fuzz({reinterpret_cast<const char*>(data), size});
   return 0;

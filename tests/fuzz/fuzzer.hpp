@@ -4,17 +4,16 @@
 
 namespace caps::test {
 
-/// What a fuzzer does with one input, whatever its bytes are. Errors of this
-/// project (`caps::error`) are answers; all else that leaves it is a finding,
-/// and so is what a sanitizer sees. Each fuzzer defines it in a program of its
-/// own.
+/// Runs one fuzzer input. Each fuzzer executable defines this function. It
+/// catches `caps::error`, the expected response to bad input; an escaping
+/// exception or a sanitizer report is a finding.
 void fuzz(std::string_view input);
 
-/// Ends the program, naming what does not hold, unless `holds`.
+/// Prints `what` and aborts unless `holds` is true.
 void require(bool holds, std::string_view what);
 
-/// Takes the first byte of `input`, 0 if there is none: a choice between
-/// `count` things.
+/// Consumes one byte of `input` and returns it modulo `count`, or 0 if `input`
+/// is empty.
 size_t choose(std::string_view& input, size_t count);
 
 } // namespace caps::test

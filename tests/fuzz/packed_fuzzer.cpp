@@ -1,6 +1,6 @@
-// A packed snapshot of a recording, and the word that says how it is packed.
-// The first bytes choose a base; the rest is packed and unpacked, and taken for
-// packed bytes as it is.
+// Fuzzes the snapshot delta codec and the parser of encoding names. The first
+// two bytes select the word size and base. The rest is round-tripped, and also
+// decoded directly.
 
 #include "models/errors.hpp"
 #include "runtime/run_file/stored_snapshot.hpp"
@@ -17,19 +17,19 @@ void caps::test::fuzz(std::string_view input) {
   std::vector<std::byte> base;
   if (based)
     base.assign(bytes.rbegin(), bytes.rend());
-  auto packed = pack(bytes, base, word);
-  auto again = unpack(std::as_bytes(std::span{packed}), base, word, bytes_max);
-  require(again == input, "what was packed comes back");
+  auto packed = delta_encode(bytes, base, word);
+  auto again = delta_decode(std::as_bytes(std::span{packed}), base, word, bytes_max);
+  require(again == input, "the delta codec round-trips");
   auto how_far = distance(bytes, base, word);
-  require(how_far >= 0 && how_far <= 1, "a distance is a fraction");
+  require(how_far >= 0 && how_far <= 1, "the distance is in [0, 1]");
   try {
-    unpack(bytes, base, word, bytes_max);
+    delta_decode(bytes, base, word, bytes_max);
   } catch (const error&) {
   }
   try {
     auto x = parse_snapshot_encoding(input);
     require(parse_snapshot_encoding(x.text()).text() == x.text(),
-            "an encoding is the same, written again");
+            "an encoding name round-trips");
   } catch (const error&) {
   }
 }

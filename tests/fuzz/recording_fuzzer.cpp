@@ -1,5 +1,5 @@
-// A recording with damage: an input says what is changed in a sound one, so
-// that most of it is still there. It is opened, verified and walked through.
+// Fuzzes the recording reader. The input describes mutations of a valid
+// recording, which is then opened, inspected with the debugger and verified.
 
 #include "models/errors.hpp"
 #include "runtime/recording/verify.hpp"
@@ -11,15 +11,15 @@
 
 namespace {
 
-/// The bytes of a sound recording.
-std::string sound_recording() {
-  caps::test::made_recording made;
+/// Returns the bytes of a valid recording.
+std::string valid_recording() {
+  caps::test::synthetic_recording made;
   caps::test::make_ring(made, 4);
   made.commit();
   return caps::test::read_text(made.file());
 }
 
-/// Takes a number of `bytes` bytes.
+/// Consumes a big-endian integer of `bytes` bytes.
 size_t take_number(std::string_view& input, size_t bytes) {
   size_t result = 0;
   for (size_t i = 0; i < bytes; ++i)
@@ -27,8 +27,9 @@ size_t take_number(std::string_view& input, size_t bytes) {
   return result;
 }
 
-/// Four bytes a change: three say where, one what is added to the byte. The
-/// first byte says whether the file is cut off, at the place that follows.
+/// Applies the mutations in `input`. The first byte selects truncation at the
+/// offset that follows. Each mutation is a three-byte offset and one byte to
+/// add there.
 std::string damaged(std::string recording, std::string_view input) {
   if (caps::test::choose(input, 2) == 1)
     recording.resize(take_number(input, 3) % recording.size());
@@ -52,7 +53,7 @@ constexpr const char* lines[]
 void caps::test::fuzz(std::string_view input) {
   static const temporary_folder folder;
   static const auto file = folder / "run.caps";
-  static const auto sound = sound_recording();
+  static const auto sound = valid_recording();
   write_text(file, damaged(sound, input));
   try {
     recording_file recording{file};

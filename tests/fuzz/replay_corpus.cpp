@@ -1,5 +1,5 @@
-// Runs a fuzzer over files, and over all files of folders, once each: the
-// inputs that once broke something, and those that reach most of the code.
+// Runs a fuzzer once on each given file or directory of files. The corpora
+// contain regression inputs and inputs selected for coverage.
 
 #include "tests/support/files.hpp"
 
@@ -24,7 +24,7 @@ int main(int argc, char** argv) {
   }
   std::ranges::sort(files);
   for (const auto& file : files) {
-    // Names what runs before it may crash.
+    // Print the name first, in case the input crashes.
     std::printf("%s\n", file.c_str());
     std::fflush(stdout);
     auto content = caps::test::read_text(file);

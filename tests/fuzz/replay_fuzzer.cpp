@@ -1,5 +1,4 @@
-// Lines typed at the prompt of the replay, with their conditions on events, on
-// a sound recording.
+// Fuzzes debugger commands and event conditions on a valid recording.
 
 #include "models/errors.hpp"
 #include "runtime/replay/session.hpp"
@@ -16,10 +15,10 @@ struct open_recording {
     made.commit();
   }
 
-  caps::test::made_recording made;
+  caps::test::synthetic_recording made;
 };
 
-/// Whether a line may write a file, which no input should.
+/// Returns whether a command might write a file and must be skipped.
 bool may_write(std::string_view line) {
   auto start = line.find_first_not_of(" \t\r");
   if (start == std::string_view::npos)

@@ -1,5 +1,4 @@
-// A safetensors file of any program, read from disk. What is accepted must
-// survive being written and read again.
+// Fuzzes the safetensors reader. Accepted files must round-trip.
 
 #include "models/checkpoint/safetensors.hpp"
 #include "models/errors.hpp"
@@ -21,11 +20,11 @@ void caps::test::fuzz(std::string_view input) {
   try {
     bytes = to_safetensors(content);
   } catch (const input_error&) {
-    return; // names that only other programs use
+    return; // the writer rejects some names that the reader accepts
   }
-  auto again = from_safetensors(bytes, "what was written");
+  auto again = from_safetensors(bytes, "rewritten file");
   require(again.tensors.size() == content.tensors.size(),
-          "no tensor gets lost");
+          "the tensor count is preserved");
   again.metadata.erase("caps.xxh3");
-  require(to_safetensors(again) == bytes, "a file is the same, written again");
+  require(to_safetensors(again) == bytes, "the file round-trips");
 }

@@ -1,5 +1,5 @@
-// A scenario file. What is accepted is written out with all its keys and read
-// again: it must be accepted, and say the same.
+// Fuzzes the scenario parser. Accepted scenarios must round-trip through
+// `to_toml`.
 
 #include "models/errors.hpp"
 #include "runtime/components/components.hpp"
@@ -8,7 +8,7 @@
 #include "tests/fuzz/fuzzer.hpp"
 
 void caps::test::fuzz(std::string_view input) {
-  // Other files are other inputs.
+  // Skip inputs that may refer to other files.
   for (auto key : {"include", "plugins"})
     if (input.find(key) != std::string_view::npos)
       return;
@@ -24,5 +24,5 @@ void caps::test::fuzz(std::string_view input) {
     return;
   }
   auto again = read(text);
-  require(to_toml(again) == text, "a scenario says the same when read again");
+  require(to_toml(again) == text, "the scenario round-trips");
 }

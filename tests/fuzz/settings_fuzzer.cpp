@@ -1,4 +1,4 @@
-// The values of --set, one a line, on top of a scenario.
+// Fuzzes --set overrides, one per input line.
 
 #include "models/errors.hpp"
 #include "runtime/components/components.hpp"

@@ -1,5 +1,4 @@
-// The state of a component, as a recording keeps it: every kind of value, read
-// from an archive that may hold anything.
+// Fuzzes the restoring of component state from a snapshot archive.
 
 #include "models/checkpoint/state_archive.hpp"
 #include "models/data/sampler.hpp"
@@ -16,7 +15,7 @@
 
 namespace {
 
-/// A component that remembers something of each kind.
+/// A component with one field of each supported type.
 struct everything {
   at::Tensor tensor;
   int64_t integer = 0;

@@ -1,6 +1,6 @@
-// Writes the corpora of the fuzzers `wire` and `frames` into the folders given:
-// a message of each type as it goes to another process, without and with its
-// frame. To be run again when the form of a message changes.
+// Generates the corpora of the `wire` and `frames` fuzzers: one serialized
+// message of each type, without and with framing. Rerun it when a message
+// format changes.
 
 #include "messages/types.hpp"
 #include "runtime/wire/wire_frame.hpp"
@@ -19,12 +19,12 @@ namespace {
 
 using ids = caf::id_block::caps_messages;
 
-/// A message with all that is written before and after it.
+/// Returns a framed message as fuzzer input.
 std::string framed(caps::test::system_fixture& in, const caf::message& x) {
   caps::wire_frame frame{in.system, 1, 2, x, nullptr};
   std::vector<iovec> parts;
-  frame.add_rest(parts);
-  // The fuzzer's first two bytes: frames, in pieces of 20 bytes.
+  frame.append_unsent(parts);
+  // The first two bytes select the frame parser and 20-byte chunks.
   std::string result{'\0', '\2'};
   for (const auto& part : parts)
     result.append(static_cast<const char*>(part.iov_base), part.iov_len);
@@ -63,7 +63,7 @@ void write_sample(caps::test::system_fixture& in,
 
 int main(int argc, char** argv) {
   if (argc != 3) {
-    std::fputs("usage: wire_corpus FOLDER FOLDER\n", stderr);
+    std::fputs("usage: wire_corpus WIRE_DIR FRAMES_DIR\n", stderr);
     return 2;
   }
   caps::test::system_fixture system;

@@ -1,6 +1,6 @@
-// A message of any type of this project, as another process may send it. What
-// is accepted is written and read again, and compressed vectors in it are
-// unpacked as their receivers do.
+// Fuzzes the deserialization of all message types. Accepted messages must
+// round-trip, and their compressed vectors are decompressed as a receiver
+// would.
 
 #include "actors/node/payload_tensor.hpp"
 #include "actors/protocols/compressed_payload.hpp"
@@ -38,9 +38,9 @@ void take(caps::test::system_fixture& in, const wire_bytes& input) {
     return;
   auto written = in.write(x);
   T again;
-  caps::test::require(!in.read(written, again), "what is written can be read");
+  caps::test::require(!in.read(written, again), "a serialized message can be deserialized");
   caps::test::require(in.write(again) == written,
-                      "a message is the same, written again");
+                      "the message round-trips");
   if constexpr (requires { x.weights.storage(); })
     caps::to_tensor(x.weights);
   if constexpr (requires { unpack(x.content); })
@@ -62,7 +62,7 @@ void dispatch(size_t which, caps::test::system_fixture& in,
 } // namespace
 
 void caps::test::fuzz(std::string_view input) {
-  // Lives until the program ends: its threads are no part of an input.
+  // Deliberately leaked: its threads are shared by all inputs.
   static auto& system = *new system_fixture;
   payload_bytes_max(1 << 20);
   auto which = choose(input, types);

@@ -13,7 +13,7 @@ constexpr auto last_code = error_code::fault;
 
 } // namespace
 
-TEST_CASE("every error code has a name of its own", "[error_code]") {
+TEST_CASE("every error code has a unique name", "[error_code]") {
   std::set<std::string> names;
   for (uint8_t i = 0; i <= static_cast<uint8_t>(last_code); ++i)
     names.insert(to_string(static_cast<error_code>(i)));
@@ -23,7 +23,7 @@ TEST_CASE("every error code has a name of its own", "[error_code]") {
 }
 
 TEST_CASE_METHOD(caps::test::system_fixture,
-                 "an error keeps its text on the way through CAF",
+                 "serialization preserves the text of an error",
                  "[error_code]") {
   auto sent = caps::make_error(error_code::node_lost, "node 3 is gone");
   caf::error received;

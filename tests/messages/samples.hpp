@@ -13,10 +13,10 @@
 #include <tuple>
 #include <utility>
 
-// For every message type of this project a sample with no field at its
-// default, and its fields one by one. A type that has none fails the test of
-// types.hpp; a field that is added to a struct breaks the structured binding
-// here until the sample and the comparison know it.
+// Provides `sample` (an instance with non-default fields) and `fields` (a tuple
+// for comparison) for every message type. A missing sample fails
+// types_test.cpp. Adding a field breaks the structured binding here until it is
+// updated.
 
 namespace caps::test {
 
@@ -84,7 +84,7 @@ inline auto fields(const received_on_edge& x) {
   return std::tuple{from, to, median, p99};
 }
 
-/// The fields of each.
+/// Returns the fields of each element.
 template <class T>
 auto fields(const std::vector<T>& xs) {
   std::vector<decltype(fields(xs.front()))> result;
@@ -439,8 +439,8 @@ inline link_report sample(of<link_report>, const sample_actors& actors) {
 }
 
 inline auto fields(const link_report& x) {
-  const auto& [process, sent, received, life] = x;
-  return std::tuple{process, fields(sent), fields(received), life};
+  const auto& [process, sent, received, incarnation] = x;
+  return std::tuple{process, fields(sent), fields(received), incarnation};
 }
 
 inline process_lost sample(of<process_lost>, const sample_actors&) {
@@ -494,11 +494,11 @@ inline node_view sample(of<node_view>, const sample_actors& actors) {
 }
 
 inline auto fields(const node_view& x) {
-  const auto& [number, from_step, living, in, out, self_weight, renewed, begins,
+  const auto& [number, from_step, live_nodes, in, out, self_weight, reset_peers, begins,
                ends, donor, receivers]
     = x;
-  return std::tuple{number, from_step,   living,   fields(in),
-                    out,    self_weight, renewed,  begins,
+  return std::tuple{number, from_step,   live_nodes,   fields(in),
+                    out,    self_weight, reset_peers,  begins,
                     ends,   donor,       receivers};
 }
 
@@ -699,8 +699,8 @@ inline node_away sample(of<node_away>, const sample_actors& actors) {
 }
 
 inline auto fields(const node_away& x) {
-  const auto& [stamp, forgets] = x;
-  return std::tuple{fields(stamp), forgets};
+  const auto& [stamp, counters_reset] = x;
+  return std::tuple{fields(stamp), counters_reset};
 }
 
 inline node_back sample(of<node_back>, const sample_actors& actors) {

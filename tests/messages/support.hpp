@@ -16,7 +16,7 @@ namespace caps::test {
 
 using wire_bytes = caf::binary_serializer::container_type;
 
-/// A config that knows the messages of this project.
+/// An actor system config with all message types registered.
 struct message_config : caf::actor_system_config {
   message_config() { add_messages(*this); }
 };
@@ -31,23 +31,23 @@ struct system_fixture {
     wire_bytes result;
     caf::binary_serializer sink{system, result};
     if (auto problem = sink(x))
-      throw std::runtime_error("cannot write: " + describe(system, problem));
+      throw std::runtime_error("cannot serialize: " + describe(system, problem));
     return result;
   }
 
-  /// Reads an object; all bytes have to be used up.
+  /// Deserializes `x`. Trailing bytes are an error.
   template <class T>
   caf::error read(const wire_bytes& from, T& x) {
     caf::binary_deserializer source{system, from};
     if (auto problem = source(x))
       return problem;
     if (source.remaining() > 0)
-      return make_error(error_code::malformed_payload, "bytes are left over");
+      return make_error(error_code::malformed_payload, "trailing bytes");
     return caf::none;
   }
 };
 
-/// Puts a limit on payloads until the test ends.
+/// Sets the maximum payload size for the current scope.
 class payload_limit {
 public:
   explicit payload_limit(size_t x) { payload_bytes_max(x); }

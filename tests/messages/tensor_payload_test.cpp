@@ -18,7 +18,7 @@ using caps::test::wire_bytes;
 
 namespace {
 
-/// Memory on another device, as far as a payload can tell.
+/// Fake device storage that has no host pointer.
 class remote_storage final : public caps::payload_storage {
 public:
   explicit remote_storage(std::vector<float> values)
@@ -41,8 +41,7 @@ tensor_payload floats(std::vector<int64_t> shape, std::vector<float> values) {
   return make_payload(element_type::float32, std::move(shape), values);
 }
 
-/// The wire format put together by hand: one part after the other, most
-/// significant byte first.
+/// Builds the big-endian wire format independently of the serializer.
 class wire_writer {
 public:
   wire_writer& byte(int x) {
@@ -64,7 +63,7 @@ public:
   wire_bytes out;
 };
 
-/// A header; `extents` may be anything.
+/// Builds a payload header without validating it.
 wire_writer header(int type, const std::vector<int64_t>& extents,
                    uint64_t bytes) {
   wire_writer result;
@@ -79,8 +78,8 @@ constexpr int float32 = 1;
 constexpr int float64 = 2;
 
 struct payload_fixture : caps::test::system_fixture {
-  /// The error of reading a payload; the payload must stay as it was.
-  caf::error refusal(const wire_bytes& bytes) {
+  /// Returns the deserialization error and checks that the target is unchanged.
+  caf::error read_error(const wire_bytes& bytes) {
     auto untouched = floats({1}, {42});
     auto x = untouched;
     auto problem = read(bytes, x);
@@ -88,9 +87,9 @@ struct payload_fixture : caps::test::system_fixture {
     return problem;
   }
 
-  void check_refused(const wire_bytes& bytes, error_code code,
+  void check_rejected(const wire_bytes& bytes, error_code code,
                      const std::string& text) {
-    auto problem = refusal(bytes);
+    auto problem = read_error(bytes);
     CHECK(to_string(code_of(problem)) == to_string(code));
     CHECK(caps::describe(system, problem) == text);
   }
@@ -98,7 +97,7 @@ struct payload_fixture : caps::test::system_fixture {
 
 } // namespace
 
-TEST_CASE("a payload knows its size", "[tensor_payload]") {
+TEST_CASE("a payload reports its size", "[tensor_payload]") {
   auto x = floats({2, 3}, {1, 2, 3, 4, 5, 6});
   CHECK(x.numel() == 6);
   CHECK(x.size_bytes() == 24);
@@ -151,7 +150,7 @@ TEST_CASE_METHOD(payload_fixture, "the wire format of a payload is fixed",
   CHECK(write(tensor_payload{}) == wire_bytes{0});
 }
 
-TEST_CASE_METHOD(payload_fixture, "a payload survives the wire",
+TEST_CASE_METHOD(payload_fixture, "a payload round-trips through serialization",
                  "[tensor_payload]") {
   auto x = GENERATE(
     tensor_payload{}, floats({3}, {1, -2, std::numeric_limits<float>::min()}),
@@ -180,20 +179,20 @@ TEST_CASE_METHOD(payload_fixture,
   CHECK(y == floats({2}, {1.5f, -2.5f}));
 }
 
-TEST_CASE_METHOD(payload_fixture, "a payload cut off anywhere is refused",
+TEST_CASE_METHOD(payload_fixture, "a truncated payload is rejected",
                  "[tensor_payload]") {
   auto whole = write(floats({2, 2}, {1, 2, 3, 4}));
   for (size_t size = 0; size < whole.size(); ++size) {
-    INFO("cut off after " << size << " of " << whole.size() << " bytes");
-    CHECK(refusal(
+    INFO("truncated after " << size << " of " << whole.size() << " bytes");
+    CHECK(read_error(
       {whole.begin(), whole.begin() + static_cast<std::ptrdiff_t>(size)}));
   }
 }
 
-TEST_CASE_METHOD(payload_fixture, "what has not arrived is not allocated",
+TEST_CASE_METHOD(payload_fixture, "a payload's size is checked before allocation",
                  "[tensor_payload]") {
-  // Announces half a gigabyte in a few bytes.
-  check_refused(header(float32, {1 << 27}, 1 << 29).zeros(16).out,
+  // The header declares 512 MiB, but only 16 bytes follow.
+  check_rejected(header(float32, {1 << 27}, 1 << 29).zeros(16).out,
                 error_code::truncated_payload,
                 "payload of 536870912 bytes, only 16 have arrived");
 }
@@ -203,15 +202,15 @@ TEST_CASE_METHOD(payload_fixture, "a payload above the limit is refused",
   payload_limit limit{16};
   tensor_payload x;
   CHECK_FALSE(read(header(float32, {4}, 16).zeros(16).out, x));
-  check_refused(header(float32, {5}, 20).zeros(20).out,
+  check_rejected(header(float32, {5}, 20).zeros(20).out,
                 error_code::oversized_payload,
-                "payload of 20 bytes, at most 16 are accepted here");
+                "payload of 20 bytes exceeds the limit of 16");
 }
 
 TEST_CASE_METHOD(payload_fixture, "an unknown element type is refused",
                  "[tensor_payload]") {
   auto type = GENERATE(6, 17, 255);
-  check_refused(header(type, {2}, 8).zeros(8).out,
+  check_rejected(header(type, {2}, 8).zeros(8).out,
                 error_code::malformed_payload,
                 fmt::format("payload of unknown element type {}", type));
 }
@@ -219,37 +218,37 @@ TEST_CASE_METHOD(payload_fixture, "an unknown element type is refused",
 TEST_CASE_METHOD(payload_fixture, "too many dimensions are refused",
                  "[tensor_payload]") {
   std::vector<int64_t> extents(caps::payload_rank_max + 1, 1);
-  check_refused(header(float32, extents, 4).zeros(4).out,
+  check_rejected(header(float32, extents, 4).zeros(4).out,
                 error_code::malformed_payload,
                 "payload of 9 dimensions, at most 8 are allowed");
 }
 
-TEST_CASE_METHOD(payload_fixture, "extents that make no sense are refused",
+TEST_CASE_METHOD(payload_fixture, "negative and overflowing extents are rejected",
                  "[tensor_payload]") {
-  check_refused(header(float32, {3, -1}, 12).zeros(12).out,
-                error_code::malformed_payload, "payload with extent -1");
+  check_rejected(header(float32, {3, -1}, 12).zeros(12).out,
+                error_code::malformed_payload, "payload with negative extent -1");
   auto overflow = "payload whose shape has more than 2^64 bytes";
   auto most = std::numeric_limits<int64_t>::max();
-  check_refused(header(float64, {most, 2}, 16).zeros(16).out,
+  check_rejected(header(float64, {most, 2}, 16).zeros(16).out,
                 error_code::malformed_payload, overflow);
   // 2^32 * 2^32 elements are 0 modulo 2^64.
   auto root = int64_t{1} << 32;
-  check_refused(header(4, {root, root}, 0).out, error_code::malformed_payload,
+  check_rejected(header(4, {root, root}, 0).out, error_code::malformed_payload,
                 overflow);
 }
 
 TEST_CASE_METHOD(payload_fixture,
                  "bytes that do not match the shape are refused",
                  "[tensor_payload]") {
-  check_refused(header(float32, {2, 2}, 12).zeros(12).out,
+  check_rejected(header(float32, {2, 2}, 12).zeros(12).out,
                 error_code::malformed_payload,
-                "payload of shape [2, 2] announces 12 bytes instead of 16");
-  check_refused(header(float32, {2, 2}, 17).zeros(17).out,
+                "payload of shape [2, 2] declares 12 bytes, expected 16");
+  check_rejected(header(float32, {2, 2}, 17).zeros(17).out,
                 error_code::malformed_payload,
-                "payload of shape [2, 2] announces 17 bytes instead of 16");
+                "payload of shape [2, 2] declares 17 bytes, expected 16");
 }
 
-TEST_CASE_METHOD(payload_fixture, "no damaged bytes crash, whatever the damage",
+TEST_CASE_METHOD(payload_fixture, "random corruption never crashes the payload reader",
                  "[tensor_payload]") {
   payload_limit limit{1 << 16};
   auto whole = write(floats({2, 3}, {1, 2, 3, 4, 5, 6}));
@@ -259,12 +258,12 @@ TEST_CASE_METHOD(payload_fixture, "no damaged bytes crash, whatever the damage",
     for (int i = 0; i < 1 + round % 4; ++i)
       bytes[random() % bytes.size()] = static_cast<char>(random());
     tensor_payload x;
-    if (!read(bytes, x)) // damage in the values is not for us to see
+    if (!read(bytes, x)) // corrupt element values are undetectable
       CHECK(x.size_bytes() <= 24);
   }
 }
 
-TEST_CASE("a receiver checks what it is sent", "[tensor_payload]") {
+TEST_CASE("check_payload validates type and shape", "[tensor_payload]") {
   auto good = floats({3}, {1, 2, 3});
   CHECK_FALSE(caps::check_payload(good, element_type::float32, 3));
   auto refused = [](const tensor_payload& x, element_type type, size_t numel) {

@@ -22,7 +22,7 @@ caf::behavior idle(caf::event_based_actor*) {
   return {[](caf::unit_t) {}};
 }
 
-/// Tells whether a message would leave its doubles to CAF.
+/// Detects fields that would use CAF's floating-point serialization.
 struct plain_double_finder {
   using result_type = bool;
 
@@ -40,11 +40,11 @@ struct types_fixture : caps::test::system_fixture {
       caf::anon_send_exit(x, caf::exit_reason::user_shutdown);
   }
 
-  /// Every byte string shorter than the whole must be refused.
+  /// Checks that every proper prefix is rejected.
   template <class T>
-  void check_cut_off(const wire_bytes& whole) {
+  void check_truncated(const wire_bytes& whole) {
     for (size_t size = 0; size < whole.size(); ++size) {
-      INFO("cut off after " << size << " of " << whole.size() << " bytes");
+      INFO("truncated after " << size << " of " << whole.size() << " bytes");
       T x;
       CHECK(read(
         {whole.begin(), whole.begin() + static_cast<std::ptrdiff_t>(size)}, x));
@@ -57,8 +57,8 @@ struct types_fixture : caps::test::system_fixture {
     if constexpr (requires { sample(of<T>{}, actors); })
       check_round_trip(sample(of<T>{}, actors));
     else
-      FAIL_CHECK("there is no sample of it in tests/messages/samples.hpp");
-    // CAF would never come back from an infinity.
+      FAIL_CHECK("add a sample of this type to tests/messages/samples.hpp");
+    // CAF's floating-point encoder loops forever on infinity.
     if constexpr (requires(plain_double_finder f, T x) { inspect(f, x); }) {
       plain_double_finder f;
       T x;
@@ -66,8 +66,8 @@ struct types_fixture : caps::test::system_fixture {
     }
   }
 
-  /// Alone and inside a `caf::message`, as actors send it: that finds types
-  /// CAF was not told about.
+  /// Round-trips `x` directly and inside a `caf::message`, which detects
+  /// unregistered types.
   template <class T>
   void check_round_trip(const T& x) {
     auto bytes = write(x);
@@ -79,19 +79,19 @@ struct types_fixture : caps::test::system_fixture {
     REQUIRE_FALSE(read(write(caf::make_message(x)), content));
     REQUIRE(content.match_elements<T>());
     CHECK(caps::test::fields(content.get_as<T>(0)) == caps::test::fields(x));
-    check_cut_off<T>(bytes);
+    check_truncated<T>(bytes);
   }
 };
 
 } // namespace
 
-TEST_CASE_METHOD(types_fixture, "every message type survives the wire",
+TEST_CASE_METHOD(types_fixture, "every message type round-trips through serialization",
                  "[types]") {
   caps::test::for_each_message_type(
     [this]<class T>(of<T>) { check_type<T>(); });
 }
 
-TEST_CASE_METHOD(types_fixture, "a double survives the wire bit by bit",
+TEST_CASE_METHOD(types_fixture, "doubles are serialized bit-exactly",
                  "[types]") {
   using limits = std::numeric_limits<double>;
   auto value = GENERATE(limits::quiet_NaN(), limits::infinity(),

@@ -19,7 +19,7 @@ namespace averaging_test {
 
 namespace {
 
-// Longer than a block and no multiple of one.
+// Spans several blocks and ends in a partial one.
 constexpr int64_t n = caps::fused_block_numel * 2 + 77;
 
 std::vector<at::Tensor> powers_of_two(size_t count, at::ScalarType dtype) {
@@ -31,7 +31,7 @@ std::vector<at::Tensor> powers_of_two(size_t count, at::ScalarType dtype) {
 
 } // namespace
 
-TEST_CASE("averaging sums any number of neighbours", "[averaging]") {
+TEST_CASE("averaging sums any number of neighbors", "[averaging]") {
   auto count = GENERATE(0u, 1u, 2u, 3u, 4u, 5u, 9u);
   auto dtype = GENERATE(at::kFloat, at::kDouble, at::kBFloat16);
   auto received = powers_of_two(count, dtype);
@@ -50,7 +50,7 @@ TEST_CASE("averaging sums any number of neighbours", "[averaging]") {
   CHECK(at::equal(w, next));
 }
 
-TEST_CASE("uniform averaging of equals changes nothing", "[averaging]") {
+TEST_CASE("uniform averaging of equal vectors is the identity", "[averaging]") {
   auto w = at::full({n}, 3.5, at::kDouble);
   std::vector<at::Tensor> received{w.clone(), w.clone(), w.clone()};
   auto next = at::empty_like(w);
@@ -58,7 +58,7 @@ TEST_CASE("uniform averaging of equals changes nothing", "[averaging]") {
   CHECK(at::equal(w, next));
 }
 
-TEST_CASE("averaging leaves the share of the unheard to the node",
+TEST_CASE("the weights of missing neighbors move to the self weight",
           "[averaging]") {
   auto w = at::full({n}, 8.0, at::kDouble);
   std::vector<at::Tensor> received{at::full({n}, 4.0, at::kDouble),
@@ -72,7 +72,7 @@ TEST_CASE("averaging leaves the share of the unheard to the node",
   CHECK(at::equal(next, w));
 }
 
-TEST_CASE("averaging by mass is what push-sum does", "[averaging]") {
+TEST_CASE("mass-weighted averaging matches push-sum", "[averaging]") {
   auto w = at::full({n}, 8.0, at::kDouble);
   std::vector<at::Tensor> received{at::full({n}, 4.0, at::kDouble),
                                    at::full({n}, 100.0, at::kDouble)};
@@ -82,7 +82,7 @@ TEST_CASE("averaging by mass is what push-sum does", "[averaging]") {
   CHECK(at::equal(next, at::full({n}, (0.5 * 8 + 1.5 * 4) / 2, at::kDouble)));
 }
 
-TEST_CASE("averaging refuses vectors that do not fit", "[averaging]") {
+TEST_CASE("averaging rejects mismatched vectors", "[averaging]") {
   auto w = at::full({4}, 1.0, at::kFloat);
   std::vector<at::Tensor> longer{at::full({5}, 1.0, at::kFloat)};
   std::vector<at::Tensor> shorter{at::full({3}, 1.0, at::kFloat)};
@@ -94,7 +94,7 @@ TEST_CASE("averaging refuses vectors that do not fit", "[averaging]") {
   CHECK_THROWS_AS(caps::average(w, 0.5, one, two, w), caps::error);
 }
 
-TEST_CASE("nodes that average the same get the same bits", "[averaging]") {
+TEST_CASE("ordered averaging is bit-identical on all nodes", "[averaging]") {
   auto dtype = GENERATE(at::kFloat, at::kDouble);
   for (size_t nodes : {2u, 3u, 5u, 7u, 11u}) {
     std::vector<at::Tensor> all;
@@ -106,7 +106,7 @@ TEST_CASE("nodes that average the same get the same bits", "[averaging]") {
                       .to(dtype));
     auto share = 1 / static_cast<double>(nodes);
     std::vector<double> shares(nodes - 1, share);
-    // What is left of 1 differs from the shares by rounding.
+    // The self weight differs from the others by rounding error.
     auto kept = 1 - std::accumulate(shares.begin(), shares.end(), 0.);
     std::vector<at::Tensor> means;
     for (size_t i = 0; i < nodes; ++i) {
@@ -123,7 +123,7 @@ TEST_CASE("nodes that average the same get the same bits", "[averaging]") {
   }
 }
 
-TEST_CASE("averages in order keep the weights they are given", "[averaging]") {
+TEST_CASE("ordered averaging applies the given weights", "[averaging]") {
   auto w = at::full({n}, 8.0, at::kDouble);
   std::vector<at::Tensor> others{at::full({n}, 16.0, at::kDouble),
                                  at::full({n}, 32.0, at::kDouble)};

@@ -94,7 +94,7 @@ TEST_CASE("NaN is never unchanged", "[change_detection]") {
           == percents{100, 90, 100});
 }
 
-TEST_CASE("samples stand for their layer", "[change_detection]") {
+TEST_CASE("random samples estimate the unchanged percentage of a layer", "[change_detection]") {
   auto dtype = GENERATE(at::kFloat, at::kHalf);
   auto regions = caps::change_regions(example_layout());
   caps::random_stream stream{5};
@@ -135,7 +135,7 @@ TEST_CASE("samples are uniform", "[change_detection]") {
     CHECK(std::abs(x - 2000) < 150);
 }
 
-TEST_CASE("history finds the elements that move", "[change_detection]") {
+TEST_CASE("history selects the most frequently changed elements", "[change_detection]") {
   auto dtype = GENERATE(at::kFloat, at::kDouble, at::kHalf);
   auto regions = caps::change_regions(example_layout());
   auto before = at::zeros({10'014}, dtype);
@@ -166,7 +166,8 @@ TEST_CASE("a skipped region is sent as soon as it moved enough",
   auto held = at::zeros({4}, at::kDouble);
   auto now = held.clone();
   int sent_after = 0;
-  // Creeps by less than the rounding shows; what was sent last is compared.
+  // Each step is below the rounding threshold, but the comparison is with the
+  // last sent value.
   for (int step = 1; step <= 20 && sent_after == 0; ++step) {
     now.slice(0, 2, 4).add_(0.01);
     auto unchanged = caps::unchanged_percent(now, held, regions, 1);
@@ -181,16 +182,16 @@ TEST_CASE("a skipped region is sent as soon as it moved enough",
   CHECK(at::equal(held, now));
 }
 
-TEST_CASE("what arrives in 16 bits is compared", "[change_detection]") {
+TEST_CASE("detection compares values at float16 wire precision", "[change_detection]") {
   auto dtype = GENERATE(at::kFloat, at::kDouble);
   auto digits = GENERATE(caps::rounding_digits{}, caps::rounding_digits{5});
   std::vector<caps::element_range> regions{{0, 2}, {2, 2}};
   auto before = at::ones({4}, dtype);
-  // Numbers of half precision lie 2^-10 apart from 1 on.
+  // The float16 spacing in [1, 2) is 2^-10.
   auto now
     = at::tensor({1.0, 1 + 0x1p-12, 1 + 0x1p-10, 1 + 0x1p-11}, at::kDouble)
         .to(dtype);
-  auto half = caps::arrival::half;
+  auto half = caps::wire_precision::half;
   CHECK(caps::unchanged_percent(now, before, regions, digits)
         == percents{50, 0});
   CHECK(caps::unchanged_percent(now, before, regions, digits, half)
@@ -203,13 +204,13 @@ TEST_CASE("what arrives in 16 bits is compared", "[change_detection]") {
   CHECK(at::equal(counts, at::tensor({0, 0, 1, 0}, at::kInt)));
 }
 
-TEST_CASE("the threshold itself is not sent", "[change_detection]") {
+TEST_CASE("a region exactly at the threshold is skipped", "[change_detection]") {
   percents unchanged{89.9, 90, 90.1};
   CHECK(caps::regions_to_send(unchanged, 90)
         == std::vector<bool>{true, false, false});
 }
 
-TEST_CASE("chosen regions that touch are one range", "[change_detection]") {
+TEST_CASE("adjacent selected regions merge into one range", "[change_detection]") {
   std::vector<caps::element_range> regions{{0, 4}, {4, 3}, {7, 1}, {9, 2}};
   auto ranges = caps::chosen_ranges(regions, {true, true, false, true});
   REQUIRE(ranges.size() == 2);
@@ -220,7 +221,7 @@ TEST_CASE("chosen regions that touch are one range", "[change_detection]") {
   CHECK(caps::chosen_ranges(regions, std::vector<bool>(4)).empty());
 }
 
-TEST_CASE("what is not sent adds up, and so does what it would change",
+TEST_CASE("detection uses the accumulated unsent gradient",
           "[change_detection]") {
   auto dtype = GENERATE(at::kFloat, at::kDouble, at::kHalf);
   auto digits = GENERATE(caps::rounding_digits{}, caps::rounding_digits{2});
@@ -245,7 +246,7 @@ TEST_CASE("what is not sent adds up, and so does what it would change",
   }
 }
 
-TEST_CASE("detection refuses vectors that do not fit", "[change_detection]") {
+TEST_CASE("detection rejects mismatched vectors", "[change_detection]") {
   auto regions = caps::change_regions(example_layout());
   auto x = numbers(at::kFloat);
   auto other = at::zeros({7}, at::kFloat);

@@ -1,6 +1,6 @@
-// Push-sum, D^2, gradient tracking and CHOCO-SGD: by hand on three numbers,
-// and run in step on the least-squares losses of the golden files, whose
-// minimizer Gaussian elimination gives.
+// Tests push-sum, D^2, gradient tracking and CHOCO-SGD against hand-computed
+// values, and their convergence on the least-squares problems of the golden
+// files.
 
 #include "tests/support/catch.hpp"
 
@@ -39,10 +39,10 @@ double distance(const at::Tensor& x, const at::Tensor& y) {
   return x.sub(y).abs().max().item<double>();
 }
 
-/// Nodes that take a step each and then average, over and over.
+/// Simulates nodes that alternate local steps and averaging.
 struct cluster {
   explicit cluster(const caps::test::reference& x)
-    : problem(x), mixing(caps::metropolis_hastings_mixing(x.neighbours)) {
+    : problem(x), mixing(caps::metropolis_hastings_mixing(x.neighbors)) {
     for (const auto& start : x.start) {
       weights.push_back(numbers(start));
       halves.push_back(at::zeros_like(weights.back()));
@@ -65,7 +65,7 @@ struct cluster {
     return result;
   }
 
-  /// The vectors of node i's neighbours.
+  /// The vectors of node i's neighbors.
   std::vector<at::Tensor> around(size_t i,
                                  const std::vector<at::Tensor>& all) const {
     std::vector<at::Tensor> result;
@@ -79,7 +79,7 @@ struct cluster {
                std::vector<at::Tensor>& to) const {
     for (size_t i = 0; i < size(); ++i)
       caps::average(from[i], mixing.self[i], around(i, from),
-                    mixing.neighbours[i], to[i]);
+                    mixing.neighbors[i], to[i]);
   }
 
   /// The largest distance of a node from the minimizer of the sum.
@@ -92,7 +92,7 @@ struct cluster {
     return result;
   }
 
-  /// The largest distance of two nodes.
+  /// The largest distance of a node from node 0.
   double disagreement() const {
     double result = 0;
     for (const auto& w : weights)
@@ -134,11 +134,11 @@ void run_choco(cluster& nodes, const caps::compressor& inner, int64_t steps,
       caps::add_decompressed(sent[i], 1, copies[i]);
     for (size_t i = 0; i < nodes.size(); ++i)
       caps::choco_average(nodes.halves[i], copies[i], nodes.around(i, copies),
-                          nodes.mixing.neighbours[i], gamma, nodes.weights[i]);
+                          nodes.mixing.neighbors[i], gamma, nodes.weights[i]);
   }
 }
 
-/// Of nine elements one as it is, a third at random, or all in one byte each.
+/// For nine elements: top-1, a random third, and 8-bit quantization.
 std::vector<std::unique_ptr<caps::compressor>> lossy_compressors() {
   std::vector<std::unique_ptr<caps::compressor>> result;
   result.push_back(make("top_k", {{"share", 0.1}}));
@@ -155,7 +155,7 @@ constexpr double learning_rate = 0.02;
 } // namespace
 
 TEST_CASE("push-sum by hand", "[decentralized_rules]") {
-  // Dividing among two others and itself.
+  // Split the mass between the node and two neighbors.
   caps::push_sum_mass own{numbers({3, 6, -9}), 1.5};
   auto part = caps::push_sum_share(own, 2, at::zeros({3}, at::kDouble));
   CHECK(distance(part.x, numbers({1, 2, -3})) < 1e-15);
@@ -176,7 +176,7 @@ TEST_CASE("push-sum by hand", "[decentralized_rules]") {
   CHECK(at::equal(z, numbers({1, 2, 2})));
 }
 
-TEST_CASE("push-sum agrees on the mean on directed graphs",
+TEST_CASE("push-sum converges to the mean on directed graphs",
           "[decentralized_rules]") {
   // Node i sends to these: strongly connected, uneven degrees, so that the
   // weights cannot be doubly stochastic.
@@ -212,7 +212,7 @@ TEST_CASE("push-sum agrees on the mean on directed graphs",
   CHECK(distance(mass[0].x, mass[1].x) > 0.1);
 }
 
-TEST_CASE("push-sum refuses weights that cannot be", "[decentralized_rules]") {
+TEST_CASE("push-sum rejects invalid weights", "[decentralized_rules]") {
   auto x = numbers({1, 2, 3});
   for (auto y : {0.0, -1.0, double{NAN}, double{INFINITY}, 1e-310}) {
     std::vector<caps::push_sum_mass> received{{x, y}};
@@ -326,18 +326,18 @@ TEST_CASE("CHOCO by hand", "[decentralized_rules]") {
   auto next = at::zeros_like(half);
   caps::choco_average(half, own, copies, weights, 0.5, next);
   CHECK(at::equal(next, numbers({5, 3, -0.5})));
-  // The neighbours' copies as one weighted mean.
+  // The neighbors' copies as one weighted mean.
   std::vector<at::Tensor> mean{copies[0].mul(2.0 / 3).add(copies[1], 1.0 / 3)};
   std::vector<double> whole{0.75};
   auto same = at::zeros_like(half);
   caps::choco_average(half, own, mean, whole, 0.5, same);
   CHECK(distance(same, next) < 1e-14);
-  // Nobody to average with.
+  // No neighbors.
   caps::choco_average(half, own, {}, {}, 0.5, next);
   CHECK(at::equal(next, half));
 }
 
-TEST_CASE("CHOCO agrees on the mean through compression",
+TEST_CASE("CHOCO converges to the mean despite compression",
           "[decentralized_rules]") {
   for (const auto& inner : lossy_compressors()) {
     for (auto name : problems) {
@@ -358,13 +358,13 @@ TEST_CASE("CHOCO agrees on the mean through compression",
   }
 }
 
-TEST_CASE("CHOCO-SGD comes near the minimizer", "[decentralized_rules]") {
+TEST_CASE("CHOCO-SGD approaches the minimizer", "[decentralized_rules]") {
   for (const auto& inner : lossy_compressors()) {
     for (auto name : problems) {
       INFO(name);
       auto problem = caps::test::built_in_reference(name);
-      // A constant learning rate leaves a distance that grows with it, a
-      // falling one none.
+      // A constant learning rate leaves an error that grows with the rate; a
+      // decaying rate removes it.
       auto left = [&](auto rate) {
         cluster nodes{problem};
         run_choco(nodes, *inner, 6000, 0.2, rate);
@@ -382,7 +382,7 @@ TEST_CASE("CHOCO-SGD comes near the minimizer", "[decentralized_rules]") {
   }
 }
 
-TEST_CASE("CHOCO refuses what does not fit", "[decentralized_rules]") {
+TEST_CASE("CHOCO rejects invalid arguments", "[decentralized_rules]") {
   auto x = numbers({1, 2, 3});
   std::vector<at::Tensor> copies{x.clone()};
   std::vector<double> one{0.5}, two{0.5, 0.5};

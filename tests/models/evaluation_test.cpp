@@ -44,7 +44,7 @@ struct subject {
 
 } // namespace
 
-TEST_CASE("an evaluation is what its definition says", "[evaluation]") {
+TEST_CASE("evaluation matches directly computed loss and accuracy", "[evaluation]") {
   pin_math_to_one_thread();
   subject x;
   auto batch = x.data.train->gather(x.indices, at::kFloat);
@@ -69,7 +69,7 @@ TEST_CASE("the chunk size does not matter", "[evaluation]") {
   }
 }
 
-TEST_CASE("chunks of other threads give the same bits", "[evaluation]") {
+TEST_CASE("multi-threaded evaluation is bit-identical", "[evaluation]") {
   pin_math_to_one_thread();
   subject x;
   auto chunks = evaluation_chunks(x.indices, 64);
@@ -92,7 +92,7 @@ TEST_CASE("chunks of other threads give the same bits", "[evaluation]") {
   CHECK(result.accuracy == expected.accuracy);
 }
 
-TEST_CASE("a class may be among several highest scores", "[evaluation]") {
+TEST_CASE("top-k accuracy grows with k", "[evaluation]") {
   subject x;
   auto right = [&](int64_t top) {
     return evaluate_chunk(*x.net.model, x.net.weights, x.net.buffers,

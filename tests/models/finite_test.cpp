@@ -7,7 +7,7 @@
 
 #include <cmath>
 
-TEST_CASE("the first number that is none is named", "[finite]") {
+TEST_CASE("the error identifies the first non-finite element", "[finite]") {
   caps::parameter_layout layout;
   layout.add("fc1.weight", {100, 50}, caps::parameter_kind::weight);
   layout.add("fc2.weight", {10, 10}, caps::parameter_kind::weight);

@@ -6,7 +6,7 @@
 
 using caps::flat_buffer;
 
-TEST_CASE("an unlent buffer is written in place", "[flat_buffer]") {
+TEST_CASE("an unshared buffer is written in place", "[flat_buffer]") {
   flat_buffer x{4, at::kFloat};
   auto before = x.read().data_ptr();
   x.writable().fill_(2);
@@ -15,7 +15,7 @@ TEST_CASE("an unlent buffer is written in place", "[flat_buffer]") {
   CHECK(x.read()[3].item<float>() == 2);
 }
 
-TEST_CASE("a lent version never changes", "[flat_buffer]") {
+TEST_CASE("a shared buffer is copied on write", "[flat_buffer]") {
   flat_buffer x{4, at::kFloat};
   x.writable().fill_(1);
   auto lent = x.read();
@@ -24,14 +24,14 @@ TEST_CASE("a lent version never changes", "[flat_buffer]") {
   CHECK(x.read()[0].item<float>() == 2);
 }
 
-TEST_CASE("a view counts as lending", "[flat_buffer]") {
+TEST_CASE("a tensor view also triggers copy-on-write", "[flat_buffer]") {
   flat_buffer x{4, at::kFloat};
   auto view = x.read().narrow(0, 1, 2);
   x.writable().fill_(7);
   CHECK(view[0].item<float>() == 0);
 }
 
-TEST_CASE("buffers that come back are used again", "[flat_buffer]") {
+TEST_CASE("released buffers are reused", "[flat_buffer]") {
   flat_buffer x{4, at::kFloat};
   auto first = x.read().data_ptr();
   for (int i = 0; i < 100; ++i) {
@@ -46,14 +46,14 @@ TEST_CASE("buffers that come back are used again", "[flat_buffer]") {
   CHECK((reused == first || lent.data_ptr() == first));
 }
 
-TEST_CASE("a buffer may start with what others hold", "[flat_buffer]") {
+TEST_CASE("a buffer can be initialized from a shared tensor", "[flat_buffer]") {
   auto common = at::full({4}, 3., at::kFloat);
   flat_buffer x{common};
   flat_buffer y{common};
   x.writable().add_(1);
   CHECK(common[0].item<float>() == 3);
   CHECK(y.read().is_same(common));
-  // What is theirs alone is written in place.
+  // A uniquely owned tensor is written in place.
   flat_buffer own{at::full({4}, 3., at::kFloat)};
   auto before = own.read().data_ptr();
   own.writable().add_(1);

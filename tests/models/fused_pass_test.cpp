@@ -35,7 +35,7 @@ TEST_CASE("a pass reaches every element of its range", "[fused_pass]") {
 }
 
 TEST_CASE("the instruction set does not change results", "[fused_pass]") {
-  // The test is compiled for the oldest machines.
+  // The test itself is compiled for the baseline instruction set.
   constexpr int64_t n = 3001;
   caps::coefficient c = 0.3;
   auto rule = [=](auto a, auto b, auto d) {
@@ -62,9 +62,9 @@ TEST_CASE("the instruction set does not change results", "[fused_pass]") {
   check(double{});
 }
 
-TEST_CASE("a pass over long vectors gives what short ones give",
+TEST_CASE("a streaming pass matches a blockwise pass",
           "[fused_pass]") {
-  // Past the caches, side by side and with rests at both ends.
+  // Larger than the caches, to exercise the streaming path with unaligned ends.
   constexpr int64_t n = (int64_t{5} << 20) + 7;
   auto dtype = GENERATE(at::kFloat, at::kDouble);
   auto from_line = GENERATE(true, false);
@@ -93,7 +93,7 @@ TEST_CASE("a pass over long vectors gives what short ones give",
   CHECK(at::equal(x, expected_x));
 }
 
-TEST_CASE("a pass counts as an operation in place", "[fused_pass]") {
+TEST_CASE("a pass increments the version counter of its outputs", "[fused_pass]") {
   auto dtype = GENERATE(at::kFloat, at::kHalf);
   auto x = at::zeros({5}, dtype);
   auto y = at::zeros({5}, dtype);
@@ -116,13 +116,13 @@ TEST_CASE("counts are exact", "[fused_pass]") {
   }
 }
 
-TEST_CASE("a pass over ranges counts in each of them", "[fused_pass]") {
+TEST_CASE("a counting pass reports one count per range", "[fused_pass]") {
   auto dtype = GENERATE(at::kFloat, at::kDouble, at::kHalf);
   for (auto n : lengths) {
     auto x = at::zeros({n + 5}, dtype);
     x.slice(0, 0, n + 5, 3).add_(1);
     auto y = x.clone();
-    // Element n + 4 belongs to none.
+    // Element n + 4 is outside all ranges.
     std::vector<caps::element_range> ranges{{1, n}, {0, 1}, {n + 1, 3}, {7, 0}};
     if (n < 7)
       ranges.pop_back();
@@ -162,7 +162,7 @@ TEST_CASE("norms are right at any length", "[fused_pass]") {
   }
 }
 
-TEST_CASE("a norm taken in passing has the same bits", "[fused_pass]") {
+TEST_CASE("a fused norm is bit-identical to a separate norm", "[fused_pass]") {
   auto dtype = GENERATE(at::kFloat, at::kDouble);
   for (auto n : lengths) {
     auto x = wave(n + 3, dtype);

@@ -31,7 +31,7 @@ caps::adjacency complete(int64_t n) {
   return result;
 }
 
-/// Node i takes from i - 1, i - 2, i - 4...
+/// Node i receives from i - 1, i - 2, i - 4, ...
 caps::adjacency one_way_exponential(int64_t n) {
   caps::adjacency result(static_cast<size_t>(n));
   for (int64_t i = 0; i < n; ++i)
@@ -52,7 +52,7 @@ TEST_CASE("spectral gaps match the closed formulas", "[mixing]") {
     // The eigenvalues of a ring are (1 + 2 cos(2 pi k / n)) / 3.
     auto expected = (2 - 2 * cosine(2, x)) / 3;
     if (n == 4)
-      expected = 2.0 / 3; // -1/3 is as large as 1/3
+      expected = 2.0 / 3; // -1/3 and 1/3 have equal magnitude
     CHECK(caps::spectral_gap(caps::uniform_mixing(ring(n)))
           == Approx(expected).epsilon(1e-6));
   }
@@ -69,7 +69,8 @@ TEST_CASE("spectral gaps match the closed formulas", "[mixing]") {
   CHECK(caps::spectral_gap(caps::uniform_mixing(one_way_exponential(64)))
         == Approx(2.0 / 7));
   CHECK(caps::spectral_gap(caps::uniform_mixing({{}})) == 1);
-  // Nobody waits for ever: 64 nodes and 128 ends of edges a step.
+  // The work limit is enforced. One iteration visits 64 nodes and 128 edge
+  // endpoints.
   auto slow = caps::uniform_mixing(ring(64));
   CHECK(caps::contraction_factor(slow, 192 * 64)
         == caps::contraction_factor(slow));
@@ -91,17 +92,17 @@ TEST_CASE("Metropolis-Hastings weights are doubly stochastic", "[mixing]") {
   CHECK_NOTHROW(caps::check_doubly_stochastic(x));
   CHECK(x.self[0] == Approx(0.2));
   CHECK(x.self[1] == Approx(0.8));
-  CHECK(x.neighbours[4][1] == Approx(1.0 / 3));
+  CHECK(x.neighbors[4][1] == Approx(1.0 / 3));
   CHECK_THROWS_WITH(caps::metropolis_hastings_mixing(one_way_exponential(8)),
                     contains("undirected"));
 }
 
-TEST_CASE("a node keeps what given weights leave", "[mixing]") {
+TEST_CASE("setting a neighbor weight adjusts the self weight", "[mixing]") {
   auto x = caps::metropolis_hastings_mixing(chain(3));
   caps::set_weight(x, 1, 0, 0.5);
   caps::set_weight(x, 1, 2, 0.25);
   CHECK(x.self[1] == 0.25);
-  CHECK(x.neighbours[1] == std::vector<double>{0.5, 0.25});
+  CHECK(x.neighbors[1] == std::vector<double>{0.5, 0.25});
   CHECK_NOTHROW(caps::check_weights(x));
   CHECK_THROWS_WITH(caps::check_doubly_stochastic(x), contains("column"));
   caps::set_weight(x, 0, 1, 0.5);
@@ -119,9 +120,9 @@ TEST_CASE("graphs are checked", "[mixing]") {
     CHECK_THROWS_WITH(caps::check_connected(graph), contains(why));
   };
   refuse({{1}, {0}, {3}, {2}}, "2 of 4 nodes");
-  refuse({{1}, {}}, "node 1 hears nothing");
-  refuse({{}, {0}}, "node 1 sends nothing");
-  refuse({{0}}, "its own neighbour");
+  refuse({{1}, {}}, "node 1 is unreachable from");
+  refuse({{}, {0}}, "node 1 cannot reach");
+  refuse({{0}}, "its own neighbor");
   refuse({{1, 1}, {0}}, "twice");
   refuse({{2}, {0}}, "only 2 nodes");
   CHECK_NOTHROW(caps::check_connected(one_way_exponential(16)));
@@ -147,10 +148,10 @@ TEST_CASE("the smallest eigenvalue matches closed formulas", "[mixing]") {
   CHECK(caps::smallest_eigenvalue(caps::uniform_mixing({{}})) == 1);
   CHECK_THROWS_WITH(
     caps::smallest_eigenvalue(caps::uniform_mixing(one_way_exponential(8))),
-    contains("node 0 takes 0.25 of node 7, which takes 0 of it"));
+    contains("node 0 gives weight 0.25 to node 7, but the reverse weight is 0"));
 }
 
-TEST_CASE("lazy weights halve the way of every eigenvalue to 1", "[mixing]") {
+TEST_CASE("lazy mixing moves every eigenvalue halfway to 1", "[mixing]") {
   auto x = caps::metropolis_hastings_mixing(chain(10));
   auto lazy = caps::lazy_mixing(x);
   CHECK_NOTHROW(caps::check_doubly_stochastic(lazy));
@@ -159,7 +160,7 @@ TEST_CASE("lazy weights halve the way of every eigenvalue to 1", "[mixing]") {
   CHECK(caps::spectral_gap(lazy) == Approx(caps::spectral_gap(x) / 2));
 }
 
-TEST_CASE("the fastest weights are those known", "[mixing]") {
+TEST_CASE("fastest mixing matches known optima", "[mixing]") {
   // On a ring all edges weigh the same, and both ends of the spectrum are
   // equally far from 0: 1 - 2 w (1 - cos(2 pi/n)) = 4 w - 1.
   for (int64_t n : {4, 8, 20}) {

@@ -21,10 +21,10 @@ at::Tensor rounded(const at::Tensor& x) {
 
 } // namespace
 
-TEST_CASE("rounding leaves what LibTorch's half precision leaves",
+TEST_CASE("rounding matches LibTorch's float16 conversion",
           "[nearest_half]") {
-  // All finite numbers of half precision, those in the middle between two of
-  // them, and the numbers beside these.
+  // All finite float16 values, their midpoints, and the floats adjacent to the
+  // midpoints.
   std::vector<double> numbers;
   auto half = [](int bits) {
     return static_cast<float>(
@@ -48,7 +48,7 @@ TEST_CASE("rounding leaves what LibTorch's half precision leaves",
   }
 }
 
-TEST_CASE("what is no number or out of range does not round to one within",
+TEST_CASE("NaN and overflowing values do not round into the float16 range",
           "[nearest_half]") {
   constexpr auto infinity = std::numeric_limits<float>::infinity();
   CHECK(std::isnan(caps::nearest_half(NAN)));

@@ -1,5 +1,5 @@
-// What holds for every optimizer of the registry; the numbers of each are
-// held against golden trajectories in reference_test.cpp.
+// Tests properties of all registered optimizers. reference_test.cpp compares
+// their values with golden trajectories.
 
 #include "tests/support/catch.hpp"
 #include "tests/support/memory_state.hpp"
@@ -45,7 +45,7 @@ struct variant {
   option_values values;
 };
 
-/// Every optimizer in every mode that takes another path.
+/// One configuration per code path of each optimizer.
 const std::vector<variant> variants{
   {"sgd", {}},
   {"sgd", {{"momentum", 0.9}, {"dampening", 0.1}, {"weight_decay", 0.1}}},
@@ -66,19 +66,19 @@ std::unique_ptr<caps::optimizer> make(const variant& x,
 
 } // namespace
 
-TEST_CASE("optimizers give the same bits in place and elsewhere",
+TEST_CASE("optimizers are bit-identical in place and out of place",
           "[optimizers]") {
   for (const auto& x : variants) {
     INFO(x.name);
     auto in_place = make(x);
-    auto elsewhere = make(x);
+    auto out_of_place = make(x);
     auto w = wave(0, at::kFloat);
     auto v = w.clone();
     for (int step = 1; step <= 3; ++step) {
       auto g = wave(step, at::kFloat);
       in_place->step(w, g, w);
       auto next = at::empty_like(v);
-      elsewhere->step(v, g, next);
+      out_of_place->step(v, g, next);
       v = next;
     }
     CHECK(at::equal(w, v));
@@ -86,7 +86,7 @@ TEST_CASE("optimizers give the same bits in place and elsewhere",
 }
 
 TEST_CASE("optimizers work in every precision", "[optimizers]") {
-  // Half precision takes the path of devices: tensor operations.
+  // bfloat16 uses the tensor-operation fallback.
   auto dtype = GENERATE(at::kFloat, at::kBFloat16);
   auto tolerance = dtype == at::kFloat ? 1e-5 : 0.1;
   for (const auto& x : variants) {
@@ -104,7 +104,7 @@ TEST_CASE("optimizers work in every precision", "[optimizers]") {
   }
 }
 
-TEST_CASE("a restored optimizer goes on bit-exactly", "[optimizers]") {
+TEST_CASE("a restored optimizer continues bit-exactly", "[optimizers]") {
   for (const auto& x : variants) {
     INFO(x.name);
     auto original = make(x);
@@ -138,13 +138,13 @@ TEST_CASE("the learning rate can change between steps", "[optimizers]") {
     auto before = w.clone();
     subject->learning_rate(0);
     subject->step(w, wave(2, at::kDouble), w);
-    // Only the momentum of LARS holds learning rates of the past.
+    // Only LARS folds past learning rates into its momentum.
     if (x.values.empty() || std::string{x.name} != "lars")
       CHECK(at::equal(w, before));
   }
 }
 
-TEST_CASE("biases and norms can be left out of decay", "[optimizers]") {
+TEST_CASE("biases and normalization layers can be excluded from weight decay", "[optimizers]") {
   for (auto name : {"sgd", "adam", "adamw"}) {
     INFO(name);
     auto run = [&](double decay, bool weights_only) {
@@ -165,7 +165,7 @@ TEST_CASE("biases and norms can be left out of decay", "[optimizers]") {
   }
 }
 
-TEST_CASE("lars leaves out biases and norms", "[optimizers]") {
+TEST_CASE("lars can exclude biases and normalization layers", "[optimizers]") {
   auto lars = make({"lars",
                     {{"lr", 0.1},
                      {"momentum", 0.0},
@@ -180,7 +180,7 @@ TEST_CASE("lars leaves out biases and norms", "[optimizers]") {
   CHECK_FALSE(at::equal(w.slice(0, 0, weights), v.slice(0, 0, weights)));
 }
 
-TEST_CASE("lars takes plain steps where a norm says nothing", "[optimizers]") {
+TEST_CASE("lars falls back to SGD for zero or infinite norms", "[optimizers]") {
   auto w = wave(0, at::kDouble);
   auto g = wave(1, at::kDouble);
   g.slice(0, weights, weights + 60).zero_();      // a.bias
@@ -193,19 +193,19 @@ TEST_CASE("lars takes plain steps where a norm says nothing", "[optimizers]") {
   CHECK_FALSE(w.isnan().any().item<bool>());
 }
 
-TEST_CASE("lars notices when its weights were changed", "[optimizers]") {
-  // One subject steps in place and so knows the norms of what it wrote, the
-  // other gets a fresh tensor every time and never does.
+TEST_CASE("lars invalidates cached norms when the weights change", "[optimizers]") {
+  // One optimizer steps in place and can reuse cached norms. The other gets a
+  // new tensor in every step.
   auto dtype = GENERATE(at::kFloat, at::kDouble);
-  auto knowing = make({"lars", {}});
-  auto unknowing = make({"lars", {}});
+  auto cached = make({"lars", {}});
+  auto uncached = make({"lars", {}});
   auto w = wave(0, dtype);
   auto v = w.clone();
   for (int k = 1; k <= 8; ++k) {
     auto g = wave(k, dtype);
-    knowing->step(w, g, w);
+    cached->step(w, g, w);
     v = v.clone();
-    unknowing->step(v, g, v);
+    uncached->step(v, g, v);
     REQUIRE(at::equal(w, v));
     std::vector<at::Tensor> received{wave(k + 10, dtype)};
     if (k % 4 == 1) { // by a rule
@@ -214,14 +214,14 @@ TEST_CASE("lars notices when its weights were changed", "[optimizers]") {
     } else if (k % 4 == 2) { // by a tensor operation on a view
       w.slice(0, 5, 900).mul_(1.5);
       v.slice(0, 5, 900).mul_(1.5);
-    } else if (k % 4 == 3) { // by another tensor in its place
+    } else if (k % 4 == 3) { // by replacing the tensor
       w = w.mul(1.25);
       v = v.mul(1.25);
     }
   }
 }
 
-TEST_CASE("lars does not lend out its weights", "[optimizers]") {
+TEST_CASE("lars keeps no strong reference to the weights", "[optimizers]") {
   auto subject = make({"lars", {}});
   auto w = wave(0, at::kFloat);
   subject->step(w, wave(1, at::kFloat), w);
@@ -241,7 +241,7 @@ TEST_CASE("options out of range are refused", "[optimizers]") {
   refuse({"delayed_nesterov", {{"activation", 0.3}}});
 }
 
-TEST_CASE("momentum without a delay is that of Nesterov", "[optimizers]") {
+TEST_CASE("delayed_nesterov with delay 1 equals Nesterov momentum", "[optimizers]") {
   auto delayed
     = make({"delayed_nesterov",
             {{"lr", 0.1}, {"momentum", 0.8}, {"delay", int64_t{1}}}});
@@ -256,7 +256,7 @@ TEST_CASE("momentum without a delay is that of Nesterov", "[optimizers]") {
   CHECK(a.allclose(b, 1e-12, 1e-12));
 }
 
-TEST_CASE("optimizers refuse vectors of another net", "[optimizers]") {
+TEST_CASE("optimizers reject vectors of the wrong size", "[optimizers]") {
   for (const auto& x : variants) {
     INFO(x.name);
     auto short_one = wave(0, at::kFloat).slice(0, 0, 100).clone();

@@ -6,7 +6,7 @@
 
 using namespace std::chrono_literals;
 
-TEST_CASE("durations read and write alike", "[options]") {
+TEST_CASE("durations are parsed and formatted", "[options]") {
   CHECK(caps::parse_duration("30ms") == 30ms);
   CHECK(caps::parse_duration("1.5 s") == 1500ms);
   CHECK(caps::parse_duration("250us") == 250us);
@@ -24,7 +24,7 @@ TEST_CASE("intervals respect open ends", "[options]") {
   CHECK(caps::at_least(3).contains(3));
 }
 
-TEST_CASE("a misspelled name finds its neighbour", "[options]") {
+TEST_CASE("the closest name is suggested for a typo", "[options]") {
   std::vector<std::string> known{"topology", "training", "seed"};
   CHECK(caps::nearest("topolgy", known) == "topology");
   CHECK(caps::nearest("sed", known) == "seed");
@@ -32,7 +32,7 @@ TEST_CASE("a misspelled name finds its neighbour", "[options]") {
   CHECK(caps::nearest("zebra", known).empty());
 }
 
-TEST_CASE("numbers are written short and exact", "[options]") {
+TEST_CASE("numbers use the shortest round-trip format", "[options]") {
   CHECK(caps::to_text(0.1) == "0.1");
   CHECK(caps::to_text(0.30000000000000004) == "0.30000000000000004");
 }

@@ -1,5 +1,5 @@
-// Outer optimizers: their place among a protocol's options, and their steps.
-// Whole trajectories are held against golden ones in reference_test.cpp.
+// Tests the options and steps of outer optimizers. reference_test.cpp compares
+// full trajectories with golden files.
 
 #include "tests/support/catch.hpp"
 #include "tests/support/memory_state.hpp"
@@ -38,7 +38,7 @@ outer_optimizer_choice choice_with(test::option_values values) {
   return result;
 }
 
-/// Where two steps along 1 lead from 0.
+/// Returns the weight after two steps from 0 with gradient 1.
 double two_steps(const outer_optimizer_choice& x) {
   auto rule = x.make(five_weights(), at::kDouble);
   auto w = all(0);
@@ -62,13 +62,13 @@ TEST_CASE("an outer optimizer has options of its own", "[outer_optimizer]") {
   CHECK(
     two_steps(choice_with({{"outer_momentum", 0.0}, {"outer_nesterov", false}}))
     == -1);
-  // Another optimizer has its own defaults; Adam's first steps are its rate.
+  // Adam uses its own defaults, and its first steps have length lr.
   auto adam = choice_with({{"outer", std::string{"adam"}}, {"outer_lr", 0.25}});
   CHECK(two_steps(adam) == Approx(-0.5));
-  CHECK_THROWS_WITH(choice_with({{"lr", 1.0}}), "there is no option lr");
+  CHECK_THROWS_WITH(choice_with({{"lr", 1.0}}), "unknown option lr");
 }
 
-TEST_CASE("outer options that do not fit are refused", "[outer_optimizer]") {
+TEST_CASE("conflicting outer optimizer options are rejected", "[outer_optimizer]") {
   CHECK_NOTHROW(choice_with({}).check());
   CHECK_THROWS_WITH(choice_with({{"outer_momentum", 0.0}}).check(),
                     contains("nesterov needs a momentum"));
@@ -76,13 +76,13 @@ TEST_CASE("outer options that do not fit are refused", "[outer_optimizer]") {
     CHECK_NOTHROW(choice_with({{"outer", name}}).check());
 }
 
-TEST_CASE("an outer step goes from the start of the round",
+TEST_CASE("an outer step updates the weights from the start of the round",
           "[outer_optimizer]") {
   outer_step x{choice_with({}).make(five_weights(), at::kDouble)};
   auto weights = buffer_of(8);
   auto delta = buffer_of(0);
   x.begin(weights.read());
-  // Who has a start of the round keeps it.
+  // A second `begin` has no effect.
   x.begin(all(100));
   auto start = weights.read();
   weights.writable().fill_(6);
@@ -98,7 +98,8 @@ TEST_CASE("an outer step goes from the start of the round",
   x.step(weights, delta);
   CHECK(at::equal(delta.read(), all(1)));
   CHECK(at::equal(weights.read(), all(6.25 - 0.5 * (1 + 0.75 * 2.5))));
-  // Start and memory are state, and rates are options.
+  // The starting weights and momentum are restored; the learning rate comes
+  // from the options.
   auto rates = choice_with({{"outer_lr", 1.0}});
   outer_step other{rates.make(five_weights(), at::kDouble)};
   memory.load(other);
@@ -107,7 +108,7 @@ TEST_CASE("an outer step goes from the start of the round",
   CHECK(at::equal(again.read(), all(6.25 - (1 + 0.75 * 2.5))));
 }
 
-TEST_CASE("plain steps of rate 1 go to the mean", "[outer_optimizer]") {
+TEST_CASE("outer SGD with learning rate 1 equals averaging", "[outer_optimizer]") {
   outer_step x{std::make_unique<sgd>(sgd_options{.learning_rate = 1})};
   auto weights = buffer_of(8);
   auto delta = buffer_of(0);

@@ -20,15 +20,15 @@ TEST_CASE("streams depend on seed, node and purpose", "[random_stream]") {
   CHECK(first(1, 0, "dropout") != reference);
 }
 
-TEST_CASE("the sequence is fixed for good", "[random_stream]") {
-  // Recordings hold the numbers drawn from these streams: a change here makes
-  // every older recording unreadable.
+TEST_CASE("the random sequence is stable across versions", "[random_stream]") {
+  // Recordings depend on this sequence, so changing it breaks all existing
+  // ones.
   random_stream x{42};
   CHECK(x.next() == 1546998764402558742u);
   CHECK(x.next() == 6990951692964543102u);
 }
 
-TEST_CASE("a saved stream goes on where it was", "[random_stream]") {
+TEST_CASE("a restored stream continues its sequence", "[random_stream]") {
   random_stream x{3};
   x.next();
   auto saved = x.save();
@@ -38,7 +38,7 @@ TEST_CASE("a saved stream goes on where it was", "[random_stream]") {
   CHECK(y.next() == expected);
 }
 
-TEST_CASE("moments are right", "[random_stream]") {
+TEST_CASE("normal and gamma samples have the expected moments", "[random_stream]") {
   random_stream x{7};
   constexpr int n = 200'000;
   double sum = 0, squares = 0, gammas = 0, small = 0;

@@ -45,7 +45,7 @@ TEST_CASE("the rules follow the golden trajectories", "[reference]") {
   }
 }
 
-TEST_CASE("every rule of the references is among them", "[reference]") {
+TEST_CASE("the golden files cover the expected rules", "[reference]") {
   auto files = caps::test::reference_files();
   for (auto rule :
        {"dsgd", "gossip_sgd", "pdmm_sgd", "admm_sgd", "pdmm_isvr", "admm_isvr",
@@ -108,7 +108,7 @@ TEST_CASE("both ISVR rules reach the minimizer and consensus", "[reference]") {
 TEST_CASE("without use_gcoef degrees weight the minimizer", "[reference]") {
   auto x = caps::test::built_in_reference("ecl_pdmm_isvr_round8_chain3");
   vector weights;
-  for (const auto& list : x.neighbours)
+  for (const auto& list : x.neighbors)
     weights.push_back(
       1
       / caps::isvr_eta({.piw = x.hyper.piw, .steps_per_round = x.round},

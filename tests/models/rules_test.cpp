@@ -1,5 +1,5 @@
-// What the golden trajectories cannot show of the update rules: the same bits
-// in and out of place, other precisions, single nodes, and bad input.
+// Tests update rules beyond the golden trajectories: in-place updates, other
+// precisions, isolated nodes and invalid input.
 
 #include "tests/support/catch.hpp"
 
@@ -47,7 +47,7 @@ at::Tensor wave(double phase, at::ScalarType dtype) {
     .to(dtype);
 }
 
-/// A node's vectors, and those of its neighbours.
+/// A node's vectors, and those of its neighbors.
 struct vectors {
   at::Tensor weights;
   at::Tensor gradient;
@@ -56,10 +56,10 @@ struct vectors {
   std::vector<at::Tensor> sent;
   std::vector<caps::dual_edge> edges;
 
-  explicit vectors(at::ScalarType dtype, int neighbours = 4)
+  explicit vectors(at::ScalarType dtype, int neighbors = 4)
     : weights(wave(0, dtype)), gradient(wave(1, dtype)),
       multiplier(wave(2, dtype)) {
-    for (int j = 0; j < neighbours; ++j) {
+    for (int j = 0; j < neighbors; ++j) {
       received.push_back(wave(3 + j, dtype));
       sent.push_back(at::zeros_like(weights));
       edges.push_back({.sign = j % 2 == 0 ? 1.0 : -1.0,
@@ -70,7 +70,7 @@ struct vectors {
     }
   }
 
-  /// Everything a rule may write but its result.
+  /// Returns all outputs of a rule except the new weights.
   std::vector<at::Tensor> written() const {
     std::vector<at::Tensor> result = sent;
     result.push_back(multiplier);
@@ -156,13 +156,13 @@ void check_close(const at::Tensor& x, const at::Tensor& expected,
 
 } // namespace
 
-TEST_CASE("rules give the same bits in place and elsewhere", "[rules]") {
-  // Up to three neighbours have passes of their own.
-  auto neighbours = GENERATE(1, 2, 3, 4);
+TEST_CASE("rules are bit-identical in place and out of place", "[rules]") {
+  // Degrees up to 3 have specialized kernels.
+  auto neighbors = GENERATE(1, 2, 3, 4);
   for (const auto& x : rules) {
-    INFO(x.name << ", " << neighbours << " neighbours");
-    vectors here{at::kFloat, neighbours};
-    vectors there{at::kFloat, neighbours};
+    INFO(x.name << ", " << neighbors << " neighbors");
+    vectors here{at::kFloat, neighbors};
+    vectors there{at::kFloat, neighbors};
     auto next = at::zeros_like(there.weights);
     x.run(here, here.weights);
     x.run(there, next);
@@ -174,14 +174,14 @@ TEST_CASE("rules give the same bits in place and elsewhere", "[rules]") {
 }
 
 TEST_CASE("rules work in every precision", "[rules]") {
-  // Half precision takes the path of devices: tensor operations.
+  // bfloat16 uses the tensor-operation fallback.
   auto dtype = GENERATE(at::kFloat, at::kBFloat16);
   auto tolerance = dtype == at::kFloat ? 2e-6 : 0.1;
-  auto neighbours = GENERATE(1, 2, 3, 4);
+  auto neighbors = GENERATE(1, 2, 3, 4);
   for (const auto& x : rules) {
-    INFO(x.name << ", " << neighbours << " neighbours");
-    vectors coarse{dtype, neighbours};
-    vectors fine{at::kDouble, neighbours};
+    INFO(x.name << ", " << neighbors << " neighbors");
+    vectors coarse{dtype, neighbors};
+    vectors fine{at::kDouble, neighbors};
     auto coarse_next = at::zeros_like(coarse.weights);
     auto fine_next = at::zeros_like(fine.weights);
     x.run(coarse, coarse_next);
@@ -192,12 +192,12 @@ TEST_CASE("rules work in every precision", "[rules]") {
   }
 }
 
-TEST_CASE("few neighbours are treated as many are", "[rules]") {
-  // Of four neighbours those that send zeros change nothing in a dual step.
+TEST_CASE("low-degree kernels match the general kernel", "[rules]") {
+  // Pad to degree 4 with all-zero neighbors, which do not affect a dual step.
   auto count = GENERATE(1, 2, 3);
   auto averaging = GENERATE(false, true);
   auto proximity = GENERATE(0., 0.3);
-  INFO(count << " neighbours" << (averaging ? ", averaging" : ""));
+  INFO(count << " neighbors" << (averaging ? ", averaging" : ""));
   vectors few{at::kFloat, count};
   vectors many{at::kFloat};
   for (auto j = static_cast<size_t>(count); j < 4; ++j)
@@ -217,7 +217,7 @@ TEST_CASE("few neighbours are treated as many are", "[rules]") {
   }
 }
 
-TEST_CASE("gossip with one after the other is gossip with all", "[rules]") {
+TEST_CASE("gossip can be split into consecutive calls", "[rules]") {
   vectors all{at::kFloat}, some{at::kFloat, 3}, last{at::kFloat};
   auto next = at::zeros_like(all.weights);
   caps::gossip(all.weights, all.received, all.sent, next);
@@ -229,7 +229,7 @@ TEST_CASE("gossip with one after the other is gossip with all", "[rules]") {
   CHECK(at::equal(some.sent[1], all.sent[1]));
 }
 
-TEST_CASE("C-ADMM counts a neighbour twice as much as two alike", "[rules]") {
+TEST_CASE("in C-ADMM, doubling rho equals duplicating each neighbor", "[rules]") {
   vectors x{at::kDouble, 4}, y{at::kDouble, 2};
   x.received = {y.received[0], y.received[1], y.received[0], y.received[1]};
   auto four = at::zeros_like(x.weights), two = at::zeros_like(x.weights);
@@ -241,7 +241,7 @@ TEST_CASE("C-ADMM counts a neighbour twice as much as two alike", "[rules]") {
   check_close(y.multiplier, x.multiplier, 1e-14);
 }
 
-TEST_CASE("gossip skips copies that nobody wants", "[rules]") {
+TEST_CASE("gossip skips undefined outputs", "[rules]") {
   vectors all{at::kDouble};
   vectors some{at::kDouble};
   some.sent[0] = some.sent[3] = at::Tensor{};
@@ -253,7 +253,7 @@ TEST_CASE("gossip skips copies that nobody wants", "[rules]") {
   CHECK(at::equal(all.sent[3], all.weights));
 }
 
-TEST_CASE("dual rules prepare only what is wanted", "[rules]") {
+TEST_CASE("dual rules skip undefined outputs", "[rules]") {
   vectors all{at::kDouble};
   vectors some{at::kDouble};
   for (auto& edge : some.edges) {
@@ -271,7 +271,7 @@ TEST_CASE("dual rules prepare only what is wanted", "[rules]") {
                                some.gradient, some.edges, some.weights));
 }
 
-TEST_CASE("a node without neighbours does an SGD step", "[rules]") {
+TEST_CASE("a node without neighbors does an SGD step", "[rules]") {
   vectors x{at::kDouble};
   auto expected = x.weights.sub(x.gradient.mul(0.125));
   auto next = at::zeros_like(x.weights);
@@ -287,7 +287,7 @@ TEST_CASE("a node without neighbours does an SGD step", "[rules]") {
 }
 
 TEST_CASE("delay compensation corrects to first order", "[rules]") {
-  // The gradient of w^2/2 is w, and its square stands for the curvature.
+  // The gradient of w^2/2 is w, and its square approximates the curvature.
   auto old = at::full({4}, 2.0, at::kDouble);
   auto now = at::full({4}, 2.5, at::kDouble);
   auto gradient = old.clone();
@@ -297,8 +297,8 @@ TEST_CASE("delay compensation corrects to first order", "[rules]") {
   CHECK(at::equal(gradient, at::full({4}, 2.5, at::kDouble)));
 }
 
-TEST_CASE("node and center move by the same way", "[rules]") {
-  // They are 8 apart, a quarter of which each moves.
+TEST_CASE("an elastic pull moves node and center by the same distance", "[rules]") {
+  // They start 8 apart, and each moves by a quarter of that.
   auto x = at::full({4}, 10.0, at::kDouble);
   auto center = at::full({4}, 2.0 + 2.0, at::kDouble);
   caps::elastic_pull(x, center, 0.25, x);
@@ -312,7 +312,7 @@ TEST_CASE("rules refuse parameters out of range", "[rules]") {
                     x.gradient, x.edges, x.weights);
   };
   CHECK_THROWS_WITH(isvr(2, 1, 0.1),
-                    contains("piw 2 with 1 steps a round and 4 neighbours")
+                    contains("piw 2 with 1 steps per round and 4 neighbors")
                       && contains("below 1.25"));
   CHECK_THROWS_AS(isvr(1.25, 1, 0.1), caps::input_error);
   CHECK_THROWS_AS(isvr(0, 1, 0.1), caps::input_error);
@@ -342,7 +342,7 @@ TEST_CASE("rules refuse parameters out of range", "[rules]") {
       caps::input_error);
 }
 
-TEST_CASE("rules refuse vectors that do not fit", "[rules]") {
+TEST_CASE("rules reject mismatched vectors", "[rules]") {
   for (const auto& x : rules) {
     INFO(x.name);
     vectors bad{at::kDouble};
@@ -354,5 +354,5 @@ TEST_CASE("rules refuse vectors that do not fit", "[rules]") {
   other.add("w", {3}, caps::parameter_kind::weight);
   CHECK_THROWS_WITH(
     caps::pdmm_sgd({}, 0.1, other, x.weights, x.gradient, x.edges, x.weights),
-    contains("for a net of 3"));
+    contains("but the model has 3"));
 }

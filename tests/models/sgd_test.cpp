@@ -13,7 +13,7 @@ namespace sgd_test {
 
 namespace {
 
-/// What torch.optim.SGD documents, one element at a time.
+/// Scalar implementation of the algorithm documented for torch.optim.SGD.
 struct plain_sgd {
   caps::sgd_options options;
   std::vector<double> velocity;
@@ -72,7 +72,7 @@ TEST_CASE("sgd follows torch's definition", "[sgd]") {
                       .momentum = 0.9,
                       .weight_decay = 0.05,
                       .nesterov = true});
-  // The half type takes the path of devices: tensor operations.
+  // bfloat16 uses the tensor-operation fallback.
   auto dtype = GENERATE(at::kDouble, at::kFloat, at::kBFloat16);
   auto tolerance = dtype == at::kDouble  ? 1e-14
                    : dtype == at::kFloat ? 1e-6
@@ -89,11 +89,11 @@ TEST_CASE("sgd follows torch's definition", "[sgd]") {
   }
 }
 
-TEST_CASE("sgd gives the same bits in place and elsewhere", "[sgd]") {
+TEST_CASE("sgd is bit-identical in place and out of place", "[sgd]") {
   caps::sgd_options options{
     .learning_rate = 0.1, .momentum = 0.9, .weight_decay = 1e-3};
   caps::sgd in_place{options, layout()};
-  caps::sgd elsewhere{options, layout()};
+  caps::sgd out_of_place{options, layout()};
   auto w = wave(0, at::kFloat);
   auto x = w.clone();
   for (int step = 0; step < 3; ++step) {
@@ -101,14 +101,14 @@ TEST_CASE("sgd gives the same bits in place and elsewhere", "[sgd]") {
     in_place.step(w, g, w);
     auto next = at::empty_like(x);
     auto before = x.clone();
-    elsewhere.step(x, g, next);
+    out_of_place.step(x, g, next);
     CHECK(at::equal(x, before));
     x = next;
   }
   CHECK(at::equal(w, x));
 }
 
-TEST_CASE("sgd refuses options that do not fit together", "[sgd]") {
+TEST_CASE("sgd rejects conflicting options", "[sgd]") {
   CHECK_THROWS_AS((caps::sgd{{.nesterov = true}, layout()}), caps::input_error);
   CHECK_THROWS_AS(
     (caps::sgd{{.momentum = 0.9, .dampening = 0.1, .nesterov = true},
@@ -116,7 +116,7 @@ TEST_CASE("sgd refuses options that do not fit together", "[sgd]") {
     caps::input_error);
 }
 
-TEST_CASE("sgd refuses vectors that do not fit", "[sgd]") {
+TEST_CASE("sgd rejects mismatched vectors", "[sgd]") {
   caps::sgd subject{{.momentum = 0.9}, layout()};
   auto w = wave(0, at::kFloat);
   CHECK_THROWS_AS(subject.step(w, wave(0, at::kFloat, 7), w), caps::error);
@@ -124,7 +124,7 @@ TEST_CASE("sgd refuses vectors that do not fit", "[sgd]") {
   CHECK_THROWS_AS(subject.step(w, w.view({17, 59}), w), caps::error);
 }
 
-TEST_CASE("sgd can leave biases and norms out of decay", "[sgd]") {
+TEST_CASE("sgd can exclude biases and normalization layers from weight decay", "[sgd]") {
   auto momentum = GENERATE(0.0, 0.9);
   caps::sgd_options options{.learning_rate = 0.1,
                             .momentum = momentum,

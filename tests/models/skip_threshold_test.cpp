@@ -19,22 +19,22 @@ const caps::skip_threshold_options options{.unchange_rate = 10,
 
 } // namespace
 
-TEST_CASE("a metric that rose raises the threshold", "[skip_threshold]") {
+TEST_CASE("an increase in the metric raises the threshold", "[skip_threshold]") {
   CHECK(caps::next_threshold(options, 10, metrics{1, 2, 3}) == 12);
   CHECK(caps::next_threshold(options, 10, metrics{3, 1, 2}) == 12);
   CHECK(caps::next_threshold(options, 10, metrics{3, NAN, 2}) == 12);
   CHECK(caps::next_threshold(options, 12, metrics{1, 2, 3}) == 13);
 }
 
-TEST_CASE("a metric that never rose lowers it", "[skip_threshold]") {
+TEST_CASE("a non-increasing metric lowers the threshold", "[skip_threshold]") {
   CHECK(caps::next_threshold(options, 10, metrics{3, 2, 2}) == 8);
-  // The rise lies before the history.
+  // The increase is outside the history window.
   CHECK(caps::next_threshold(options, 10, metrics{1, 3, 2, 1}) == 8);
   CHECK(caps::next_threshold(options, 10, metrics{}) == 8);
   CHECK(caps::next_threshold(options, 6, metrics{3, 2, 1}) == 5);
 }
 
-TEST_CASE("adjustments come every few steps", "[skip_threshold]") {
+TEST_CASE("the threshold is adjusted every scheduling_freq steps", "[skip_threshold]") {
   CHECK_FALSE(caps::adjusts_at(options, 0));
   CHECK_FALSE(caps::adjusts_at(options, 4));
   CHECK(caps::adjusts_at(options, 5));

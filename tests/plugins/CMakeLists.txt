@@ -1,18 +1,18 @@
-# Plug-ins with one fault each.
+# Plugins with one defect each.
 set(faulty broken_protocols fails_to_register missing_function no_entry
   other_version)
 foreach(fault ${faulty})
   caps_add_plugin(${fault} faulty/${fault}.cpp)
   target_link_libraries(${fault} PRIVATE caps_options)
 endforeach()
-# Who is at work on a plug-in does not optimize it.
+# Plugins under development are usually built without optimization.
 target_compile_options(fails_to_register PRIVATE -O0)
 
 # A device like a GPU, for machines without one.
 caps_add_plugin(far_device far_device.cpp $<TARGET_OBJECTS:caps_far_device>)
 target_link_libraries(far_device PRIVATE caps_options)
 
-# These run the program itself.
+# End-to-end tests.
 caps_test_program(tests_plugins)
 add_dependencies(tests_plugins caps_runtime_program far_device ${faulty})
 target_sources(tests_plugins PRIVATE
@@ -27,7 +27,7 @@ caps_test(PROGRAM tests_plugins FILE conformance_test.cpp LABELS plugins
 caps_test(PROGRAM tests_plugins FILE far_device_test.cpp LABELS plugins device
   TIMEOUT 300)
 
-# Every protocol of the program keeps its promises.
+# Conformance suite for every built-in protocol.
 foreach(protocol dsgd gossip_sgd pdmm_sgd admm_sgd pdmm_isvr admm_isvr c_admm
     push_sum choco_sgd d_squared exact_diffusion gradient_tracking local_sgd
     diloco slowmo sparta ad_psgd sync_sgd async_sgd
@@ -40,7 +40,7 @@ foreach(protocol dsgd gossip_sgd pdmm_sgd admm_sgd pdmm_isvr admm_isvr c_admm
   caps_set_test_environment(plugins.conform_${protocol})
 endforeach()
 
-# Those too that have a form with servers.
+# Parameter server variants.
 foreach(protocol local_sgd diloco)
   add_test(NAME plugins.conform_served_${protocol} COMMAND caps_runtime_program
     conform --protocol ${protocol} --limit 60 --set protocol.servers=1 --force
@@ -50,7 +50,7 @@ foreach(protocol local_sgd diloco)
   caps_set_test_environment(plugins.conform_served_${protocol})
 endforeach()
 
-# And no fault that comes at random breaks a rule: 800 storms.
+# Chaos tests: invariants must hold under random faults.
 foreach(protocol dsgd gossip_sgd pdmm_sgd admm_sgd pdmm_isvr admm_isvr c_admm
     push_sum choco_sgd d_squared exact_diffusion gradient_tracking local_sgd
     diloco slowmo sparta ad_psgd sync_sgd async_sgd
@@ -62,7 +62,7 @@ foreach(protocol dsgd gossip_sgd pdmm_sgd admm_sgd pdmm_isvr admm_isvr c_admm
   caps_set_test_environment(plugins.storm_${protocol})
 endforeach()
 
-# Schedules of faults that once broke one: protocol, graph, seed, faults.
+# Regression cases from chaos tests: protocol, graph, seed, faults.
 foreach(once "choco_sgd ring 24081 1,3,5" "choco_sgd random_regular 87582 1,2,3,4"
     "sync_sgd - 96778 1,2" "pdmm_sgd exponential 38974 4,5,6"
     "admm_isvr exponential 47960 3,5" "dsgd exponential 4638 2,3,4,5,6"
@@ -88,7 +88,7 @@ foreach(once "choco_sgd ring 24081 1,3,5" "choco_sgd random_regular 87582 1,2,3,
   caps_set_test_environment(${name})
 endforeach()
 
-# The example's whole life, from an empty folder.
+# Builds and runs the example plugin against a fresh installation.
 add_test(NAME plugins.out_of_tree COMMAND ${CMAKE_COMMAND}
   -D BUILD=${PROJECT_BINARY_DIR}
   -D EXAMPLE=${CMAKE_CURRENT_SOURCE_DIR}/momentum_gossip

@@ -1,6 +1,5 @@
-// What the conformance kit finds in protocols that are broken in known ways,
-// and that each failure can be seen again with the command it gives. The
-// program itself is run.
+// End-to-end tests of the conformance suite: it must detect known defects and
+// print commands that reproduce them.
 
 #include "tests/support/catch.hpp"
 
@@ -11,11 +10,11 @@
 
 using caps::test::process_options;
 using caps::test::process_result;
-using caps::test::workshop;
+using caps::test::cli_sandbox;
 
 namespace {
 
-process_result conform(const workshop& shop, const std::string& protocol,
+process_result conform(const cli_sandbox& sandbox, const std::string& protocol,
                        std::vector<std::string> more = {},
                        const process_options& options = {}) {
   std::vector<std::string> arguments{
@@ -23,11 +22,11 @@ process_result conform(const workshop& shop, const std::string& protocol,
     "--protocol", protocol,
     "--out",      "kit"};
   arguments.insert(arguments.end(), more.begin(), more.end());
-  return shop.caps(arguments, options);
+  return sandbox.caps(arguments, options);
 }
 
-/// Lets a signal end a process whatever it was built with: AddressSanitizer
-/// would report it and exit.
+/// Disables AddressSanitizer's SIGSEGV handler, so that the signal kills the
+/// process in every build.
 process_options with_plain_signals() {
   auto given = std::getenv("ASAN_OPTIONS");
   auto text = given == nullptr ? "" : std::string{given} + ":";
@@ -36,7 +35,7 @@ process_options with_plain_signals() {
   return result;
 }
 
-/// By check: pass, FAIL or -.
+/// Returns the result of each check: pass, FAIL or -.
 std::map<std::string, std::string> results(const std::string& out) {
   constexpr size_t name_width = 31, result_width = 7;
   std::map<std::string, std::string> found;
@@ -54,7 +53,7 @@ std::map<std::string, std::string> results(const std::string& out) {
   return found;
 }
 
-/// The command given for a check.
+/// Returns the reproduction command printed for a check.
 std::string command_for(const std::string& out, const std::string& check) {
   auto head = "\n" + check + ":\n  ";
   auto begin = out.find(head);
@@ -67,124 +66,124 @@ using table = std::map<std::string, std::string>;
 
 } // namespace
 
-TEST_CASE("a protocol that only works in fair weather is found out",
+TEST_CASE("a protocol that requires ideal links fails conformance",
           "[conformance]") {
-  workshop shop;
-  auto got = conform(shop, "naive");
+  cli_sandbox sandbox;
+  auto got = conform(sandbox, "naive");
   CHECK(got.err == "");
   CHECK(got.code == 1);
   auto found = results(got.out);
-  // On the real clock it is luck whether a neighbour gets ahead.
+  // On the real clock, the result depends on whether a neighbor gets ahead.
   CHECK(found.erase("across processes") == 1);
   CHECK(found
         == table{{"options", "pass"},
                  {"ideal links", "pass"},
-                 {"late links", "FAIL"},
+                 {"high-latency links", "FAIL"},
                  {"lossy links", "FAIL"},
                  {"duplicating links", "FAIL"},
                  {"reordering links", "FAIL"},
                  {"crash of any one node", "FAIL"},
                  {"any one node lost", "FAIL"},
-                 {"any one lost, then back", "FAIL"},
-                 {"any one paused", "FAIL"},
-                 {"any one cut off, then healed", "FAIL"},
-                 {"same bytes on 1 and 2 threads", "FAIL"},
+                 {"any one node restarted", "FAIL"},
+                 {"any one node paused", "FAIL"},
+                 {"any one node partitioned", "FAIL"},
+                 {"identical on 1 and 2 threads", "FAIL"},
                  {"convergence", "FAIL"},
                  {"message sizes", "pass"},
                  {"resume from a snapshot", "FAIL"}});
-  // The command shows it again.
+  // The command reproduces the failure.
   auto command = command_for(got.out, "lossy links");
   CHECK(command
         == "caps_runtime --scenario kit/lossy.toml --out kit/lossy "
            "--force --threads 1");
-  auto again = shop.caps({"--scenario", "kit/lossy.toml", "--out", "again"});
+  auto again = sandbox.caps({"--scenario", "kit/lossy.toml", "--out", "again"});
   CHECK(again.code == 1);
-  CHECK_THAT(again.err, contains("a message of another step"));
+  CHECK_THAT(again.err, contains("message from the wrong step"));
 }
 
-TEST_CASE("a protocol that hides what it does is found out", "[conformance]") {
-  workshop shop;
-  auto got = conform(shop, "careless");
+TEST_CASE("a nondeterministic, undocumented protocol fails conformance", "[conformance]") {
+  cli_sandbox sandbox;
+  auto got = conform(sandbox, "careless");
   CHECK(got.code == 1);
   CHECK(results(got.out)
         == table{{"options", "FAIL"},
                  {"ideal links", "pass"},
-                 {"late links", "pass"},
+                 {"high-latency links", "pass"},
                  {"lossy links", "pass"},
                  {"duplicating links", "pass"},
                  {"reordering links", "pass"},
                  {"crash of any one node", "pass"},
                  {"any one node lost", "-"},
-                 {"any one lost, then back", "-"},
-                 {"any one paused", "-"},
-                 {"any one cut off, then healed", "-"},
-                 {"same bytes on 1 and 2 threads", "FAIL"},
+                 {"any one node restarted", "-"},
+                 {"any one node paused", "-"},
+                 {"any one node partitioned", "-"},
+                 {"identical on 1 and 2 threads", "FAIL"},
                  {"convergence", "FAIL"},
                  {"message sizes", "FAIL"},
                  {"across processes", "FAIL"},
                  {"resume from a snapshot", "FAIL"}});
-  CHECK_THAT(got.out, contains("nothing explains 'strength'"));
+  CHECK_THAT(got.out, contains("option 'strength' has no description"));
   CHECK_THAT(command_for(got.out, "options"),
              starts_with("caps_runtime list protocols --plugin /"));
 }
 
-TEST_CASE("a protocol that forgets is found out", "[conformance]") {
-  workshop shop;
-  auto got = conform(shop, "forgetful");
+TEST_CASE("a protocol with incomplete snapshots fails conformance", "[conformance]") {
+  cli_sandbox sandbox;
+  auto got = conform(sandbox, "forgetful");
   CHECK(got.code == 1);
   auto found = results(got.out);
   CHECK(found["resume from a snapshot"] == "FAIL");
   found.erase("resume from a snapshot");
   for (const auto& [check, result] : found) {
-    // It says nothing of other neighbours.
+    // The protocol does not support membership changes.
     auto expected = check.starts_with("any one") ? "-" : "pass";
     CHECK(check + ": " + result == check + ": " + expected);
   }
-  // The command shows it again.
+  // The command reproduces the failure.
   auto command = command_for(got.out, "resume from a snapshot");
   auto second = command.find(" && caps_runtime replay ");
   REQUIRE(second != std::string::npos);
   auto again = caps::test::run({"/bin/sh", "-c",
-                                "cd " + shop.path().string() + " && "
+                                "cd " + sandbox.path().string() + " && "
                                   + caps::test::program_path()
                                   + command.substr(second + 16)},
                                {});
   INFO(again.err);
   CHECK(again.code == 1);
   CHECK_THAT(again.out, contains("differs"));
-  // One that says so is not checked.
+  // The check is skipped if the protocol declares no snapshot support.
   got
-    = conform(shop, "forgetful", {"--force", "--set", "protocol.admits=true"});
+    = conform(sandbox, "forgetful", {"--force", "--set", "protocol.admits=true"});
   CHECK(got.code == 0);
   CHECK(results(got.out)["resume from a snapshot"] == "-");
-  CHECK_THAT(got.out, contains("forgetful does not show its state"));
+  CHECK_THAT(got.out, contains("cannot snapshot protocol 'forgetful'"));
 }
 
-TEST_CASE("a protocol may do anything and the kit goes on", "[conformance]") {
-  workshop shop;
-  auto got = conform(shop, "naive", {"--set", "protocol.fault=segfault"},
+TEST_CASE("the suite survives protocols that crash, throw or hang", "[conformance]") {
+  cli_sandbox sandbox;
+  auto got = conform(sandbox, "naive", {"--set", "protocol.fault=segfault"},
                      with_plain_signals());
   CHECK(got.code == 1);
   CHECK(results(got.out).size() == 16);
-  CHECK_THAT(got.out, contains("was ended by signal 11"));
-  got = conform(shop, "naive", {"--force", "--set", "protocol.fault=throws"});
+  CHECK_THAT(got.out, contains("killed by signal 11"));
+  got = conform(sandbox, "naive", {"--force", "--set", "protocol.fault=throws"});
   CHECK(results(got.out)["ideal links"] == "FAIL");
-  CHECK_THAT(got.out, contains("no luck today"));
-  got = conform(shop, "naive", {"--force", "--set", "protocol.fault=silent"});
+  CHECK_THAT(got.out, contains("injected failure"));
+  got = conform(sandbox, "naive", {"--force", "--set", "protocol.fault=silent"});
   CHECK(results(got.out)["ideal links"] == "FAIL");
   CHECK(results(got.out)["lossy links"] == "FAIL");
-  CHECK_THAT(got.out, contains("the run stands still: no node waits"));
-  got = conform(shop, "naive",
+  CHECK_THAT(got.out, contains("the run is deadlocked: no node reports a pending wait"));
+  got = conform(sandbox, "naive",
                 {"--force", "--limit", "1", "--set", "protocol.fault=endless"});
   CHECK(results(got.out)["ideal links"] == "FAIL");
-  CHECK_THAT(got.out, contains("did not end within 1 s"));
+  CHECK_THAT(got.out, contains("timed out after 1 s"));
 }
 
-TEST_CASE("what cannot be checked is refused", "[conformance]") {
-  workshop shop;
-  auto got = conform(shop, "dsgdd");
+TEST_CASE("the suite rejects unknown protocols and options", "[conformance]") {
+  cli_sandbox sandbox;
+  auto got = conform(sandbox, "dsgdd");
   CHECK(got.code == 2);
   CHECK_THAT(got.err, starts_with("error: unknown protocol 'dsgdd' (did you "
                                   "mean 'dsgd'?)"));
-  CHECK(conform(shop, "naive", {"--set", "protocol.none=1"}).code == 2);
+  CHECK(conform(sandbox, "naive", {"--set", "protocol.none=1"}).code == 2);
 }

@@ -1,5 +1,5 @@
-// Brings a device that is out of reach (far_device.hpp): with it the program
-// runs as on a GPU, with --set model.device=privateuseone.
+// Plugin for a simulated device whose memory the host cannot access. Select it
+// with --set model.device=privateuseone to run as on a GPU.
 
 #include "runtime/plugin/plugin.hpp"
 

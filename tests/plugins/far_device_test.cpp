@@ -1,6 +1,6 @@
-// Whole runs where nobody here can read the memory of the nodes' vectors, as on
-// a GPU (far_device.hpp). LibTorch's operations give the same bits there, so
-// all files must come out as those of a run on the CPU.
+// End-to-end tests on a simulated device whose memory the host cannot read, as
+// on a GPU. LibTorch's operations are bit-identical there, so all output must
+// match a CPU run.
 
 #include "tests/support/catch.hpp"
 
@@ -11,14 +11,14 @@
 using caps::test::csv_without;
 using caps::test::process_result;
 using caps::test::read_text;
-using caps::test::workshop;
+using caps::test::cli_sandbox;
 
 namespace {
 
 const std::string far_plugin
   = std::string{CAPS_TEST_PLUGINS} + "/far_device.so";
 
-process_result train(const workshop& shop, const std::string& folder,
+process_result train(const cli_sandbox& sandbox, const std::string& folder,
                      std::vector<std::string> settings,
                      const caps::test::process_options& options = {}) {
   std::vector<std::string> arguments{"--scenario", "scenario.toml", "--plugin",
@@ -28,75 +28,75 @@ process_result train(const workshop& shop, const std::string& folder,
       arguments.emplace_back("--set");
     arguments.push_back(std::move(x));
   }
-  return shop.caps(arguments, options);
+  return sandbox.caps(arguments, options);
 }
 
 const std::string far = "model.device=privateuseone";
 
 } // namespace
 
-TEST_CASE("a run on another device leaves the same behind", "[far_device]") {
+TEST_CASE("a device run produces the same output as a CPU run", "[far_device]") {
   using settings = std::vector<std::string>;
   auto more = GENERATE(
     settings{"optimizer.name=adam"},
-    // With normalization, whose statistics the nodes average.
+    // BatchNorm statistics are averaged across nodes.
     settings{"model={name=\"resnet18\"}", "training.buffers=averaged",
              "data.train=60", "data.test=10", "training.epochs=1"},
     settings{"protocol.name=async_sgd", "optimizer.momentum=0.9"},
     settings{"protocol={name=\"sync_sgd\", compressor=\"caps\"}"},
     settings{"protocol={name=\"choco_sgd\", compressor=\"top_k\"}"});
   INFO(more.front());
-  workshop shop;
-  auto here = train(shop, "here", more);
+  cli_sandbox sandbox;
+  auto here = train(sandbox, "here", more);
   REQUIRE(here.err == "");
   auto mixed = more;
   more.push_back(far);
-  auto there = train(shop, "there", more);
+  auto there = train(sandbox, "there", more);
   CHECK(there.err == "");
   REQUIRE(there.code == 0);
   mixed.push_back("node=[{id=1, device=\"privateuseone\"}]");
-  auto both = train(shop, "both", mixed);
+  auto both = train(sandbox, "both", mixed);
   CHECK(both.err == "");
   REQUIRE(both.code == 0);
   for (auto other : {"there", "both"}) {
     INFO(other);
     for (auto node : {"0", "1", "2"}) {
       auto name = std::string{node} + ".safetensors";
-      CHECK(read_text(shop / "here" / name) == read_text(shop / other / name));
+      CHECK(read_text(sandbox / "here" / name) == read_text(sandbox / other / name));
     }
-    CHECK(csv_without(shop / "here" / "metrics.csv", "wall_time")
-          == csv_without(shop / other / "metrics.csv", "wall_time"));
+    CHECK(csv_without(sandbox / "here" / "metrics.csv", "wall_time")
+          == csv_without(sandbox / other / "metrics.csv", "wall_time"));
   }
 }
 
-TEST_CASE("processes on one device leave the same behind", "[far_device]") {
-  workshop shop;
-  auto one = train(shop, "one", {far});
+TEST_CASE("multiple processes on one device produce the same weights", "[far_device]") {
+  cli_sandbox sandbox;
+  auto one = train(sandbox, "one", {far});
   REQUIRE(one.code == 0);
-  auto three = train(shop, "three", {far, "--processes=3"});
+  auto three = train(sandbox, "three", {far, "--processes=3"});
   CHECK(three.err == "");
   REQUIRE(three.code == 0);
   for (auto node : {"0.safetensors", "1.safetensors", "2.safetensors"})
-    CHECK(read_text(shop / "one" / node) == read_text(shop / "three" / node));
+    CHECK(read_text(sandbox / "one" / node) == read_text(sandbox / "three" / node));
 }
 
-TEST_CASE("a recording of another device replays", "[far_device]") {
-  workshop shop;
-  auto run = train(shop, "out", {far, "recording.level=payloads"});
+TEST_CASE("the recording of a device run replays", "[far_device]") {
+  cli_sandbox sandbox;
+  auto run = train(sandbox, "out", {far, "recording.level=payloads"});
   REQUIRE(run.code == 0);
   auto asked
-    = shop.caps({"replay", "--verify", "out/run.caps", "--plugin", far_plugin});
+    = sandbox.caps({"replay", "--verify", "out/run.caps", "--plugin", far_plugin});
   CHECK(asked.err == "");
   CHECK(asked.code == 0);
 }
 
-TEST_CASE("a device without memory left is one line", "[far_device]") {
-  workshop shop;
+TEST_CASE("device out-of-memory is reported in one line", "[far_device]") {
+  cli_sandbox sandbox;
   for (auto bytes : {"1000", "40000"}) {
     INFO(bytes);
     caps::test::process_options options;
     options.environment = {std::string{"CAPS_FAR_MEMORY="} + bytes};
-    auto run = train(shop, bytes, {far}, options);
+    auto run = train(sandbox, bytes, {far}, options);
     CHECK(run.code == 1);
     CHECK_THAT(run.err, contains("out of memory: tried to allocate"));
     CHECK(std::ranges::count(run.err, '\n') == 1);

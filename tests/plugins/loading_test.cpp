@@ -1,5 +1,4 @@
-// What the program says of plug-ins that it cannot use, and where it looks for
-// those it can. The program itself is run.
+// End-to-end tests of plugin lookup and load errors.
 
 #include "tests/support/catch.hpp"
 
@@ -13,7 +12,7 @@ using caps::test::process_options;
 using caps::test::process_result;
 using caps::test::read_text;
 using caps::test::tiny_scenario;
-using caps::test::workshop;
+using caps::test::cli_sandbox;
 using caps::test::write_text;
 
 namespace {
@@ -26,10 +25,10 @@ process_result list_with(const std::string& file,
                          const std::string& fault = "") {
   process_options options;
   options.environment = {"CAPS_TEST_FAULT=" + fault};
-  return workshop{}.caps({"list", "optimizers", "--plugin", file}, options);
+  return cli_sandbox{}.caps({"list", "optimizers", "--plugin", file}, options);
 }
 
-void check_refused(const process_result& got, const std::string& expected) {
+void check_rejected(const process_result& got, const std::string& expected) {
   CHECK(got.err == "error: " + expected + "\n");
   CHECK(got.out == "");
   CHECK(got.code == 2);
@@ -37,134 +36,132 @@ void check_refused(const process_result& got, const std::string& expected) {
 
 } // namespace
 
-TEST_CASE("files that are no plug-ins are refused", "[loading]") {
-  workshop shop;
+TEST_CASE("files that are not plugins are rejected", "[loading]") {
+  cli_sandbox sandbox;
   auto load = [&](const std::string& file) {
-    return shop.caps({"list", "models", "--plugin", file});
+    return sandbox.caps({"list", "models", "--plugin", file});
   };
-  check_refused(load("none.so"), "plug-in none.so cannot be read: No such file "
+  check_rejected(load("none.so"), "plugin none.so cannot be read: No such file "
                                  "or directory");
-  check_refused(load("."), "plug-in . is no file, expected a shared library");
-  mkfifo((shop / "pipe.so").c_str(), 0600);
-  check_refused(load("pipe.so"),
-                "plug-in pipe.so is no file, expected a shared library");
-  check_refused(load("scenario.toml"),
-                "plug-in scenario.toml is no shared library");
-  write_text(shop / "empty.so", "");
-  check_refused(load("empty.so"), "plug-in empty.so is no shared library");
-  write_text(shop / "short.so", "\x7f"
+  check_rejected(load("."), "plugin . is not a regular file, expected a shared library");
+  mkfifo((sandbox / "pipe.so").c_str(), 0600);
+  check_rejected(load("pipe.so"),
+                "plugin pipe.so is not a regular file, expected a shared library");
+  check_rejected(load("scenario.toml"),
+                "plugin scenario.toml is not a shared library");
+  write_text(sandbox / "empty.so", "");
+  check_rejected(load("empty.so"), "plugin empty.so is not a shared library");
+  write_text(sandbox / "short.so", "\x7f"
                                 "ELF and nothing else");
-  check_refused(load("short.so"), "plug-in short.so is cut off");
+  check_rejected(load("short.so"), "plugin short.so is truncated");
   auto whole = read_text(plugin("fails_to_register"));
-  // What is loaded lies in front; names for a debugger may be missing.
+  // Truncate the loadable segments; the trailing debug symbols are optional.
   for (auto part : {0.01, 0.1, 0.25}) {
     auto size = static_cast<double>(whole.size()) * part;
-    write_text(shop / "cut.so", whole.substr(0, static_cast<size_t>(size)));
-    check_refused(load("cut.so"), "plug-in cut.so is cut off");
+    write_text(sandbox / "cut.so", whole.substr(0, static_cast<size_t>(size)));
+    check_rejected(load("cut.so"), "plugin cut.so is truncated");
   }
   auto other = whole;
   other[16] = 1; // an object file
-  write_text(shop / "other.so", other);
-  check_refused(load("other.so"),
-                "plug-in other.so is no shared library of this machine");
-  // A library, but of somebody else.
+  write_text(sandbox / "other.so", other);
+  check_rejected(load("other.so"),
+                "plugin other.so is not a shared library for this architecture");
+  // A valid shared library without the ABI marker.
   other = whole;
-  for (size_t i; (i = other.find("caps plug-in abi")) != std::string::npos;)
+  for (size_t i; (i = other.find("caps plugin abi")) != std::string::npos;)
     other[i] = 'C';
-  write_text(shop / "other.so", other);
-  check_refused(load("other.so"), "plug-in other.so is no plug-in: it has no "
-                                  "caps_plugin(), which CAPS_PLUGIN makes");
+  write_text(sandbox / "other.so", other);
+  check_rejected(load("other.so"), "plugin other.so has no entry point caps_plugin(); define it with CAPS_PLUGIN");
 }
 
-TEST_CASE("a plug-in of another version is not even loaded", "[loading]") {
+TEST_CASE("a plugin for another version is rejected before loading", "[loading]") {
   auto file = plugin("other_version");
-  check_refused(list_with(file),
-                "plug-in " + file
-                  + " was not built for this program (caps is 0.0.1 there "
-                    "and 0.1.0 here); build it again");
+  check_rejected(list_with(file),
+                "plugin " + file
+                  + " has an incompatible ABI (caps is 0.0.1 in the plugin and 0.1.0 in the runtime); rebuild it for this runtime");
 }
 
-TEST_CASE("a plug-in without its parts is refused", "[loading]") {
+TEST_CASE("a plugin with missing symbols is rejected", "[loading]") {
   auto file = plugin("missing_function");
-  check_refused(list_with(file),
-                "plug-in " + file
+  check_rejected(list_with(file),
+                "plugin " + file
                   + " cannot be loaded: undefined symbol: caps::removed(char "
                     "const*, double)");
   file = plugin("no_entry");
-  check_refused(list_with(file), "plug-in " + file
+  check_rejected(list_with(file), "plugin " + file
                                    + " cannot be loaded: undefined symbol: "
                                      "caps_plugin");
 }
 
-TEST_CASE("a plug-in that fails to register is refused", "[loading]") {
+TEST_CASE("a plugin that fails to register is rejected", "[loading]") {
   auto file = plugin("fails_to_register");
-  auto fails = "plug-in " + file + " fails to add its components";
-  check_refused(list_with(file, "twice"),
+  auto fails = "plugin " + file + " failed to register its components";
+  check_rejected(list_with(file, "twice"),
                 fails + ": optimizer 'twin' is registered twice");
-  check_refused(list_with(file, "taken"),
+  check_rejected(list_with(file, "taken"),
                 fails + ": protocol 'dsgd' is registered twice");
-  check_refused(list_with(file, "message"),
+  check_rejected(list_with(file, "message"),
                 fails
                   + ": message type 'caps::tensor_payload' is registered "
                     "twice");
-  check_refused(list_with(file, "throws"), fails + ": the moon is full");
-  check_refused(list_with(file, "throws a number"),
-                fails + ", and does not say why");
+  check_rejected(list_with(file, "throws"), fails + ": injected failure");
+  check_rejected(list_with(file, "throws a number"),
+                fails + ": unknown exception");
 }
 
-TEST_CASE("a plug-in adds to what can be listed", "[loading]") {
+TEST_CASE("list includes the components of a plugin", "[loading]") {
   auto got = list_with(plugin("fails_to_register"));
   CHECK(got.code == 0);
   CHECK_THAT(got.out, contains("\ntwin\n"));
-  CHECK_THAT(workshop{}.caps({"list", "optimizers"}).out, !contains("twin"));
+  CHECK_THAT(cli_sandbox{}.caps({"list", "optimizers"}).out, !contains("twin"));
 }
 
-TEST_CASE("a scenario names plug-ins relative to itself", "[loading]") {
-  workshop shop;
-  std::filesystem::create_directories(shop / "base/lib");
+TEST_CASE("plugin paths are relative to the scenario file", "[loading]") {
+  cli_sandbox sandbox;
+  std::filesystem::create_directories(sandbox / "base/lib");
   std::filesystem::copy_file(plugin("fails_to_register"),
-                             shop / "base/lib/twin.so");
+                             sandbox / "base/lib/twin.so");
   auto use = "[optimizer]\nname = \"twin\"\nlr = 0.01\n";
-  // In a file that includes another one, the other one's folder counts.
-  write_text(shop / "base/base.toml",
+  // A path in an included file is relative to that file.
+  write_text(sandbox / "base/base.toml",
              tiny_scenario + "[plugins]\nload = [\"lib/twin.so\"]\n");
-  write_text(shop / "scenario.toml",
+  write_text(sandbox / "scenario.toml",
              std::string{"include = \"base/base.toml\"\n"} + use);
-  auto got = shop.train();
+  auto got = sandbox.train();
   CHECK(got.err == "");
   REQUIRE(got.code == 0);
-  // The scenario a run leaves behind works from everywhere.
-  auto absolute = std::filesystem::canonical(shop / "base/lib/twin.so");
-  auto resolved = read_text(shop / "out/scenario.toml");
+  // The resolved scenario works from any directory.
+  auto absolute = std::filesystem::canonical(sandbox / "base/lib/twin.so");
+  auto resolved = read_text(sandbox / "out/scenario.toml");
   CHECK_THAT(resolved,
              contains("[plugins]\nload = [\"" + absolute.string() + "\"]"));
-  write_text(shop / "base/scenario.toml", resolved);
-  CHECK(shop.caps({"check", "base/scenario.toml"}).code == 0);
+  write_text(sandbox / "base/scenario.toml", resolved);
+  CHECK(sandbox.caps({"check", "base/scenario.toml"}).code == 0);
   // On the command line it is relative to the working directory.
-  write_text(shop / "scenario.toml", tiny_scenario + use);
-  CHECK(shop.caps({"check", "scenario.toml"}).code == 2);
+  write_text(sandbox / "scenario.toml", tiny_scenario + use);
+  CHECK(sandbox.caps({"check", "scenario.toml"}).code == 2);
   for (const std::string option : {"--plugin=base/lib/twin.so",
                                    "--set=plugins.load=['base/lib/twin.so']"}) {
-    auto checked = shop.caps({"check", "scenario.toml", option});
+    auto checked = sandbox.caps({"check", "scenario.toml", option});
     CHECK(checked.err == "");
     CHECK_THAT(checked.out, contains(absolute.string()));
   }
-  // One file in both places is one plug-in.
-  write_text(shop / "scenario.toml", tiny_scenario + use
+  // A plugin named in both places is loaded once.
+  write_text(sandbox / "scenario.toml", tiny_scenario + use
                                        + "[plugins]\nload = "
                                          "[\"base/lib/twin.so\"]\n");
   CHECK(
-    shop.caps({"check", "scenario.toml", "--plugin", "base/lib/twin.so"}).code
+    sandbox.caps({"check", "scenario.toml", "--plugin", "base/lib/twin.so"}).code
     == 0);
-  CHECK(shop.train({"--force", "--processes", "2"}).code == 0);
+  CHECK(sandbox.train({"--force", "--processes", "2"}).code == 0);
 }
 
-TEST_CASE("a wrong [plugins] is told with its place", "[loading]") {
+TEST_CASE("errors in [plugins] include their location", "[loading]") {
   auto check = [](const std::string& list, const std::string& expected) {
-    workshop shop{"[plugins]\nload = " + list + "\n"};
-    check_refused(shop.caps({"check", "scenario.toml"}), expected);
+    cli_sandbox sandbox{"[plugins]\nload = " + list + "\n"};
+    check_rejected(sandbox.caps({"check", "scenario.toml"}), expected);
   };
-  check("[\"none.so\"]", "scenario.toml:2:9: plugins.load: plug-in none.so "
+  check("[\"none.so\"]", "scenario.toml:2:9: plugins.load: plugin none.so "
                          "cannot be read: No such file or directory");
   check("[7]", "scenario.toml:2:9: plugins.load: expected strings, found 7 "
                "(integer)");
@@ -172,34 +169,33 @@ TEST_CASE("a wrong [plugins] is told with its place", "[loading]") {
                        "found \"none.so\" (string)");
 }
 
-TEST_CASE("a recording loads no plug-in by itself", "[loading]") {
-  workshop shop{tiny_scenario + "[optimizer]\nname = \"twin\"\nlr = 0.01\n"};
+TEST_CASE("a recording never loads a plugin without consent", "[loading]") {
+  cli_sandbox sandbox{tiny_scenario + "[optimizer]\nname = \"twin\"\nlr = 0.01\n"};
   auto file = plugin("fails_to_register");
-  REQUIRE(shop.train({"--plugin", file, "--record", "events"}).code == 0);
+  REQUIRE(sandbox.train({"--plugin", file, "--record", "events"}).code == 0);
   const std::string recording = "out/run.caps";
   const std::vector<std::vector<std::string>> commands{
     {"replay", recording, "--verify"},
     {"fork", recording, "--at", "5", "--out", "fork", "--force", "--quiet"}};
   for (auto command : commands) {
-    check_refused(shop.caps(command),
-                  recording + ": it was made with the plug-in " + file
-                    + ", whose code would run in this program; if you know "
-                      "where it comes from, load it with --plugin "
-                    + file + ", or with --trust whatever the recording names");
+    check_rejected(sandbox.caps(command),
+                  recording + ": loading the required plugin " + file
+                    + " would execute its code; if you trust its source, pass --plugin "
+                    + file + ", or --trust to load everything the recording names");
     command.insert(command.end(), {"--plugin", file});
-    CHECK(shop.caps(command).code == 0);
+    CHECK(sandbox.caps(command).code == 0);
     command.resize(command.size() - 2);
     command.emplace_back("--trust");
-    CHECK(shop.caps(command).code == 0);
+    CHECK(sandbox.caps(command).code == 0);
   }
   auto replay = [&](const std::vector<std::string>& more) {
     std::vector<std::string> command{"replay",   recording,   "--command",
                                      "exact on", "--command", "step 5"};
     command.insert(command.end(), more.begin(), more.end());
-    return shop.caps(command);
+    return sandbox.caps(command);
   };
-  CHECK_THAT(replay({}).err, contains("with --trust"));
+  CHECK_THAT(replay({}).err, contains("or --trust"));
   CHECK(replay({"--trust"}).code == 0);
-  // What needs none of its code goes without.
-  CHECK(shop.caps({"replay", recording, "--command", "step 5"}).code == 0);
+  // Commands that do not execute plugin code need no consent.
+  CHECK(sandbox.caps({"replay", recording, "--command", "step 5"}).code == 0);
 }

@@ -1,4 +1,4 @@
-# Installs to an empty folder, builds the example against what lies there, and
+# Installs to an empty directory, builds the example plugin against it, and
 # runs it. (guides.plug_in does so with the commands of actors/protocols/README.md.)
 cmake_minimum_required(VERSION 3.25)
 
@@ -6,7 +6,7 @@ set(prefix ${SCRATCH}/installed)
 set(folder ${SCRATCH}/momentum_gossip)
 set(caps_runtime ${prefix}/bin/caps_runtime)
 
-# Runs a command in the example's folder; `out` is what it printed.
+# Runs a command in the example's directory and stores its output in `out`.
 function(run out)
   execute_process(COMMAND ${ARGN} WORKING_DIRECTORY ${folder}
     OUTPUT_VARIABLE text ERROR_VARIABLE problem RESULT_VARIABLE code)
@@ -33,7 +33,7 @@ endfunction()
 file(STRINGS ${EXAMPLE}/momentum_gossip.cpp lines)
 list(LENGTH lines length)
 if(length GREATER 85)
-  message(FATAL_ERROR "the example has ${length} lines, promised are 85")
+  message(FATAL_ERROR "the example has ${length} lines, but the limit is 85")
 endif()
 
 file(REMOVE_RECURSE ${SCRATCH})
@@ -49,8 +49,8 @@ run(out ${CMAKE_COMMAND} --build build)
 run(out ${caps_runtime} list protocols --plugin build/momentum_gossip.so)
 expect("${out}" "\nmomentum_gossip\n    SGD whose .*\n    beta = 0.9 ")
 
-# The scenario loads it; so does the scenario with all keys, from elsewhere, and
-# so do the processes of a run.
+# The plugin loads from the scenario, from the resolved scenario in another
+# directory, and in worker processes.
 run(out ${caps_runtime} --scenario ring4.toml --out first --threads 1)
 expect("${out}" "ring4: 4 nodes \\(ring\\), momentum_gossip")
 run(out ${caps_runtime} --scenario first/scenario.toml --out second --threads 2)

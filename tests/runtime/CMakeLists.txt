@@ -55,7 +55,7 @@ caps_test(PROGRAM tests_runtime FILE wire/repeated_payloads_test.cpp)
 caps_test(PROGRAM tests_runtime FILE wire/wire_link_test.cpp)
 caps_test(PROGRAM tests_runtime FILE monitor/metrics_test.cpp)
 
-# These run the program itself.
+# End-to-end tests.
 add_dependencies(tests_runtime caps_runtime_program)
 target_sources(tests_runtime PRIVATE
   ../support/process.cpp

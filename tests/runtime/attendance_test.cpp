@@ -1,18 +1,18 @@
-// What it cost a run that nodes came and went.
+// Tests goodput and stall accounting under churn.
 
 #include "tests/support/catch.hpp"
 
 #include "runtime/report/attendance.hpp"
 
-namespace attendance_test {
+namespace availability_test {
 
 using namespace caps;
 using namespace std::chrono_literals;
 
 namespace {
 
-/// Four nodes make an update in 10 ms, and tell of themselves after 10.
-void tell(attendance& to, node_id node, int64_t from, int64_t until) {
+/// Reports a row every 10 steps, at 10 ms per step.
+void report_progress(availability& to, node_id node, int64_t from, int64_t until) {
   for (auto step = from; step <= until; step += 10) {
     metrics_row x;
     x.node = node;
@@ -23,24 +23,24 @@ void tell(attendance& to, node_id node, int64_t from, int64_t until) {
 }
 
 view_row view(int64_t number, std::chrono::nanoseconds at, int64_t from_step,
-              std::vector<node_id> living) {
-  view_row result{number, at, at, from_step, std::move(living), "why"};
+              std::vector<node_id> live_nodes) {
+  view_row result{number, at, at, from_step, std::move(live_nodes), "why"};
   result.happened = at;
   return result;
 }
 
 } // namespace
 
-TEST_CASE("updates of a node that was away are missed", "[attendance]") {
-  // Away for 100 updates, or at 1 s to 2 s, where nobody knows the update.
+TEST_CASE("the updates of an absent node count as missed", "[attendance]") {
+  // Absent for 100 updates, or from 1 s to 2 s if the view has no step.
   auto steps = GENERATE(std::pair{100, 200}, std::pair{-1, -1});
-  attendance all{4, {}, false};
+  availability all{4, {}, false};
   all.on_view(view(1, 1s, steps.first, {0, 1, 2}));
   all.on_view(view(2, 2s, steps.second, {0, 1, 2, 3}));
   for (node_id node = 0; node < 3; ++node)
-    tell(all, node, 10, 1000);
-  tell(all, 3, 10, 90);
-  tell(all, 3, 210, 1000);
+    report_progress(all, node, 10, 1000);
+  report_progress(all, 3, 10, 90);
+  report_progress(all, 3, 210, 1000);
   auto x = all.conclude();
   CHECK(x.views == 2);
   CHECK(x.missed_updates == 100);
@@ -50,34 +50,34 @@ TEST_CASE("updates of a node that was away are missed", "[attendance]") {
                                      "goodput 97.5 %"));
 }
 
-TEST_CASE("a node that is gone for good misses the rest", "[attendance]") {
-  attendance all{4, {}, false};
+TEST_CASE("a permanently lost node misses all remaining updates", "[attendance]") {
+  availability all{4, {}, false};
   all.on_view(view(1, 5s, 500, {0, 1, 2}));
   for (node_id node = 0; node < 3; ++node)
-    tell(all, node, 10, 1000);
-  tell(all, 3, 10, 500);
+    report_progress(all, node, 10, 1000);
+  report_progress(all, 3, 10, 500);
   auto x = all.conclude();
   CHECK(x.missed_updates == 500);
   CHECK(x.goodput.value() == Approx(3500. / 4000));
 }
 
-TEST_CASE("whoever joins later has missed nothing", "[attendance]") {
-  attendance all{4, {3}, false};
+TEST_CASE("a late joiner misses no updates", "[attendance]") {
+  availability all{4, {3}, false};
   all.on_view(view(1, 5s, 500, {0, 1, 2, 3}));
   for (node_id node = 0; node < 3; ++node)
-    tell(all, node, 10, 1000);
-  tell(all, 3, 510, 1000);
+    report_progress(all, node, 10, 1000);
+  report_progress(all, 3, 510, 1000);
   auto x = all.conclude();
   CHECK(x.missed_updates == 0);
   CHECK(x.goodput.value() == Approx(1).epsilon(1e-3));
 }
 
-TEST_CASE("workers of a server make all their updates", "[attendance]") {
-  attendance all{2, {}, true};
+TEST_CASE("workers of a parameter server miss no updates", "[attendance]") {
+  availability all{2, {}, true};
   all.on_view(view(1, 1s, -1, {0, 2}));
   all.on_view(view(2, 3s, -1, {0, 1, 2}));
-  tell(all, 0, 10, 1000);
-  tell(all, 2, 10, 3000); // the server's versions
+  report_progress(all, 0, 10, 1000);
+  report_progress(all, 2, 10, 3000); // the server's versions
   for (int64_t step = 10; step <= 1000; step += 10) {
     metrics_row x;
     x.node = 1;
@@ -87,12 +87,12 @@ TEST_CASE("workers of a server make all their updates", "[attendance]") {
   }
   auto x = all.conclude();
   CHECK(x.missed_updates == 0);
-  // Node 0 has nothing to do for the last 2 s of 12.
+  // Node 0 is idle for the last 2 of 12 s.
   CHECK(x.goodput.value() == Approx(2000. / 2400));
 }
 
-TEST_CASE("stalls are those of nodes that train", "[attendance]") {
-  attendance all{2, {}, true};
+TEST_CASE("only stalls of training nodes count", "[attendance]") {
+  availability all{2, {}, true};
   auto say = [&](node_id node, const char* name, double value) {
     all.on_metrics({{node, 0, 0, 0}, 1, 0, {{name, "", 0, value}}});
   };
@@ -106,4 +106,4 @@ TEST_CASE("stalls are those of nodes that train", "[attendance]") {
   CHECK(!x.goodput);
 }
 
-} // namespace attendance_test
+} // namespace availability_test

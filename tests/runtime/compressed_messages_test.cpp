@@ -27,7 +27,7 @@ settings_list operator+(settings_list x, const settings_list& y) {
   return x;
 }
 
-/// A small net on made-up pictures; `settings` override keys.
+/// A small model on synthetic images; `settings` override keys.
 run_plan plan_of(const settings_list& settings) {
   constexpr auto text = R"(
 seed = 5
@@ -61,7 +61,7 @@ public:
     loss[x.node] = x.train.loss.value_or(0);
   }
 
-  /// By what it is about.
+  /// Returns a metric's values, keyed by their `of` label.
   std::map<std::string, double> metric(node_id node, const std::string& name) {
     std::map<std::string, double> result;
     for (const auto& x : metrics[node].values)
@@ -94,7 +94,7 @@ const settings_list exact{
   "protocol.compressor=caps", "protocol.round_factor=-1",
   "protocol.unchange_rate=100", "protocol.adjust_rate=0"};
 
-/// Skips much.
+/// Skips aggressively.
 const settings_list rounded{
   "protocol.compressor=caps", "protocol.round_factor=2",
   "protocol.unchange_rate=50", "protocol.adjust_rate=0"};
@@ -108,7 +108,7 @@ void check_equal(const recorder& x, const recorder& y) {
   }
 }
 
-void check_refused(const settings_list& settings, const std::string& expected) {
+void check_rejected(const settings_list& settings, const std::string& expected) {
   INFO(expected);
   try {
     plan_of(settings);
@@ -120,7 +120,7 @@ void check_refused(const settings_list& settings, const std::string& expected) {
 
 } // namespace
 
-TEST_CASE("caps that skips nothing changes nothing", "[compressed_messages]") {
+TEST_CASE("lossless CaPS skipping does not change the result", "[compressed_messages]") {
   auto setting = GENERATE(
     settings_list{}, settings_list{"protocol.mix=fresh"},
     settings_list{"communication.mode=overlap", "link.latency=15ms",
@@ -141,7 +141,7 @@ TEST_CASE("caps that skips nothing changes nothing", "[compressed_messages]") {
   auto blocks = settings_list{fmt::format("protocol.block={}", block)};
   auto whole = execute(setting);
   check_equal(execute(setting + exact + blocks), whole);
-  // What travels both ways may be made smaller.
+  // Servers can compress both directions.
   if (setting.empty() || !setting.front().starts_with("protocol.name"))
     return;
   check_equal(execute(setting + exact + blocks
@@ -149,7 +149,7 @@ TEST_CASE("caps that skips nothing changes nothing", "[compressed_messages]") {
               whole);
 }
 
-TEST_CASE("compressors leave out what they say", "[compressed_messages]") {
+TEST_CASE("compressors save the bytes that they report", "[compressed_messages]") {
   auto protocol = GENERATE(as<std::string>{}, "sync_sgd", "async_sgd", "dsgd");
   auto name = settings_list{"protocol.name=" + protocol};
   auto whole = execute(name);
@@ -169,20 +169,20 @@ TEST_CASE("compressors leave out what they say", "[compressed_messages]") {
   for (node_id node = 0; node < 3; ++node) {
     auto before = static_cast<double>(whole.bytes[node]);
     auto now = static_cast<double>(less.bytes[node]);
-    // Messages have a frame of less than 250 bytes.
+    // The overhead per message is below 250 bytes.
     auto messages = 3 * 8 * (protocol == "dsgd" ? 2 : 1);
     CHECK(now < x.share * before + 250 * messages);
     auto saved = less.metric(node, "bytes_saved").at("");
     if (protocol == "dsgd")
-      saved *= 2; // each neighbour gets the same
+      saved *= 2; // two neighbors
     CHECK(saved > 0.1 * before);
     CHECK(std::abs(before - now - saved) < 250 * messages);
   }
-  // It still learns: chance is log 10.
+  // The model still learns: random guessing has a loss of log 10.
   CHECK(less.loss[protocol == "dsgd" ? 0 : 3] < 2.3);
 }
 
-TEST_CASE("caps tells what it skips and from where on",
+TEST_CASE("CaPS reports skipped fractions and its threshold",
           "[compressed_messages]") {
   auto protocol = GENERATE(as<std::string>{}, "sync_sgd", "dsgd");
   auto moving
@@ -203,7 +203,7 @@ TEST_CASE("caps tells what it skips and from where on",
   CHECK(result.metric(0, "skip_threshold").at("") != 40);
 }
 
-TEST_CASE("pulls that are lost are sent again in full",
+TEST_CASE("dropped pulls are resent in full",
           "[compressed_messages]") {
   auto protocol = GENERATE(as<std::string>{}, "sync_sgd", "async_sgd");
   auto lossy = settings_list{"protocol.name=" + protocol,
@@ -217,11 +217,11 @@ TEST_CASE("pulls that are lost are sent again in full",
     lossy.push_back("communication.timeout=2s");
   }
   auto more = exact + settings_list{"protocol.compress_pulls=true"};
-  // A worker that took a part for the whole would compute other gradients.
+  // Mistaking a partial update for the full vector would change the gradients.
   check_equal(execute(lossy + more), execute(lossy));
 }
 
-TEST_CASE("runs with compressors are the same to the bit every time",
+TEST_CASE("compressed runs are deterministic",
           "[compressed_messages]") {
   auto x = GENERATE(
     settings_list{"protocol.compressor=random_k", "protocol.share=0.1"},
@@ -241,24 +241,24 @@ TEST_CASE("compressors work on the real clock", "[compressed_messages]") {
               execute(settings));
 }
 
-TEST_CASE("scenarios with compressors are refused if they make no sense",
+TEST_CASE("invalid compressor settings are rejected",
           "[compressed_messages]") {
-  check_refused(
+  check_rejected(
     exact + settings_list{"communication.kind=round", "communication.steps=4"},
     "every_step");
-  check_refused(exact + settings_list{"training.same_start=false"},
+  check_rejected(exact + settings_list{"training.same_start=false"},
                 "training.same_start");
-  check_refused({"protocol.compressor=random_k", "protocol.unbiased=true"},
+  check_rejected({"protocol.compressor=random_k", "protocol.unbiased=true"},
                 "residual = false");
-  check_refused({"protocol.name=sync_sgd", "protocol.compressor=caps",
+  check_rejected({"protocol.name=sync_sgd", "protocol.compressor=caps",
                  "protocol.unchange_rate=70"},
                 "max_bound");
-  check_refused({"protocol.name=sync_sgd", "protocol.compress_pulls=true"},
+  check_rejected({"protocol.name=sync_sgd", "protocol.compress_pulls=true"},
                 "needs a compressor");
-  check_refused({"protocol.compressor=top_q"}, "did you mean 'top_k'");
+  check_rejected({"protocol.compressor=top_q"}, "did you mean 'top_k'");
 }
 
-TEST_CASE("another compressor drops the options of the file's own",
+TEST_CASE("overriding the compressor drops the original's options",
           "[compressed_messages]") {
   auto known = built_in_components();
   constexpr auto text

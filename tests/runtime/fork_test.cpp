@@ -24,7 +24,7 @@ recording_diff diff_of(const recorded_run& x, const recorded_run& y) {
 
 } // namespace
 
-TEST_CASE("a fork that changes nothing is the run itself", "[fork]") {
+TEST_CASE("a fork without changes reproduces the run", "[fork]") {
   using list = std::vector<std::string>;
   const list lossy{"link.drop=0.05",     "link.duplicate=0.05",
                    "link.latency=4ms",   "link.jitter=3ms",
@@ -76,7 +76,7 @@ TEST_CASE("a fork that changes nothing is the run itself", "[fork]") {
     CHECK(same.from > at / 4);
 }
 
-TEST_CASE("a fork goes on from a state as it does from the start", "[fork]") {
+TEST_CASE("forking from a snapshot equals forking from the start", "[fork]") {
   auto setting
     = GENERATE("optimizer.lr=0.001", "link.latency=7ms", "link.drop=0.5",
                "fault=[{node=1, at='0s'}]", "schedule.kind='exponential'");
@@ -97,14 +97,14 @@ TEST_CASE("a fork goes on from a state as it does from the start", "[fork]") {
   }
   recording_file sound{one.file};
   CHECK(verify(sound).events == one.outcome.events);
-  // Where states hold changes.
+  // Fork again, from a snapshot that includes the changes.
   auto again = fork(one, folder / "again.caps", one.outcome.events, {});
   CHECK(again.from > 130);
   CHECK(contents(again, "event") == contents(one, "event"));
   CHECK(contents(again, "snapshot") == contents(one, "snapshot"));
 }
 
-TEST_CASE("a fork parts from its run after the event", "[fork]") {
+TEST_CASE("a fork diverges only after the fork event", "[fork]") {
   auto setting
     = GENERATE("optimizer.lr=0.001", "optimizer.momentum=0.9",
                "link.latency=7ms", "link.drop=0.5", "compute.step_time='25ms'",
@@ -123,7 +123,7 @@ TEST_CASE("a fork parts from its run after the event", "[fork]") {
   check_replays(other);
 }
 
-TEST_CASE("a fork may go on with other options of its protocol", "[fork]") {
+TEST_CASE("a fork can change protocol options", "[fork]") {
   auto [before, setting]
     = GENERATE(std::pair{std::vector<std::string>{"protocol.name=pdmm_sgd"},
                          "protocol.eta=3.5"},
@@ -149,12 +149,12 @@ TEST_CASE("a fork may go on with other options of its protocol", "[fork]") {
   CHECK(x.equal >= 60);
   CHECK_FALSE(x.same_events());
   check_replays(other);
-  // To take up what one has already changes nothing.
+  // Reapplying the same setting has no effect.
   auto same = fork(other, folder / "same.caps", 90, {setting});
   CHECK(diff_of(other, same).same_events());
 }
 
-TEST_CASE("a fork may go on without a node", "[fork]") {
+TEST_CASE("a fork can inject a crash", "[fork]") {
   temporary_folder folder;
   auto run = record(folder / "run.caps", {"communication.timeout=100ms"}, 1);
   auto other
@@ -171,7 +171,7 @@ TEST_CASE("a fork may go on without a node", "[fork]") {
   check_replays(other);
 }
 
-TEST_CASE("a fork may keep a node that crashed", "[fork]") {
+TEST_CASE("a fork can remove a crash", "[fork]") {
   temporary_folder folder;
   auto run
     = record(folder / "run.caps",
@@ -184,11 +184,11 @@ TEST_CASE("a fork may keep a node that crashed", "[fork]") {
   check_replays(other);
 }
 
-TEST_CASE("a state of another configuration is refused", "[fork]") {
+TEST_CASE("a run snapshot from another configuration is rejected", "[fork]") {
   temporary_folder folder;
   auto run = record(folder / "run.caps", {"optimizer.name=adam"}, 1);
   recording_file file{run.file};
-  auto state = state_before(file, run.outcome.events);
+  auto state = run_snapshot_before(file, run.outcome.events);
   REQUIRE(state);
   run_settings settings;
   settings.from = &*state;
@@ -204,16 +204,16 @@ TEST_CASE("a state of another configuration is refused", "[fork]") {
   };
   auto position = std::to_string(state->position);
   CHECK_THAT(refusal({"optimizer.name=sgd"}),
-             contains("the state after event " + position
-                      + ", node 0, does not hold 'optimizer."));
+             contains("run snapshot after event " + position
+                      + ": node 0 is missing 'optimizer."));
   CHECK_THAT(refusal({"optimizer.name=adam", "nodes.count=4"}),
-             contains("of 3 nodes, expected 4"));
+             contains("for 3 nodes, expected 4"));
   CHECK_THAT(refusal({"optimizer.name=adam", "data.features=8"}),
              contains("node 0"));
   CHECK(refusal({"optimizer.name=adam"}) == "");
 }
 
-TEST_CASE("a state knows links that became ideal", "[fork]") {
+TEST_CASE("run snapshots preserve links that became ideal", "[fork]") {
   temporary_folder folder;
   auto run = record(folder / "run.caps",
                     {"link.latency=7ms", "link.jitter=5ms",
@@ -244,13 +244,13 @@ TEST_CASE("a fork can be forked", "[fork]") {
   CHECK(file.meta("changes")
         == R"([{"after":50,"set":["optimizer.lr=0.001"]},)"
            R"({"after":100,"set":["link.latency=3ms"]}])");
-  // Before its change, it is as if that had not been.
+  // Forking before a change discards that change.
   auto back = fork(two, folder / "back.caps", 40, {});
   CHECK(diff_of(run, back).same_events());
 }
 
-TEST_CASE("a fork meets the learning rate of its settings", "[fork]") {
-  // With the step size 0 from there on, and no memory, nothing moves any more.
+TEST_CASE("a fork applies the new learning rate", "[fork]") {
+  // With zero learning rate and no momentum, the weights stay constant.
   temporary_folder folder;
   auto run
     = record(folder / "run.caps", {"nodes.count=1", "optimizer.momentum=0"}, 1);
@@ -261,7 +261,7 @@ TEST_CASE("a fork meets the learning rate of its settings", "[fork]") {
       REQUIRE(x.state == events_of(other)[12].state);
 }
 
-TEST_CASE("what cannot change in the course of a run is refused", "[fork]") {
+TEST_CASE("a fork rejects keys that cannot change mid-run", "[fork]") {
   temporary_folder folder;
   auto run = record(folder / "run.caps", {}, 1);
   auto problem = [&](int64_t after, const std::string& setting) {
@@ -273,7 +273,7 @@ TEST_CASE("what cannot change in the course of a run is refused", "[fork]") {
     return std::string{};
   };
   CHECK_THAT(problem(10, "model.name=lenet5"),
-             contains("cannot change in the course of a run"));
+             contains("cannot change during a run"));
   CHECK_THAT(problem(10, " topology . kind = 'ring'"),
              contains("only keys of [compute]"));
   CHECK_THAT(problem(10, "protocol.name=gossip_sgd"),
@@ -281,9 +281,9 @@ TEST_CASE("what cannot change in the course of a run is refused", "[fork]") {
   auto unfit = fork(run, folder / "no.caps", 10, {"protocol.compressor=caps"});
   CHECK(unfit.end.code == exit_code::failure);
   CHECK_THAT(unfit.end.text,
-             contains("cannot change like this") && contains("node 0"));
+             contains("cannot change these protocol options mid-run") && contains("node 0"));
   CHECK_THAT(problem(10, "link.drop=0\n[model]\nname='lenet5'"),
-             contains("cannot change in the course of a run"));
+             contains("cannot change during a run"));
   CHECK_THAT(problem(10, "optimizer.name=adam"), contains("optimizer.name"));
   CHECK_THAT(problem(10, "link.drop=2"), contains("link.drop"));
   CHECK_THAT(problem(0, "link.drop=1"), contains("has events 1 to"));
@@ -292,16 +292,16 @@ TEST_CASE("what cannot change in the course of a run is refused", "[fork]") {
   auto real = record(folder / "real.caps",
                      {"clock.kind=real", "membership.views=true"}, 1);
   CHECK_THROWS_WITH(fork(real, folder / "no.caps", 10, {}),
-                    contains("with membership.views"));
+                    contains("that uses membership.views"));
 }
 
-TEST_CASE("a difference of two recordings is told with its event and curves",
+TEST_CASE("diff reports the first divergent event and the learning curves",
           "[fork]") {
   temporary_folder folder;
   auto a = record(folder / "a.caps", {}, 1);
   auto b = record(folder / "b.caps", {"training.epochs=3"}, 1);
   auto x = diff_of(a, b);
-  // The shorter run ends where the longer one goes on.
+  // The shorter run is a prefix of the longer one.
   CHECK(x.equal >= b.outcome.events - 6);
   REQUIRE_FALSE(x.same_events());
   REQUIRE(x.metrics.at("train_loss").size() == 4);

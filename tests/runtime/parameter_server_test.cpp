@@ -62,13 +62,13 @@ public:
     versions.push_back(x.stamp.step);
   }
 
-  bool told(const std::string& part) const {
+  bool logged(const std::string& part) const {
     return std::ranges::any_of(events, [&](const std::string& x) {
       return x.find(part) != std::string::npos;
     });
   }
 
-  /// The histogram of a metric about `of`.
+  /// Returns the histogram of a metric with the label `of`.
   std::map<int64_t, double> histogram(node_id node, const std::string& name,
                                       const std::string& of) {
     std::map<int64_t, double> result;
@@ -83,7 +83,7 @@ public:
   std::vector<std::string> events;
   std::map<node_id, node_metrics> metrics;
   std::vector<int64_t> versions;
-  /// The servers' last parameters.
+  /// The servers' final parameters.
   at::Tensor weights;
 };
 
@@ -135,11 +135,11 @@ double largest(const at::Tensor& x) {
 
 } // namespace
 
-TEST_CASE("sync_sgd with n workers is one node with the n-fold batch",
+TEST_CASE("sync_sgd with n workers equals SGD with n times the batch size",
           "[parameter_server]") {
   auto plan = plan_of({"optimizer.momentum=0.9"});
-  // The gradient of a batch is a sum here: the mean of n of them is that of
-  // the union at 1/n of the learning rate.
+  // Gradients are summed over the batch, so the mean of n gradients equals the
+  // gradient of the union at 1/n of the learning rate.
   sgd rule{{.learning_rate = 0.01 / 4, .momentum = 0.9}};
   std::vector<int64_t> all;
   for (const auto& shard : plan.shard_of_node)
@@ -156,7 +156,7 @@ TEST_CASE("sync_sgd with n workers is one node with the n-fold batch",
   CHECK(result.versions.back() == 25);
 }
 
-TEST_CASE("servers that share the parameters compute what one computes",
+TEST_CASE("sharded servers match a single server",
           "[parameter_server]") {
   auto servers = GENERATE(2, 3, 7);
   auto setting = fmt::format("protocol.servers={}", servers);
@@ -166,7 +166,7 @@ TEST_CASE("servers that share the parameters compute what one computes",
   REQUIRE(several.end.text == "");
   CHECK(at::equal(one.weights, several.weights));
   CHECK(several.versions == one.versions);
-  // One row each, of which the first server's has been measured.
+  // Each node has one row; only the first server's has test metrics.
   auto last = std::ranges::count_if(
     several.rows, [](const metrics_row& x) { return x.epoch == 25; });
   CHECK(last == 4 + servers);
@@ -174,15 +174,15 @@ TEST_CASE("servers that share the parameters compute what one computes",
     CHECK(x.test.loss.has_value() == (x.node == 4));
 }
 
-TEST_CASE("sync_sgd gives the same on both clocks", "[parameter_server]") {
+TEST_CASE("sync_sgd gives the same result on both clocks", "[parameter_server]") {
   auto now = execute({"clock.kind=real"});
   REQUIRE(now.end.text == "");
   CHECK(at::equal(now.weights, execute(std::vector<std::string>{}).weights));
 }
 
-TEST_CASE("a worker that starts before its server loses nothing",
+TEST_CASE("a worker that starts before its server does not time out",
           "[parameter_server]") {
-  // Who starts first is up to the threads: try often.
+  // The start order depends on thread scheduling, so repeat the run.
   for (int i = 0; i < 30; ++i) {
     auto result
       = execute({"clock.kind=real", "training.epochs=1",
@@ -222,8 +222,8 @@ TEST_CASE("async_sgd corrects stale gradients as published",
           "[parameter_server]") {
   auto lambda = GENERATE(0.0, 0.7);
   auto inverse = GENERATE(false, true);
-  // Worker 0 needs 10 ms a gradient, worker 1 37: while worker 1 computes,
-  // worker 0 makes three updates, at times four.
+  // A gradient takes 10 ms on worker 0 and 37 ms on worker 1, so worker 0 makes
+  // three or four updates per gradient of worker 1.
   auto plan
     = plan_of({"protocol.name=async_sgd", "nodes.count=2", "training.epochs=8",
                "optimizer.lr=0.001", "compute.step_time=10ms",
@@ -279,7 +279,7 @@ TEST_CASE("a worker never gets further ahead than max_staleness",
   CHECK(bounded.versions.back() == 160);
 }
 
-TEST_CASE("sync_sgd drops what backup workers send late",
+TEST_CASE("sync_sgd drops late gradients of backup workers",
           "[parameter_server]") {
   auto result
     = execute({"protocol.backup_workers=1", "node=[{id=3, factor=3.5}]"});
@@ -287,7 +287,7 @@ TEST_CASE("sync_sgd drops what backup workers send late",
   CHECK(result.versions.back() == 25);
   auto dropped = result.histogram(4, "late_gradients_dropped", "");
   CHECK(dropped[0] == 7); // one every 3.5 steps
-  // What is left is the mean of three workers' gradients in every step.
+  // Each step applies the mean gradient of the other three workers.
   auto plan = plan_of({});
   sgd rule{{.learning_rate = 0.01 / 3}};
   std::vector<int64_t> first;
@@ -300,7 +300,7 @@ TEST_CASE("sync_sgd drops what backup workers send late",
   CHECK(largest(result.weights - expected) <= 1e-13 * largest(expected));
 }
 
-TEST_CASE("the loss of a worker ends a run or not, as the scenario says",
+TEST_CASE("min_workers decides whether losing a worker fails the run",
           "[parameter_server]") {
   std::vector<std::string> silent{"node=[{id=2, delay=\"20s\"}]",
                                   "communication.timeout=300ms"};
@@ -310,23 +310,23 @@ TEST_CASE("the loss of a worker ends a run or not, as the scenario says",
     CHECK(result.end.text.find("without worker 2") != std::string::npos);
     CHECK(result.end.text.find("min_workers is 4") != std::string::npos);
   }
-  SECTION("sync_sgd goes on") {
+  SECTION("sync_sgd continues") {
     auto result
       = execute(silent + std::vector<std::string>{"protocol.min_workers=3"});
     CHECK(result.end.text == "");
     CHECK(result.versions.back() == 25);
-    CHECK(result.told("server 4 goes on without worker 2"));
+    CHECK(result.logged("server 4 continues without worker 2"));
   }
-  SECTION("async_sgd goes on") {
+  SECTION("async_sgd continues") {
     auto more = GENERATE(as<std::string>{}, "protocol.max_staleness=2");
     auto result = execute(
       silent + std::vector<std::string>{"protocol.name=async_sgd"}
       + (more.empty() ? std::vector<std::string>{} : std::vector{more}));
     CHECK(result.end.text == "");
     CHECK(result.versions.back() == 75);
-    CHECK(result.told("server 4 goes on without worker 2"));
+    CHECK(result.logged("server 4 continues without worker 2"));
   }
-  SECTION("the last one is needed") {
+  SECTION("at least one worker is required") {
     auto result = execute({"compute.delay=20s", "communication.timeout=300ms",
                            "protocol.name=async_sgd"});
     CHECK(result.end.code == exit_code::lost);
@@ -334,7 +334,7 @@ TEST_CASE("the loss of a worker ends a run or not, as the scenario says",
   }
 }
 
-TEST_CASE("runs with servers are the same to the bit every time",
+TEST_CASE("parameter server runs are deterministic",
           "[parameter_server]") {
   std::vector<std::string> settings{
     "protocol.name=async_sgd", "compute.delay=30ms", "compute.delay_std=20ms",
@@ -349,23 +349,23 @@ TEST_CASE("runs with servers are the same to the bit every time",
         == second.histogram(4, "staleness", "1"));
 }
 
-TEST_CASE("scenarios with servers are refused if they make no sense",
+TEST_CASE("invalid parameter server settings are rejected",
           "[parameter_server]") {
-  check_error({"protocol.backup_workers=4"}, "only 4 workers");
+  check_error({"protocol.backup_workers=4"}, "less than the number of workers, 4");
   check_error({"protocol.name=async_sgd", "protocol.max_staleness=-1"},
               "max_staleness");
   check_error({"protocol.name=async_sgd", "protocol.max_staleness=1.5"},
-              "counts steps");
+              "must be an integer or inf");
   check_error({"protocol={name=\"sync_sgd\", compensation=0.5}"},
               "unknown key 'protocol.compensation'");
   check_error({"protocol.min_workers=5"}, "only 4 workers");
-  check_error({"protocol.servers=8"}, "cannot share 7 parameters");
+  check_error({"protocol.servers=8"}, "cannot shard 7 parameters");
   check_error({"topology.kind=full"},
-              "topology.kind: sync_sgd makes no use of it");
+              "topology.kind: is not used by sync_sgd");
   check_error({"training.same_start=false"}, "training.same_start");
   check_error({"nodes.count=3", "data.name=\"synthetic\"",
                "model.name=\"logistic\"", "partition.kind=\"labels\""},
-              "10 classes evenly to 3 nodes");
+              "10 classes evenly among 3 nodes");
 }
 
 } // namespace parameter_server_test

@@ -29,9 +29,9 @@ TEST_CASE("actors reproduce the golden trajectories", "[protocol_reference]") {
   for (const auto& file : caps::test::reference_files()) {
     auto x = caps::test::read_reference(file);
     if (x.nodes < 2)
-      continue; // an optimizer's trajectory, proved with the rules
+      continue; // covered by the optimizer tests
     if (!x.center.empty())
-      continue; // only the server shows its parameters
+      continue; // only the server reports parameters
     INFO(file.string() << ": " << x.protocol);
     auto steps = x.trajectory.size() - 1;
     auto plan = caps::test::plan_of(x, static_cast<int64_t>(steps));
@@ -48,7 +48,7 @@ TEST_CASE("actors reproduce the golden trajectories", "[protocol_reference]") {
   CHECK(checked >= 32);
 }
 
-TEST_CASE("nodes that come and go follow their golden trajectories",
+TEST_CASE("runs with a node restart follow their golden trajectories",
           "[protocol_reference]") {
   const std::string name
     = GENERATE("dsgd", "gossip_sgd", "pdmm_sgd", "admm_sgd", "pdmm_isvr",
@@ -74,7 +74,7 @@ TEST_CASE("nodes that come and go follow their golden trajectories",
       REQUIRE(relative_error(ours[k][i], expected) <= 1e-9);
       ++checked;
     }
-  // Node 2 is away for six updates; a server tells of itself once an epoch.
+  // Node 2 is absent for six updates; a server reports once per epoch.
   CHECK(checked == (served ? 24 : 3 * 24 - 6));
 }
 
@@ -86,7 +86,7 @@ TEST_CASE("servers follow their golden trajectories", "[protocol_reference]") {
   auto steps = static_cast<int64_t>(x.trajectory.size()) - 1;
   auto plan = caps::test::plan_of(x, steps);
   auto all = caps::test::trajectory_of(plan);
-  // Its versions count the updates of all workers.
+  // The server version counts the updates of all workers.
   auto rounds = x.center.size() - 1;
   REQUIRE(rounds == static_cast<size_t>(steps / x.hyper.local_steps));
   for (size_t round = 1; round <= rounds; ++round) {
@@ -97,7 +97,7 @@ TEST_CASE("servers follow their golden trajectories", "[protocol_reference]") {
   }
 }
 
-TEST_CASE("servers follow their golden fragments", "[protocol_reference]") {
+TEST_CASE("Streaming DiLoCo fragments follow their golden trajectories", "[protocol_reference]") {
   auto x = caps::test::built_in_reference("paper_streaming_diloco");
   auto steps = x.center.size() - 1;
   auto plan = caps::test::plan_of(x, static_cast<int64_t>(steps));
@@ -110,7 +110,7 @@ TEST_CASE("servers follow their golden fragments", "[protocol_reference]") {
     };
     for (size_t k = 1; k <= steps; ++k) {
       auto expected = part(x.center[k]);
-      // A server counts all updates of a round once it has been told of them.
+      // A server counts the updates of a round only when it receives them.
       if (expected == part(x.center[k - 1]))
         continue;
       INFO("server " << server.server << " after " << k << " steps");

@@ -25,7 +25,7 @@ int64_t count(const recorded_run& run, const std::string& what) {
 
 } // namespace
 
-TEST_CASE("a run on the virtual clock is recorded the same twice",
+TEST_CASE("virtual-clock recordings are deterministic",
           "[recording]") {
   auto settings = GENERATE(
     std::vector<std::string>{},
@@ -51,7 +51,7 @@ TEST_CASE("a run on the virtual clock is recorded the same twice",
   }
 }
 
-TEST_CASE("every cause comes before its effect, at its time", "[recording]") {
+TEST_CASE("causes precede their effects and match the send time", "[recording]") {
   auto clock = GENERATE("virtual", "real");
   temporary_folder folder;
   auto run = record(folder / "run.caps",
@@ -69,7 +69,7 @@ TEST_CASE("every cause comes before its effect, at its time", "[recording]") {
       const auto& cause = rows.at(*x.cause);
       REQUIRE(x.sent == cause.time);
       REQUIRE(x.time >= cause.time);
-      // What a node does to itself has its cause there, too.
+      // This also holds for messages that a node sends to itself.
       REQUIRE(cause.destination == x.source);
     } else {
       REQUIRE(x.kind == "start");
@@ -83,13 +83,13 @@ TEST_CASE("every cause comes before its effect, at its time", "[recording]") {
   CHECK(kinds
         == std::set<std::string>{"start", "pull", "parameters", "gradient",
                                  "gradient_ready"});
-  // Whoever adopts the parameters it was sent has the server's state.
+  // A worker that adopts the parameters has the server's state digest.
   for (const auto& [sequence, x] : rows)
     if (x.kind == "parameters" && x.state)
       REQUIRE(rows.at(*x.cause).state.value_or(*x.state) == *x.state);
 }
 
-TEST_CASE("levels decide what is kept", "[recording]") {
+TEST_CASE("the recording level selects the recorded tables", "[recording]") {
   temporary_folder folder;
   auto level = [&](const std::string& name) {
     return record(folder / (name + ".caps"), {"recording.level=" + name}, 1);
@@ -101,7 +101,7 @@ TEST_CASE("levels decide what is kept", "[recording]") {
   auto events = level("events");
   CHECK(count(events, "event") > 0);
   CHECK(count(events, "payload") == 0);
-  // Three nodes: at the start, after each epoch.
+  // Three nodes, at the start and after each epoch.
   CHECK(count(events, "snapshot WHERE kind = 'parameters'") == 3 * (1 + 4));
   auto payloads = level("payloads");
   CHECK(count(payloads, "payload")
@@ -111,7 +111,7 @@ TEST_CASE("levels decide what is kept", "[recording]") {
   CHECK(contents(events, values) == contents(metrics, values));
 }
 
-TEST_CASE("payloads are kept of nodes that may come and go", "[recording]") {
+TEST_CASE("payloads are recorded with elastic membership", "[recording]") {
   temporary_folder folder;
   auto run = record(folder / "run.caps",
                     {"recording.level=payloads", "membership.views=true"}, 1);
@@ -121,7 +121,7 @@ TEST_CASE("payloads are kept of nodes that may come and go", "[recording]") {
         == 0);
 }
 
-TEST_CASE("recording changes nothing in a run", "[recording]") {
+TEST_CASE("recording does not affect the results", "[recording]") {
   temporary_folder folder;
   auto settings
     = GENERATE(std::vector<std::string>{"link.latency=1ms", "link.drop=0.1",
@@ -135,7 +135,7 @@ TEST_CASE("recording changes nothing in a run", "[recording]") {
   CHECK_FALSE(std::filesystem::exists(folder / "none.caps"));
 }
 
-TEST_CASE("snapshots hold the parameters whose digest their event has",
+TEST_CASE("snapshots match the state digest of their event",
           "[recording]") {
   temporary_folder folder;
   auto run = record(folder / "run.caps", {}, 1);
@@ -153,10 +153,10 @@ TEST_CASE("snapshots hold the parameters whose digest their event has",
   CHECK(found == 3 * 4);
 }
 
-TEST_CASE("a recording that cannot be written ends, and the run does not",
+TEST_CASE("a write error stops the recording but not the run",
           "[recording]") {
   temporary_folder folder;
-  // Past the limit, the system refuses to write as it does on a full disk.
+  // Exceeding the file size limit emulates a full disk.
   std::signal(SIGXFSZ, SIG_IGN);
   rlimit before{};
   REQUIRE(getrlimit(RLIMIT_FSIZE, &before) == 0);
@@ -171,7 +171,7 @@ TEST_CASE("a recording that cannot be written ends, and the run does not",
   INFO(run.outcome.failure);
   CHECK(run.outcome.failure.find("run.caps") != std::string::npos);
   CHECK(run.failures == std::vector<std::string>{run.outcome.failure});
-  // What was committed before is there, and nothing else.
+  // The file contains exactly the committed events.
   CHECK(count(run, "event") == run.outcome.events);
   CHECK(count(run, "event")
         == SQLite::Database{run.file.string()}
@@ -185,7 +185,7 @@ TEST_CASE("a full disk ends the recording and leaves room for the results",
   auto disk = folder / "disk";
   std::filesystem::create_directory(disk);
   if (mount("tmpfs", disk.c_str(), "tmpfs", 0, "size=6m") != 0) {
-    WARN("only root can make a small disk; not tested");
+    WARN("skipped: mounting a tmpfs requires root");
     return;
   }
   auto run = record(disk / "run.caps",
@@ -199,7 +199,7 @@ TEST_CASE("a full disk ends the recording and leaves room for the results",
   CHECK(left > 2'000'000);
 }
 
-TEST_CASE("a folder that is not there costs the recording alone",
+TEST_CASE("a missing directory fails only the recording",
           "[recording]") {
   temporary_folder folder;
   auto run = record(folder / "nowhere" / "run.caps", {}, 1);
@@ -207,7 +207,7 @@ TEST_CASE("a folder that is not there costs the recording alone",
   CHECK(run.outcome.failure.find("nowhere/run.caps") != std::string::npos);
 }
 
-TEST_CASE("a node that fails leaves a note at every level", "[recording]") {
+TEST_CASE("node failures are recorded at every level", "[recording]") {
   auto level = GENERATE("metrics", "events");
   temporary_folder folder;
   auto run = record(folder / "run.caps",

@@ -32,7 +32,7 @@ int64_t digest_of(const at::Tensor& x) {
 
 } // namespace
 
-TEST_CASE("a run on the virtual clock runs again as it was", "[rerun]") {
+TEST_CASE("a virtual-clock run replays exactly", "[rerun]") {
   auto settings = GENERATE(
     std::vector<std::string>{"protocol.name=dsgd"},
     std::vector<std::string>{"protocol.name=gossip_sgd",
@@ -56,7 +56,7 @@ TEST_CASE("a run on the virtual clock runs again as it was", "[rerun]") {
   CHECK(report.events == run.outcome.events);
 }
 
-TEST_CASE("new nodes go on where the old ones were", "[rerun]") {
+TEST_CASE("restored nodes continue identically", "[rerun]") {
   auto settings = GENERATE(
     std::vector<std::string>{"protocol.name=dsgd",
                              "communication.mode=overlap"},
@@ -111,7 +111,7 @@ TEST_CASE("new nodes go on where the old ones were", "[rerun]") {
                              "protocol.compensation=0.1"},
     std::vector<std::string>{"protocol.name=async_sgd", "schedule.kind=step",
                              "schedule.every=2", "clock.kind=real"});
-  // Something is on its way all the time.
+  // Keep messages in flight at all times.
   for (auto own :
        {"link.latency=4ms", "link.jitter=3ms", "compute.step_time_std=3ms"})
     settings.emplace_back(own);
@@ -133,7 +133,7 @@ TEST_CASE("new nodes go on where the old ones were", "[rerun]") {
                       contains("has events 1 to"));
 }
 
-TEST_CASE("a run on the real clock runs again in its recorded order",
+TEST_CASE("a real-clock run replays in its recorded order",
           "[rerun]") {
   temporary_folder folder;
   for (int i = 0; i < 20; ++i) {
@@ -149,7 +149,7 @@ TEST_CASE("a run on the real clock runs again in its recorded order",
   }
 }
 
-TEST_CASE("peers on the real clock run again with their lost messages",
+TEST_CASE("a real-clock run with dropped messages replays",
           "[rerun]") {
   temporary_folder folder;
   auto run = record(folder / "run.caps",
@@ -164,14 +164,14 @@ TEST_CASE("peers on the real clock run again with their lost messages",
   CHECK(report.events == run.outcome.events);
 }
 
-TEST_CASE("the first event that differs is named, and the tensor", "[rerun]") {
+TEST_CASE("replay reports the first divergent event and tensor", "[rerun]") {
   temporary_folder folder;
   auto clock = GENERATE("virtual", "real");
   auto run = record(folder / "run.caps",
                     {fmt::format("clock.kind={}", clock), "nodes.count=2"}, 1);
   REQUIRE(run.end.text == "");
   recording_file file{run.file};
-  // Momentum has no say in the first update.
+  // Momentum does not affect the first update.
   auto plan = small_plan({"nodes.count=2", "optimizer.momentum=0.5001",
                           fmt::format("clock.kind={}", clock)});
   auto report = check_replay(file, plan, {});
@@ -188,7 +188,7 @@ TEST_CASE("the first event that differs is named, and the tensor", "[rerun]") {
   CHECK(report.where->sequence > report.first->recorded.sequence);
 }
 
-TEST_CASE("nodes can be looked at after every event", "[rerun]") {
+TEST_CASE("nodes can be inspected after every event", "[rerun]") {
   temporary_folder folder;
   auto clock = GENERATE("virtual", "real");
   auto run = record(folder / "run.caps",
@@ -199,8 +199,8 @@ TEST_CASE("nodes can be looked at after every event", "[rerun]") {
   REQUIRE(run.end.text == "");
   recording_file file{run.file};
   auto plan = plan_of(file, built_in_components());
-  rerun again{plan, 1, rerun_facts_of(file, plan)};
-  event_rows rows{file};
+  rerun again{plan, 1, load_rerun_inputs(file, plan)};
+  event_reader rows{file};
   std::map<node_id, int64_t> expected;
   for (event_row x; rows.next(x);) {
     auto waiting = again.position() > 0 ? again.inbox(x.destination)
@@ -209,7 +209,7 @@ TEST_CASE("nodes can be looked at after every event", "[rerun]") {
     INFO((found ? found->text() : ""));
     REQUIRE_FALSE(found);
     REQUIRE(again.position() == x.sequence);
-    // What is handled next was on its way, unless the node made it itself.
+    // The message was in the inbox, unless the node sent it to itself.
     if (x.source >= 0 && x.source != x.destination)
       REQUIRE(std::ranges::any_of(waiting, [&](const rerun::pending& y) {
         return y.kind == x.kind && y.message == x.message && y.cause == x.cause;
@@ -227,15 +227,15 @@ TEST_CASE("nodes can be looked at after every event", "[rerun]") {
   CHECK(again.position() == run.outcome.events);
 }
 
-TEST_CASE("states are found at every event, forwards and backwards",
+TEST_CASE("node states are available at every event, forward and backward",
           "[rerun]") {
-  // A kilobyte remembers a few states, and the rest is run again.
+  // A 1 kB cache holds only a few states; the others are recomputed.
   auto memory = GENERATE(size_t{1} << 30, size_t{1000});
   temporary_folder folder;
   auto run = record(folder / "run.caps", {"training.epochs=2"}, 1);
   recording_file file{run.file};
   auto plan = plan_of(file, built_in_components());
-  // Snapshots often, now and then, and never.
+  // Frequent, occasional and no snapshots.
   auto [snapshot_memory, between] = GENERATE(
     std::pair<size_t, int64_t>{1 << 20, 2}, std::pair<size_t, int64_t>{8000, 1},
     std::pair<size_t, int64_t>{0, 1'000'000});
@@ -273,7 +273,7 @@ TEST_CASE("states are found at every event, forwards and backwards",
   CHECK(states.inbox(0, events.back().sequence).empty());
 }
 
-TEST_CASE("a look at late events goes on from a state in the recording",
+TEST_CASE("inspecting a late event starts from a run snapshot",
           "[rerun]") {
   auto settings = GENERATE(
     std::vector<std::string>{},
@@ -307,21 +307,21 @@ TEST_CASE("a look at late events goes on from a state in the recording",
     }
     return result;
   };
-  // Whoever begins at the start stumbles over the third event.
+  // A replay from the start would fail at the third event.
   std::string trap = "UPDATE event SET node_step = 77 WHERE sequence = 3";
   std::string no_states = "DELETE FROM snapshot WHERE encoding LIKE "
                           "'safetensors%'";
   CHECK(look(trap) == look(no_states));
   CHECK_THROWS_WITH(look(trap + ";" + no_states),
-                    contains("does not run as recorded"));
+                    contains("replay diverges from the recording"));
 }
 
-TEST_CASE("what was not recorded cannot be run again", "[rerun]") {
+TEST_CASE("a recording without events cannot be replayed", "[rerun]") {
   temporary_folder folder;
   auto run = record(folder / "run.caps", {"recording.level=metrics"}, 1);
   recording_file file{run.file};
   CHECK_THROWS_WITH(plan_of(file, built_in_components()),
-                    contains("holds no events (level \"metrics\")"));
+                    contains("without events (level \"metrics\")"));
 }
 
 TEST_CASE("the scenario of a recording is not trusted", "[rerun]") {
@@ -338,6 +338,6 @@ TEST_CASE("the scenario of a recording is not trusted", "[rerun]") {
     recording_file file{run.file};
     CHECK_THROWS_WITH(plan_of(file, built_in_components()), contains(why));
   };
-  refused("include = '/etc/passwd'\n", "includes other files");
-  refused("\"incl\\u0075de\" = '/etc/passwd'\n", "includes other files");
+  refused("include = '/etc/passwd'\n", "must not include other files");
+  refused("\"incl\\u0075de\" = '/etc/passwd'\n", "must not include other files");
 }

@@ -1,20 +1,20 @@
-// What processes of a run expect of each other.
+// Tests the limits of the links between processes.
 
 #include "tests/support/catch.hpp"
 
 #include "runtime/launch/run_links.hpp"
 #include "tests/runtime/support/recorded_run.hpp"
 
-namespace run_links_test {
+namespace link_config_test {
 
 using namespace caps;
 
-TEST_CASE("only where nobody waits may messages take each other's place",
+TEST_CASE("queued messages are superseded only if nodes never wait",
           "[run_links]") {
   auto may = [](const std::string& settings) {
     auto plan = test::small_plan({settings});
-    auto where = placement::evenly(plan.environment->nodes, 2);
-    return limits_of(plan, where, 0).at(1).newest_suffices;
+    auto where = placement::round_robin(plan.environment->nodes, 2);
+    return limits_of(plan, where, 0).at(1).drop_superseded;
   };
   CHECK(may("communication.mode=overlap"));
   for (auto settings : {"protocol.name=dsgd", "protocol.name=async_sgd",
@@ -22,12 +22,12 @@ TEST_CASE("only where nobody waits may messages take each other's place",
     CHECK_FALSE(may(settings));
 }
 
-TEST_CASE("a link has room for what its edges carry", "[run_links]") {
+TEST_CASE("the send queue limit scales with the number of edges", "[run_links]") {
   auto plan = test::small_plan(
     {"nodes.count=12", "topology.kind=full", "data.features=100000"});
-  auto where = placement::evenly(plan.environment->nodes, 2);
+  auto where = placement::round_robin(plan.environment->nodes, 2);
   auto limits = limits_of(plan, where, 0).at(1);
   CHECK(limits.waiting_bytes >= 2 * 36 * limits.payload_bytes);
 }
 
-} // namespace run_links_test
+} // namespace link_config_test

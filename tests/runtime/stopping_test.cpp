@@ -9,7 +9,7 @@
 #include <thread>
 #include <utility>
 
-namespace stopping_test {
+namespace early_stopping_test {
 
 using namespace caps;
 
@@ -33,48 +33,48 @@ metrics_row row(int64_t epoch, double accuracy) {
 
 } // namespace
 
-TEST_CASE("a run ends below the median of the others' best", "[stopping]") {
+TEST_CASE("median stopping compares the best values so far", "[stopping]") {
   auto a = curve({0.5, 0.7}), b = curve({0.6, 0.5}), c = curve({0.2, 0.3});
   std::vector<const learning_curve*> others{&a, &b, &c};
-  // After one epoch the median is 0.5, after two 0.6: the best until then.
+  // The median of the best values so far is 0.5 at epoch 1 and 0.6 at epoch 2.
   CHECK_FALSE(is_below_median(curve({0.5}), 1, others));
   CHECK(is_below_median(curve({0.49}), 1, others));
   CHECK(is_below_median(curve({0.5, 0.59}), 2, others));
   CHECK_FALSE(is_below_median(curve({0.6, 0.1}), 2, others));
-  // Those that never came so far do not count, and two are too few.
+  // Trials that stopped earlier do not count, and two trials are too few.
   auto early = curve({0.9});
   others = {&a, &b, &early};
   CHECK_FALSE(is_below_median(curve({0.1, 0.1}), 2, others));
 }
 
-TEST_CASE("whoever runs side by side, the same runs are stopped",
+TEST_CASE("early stopping is independent of trial scheduling",
           "[stopping]") {
   std::atomic<bool> interrupted{false};
-  rivals all{interrupted};
+  trials all{interrupted};
   for (size_t i = 0; i < 4; ++i)
     CHECK(all.add() == i);
-  // The last one is the first to be there, and waits for the others.
+  // The last trial reports first and waits for the others.
   all.report(3, 1, 0.4);
-  CHECK_FALSE(all.falls_behind(3, 1));
+  CHECK_FALSE(all.should_stop(3, 1));
   std::optional<bool> behind;
-  std::thread last{[&] { behind = all.wait_whether_behind(3, 1); }};
+  std::thread last{[&] { behind = all.wait_should_stop(3, 1); }};
   all.report(1, 1, 0.5);
   all.report(0, 1, 0.6);
   all.report(2, 1, 0.2);
   last.join();
   CHECK(behind == true);
-  // Nobody waits for those that have ended.
+  // Finished trials are not waited for.
   all.end(0);
   all.end(1);
   all.end(2);
   all.report(3, 2, 0.1);
-  CHECK(all.falls_behind(3, 2) == false);
+  CHECK(all.should_stop(3, 2) == false);
   interrupted = true;
   all.start(0);
-  CHECK_FALSE(all.wait_whether_behind(3, 1));
+  CHECK_FALSE(all.wait_should_stop(3, 1));
 }
 
-TEST_CASE("at each rung the best part goes on", "[stopping]") {
+TEST_CASE("each rung promotes the top fraction", "[stopping]") {
   stopping_rule rule{stopping_rule::kind::halving, 1, 3};
   CHECK(rungs_of(rule, 10) == std::vector<int64_t>{1, 3, 9});
   CHECK(rungs_of(rule, 9) == std::vector<int64_t>{1, 3});
@@ -83,13 +83,13 @@ TEST_CASE("at each rung the best part goes on", "[stopping]") {
   rule.eta = 2;
   CHECK(rungs_of(rule, 20) == std::vector<int64_t>{4, 8, 16});
   using values = std::vector<std::optional<double>>;
-  CHECK(best_part(values{0.1, 0.3, std::nullopt, 0.3, 0.2, 0.3}, 3)
+  CHECK(select_promoted(values{0.1, 0.3, std::nullopt, 0.3, 0.2, 0.3}, 3)
         == std::vector<size_t>{1, 3});
-  CHECK(best_part(values{0.1, 0.2}, 3) == std::vector<size_t>{1});
-  CHECK(best_part(values{std::nullopt, std::nullopt}, 3).empty());
+  CHECK(select_promoted(values{0.1, 0.2}, 3) == std::vector<size_t>{1});
+  CHECK(select_promoted(values{std::nullopt, std::nullopt}, 3).empty());
 }
 
-TEST_CASE("halving leaves out settings by the mean of their runs",
+TEST_CASE("successive halving ranks configurations by their mean",
           "[stopping]") {
   std::deque<study_run> runs(8);
   std::vector<halving::setting> settings;
@@ -117,31 +117,31 @@ TEST_CASE("halving leaves out settings by the mean of their runs",
   CHECK(runs[7].stopped->epoch == 2);
   for (auto i : {0, 1})
     runs[static_cast<size_t>(i)].outcome
-      = study_outcome{.value = 0.5, .also = {}, .failure = {}};
+      = study_outcome{.value = 0.5, .secondary_metrics = {}, .failure = {}};
   CHECK(search.next().empty());
 }
 
-TEST_CASE("an epoch is worth something once all were measured", "[stopping]") {
-  std::vector<std::pair<int64_t, double>> told;
+TEST_CASE("an epoch metric is reported once all nodes are evaluated", "[stopping]") {
+  std::vector<std::pair<int64_t, double>> reported;
   auto tell
-    = [&](int64_t epoch, double value) { told.emplace_back(epoch, value); };
-  epoch_values mean{"mean_test_acc", 2, tell};
+    = [&](int64_t epoch, double value) { reported.emplace_back(epoch, value); };
+  epoch_metric_observer mean{"mean_test_acc", 2, tell};
   mean.on_row(row(1, 0.5));
-  CHECK(told.empty());
+  CHECK(reported.empty());
   mean.on_row(row(1, 0.7));
-  REQUIRE(told.size() == 1);
-  CHECK(told[0].second == Approx(0.6));
-  // One of the nodes is gone.
+  REQUIRE(reported.size() == 1);
+  CHECK(reported[0].second == Approx(0.6));
+  // One node is lost.
   mean.on_row(row(2, 0.8));
   mean.on_row(row(3, 0.9));
-  REQUIRE(told.size() == 2);
-  CHECK(told[1] == std::pair<int64_t, double>{2, 0.8});
-  epoch_values worst{"worst_test_acc", 2, tell};
+  REQUIRE(reported.size() == 2);
+  CHECK(reported[1] == std::pair<int64_t, double>{2, 0.8});
+  epoch_metric_observer worst{"worst_test_acc", 2, tell};
   worst.on_row(row(1, 0.5));
   worst.on_row(row(1, 0.4));
-  CHECK(told.back().second == 0.4);
-  CHECK(epoch_values::knows("mean_val_acc"));
-  CHECK_FALSE(epoch_values::knows("steps"));
+  CHECK(reported.back().second == 0.4);
+  CHECK(epoch_metric_observer::knows("mean_val_acc"));
+  CHECK_FALSE(epoch_metric_observer::knows("steps"));
 }
 
-} // namespace stopping_test
+} // namespace early_stopping_test

@@ -86,8 +86,8 @@ void replace_in(const std::filesystem::path& file, const std::string& from,
   std::ofstream{file} << text;
 }
 
-/// Replaces a word of the study; loading it says what is wrong.
-void check_refused(const std::string& from, const std::string& to,
+/// Replaces `from` with `to` in the study file and checks the load error.
+void check_rejected(const std::string& from, const std::string& to,
                    const std::string& expected) {
   temporary_folder folder;
   std::string text = study_text;
@@ -151,7 +151,7 @@ name = "tiny"
 }
 
 TEST_CASE_METHOD(study_fixture,
-                 "a study shows when its runs came to an accuracy", "[study]") {
+                 "a study reports the time to a target accuracy", "[study]") {
   options.seeds = 1;
   std::ofstream{options.scenario, std::ios::app} << R"(
 [[also]]
@@ -169,7 +169,7 @@ scale = 1e-3
   auto after = [&](const char* run, const char* key) {
     return nlohmann::json::parse(read_text(summary(run)))[key].get<double>();
   };
-  // Both are there after the first epoch.
+  // Both runs reach the target in the first epoch.
   auto seconds = after("small/1-epoch/seed-3", "virtual_seconds");
   CHECK_THAT(text, contains(fmt::format("### Seconds to 1 %\n\n"
                                         "|  | 1 epoch | 2 epochs |\n"
@@ -185,59 +185,59 @@ scale = 1e-3
     return std::ranges::count(page, name, &xml_element::name);
   };
   CHECK(count("table") == 3);
-  // Of each table, and two epochs by epoch, time and bytes.
+  // One figure per table, plus the two-epoch curves by epoch, time and bytes.
   CHECK(count("svg") == 3 + 3);
   auto picture
     = read_text(folder / "out/number-of-steps/seconds_to_target.svg");
   CHECK_THAT(picture, contains(fmt::format("small, 1 epoch: {:.4g}", seconds)));
 }
 
-TEST_CASE("wrong studies are refused", "[study]") {
-  check_refused("value =", "valu =", "did you mean 'value'?");
-  check_refused("base = \"base.toml\"", "", "base is missing");
-  check_refused("[3, 4]", "[]", "one at least");
-  check_refused("[3, 4]", "[3, \"4\"]", "seeds: expected integer");
-  check_refused("[10.5, \"NC\"]", "[10.5]", "an array of 2 values");
-  check_refused("[10.5, \"NC\"]", "[10.5, \"good\"]", "a number, \"NC\"");
-  check_refused("[10.5, \"NC\"]", "[10.5, [[1]]]", "a number, \"NC\"");
-  check_refused("\"2 epochs\"", "\"1 epoch\"", "two cells of the name");
-  check_refused("digits = 1", "digits = 10", "from 0 to 9");
-  check_refused("[[table.row]]", "[[table.rows]]", "rows");
-  check_refused("scale = 2", "scale = ", "x.toml:5:");
-  check_refused("scale = 2", "target = 0.8", "nothing shows it");
-  check_refused("scale = 2", "target = 80", "up to 1");
-  check_refused("[[table]]", "[[also]]\nvalue = \"bytes_to_target\"\n[[table]]",
-                "needs target");
-  check_refused("[[table]]", "[[row]]\nname = \"nobody's\"\n[[table]]",
-                "every table has rows of its own");
+TEST_CASE("invalid studies are rejected", "[study]") {
+  check_rejected("value =", "valu =", "did you mean 'value'?");
+  check_rejected("base = \"base.toml\"", "", "base is missing");
+  check_rejected("[3, 4]", "[]", "one or more");
+  check_rejected("[3, 4]", "[3, \"4\"]", "seeds: expected integer");
+  check_rejected("[10.5, \"NC\"]", "[10.5]", "an array of 2 values");
+  check_rejected("[10.5, \"NC\"]", "[10.5, \"good\"]", "a number, \"NC\"");
+  check_rejected("[10.5, \"NC\"]", "[10.5, [[1]]]", "a number, \"NC\"");
+  check_rejected("\"2 epochs\"", "\"1 epoch\"", "duplicate cell name");
+  check_rejected("digits = 1", "digits = 10", "from 0 to 9");
+  check_rejected("[[table.row]]", "[[table.rows]]", "rows");
+  check_rejected("scale = 2", "scale = ", "x.toml:5:");
+  check_rejected("scale = 2", "target = 0.8", "target is unused");
+  check_rejected("scale = 2", "target = 80", "in (0, 1]");
+  check_rejected("[[table]]", "[[also]]\nvalue = \"bytes_to_target\"\n[[table]]",
+                "requires the top-level key target");
+  check_rejected("[[table]]", "[[row]]\nname = \"nobody's\"\n[[table]]",
+                "every table defines its own rows");
 }
 
-TEST_CASE_METHOD(study_fixture, "a study shows its runs beside what is known",
+TEST_CASE_METHOD(study_fixture, "a study shows results next to published values",
                  "[study]") {
   CHECK(run() == exit_code::diverged);
   auto text = read_text(folder / "out/study.md");
-  // Two workers' steps of 20 samples each; twice that is shown.
+  // Steps of two workers with 20 samples each, scaled by 2.
   CHECK_THAT(text, contains("|  | 1 epoch | 2 epochs |"));
   CHECK_THAT(text,
              contains("| small | 8.0 ± 0.0 (10.5) | 16.0 ± 0.0 (NC) * |"));
   CHECK_THAT(text, contains("| large, broken | NC (NC) | NC |"));
-  CHECK_THAT(text, contains("seeds 3, 4 (published)"));
-  CHECK_THAT(text, contains("8 runs of"));
+  CHECK_THAT(text, contains("seeds 3, 4 (published values in parentheses)"));
+  CHECK_THAT(text, contains("8 runs: "));
 }
 
-TEST_CASE_METHOD(study_fixture, "several runs may have been published",
+TEST_CASE_METHOD(study_fixture, "a cell can have several published values",
                  "[study]") {
   options.only = {"small"};
   replace_in(options.scenario, "[10.5, \"NC\"]",
              "[[8.5, 19.5, \"NC\"], [12.5, 12.7]]");
   CHECK(run() == exit_code::success);
-  // The first ones are further apart than they are from ours.
+  // In the first cell, the published spread exceeds the difference from ours.
   CHECK_THAT(read_text(folder / "out/study.md"),
              contains("| small | 8.0 ± 0.0 (14.0 ± 7.8, 1 NC) "
                       "| 16.0 ± 0.0 (12.6 ± 0.1) * |"));
 }
 
-TEST_CASE_METHOD(study_fixture, "a study goes on where it was", "[study]") {
+TEST_CASE_METHOD(study_fixture, "a study reuses completed runs", "[study]") {
   options.only = {"small"};
   options.seeds = 1;
   CHECK(run() == exit_code::success);
@@ -247,12 +247,12 @@ TEST_CASE_METHOD(study_fixture, "a study goes on where it was", "[study]") {
   CHECK_THAT(read_text(folder / "out/study.md"),
              contains("| small | 8.0 (10.5) | 16.0 (NC) * |\n"
                       "| large, broken | - (NC) | - |"));
-  // What is there is not made again...
+  // Completed runs are not repeated...
   auto file = summary("small/1-epoch/seed-3");
   auto changed = nlohmann::json::parse(read_text(file));
   changed["steps"] = 7;
   std::ofstream{file} << changed;
-  // ...unless it was cut off, or is of another scenario.
+  // ...unless the summary is truncated or the scenario has changed.
   std::ofstream{summary("small/2-epochs/seed-3")} << "{\"exit_code\": 0, ";
   CHECK(run() == exit_code::success);
   CHECK_THAT(read_text(folder / "out/study.md"),
@@ -263,16 +263,16 @@ TEST_CASE_METHOD(study_fixture, "a study goes on where it was", "[study]") {
              contains("| small | 16.0 (10.5) * | 32.0 (NC) * |"));
 }
 
-TEST_CASE_METHOD(study_fixture, "a folder is for one study at a time",
+TEST_CASE_METHOD(study_fixture, "a study locks its output directory",
                  "[study]") {
   create_directories(options.out);
   auto other = ::open(options.out.c_str(), O_RDONLY | O_DIRECTORY);
   REQUIRE(::flock(other, LOCK_EX | LOCK_NB) == 0);
-  CHECK_THROWS_WITH(run(), contains("another study is at work there"));
+  CHECK_THROWS_WITH(run(), contains("in use by another study"));
   ::close(other);
 }
 
-TEST_CASE_METHOD(study_fixture, "runs of a study may run side by side",
+TEST_CASE_METHOD(study_fixture, "concurrent study runs match sequential ones",
                  "[study]") {
   options.only = {"small"};
   CHECK(run() == exit_code::success);
@@ -294,9 +294,9 @@ TEST_CASE_METHOD(study_fixture, "runs of a study may run side by side",
   CHECK((weights() == one_by_one));
 }
 
-TEST_CASE_METHOD(study_fixture, "a study says which runs failed", "[study]") {
+TEST_CASE_METHOD(study_fixture, "a study reports failed runs", "[study]") {
   options.settings = {"nodes.count=3", "partition.kind=labels"};
-  options.only = {"Small/1_epoch"}; // as the table has it, or nearly so
+  options.only = {"Small/1_epoch"}; // names are normalized
   CHECK(run() == exit_code::bad_input);
   CHECK_THAT(read_text(folder / "out/study.md"),
              contains("| small | -, 2 failed (10.5) |"));
@@ -309,7 +309,7 @@ TEST_CASE_METHOD(study_fixture, "a study says which runs failed", "[study]") {
   CHECK_THROWS_WITH(run(), contains("--only medium"));
 }
 
-TEST_CASE_METHOD(study_fixture, "a study looks for the best settings",
+TEST_CASE_METHOD(study_fixture, "a hyperparameter search finds the best configuration",
                  "[study]") {
   options.scenario = folder.write_text("best.study.toml", R"(
 base = "base.toml"
@@ -339,13 +339,13 @@ random = {"optimizer.lr" = {from = 1e-5, to = 1e-3, log = true}, "training.batch
   CHECK(load_study(options.scenario).tables[0].rows[5].settings
         == table.rows[5].settings);
   CHECK(run() == exit_code::success);
-  // Two seeds and three folds of each, the best ones first.
+  // Two seeds and three folds per configuration, sorted best first.
   CHECK(std::filesystem::exists(
     folder / "out/rates/lr-0.1-momentum-0.5/value/seed-2-fold-2/summary.json"));
   auto text = read_text(folder / "out/study.md");
   INFO(text);
   CHECK(text.find("| lr 0.1, ") < text.find("| lr 0, "));
-  CHECK_THAT(text, contains("36 runs of"));
+  CHECK_THAT(text, contains("36 runs: "));
   auto best
     = load_scenario(folder / "out/rates/best.toml", {}, built_in_components());
   CHECK(best.content.folds == 0);
@@ -354,7 +354,7 @@ random = {"optimizer.lr" = {from = 1e-5, to = 1e-3, log = true}, "training.batch
 }
 
 TEST_CASE_METHOD(study_fixture,
-                 "a search ends bad runs early, the same ones however it runs",
+                 "a search stops bad trials early and deterministically",
                  "[study]") {
   std::string stopping = GENERATE("median", "halving");
   INFO(stopping);
@@ -381,17 +381,17 @@ stopping = ")" + stopping + R"("
   INFO(first);
   CHECK_THAT(first, contains("stopped"));
   CHECK(first.find("| lr 0.1 ") < first.find("| lr 1e-07 "));
-  // What is known of the runs says the same again.
+  // Cached results give the same table.
   CHECK(run() == exit_code::success);
   CHECK(table() == first);
-  CHECK_THAT(read_text(options.out / "study.md"), !contains("0 runs of"));
+  CHECK_THAT(read_text(options.out / "study.md"), !contains("0 runs: "));
   options.out = folder / "other";
   options.jobs = 4;
   CHECK(run() == exit_code::success);
   CHECK(table() == first);
 }
 
-TEST_CASE("searches for nothing are refused", "[study]") {
+TEST_CASE("invalid search settings are rejected", "[study]") {
   auto refuse = [](const std::string& more, const std::string& why) {
     temporary_folder folder;
     auto file = folder.write_text(
@@ -403,18 +403,18 @@ TEST_CASE("searches for nothing are refused", "[study]") {
   refuse("grid = 3", "a table of keys");
   refuse("grid = {lr = []}", "an array of values");
   refuse("grid = {lr = [[1]]}", "a number, a string or a boolean");
-  refuse("draws = 3", "belong together");
-  refuse("random = {lr = [1]}", "belong together");
+  refuse("draws = 3", "must be given together");
+  refuse("random = {lr = [1]}", "must be given together");
   refuse("draws = 3\nrandom = {lr = {from = 0, to = 1, log = true}}", "0 < a");
   refuse("draws = 3\nrandom = {lr = {from = 0, up = 1}}", "from, to and log");
   const std::string search = "grid = {lr = [1, 2]}\n";
   refuse(search + "stopping = \"soon\"", "\"halving\" or \"none\"");
-  refuse(search + "min_epochs = 2", "beside a stopping");
-  refuse(search + "stopping = \"median\"\neta = 2", "beside stopping");
-  refuse("stopping = \"median\"", "only where settings are looked for");
+  refuse(search + "min_epochs = 2", "min_epochs: requires stopping");
+  refuse(search + "stopping = \"median\"\neta = 2", "eta: requires stopping");
+  refuse("stopping = \"median\"", "requires a search");
 }
 
-TEST_CASE("samples show mean and deviation", "[study]") {
+TEST_CASE("samples are formatted as mean and standard deviation", "[study]") {
   sample x;
   CHECK(x.text(1, 2) == "-");
   x.add(0.5);

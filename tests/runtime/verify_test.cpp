@@ -23,7 +23,7 @@ using namespace caps::test;
 
 namespace {
 
-/// Everything a reader can see.
+/// Returns the contents of all tables as text.
 std::string contents(const std::filesystem::path& path) {
   recording_file file{path};
   std::string result;
@@ -51,7 +51,7 @@ std::string problem_of(const std::filesystem::path& path) {
   return "";
 }
 
-/// A file of its own that holds the recording with one statement done to it.
+/// Applies `sql` to a copy of the recording and returns the verification error.
 std::string problem_after(const recorded_run& run, const std::string& sql) {
   auto copy = run.file.string() + "-changed";
   std::filesystem::copy_file(run.file, copy,
@@ -62,7 +62,7 @@ std::string problem_after(const recorded_run& run, const std::string& sql) {
 
 } // namespace
 
-TEST_CASE("a recording is sound on every level and clock", "[verify]") {
+TEST_CASE("recordings verify at every level and on both clocks", "[verify]") {
   auto clock = GENERATE("virtual", "real");
   auto level = GENERATE("metrics", "events", "payloads");
   temporary_folder folder;
@@ -80,7 +80,7 @@ TEST_CASE("a recording is sound on every level and clock", "[verify]") {
   CHECK(found.transactions >= 2);
 }
 
-TEST_CASE("every change of a recording is found and named", "[verify]") {
+TEST_CASE("verify detects and locates every modification", "[verify]") {
   temporary_folder folder;
   auto run = record(folder / "run.caps", {"recording.level=payloads"}, 1);
   auto problem = [&](const std::string& sql) {
@@ -94,24 +94,24 @@ TEST_CASE("every change of a recording is found and named", "[verify]") {
     CHECK(problem(fmt::format("UPDATE event SET {0} = {0} + 1 WHERE sequence = "
                               "40",
                               column))
-          == "damaged: event 40: its checksum does not match");
+          == "damaged: event 40: checksum mismatch");
   for (auto column : {"staleness", "state", "cause", "sent", "loss", "norm"})
     CHECK(problem(fmt::format("UPDATE event SET {0} = iif({0} IS NULL, 1, "
                               "NULL) WHERE sequence = 40",
                               column))
-          == "damaged: event 40: its checksum does not match");
+          == "damaged: event 40: checksum mismatch");
   CHECK_THAT(problem("UPDATE event SET wall = wall + 1 WHERE sequence = 40"),
-             contains("the wall of"));
+             contains("in the wall times"));
   CHECK(problem("DELETE FROM event WHERE sequence = 40")
-        == "damaged: event 40: it is missing");
+        == "damaged: event 40: row is missing");
   CHECK_THAT(problem("DELETE FROM event WHERE sequence > 100"),
-             contains("event 101: it is missing"));
+             contains("event 101: row is missing"));
   CHECK(problem("UPDATE metric SET value = value + 1 WHERE id = 7")
-        == "damaged: metric 7: its checksum does not match");
+        == "damaged: metric 7: checksum mismatch");
   CHECK_THAT(problem("DELETE FROM metric WHERE id > 7"),
-             contains("metric 8: it is missing"));
+             contains("metric 8: row is missing"));
   CHECK(problem("UPDATE snapshot SET bytes = zeroblob(56) WHERE id = 2")
-        == "damaged: snapshot 2: its checksum does not match");
+        == "damaged: snapshot 2: checksum mismatch");
   CHECK_THAT(problem("UPDATE payload SET node = 1 - node"),
              contains("payload "));
   CHECK_THAT(problem("UPDATE meta SET value = 'x' WHERE key = 'scenario'"),
@@ -123,13 +123,12 @@ TEST_CASE("every change of a recording is found and named", "[verify]") {
   CHECK_THAT(problem("INSERT INTO note VALUES(1, 1, 0, 0, 'note', 'x', 0)"),
              contains("note 1"));
   CHECK(problem("PRAGMA application_id = 7")
-        == "damaged: its header names the application 0x7, expected "
-           "0x43615053");
+        == "damaged: the header has application id 0x7, expected 0x43615053");
   CHECK(problem("PRAGMA user_version = 1")
-        == "damaged: its header says schema 1, but meta says 2");
+        == "damaged: the header has schema version 1, but the meta table has 2");
 }
 
-TEST_CASE("a recording with more in it than tables is refused", "[verify]") {
+TEST_CASE("a recording with a modified schema is rejected", "[verify]") {
   temporary_folder folder;
   auto run = record(folder / "run.caps", {}, 1);
   for (auto sql :
@@ -142,18 +141,18 @@ TEST_CASE("a recording with more in it than tables is refused", "[verify]") {
   }
   CHECK_THAT(problem_after(run, "UPDATE meta SET value = '3' WHERE key = "
                                 "'schema'"),
-             contains("a recording of schema 3"));
+             contains("unsupported recording schema 3"));
 }
 
-TEST_CASE("bit flips and cuts are found or harmless", "[verify]") {
-  // CAPS_FLIPS=10000 tries more of them.
+TEST_CASE("bit flips and truncation are detected or harmless", "[verify]") {
+  // Set CAPS_FLIPS=10000 for more trials.
   auto wanted = std::getenv("CAPS_FLIPS");
   auto flips = wanted != nullptr ? std::atoi(wanted) : 500;
-  workshop folder;
+  cli_sandbox folder;
   auto file = folder / "run.caps";
   if (GENERATE(true, false)) {
     record(file, {"recording.level=payloads", "training.epochs=20"}, 1);
-  } else { // of parts
+  } else { // merged from shards
     REQUIRE(
       folder.train({"--processes", "3", "--set", "recording.level=payloads"})
         .code
@@ -184,11 +183,11 @@ TEST_CASE("bit flips and cuts are found or harmless", "[verify]") {
       REQUIRE(std::string{e.what()}.find("changed.caps") != std::string::npos);
     }
   }
-  // Such as those in unused space of pages.
+  // Flips in unused space of database pages, for example.
   CHECK(harmless < flips / 2);
 }
 
-TEST_CASE("a run that is killed leaves a sound recording", "[verify]") {
+TEST_CASE("a killed run leaves a valid recording", "[verify]") {
   temporary_folder folder;
   auto out = folder / "out";
   auto scenario = folder / "endless.toml";
@@ -207,7 +206,7 @@ training.epochs = 1000000
           scenario.c_str(), "--out", out.c_str(), "--threads", "1", nullptr);
     _exit(127);
   }
-  // Until some transactions are written.
+  // Wait until some transactions are written.
   std::error_code ignored;
   for (int i = 0; i < 600; ++i) {
     if (std::filesystem::file_size(out / "run.caps-wal", ignored) > 1'000'000

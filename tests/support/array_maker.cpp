@@ -23,7 +23,7 @@ const char* type_of(at::ScalarType type) {
     case at::kFloat:
       return "<f4";
     default:
-      throw std::runtime_error("no such array in tests");
+      throw std::runtime_error("unsupported dtype for a test array");
   }
 }
 

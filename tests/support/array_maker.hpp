@@ -8,10 +8,10 @@
 
 namespace caps::test {
 
-/// An array as numpy.save writes it.
+/// Serializes `x` in the .npy format of numpy.save.
 std::string npy_of(const at::Tensor& x);
 
-/// An .npz file as numpy.savez writes it, or savez_compressed.
+/// Writes an .npz file like numpy.savez or numpy.savez_compressed.
 void write_npz(const std::filesystem::path& file,
                const std::map<std::string, at::Tensor>& arrays,
                bool compressed = false);

@@ -33,8 +33,8 @@ namespace caps::test {
 
 namespace {
 
-/// Copies between the device and this processor wait for what they copy, unless
-/// they are part of an operation of the device.
+/// Marks the scope of a device operation. Copies between host and device
+/// synchronize the stream only outside such a scope.
 class operation {
 public:
   operation() { ++depth_; }
@@ -43,7 +43,7 @@ public:
   operation(const operation&) = delete;
   operation& operator=(const operation&) = delete;
 
-  static bool is_under_way() noexcept { return depth_ > 0; }
+  static bool is_active() noexcept { return depth_ > 0; }
 
 private:
   static thread_local int depth_;
@@ -57,7 +57,7 @@ void release(void* x) {
 
 class far_allocator final : public c10::Allocator {
 public:
-  // As in large_blocks.hpp.
+  // Whether `allocate` is const depends on the LibTorch version.
   c10::DataPtr allocate(size_t size) const {
     auto data = size == 0 ? nullptr : far_memory::instance().allocate(size);
     return {data, data,
@@ -68,7 +68,7 @@ public:
     return std::as_const(*this).allocate(size);
   }
   void copy_data(void*, const void*, size_t) const {
-    throw error("nobody copies memory of the far device this way");
+    throw error("the far device does not support copy_data");
   }
   c10::DeleterFnPtr raw_deleter() const override { return &release; }
 };
@@ -126,10 +126,10 @@ struct far_guard final : c10::impl::DeviceGuardImplInterface {
 C10_REGISTER_GUARD_IMPL(PrivateUse1, far_guard);
 
 #if __has_include(<ATen/detail/PrivateUse1HooksInterface.h>)
-/// Later versions of LibTorch ask such a device what it can do.
+/// Backend hooks required by newer LibTorch versions.
 struct far_hooks final : at::PrivateUse1HooksInterface {
   bool hasPrimaryContext(c10::DeviceIndex) const override { return true; }
-  // Which of these there are depends on the version.
+  // These are virtual only in some LibTorch versions.
   // NOLINTBEGIN(modernize-use-override)
   bool isBuilt() const { return true; }
   bool isAvailable() const { return true; }
@@ -137,13 +137,13 @@ struct far_hooks final : at::PrivateUse1HooksInterface {
 };
 #endif
 
-/// The processor waits until the stream at hand has done all.
+/// Synchronizes the host with the current stream.
 void finish() {
   order().finish(far_memory::current_stream());
 }
 
-/// A tensor of the CPU over the same memory; others are returned as they are.
-at::Tensor at_hand(const at::Tensor& x) {
+/// Returns a CPU tensor that aliases `x`, or `x` itself if it is on the CPU.
+at::Tensor host_alias(const at::Tensor& x) {
   if (x.is_cpu())
     return x;
   auto data
@@ -152,29 +152,29 @@ at::Tensor at_hand(const at::Tensor& x) {
                        x.options().device(at::kCPU).requires_grad(false));
 }
 
-/// The same of what an operation reads, and of what it writes.
-at::Tensor near(const at::Tensor& x) {
+/// Like `host_alias`, but records the access for race detection.
+at::Tensor host_read(const at::Tensor& x) {
   if (!x.is_cpu() && x.numel() > 0)
     far_memory::instance().read(x.data_ptr());
-  return at_hand(x);
+  return host_alias(x);
 }
-at::Tensor near_to_write(const at::Tensor& x) {
+at::Tensor host_write(const at::Tensor& x) {
   if (!x.is_cpu() && x.numel() > 0)
     far_memory::instance().write(x.data_ptr());
-  return at_hand(x);
+  return host_alias(x);
 }
 
 at::Tensor copy_from(const at::Tensor& from, const at::Tensor& to, bool) {
   if (from.numel() > 0)
-    near_to_write(to).copy_(near(from));
-  if (from.device() != to.device() && !operation::is_under_way())
+    host_write(to).copy_(host_read(from));
+  if (from.device() != to.device() && !operation::is_active())
     finish();
   return to;
 }
 
 at::Tensor copy_from_and_resize(const at::Tensor& from, const at::Tensor& to) {
   if (to.sizes() != from.sizes()) {
-    TORCH_CHECK(to.numel() == 0, "the far device resizes empty tensors alone");
+    TORCH_CHECK(to.numel() == 0, "the far device can resize only empty tensors");
     auto fresh = at::empty_like(from, from.options().device(far_device));
     to.unsafeGetTensorImpl()->set_storage_keep_dtype(fresh.storage());
     to.unsafeGetTensorImpl()->set_sizes_contiguous(from.sizes());
@@ -204,11 +204,11 @@ at::Tensor convolution(const at::Tensor& input, const at::Tensor& weight,
                        at::IntArrayRef stride, at::IntArrayRef padding,
                        at::IntArrayRef dilation, bool transposed,
                        at::IntArrayRef output_padding, int64_t groups) {
-  operation here_and_back;
+  operation device_operation;
   c10::optional<at::Tensor> here;
   if (bias && bias->defined())
-    here = near(*bias);
-  return at::convolution(near(input), near(weight), here, stride, padding,
+    here = host_read(*bias);
+  return at::convolution(host_read(input), host_read(weight), here, stride, padding,
                          dilation, transposed, output_padding, groups)
     .to(far_device);
 }
@@ -219,58 +219,60 @@ convolution_backward(const at::Tensor& gradient, const at::Tensor& input,
                      at::IntArrayRef padding, at::IntArrayRef dilation,
                      bool transposed, at::IntArrayRef output_padding,
                      int64_t groups, std::array<bool, 3> wanted) {
-  operation here_and_back;
+  operation device_operation;
   std::array biases{weight.size(transposed ? 1 : 0)
                     * (transposed ? groups : 1)};
   auto [x, y, z] = at::convolution_backward(
-    near(gradient), near(input), near(weight), at::IntArrayRef{biases}, stride,
+    host_read(gradient), host_read(input), host_read(weight), at::IntArrayRef{biases}, stride,
     padding, dilation, transposed, output_padding, groups, wanted);
   auto there
     = [](const at::Tensor& t) { return t.defined() ? t.to(far_device) : t; };
   return {there(x), there(y), there(z)};
 }
 
-/// Writes the running statistics, of which its declaration says nothing.
+/// Needs its own implementation, because the operator schema does not declare
+/// that it writes the running statistics.
 std::tuple<at::Tensor, at::Tensor, at::Tensor>
 batch_norm(const at::Tensor& input, const c10::optional<at::Tensor>& weight,
            const c10::optional<at::Tensor>& bias,
            const c10::optional<at::Tensor>& mean,
            const c10::optional<at::Tensor>& variance, bool training,
            double momentum, double eps) {
-  operation here_and_back;
+  operation device_operation;
   auto here = [](const c10::optional<at::Tensor>& x) {
-    return x && x->defined() ? c10::make_optional(near(*x)) : c10::nullopt;
+    return x && x->defined() ? c10::make_optional(host_read(*x)) : c10::nullopt;
   };
   auto kept = [&](const c10::optional<at::Tensor>& x) {
-    return x && x->defined() && training ? c10::make_optional(near_to_write(*x))
+    return x && x->defined() && training ? c10::make_optional(host_write(*x))
                                          : here(x);
   };
   auto [x, y, z]
-    = at::native_batch_norm(near(input), here(weight), here(bias), kept(mean),
+    = at::native_batch_norm(host_read(input), here(weight), here(bias), kept(mean),
                             kept(variance), training, momentum, eps);
   return {x.to(far_device), y.to(far_device), z.to(far_device)};
 }
 
-/// Of what may be large; `do_here` would copy all of it.
+/// Avoids the generic fallback, which would copy the whole source tensor.
 at::Tensor index_select(const at::Tensor& from, int64_t dim,
                         const at::Tensor& index) {
-  operation here_and_back;
-  return near(from).index_select(dim, near(index)).to(far_device);
+  operation device_operation;
+  return host_read(from).index_select(dim, host_read(index)).to(far_device);
 }
 
-void do_here(const c10::OperatorHandle& what, torch::jit::Stack* stack) {
+void run_on_cpu(const c10::OperatorHandle& what, torch::jit::Stack* stack) {
   {
-    operation here_and_back;
+    operation device_operation;
     at::native::cpu_fallback(what, stack);
   }
-  // The size or the value of what these return is known here.
+  // These operators synchronize, because the host needs the result's value or
+  // size.
   const auto& name = what.schema().name();
   if (name == "aten::_local_scalar_dense" || name == "aten::nonzero")
     finish();
 }
 
 TORCH_LIBRARY_IMPL(_, PrivateUse1, m) {
-  m.fallback(torch::CppFunction::makeFromBoxedFunction<&do_here>());
+  m.fallback(torch::CppFunction::makeFromBoxedFunction<&run_on_cpu>());
 }
 
 TORCH_LIBRARY_IMPL(aten, PrivateUse1, m) {
@@ -289,12 +291,12 @@ TORCH_LIBRARY_IMPL(aten, PrivateUse1, m) {
 
 const auto registered = [] {
   c10::SetAllocator(far_device.type(), &allocator);
-  use_kernels(far_device.type(), make_far_kernels());
-  share_memory_by(far_device.type(), make_far_sharing());
+  set_kernel_compiler(far_device.type(), make_far_kernels());
+  set_memory_sharing(far_device.type(), make_far_sharing());
 #if __has_include(<ATen/detail/PrivateUse1HooksInterface.h>)
   at::RegisterPrivateUse1HooksInterface(new far_hooks);
 #if TORCH_VERSION_MAJOR > 2 || TORCH_VERSION_MINOR > 6
-  // Autograd has come to overlook a device until it is named; so it is.
+  // Newer autograd versions ignore a backend until its name is registered.
   c10::register_privateuse1_backend("privateuseone");
 #endif
 #endif

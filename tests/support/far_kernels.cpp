@@ -23,8 +23,8 @@ namespace caps::test {
 
 namespace {
 
-/// What `kernel_source` leaves to the device.
-constexpr auto beginning = R"(
+/// The device-specific definitions that `kernel_source` requires.
+constexpr auto preamble = R"(
 typedef {} real;
 typedef long long int64;
 typedef unsigned long long uint64;
@@ -39,7 +39,7 @@ static void add_to_count(uint64* count, unsigned counted) {{
 }}
 )";
 
-/// What a kernel takes.
+/// A kernel parameter.
 struct parameter {
   std::string type;
   bool is_pointer;
@@ -60,7 +60,8 @@ std::vector<parameter> parameters_of(const std::string& source) {
   return result;
 }
 
-/// Calls `compute` for all threads, with pointers as the processor has them.
+/// Generates a launcher that translates device pointers to host pointers and
+/// calls `compute` for each thread.
 std::string caller(const std::vector<parameter>& parameters) {
   std::string arguments;
   for (size_t n = 0; n < parameters.size(); ++n) {
@@ -115,7 +116,7 @@ private:
   function* run_;
 };
 
-class far_kernel_maker final : public kernel_maker {
+class far_kernel_maker final : public kernel_compiler {
 public:
   std::unique_ptr<kernel> make(c10::Device, const char* real,
                                const std::string& source) const override {
@@ -125,7 +126,7 @@ public:
     auto text = folder / (stem + ".cpp");
     auto library = folder / (stem + ".so");
     auto parameters = parameters_of(source);
-    std::ofstream{text} << fmt::format(beginning, real) << source
+    std::ofstream{text} << fmt::format(preamble, real) << source
                         << caller(parameters);
     auto problem = std::system(
       fmt::format(
@@ -144,7 +145,7 @@ public:
 
 } // namespace
 
-std::unique_ptr<kernel_maker> make_far_kernels() {
+std::unique_ptr<kernel_compiler> make_far_kernels() {
   return std::make_unique<far_kernel_maker>();
 }
 

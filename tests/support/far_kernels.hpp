@@ -6,8 +6,8 @@
 
 namespace caps::test {
 
-/// Makes kernels for the far device (far_device.hpp): the C++ compiler
-/// translates them, and this processor runs them.
-std::unique_ptr<kernel_maker> make_far_kernels();
+/// Returns the kernel compiler of the simulated GPU (far_device.hpp). It builds
+/// kernels with the C++ compiler and runs them on the CPU.
+std::unique_ptr<kernel_compiler> make_far_kernels();
 
 } // namespace caps::test

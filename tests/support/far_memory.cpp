@@ -19,11 +19,11 @@ namespace caps::test {
 
 namespace {
 
-constexpr size_t size_of_all = size_t{32} << 30;
+constexpr size_t mapping_bytes = size_t{32} << 30;
 
 size_t limit() {
   const auto* text = std::getenv("CAPS_FAR_MEMORY");
-  return text == nullptr ? size_of_all : std::stoull(text);
+  return text == nullptr ? mapping_bytes : std::stoull(text);
 }
 
 struct stream_info final : c10::DebugInfoBase {
@@ -32,7 +32,8 @@ struct stream_info final : c10::DebugInfoBase {
   int64_t number;
 };
 
-/// No constant in later versions of LibTorch.
+/// A function, because the value is not a constant expression in newer LibTorch
+/// versions.
 auto stream_kind() {
   return c10::DebugInfoKind::TEST_INFO;
 }
@@ -46,17 +47,17 @@ far_memory& far_memory::instance() {
 
 far_memory::far_memory()
   : file_(::memfd_create("far device", MFD_CLOEXEC)), limit_(limit()) {
-  if (file_ < 0 || ::ftruncate(file_, size_of_all) != 0)
-    throw error("no memory for the far device");
+  if (file_ < 0 || ::ftruncate(file_, mapping_bytes) != 0)
+    throw error("cannot allocate memory for the far device");
   auto map = [&](int protection) {
-    auto result = ::mmap(nullptr, size_of_all, protection,
+    auto result = ::mmap(nullptr, mapping_bytes, protection,
                          MAP_SHARED | MAP_NORESERVE, file_, 0);
     if (result == MAP_FAILED)
-      throw error("no addresses for the far device");
+      throw error("cannot map the memory of the far device");
     return static_cast<std::byte*>(result);
   };
-  near_ = map(PROT_READ | PROT_WRITE);
-  far_ = map(PROT_NONE);
+  host_base_ = map(PROT_READ | PROT_WRITE);
+  device_base_ = map(PROT_NONE);
 }
 
 void* far_memory::allocate(size_t bytes) {
@@ -73,19 +74,19 @@ void* far_memory::allocate(size_t bytes) {
     place = free.back();
     free.pop_back();
   }
-  kinds_[place] = kind;
-  return far_ + place;
+  allocations_[place] = kind;
+  return device_base_ + place;
 }
 
 void far_memory::release(void* x) {
   std::lock_guard guard{mutex_};
-  auto place = place_of(x);
-  free_[kinds_.at(place)].push_back(place);
+  auto place = offset_of(x);
+  free_[allocations_.at(place)].push_back(place);
 }
 
-uint64_t far_memory::piece_at(const void* x) {
+uint64_t far_memory::allocation_at(const void* x) {
   std::lock_guard guard{mutex_};
-  return std::prev(kinds_.upper_bound(place_of(x)))->first;
+  return std::prev(allocations_.upper_bound(offset_of(x)))->first;
 }
 
 int64_t far_memory::current_stream() {

@@ -11,53 +11,55 @@
 
 namespace caps::test {
 
-/// The memory of the far device (far_device.hpp): once where its tensors say it
-/// is and nobody can touch it, and once where it can be.
+/// Allocator of the simulated GPU (far_device.hpp). The memory is mapped twice:
+/// inaccessible at the addresses that tensors use, and read-write for the
+/// simulation.
 class far_memory {
 public:
   static far_memory& instance();
 
-  /// Throws as LibTorch does of a GPU if there is no more.
+  /// @throws c10::Error if the device is out of memory, as for a GPU
   void* allocate(size_t bytes);
   void release(void* x);
 
-  /// From an address of the device to one of this processor.
-  std::ptrdiff_t distance() const noexcept { return near_ - far_; }
+  /// Returns the offset from a device address to its host alias.
+  std::ptrdiff_t distance() const noexcept { return host_base_ - device_base_; }
 
-  /// The file behind this memory, and where in it an address is.
+  /// Returns the descriptor of the backing file.
   int file() const noexcept { return file_; }
-  size_t place_of(const void* x) const noexcept {
-    return static_cast<size_t>(static_cast<const std::byte*>(x) - far_);
+  size_t offset_of(const void* x) const noexcept {
+    return static_cast<size_t>(static_cast<const std::byte*>(x) - device_base_);
   }
 
-  /// The stream at hand reads or writes at this address.
-  void read(const void* x) { order_.read(current_stream(), piece_at(x)); }
-  void write(const void* x) { order_.write(current_stream(), piece_at(x)); }
+  /// Records an access to this address by the current stream.
+  void read(const void* x) { order_.read(current_stream(), allocation_at(x)); }
+  void write(const void* x) { order_.write(current_stream(), allocation_at(x)); }
 
-  /// Everything is done at once, so what streams do in the wrong order would go
-  /// unnoticed but for this.
+  /// Returns the race detector. Operations run immediately, so missing
+  /// synchronization would otherwise go unnoticed.
   stream_order& order() noexcept { return order_; }
 
-  /// The stream that this thread works in, 0 at first. LibTorch takes it along
-  /// to the threads of autograd, as it does with the streams of a GPU.
+  /// Returns this thread's stream, initially 0. LibTorch propagates it to
+  /// autograd threads, like a GPU stream.
   static int64_t current_stream();
   static void switch_stream(int64_t to);
 
 private:
   far_memory();
 
-  /// Tells the memory around an address from all other.
-  uint64_t piece_at(const void* x);
+  /// Returns the id of the allocation that contains `x`.
+  uint64_t allocation_at(const void* x);
 
   int file_;
-  std::byte* near_;
-  std::byte* far_;
+  std::byte* host_base_;
+  std::byte* device_base_;
   size_t limit_;
   std::mutex mutex_;
   size_t next_ = 0;
-  /// Stream and size of each piece.
-  std::map<size_t, std::pair<int64_t, size_t>> kinds_;
-  /// As on a GPU, each stream uses its own memory again.
+  /// Stream and size of each allocation, by offset.
+  std::map<size_t, std::pair<int64_t, size_t>> allocations_;
+  /// Free lists by stream and size. As on a GPU, memory is reused only within a
+  /// stream.
   std::map<std::pair<int64_t, size_t>, std::vector<size_t>> free_;
   stream_order order_;
 };

@@ -21,35 +21,35 @@ namespace {
 
 std::atomic<int64_t> copies = 0;
 
-/// Where memory is, in place of a name.
-struct far_place {
+/// Identifies device memory by pid, file descriptor and offset.
+struct far_ipc_handle {
   int process = 0;
   int file = 0;
   size_t place = 0;
 };
 
-class far_memory_elsewhere final : public memory_elsewhere {
+class far_ipc_memory final : public device_ipc_mapping {
 public:
-  explicit far_memory_elsewhere(const far_place& where)
+  explicit far_ipc_memory(const far_ipc_handle& where)
     : place_(where.place),
       file_(
         ::open(fmt::format("/proc/{}/fd/{}", where.process, where.file).c_str(),
                O_RDONLY | O_CLOEXEC)) {
     if (file_ < 0)
-      throw error("the other process's far memory is not there");
+      throw error("cannot open the peer's device memory");
   }
 
-  ~far_memory_elsewhere() override { ::close(file_); }
+  ~far_ipc_memory() override { ::close(file_); }
 
-  far_memory_elsewhere(const far_memory_elsewhere&) = delete;
-  far_memory_elsewhere& operator=(const far_memory_elsewhere&) = delete;
+  far_ipc_memory(const far_ipc_memory&) = delete;
+  far_ipc_memory& operator=(const far_ipc_memory&) = delete;
 
   void copy_to(const at::Tensor& to) const override {
     auto here = at::empty(to.sizes(), to.scalar_type());
     if (::pread(file_, here.data_ptr(), here.nbytes(),
                 static_cast<off_t>(place_))
         != static_cast<ssize_t>(here.nbytes()))
-      throw error("the other process's far memory is shorter");
+      throw error("short read from the peer's device memory");
     to.copy_(here);
     ++copies;
   }
@@ -67,18 +67,18 @@ public:
     shared_memory result{
       at::empty({bytes}, at::device(device).dtype(at::kByte))};
     const auto& memory = far_memory::instance();
-    far_place place{::getpid(), memory.file(),
-                    memory.place_of(result.memory.data_ptr())};
+    far_ipc_handle place{::getpid(), memory.file(),
+                    memory.offset_of(result.memory.data_ptr())};
     static_assert(sizeof place <= sizeof result.name);
     std::memcpy(result.name.data(), &place, sizeof place);
     return result;
   }
 
-  std::unique_ptr<memory_elsewhere>
-  open(c10::Device, const device_memory_name& name, int64_t) const override {
-    far_place place;
+  std::unique_ptr<device_ipc_mapping>
+  open(c10::Device, const device_ipc_handle& name, int64_t) const override {
+    far_ipc_handle place;
     std::memcpy(&place, name.data(), sizeof place);
-    return std::make_unique<far_memory_elsewhere>(place);
+    return std::make_unique<far_ipc_memory>(place);
   }
 };
 

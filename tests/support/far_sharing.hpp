@@ -7,11 +7,11 @@
 
 namespace caps::test {
 
-/// Has processes find each other's memory on the far device (far_device.hpp):
-/// all are told that they compute on the same one.
+/// Returns the IPC backend of the simulated GPU (far_device.hpp). All processes
+/// report the same device identity.
 std::unique_ptr<memory_sharing> make_far_sharing();
 
-/// How many times this process has copied memory of another one.
+/// Returns the number of copies from another process's device memory.
 int64_t far_memory_found() noexcept;
 
 } // namespace caps::test

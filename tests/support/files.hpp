@@ -15,14 +15,14 @@ namespace caps::test {
 
 using bytes = std::vector<uint8_t>;
 
-/// A folder that is gone when the test ends.
+/// A temporary directory that is removed on destruction.
 class temporary_folder {
 public:
   temporary_folder() {
     auto pattern
       = (std::filesystem::temp_directory_path() / "caps_test_XXXXXX").string();
     if (mkdtemp(pattern.data()) == nullptr)
-      throw std::runtime_error("cannot make " + pattern);
+      throw std::runtime_error("cannot create " + pattern);
     path_ = pattern;
   }
 
@@ -40,7 +40,7 @@ public:
     return path_ / name;
   }
 
-  /// Writes a file, making its folders, and returns its path.
+  /// Writes a file, creating parent directories, and returns its path.
   std::string write(const std::string& name, const bytes& content) const {
     auto path = path_ / name;
     std::filesystem::create_directories(path.parent_path());
@@ -59,7 +59,7 @@ private:
   std::filesystem::path path_;
 };
 
-/// Sets an environment variable (or takes it away) until the test ends.
+/// Sets or unsets an environment variable for the current scope.
 class environment {
 public:
   environment(std::string name, const std::optional<std::string>& value)
@@ -86,7 +86,7 @@ private:
   std::optional<std::string> before_;
 };
 
-/// The whole of a file; empty if it cannot be read.
+/// Returns the contents of a file, or an empty string if it cannot be read.
 inline std::string read_text(const std::filesystem::path& path) {
   std::ifstream in{path, std::ios::binary};
   return {std::istreambuf_iterator<char>{in}, {}};

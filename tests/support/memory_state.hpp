@@ -11,8 +11,7 @@
 
 namespace caps::test {
 
-/// A component's state in memory: saves on the first kind of visit, gives
-/// everything back on the second.
+/// Saves and restores a component's state in memory through `visit_state`.
 class memory_state {
 public:
   template <class Component>

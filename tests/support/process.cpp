@@ -16,9 +16,9 @@ namespace caps::test {
 
 namespace {
 
-/// A file without a name: programs may print as much as they like without
-/// anybody reading along.
-int nameless_file() {
+/// Creates an in-memory file for output. Unlike a pipe, it never blocks the
+/// writer.
+int anonymous_file() {
   auto result = memfd_create("caps_test_output", MFD_CLOEXEC);
   if (result < 0)
     throw std::runtime_error("cannot collect the output of a program");
@@ -47,9 +47,9 @@ std::pair<char, pid_t> state_of(pid_t pid) {
   return {state, parent};
 }
 
-/// What a program writes to: `path`, or a file of no name.
+/// Opens `path` for writing, or an anonymous file if `path` is empty.
 int file_for(const std::filesystem::path& path) {
-  return path.empty() ? nameless_file()
+  return path.empty() ? anonymous_file()
                       : open(path.c_str(), O_WRONLY | O_CLOEXEC);
 }
 

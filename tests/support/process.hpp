@@ -9,38 +9,37 @@
 
 namespace caps::test {
 
-/// How a program ended and what it printed.
+/// The exit status and output of a subprocess.
 struct process_result {
   /// The exit code, or 128 + the signal that killed it.
   int code = -1;
-  /// The test killed it because it did not end in time.
+  /// Whether the subprocess was killed after a timeout.
   bool timed_out = false;
   std::string out;
   std::string err;
 };
 
 struct process_options {
-  /// Folder to run in; the test's own if empty.
+  /// Working directory; inherited if empty.
   std::filesystem::path folder;
-  /// "NAME=value", on top of the test's own environment.
+  /// "NAME=value" entries added to the inherited environment.
   std::vector<std::string> environment;
-  /// Where standard output goes; collected if empty.
+  /// File for standard output; captured if empty.
   std::filesystem::path output;
-  /// Where standard error goes; collected if empty.
+  /// File for standard error; captured if empty.
   std::filesystem::path errors;
 };
 
-/// How long tests wait for a program, unless they say so: with sanitizers all
-/// is slow.
+/// Default time limit for waits, longer under sanitizers.
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-inline constexpr std::chrono::seconds patience{480};
+inline constexpr std::chrono::seconds default_timeout{480};
 #else
-inline constexpr std::chrono::seconds patience{60};
+inline constexpr std::chrono::seconds default_timeout{60};
 #endif
 
-/// A program under test. It leads a process group of its own, which is killed
-/// when the object goes away: nothing it started outlives the test, except by
-/// leaving the group.
+/// A subprocess under test. It runs in its own process group, which is killed
+/// on destruction, so its descendants do not outlive the test unless they leave
+/// the group.
 class process {
 public:
   using duration = std::chrono::milliseconds;
@@ -61,8 +60,8 @@ public:
   /// Whether the program has not ended yet.
   bool running();
 
-  /// Waits for the end, at most for `limit`, then kills the program.
-  process_result wait(duration limit = patience);
+  /// Waits for the subprocess to exit, and kills it after `limit`.
+  process_result wait(duration limit = default_timeout);
 
 private:
   bool reap(bool block);
@@ -75,20 +74,20 @@ private:
   int err_ = -1;
 };
 
-/// Runs a program to its end.
+/// Runs a program to completion.
 process_result run(const std::vector<std::string>& arguments,
                    const process_options& options = {});
 
-/// The processes whose parent is `pid`, by ascending pid; but for the one that
-/// makes processes of a run, unless `all` are wanted.
+/// Returns the live children of `pid` in ascending order. Omits the fork server
+/// unless `all` is set.
 std::vector<pid_t> children_of(pid_t pid, bool all = false);
 
-/// Whether a process exists and is more than a zombie.
+/// Returns whether a process exists and is not a zombie.
 bool is_alive(pid_t pid);
 
 /// Waits until `condition()` holds; returns whether it did before `limit`.
 template <class Condition>
-bool wait_until(Condition condition, process::duration limit = patience);
+bool wait_until(Condition condition, process::duration limit = default_timeout);
 
 } // namespace caps::test
 

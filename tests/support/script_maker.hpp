@@ -17,14 +17,13 @@ struct script_part {
   kind what = kind::parameter;
 };
 
-/// Writes a TorchScript file of a module with these tensors and `code`, its
-/// functions in Python; `self.training` is there.
+/// Writes a TorchScript module with the given tensors and Python methods.
+/// `code` may use `self.training`.
 void write_script(const std::filesystem::path& file,
                   const std::vector<script_part>& parts,
                   const std::string& code);
 
-/// The parts and the code of an MLP as `model.name = "mlp"` makes it, of one
-/// hidden layer.
+/// Writes a TorchScript equivalent of the built-in "mlp" with one hidden layer.
 void write_mlp_script(const std::filesystem::path& file, int64_t inputs,
                       int64_t hidden, int64_t classes);
 

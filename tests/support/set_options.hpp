@@ -17,8 +17,7 @@ using option_value = std::variant<bool, int64_t, double, std::string,
 
 using option_values = std::map<std::string, option_value, std::less<>>;
 
-/// Gives the options it visits the values of a map, checking ranges as the
-/// scenario loader does.
+/// Sets options from a map, checking ranges as the scenario loader does.
 class option_setter : public option_visitor {
 public:
   explicit option_setter(option_values values) : values_(std::move(values)) {}
@@ -79,11 +78,11 @@ public:
     take(name, value);
   }
 
-  /// Throws if a value was given for an option nobody asked for.
+  /// @throws input_error if the map contains an option that was not visited
   void finish() const {
     for (const auto& [name, value] : values_)
       if (!taken_.contains(name))
-        throw input_error("there is no option " + name);
+        throw input_error("unknown option " + name);
   }
 
 private:
@@ -108,11 +107,11 @@ private:
   std::set<std::string> taken_;
 };
 
-/// The component of that name with these options set.
+/// Returns the factory of the named component, with the given options set.
 template <class Registry>
 auto configured(const Registry& components, std::string_view name,
                 option_values values = {}) {
-  auto result = components.at(name).recipe();
+  auto result = components.at(name).factory();
   option_setter setter{std::move(values)};
   result->describe(setter);
   setter.finish();

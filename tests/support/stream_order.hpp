@@ -6,26 +6,27 @@
 
 namespace caps::test {
 
-/// What the streams of a device do one after the other, and what side by side.
-/// Finds operations on the same memory of which neither waits for the other,
-/// even if this time they came in the right order. Thread-safe.
+/// A vector-clock race detector for device streams. Reports conflicting
+/// accesses without a happens-before relation, regardless of their actual
+/// order. Thread-safe.
 class stream_order {
 public:
-  /// How far streams have come, in operations.
+  /// A vector clock: the operation count of each stream.
   using progress = std::map<int64_t, uint64_t>;
 
-  /// A stream is told to read or write a piece of memory. Throws `error` if
-  /// another stream may be writing it then, or for a write, using it.
+  /// Records a read or write of an allocation.
+  /// @throws error if it races with an access from another stream
   void read(int64_t stream, uint64_t memory);
   void write(int64_t stream, uint64_t memory);
 
-  /// What has been done when the stream comes to this point.
+  /// Records an event: returns the operations that precede this point in
+  /// `stream`.
   progress point(int64_t stream);
 
-  /// The stream goes on only after that.
+  /// Orders later operations of `stream` after `point`.
   void wait(int64_t stream, const progress& point);
 
-  /// This process has waited until the stream had done all.
+  /// Records that the host has synchronized with `stream`.
   void finish(int64_t stream);
 
 private:
@@ -37,9 +38,9 @@ private:
   void check(int64_t stream, uint64_t memory, const progress& before) const;
 
   std::mutex mutex_;
-  /// What each stream knows to have been done.
+  /// The vector clock of each stream.
   std::map<int64_t, progress> known_;
-  /// What this process knows to have been done.
+  /// The vector clock of the host.
   progress done_;
   std::map<uint64_t, use> uses_;
 };

@@ -17,7 +17,7 @@ namespace {
 using completion_list = std::vector<std::string>;
 
 void add_columns(const session& s, completion_list& to) {
-  auto columns = question_columns(s.file());
+  auto columns = event_query_columns(s.file());
   to.insert(to.end(), columns.begin(), columns.end());
   for (auto word : {"and", "or", "not", "between", "is", "null", "in", "like"})
     to.emplace_back(word);
@@ -32,7 +32,7 @@ completion_list complete_stride(const session&) {
   return {"event", "step", "round", "epoch"};
 }
 
-completion_list complete_place(const session& s) {
+completion_list complete_position(const session& s) {
   completion_list result{"event", "step", "round", "epoch", "start", "end"};
   for (const auto& [name, position] : s.marks())
     result.push_back(name);
@@ -81,162 +81,155 @@ completion_list complete_help(const session&) {
   return result;
 }
 
-constexpr std::string_view about_conditions
-  = R"(A condition is an SQL expression that is true or false of an event:
+constexpr std::string_view conditions_help
+  = R"(A condition is an SQL expression that selects events:
 
   kind = 'gradient' and staleness > 4
-  node = 2 and state is not null          (its parameters were replaced)
-  source = 0 and time - sent > 30e6       (more than 30 ms on the way)
+  node = 2 and state is not null          (its parameters changed)
+  source = 0 and time - sent > 30e6       (more than 30 ms in flight)
   test_loss < 0.6                         (when it was reported)
 
 Columns:
-  sequence         number of the event
-  time, seconds    on the run's clock, in nanoseconds and in seconds
-  wall             nanoseconds of the machine since the recording began
+  sequence         event number
+  time, seconds    simulated or elapsed time, in nanoseconds and in seconds
+  wall             wall-clock nanoseconds since the recording started
   kind             parameters, gradient, dual, ...: a message; gradient_ready: a
                    node's own computation; timer, start, stop
-  source           node that sent it (-1: none)
-  destination, node  node that handled it
-  message          number among the messages of its source
-  step, version    as the source stamped it
-  staleness        updates of the receiver since that version
-  bytes            size between processes
-  digest, state    of the content; of the receiver's parameters afterwards, if
-                   they were replaced
-  node_step        updates of the receiver afterwards
-  loss, norm       of the batch; of the gradient computed
-  cause, sent      event whose handling sent it, and its time
-  epoch            with metrics: their epoch
+  source           sending node (-1: none)
+  destination, node  receiving node
+  message          per-sender sequence number
+  step, version    sender's step and parameter version
+  staleness        receiver updates since that version
+  bytes            serialized message size
+  digest, state    hash of the message; hash of the receiver's new parameters,
+                   if they changed
+  node_step        receiver's step count after the event
+  loss, norm       batch loss; gradient norm
+  cause, sent      event that sent the message; send time
+  epoch            epoch of the reported metrics
 )";
 
 constexpr std::array commands{
   replay_command{
     "step", "step [n] [event|step|round|epoch]",
-    "goes forward: to the next event, or by n of them",
-    "An event is one message handled by one node. A step is a local update of "
-    "any node\n(at a parameter server: a new version); a round ends when all "
-    "training nodes have\nmade its steps; an epoch ends with its metrics.",
+    "Move forward by n events, steps, rounds or epochs.",
+    "The default is one event: one message handled by one node. A step is a local\n"
+"update of any node (a new version at a parameter server). A round ends when all\n"
+"training nodes have completed its steps, an epoch when its metrics are reported.",
     step_command, complete_stride},
   replay_command{"back", "back [n] [event|step|round|epoch]",
-                 "goes back in the same way", "", back_command,
+                 "Move backward by n events, steps, rounds or epochs.", "", back_command,
                  complete_stride},
   replay_command{
     "goto", "goto <time|event N|step N|round N|epoch N|start|end|mark>",
-    "goes to a place",
-    "A time is a number with a unit (1.5s, 300ms) on the run's clock; a number "
-    "alone is\nan event. 'goto step N', round and epoch lead to the event with "
-    "which the last\ntraining node finished it.",
-    goto_command, complete_place},
+    "Jump to a time, event, step, round, epoch or bookmark.",
+    "A time has a unit (1.5s, 300ms) and counts from the start of the run; a plain\n"
+"number is an event. For a step, round or epoch, the target is the event at which\n"
+"the last training node finished it.",
+    goto_command, complete_position},
   replay_command{"until", "until <condition>",
-                 "goes to the next event that meets a condition",
+                 "Move to the next event that matches a condition.",
                  "See 'help conditions'.", until_command, complete_condition},
   replay_command{"until-back", "until-back <condition>",
-                 "goes back to the last event that meets a condition",
+                 "Move to the previous event that matches a condition.",
                  "See 'help conditions'.", until_back_command,
                  complete_condition},
   replay_command{
-    "bisect", "bisect <condition on states>",
-    "goes to the first event after which the nodes' parameters meet a "
-    "condition",
+    "bisect", "bisect <state condition>",
+    "Find the first event after which parameters meet a condition.",
     "bisect distance(3) > 1              (node 3 from the mean of all nodes)\n"
-    "bisect distance(0, 2.fc1.bias) > 1  (of this layer, node 0 from node 2)\n"
-    "bisect nan(any.conv2.weight)        (elements that are not finite)\n"
-    "bisect norm(1) > 50 and largest(1.fc1.bias) > 2\n\nA node is a number, or "
-    "any: the largest value of all nodes that train. The rest is\nas "
-    "in 'help conditions', without columns. What is looked for must hold from "
-    "that event\non to the end: states of the whole run in the recording are "
-    "looked at by halves, and then\neach event between two of them. Switches "
-    "'exact' on.",
+"bisect distance(0, 2.fc1.bias) > 1  (node 0 from node 2, in this layer)\n"
+"bisect nan(any.conv2.weight)        (number of non-finite elements)\n"
+"bisect norm(1) > 50 and largest(1.fc1.bias) > 2\n\n"
+"A node is an id, or 'any' for the maximum over all training nodes. Otherwise the\n"
+"syntax is that of 'help conditions', without columns. Once true, the condition\n"
+"must stay true: the command does a binary search over the run snapshots, then\n"
+"checks each event between two of them. Turns 'exact' on.",
     bisect_command, complete_state},
-  replay_command{"where", "where", "says where you are", "", where_command,
+  replay_command{"where", "where", "Show the current position.", "", where_command,
                  nullptr},
-  replay_command{"nodes", "nodes", "lists all nodes and how far they are", "",
+  replay_command{"nodes", "nodes", "List all nodes and their progress.", "",
                  nodes_command, nullptr},
   replay_command{
     "show",
     "show <node> [weights|buffers|grad|optimizer [layer]|inbox|options]",
-    "looks into a node",
-    "States come from the last snapshot up to here; the answer says of which "
-    "event it\nis. See 'help exact' for those at this very event, and for "
-    "gradients and\noptimizers. The inbox is what was sent to the node and is "
-    "not handled yet.",
+    "Inspect the state of a node.",
+    "Values come from the latest snapshot up to the current position; the output\n"
+"names its event. For values at the current event, and for gradients and\n"
+"optimizer state, see 'help exact'. The inbox lists messages that were sent to\n"
+"the node but not yet handled.",
     show_command, complete_node},
   replay_command{"diff", "diff <node> <node>",
-                 "compares the weights of two nodes, layer by layer", "",
+                 "Compare the weights of two nodes, layer by layer.", "",
                  diff_command, complete_node},
   replay_command{
     "messages", "messages [last|next [n]] [condition]",
-    "lists the last events up to here, or the next ones",
-    "Lists 20 events unless told otherwise. See 'help conditions'.",
+    "List the events before or after the current position.",
+    "Lists 20 events by default. See 'help conditions'.",
     messages_command, complete_condition},
   replay_command{"why", "why [event [n]]",
-                 "shows what caused an event, and what caused that",
-                 "Without a number it explains the event you are at; n is the "
-                 "longest chain shown.",
+                 "Show the causal chain that led to an event.",
+                 "Defaults to the current event; n limits the number of events shown.",
                  why_command, nullptr},
   replay_command{
     "when", "when <node> [layer|died]",
-    "finds the last write to a node's parameters, or how it died",
-    "With a layer, the states that are known are compared: the write lies "
-    "between two of\nthem. A node dies of a crash, of a failure of its own or "
-    "with its process.",
+    "Find the last write to a node's parameters, or the node's failure.",
+    "With a layer, compares the available states and reports the two between which\n"
+"the write occurred. 'died' reports a crash, an error in the node, or the loss of\n"
+"its process.",
     when_command, complete_node},
-  replay_command{"views", "views", "lists who took part from when on, and why",
-                 "Of runs with membership.views. A view is agreed on at its "
-                 "event and holds from the step\nof each node that it names "
-                 "(-1: at once).",
+  replay_command{"views", "views", "List the membership views and their causes.",
+                 "Applies to runs with membership.views. A view is agreed at the listed event and\n"
+"takes effect when each node reaches the listed step (-1: immediately).",
                  views_command, nullptr},
   replay_command{
     "blame", "blame <node> <layer> [last <n>]",
-    "says whose messages have moved a layer of a node, and how far",
-    "Of the last n (100) events that the node has handled up to here, each "
-    "moves the layer by\nthe L2 distance of the layer after it and before it, "
-    "and that counts for the sender of\nits message; what the node computes by "
-    "itself has a row of its own. A message that\nonly waits for others moves "
-    "nothing: the event that makes use of it counts. 'writes' are\nevents that "
-    "moved it, 'net' is the length of all their moves together. Switches "
-    "'exact'\non.",
+    "Attribute the changes in a node's layer to message senders.",
+    "Examines the node's last n events (default 100) up to the current position. The\n"
+"L2 norm of each event's change to the layer is attributed to the sender of its\n"
+"message; the node's own gradients have a separate row. A buffered message\n"
+"changes nothing: the event that applies it is counted instead. 'writes' is the\n"
+"number of events that changed the layer, and 'net' is the norm of the sum of\n"
+"their changes. Turns 'exact' on.",
     blame_command, complete_node},
   replay_command{
     "exact", "exact [on|off]",
-    "shows states as they were at the very event, by running the run again",
-    "From then on 'show', 'diff' and 'when' run the recording again as far as "
-    "needed, which\ntakes as long as training did; the states on the way are "
-    "remembered.",
+    "Re-execute the run to show exact states at every event.",
+    "When on, 'show', 'diff' and 'when' re-execute the recording as far as needed,\n"
+"which takes as long as the training did. Intermediate states are cached.",
     exact_command, complete_switch},
   replay_command{
     "print", "print <expressions> [at <condition>] [by <expressions>]",
-    "computes something of all events of the run",
+    "Evaluate SQL expressions over the events of the run.",
     "print staleness, norm at kind = 'gradient' and staleness > 4\n"
-    "print count(*), avg(staleness), max(staleness) at kind = 'gradient' by "
-    "source\nprint median(loss) as middle, percentile(loss, 90) as p90 by "
-    "epoch\n\nSee 'help conditions' for the columns; functions are those of "
-    "SQLite that compute\nnumbers and text, median(x), and percentile(x, p) "
-    "with p from 0 to 100.",
+"print count(*), avg(staleness), max(staleness) at kind = 'gradient' by source\n"
+"print median(loss) as middle, percentile(loss, 90) as p90 by epoch\n\n"
+"See 'help conditions' for the columns. You can use SQLite's numeric and string\n"
+"functions, median(x), and percentile(x, p) with p from 0 to 100.",
     print_command, complete_condition},
   replay_command{
     "plot", "plot <metric> [nodes] [--x time|step|epoch] [--png|--svg FILE]",
-    "draws a metric of all or some nodes",
-    "Besides metrics: loss, norm, staleness and bytes of events. Pictures need "
-    "gnuplot.",
+    "Plot a metric for all or selected nodes.",
+    "Also accepts the event columns loss, norm, staleness and bytes. PNG and SVG\n"
+"output requires gnuplot.",
     plot_command, complete_plot},
-  replay_command{"mark", "mark <name>", "gives the place where you are a name",
-                 "'goto <name>' leads back.", mark_command, nullptr},
-  replay_command{"marks", "marks", "lists the places with names", "",
+  replay_command{"mark", "mark <name>", "Bookmark the current position.",
+                 "Return to it with 'goto <name>'.", mark_command, nullptr},
+  replay_command{"marks", "marks", "List the bookmarks.", "",
                  marks_command, nullptr},
   replay_command{
     "export",
     "export metrics|trace [--force] FILE, export events [--force] FILE "
     "[condition]",
-    "writes metrics (CSV), events (JSON Lines) or a trace",
-    "The trace is for ui.perfetto.dev and chrome://tracing: a node is a "
-    "process, its actor\nand its computation are threads, a message is an "
-    "arrow. With --force a FILE that is there already is overwritten.",
+    "Export metrics (CSV), events (JSON Lines) or a trace.",
+    "Open the trace in ui.perfetto.dev or chrome://tracing. Each node is a process\n"
+"with an actor thread and a compute thread, and messages are arrows. --force\n"
+"overwrites an existing FILE.",
     export_command, complete_export},
   replay_command{"help", "help [command|conditions]",
-                 "lists the commands, or explains one", "", help_command,
+                 "List the commands, or show help for one.", "", help_command,
                  complete_help},
-  replay_command{"quit", "quit", "ends the session", "", quit_command, nullptr},
+  replay_command{"quit", "quit", "End the session.", "", quit_command, nullptr},
 };
 
 answer explain(const replay_command& x) {
@@ -267,15 +260,15 @@ answer help_command(session& s, words& in) {
       json.push_back(
         {{"name", x.name}, {"usage", x.usage}, {"summary", x.summary}});
     }
-    result.text += "\n'help <command>' explains one, 'help conditions' says "
-                   "what can be asked of events.\n";
+    result.text += "\n"
+"Use 'help <command>' for details and 'help conditions' for the query syntax.\n";
     result.json["commands"] = std::move(json);
     return result;
   }
   auto topic = in.word("command");
   in.finish();
   if (topic == "conditions") {
-    result.text = about_conditions;
+    result.text = conditions_help;
     result.text
       += "  metrics of this recording: "
          + (s.file().metrics().empty() ? "none" : join(s.file().metrics()))
@@ -292,7 +285,7 @@ answer help_command(session& s, words& in) {
   }
   auto close = nearest(topic, names);
   throw input_error(fmt::format(
-    "there is no command '{}'{}", topic,
+    "unknown command '{}'{}", topic,
     close.empty() ? "" : fmt::format(" (did you mean '{}'?)", close)));
 }
 

@@ -10,24 +10,24 @@
 
 namespace caps {
 
-/// One command of the prompt.
+/// A command of the replay debugger.
 struct replay_command {
   std::string_view name;
-  /// "step [n] [event|step|round|epoch]".
+  /// The syntax, e.g. "step [n] [event|step|round|epoch]".
   std::string_view usage;
   /// One line for the list of commands.
   std::string_view summary;
-  /// What else there is to know; may be empty.
+  /// Extended help text; may be empty.
   std::string_view details;
   answer (*run)(session&, words&);
-  /// Words that may follow; null for none.
+  /// Returns the tab completions for the arguments; may be null.
   std::vector<std::string> (*completions)(const session&);
 };
 
 /// All commands, in the order in which `help` lists them.
 std::span<const replay_command> replay_commands();
 
-// -- going somewhere ----------------------------------------------------------
+// -- navigation ---------------------------------------------------------------
 
 answer step_command(session& s, words& in);
 answer back_command(session& s, words& in);
@@ -39,7 +39,7 @@ answer where_command(session& s, words& in);
 answer mark_command(session& s, words& in);
 answer marks_command(session& s, words& in);
 
-// -- looking at nodes ---------------------------------------------------------
+// -- node inspection ----------------------------------------------------------
 
 answer nodes_command(session& s, words& in);
 answer show_command(session& s, words& in);
@@ -49,7 +49,7 @@ answer blame_command(session& s, words& in);
 answer views_command(session& s, words& in);
 answer exact_command(session& s, words& in);
 
-// -- looking at events and metrics --------------------------------------------
+// -- events and metrics -------------------------------------------------------
 
 answer messages_command(session& s, words& in);
 answer why_command(session& s, words& in);
@@ -57,7 +57,7 @@ answer print_command(session& s, words& in);
 answer plot_command(session& s, words& in);
 answer export_command(session& s, words& in);
 
-// -- the prompt itself --------------------------------------------------------
+// -- session control ----------------------------------------------------------
 
 answer help_command(session& s, words& in);
 answer quit_command(session& s, words& in);

@@ -17,7 +17,7 @@ namespace {
 constexpr int64_t messages_shown = 20;
 constexpr int64_t causes_shown = 30;
 
-/// Rows of `print`; what is more belongs into a file.
+/// Row limit of `print`; larger results should be exported.
 constexpr size_t printed_rows_max = 1000;
 
 nlohmann::ordered_json optional_json(const auto& x) {
@@ -31,7 +31,7 @@ table event_table() {
 
 void add_event(table& to, const recorded_event& x) {
   to.add({x.sequence, time_text(x.time), x.kind,
-          x.travels() ? nlohmann::ordered_json(x.source) : nullptr,
+          x.is_between_nodes() ? nlohmann::ordered_json(x.source) : nullptr,
           x.destination, x.step, x.version, optional_json(x.staleness), x.bytes,
           optional_json(x.cause)});
 }
@@ -46,8 +46,8 @@ nlohmann::ordered_json value_of(query& q, int column) {
   return q.text(column);
 }
 
-/// Takes "at CONDITION" and "by GROUPS" off the end of `text`.
-event_question::parts read_question(const std::string& text) {
+/// Splits the trailing "at CONDITION" and "by GROUPS" clauses off `text`.
+event_query::parts parse_print_clauses(const std::string& text) {
   std::string_view rest = text;
   auto take = [&](std::string_view word) {
     auto at = find_sql_word(rest, word);
@@ -57,26 +57,25 @@ event_question::parts read_question(const std::string& text) {
     rest = rest.substr(0, at);
     return result;
   };
-  event_question::parts result;
+  event_query::parts result;
   result.groups = take("by");
   result.condition = take("at");
   result.expressions = rest;
   return result;
 }
 
-/// Why something computed of so many events has no value.
+/// Explains why a column computed from `events` matching events is all NULL.
 std::string why_empty(int64_t events) {
   if (events == 0)
     return "no event meets the condition";
   return fmt::format(
-    "{}; that of a metric stands at the event at which it was "
-    "reported",
-    events == 1 ? std::string{"the one event has no value"}
+    "{}; a metric has a value only at the event at which it was reported",
+    events == 1 ? std::string{"the only matching event has no value"}
                 : fmt::format("none of the {} events has a value", events));
 }
 
-/// Why the view came that an event outside all nodes belongs to; empty for any
-/// other event.
+/// Returns the note that explains the view of a membership event; empty for
+/// other events.
 std::string cause_of_view(recording_file& file, const recorded_event& x) {
   if (x.kind != "view" && x.kind != "proposal")
     return {};
@@ -97,7 +96,7 @@ answer messages_command(session& s, words& in) {
   } else if (in.accept("last")) {
     count = in.accept_number().value_or(count);
   }
-  event_question what{s.file(), {in.rest(), {}, {}}};
+  event_query what{s.file(), {in.rest(), {}, {}}};
   auto q = what.ask(event_columns,
                     back ? "AND sequence <= ? ORDER BY sequence DESC LIMIT ?"
                          : "AND sequence > ? ORDER BY sequence LIMIT ?");
@@ -114,7 +113,7 @@ answer messages_command(session& s, words& in) {
     json.push_back(to_json(x));
   }
   answer result;
-  result.text = found.empty() ? fmt::format("no such events {} here\n",
+  result.text = found.empty() ? fmt::format("no matching events {} this position\n",
                                             back ? "up to" : "after")
                               : shown.text();
   result.json["position"] = s.place().position();
@@ -127,21 +126,19 @@ answer why_command(session& s, words& in) {
   auto shown_max = in.accept_number().value_or(causes_shown);
   in.finish();
   if (sequence == s.place().start())
-    throw input_error("nothing has happened yet: expected an event");
+    throw input_error("no current event at the start of the recording; specify an event number");
   std::vector<recorded_event> chain;
   int64_t length = 0;
   for (std::optional<int64_t> next = sequence; next; ++length) {
     s.file().guard().check();
     auto event = find_event(s.file(), *next);
     if (!event && length == 0)
-      throw input_error(fmt::format("there is no event {}: expected one from "
-                                    "{} to {}",
+      throw input_error(fmt::format("event {} does not exist: expected {} to {}",
                                     sequence, s.file().first(),
                                     s.file().last()));
     if (!event || (event->cause && *event->cause >= event->sequence))
       throw data_error(
-        fmt::format("{}: damaged: event {} has no cause before "
-                    "it",
+        fmt::format("{}: damaged: the cause of event {} is not an earlier event",
                     s.file().path().string(),
                     event ? event->sequence : chain.back().sequence));
     next = event->cause;
@@ -159,13 +156,12 @@ answer why_command(session& s, words& in) {
     json.push_back(to_json(x));
   }
   if (length > shown_max)
-    result.text = fmt::format("... {} causes before these ('why {} {}' shows "
-                              "all)\n",
+    result.text = fmt::format("... {} earlier causes ('why {} {}' shows all)\n",
                               length - shown_max, sequence, length);
   result.text += shown.text();
   if (auto view = cause_of_view(s.file(), chain.front()); !view.empty()) {
     result.text
-      += fmt::format("event {} is of {}\n", chain.front().sequence, view);
+      += fmt::format("event {} belongs to {}\n", chain.front().sequence, view);
     result.json["view"] = view;
   }
   result.json["chain"] = std::move(json);
@@ -174,17 +170,17 @@ answer why_command(session& s, words& in) {
 
 answer print_command(session& s, words& in) {
   if (in.done())
-    throw input_error("expression is missing, such as avg(staleness)");
-  event_question what{s.file(), read_question(in.rest())};
-  const auto& asked = what.asked();
+    throw input_error("expected an expression, such as avg(staleness)");
+  event_query what{s.file(), parse_print_clauses(in.rest())};
+  const auto& clauses = what.clauses();
   std::string columns, tail;
-  if (!asked.groups.empty()) {
-    columns = fmt::format("{}, {}", asked.groups, asked.expressions);
-    tail = fmt::format("GROUP BY {0} ORDER BY {0}", asked.groups);
-  } else if (what.sums_up()) {
-    columns = asked.expressions;
+  if (!clauses.groups.empty()) {
+    columns = fmt::format("{}, {}", clauses.groups, clauses.expressions);
+    tail = fmt::format("GROUP BY {0} ORDER BY {0}", clauses.groups);
+  } else if (what.is_aggregate()) {
+    columns = clauses.expressions;
   } else {
-    columns = "sequence AS event, seconds, node, " + asked.expressions;
+    columns = "sequence AS event, seconds, node, " + clauses.expressions;
     tail = "ORDER BY sequence";
   }
   auto q = what.ask(columns, tail);

@@ -1,4 +1,5 @@
-// The commands that compare layers of nodes: with each other, and over time.
+// The `diff` and `when` commands, which compare layers across nodes and over
+// time.
 
 #include "runtime/replay/commands/commands.hpp"
 
@@ -16,10 +17,11 @@ namespace caps {
 
 namespace {
 
-/// Writes to a node that `when` looks at for one layer.
+/// Maximum number of writes that `when` examines for a layer.
 constexpr size_t writes_examined_max = 1000;
 
-/// Largest difference and distance of two vectors of the same length.
+/// Maximum absolute difference, L2 distance and number of differing elements of
+/// two equally long vectors.
 struct difference {
   double max = 0;
   double distance = 0;
@@ -39,7 +41,8 @@ difference difference_of(const std::vector<double>& xs,
   return result;
 }
 
-/// The events up to here that replaced a node's parameters, newest first.
+/// Selects the events up to the current position that replaced a node's
+/// parameters, newest first.
 query writes_to(session& s, int64_t node) {
   query q{s.file(),
           fmt::format("SELECT {} FROM event WHERE sequence <= ? AND "
@@ -83,14 +86,13 @@ answer when_layer(session& s, int64_t node, const std::string& layer) {
     position = before->sequence - 1;
     after = std::move(before);
   }
-  throw input_error(fmt::format("no write to {} is known up to here: it takes "
-                                "two states of node {} that differ",
+  throw input_error(fmt::format("no write to {} found up to this position: it is equal in all examined states of node {}",
                                 layer, node));
 }
 
-/// How a node ended before the others, wherever in the run: by a crash, for a
-/// failure of its own or with its process. What is recorded at every level is
-/// the line of the log; where events are, its event as well.
+/// Reports a node's first failure anywhere in the run: a crash, an error in the
+/// node, or the loss of its process. Shows the log line, which every level
+/// records, and the event if available.
 answer when_died(session& s, int64_t node) {
   query q{s.file(), "SELECT sequence, time, text FROM note WHERE node = ? AND "
                     "kind = 'failure' ORDER BY id LIMIT 1"};
@@ -101,7 +103,7 @@ answer when_died(session& s, int64_t node) {
                  {"time", nullptr},
                  {"text", nullptr}};
   if (!q.next()) {
-    result.text = fmt::format("no death of node {} is recorded\n", node);
+    result.text = fmt::format("no failure of node {} is recorded\n", node);
     return result;
   }
   auto time = q.integer(1).value_or(0);
@@ -168,13 +170,12 @@ answer when_command(session& s, words& in) {
     return when_layer(s, node.id, in.word("layer"));
   auto q = writes_to(s, node.id);
   if (!q.next())
-    throw input_error(fmt::format("the parameters of node {} have not been "
-                                  "written up to here",
+    throw input_error(fmt::format("the parameters of node {} have not been written up to this position",
                                   node.id));
   auto event = event_of(q);
   answer result;
   result.text = to_text(event)
-                + fmt::format("\n  parameters {} since, step {}\n",
+                + fmt::format("\n  new parameter digest {}, step {}\n",
                               digest_text(*event.state), event.node_step);
   result.json["event"] = to_json(event);
   return result;

@@ -15,7 +15,7 @@ namespace caps {
 
 namespace {
 
-/// "0 2 5" or "0,2,5".
+/// Parses a list of node ids such as "0 2 5" or "0,2,5".
 void read_nodes(session& s, std::string list, std::vector<int64_t>& to) {
   std::ranges::replace(list, ',', ' ');
   for (words in{list}; !in.done();) {
@@ -33,18 +33,17 @@ answer plot_command(session& s, words& in) {
   auto axis = plot_axis::time;
   std::vector<int64_t> nodes;
   std::filesystem::path file;
-  auto format = picture::png;
+  auto format = plot_file_format::png;
   while (!in.done()) {
     auto word = in.word("node");
     if (word == "--png" || word == "--svg") {
       file = in.word("file");
-      format = word == "--png" ? picture::png : picture::svg;
+      format = word == "--png" ? plot_file_format::png : plot_file_format::svg;
     } else if (word == "--x") {
       auto text = in.word("axis");
       auto found = plot_axis_of(text);
       if (!found)
-        throw input_error(fmt::format("'{}' is no axis: expected time, step or "
-                                      "epoch",
+        throw input_error(fmt::format("unknown axis '{}': expected time, step or epoch",
                                       text));
       axis = *found;
     } else {
@@ -77,7 +76,7 @@ answer plot_command(session& s, words& in) {
 }
 
 answer export_command(session& s, words& in) {
-  auto what = in.word("what to export");
+  auto what = in.word("export type");
   if (what != "metrics" && what != "events" && what != "trace")
     throw input_error(fmt::format("'{}' cannot be exported: expected metrics, "
                                   "events or trace",
@@ -85,8 +84,7 @@ answer export_command(session& s, words& in) {
   auto force = in.accept("--force");
   std::filesystem::path file{in.word("file")};
   if (!force && std::filesystem::exists(std::filesystem::symlink_status(file)))
-    throw input_error(fmt::format("{}: is there already; 'export {} --force "
-                                  "FILE' overwrites it",
+    throw input_error(fmt::format("{}: file already exists; use 'export {} --force FILE' to overwrite it",
                                   file.string(), what));
   int64_t count = 0;
   if (what == "events")

@@ -19,8 +19,7 @@ const recorded_node& read_node(session& s, words& in) {
 node_state state_of(session& s, state_kind kind, int64_t node) {
   auto state = s.states().find(kind, node, s.place().position());
   if (!state)
-    throw input_error(fmt::format("nothing is known of the {} of node {} up to "
-                                  "here",
+    throw input_error(fmt::format("no {} available for node {} up to this position",
                                   to_text(kind), node));
   return std::move(*state);
 }
@@ -29,7 +28,7 @@ std::string origin_text(const node_state& x, int64_t start) {
   auto event
     = x.sequence == start ? "the start" : fmt::format("event #{}", x.sequence);
   return fmt::format("step {}, after {}{}", x.step, event,
-                     x.exact ? "" : ", the last that is known");
+                     x.exact ? "" : ", the latest snapshot");
 }
 
 nlohmann::ordered_json origin_json(const node_state& x) {
@@ -53,7 +52,7 @@ statistics statistics_of(const std::vector<double>& values) {
   return x;
 }
 
-const state_part& part_of(const node_state& state, const std::string& name) {
+const state_tensor& part_of(const node_state& state, const std::string& name) {
   std::vector<std::string> names;
   for (const auto& part : state.parts) {
     if (part.name == name)
@@ -62,7 +61,7 @@ const state_part& part_of(const node_state& state, const std::string& name) {
   }
   auto close = nearest(name, names);
   throw input_error(fmt::format(
-    "there is no '{}'{}; known: {}", name,
+    "unknown tensor '{}'{}; known: {}", name,
     close.empty() ? "" : fmt::format(" (did you mean '{}'?)", close),
     join(names)));
 }

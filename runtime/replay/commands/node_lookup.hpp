@@ -12,20 +12,22 @@
 
 namespace caps {
 
-/// The node that a command names next.
+/// Consumes a node id from a debugger command line and returns that node.
+/// @throws input_error if the id is missing or unknown
 const recorded_node& read_node(session& s, words& in);
 
-/// What a node was like at this place of the walk; throws `input_error` if that
-/// is not known.
+/// Returns the state of a node at the session's current position.
+/// @throws input_error if no state is available
 node_state state_of(session& s, state_kind kind, int64_t node);
 
-/// "right after event #118" or "of event #110, the last one known".
+/// Describes when a state was captured, e.g. "step 12, after event #118".
 std::string origin_text(const node_state& x, int64_t start);
 
 nlohmann::ordered_json origin_json(const node_state& x);
 
-/// The part of that name; throws `input_error` naming those there are.
-const state_part& part_of(const node_state& state, const std::string& name);
+/// Returns the tensor called `name`.
+/// @throws input_error if it does not exist, listing the valid names
+const state_tensor& part_of(const node_state& state, const std::string& name);
 
 /// Norm, mean and range of a vector.
 struct statistics {

@@ -22,13 +22,13 @@ namespace {
 constexpr std::array state_kinds{state_kind::weights, state_kind::buffers,
                                  state_kind::gradient, state_kind::optimizer};
 
-/// Messages shown of an inbox; --json has them all.
+/// Maximum number of inbox rows in text output; --json includes all.
 constexpr size_t inbox_rows_max = 50;
 
-/// Elements of a layer shown.
+/// Number of a layer's elements shown in text output.
 constexpr size_t values_shown = 8;
 
-/// What was sent to a node, or set out by itself, and not handled yet.
+/// Selects the pending messages, timers and computations of a node.
 query inbox_of(session& s, int64_t node) {
   query q{s.file(),
           fmt::format("SELECT {} FROM event WHERE sequence > ? AND destination "
@@ -39,7 +39,7 @@ query inbox_of(session& s, int64_t node) {
   return q;
 }
 
-std::string shape_of(const state_part& x) {
+std::string shape_of(const state_tensor& x) {
   return fmt::format("[{}]", fmt::join(x.shape, ", "));
 }
 
@@ -78,7 +78,7 @@ answer show_state(session& s, state_kind kind, int64_t node, words& in) {
   }
   answer result;
   result.text = fmt::format(
-    "{} of node {}: {}\n{}  norm of all {:.6g}\n", to_text(kind), node,
+    "{} of node {}: {}\n{}  total norm {:.6g}\n", to_text(kind), node,
     origin_text(state, s.place().start()), layers.text(), std::sqrt(squares));
   result.json = origin_json(state);
   result.json["layers"] = layers.json();
@@ -94,13 +94,13 @@ answer show_inbox(session& s, int64_t node) {
     all.push_back(to_json(x));
     if (shown.size() < inbox_rows_max)
       shown.add({x.sequence, x.kind,
-                 x.travels() ? nlohmann::ordered_json(x.source) : nullptr,
+                 x.is_between_nodes() ? nlohmann::ordered_json(x.source) : nullptr,
                  time_text(x.sent.value_or(0)), time_text(x.time), x.step,
                  x.bytes});
   }
   answer result;
   result.text = all.empty()
-                  ? fmt::format("nothing is on its way to node {}\n", node)
+                  ? fmt::format("no messages are pending for node {}\n", node)
                   : fmt::format("sent to node {} and not handled yet: {}\n{}",
                                 node, all.size(), shown.text());
   if (shown.size() < all.size())
@@ -109,7 +109,7 @@ answer show_inbox(session& s, int64_t node) {
   return result;
 }
 
-/// Keys of the scenario that decide what a node does.
+/// Shows the scenario settings that affect a node.
 answer show_options(session& s, int64_t node) {
   auto scenario
     = parse_recorded_toml(s.file().meta("scenario").value_or(""), "scenario");
@@ -141,13 +141,13 @@ answer show_summary(session& s, const recorded_node& node) {
   answer result;
   result.text = fmt::format("node {} ({}{}), sends to {}\n", node.id, node.role,
                             node.name.empty() ? "" : ", " + node.name,
-                            fmt::join(node.neighbours, ", "));
+                            fmt::join(node.neighbors, ", "));
   result.json = {{"node", node.id},   {"role", node.role},
-                 {"name", node.name}, {"neighbours", node.neighbours},
+                 {"name", node.name}, {"neighbours", node.neighbors},
                  {"step", mine.step}, {"inbox", waiting},
                  {"event", nullptr}};
   result.text
-    += fmt::format("  step {}, {} on the way to it\n", mine.step, waiting);
+    += fmt::format("  step {}, {} pending in the inbox\n", mine.step, waiting);
   if (auto event = find_event(s.file(), mine.sequence)) {
     result.text += fmt::format("  last event {}\n", to_text(*event));
     result.json["event"] = to_json(*event);
@@ -168,7 +168,7 @@ answer nodes_command(session& s, words&) {
                event ? nlohmann::ordered_json(event->sequence) : nullptr,
                event ? nlohmann::ordered_json(event->kind) : nullptr,
                event ? nlohmann::ordered_json(time_text(event->time)) : nullptr,
-               fmt::format("{}", fmt::join(node.neighbours, " "))});
+               fmt::format("{}", fmt::join(node.neighbors, " "))});
   }
   answer result;
   result.text = nodes.text();
@@ -181,7 +181,7 @@ answer show_command(session& s, words& in) {
   const auto& node = read_node(s, in);
   if (in.done())
     return show_summary(s, node);
-  auto what = in.word("what to show");
+  auto what = in.word("node property");
   if (what == "inbox")
     return show_inbox(s, node.id);
   if (what == "options")
@@ -190,8 +190,7 @@ answer show_command(session& s, words& in) {
     if (what == to_text(kind))
       return show_state(s, kind, node.id, in);
   throw input_error(
-    fmt::format("'{}' is not what a node has: expected weights, "
-                "buffers, grad, optimizer, inbox or options",
+    fmt::format("unknown node property '{}': expected weights, buffers, grad, optimizer, inbox or options",
                 what));
 }
 
@@ -202,8 +201,8 @@ answer exact_command(session& s, words& in) {
   in.finish();
   s.exact(on);
   answer result;
-  result.text = on ? "states are those of the very event from here on\n"
-                   : "states are those of snapshots from here on\n";
+  result.text = on ? "exact mode on: states are recomputed for the current event\n"
+                   : "exact mode off: states come from the latest snapshot\n";
   result.json["exact"] = on;
   return result;
 }

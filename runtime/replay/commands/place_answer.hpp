@@ -6,10 +6,12 @@
 
 namespace caps {
 
-/// Throws `input_error` for a recording that holds no events to go to.
+/// Checks that the debugger session has events to navigate.
+/// @throws input_error if the recording has none
 void expect_events(session& s);
 
-/// Where the session is. `note` says what is special about it.
-answer here(session& s, const std::string& note = {});
+/// Describes the session's current position, preceded by `note` if it is not
+/// empty.
+answer describe_position(session& s, const std::string& note = {});
 
 } // namespace caps

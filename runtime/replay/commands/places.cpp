@@ -14,13 +14,13 @@ namespace caps {
 
 namespace {
 
-/// "  step 3, version 2, ...": what is known of an event besides its headline.
+/// Formats the detail line of an event, e.g. "step 3, version 2, ...".
 std::string details(const recorded_event& x) {
   std::string text;
   auto add = [&](const std::string& fact) {
     text += (text.empty() ? "  " : ", ") + fact;
   };
-  if (x.travels()) {
+  if (x.is_between_nodes()) {
     add(fmt::format("sent at {}", time_text(x.sent.value_or(0))));
     add(fmt::format("step {}", x.step));
     add(fmt::format("version {}", x.version));
@@ -49,7 +49,7 @@ distance read_distance(words& in) {
   auto n = in.accept_number();
   result.n = n.value_or(1);
   if (result.n == 0)
-    throw input_error("0 leads nowhere: expected a number from 1 on");
+    throw input_error("the count must be at least 1");
   if (!in.done()) {
     auto word = in.word("unit");
     auto unit = stride_of(word);
@@ -63,17 +63,16 @@ distance read_distance(words& in) {
   return result;
 }
 
-answer until(session& s, words& in, bool (cursor::*move)(const event_question&),
+answer until(session& s, words& in, bool (cursor::*move)(const event_query&),
              const char* where) {
   expect_events(s);
   if (in.done())
-    throw input_error("condition is missing, such as kind = 'gradient' and "
-                      "staleness > 4");
-  event_question what{s.file(), {in.rest(), {}, {}}};
+    throw input_error("expected a condition, such as kind = 'gradient' and staleness > 4");
+  event_query what{s.file(), {in.rest(), {}, {}}};
   auto met = (s.place().*move)(what);
   auto result
-    = met ? here(s)
-          : here(s, fmt::format("no event {} here meets the condition", where));
+    = met ? describe_position(s)
+          : describe_position(s, fmt::format("no event {} this position meets the condition", where));
   result.json["found"] = met;
   return result;
 }
@@ -83,11 +82,11 @@ answer until(session& s, words& in, bool (cursor::*move)(const event_question&),
 void expect_events(session& s) {
   if (s.file().events() == 0)
     throw input_error(
-      fmt::format("this recording holds no events (its level is '{}')",
+      fmt::format("this recording has no events (its level is '{}')",
                   s.file().meta("level").value_or("unknown")));
 }
 
-answer here(session& s, const std::string& note) {
+answer describe_position(session& s, const std::string& note) {
   answer result;
   auto position = s.place().position();
   auto event = find_event(s.file(), position);
@@ -110,15 +109,15 @@ answer here(session& s, const std::string& note) {
 answer step_command(session& s, words& in) {
   expect_events(s);
   auto [n, unit] = read_distance(in);
-  return s.place().forward(n, unit) ? here(s)
-                                    : here(s, "the recording ends here");
+  return s.place().forward(n, unit) ? describe_position(s)
+                                    : describe_position(s, "the recording ends here");
 }
 
 answer back_command(session& s, words& in) {
   expect_events(s);
   auto [n, unit] = read_distance(in);
-  return s.place().back(n, unit) ? here(s)
-                                 : here(s, "the recording begins here");
+  return s.place().back(n, unit) ? describe_position(s)
+                                 : describe_position(s, "the recording begins here");
 }
 
 answer goto_command(session& s, words& in) {
@@ -129,7 +128,7 @@ answer goto_command(session& s, words& in) {
       place.to_event(*number);
     else
       place.to_time(parse_duration(fmt::format("{} {}", *number, in.rest())));
-    return here(s);
+    return describe_position(s);
   }
   auto word = in.word("place");
   auto unit = stride_of(word);
@@ -144,11 +143,9 @@ answer goto_command(session& s, words& in) {
   else if (std::isdigit(static_cast<unsigned char>(word.front())) != 0)
     place.to_time(parse_duration(word + in.rest()));
   else
-    throw input_error(fmt::format("'{}' is no place: expected a time (1.5s), "
-                                  "event N, step N, round N, epoch N, start, "
-                                  "end or the name of a mark",
+    throw input_error(fmt::format("invalid position '{}': expected a time (1.5s), event N, step N, round N, epoch N, start, end or the name of a mark",
                                   word));
-  return here(s);
+  return describe_position(s);
 }
 
 answer until_command(session& s, words& in) {
@@ -160,7 +157,7 @@ answer until_back_command(session& s, words& in) {
 }
 
 answer where_command(session& s, words&) {
-  auto result = here(s);
+  auto result = describe_position(s);
   auto& place = s.place();
   auto rounds = place.rounds();
   auto epochs = place.epochs();
@@ -183,7 +180,7 @@ answer where_command(session& s, words&) {
   while (q.next()) {
     auto node = q.integer(0).value_or(-1);
     result.text += node < 0 ? fmt::format("  {}\n", q.text(1))
-                            : fmt::format("  node {} notes: {}\n", node,
+                            : fmt::format("  node {} logged: {}\n", node,
                                           q.text(1));
     notes.push_back({{"node", node}, {"text", q.text(1)}});
   }
@@ -199,9 +196,7 @@ answer mark_command(session& s, words& in) {
   in.finish();
   auto taken = stride_of(name) || name == "start" || name == "end";
   if (taken || std::isalpha(static_cast<unsigned char>(name.front())) == 0)
-    throw input_error(fmt::format("'{}' cannot name a mark: expected a word "
-                                  "that begins with a letter and is no place "
-                                  "already",
+    throw input_error(fmt::format("invalid mark name '{}': it must begin with a letter and must not be start, end, event, step, round or epoch",
                                   name));
   s.marks()[name] = s.place().position();
   answer result;

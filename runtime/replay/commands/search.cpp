@@ -1,5 +1,5 @@
-// The commands that look for a cause in what nodes had become: at every event
-// by running the recording again, and so as `exact on` does.
+// The `bisect` and `blame` commands. Both need node states at every event, so
+// they re-execute the recording as `exact on` does.
 
 #include "runtime/replay/commands/commands.hpp"
 
@@ -24,9 +24,9 @@ using json = nlohmann::ordered_json;
 
 // -- bisect -------------------------------------------------------------------
 
-/// The events after which a recording keeps the state of the whole run: going
-/// there costs little. The last event of all comes last.
-std::vector<int64_t> kept_places(recording_file& file) {
+/// Returns the positions of the run snapshots, which are cheap to seek to,
+/// followed by the last event.
+std::vector<int64_t> run_snapshot_positions(recording_file& file) {
   std::vector<int64_t> result;
   query q{file, "SELECT DISTINCT sequence FROM snapshot WHERE kind = 'run' AND "
                 "sequence BETWEEN ? AND ? ORDER BY sequence"};
@@ -52,16 +52,17 @@ std::string text_of(const json& values) {
   return result;
 }
 
-/// Looks for the first event after which a condition holds, if it does so from
-/// then on.
+/// Finds the first event after which a condition holds, assuming that it then
+/// stays true.
 class state_search {
 public:
   state_search(session& s, state_condition& what)
     : file_(s.file()), states_(s.states()), what_(what) {}
 
-  /// The event; nothing if the condition does not hold after the last one.
+  /// Returns the event, or `nullopt` if the condition is false at the end of
+  /// the recording.
   std::optional<int64_t> find() {
-    auto places = kept_places(file_);
+    auto places = run_snapshot_positions(file_);
     if (!holds(places.back()))
       return std::nullopt;
     auto first = std::ranges::partition_point(
@@ -70,27 +71,28 @@ public:
                 *first);
   }
 
-  /// What its terms were before, if there is an event before, and afterwards.
+  /// The values of the terms before the event found (null for the first event)
+  /// and after it.
   const json& before() const noexcept { return before_; }
   const json& after() const noexcept { return after_; }
 
-  /// How many states were looked at.
-  int64_t looks() const noexcept { return looks_; }
+  /// Returns the number of states evaluated.
+  int64_t evaluations() const noexcept { return evaluations_; }
 
 private:
   bool holds(int64_t event) {
-    what_.forget_all();
-    ++looks_;
+    what_.invalidate_all();
+    ++evaluations_;
     return what_.holds(states_, event);
   }
 
-  /// Looks at each event behind one after which the condition does not hold,
-  /// up to one after which it does.
+  /// Scans the events in (`after`, `until`]. The condition is false at `after`
+  /// and true at `until`.
   int64_t walk(int64_t after, int64_t until) {
     if (after >= file_.first())
       holds(after);
     else
-      what_.forget_all();
+      what_.invalidate_all();
     before_ = after >= file_.first() ? values_of(what_) : json(nullptr);
     query q{file_, "SELECT sequence, destination FROM event WHERE sequence > ? "
                    "AND sequence <= ? AND (state IS NOT NULL OR sequence = ?) "
@@ -99,17 +101,17 @@ private:
     while (q.next()) {
       auto event = q.integer(0).value_or(0);
       auto node = q.integer(1).value_or(-1);
-      if (event != file_.first() && !what_.is_about(node))
+      if (event != file_.first() && !what_.depends_on(node))
         continue;
-      what_.forget(node);
-      ++looks_;
+      what_.invalidate(node);
+      ++evaluations_;
       auto held = what_.holds(states_, event);
       after_ = values_of(what_);
       if (held)
         return event;
       before_ = after_;
     }
-    // A write that the recording does not tell of came after the last one.
+    // An unrecorded write followed the last recorded one.
     holds(until);
     after_ = values_of(what_);
     return until;
@@ -120,22 +122,22 @@ private:
   state_condition& what_;
   json before_;
   json after_;
-  int64_t looks_ = 0;
+  int64_t evaluations_ = 0;
 };
 
 // -- blame --------------------------------------------------------------------
 
 constexpr int64_t blamed_events_default = 100;
 
-/// Who is to blame for an event at a node: the node that sent the message, or
-/// what the node did by itself.
-std::string blamed_of(const recorded_event& x) {
-  if (x.travels())
+/// Returns the source that an event is attributed to: the sending node, or the
+/// kind of local event.
+std::string blame_source(const recorded_event& x) {
+  if (x.is_between_nodes())
     return fmt::format("node {}", x.source);
   return x.kind == "gradient_ready" ? "own gradient" : x.kind;
 }
 
-/// What the events of one of them did to a layer.
+/// The effect of one source's events on a layer.
 struct blame {
   int64_t events = 0;
   int64_t writes = 0;
@@ -150,7 +152,7 @@ double norm_of(const std::vector<double>& x) {
   return statistics_of(x).norm;
 }
 
-/// The last `n` events that a node has handled up to here, in their order.
+/// Returns a node's last `n` events up to the current position, oldest first.
 std::vector<recorded_event> last_events_of(session& s, int64_t node,
                                            int64_t n) {
   query q{s.file(), fmt::format("SELECT {} FROM event WHERE sequence <= ? AND "
@@ -170,8 +172,7 @@ std::vector<recorded_event> last_events_of(session& s, int64_t node,
 answer bisect_command(session& s, words& in) {
   expect_events(s);
   if (in.done())
-    throw input_error("condition is missing, such as distance(3) > 1 or "
-                      "nan(any.conv2.weight)");
+    throw input_error("expected a condition, such as distance(3) > 1 or nan(any.conv2.weight)");
   state_condition what{s.file(), in.rest()};
   s.exact(true);
   state_search search{s, what};
@@ -179,20 +180,18 @@ answer bisect_command(session& s, words& in) {
   answer result;
   if (found) {
     s.place().to_event(*found);
-    result = here(s);
+    result = describe_position(s);
     result.text += fmt::format(
       "  {}; before: {}\n", text_of(search.after()),
-      search.before().is_null() ? "the run began" : text_of(search.before()));
+      search.before().is_null() ? "start of the run" : text_of(search.before()));
   } else {
-    result = here(s, fmt::format("it does not hold at the end, after event #{} "
-                                 "({}): this looks for something that holds "
-                                 "from some event on",
+    result = describe_position(s, fmt::format("the condition is false after the last event #{} ({}); bisect requires a condition that stays true once it is met",
                                  s.file().last(), text_of(values_of(what))));
   }
   result.json["found"] = found.has_value();
   result.json["before"] = search.before();
   result.json["after"] = found ? search.after() : values_of(what);
-  result.json["states"] = search.looks();
+  result.json["states"] = search.evaluations();
   return result;
 }
 
@@ -205,15 +204,14 @@ answer blame_command(session& s, words& in) {
   in.finish();
   auto events = last_events_of(s, node.id, n);
   if (events.empty())
-    throw input_error(fmt::format("node {} has handled no event up to here, or "
-                                  "none was asked for",
+    throw input_error(fmt::format("node {} has no events up to this position, or the requested count is 0",
                                   node.id));
   s.exact(true);
   auto values_at = [&](int64_t event) {
     auto state = s.states().find(state_kind::weights, node.id, event);
     if (!state)
       throw input_error(
-        fmt::format("nothing is known of the weights of node {}", node.id));
+        fmt::format("no weights are available for node {}", node.id));
     return part_of(*state, layer).values;
   };
   auto begin = values_at(events.front().sequence - 1);
@@ -221,7 +219,7 @@ answer blame_command(session& s, words& in) {
   std::map<std::string, blame> all;
   double path = 0;
   for (const auto& event : events) {
-    auto& own = all[blamed_of(event)];
+    auto& own = all[blame_source(event)];
     ++own.events;
     if (!event.state)
       continue;
@@ -258,8 +256,8 @@ answer blame_command(session& s, words& in) {
   auto net = norm_of(begin);
   answer result;
   result.text = fmt::format(
-    "{} of node {} in its {} events from #{} to #{}:\n{}  moved {:.6g} in all, "
-    "{:.6g} from where it was\n",
+    "{} of node {} in its {} events from #{} to #{}:\n"
+"{}  path length {:.6g}, net displacement {:.6g}\n",
     layer, node.id, events.size(), events.front().sequence,
     events.back().sequence, who.text(), path, net);
   result.json["node"] = node.id;

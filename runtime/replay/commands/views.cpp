@@ -25,10 +25,10 @@ answer views_command(session& s, words&) {
   }
   answer result;
   result.text = views.empty()
-                  ? "nobody has come or gone: there is no view but the first\n"
+                  ? "no membership changes: the run has only the initial view\n"
                   : views.text();
   if (!views.empty())
-    result.text += holds ? "here: " + now + "\n" : "here: the first view\n";
+    result.text += holds ? "current: " + now + "\n" : "current: the initial view\n";
   result.json["views"] = views.json();
   return result;
 }

@@ -58,18 +58,18 @@ void send_all(const caf::actor& to) {
   caf::anon_send(to, 6);
 }
 
-class one_thread {
+class scheduler_fixture {
 public:
-  one_thread() : system_(configured(config_)) {}
+  scheduler_fixture() : system_(configured(config_)) {}
 
-  ~one_thread() {
+  ~scheduler_fixture() {
     for (const auto& x : actors_)
       caf::anon_send_exit(x, caf::exit_reason::user_shutdown);
     scheduler().run_ready();
   }
 
-  one_thread(const one_thread&) = delete;
-  one_thread& operator=(const one_thread&) = delete;
+  scheduler_fixture(const scheduler_fixture&) = delete;
+  scheduler_fixture& operator=(const scheduler_fixture&) = delete;
 
   virtual_scheduler& scheduler() { return *virtual_scheduler::of(system_); }
 
@@ -82,11 +82,11 @@ public:
     return actors_.emplace_back(system_.spawn(f));
   }
 
-  /// Lets time go on until nothing is to come.
+  /// Advances simulated time until no message is scheduled.
   void finish() {
     do
       scheduler().run_ready();
-    while (scheduler().clock().go_on());
+    while (scheduler().clock().deliver_next());
   }
 
 private:
@@ -119,17 +119,17 @@ TEST_CASE("message order matches CAF's test scheduler", "[virtual_scheduler]") {
   }
   CHECK(usual == numbers{1, 2, 3, 4, 5, 6});
   numbers here;
-  one_thread x;
+  scheduler_fixture x;
   send_all(x.spawn_reader(here));
   x.scheduler().run_ready();
   CHECK(here == usual);
 }
 
 TEST_CASE(
-  "an actor handles one message at a time, and all it has before others",
+  "an actor drains its mailbox one message at a time before the next runs",
   "[virtual_scheduler]") {
   numbers seen;
-  one_thread x;
+  scheduler_fixture x;
   auto a = x.spawn_reader(seen);
   auto b = x.spawn_reader(seen);
   for (const auto& to : {a, b})
@@ -146,10 +146,10 @@ TEST_CASE(
   CHECK_FALSE(x.scheduler().run_one());
 }
 
-TEST_CASE("time goes on to what is due next", "[virtual_scheduler]") {
+TEST_CASE("the clock advances to the next scheduled message", "[virtual_scheduler]") {
   numbers seen;
   std::vector<std::chrono::nanoseconds> times;
-  one_thread x;
+  scheduler_fixture x;
   auto& clock = x.scheduler().clock();
   auto start = clock.now();
   auto one = x.spawn([&](caf::event_based_actor* self) -> caf::behavior {
@@ -162,25 +162,25 @@ TEST_CASE("time goes on to what is due next", "[virtual_scheduler]") {
   caf::delayed_anon_send(one, 10ms, 1);
   caf::delayed_anon_send(one, 20ms, 4);
   caf::delayed_anon_send(one, 10ms, 2);
-  auto to_come = clock.schedule();
-  REQUIRE(to_come.size() == 4);
-  CHECK(to_come[0]->element->content().get_as<int>(0) == 1);
-  CHECK(to_come[3]->element->content().get_as<int>(0) == 4);
+  auto scheduled = clock.schedule();
+  REQUIRE(scheduled.size() == 4);
+  CHECK(scheduled[0]->element->content().get_as<int>(0) == 1);
+  CHECK(scheduled[3]->element->content().get_as<int>(0) == 4);
   x.scheduler().run_ready();
   CHECK(seen.empty());
   x.finish();
   CHECK(seen == numbers{1, 2, 3, 4});
   CHECK(times == std::vector<std::chrono::nanoseconds>{10ms, 10ms, 20ms, 20ms});
-  CHECK_FALSE(clock.go_on());
+  CHECK_FALSE(clock.deliver_next());
   CHECK_THROWS_AS(clock.schedule_message(clock.now(), caf::group{}, nullptr,
                                          caf::make_message(1)),
                   std::logic_error);
 }
 
-TEST_CASE("an actor that hears nothing for a while is told, once",
+TEST_CASE("an idle timeout fires once",
           "[virtual_scheduler]") {
   numbers seen;
-  one_thread x;
+  scheduler_fixture x;
   auto one = x.spawn([&](caf::event_based_actor* self) -> caf::behavior {
     auto give_up = [&, self] {
       seen.push_back(0);
@@ -189,7 +189,7 @@ TEST_CASE("an actor that hears nothing for a while is told, once",
     return {[&](int number) { seen.push_back(number); },
             caf::after(15ms) >> give_up};
   });
-  // The second message comes before the time after the first one is over.
+  // The second message arrives before the restarted timeout expires.
   caf::delayed_anon_send(one, 10ms, 1);
   caf::delayed_anon_send(one, 20ms, 2);
   caf::delayed_anon_send(one, 90ms, 3);
@@ -197,11 +197,11 @@ TEST_CASE("an actor that hears nothing for a while is told, once",
   CHECK(seen == numbers{1, 2, 0});
 }
 
-TEST_CASE("whoever asks is answered, by the clock at last",
+TEST_CASE("every request ends in a reply, an error or a timeout",
           "[virtual_scheduler]") {
   numbers read, seen;
-  one_thread x;
-  auto deaf = x.spawn([](caf::event_based_actor* self) -> caf::behavior {
+  scheduler_fixture x;
+  auto unresponsive = x.spawn([](caf::event_based_actor* self) -> caf::behavior {
     self->set_default_handler(caf::skip);
     return {[](caf::ok_atom) {}};
   });
@@ -213,10 +213,10 @@ TEST_CASE("whoever asks is answered, by the clock at last",
     };
     self->request(leaving, 30ms, caf::tick_atom::value)
       .then([&](int answer) { seen.push_back(answer); }, failed(-2));
-    // It has left by then.
+    // The receiver quits after the first request.
     self->request(leaving, 30ms, caf::tick_atom::value)
       .then([](int) {}, failed(-3));
-    self->request(deaf, 30ms, 1).then([](int) {}, failed(-4));
+    self->request(unresponsive, 30ms, 1).then([](int) {}, failed(-4));
     return {[](caf::ok_atom) {}};
   });
   x.scheduler().run_ready();
@@ -225,10 +225,10 @@ TEST_CASE("whoever asks is answered, by the clock at last",
   CHECK(seen == numbers{-1, -3, -4});
 }
 
-TEST_CASE("who is left by an exception has ended for those who monitor it",
+TEST_CASE("an exception in an actor notifies its monitors",
           "[virtual_scheduler]") {
   numbers seen;
-  one_thread x;
+  scheduler_fixture x;
   auto failing = x.spawn([](caf::event_based_actor*) -> caf::behavior {
     return {[](int) { throw std::runtime_error("no"); }};
   });

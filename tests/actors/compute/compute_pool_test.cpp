@@ -9,14 +9,14 @@
 
 using caps::compute_pool;
 
-TEST_CASE("a pool computes everything once", "[compute_pool]") {
+TEST_CASE("a pool runs each job exactly once", "[compute_pool]") {
   auto threads = GENERATE(size_t{0}, size_t{1}, size_t{4});
   compute_pool pool{threads};
   std::vector<std::atomic<int>> times(500);
   std::vector<compute_pool::ticket> tickets;
   for (auto& x : times)
     tickets.push_back(pool.submit([&x] { ++x; }));
-  // In any order, and again.
+  // Tickets can be awaited in any order and repeatedly.
   for (auto i = tickets.rbegin(); i != tickets.rend(); ++i)
     pool.wait(*i);
   for (const auto& x : tickets)
@@ -25,7 +25,7 @@ TEST_CASE("a pool computes everything once", "[compute_pool]") {
     REQUIRE(x == 1);
 }
 
-TEST_CASE("who waits computes", "[compute_pool]") {
+TEST_CASE("without pool threads, the waiting thread runs the jobs", "[compute_pool]") {
   compute_pool pool{0};
   std::set<std::thread::id> threads;
   auto work = [&] { threads.insert(std::this_thread::get_id()); };
@@ -34,7 +34,7 @@ TEST_CASE("who waits computes", "[compute_pool]") {
   CHECK(threads == std::set{std::this_thread::get_id()});
 }
 
-TEST_CASE("who waits for one job leaves the others to the threads",
+TEST_CASE("with pool threads, the waiting thread runs only its own job",
           "[compute_pool]") {
   compute_pool pool{1};
   std::promise<void> begun, may_end;
@@ -56,7 +56,7 @@ TEST_CASE("who waits for one job leaves the others to the threads",
   pool.wait(busy);
 }
 
-TEST_CASE("jobs start in the order they came", "[compute_pool]") {
+TEST_CASE("jobs start in submission order", "[compute_pool]") {
   compute_pool pool{0};
   std::vector<int> order;
   compute_pool::ticket last;
@@ -67,7 +67,7 @@ TEST_CASE("jobs start in the order they came", "[compute_pool]") {
   CHECK(order.size() == 20);
 }
 
-TEST_CASE("a pool rethrows and goes on", "[compute_pool]") {
+TEST_CASE("a pool rethrows a job's exception and keeps running", "[compute_pool]") {
   auto threads = GENERATE(size_t{0}, size_t{2});
   compute_pool pool{threads};
   auto bad = pool.submit([] { throw std::runtime_error("no"); });
@@ -79,18 +79,18 @@ TEST_CASE("a pool rethrows and goes on", "[compute_pool]") {
   CHECK(done == 1);
 }
 
-TEST_CASE("an end can be waited for without its exception", "[compute_pool]") {
+TEST_CASE("finish waits for a job without rethrowing", "[compute_pool]") {
   auto threads = GENERATE(size_t{0}, size_t{2});
   compute_pool pool{threads};
   auto bad = pool.submit([] { throw std::runtime_error("no"); });
   CHECK_NOTHROW(pool.finish(bad));
   CHECK_THROWS_WITH(pool.wait(bad), "no");
-  // Nothing has ended long since.
+  // A null ticket counts as finished.
   CHECK_NOTHROW(pool.finish(nullptr));
   CHECK_NOTHROW(pool.wait(nullptr));
 }
 
-TEST_CASE("an object can be the work", "[compute_pool]") {
+TEST_CASE("a shared object can be submitted as a job", "[compute_pool]") {
   struct counter {
     int runs = 0;
     void run() { ++runs; }
@@ -104,7 +104,7 @@ TEST_CASE("an object can be the work", "[compute_pool]") {
   }
 }
 
-TEST_CASE("a job has let go of everything when it has ended",
+TEST_CASE("a finished job has released its captures",
           "[compute_pool]") {
   auto threads = GENERATE(size_t{0}, size_t{2});
   compute_pool pool{threads};
@@ -116,10 +116,10 @@ TEST_CASE("a job has let go of everything when it has ended",
   }
 }
 
-TEST_CASE("a callback comes after its job, also a failed one",
+TEST_CASE("a callback runs after its job, even if the job throws",
           "[compute_pool]") {
   std::atomic<int> computed = 0;
-  std::atomic<int> told = 0;
+  std::atomic<int> callbacks = 0;
   {
     compute_pool pool{2};
     for (int i = 0; i < 100; ++i)
@@ -130,17 +130,17 @@ TEST_CASE("a callback comes after its job, also a failed one",
             throw std::runtime_error("no");
         },
         [&](const compute_pool::ticket&) {
-          // Its own job is among those computed.
-          if (computed > told)
-            ++told;
+          // The callback's own job has already been counted.
+          if (computed > callbacks)
+            ++callbacks;
         });
-    while (told < 100)
+    while (callbacks < 100)
       std::this_thread::yield();
   }
   CHECK(computed == 100);
 }
 
-TEST_CASE("a pool that goes away drops what has not started",
+TEST_CASE("destroying a pool drops queued jobs",
           "[compute_pool]") {
   std::atomic<int> started = 0;
   {

@@ -1,4 +1,4 @@
-// Who decides that a run is over, on the deterministic scheduler.
+// Tests how the coordinator ends a run, on the deterministic scheduler.
 
 #include "tests/support/catch.hpp"
 
@@ -24,7 +24,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// The last step that each output tells of a node.
+/// Records each node's last step in progress reports, metrics and snapshots.
 class outputs final : public run_observer {
 public:
   std::map<node_id, int64_t> counted, measured, kept;
@@ -41,7 +41,7 @@ private:
   void on_end(const run_end& x) override { end = x; }
 };
 
-caf::behavior deaf(caf::event_based_actor* self) {
+caf::behavior discarding_actor(caf::event_based_actor* self) {
   self->set_default_handler(
     [](caf::scheduled_actor*, caf::message_view&) -> caf::result<caf::message> {
       return caf::message{};
@@ -49,7 +49,7 @@ caf::behavior deaf(caf::event_based_actor* self) {
   return {[](caf::unit_t) {}};
 }
 
-/// A run of two nodes that say what the test has them say.
+/// An interrupted run with two stub nodes that the test controls.
 class stopped_run {
 public:
   stopped_run() {
@@ -60,7 +60,7 @@ public:
     evaluator_ = system_.spawn(evaluator, std::move(measure));
     coordinator_config all;
     for (node_id id : {0, 1})
-      all.nodes.push_back({id, system_.spawn(deaf)});
+      all.nodes.push_back({id, system_.spawn(discarding_actor)});
     all.evaluator = caf::actor_cast<caf::actor>(evaluator_);
     all.observer = &seen;
     nodes_ = all.nodes;
@@ -81,13 +81,13 @@ public:
   stopped_run(const stopped_run&) = delete;
   stopped_run& operator=(const stopped_run&) = delete;
 
-  /// So much time goes by at once.
+  /// Advances the clock in one jump.
   void sleep(std::chrono::nanoseconds time) {
     scheduler_.advance_time(time);
     scheduler_.run();
   }
 
-  /// A node's last words, after so many steps.
+  /// Sends the final snapshot and `node_finished` on behalf of `node`.
   void finish(node_id node, int64_t steps) {
     node_snapshot x;
     x.stamp = {node, steps, 1, 0};
@@ -113,17 +113,17 @@ private:
   caf::actor_system system_{configured(config_)};
   caf::scheduler::test_coordinator& scheduler_
     = dynamic_cast<caf::scheduler::test_coordinator&>(system_.scheduler());
-  std::vector<acquaintance> nodes_;
+  std::vector<node_handle> nodes_;
   evaluator_actor evaluator_;
   coordinator_actor coordinator_;
 };
 
 } // namespace
 
-TEST_CASE("a stopped run waits as long as somebody says a word",
+TEST_CASE("a stopped run waits while nodes keep reporting",
           "[coordinator]") {
   stopped_run run;
-  // The machine was asleep: nobody could say anything.
+  // A system suspend must not count against the nodes.
   run.sleep(1min);
   CHECK_FALSE(run.seen.end);
   run.finish(0, 7);
@@ -139,7 +139,7 @@ TEST_CASE("a stopped run waits as long as somebody says a word",
   CHECK(run.seen.kept == steps);
 }
 
-TEST_CASE("no output tells more than the others of a node that was given up",
+TEST_CASE("all outputs ignore a node that reports after the stop deadline",
           "[coordinator]") {
   stopped_run run;
   run.finish(0, 7);

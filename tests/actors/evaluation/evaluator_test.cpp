@@ -13,8 +13,8 @@ using namespace caps;
 
 namespace {
 
-/// What is known at last, as a reader of the files would put it together.
-class last_figures final : public run_observer {
+/// Keeps the latest metrics of each node and edge.
+class latest_metrics final : public run_observer {
 public:
   std::map<node_id, metrics_row> rows;
   std::map<std::pair<node_id, node_id>, edge_row> edges;
@@ -25,7 +25,7 @@ private:
   void on_edge(const edge_row& x) override { edges[{x.from, x.to}] = x; }
 };
 
-/// Of a node that has sent a message of 100 bytes to the other one in each
+/// Returns the snapshot of a node that sends its peer one 100-byte message per
 /// epoch.
 node_snapshot end_of_epoch(node_id node, int64_t epoch) {
   node_snapshot x;
@@ -41,17 +41,17 @@ node_snapshot end_of_epoch(node_id node, int64_t epoch) {
 
 } // namespace
 
-TEST_CASE("what comes too late for its epoch counts in rows and on edges",
+TEST_CASE("a late snapshot updates both node and edge metrics",
           "[evaluator]") {
-  last_figures seen;
+  latest_metrics seen;
   evaluator_state state;
   state.config.nodes = 2;
   state.config.mean_model = false;
-  state.config.remembers = true;
+  state.config.tracks_counter_resets = true;
   state.config.observer = &seen;
-  state.living_at[0] = 2;
+  state.live_count_by_epoch[0] = 2;
   state.take(end_of_epoch(0, 1));
-  CHECK(seen.rows.empty()); // the other one is still to reach it
+  CHECK(seen.rows.empty()); // node 1 has not finished epoch 1
   node_away away;
   away.stamp.source = 1;
   state.take(away);
@@ -66,7 +66,7 @@ TEST_CASE("what comes too late for its epoch counts in rows and on edges",
     CHECK(edge.bytes_sent == seen.rows[node].bytes_sent);
     CHECK(edge.messages_sent == seen.rows[node].messages_sent);
   }
-  // The other one tells what was late.
+  // The receiver reports missed messages.
   CHECK((seen.edges[{1, 0}].missed) == 6);
 }
 

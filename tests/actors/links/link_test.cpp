@@ -1,5 +1,5 @@
-// Links: what happens to messages (link_traffic), and that the actor beside the
-// sender does just that, on the deterministic coordinator.
+// Tests the link model (`link_traffic`) and the actor that applies it
+// (`delay_injector`), on the deterministic scheduler.
 
 #include "tests/support/catch.hpp"
 
@@ -34,7 +34,8 @@ link_traffic traffic_of(link_model link, uint64_t seed = 1) {
   return {std::move(link), caps::random_stream{seed, 0, "link 1"}};
 }
 
-/// Delays of the first copies of `count` messages, lost ones left out.
+/// Sends `count` messages and returns the delay of each one's first copy,
+/// omitting dropped messages.
 std::vector<double> delays_in_s(link_traffic traffic, int count) {
   std::vector<double> result;
   for (int i = 0; i < count; ++i)
@@ -58,7 +59,7 @@ double deviation(const std::vector<double>& xs) {
   return std::sqrt(sum / static_cast<double>(xs.size()));
 }
 
-/// A trace that goes away with this object.
+/// A temporary trace file.
 struct trace_file {
   explicit trace_file(const std::string& text)
     : path((std::filesystem::temp_directory_path()
@@ -85,7 +86,7 @@ TEST_CASE("an ideal link changes nothing", "[link]") {
   CHECK(x.delays[0] == 0s);
 }
 
-TEST_CASE("any option makes a link less than ideal", "[link]") {
+TEST_CASE("any impairment makes a link non-ideal", "[link]") {
   auto with = [](auto set) {
     link_model link;
     set(link);
@@ -100,13 +101,13 @@ TEST_CASE("any option makes a link less than ideal", "[link]") {
   CHECK(!with([](auto& x) { x.trace = "x.csv"; }));
 }
 
-TEST_CASE("gaussian latencies have the mean and deviation asked for",
+TEST_CASE("gaussian latencies have the configured mean and standard deviation",
           "[link]") {
   auto xs = delays_in_s(traffic_of({.latency = 60ms, .jitter = 5ms}), 20'000);
   // Five standard errors.
   CHECK(mean(xs) == Approx(0.06).margin(5 * 0.005 / std::sqrt(20'000)));
   CHECK(deviation(xs) == Approx(0.005).epsilon(0.03));
-  // Cut off at 0: half of them are 0, and none is below.
+  // Clamping at 0 affects half of the samples.
   xs = delays_in_s(traffic_of({.jitter = 5ms}), 20'000);
   CHECK(*std::min_element(xs.begin(), xs.end()) == 0);
   auto zeros = static_cast<double>(std::count(xs.begin(), xs.end(), 0.0));
@@ -127,7 +128,7 @@ TEST_CASE("messages of one link queue behind each other", "[link]") {
   auto traffic = traffic_of({.latency = 10ms, .bandwidth = 1e6});
   CHECK(traffic.send(0s, 1000).delays[0] == 11ms);
   CHECK(traffic.send(0s, 2000).delays[0] == 13ms);
-  // At 2 ms there is 1 ms left to send of the two before.
+  // At 2 ms, the first two messages need another 1 ms to transmit.
   CHECK(traffic.send(2ms, 500).delays[0] == 11'500us);
   // Long after, the link is free again.
   CHECK(traffic.send(1s, 500).delays[0] == 10'500us);
@@ -144,7 +145,7 @@ TEST_CASE("the slowest link does not overflow time", "[link]") {
   }
 }
 
-TEST_CASE("messages are lost, doubled and held back as often as asked for",
+TEST_CASE("drops, duplicates and reordering occur at the configured rates",
           "[link]") {
   auto traffic = traffic_of({.latency = 1ms,
                              .drop = 0.1,
@@ -170,14 +171,14 @@ TEST_CASE("messages are lost, doubled and held back as often as asked for",
   CHECK(traffic_of({.drop = 1}).send(0s, 1).copies == 0);
 }
 
-TEST_CASE("what is lost has used its bandwidth", "[link]") {
+TEST_CASE("dropped messages consume bandwidth", "[link]") {
   auto traffic = traffic_of({.bandwidth = 1e6, .drop = 0.5});
   for (int i = 1; i <= 100; ++i)
     CHECK(traffic.send(0s, 1000).delays[0] == i * 1ms);
 }
 
-TEST_CASE("the luck of a message is its own", "[link]") {
-  // More drops shift nothing else.
+TEST_CASE("each message has independent random draws", "[link]") {
+  // Raising the drop rate does not change the delays.
   link_model rarely{.latency = 9ms, .jitter = 1ms, .drop = 0.01};
   auto often = rarely;
   often.drop = 0.5;
@@ -204,7 +205,7 @@ TEST_CASE("the same seed gives the same traffic", "[link]") {
         != delays_in_s(traffic_of(link, 8), 500));
 }
 
-TEST_CASE("a trace is played over and over", "[link]") {
+TEST_CASE("a latency trace repeats cyclically", "[link]") {
   trace_file file{"# measured\n0.25\n\n 1e-3 # fast\r\n0\n"};
   link_model link{.bandwidth = 1e6, .duplicate = 1, .trace = file.path};
   REQUIRE_NOTHROW(link.check());
@@ -225,24 +226,23 @@ TEST_CASE("a bad trace names file and line", "[link]") {
     CHECK_THROWS_AS(caps::read_times(file.path), caps::input_error);
     CHECK_THROWS_WITH(caps::read_times(file.path), contains(file.path + what));
   };
-  refuse("0.1\nfast\n", ":2: 'fast' is no time");
-  refuse("0.1\n0.2,0.3\n", ":2: '0.2,0.3' is no time");
-  refuse("0.1\n\n-0.1", ":3: '-0.1' is no time");
-  refuse("nan", ":1: 'nan' is no time");
+  refuse("0.1\nfast\n", ":2: 'fast' is not a valid duration");
+  refuse("0.1\n0.2,0.3\n", ":2: '0.2,0.3' is not a valid duration");
+  refuse("0.1\n\n-0.1", ":3: '-0.1' is not a valid duration");
+  refuse("nan", ":1: 'nan' is not a valid duration");
   refuse("inf", ":1: 'inf'");
-  refuse("86401", ":1: '86401' is no time: expected one number of seconds "
-                  "from 0 to 86400");
-  refuse("# nothing\n\n", ":2: the file ends without a time");
-  refuse("", ": cannot read times: the file is empty");
+  refuse("86401", ":1: '86401' is not a valid duration: expected a number of seconds from 0 to 86400");
+  refuse("# nothing\n\n", ":2: the file contains no durations");
+  refuse("", ": cannot read the trace: the file is empty");
   CHECK_THROWS_WITH(caps::read_times("/nowhere/trace.csv"),
                     contains("No such file"));
   CHECK_THROWS_WITH(caps::read_times("/tmp"), contains("Is a directory"));
 }
 
-TEST_CASE("options of a link must fit together", "[link]") {
+TEST_CASE("conflicting link options are rejected", "[link]") {
   auto check = [](const link_model& link) { link.check(); };
   CHECK_THROWS_WITH(check({.latency = 5ms, .trace = "x.csv"}),
-                    contains("takes the place of latency"));
+                    contains("replaces latency"));
   CHECK_THROWS_WITH(check({.jitter = 5ms, .trace = "x.csv"}),
                     contains("jitter 5ms"));
   CHECK_THROWS_WITH(check({.reorder = 0.1}), contains("reorder_delay is 0s"));
@@ -264,7 +264,7 @@ struct arrival {
   }
 };
 
-/// Everything that arrives, with the time since the start.
+/// The received messages, with arrival times relative to the start.
 struct receiver_state {
   std::vector<arrival> arrivals;
   std::vector<caf::strong_actor_ptr> senders;
@@ -281,9 +281,9 @@ caf::behavior receiver(caf::stateful_actor<receiver_state>* self) {
 }
 
 /// A sender, a link, and a receiver.
-class world {
+class link_fixture {
 public:
-  explicit world(link_model link)
+  explicit link_fixture(link_model link)
     : system_(configure(config_)),
       scheduler_(
         dynamic_cast<caf::scheduler::test_coordinator&>(system_.scheduler())),
@@ -294,7 +294,7 @@ public:
     run();
   }
 
-  ~world() {
+  ~link_fixture() {
     caf::anon_send_exit(receiver_, caf::exit_reason::user_shutdown);
     caf::anon_send_exit(injector_, caf::exit_reason::user_shutdown);
     run();
@@ -311,7 +311,7 @@ public:
     run();
   }
 
-  /// Lets time go on until nothing is under way.
+  /// Advances time until no message is in flight.
   void finish() {
     while (scheduler_.trigger_timeout())
       run();
@@ -351,8 +351,8 @@ private:
 
 } // namespace
 
-TEST_CASE("the injector delivers in time and in the sender's name", "[link]") {
-  world x{{.latency = 30ms}};
+TEST_CASE("the injector delivers on time and preserves the sender", "[link]") {
+  link_fixture x{{.latency = 30ms}};
   x.send(1);
   x.advance(10ms);
   x.send(2);
@@ -369,7 +369,7 @@ TEST_CASE("without jitter messages arrive in order", "[link]") {
     link_model{.latency = 30ms}, link_model{.latency = 30ms, .bandwidth = 1e5},
     link_model{.bandwidth = 1e5}, link_model{.latency = 30ms, .drop = 0.3},
     link_model{.drop = 0.3}, link_model{.latency = 30ms, .duplicate = 0.3});
-  world x{link};
+  link_fixture x{link};
   caps::random_stream stream{1};
   for (int i = 0; i < 300; ++i) {
     x.send(i, 1 + stream.below(2000));
@@ -382,8 +382,8 @@ TEST_CASE("without jitter messages arrive in order", "[link]") {
                        [](auto& a, auto& b) { return a.number < b.number; }));
 }
 
-TEST_CASE("with jitter messages overtake each other", "[link]") {
-  world x{{.latency = 30ms, .jitter = 10ms}};
+TEST_CASE("jitter reorders messages", "[link]") {
+  link_fixture x{{.latency = 30ms, .jitter = 10ms}};
   for (int i = 0; i < 100; ++i)
     x.send(i);
   x.finish();
@@ -392,17 +392,17 @@ TEST_CASE("with jitter messages overtake each other", "[link]") {
                         [](auto& a, auto& b) { return a.number < b.number; }));
 }
 
-TEST_CASE("the injector loses, doubles and holds back", "[link]") {
-  world x{{.drop = 0.2, .duplicate = 0.2, .reorder = 0.2, .reorder_delay = 1s}};
+TEST_CASE("the injector drops, duplicates and reorders messages", "[link]") {
+  link_fixture x{{.drop = 0.2, .duplicate = 0.2, .reorder = 0.2, .reorder_delay = 1s}};
   // The same traffic, without actors.
   auto expected = traffic_of(
     {.drop = 0.2, .duplicate = 0.2, .reorder = 0.2, .reorder_delay = 1s});
   std::vector<arrival> all;
   for (int i = 0; i < 200; ++i) {
     x.send(i);
-    auto fate = expected.send(0s, 1);
-    for (size_t k = 0; k < fate.copies; ++k)
-      all.push_back({fate.delays[k], i});
+    auto send_outcome = expected.send(0s, 1);
+    for (size_t k = 0; k < send_outcome.copies; ++k)
+      all.push_back({send_outcome.delays[k], i});
   }
   x.finish();
   std::stable_sort(all.begin(), all.end(),
@@ -410,9 +410,9 @@ TEST_CASE("the injector loses, doubles and holds back", "[link]") {
   CHECK(x.arrivals() == all);
 }
 
-TEST_CASE("the same messages take the same time in every run", "[link]") {
+TEST_CASE("injected delays are deterministic", "[link]") {
   auto run = [] {
-    world x{{.latency = 30ms, .jitter = 10ms, .bandwidth = 1e6, .drop = 0.1}};
+    link_fixture x{{.latency = 30ms, .jitter = 10ms, .bandwidth = 1e6, .drop = 0.1}};
     for (int i = 0; i < 100; ++i) {
       x.send(i, static_cast<size_t>(100 * i));
       x.advance(1ms);

@@ -8,7 +8,7 @@
 #include <cmath>
 #include <map>
 
-using caps::swap_schedule;
+using caps::exchange_schedule;
 
 namespace {
 
@@ -17,22 +17,22 @@ using lists = std::vector<std::vector<int64_t>>;
 const lists ring5{{1, 4}, {0, 2}, {1, 3}, {2, 4}, {0, 3}};
 const lists full4{{1, 2, 3}, {0, 2, 3}, {0, 1, 3}, {0, 1, 2}};
 
-/// Whether `from` sends to `to`, whatever type their numbers are of.
+/// Returns whether `from` sends to `to`. Accepts ids of any integer type.
 template <class A, class B>
-bool due(const swap_schedule& x, int64_t step, A from, B to) {
+bool due(const exchange_schedule& x, int64_t step, A from, B to) {
   return x.due(step, static_cast<caps::node_id>(from),
                static_cast<caps::node_id>(to));
 }
 
-std::shared_ptr<const swap_schedule>
+std::shared_ptr<const exchange_schedule>
 make(const std::string& kind, const lists& out,
      const caps::test::option_values& options = {}, uint64_t seed = 1) {
-  return caps::test::configured(caps::built_in_swap_schedules(), kind, options)
+  return caps::test::configured(caps::built_in_exchange_schedules(), kind, options)
     ->make({out, false, seed});
 }
 
-/// Whom each node talks to after a step.
-lists partners(const swap_schedule& x, const lists& out, int64_t step) {
+/// Returns each node's exchange partners after `step`.
+lists partners(const exchange_schedule& x, const lists& out, int64_t step) {
   lists result(out.size());
   for (size_t i = 0; i < out.size(); ++i)
     for (auto j : out[i])
@@ -42,7 +42,7 @@ lists partners(const swap_schedule& x, const lists& out, int64_t step) {
 }
 
 /// Both ends of an edge agree on the step.
-void check_both_ways(const swap_schedule& x, const lists& out) {
+void check_schedule_symmetry(const exchange_schedule& x, const lists& out) {
   for (int64_t step = 0; step < 50; ++step)
     for (size_t i = 0; i < out.size(); ++i)
       for (auto j : out[i])
@@ -51,19 +51,19 @@ void check_both_ways(const swap_schedule& x, const lists& out) {
 
 } // namespace
 
-TEST_CASE("every_step swaps all edges", "[swap_schedule]") {
+TEST_CASE("every_step exchanges on all edges", "[swap_schedule]") {
   auto x = make("every_step", ring5);
   CHECK(x->round() == 1);
-  CHECK(!x->in_groups());
+  CHECK(!x->averages_in_groups());
   for (int64_t step : {0, 1, 17})
     CHECK(partners(*x, ring5, step) == ring5);
 }
 
-TEST_CASE("a round swaps every edge once", "[swap_schedule]") {
+TEST_CASE("a round exchanges on every edge once", "[swap_schedule]") {
   for (int64_t steps : {1, 3, 8}) {
     auto x = make("round", ring5, {{"steps", steps}});
     CHECK(x->round() == steps);
-    check_both_ways(*x, ring5);
+    check_schedule_symmetry(*x, ring5);
     for (int64_t round = 0; round < 3; ++round)
       for (size_t i = 0; i < ring5.size(); ++i)
         for (auto j : ring5[i]) {
@@ -75,7 +75,7 @@ TEST_CASE("a round swaps every edge once", "[swap_schedule]") {
   }
 }
 
-TEST_CASE("the edges of a round swap where they are told", "[swap_schedule]") {
+TEST_CASE("a round exchanges at the configured positions", "[swap_schedule]") {
   lists chain{{1}, {0, 2}, {1}};
   auto x = make("round", chain,
                 {{"steps", int64_t{4}},
@@ -94,12 +94,13 @@ TEST_CASE("the edges of a round swap where they are told", "[swap_schedule]") {
   refuse({0, 1, 4}, "4");
 }
 
-TEST_CASE("a rotation takes one neighbour after the other", "[swap_schedule]") {
+TEST_CASE("rotation visits neighbors round-robin", "[swap_schedule]") {
   auto x = make("rotation", full4, {{"interval", int64_t{2}}});
-  check_both_ways(*x, full4);
+  check_schedule_symmetry(*x, full4);
   for (int64_t step = 0; step < 24; step += 2)
     CHECK(partners(*x, full4, step) == lists(4));
-  // In a whole turn every node calls every other one once, and both swap.
+  // In one cycle, each node initiates one two-way exchange with every other
+  // node.
   for (int64_t first : {0, 6, 12}) {
     std::map<std::pair<size_t, int64_t>, int> times;
     for (int64_t step = first; step < first + 6; ++step) {
@@ -116,8 +117,8 @@ TEST_CASE("a rotation takes one neighbour after the other", "[swap_schedule]") {
 
 TEST_CASE("a random matching pairs nodes along edges", "[swap_schedule]") {
   auto x = make("random_matching", ring5);
-  CHECK(x->in_groups());
-  check_both_ways(*x, ring5);
+  CHECK(x->averages_in_groups());
+  check_schedule_symmetry(*x, ring5);
   std::map<std::pair<size_t, int64_t>, int> times;
   for (int64_t step = 0; step < 200; ++step) {
     auto pairs = partners(*x, ring5, step);
@@ -127,11 +128,11 @@ TEST_CASE("a random matching pairs nodes along edges", "[swap_schedule]") {
         ++times[{i, j}];
     }
   }
-  // All edges have their turn, about equally often.
+  // All edges are selected about equally often.
   CHECK(times.size() == 10);
   for (auto [edge, count] : times)
     CHECK(count > 40);
-  // The seed decides, not the order of asking.
+  // The matching depends on the seed, not on the query order.
   auto same = make("random_matching", ring5);
   auto other = make("random_matching", ring5, {}, 2);
   bool differs = false;
@@ -143,7 +144,7 @@ TEST_CASE("a random matching pairs nodes along edges", "[swap_schedule]") {
   CHECK(differs);
 }
 
-TEST_CASE("moshpit averages all in a round of groups", "[swap_schedule]") {
+TEST_CASE("moshpit reaches exact consensus in one round", "[swap_schedule]") {
   const std::vector<int64_t> sides{2, 3, 2};
   // Node (a, b, c) is 6 a + 2 b + c.
   lists out(12);
@@ -156,8 +157,8 @@ TEST_CASE("moshpit averages all in a round of groups", "[swap_schedule]") {
     }
   auto x = make("moshpit", out, {{"sides", sides}});
   CHECK(x->round() == 3);
-  CHECK(x->in_groups());
-  check_both_ways(*x, out);
+  CHECK(x->averages_in_groups());
+  check_schedule_symmetry(*x, out);
   std::vector<double> values(12);
   values[5] = 12;
   for (int64_t step = 0; step < 3; ++step) {
@@ -175,11 +176,11 @@ TEST_CASE("moshpit averages all in a round of groups", "[swap_schedule]") {
     CHECK(value == Approx(1));
   CHECK_THROWS_WITH(
     make("moshpit", out, {{"sides", std::vector<int64_t>{5, 2}}}),
-    contains("5 x 2 does not hold 12"));
+    contains("5 x 2 does not match 12"));
   CHECK_THROWS_WITH(make("moshpit", ring5), contains("hamming"));
 }
 
-TEST_CASE("base_k averages all, however many, a few at a time",
+TEST_CASE("base_k reaches exact consensus with bounded degree for any node count",
           "[swap_schedule]") {
   auto peers = GENERATE(int64_t{1}, int64_t{2}, int64_t{3}, int64_t{5});
   for (size_t n = 1; n <= 60; ++n) {
@@ -197,7 +198,7 @@ TEST_CASE("base_k averages all, however many, a few at a time",
       out[i].erase(std::ranges::unique(out[i]).begin(), out[i].end());
     }
     auto x = make("base_k", out, {{"peers", peers}});
-    CHECK(x->in_groups());
+    CHECK(x->averages_in_groups());
     std::vector<double> values(n);
     values[n / 2] = static_cast<double>(n);
     for (int64_t step = x->round(); step < 2 * x->round(); ++step) {
@@ -229,9 +230,9 @@ TEST_CASE("one_peer_exponential doubles the distance", "[swap_schedule]") {
       out[static_cast<size_t>(i)].push_back((i + hop) % 8);
   for (auto& xs : out)
     std::ranges::sort(xs);
-  auto known = caps::built_in_swap_schedules();
-  auto x = known.at("one_peer_exponential").recipe()->make({out, true, 1});
-  CHECK(x->in_groups());
+  auto known = caps::built_in_exchange_schedules();
+  auto x = known.at("one_peer_exponential").factory()->make({out, true, 1});
+  CHECK(x->averages_in_groups());
   for (int64_t step = 0; step < 7; ++step)
     for (int64_t i = 0; i < 8; ++i) {
       auto expected = (i + (int64_t{1} << (step % 3))) % 8;
@@ -240,21 +241,21 @@ TEST_CASE("one_peer_exponential doubles the distance", "[swap_schedule]") {
     }
 }
 
-TEST_CASE("rounds of local steps are steps of a schedule", "[swap_schedule]") {
+TEST_CASE("with local steps, a schedule advances once per round", "[swap_schedule]") {
   auto each = make("rotation", full4);
-  auto x = caps::after_rounds(each, 5);
+  auto x = caps::with_local_steps(each, 5);
   CHECK(x->round() == 5 * each->round());
-  check_both_ways(*x, full4);
+  check_schedule_symmetry(*x, full4);
   const lists nobody(full4.size());
   for (int64_t step = 0; step < 60; ++step)
     CHECK(partners(*x, full4, step)
           == (step % 5 == 4 ? partners(*each, full4, step / 5) : nobody));
-  CHECK(!x->in_groups());
-  CHECK(!x->all_at_once());
-  auto all = caps::after_rounds(make("every_step", ring5), 3);
+  CHECK(!x->averages_in_groups());
+  CHECK(!x->uses_all_edges());
+  auto all = caps::with_local_steps(make("every_step", ring5), 3);
   CHECK(all->round() == 3);
-  CHECK(all->all_at_once());
+  CHECK(all->uses_all_edges());
   CHECK(partners(*all, ring5, 2) == ring5);
-  CHECK(caps::after_rounds(make("random_matching", full4), 2)->in_groups());
-  CHECK(caps::after_rounds(each, 1) == each);
+  CHECK(caps::with_local_steps(make("random_matching", full4), 2)->averages_in_groups());
+  CHECK(caps::with_local_steps(each, 1) == each);
 }

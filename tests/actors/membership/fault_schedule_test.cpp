@@ -21,8 +21,8 @@ fault crash_of(node_id node, fault::duration at) {
   return result;
 }
 
-/// One of four nodes, once a second.
-fault storm() {
+/// Restarts one of four nodes once per second on average.
+fault random_restarts() {
   fault result;
   result.kind = fault_kind::restart;
   result.nodes = {0, 1, 2, 3};
@@ -34,7 +34,7 @@ fault storm() {
 
 } // namespace
 
-TEST_CASE("faults come by time, then as they are written", "[fault_schedule]") {
+TEST_CASE("faults are ordered by time, then by declaration", "[fault_schedule]") {
   fault_schedule all{{crash_of(2, 5s), crash_of(1, 3s), crash_of(0, 5s)}, 1};
   REQUIRE(all.next() == fault::duration{3s});
   CHECK(all.take().nodes.front() == 1);
@@ -44,11 +44,11 @@ TEST_CASE("faults come by time, then as they are written", "[fault_schedule]") {
   CHECK_FALSE(all.next());
 }
 
-TEST_CASE("random faults come at their rate, from the seed",
+TEST_CASE("random faults are seeded and occur at the configured rate",
           "[fault_schedule]") {
   constexpr int count = 4000;
-  fault_schedule one{{storm()}, 7}, same{{storm()}, 7}, other{{storm()}, 8};
-  std::map<node_id, int> befallen;
+  fault_schedule one{{random_restarts()}, 7}, same{{random_restarts()}, 7}, other{{random_restarts()}, 8};
+  std::map<node_id, int> fault_counts;
   fault::duration last{0};
   int differ = 0;
   for (int i = 0; i < count; ++i) {
@@ -61,7 +61,7 @@ TEST_CASE("random faults come at their rate, from the seed",
     REQUIRE(x.lasts == fault::duration{1ms});
     REQUIRE_FALSE(x.gap);
     differ += other.take().at != x.at ? 1 : 0;
-    ++befallen[x.nodes.front()];
+    ++fault_counts[x.nodes.front()];
     last = x.at;
   }
   CHECK(differ > count - 10);
@@ -69,11 +69,11 @@ TEST_CASE("random faults come at their rate, from the seed",
   CHECK(std::chrono::duration<double>{last - 10s}.count()
         == Approx(count).margin(5 * 63.2));
   for (node_id id = 0; id < 4; ++id)
-    CHECK(befallen[id] == Approx(count / 4.).margin(5 * 27.4));
+    CHECK(fault_counts[id] == Approx(count / 4.).margin(5 * 27.4));
 }
 
-TEST_CASE("single faults come between random ones", "[fault_schedule]") {
-  fault_schedule all{{storm(), crash_of(3, 12s)}, 7};
+TEST_CASE("one-time faults interleave with random faults", "[fault_schedule]") {
+  fault_schedule all{{random_restarts(), crash_of(3, 12s)}, 7};
   fault::duration last{0};
   bool seen = false;
   for (int i = 0; i < 20; ++i) {

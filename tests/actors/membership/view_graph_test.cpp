@@ -11,7 +11,7 @@ using namespace caps;
 
 namespace {
 
-bool nobody(node_id, node_id) {
+bool no_partition(node_id, node_id) {
   return false;
 }
 
@@ -44,14 +44,14 @@ full_graph one_way(int64_t n) {
 }
 
 void check_doubly_stochastic(const std::vector<node_edges>& edges,
-                             const std::set<node_id>& living) {
+                             const std::set<node_id>& live_nodes) {
   std::map<node_id, double> columns;
-  for (auto id : living) {
+  for (auto id : live_nodes) {
     const auto& own = edges[static_cast<size_t>(id)];
     auto row = own.self_weight;
     columns[id] += own.self_weight;
     for (const auto& x : own.in) {
-      CHECK(living.contains(x.id));
+      CHECK(live_nodes.contains(x.id));
       row += x.weight;
       columns[x.id] += x.weight;
     }
@@ -61,7 +61,7 @@ void check_doubly_stochastic(const std::vector<node_edges>& edges,
     CHECK(sum == Approx(1));
 }
 
-/// Whom a node reaches over outgoing edges.
+/// Returns the nodes reachable from `from`.
 std::set<node_id> reached(const std::vector<node_edges>& edges, node_id from) {
   std::set<node_id> result{from};
   std::vector<node_id> next{from};
@@ -77,30 +77,30 @@ std::set<node_id> reached(const std::vector<node_edges>& edges, node_id from) {
 
 } // namespace
 
-TEST_CASE("those who live average among themselves", "[view_graph]") {
-  const std::set<node_id> living{0, 1, 2, 4, 5};
-  auto edges = edges_among(ring(6), living, nobody);
+TEST_CASE("a view connects only live nodes", "[view_graph]") {
+  const std::set<node_id> live_nodes{0, 1, 2, 4, 5};
+  auto edges = edges_among(ring(6), live_nodes, no_partition);
   CHECK(edges[3].in.empty());
   CHECK(edges[3].out.empty());
   CHECK(edges[2].out == std::vector<node_id>{1});
   CHECK(edges[0].out == std::vector<node_id>{1, 5});
-  check_doubly_stochastic(edges, living);
+  check_doubly_stochastic(edges, live_nodes);
 }
 
-TEST_CASE("a graph that falls apart is healed", "[view_graph]") {
-  const std::set<node_id> living{0, 1, 3, 4};
+TEST_CASE("healing reconnects a disconnected graph", "[view_graph]") {
+  const std::set<node_id> live_nodes{0, 1, 3, 4};
   auto graph = ring(6);
-  auto edges = edges_among(graph, living, nobody);
-  for (auto id : living)
-    CHECK(reached(edges, id) == living);
-  check_doubly_stochastic(edges, living);
+  auto edges = edges_among(graph, live_nodes, no_partition);
+  for (auto id : live_nodes)
+    CHECK(reached(edges, id) == live_nodes);
+  check_doubly_stochastic(edges, live_nodes);
   graph.heals = false;
-  edges = edges_among(graph, living, nobody);
+  edges = edges_among(graph, live_nodes, no_partition);
   CHECK(reached(edges, 0) == std::set<node_id>{0, 1});
-  check_doubly_stochastic(edges, living);
+  check_doubly_stochastic(edges, live_nodes);
 }
 
-TEST_CASE("parts that hear nothing of each other stay parts", "[view_graph]") {
+TEST_CASE("healing adds no edges across a network partition", "[view_graph]") {
   const std::set<node_id> all{0, 1, 2, 3, 4, 5};
   auto edges = edges_among(
     ring(6), all, [](node_id a, node_id b) { return (a < 3) != (b < 3); });
@@ -109,18 +109,18 @@ TEST_CASE("parts that hear nothing of each other stay parts", "[view_graph]") {
   check_doubly_stochastic(edges, all);
 }
 
-TEST_CASE("in a directed graph everybody hears of everybody", "[view_graph]") {
+TEST_CASE("a directed graph stays strongly connected", "[view_graph]") {
   auto graph = one_way(8);
-  // Whoever is left, in all ways.
+  // Try every non-empty set of live nodes.
   for (unsigned mask = 1; mask < 256; ++mask) {
-    std::set<node_id> living;
+    std::set<node_id> live_nodes;
     for (node_id id = 0; id < 8; ++id)
       if ((mask >> id & 1u) != 0)
-        living.insert(id);
-    auto edges = edges_among(graph, living, nobody);
-    for (auto id : living) {
-      INFO("of " << mask << ", from " << id);
-      REQUIRE(reached(edges, id) == living);
+        live_nodes.insert(id);
+    auto edges = edges_among(graph, live_nodes, no_partition);
+    for (auto id : live_nodes) {
+      INFO("live mask " << mask << ", from " << id);
+      REQUIRE(reached(edges, id) == live_nodes);
       const auto& own = edges[static_cast<size_t>(id)];
       REQUIRE(std::ranges::is_sorted(own.out));
       REQUIRE(std::ranges::adjacent_find(own.out) == own.out.end());

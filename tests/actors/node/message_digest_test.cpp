@@ -26,7 +26,7 @@ struct fixture : test::system_fixture {
   }
 };
 
-TEST_CASE_METHOD(fixture, "a message has one digest, however it is read",
+TEST_CASE_METHOD(fixture, "direct and serializer-based message digests agree",
                  "[message_digest]") {
   test::for_each_message_type(
     [this](auto type) { check(test::sample(type, actors)); });

@@ -7,15 +7,15 @@
 
 namespace caps::test {
 
-host_cluster::host_cluster(std::string head, place of_head,
+host_cluster::host_cluster(std::string head, place head_prefix,
                            const std::string& scenario)
-  : shop_(scenario), head_(std::move(head)), of_head_(std::move(of_head)),
+  : sandbox_(scenario), head_(std::move(head)), head_prefix_(std::move(head_prefix)),
     port_(free_port()) {
-  make_cluster(shop_ / "cluster", "head");
+  make_cluster(sandbox_ / "cluster", "head");
 }
 
 uint16_t host_cluster::free_port() {
-  auto socket = listen_at({"127.0.0.1", 0});
+  auto socket = listen_on({"127.0.0.1", 0});
   auto result = port_of(socket);
   ::close(socket);
   return result;
@@ -32,7 +32,7 @@ host_cluster::command(const place& where,
 
 void host_cluster::add(const std::string& name, const place& where,
                        const std::vector<std::string>& more) {
-  make_host(shop_ / "cluster", name, shop_ / name);
+  create_host_identity(sandbox_ / "cluster", name, sandbox_ / name);
   join(name, where, more);
 }
 
@@ -43,8 +43,8 @@ void host_cluster::join(const std::string& name, const place& where,
     "--threads", "1"};
   arguments.insert(arguments.end(), more.begin(), more.end());
   process_options options;
-  options.folder = shop_.path();
-  options.errors = shop_ / (name + ".log");
+  options.folder = sandbox_.path();
+  options.errors = sandbox_ / (name + ".log");
   write_text(options.errors, "");
   hosts_[name] = std::make_unique<process>(command(where, arguments), options);
 }
@@ -55,7 +55,7 @@ void host_cluster::leave(const std::string& name, int signal) {
 }
 
 std::string host_cluster::said(const std::string& name) const {
-  return read_text(shop_ / (name + ".log"));
+  return read_text(sandbox_ / (name + ".log"));
 }
 
 void host_cluster::write_hosts(
@@ -68,20 +68,20 @@ void host_cluster::write_hosts(
     if (auto i = keys.find(name); i != keys.end())
       text += i->second + "\n";
   }
-  write_text(shop_ / "hosts.toml", text);
+  write_text(sandbox_ / "hosts.toml", text);
 }
 
 std::unique_ptr<process>
 host_cluster::start(const std::vector<std::string>& more) {
-  if (!exists(shop_ / "hosts.toml"))
+  if (!exists(sandbox_ / "hosts.toml"))
     write_hosts();
   std::vector<std::string> arguments{
     "--scenario", "scenario.toml", "--hosts",   "hosts.toml", "--out", "out",
     "--force",    "--quiet",       "--threads", "1"};
   arguments.insert(arguments.end(), more.begin(), more.end());
   process_options options;
-  options.folder = shop_.path();
-  return std::make_unique<process>(command(of_head_, arguments), options);
+  options.folder = sandbox_.path();
+  return std::make_unique<process>(command(head_prefix_, arguments), options);
 }
 
 process_result host_cluster::train(const std::vector<std::string>& more) {

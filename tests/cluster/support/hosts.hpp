@@ -9,34 +9,34 @@
 
 namespace caps::test {
 
-/// A cluster of caps_runtime programs: a head and hosts, each with an identity
-/// of its own in a folder of its own.
+/// A test cluster of `caps_runtime` processes: a head and hosts, each with its
+/// own identity directory.
 class host_cluster {
 public:
-  /// Where a host is: what comes before its commands (such as "ip netns exec
-  /// x"); empty for this one.
+  /// Command prefix that selects a host, such as "ip netns exec x"; empty for
+  /// the local host.
   using place = std::vector<std::string>;
 
-  /// @param head where the head listens, without a port
-  explicit host_cluster(std::string head = "127.0.0.1", place of_head = {},
+  /// @param head address of the head, without a port
+  explicit host_cluster(std::string head = "127.0.0.1", place head_prefix = {},
                         const std::string& scenario = tiny_scenario);
 
   std::filesystem::path operator/(const std::string& name) const {
-    return shop_ / name;
+    return sandbox_ / name;
   }
 
-  /// Makes an identity for a host and starts `join` there.
+  /// Creates an identity for a host and starts `join` on it.
   void add(const std::string& name, const place& where = {},
            const std::vector<std::string>& more = {});
 
-  /// Starts `join` of a host that has an identity.
+  /// Starts `join` on a host that already has an identity.
   void join(const std::string& name, const place& where = {},
             const std::vector<std::string>& more = {});
 
-  /// Ends the `join` of a host.
+  /// Signals a host's `join` process and waits for it to exit.
   void leave(const std::string& name, int signal);
 
-  bool is_there(const std::string& name) {
+  bool is_running(const std::string& name) {
     return hosts_.at(name)->running();
   }
 
@@ -44,19 +44,20 @@ public:
     return hosts_.at(name)->pid();
   }
 
-  /// What the `join` of a host has said.
+  /// Returns the standard error output of a host's `join` process.
   std::string said(const std::string& name) const;
 
-  /// Writes hosts.toml: `head` are keys of the head, `keys` those of hosts.
+  /// Writes hosts.toml with extra TOML for the head (`head`) and per host
+  /// (`keys`).
   void write_hosts(const std::string& head = "",
                    const std::map<std::string, std::string>& keys = {}) const;
 
-  /// Runs the scenario on all hosts, into "out".
+  /// Runs the scenario on all hosts, with output in "out".
   process_result train(const std::vector<std::string>& more = {});
 
   std::unique_ptr<process> start(const std::vector<std::string>& more = {});
 
-  /// A port that nobody listened at just now.
+  /// Returns a port that was free at the time of the call.
   static uint16_t free_port();
 
   uint16_t port() const noexcept { return port_; }
@@ -65,9 +66,9 @@ private:
   std::vector<std::string>
   command(const place& where, const std::vector<std::string>& arguments) const;
 
-  workshop shop_;
+  cli_sandbox sandbox_;
   std::string head_;
-  place of_head_;
+  place head_prefix_;
   uint16_t port_;
   std::map<std::string, std::unique_ptr<process>> hosts_;
 };

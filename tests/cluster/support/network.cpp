@@ -11,7 +11,7 @@ namespace caps::test {
 
 namespace {
 
-/// Runs "/usr/sbin/ip" or "/usr/sbin/tc" with these words.
+/// Runs an `ip` or `tc` command line from /usr/sbin.
 process_result tool(const std::string& line) {
   std::istringstream in{line};
   std::vector<std::string> words;
@@ -21,7 +21,7 @@ process_result tool(const std::string& line) {
   return run(words);
 }
 
-void must(const std::string& line) {
+void run_checked(const std::string& line) {
   auto got = tool(line);
   if (got.code != 0)
     throw std::runtime_error(line + ": " + got.err);
@@ -52,20 +52,20 @@ std::string network::name(const std::string& what) const {
 network::network(size_t hosts) : hosts_(hosts) {
   auto hub = name("x");
   auto at_hub = "ip -n " + hub + " link ";
-  must("ip netns add " + hub);
-  must(at_hub + "add b0 type bridge");
-  must(at_hub + "set b0 up");
+  run_checked("ip netns add " + hub);
+  run_checked(at_hub + "add b0 type bridge");
+  run_checked(at_hub + "set b0 up");
   for (size_t i = 0; i < hosts; ++i) {
     auto host = name(std::to_string(i));
     auto port = "p" + std::to_string(i);
-    must("ip netns add " + host);
-    must("ip link add eth0 netns " + host + " type veth peer name " + port
+    run_checked("ip netns add " + host);
+    run_checked("ip link add eth0 netns " + host + " type veth peer name " + port
          + " netns " + hub);
-    must(at_hub + "set " + port + " master b0");
-    must(at_hub + "set " + port + " up");
-    must("ip -n " + host + " addr add " + address(i) + "/24 dev eth0");
-    must("ip -n " + host + " link set eth0 up");
-    must("ip -n " + host + " link set lo up");
+    run_checked(at_hub + "set " + port + " master b0");
+    run_checked(at_hub + "set " + port + " up");
+    run_checked("ip -n " + host + " addr add " + address(i) + "/24 dev eth0");
+    run_checked("ip -n " + host + " link set eth0 up");
+    run_checked("ip -n " + host + " link set lo up");
   }
 }
 
@@ -84,7 +84,7 @@ std::vector<std::string> network::on(size_t host) const {
 }
 
 void network::limit(size_t host, const std::string& rate) const {
-  must("ip netns exec " + name(std::to_string(host))
+  run_checked("ip netns exec " + name(std::to_string(host))
        + " tc qdisc replace dev eth0 root tbf rate " + rate
        + " burst 128kb latency 50ms");
 }
@@ -96,12 +96,12 @@ uint64_t network::sent(size_t host) const {
 }
 
 void network::cut(size_t host) const {
-  must("ip -n " + name("x") + " link set p" + std::to_string(host)
+  run_checked("ip -n " + name("x") + " link set p" + std::to_string(host)
        + " type bridge_slave state 0");
 }
 
-void network::mend(size_t host) const {
-  must("ip -n " + name("x") + " link set p" + std::to_string(host)
+void network::restore(size_t host) const {
+  run_checked("ip -n " + name("x") + " link set p" + std::to_string(host)
        + " type bridge_slave state 3");
 }
 

@@ -6,11 +6,11 @@
 
 namespace caps::test {
 
-/// A network of this test's own: namespaces on a bridge, with the addresses
-/// 10.77.0.1, 10.77.0.2 and so on. Gone when the object is.
+/// A private test network: bridged namespaces with the addresses 10.77.0.1,
+/// 10.77.0.2, and so on. The destructor removes it.
 class network {
 public:
-  /// Whether this system lets a test make one.
+  /// Returns whether this process can create such a network.
   static bool allowed();
 
   explicit network(size_t hosts);
@@ -21,19 +21,19 @@ public:
 
   static std::string address(size_t host);
 
-  /// What comes before a command to run it on a host.
+  /// Returns the prefix that runs a command on `host`.
   std::vector<std::string> on(size_t host) const;
 
-  /// Lets a host send no faster than this (of `tc`: "100mbit").
+  /// Limits a host's egress rate, in `tc` syntax ("100mbit").
   void limit(size_t host, const std::string& rate) const;
 
-  /// Bytes that have left a host, those of headers included.
+  /// Returns the bytes sent by a host, including headers.
   uint64_t sent(size_t host) const;
 
-  /// Cuts the cable of a host, and mends it: what is sent is lost, which nobody
-  /// is told.
+  /// Disconnects and reconnects a host. Packets in between are dropped
+  /// silently.
   void cut(size_t host) const;
-  void mend(size_t host) const;
+  void restore(size_t host) const;
 
 private:
   std::string name(const std::string& what) const;

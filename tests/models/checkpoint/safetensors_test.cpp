@@ -20,7 +20,8 @@ using namespace caps::test;
 
 namespace {
 
-/// Tensors of all sorts: several types, no dimensions, no elements, a view.
+/// Returns tensors of several dtypes, including a scalar, an empty tensor and a
+/// view.
 tensor_file example() {
   auto square = at::arange(6, at::kFloat).view({2, 3});
   return {{{"bytes", at::full({3}, 7, at::kByte)},
@@ -35,7 +36,7 @@ tensor_file example() {
 const char* one_float = R"({"x":{"dtype":"F32","shape":[1],)"
                         R"("data_offsets":[0,4]}})";
 
-std::string refusal(const bytes& content) {
+std::string read_error(const bytes& content) {
   temporary_folder folder;
   auto path = folder.write("f", content);
   auto message = message_of<data_error>([&] { read_safetensors(path); });
@@ -44,13 +45,13 @@ std::string refusal(const bytes& content) {
   return message;
 }
 
-std::string header_refusal(std::string_view header, size_t data = 4) {
-  return refusal(safetensors(header, bytes(data)));
+std::string header_error(std::string_view header, size_t data = 4) {
+  return read_error(safetensors(header, bytes(data)));
 }
 
 } // namespace
 
-TEST_CASE("tensors of all sorts come back bit for bit", "[safetensors]") {
+TEST_CASE("tensors round-trip bit-exactly", "[safetensors]") {
   temporary_folder folder;
   auto path = folder.path() + "/x.safetensors";
   auto written = example();
@@ -73,9 +74,9 @@ TEST_CASE("a file in memory is the same as on disk", "[safetensors]") {
   temporary_folder folder;
   auto path = folder.path() + "/x.safetensors";
   write_safetensors(path, example());
-  auto on_disk = read_bytes(path);
+  auto file_bytes = read_bytes(path);
   auto text = to_safetensors(example());
-  REQUIRE(std::ranges::equal(on_disk, text, {}, {},
+  REQUIRE(std::ranges::equal(file_bytes, text, {}, {},
                              [](char x) { return static_cast<uint8_t>(x); }));
   CHECK(to_safetensors(from_safetensors(text, "x")) == text);
   for (size_t i = 0; i < text.size(); ++i) {
@@ -87,7 +88,7 @@ TEST_CASE("a file in memory is the same as on disk", "[safetensors]") {
   }
 }
 
-TEST_CASE("a file in memory may lie in pieces", "[safetensors]") {
+TEST_CASE("a file can be read from chunks in memory", "[safetensors]") {
   auto x = at::arange(1000, at::kFloat);
   auto bytes = to_safetensors({{{"x", x}}, {{"who", "me"}}});
   auto length = GENERATE(size_t{1}, 7, 1000, 100000);
@@ -105,7 +106,7 @@ TEST_CASE("a file in memory may lie in pieces", "[safetensors]") {
   CHECK_THROWS_AS(from_safetensors(pieces, "pieces"), data_error);
 }
 
-TEST_CASE("the layout of a file is the published one", "[safetensors]") {
+TEST_CASE("the file layout follows the safetensors specification", "[safetensors]") {
   temporary_folder folder;
   auto path = folder.path() + "/x.safetensors";
   write_safetensors(path, {{{"b", at::full({2}, 3, at::kByte)},
@@ -126,7 +127,7 @@ TEST_CASE("the layout of a file is the published one", "[safetensors]") {
   CHECK(content == safetensors(header(own), data));
 }
 
-TEST_CASE("checksums are those of XXH3", "[safetensors]") {
+TEST_CASE("checksums match XXH3", "[safetensors]") {
   // Published test value: the empty input with seed 0.
   CHECK(checksum({}) == 0x2d06800538d394c2u);
   bytes long_input = pattern(3 * checksum_block_bytes / 2);
@@ -158,32 +159,30 @@ TEST_CASE("files of other programs are read without checksums",
   CHECK(read_safetensors(empty).tensors.empty());
 }
 
-TEST_CASE("what a header may not say is refused with its place",
+TEST_CASE("invalid headers are rejected with their location",
           "[safetensors]") {
-  CHECK(header_refusal(one_float).empty());
-  CHECK(refusal({1, 2, 3})
-        == "f: the file ends at byte 3, within the 8 bytes of the header's "
-           "length");
-  CHECK(refusal(little_endian(uint64_t{1} << 60) + bytes(4))
-        == "f: byte 0: a header of 1152921504606846976 bytes is announced, but "
-           "4 follow (at most 100000000 are accepted)");
-  CHECK(header_refusal("", 0)
+  CHECK(header_error(one_float).empty());
+  CHECK(read_error({1, 2, 3})
+        == "f: the file ends at byte 3, within the 8-byte header length");
+  CHECK(read_error(little_endian(uint64_t{1} << 60) + bytes(4))
+        == "f: byte 0: the header length is 1152921504606846976 bytes, but 4 bytes follow (the limit is 100000000)");
+  CHECK(header_error("", 0)
         == "f: byte 8: expected '{', found the end of "
            "the header");
-  CHECK(header_refusal(" {}", 0)
+  CHECK(header_error(" {}", 0)
         == "f: byte 8: the header must start with '{'");
-  CHECK(header_refusal("{}", 4)
+  CHECK(header_error("{}", 4)
         == "f: byte 10: expected the end of the file, found 4 more bytes");
-  CHECK(header_refusal(one_float, 3)
+  CHECK(header_error(one_float, 3)
         == "f: byte 65: the file ends here, expected 1 more bytes");
-  CHECK(header_refusal("{}x", 0)
+  CHECK(header_error("{}x", 0)
         == "f: byte 10: expected the end of the header, found 'x'");
-  CHECK(header_refusal(R"({"__metadata__":{"a":1}})", 0)
+  CHECK(header_error(R"({"__metadata__":{"a":1}})", 0)
         == "f: byte 29: expected a string, found '1'");
-  CHECK(header_refusal(R"({"__metadata__":{"a":"","a":""}})", 0)
-        == "f: byte 32: 'a' is there twice");
+  CHECK(header_error(R"({"__metadata__":{"a":"","a":""}})", 0)
+        == "f: byte 32: duplicate key 'a'");
   auto entry = [](const std::string& inside) {
-    return header_refusal(R"({"x":{)" + inside + "}}");
+    return header_error(R"({"x":{)" + inside + "}}");
   };
   CHECK(entry(R"("dtype":"F32","shape":[1])")
         == "f: byte 9: 'x' needs a dtype, a shape and data_offsets");
@@ -194,13 +193,12 @@ TEST_CASE("what a header may not say is refused with its place",
   CHECK(entry(R"("dtype":"F32","shape":[2],"data_offsets":[0,4])")
         == "f: byte 9: 'x' is F32 [2] but has 4 bytes");
   CHECK(entry(R"("dtype":"F32","shape":[1],"data_offsets":[4,0])")
-        == "f: byte 9: data_offsets of 'x' must be two numbers in rising "
-           "order");
+        == "f: byte 9: data_offsets of 'x' must be two integers in ascending order");
   CHECK(entry(R"("dtype":"F32","shape":[1],"data_offsets":[0,4,8])")
-          .find("two numbers")
+          .find("two integers")
         != std::string::npos);
   CHECK(entry(R"("dtype":"F32","dtype":"F32")")
-        == "f: byte 28: 'dtype' is there twice");
+        == "f: byte 28: duplicate key 'dtype'");
   CHECK(entry(R"("dtype":"F32","shape":[-1],"data_offsets":[0,4])")
           .find("expected an integer from 0")
         != std::string::npos);
@@ -208,11 +206,11 @@ TEST_CASE("what a header may not say is refused with its place",
 
 TEST_CASE("sizes that overflow are refused", "[safetensors]") {
   auto entry = [](const std::string& shape) {
-    return header_refusal(R"({"x":{"dtype":"F32","shape":)" + shape
+    return header_error(R"({"x":{"dtype":"F32","shape":)" + shape
                           + R"(,"data_offsets":[0,4]}})");
   };
   auto empty = [](const std::string& shape) {
-    return header_refusal(R"({"x":{"dtype":"F32","shape":)" + shape
+    return header_error(R"({"x":{"dtype":"F32","shape":)" + shape
                             + R"(,"data_offsets":[0,0]}})",
                           0);
   };
@@ -229,7 +227,7 @@ TEST_CASE("sizes that overflow are refused", "[safetensors]") {
 TEST_CASE("overlaps and gaps are refused", "[safetensors]") {
   auto two = [](int begin, size_t data) {
     auto end = std::to_string(begin + 4);
-    return header_refusal(
+    return header_error(
       R"({"x":{"dtype":"F32","shape":[1],"data_offsets":[0,4]},)"
       R"("y":{"dtype":"F32","shape":[1],"data_offsets":[)"
         + std::to_string(begin) + "," + end + "]}}",
@@ -245,7 +243,7 @@ TEST_CASE("overlaps and gaps are refused", "[safetensors]") {
   CHECK(two(0, 4) != "");
 }
 
-TEST_CASE("damaged numbers are found with their place", "[safetensors]") {
+TEST_CASE("corrupt tensor data is reported with its byte range", "[safetensors]") {
   temporary_folder folder;
   auto path = folder.path() + "/x.safetensors";
   auto numbers = static_cast<int64_t>(checksum_block_bytes / 4) * 2 + 10;
@@ -257,11 +255,11 @@ TEST_CASE("damaged numbers are found with their place", "[safetensors]") {
   auto first = std::to_string(start + checksum_block_bytes);
   auto last = std::to_string(start + 2 * checksum_block_bytes - 1);
   CHECK_THROWS_WITH(read_safetensors(path), contains("bytes " + first + " to "
-                                                     + last + " are damaged"));
+                                                     + last + " are corrupt"));
   CHECK_THROWS_AS(verify_safetensors(path, checksums::required), data_error);
 }
 
-TEST_CASE("what cannot be read or written is refused", "[safetensors]") {
+TEST_CASE("invalid paths and unsupported tensors are rejected", "[safetensors]") {
   temporary_folder folder;
   CHECK_THROWS_WITH(read_safetensors(folder.path() + "/none"),
                     contains("/none: No such file or directory"));
@@ -278,10 +276,10 @@ TEST_CASE("what cannot be read or written is refused", "[safetensors]") {
   CHECK_FALSE(std::filesystem::exists(path));
 }
 
-TEST_CASE("a refused write leaves the old file alone", "[safetensors]") {
+TEST_CASE("a failed write preserves the existing file", "[safetensors]") {
   temporary_folder folder;
   auto path = folder.write("x", {1, 2, 3});
-  // The temporary name is taken by a folder, so nothing can be written.
+  // A directory at the temporary path makes the write fail.
   std::filesystem::create_directory(path + ".tmp");
   CHECK_THROWS_WITH(write_safetensors(path, example()),
                     contains("Is a directory"));

@@ -29,7 +29,7 @@ struct inner {
   void visit_state(state_visitor& visitor) { visitor.integer("count", count); }
 };
 
-/// One state of each kind, and a nested component.
+/// Has one field of each supported type and a nested component.
 struct component {
   at::Tensor velocity;
   at::Tensor missing;
@@ -69,10 +69,10 @@ void restore(component& x, tensor_file file) {
 
 } // namespace
 
-TEST_CASE("state comes back bit for bit", "[state_archive]") {
+TEST_CASE("state round-trips bit-exactly", "[state_archive]") {
   auto x = full_component();
   component y;
-  y.missing = at::ones({1}); // is taken away again
+  y.missing = at::ones({1}); // reset by the restore
   restore(y, saved(x));
   CHECK(at::equal(y.velocity, x.velocity));
   CHECK_FALSE(y.missing.defined());
@@ -82,7 +82,7 @@ TEST_CASE("state comes back bit for bit", "[state_archive]") {
   CHECK(y.nested.count == 42);
 }
 
-TEST_CASE("special reals keep their bits", "[state_archive]") {
+TEST_CASE("special floating-point values keep their bits", "[state_archive]") {
   for (auto rate : {-0.0, std::numeric_limits<double>::infinity(),
                     std::bit_cast<double>(0x7ff8000000000123)}) {
     component x, y;
@@ -127,27 +127,24 @@ TEST_CASE("state of another configuration is refused", "[state_archive]") {
   component other;
   other.velocity = at::ones({3, 2});
   CHECK(message(other, file)
-        == "archive holds 'velocity' as F32 [2, 3], but this run has it as F32 "
-           "[3, 2]");
+        == "archive stores 'velocity' as F32 [2, 3], but this run expects F32 [3, 2]");
   other.velocity = at::ones({2, 3}, at::kDouble);
-  CHECK(message(other, file).find("as F64 [2, 3]") != std::string::npos);
+  CHECK(message(other, file).find("expects F64 [2, 3]") != std::string::npos);
   auto lacking = file;
   lacking.tensors.pop_back();
   CHECK(message({}, lacking)
-        == "archive does not hold 'nested.count': it was written by another "
-           "configuration");
+        == "archive is missing 'nested.count': it was written by another configuration");
   auto extra = file;
   extra.tensors.push_back({"second_moment", at::ones({1})});
   CHECK(message({}, extra)
-        == "archive holds 'second_moment', which this run has no use for: it "
-           "was written by another configuration");
+        == "archive has the unexpected field 'second_moment': it was written by another configuration");
   auto changed = file;
   changed.tensors[1].value = at::ones({1});
   CHECK(message({}, changed)
-        == "archive holds 'rate' as F32 [1], expected F64 with 0 dimensions");
+        == "archive stores 'rate' as F32 [1], expected F64 with 0 dimensions");
 }
 
-TEST_CASE("a list is no longer than what the archive holds of it",
+TEST_CASE("a list size larger than the stored list is rejected",
           "[state_archive]") {
   tensor_file file;
   file.tensors.push_back(
@@ -155,11 +152,10 @@ TEST_CASE("a list is no longer than what the archive holds of it",
   state_reader reader{std::move(file), "archive"};
   std::vector<at::Tensor> list;
   CHECK(message_of<input_error>([&] { visit_value(reader, "list", list); })
-        == "archive does not hold 'list.0': it was written by another "
-           "configuration");
+        == "archive is missing 'list.0': it was written by another configuration");
 }
 
-TEST_CASE("random numbers go on where they were", "[state_archive]") {
+TEST_CASE("restored random generators continue their sequences", "[state_archive]") {
   random_stream stream{3};
   auto generator = at::make_generator<at::CPUGeneratorImpl>(7);
   auto draw = [&] { return at::empty({5}).normal_(0, 1, generator); };

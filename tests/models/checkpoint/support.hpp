@@ -36,7 +36,7 @@ inline bytes little_endian(uint64_t x) {
   return result;
 }
 
-/// A file of the safetensors format put together by hand.
+/// Builds a safetensors file from a raw header and data.
 inline bytes safetensors(std::string_view header, const bytes& data) {
   return little_endian(header.size()) + text_bytes(header) + data;
 }

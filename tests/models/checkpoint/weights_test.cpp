@@ -24,13 +24,13 @@ parameter_layout small_layout() {
   return x;
 }
 
-/// The file of weights 0 to 7 and statistics 0 to 3.
+/// Exports weights with values 0 to 7 and buffers with values 0 to 3.
 tensor_file exported() {
   return export_weights(small_layout(), at::arange(8, at::kFloat),
                         at::arange(4, at::kFloat));
 }
 
-std::string refusal(const tensor_file& file) {
+std::string import_error(const tensor_file& file) {
   auto weights = at::zeros({8});
   auto buffers = at::zeros({4});
   auto result = message_of<input_error>(
@@ -41,7 +41,7 @@ std::string refusal(const tensor_file& file) {
 
 } // namespace
 
-TEST_CASE("weights leave under their names", "[weights]") {
+TEST_CASE("weights are exported under their parameter names", "[weights]") {
   auto file = exported();
   REQUIRE(file.tensors.size() == 3);
   CHECK(file.tensors[0].name == "fc.weight");
@@ -53,7 +53,7 @@ TEST_CASE("weights leave under their names", "[weights]") {
   CHECK(file.metadata.at("format") == "pt");
 }
 
-TEST_CASE("weights come back through a file", "[weights]") {
+TEST_CASE("weights round-trip through a file", "[weights]") {
   temporary_folder folder;
   auto path = folder.path() + "/w.safetensors";
   write_safetensors(path, exported());
@@ -65,7 +65,7 @@ TEST_CASE("weights come back through a file", "[weights]") {
   CHECK(at::equal(buffers, at::arange(4, at::kFloat)));
 }
 
-TEST_CASE("weights of PyTorch and of other precision are taken", "[weights]") {
+TEST_CASE("import ignores num_batches_tracked and converts the dtype", "[weights]") {
   auto file = exported();
   file.tensors.push_back(
     {"bn.num_batches_tracked", at::full({}, 3, at::kLong)});
@@ -75,22 +75,21 @@ TEST_CASE("weights of PyTorch and of other precision are taken", "[weights]") {
   CHECK(at::equal(weights, at::arange(8, at::kDouble)));
 }
 
-TEST_CASE("weights of another net are refused and nothing is copied",
+TEST_CASE("mismatched weights are rejected before any is copied",
           "[weights]") {
   auto file = exported();
   file.tensors[1].value = at::ones({3});
-  CHECK(refusal(file)
-        == "f holds 'fc.bias' as F32 [3], but this net has it with shape [2]");
+  CHECK(import_error(file)
+        == "f stores 'fc.bias' as F32 [3], but the model expects a floating-point tensor of shape [2]");
   file.tensors[1].value = at::ones({2}, at::kLong);
-  CHECK_THAT(refusal(file), contains("as I64 [2]"));
+  CHECK_THAT(import_error(file), contains("as I64 [2]"));
   file.tensors.erase(file.tensors.begin() + 1);
-  CHECK(refusal(file) == "f does not hold 'fc.bias' [2], which this net has");
+  CHECK(import_error(file) == "f is missing 'fc.bias' [2], which the model requires");
   file.tensors.push_back({"bias", at::ones({2})});
   CHECK(
-    refusal(file)
-    == "f does not hold 'fc.bias' [2], which this net has; it holds 'bias', "
-       "which this net does not have");
+    import_error(file)
+    == "f is missing 'fc.bias' [2], which the model requires; it has the unexpected tensors 'bias'");
   file = exported();
   file.tensors.push_back({"fc2.weight", at::ones({1})});
-  CHECK(refusal(file) == "f holds 'fc2.weight', which this net does not have");
+  CHECK(import_error(file) == "f contains 'fc2.weight', which the model does not have");
 }

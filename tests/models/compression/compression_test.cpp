@@ -43,7 +43,7 @@ at::Tensor normal_vector(int64_t n, at::ScalarType type, uint64_t seed = 5) {
 }
 
 at::Tensor decompressed(const compressed_vector& x, const at::Tensor& like) {
-  // Leftovers must not shine through.
+  // Prefill to detect elements that are not overwritten.
   auto result = at::full({x.numel}, 77, like.options());
   caps::decompress(x, result);
   return result;
@@ -74,7 +74,7 @@ const std::vector<setting> settings{
 
 } // namespace
 
-TEST_CASE("none loses and copies nothing", "[compression]") {
+TEST_CASE("the none compressor is lossless and zero-copy", "[compression]") {
   caps::random_stream stream{1};
   auto x = normal_vector(100, at::kFloat);
   auto sent = make("none")->compress(x, stream);
@@ -87,12 +87,12 @@ TEST_CASE("top_k sends the largest elements", "[compression]") {
   caps::random_stream stream{1};
   auto x = numbers({1, -5, 0.5, 2, 5, -2, 0, 0, 0, 0});
   auto sent = make("top_k", {{"share", 0.3}})->compress(x, stream);
-  // Of the two of magnitude 2 the first.
+  // The tie at magnitude 2 goes to the lower index.
   CHECK(caps::indices_of(sent) == std::vector<int32_t>{1, 3, 4});
   CHECK(
     at::equal(decompressed(sent, x), numbers({0, -5, 0, 2, 5, 0, 0, 0, 0, 0})));
   CHECK(caps::size_bytes(sent) == 3 * 4 + 3);
-  // At least one.
+  // At least one element is sent.
   sent = make("top_k", {{"share", 1e-9}})->compress(x, stream);
   CHECK(caps::indices_of(sent) == std::vector<int32_t>{1});
   CHECK(stream.save() == caps::random_stream{1}.save());
@@ -111,7 +111,7 @@ TEST_CASE("random_k sends a seed instead of indices", "[compression]") {
   CHECK(y.count_nonzero().item<int64_t>() == 100);
 }
 
-TEST_CASE("scaled random_k is right on average", "[compression]") {
+TEST_CASE("scaled random_k is unbiased", "[compression]") {
   caps::random_stream stream{1};
   auto x = numbers({1, -2, 3, -4, 5}, at::kDouble);
   auto compressor = make("random_k", {{"share", 0.4}, {"unbiased", true}});
@@ -123,7 +123,7 @@ TEST_CASE("scaled random_k is right on average", "[compression]") {
   CHECK(largest(mean.div(x).sub(1)) < 5 * 1.23 / std::sqrt(draws));
 }
 
-TEST_CASE("half sends 16 bits an element", "[compression]") {
+TEST_CASE("half sends 16 bits per element", "[compression]") {
   caps::random_stream stream{1};
   auto type = GENERATE(at::kFloat, at::kDouble);
   // 11 bits: 2049 lies between two numbers, ties go to the even one; the
@@ -140,18 +140,18 @@ TEST_CASE("half sends 16 bits an element", "[compression]") {
   CHECK(largest(error) > 0x1p-12);
 }
 
-TEST_CASE("numbers beyond 16 bits travel as they are", "[compression]") {
+TEST_CASE("half falls back to full precision on overflow", "[compression]") {
   caps::random_stream stream{1};
   auto large = GENERATE(1e5, -65520, INFINITY);
   auto x = numbers({1, 0x1p-30, large, 3});
   auto sent = make("half")->compress(x, stream);
   CHECK(caps::size_bytes(sent) == 4 * 4);
   CHECK(at::equal(decompressed(sent, x), x));
-  // Of a copy: the residual of error feedback is written to.
+  // The values must be a copy, because error feedback modifies the input.
   CHECK_FALSE(sent.values.is_alias_of(x));
 }
 
-TEST_CASE("the values of sparse vectors travel in 16 bits if asked to",
+TEST_CASE("sparse values can be sent as float16",
           "[compression]") {
   auto name = GENERATE("top_k", "random_k");
   auto x = normal_vector(1000, at::kFloat);
@@ -169,7 +169,7 @@ TEST_CASE("the values of sparse vectors travel in 16 bits if asked to",
 
 TEST_CASE("quantize8 rounds to the nearest of its levels", "[compression]") {
   caps::random_stream stream{1};
-  // Scales 127 and 2 and, of a block of zeros, 0.
+  // The scales are 127, 2, and 0 for the all-zero block.
   auto x = numbers({127, -127, 3.4, -3.6, 2, -1, 0, 0, 0});
   auto sent = make("quantize8", {{"block", int64_t{4}}})->compress(x, stream);
   CHECK(at::equal(sent.scales, numbers({127, 2, 0})));
@@ -181,7 +181,7 @@ TEST_CASE("quantize8 rounds to the nearest of its levels", "[compression]") {
   CHECK(stream.save() == caps::random_stream{1}.save());
 }
 
-TEST_CASE("quantize8 keeps within half a level", "[compression]") {
+TEST_CASE("the error of quantize8 is at most half a level", "[compression]") {
   caps::random_stream stream{1};
   auto type = GENERATE(at::kFloat, at::kDouble);
   for (auto size : {1.0, 1e-30, 1e30}) {
@@ -196,7 +196,7 @@ TEST_CASE("quantize8 keeps within half a level", "[compression]") {
   }
 }
 
-TEST_CASE("numbers near the end of their range are quantized",
+TEST_CASE("quantize8 handles the largest and smallest floats",
           "[compression]") {
   caps::random_stream stream{1};
   for (auto scale :
@@ -213,7 +213,7 @@ TEST_CASE("numbers near the end of their range are quantized",
   }
 }
 
-TEST_CASE("stochastic quantization is right on average", "[compression]") {
+TEST_CASE("stochastic quantization is unbiased", "[compression]") {
   caps::random_stream stream{1};
   auto x = numbers({127, 0.5, -0.25, 10.125, -126.9, 0, 3}, at::kDouble);
   auto compressor
@@ -225,7 +225,7 @@ TEST_CASE("stochastic quantization is right on average", "[compression]") {
     REQUIRE(largest(decompressed(sent, x).sub(x)) < 1 + 1e-4);
     caps::add_decompressed(sent, 1.0 / draws, mean);
   }
-  // A level is off by at most 1/2 on average over its two roundings.
+  // The standard deviation of one rounding is at most half a level.
   CHECK(largest(mean.sub(x)) < 5 * 0.5 / std::sqrt(draws));
 }
 
@@ -288,7 +288,7 @@ TEST_CASE("the same stream gives the same bytes", "[compression]") {
   }
 }
 
-TEST_CASE("adding is decompressing and adding", "[compression]") {
+TEST_CASE("add_decompressed equals decompress followed by add", "[compression]") {
   auto type = GENERATE(at::kFloat, at::kDouble);
   caps::random_stream stream{3};
   auto x = normal_vector(4099, type);
@@ -303,7 +303,7 @@ TEST_CASE("adding is decompressing and adding", "[compression]") {
   }
 }
 
-TEST_CASE("empty vectors are vectors", "[compression]") {
+TEST_CASE("compressors accept empty vectors", "[compression]") {
   caps::random_stream stream{3};
   for (const auto& s : settings) {
     INFO(s.name);
@@ -314,7 +314,7 @@ TEST_CASE("empty vectors are vectors", "[compression]") {
   }
 }
 
-TEST_CASE("error feedback loses nothing in the end", "[compression]") {
+TEST_CASE("with error feedback, sent values plus residual equal the input", "[compression]") {
   for (const auto& s : settings) {
     INFO(s.name);
     caps::random_stream stream{3};
@@ -335,7 +335,7 @@ TEST_CASE("error feedback loses nothing in the end", "[compression]") {
   }
 }
 
-TEST_CASE("error feedback keeps a residual only of what is lost",
+TEST_CASE("the residual contains only the compression error",
           "[compression]") {
   caps::random_stream stream{3};
   caps::error_feedback exact{make("none")};
@@ -352,7 +352,7 @@ TEST_CASE("error feedback keeps a residual only of what is lost",
 }
 
 TEST_CASE("error feedback bounds the residual of top_k", "[compression]") {
-  // Contractive compression keeps it below |x| (1 + share...)/share.
+  // A contractive compressor keeps the residual on the order of |x| / share.
   caps::random_stream stream{3};
   caps::error_feedback feedback{make("top_k", {{"share", 0.1}})};
   auto x = normal_vector(500, at::kDouble);
@@ -365,7 +365,7 @@ TEST_CASE("error feedback bounds the residual of top_k", "[compression]") {
   CHECK(longest > x.norm().item<double>());
 }
 
-TEST_CASE("error feedback goes on where it was saved", "[compression]") {
+TEST_CASE("error feedback resumes from saved state", "[compression]") {
   auto compressor = make("top_k", {{"share", 0.1}});
   caps::random_stream stream{3};
   caps::error_feedback one{compressor}, two{compressor};
@@ -394,7 +394,7 @@ TEST_CASE("compressors take flat vectors of float and double only",
 
 namespace {
 
-/// One thing wrong with a valid vector of 1000 floats.
+/// A corruption of a compressed vector of 1000 floats, and the expected error.
 struct damage {
   const char* name;
   std::function<void(compressed_vector&)> apply;
@@ -403,7 +403,7 @@ struct damage {
 
 } // namespace
 
-TEST_CASE("what the network brings is checked", "[compression]") {
+TEST_CASE("malformed compressed vectors are rejected", "[compression]") {
   caps::random_stream stream{3};
   auto x = normal_vector(1000, at::kFloat);
   auto target = at::zeros_like(x);
@@ -414,27 +414,27 @@ TEST_CASE("what the network brings is checked", "[compression]") {
      [](auto& v) {
        v.values = at::zeros({10, 100});
      },
-     "in 2 dimensions"},
+     "with 2 dimensions"},
     {"none", [](auto& v) { v.values = at::zeros({2000}).slice(0, 0, 2000, 2); },
-     "not a flat"},
+     "expected a flat"},
     {"none", [](auto& v) { v.values = at::zeros({1000}, at::kDouble); },
      "Double"},
-    {"none", [](auto& v) { v.numel = 2000; }, "expected one of 1000"},
-    {"none", [](auto& v) { v.numel = -1; }, "expected one of 1000"},
+    {"none", [](auto& v) { v.numel = 2000; }, "expected 1000 elements"},
+    {"none", [](auto& v) { v.numel = -1; }, "expected 1000 elements"},
     {"none", [](auto& v) { v.kind = static_cast<compression_kind>(9); },
-     "no such kind (9)"},
+     "unknown compression kind (9)"},
     {"none", [](auto& v) { v.kind = compression_kind::top_k; },
      "indices are missing"},
     {"none", [](auto& v) { v.kind = compression_kind::quantize8; }, "Float"},
-    {"top_k", [](auto& v) { v.values = at::zeros({51}); }, "at index 50"},
+    {"top_k", [](auto& v) { v.values = at::zeros({51}); }, "at packed index 50"},
     {"top_k", [](auto& v) { v.values = at::zeros({49}); }, "bytes follow"},
-    {"top_k", [](auto& v) { v.values = at::zeros({1001}); }, "1001 values"},
+    {"top_k", [](auto& v) { v.values = at::zeros({1001}); }, "too many values (1001)"},
     {"top_k", [](auto& v) { v.indices = at::full({50}, 100, at::kByte); },
-     "names element"},
+     "out of range for a vector"},
     {"top_k", [](auto& v) { v.indices = at::full({50}, 255, at::kByte); },
-     "run wild"},
+     "overlong varint"},
     {"top_k", [](auto& v) { v.indices = v.indices.to(at::kInt); }, "Int"},
-    {"random_k", [](auto& v) { v.values = at::zeros({1001}); }, "1001 values"},
+    {"random_k", [](auto& v) { v.values = at::zeros({1001}); }, "too many values (1001)"},
     {"random_k", [](auto& v) { v.values = v.values.to(at::kBFloat16); },
      "BFloat16"},
     {"half", [](auto& v) { v.values = v.values.narrow(0, 0, 999); },
@@ -443,10 +443,10 @@ TEST_CASE("what the network brings is checked", "[compression]") {
     {"quantize8", [](auto& v) { v.values = at::zeros({1000}); }, "Byte"},
     {"quantize8", [](auto& v) { v.values = at::zeros({10}, at::kByte); },
      "10 values"},
-    {"quantize8", [](auto& v) { v.block = 0; }, "blocks of 0"},
-    {"quantize8", [](auto& v) { v.block = -5; }, "blocks of -5"},
-    {"quantize8", [](auto& v) { v.block = INT64_MAX; }, "4 scales, not 1"},
-    {"quantize8", [](auto& v) { v.block = 200; }, "4 scales, not 5"},
+    {"quantize8", [](auto& v) { v.block = 0; }, "invalid block size 0"},
+    {"quantize8", [](auto& v) { v.block = -5; }, "invalid block size -5"},
+    {"quantize8", [](auto& v) { v.block = INT64_MAX; }, "4 scales, expected 1"},
+    {"quantize8", [](auto& v) { v.block = 200; }, "4 scales, expected 5"},
     {"quantize8", [](auto& v) { v.scales = at::Tensor{}; }, "are missing"},
     {"quantize8",
      [](auto& v) {
@@ -468,7 +468,7 @@ TEST_CASE("what the network brings is checked", "[compression]") {
      "scale 0 is -1"},
     {"quantize4", [](auto& v) { v.values = at::zeros({499}, at::kByte); },
      "499 values"},
-    {"quantize4", [](auto& v) { v.block = 255; }, "blocks of 255"},
+    {"quantize4", [](auto& v) { v.block = 255; }, "invalid block size 255"},
     {"sign", [](auto& v) { v.values = at::zeros({126}, at::kByte); },
      "126 values"},
     {"sign", [](auto& v) { v.kind = compression_kind::low_rank; }, "Byte"},

@@ -37,16 +37,16 @@ const caps::parameter_layout& layout() {
   return result;
 }
 
-std::unique_ptr<caps::reducer> make(std::string_view name,
+std::unique_ptr<caps::stream_compressor> make(std::string_view name,
                                     option_values options = {}) {
   caps::random_stream stream{3};
-  auto recipe = caps::test::configured(caps::built_in_reducers(), name,
+  auto factory = caps::test::configured(caps::built_in_stream_compressors(), name,
                                        std::move(options));
-  recipe->check();
-  return recipe->make(layout(), stream);
+  factory->check();
+  return factory->make(layout(), stream);
 }
 
-/// Options of caps that keep the threshold where it is.
+/// Returns CaPS options with a fixed threshold.
 option_values fixed(double digits, double threshold, option_values more = {}) {
   more.insert({{"round_factor", digits},
                {"unchange_rate", threshold},
@@ -73,25 +73,25 @@ double largest(const at::Tensor& x) {
 
 } // namespace
 
-TEST_CASE("ranges survive packing", "[reducer]") {
+TEST_CASE("ranges round-trip through packing", "[reducer]") {
   std::vector<element_range> ranges{{3, 1}, {4, 2}, {200, 1'000'000}};
   auto bytes = caps::pack_ranges(ranges);
   auto read = caps::unpack_ranges(bytes, 1'000'200);
-  REQUIRE(read.size() == 2); // neighbours become one
+  REQUIRE(read.size() == 2); // adjacent ranges merge
   CHECK((read[0].offset == 3 && read[0].numel == 3));
   CHECK((read[1].offset == 200 && read[1].numel == 1'000'000));
   CHECK(caps::unpack_ranges(caps::pack_ranges({}), 0).empty());
   CHECK_THROWS_WITH(caps::unpack_ranges(bytes, 1'000'199), contains("range 1"));
   auto cut_off = bytes.narrow(0, 0, bytes.numel() - 1);
   CHECK_THROWS_WITH(caps::unpack_ranges(cut_off, 1'000'200),
-                    contains("in the middle"));
+                    contains("truncated or overlong varint in the packed"));
   auto of = [](std::vector<int> x) { return at::tensor(x, at::kByte); };
   CHECK_THROWS_WITH(caps::unpack_ranges(of({2, 0}), 10), contains("range 0"));
   CHECK_THROWS_WITH(caps::unpack_ranges(of(std::vector<int>(12, 255)), 10),
-                    contains("run wild"));
+                    contains("overlong varint"));
 }
 
-TEST_CASE("caps skips the parts of a gradient that the rule says",
+TEST_CASE("caps skips the gradient regions selected by change detection",
           "[reducer]") {
   auto block = GENERATE(0, 64);
   auto parts = caps::change_regions(layout(), block);
@@ -101,7 +101,7 @@ TEST_CASE("caps skips the parts of a gradient that the rule says",
   auto unsent = at::zeros_like(weights);
   int skipped = 0, sent_parts = 0;
   for (int step = 0; step < 12; ++step) {
-    // Every third of the elements moves in every third step.
+    // Layer c has a large gradient only in every third step.
     auto gradient = normal_vector(0.02, stream);
     gradient.narrow(0, 1020, 300).mul_(step % 3 == 0 ? 1 : 0.01);
     unsent = unsent + gradient;
@@ -117,7 +117,7 @@ TEST_CASE("caps skips the parts of a gradient that the rule says",
       expected.narrow(0, first, numel).copy_(unsent.narrow(0, first, numel));
       unsent.narrow(0, first, numel).zero_();
     }
-    auto message = sender->reduce_gradient({gradient, weights, 0.05}, stream);
+    auto message = sender->encode_gradient({gradient, weights, 0.05}, stream);
     REQUIRE(at::equal(decompressed(message), expected));
     weights = weights - 0.05 * expected;
   }
@@ -125,7 +125,7 @@ TEST_CASE("caps skips the parts of a gradient that the rule says",
   CHECK(sent_parts > 5);
 }
 
-TEST_CASE("what caps left out of gradients is sent later", "[reducer]") {
+TEST_CASE("caps sends skipped gradients later", "[reducer]") {
   caps::random_stream stream{8};
   auto sender = make("caps", fixed(2, 50, {{"block", int64_t{16}}}));
   auto weights = normal_vector(1, stream);
@@ -137,7 +137,7 @@ TEST_CASE("what caps left out of gradients is sent later", "[reducer]") {
     // A large step changes everything.
     auto rate = step == 19 ? 1000 : 0.001;
     received += decompressed(
-      sender->reduce_gradient({gradient, weights, rate}, stream));
+      sender->encode_gradient({gradient, weights, rate}, stream));
     if (step == 18)
       CHECK(largest(due - received) > 0.1);
   }
@@ -149,7 +149,7 @@ TEST_CASE("what caps left out of gradients is sent later", "[reducer]") {
   CHECK(record.bytes_sent > record.bytes / 20);
 }
 
-TEST_CASE("what caps rounded off gradients is sent later", "[reducer]") {
+TEST_CASE("caps feeds float16 rounding errors back", "[reducer]") {
   caps::random_stream stream{8};
   auto half = [](double threshold) {
     return make(
@@ -165,11 +165,11 @@ TEST_CASE("what caps rounded off gradients is sent later", "[reducer]") {
     auto gradient = normal_vector(1, stream);
     due += gradient;
     auto rate = step == steps - 1 ? 1000 : 0.001;
-    auto message = sender->reduce_gradient({gradient, weights, rate}, stream);
+    auto message = sender->encode_gradient({gradient, weights, rate}, stream);
     CHECK(message.values.scalar_type() == at::kHalf);
     received += decompressed(message);
   }
-  // The last vector was sent whole: what is missing is what it was rounded by.
+  // The last vector was sent in full, so only its rounding error remains.
   auto largest_sent = 10 * std::sqrt(steps);
   CHECK(largest(due - received) < 0x1p-11 * largest_sent);
   CHECK(largest(due - received) > 0);
@@ -183,13 +183,13 @@ TEST_CASE("what caps rounded off gradients is sent later", "[reducer]") {
     auto gradient = at::full_like(weights, 1 + 0x1p-12);
     rounded_off += 0x1p-12;
     rounded_off -= largest(
-      decompressed(all->reduce_gradient({gradient, weights, 1000}, stream))
+      decompressed(all->encode_gradient({gradient, weights, 1000}, stream))
       - 1);
   }
   CHECK(std::abs(rounded_off) <= 0x1p-11);
 }
 
-TEST_CASE("caps counts as unchanged what 16 bits cannot tell apart",
+TEST_CASE("caps ignores changes below float16 resolution",
           "[reducer]") {
   caps::random_stream stream{4};
   auto residual = GENERATE(true, false);
@@ -200,15 +200,15 @@ TEST_CASE("caps counts as unchanged what 16 bits cannot tell apart",
   sender->start(weights);
   auto sent = [&](double step) {
     weights += step;
-    return sender->reduce_parameters(weights, stream).values.numel();
+    return sender->encode_parameters(weights, stream).values.numel();
   };
-  CHECK(sent(0x1p-11) == 0); // halfway to the next number: to even, 1
+  CHECK(sent(0x1p-11) == 0); // the tie rounds to even, which is 1
   CHECK(sent(0x1p-14) == 1320);
   CHECK(sent(0x1p-14) == 0);
   CHECK(largest(sender->copy() - (1 + 0x1p-10)) == 0);
 }
 
-TEST_CASE("what 16 bits cannot hold is sent in full", "[reducer]") {
+TEST_CASE("caps falls back to full precision on float16 overflow", "[reducer]") {
   caps::random_stream stream{4};
   auto sender = make("caps", fixed(-1, 100, {{"values", std::string{"half"}}}));
   auto weights = normal_vector(1, stream);
@@ -217,17 +217,17 @@ TEST_CASE("what 16 bits cannot hold is sent in full", "[reducer]") {
   for (auto large : {1e5, 0.5}) {
     weights += normal_vector(1, stream);
     weights[1100] = large; // in layer c
-    auto message = sender->reduce_parameters(weights, stream);
+    auto message = sender->encode_parameters(weights, stream);
     auto fits = large < 1;
     CHECK(message.values.scalar_type() == (fits ? at::kHalf : at::kDouble));
-    caps::bring_up_to_date(message, copy);
+    caps::apply_to_replica(message, copy);
     CHECK(at::equal(copy, sender->copy()));
     CHECK((largest(copy - weights) == 0) != fits);
     CHECK(largest(copy - weights) < 0.01);
   }
   auto gradient = at::full_like(weights, 1e5);
   CHECK(at::equal(
-    decompressed(sender->reduce_gradient({gradient, weights, 1}, stream)),
+    decompressed(sender->encode_gradient({gradient, weights, 1}, stream)),
     gradient));
 }
 
@@ -243,7 +243,7 @@ TEST_CASE("without a residual caps freezes layers as CaPS-Learn does",
   auto step = [&](int64_t unchanged) {
     weights.slice(0, unchanged).add_(1);
     return decompressed(
-      sender->reduce_gradient({gradient, weights, 1}, stream));
+      sender->encode_gradient({gradient, weights, 1}, stream));
   };
   CHECK(at::equal(step(0), gradient));
   CHECK(at::equal(step(100), gradient)); // Freezes layer a for the next step.
@@ -251,7 +251,7 @@ TEST_CASE("without a residual caps freezes layers as CaPS-Learn does",
   CHECK(at::equal(step(0), gradient));
 }
 
-TEST_CASE("receivers hold the copy their sender thinks they hold",
+TEST_CASE("sender and receiver replicas stay identical",
           "[reducer]") {
   struct setting {
     const char* name;
@@ -275,7 +275,7 @@ TEST_CASE("receivers hold the copy their sender thinks they hold",
     sender->start(weights);
     auto copy = weights.clone();
     auto receive = [&] {
-      caps::bring_up_to_date(sender->reduce_parameters(weights, stream), copy);
+      caps::apply_to_replica(sender->encode_parameters(weights, stream), copy);
       REQUIRE(at::equal(copy, sender->copy()));
     };
     for (int step = 0; step < 10; ++step) {
@@ -284,7 +284,7 @@ TEST_CASE("receivers hold the copy their sender thinks they hold",
     }
     CHECK_FALSE(at::equal(copy, weights));
     CHECK(largest(copy - weights) < 0.2);
-    // What stands still gets across (but for what caps rounds away).
+    // With constant weights the replica converges, up to the rounding of caps.
     for (int step = 0; step < 60; ++step)
       receive();
     CHECK(largest(copy - weights)
@@ -292,14 +292,14 @@ TEST_CASE("receivers hold the copy their sender thinks they hold",
   }
 }
 
-TEST_CASE("caps lets no copy fall behind by more than it rounds", "[reducer]") {
+TEST_CASE("the replica error of caps is bounded by its rounding step", "[reducer]") {
   caps::random_stream stream{4};
   auto sender = make("caps", fixed(2, 100));
   auto weights = normal_vector(1, stream);
   sender->start(weights);
   for (int step = 0; step < 30; ++step) {
     weights += normal_vector(0.0001, stream);
-    static_cast<void>(sender->reduce_parameters(weights, stream));
+    static_cast<void>(sender->encode_parameters(weights, stream));
     CHECK(largest(weights - sender->copy()) <= 0.01);
   }
   const auto& record = sender->record();
@@ -307,28 +307,29 @@ TEST_CASE("caps lets no copy fall behind by more than it rounds", "[reducer]") {
   CHECK(record.bytes_sent > 0);
 }
 
-TEST_CASE("without a residual caps misses what creeps", "[reducer]") {
+TEST_CASE("without a residual caps misses slow drift", "[reducer]") {
   caps::random_stream stream{4};
   auto sender = make("caps", fixed(2, 100, {{"residual", false}}));
   auto kept = make("caps", fixed(2, 100));
-  // From the middle between two roundings: no step of 0.0001 crosses one.
+  // Start midway between rounding boundaries, so that no step of 0.0001 crosses
+  // one.
   auto weights = at::full({layout().numel()}, 0.5, at::kDouble);
   sender->start(weights);
   kept->start(weights);
   int64_t sent = 0;
   for (int step = 0; step < 40; ++step) {
     weights += 0.0001;
-    sent += sender->reduce_parameters(weights, stream).values.numel();
-    static_cast<void>(kept->reduce_parameters(weights, stream));
+    sent += sender->encode_parameters(weights, stream).values.numel();
+    static_cast<void>(kept->encode_parameters(weights, stream));
   }
   CHECK(sent == 0);
   CHECK(largest(sender->copy() - 0.5) == 0);
   CHECK(largest(kept->copy() - 0.5) == 0); // 0.504 still rounds to 0.50
   weights += 0.002;
-  CHECK(kept->reduce_parameters(weights, stream).values.numel() == 1320);
+  CHECK(kept->encode_parameters(weights, stream).values.numel() == 1320);
 }
 
-TEST_CASE("the threshold of caps moves as the rule says", "[reducer]") {
+TEST_CASE("the threshold of caps follows next_threshold", "[reducer]") {
   caps::skip_threshold_options how{.unchange_rate = 20,
                                    .adjust_rate = 2,
                                    .lower_bound = 17,
@@ -364,7 +365,7 @@ TEST_CASE("the threshold of caps moves as the rule says", "[reducer]") {
   CHECK(std::ranges::find(seen, 23.0) != seen.end());
 }
 
-TEST_CASE("caps watches the elements that change most", "[reducer]") {
+TEST_CASE("caps samples the most frequently changed elements", "[reducer]") {
   caps::random_stream stream{4};
   auto sender = make("caps", fixed(-1, 50,
                                    {{"detection", std::string{"history"}},
@@ -375,17 +376,18 @@ TEST_CASE("caps watches the elements that change most", "[reducer]") {
   int64_t sent_before = 0, sent_after = 0;
   for (int step = 0; step < 10; ++step) {
     sender->observe(1, 0);
-    // A tenth of each layer moves: hardly any sample drawn at random sees it.
+    // Only a tenth of each layer changes, so a random sample is mostly
+    // unchanged.
     for (auto [first, numel] : caps::change_regions(layout()))
       weights.narrow(0, first, numel / 10).add_(1);
-    auto values = sender->reduce_parameters(weights, stream).values.numel();
+    auto values = sender->encode_parameters(weights, stream).values.numel();
     (step < 5 ? sent_before : sent_after) += values;
   }
   CHECK(sent_before < 5 * 1320 / 2);
   CHECK(sent_after == 5 * 1320);
 }
 
-TEST_CASE("reducers say what they left out", "[reducer]") {
+TEST_CASE("compressors report skipped elements and bytes sent", "[reducer]") {
   caps::random_stream stream{4};
   auto sender = make("caps", fixed(-1, 100));
   auto weights = at::zeros({layout().numel()}, at::kDouble);
@@ -394,7 +396,7 @@ TEST_CASE("reducers say what they left out", "[reducer]") {
     weights.narrow(0, 1000, 20).add_(1);
     if (step == 0)
       weights.narrow(0, 0, 1000).add_(1);
-    static_cast<void>(sender->reduce_parameters(weights, stream));
+    static_cast<void>(sender->encode_parameters(weights, stream));
   }
   const auto& record = sender->record();
   auto share = [&](const char* name) {
@@ -410,12 +412,12 @@ TEST_CASE("reducers say what they left out", "[reducer]") {
   CHECK(share("b") == 0);
   CHECK(share("c") == 1);
   CHECK(record.bytes == 4 * 1320 * 8);
-  // Values, and a stretch of at most 4 bytes in each message.
+  // The values, plus at most 4 bytes for the range in each message.
   CHECK(record.bytes_sent >= (1000 + 4 * 20) * 8);
   CHECK(record.bytes_sent <= (1000 + 4 * 20) * 8 + 4 * 4);
 }
 
-TEST_CASE("reducers refuse options that do not fit together", "[reducer]") {
+TEST_CASE("stream compressors reject conflicting options", "[reducer]") {
   CHECK_THROWS_WITH(make("random_k", {{"unbiased", true}}),
                     contains("residual = false"));
   CHECK_NOTHROW(make("random_k", {{"unbiased", true}, {"residual", false}}));
@@ -434,13 +436,13 @@ TEST_CASE("powersgd is exact for matrices of its rank", "[reducer]") {
   x.narrow(0, 0, 1000).copy_(column.mul(row).flatten());
   auto weights = at::zeros_like(x);
   auto sender = make("powersgd", {{"rank", int64_t{1}}});
-  auto sent = sender->reduce_gradient({x, weights, 0.1}, stream);
+  auto sent = sender->encode_gradient({x, weights, 0.1}, stream);
   // 100 + 10 for the matrix, all 320 others, and shapes of 3 numbers each.
   CHECK(caps::size_bytes(sent) <= (110 + 320) * 8 + 2 * 3 * 2);
   CHECK(largest(decompressed(sent).sub(x)) < 1e-12);
 }
 
-TEST_CASE("what powersgd left out of gradients is sent later", "[reducer]") {
+TEST_CASE("powersgd feeds its approximation error back", "[reducer]") {
   caps::random_stream stream{4};
   auto sender = make("powersgd", {{"rank", int64_t{2}}});
   auto weights = at::zeros({layout().numel()}, at::kDouble);
@@ -451,33 +453,33 @@ TEST_CASE("what powersgd left out of gradients is sent later", "[reducer]") {
   for (int step = 0; step < 60; ++step) {
     given.add_(same);
     received.add_(
-      decompressed(sender->reduce_gradient({same, weights, 0.1}, stream)));
+      decompressed(sender->encode_gradient({same, weights, 0.1}, stream)));
     behind.push_back(given.sub(received).norm().item().toDouble());
   }
   CHECK(behind.front() > 1);
   CHECK(behind.back() < 10 * same.norm().item().toDouble());
-  // Of parameters it is the difference to the copy that is sent.
+  // Parameters are sent as deltas against the replica.
   auto copy = at::zeros_like(weights);
   sender->start(copy);
   for (int step = 0; step < 60; ++step)
-    caps::bring_up_to_date(sender->reduce_parameters(same, stream), copy);
+    caps::apply_to_replica(sender->encode_parameters(same, stream), copy);
   CHECK(largest(copy.sub(same)) < 1e-6);
   CHECK(at::equal(copy, sender->copy()));
 }
 
-TEST_CASE("powersgd sends what was nothing at first", "[reducer]") {
+TEST_CASE("powersgd recovers from an all-zero first delta", "[reducer]") {
   caps::random_stream stream{4};
   auto sender = make("powersgd", {{"rank", int64_t{2}}});
   auto copy = at::zeros({layout().numel()}, at::kDouble);
   sender->start(copy);
-  caps::bring_up_to_date(sender->reduce_parameters(copy, stream), copy);
+  caps::apply_to_replica(sender->encode_parameters(copy, stream), copy);
   auto weights = normal_vector(1, stream);
   for (int step = 0; step < 60; ++step)
-    caps::bring_up_to_date(sender->reduce_parameters(weights, stream), copy);
+    caps::apply_to_replica(sender->encode_parameters(weights, stream), copy);
   CHECK(largest(copy.sub(weights)) < 1e-6);
 }
 
-TEST_CASE("receivers of ef21 hold what gradients come to", "[reducer]") {
+TEST_CASE("the ef21 estimate converges to a constant gradient", "[reducer]") {
   caps::random_stream stream{4};
   auto sender = make("top_k", {{"share", 0.1}, {"ef21", true}});
   auto weights = at::zeros({layout().numel()}, at::kDouble);
@@ -485,17 +487,17 @@ TEST_CASE("receivers of ef21 hold what gradients come to", "[reducer]") {
   auto sum = at::zeros_like(weights);
   for (int step = 0; step < 12; ++step)
     caps::add_decompressed(
-      sender->reduce_gradient({same, weights, 0.1}, stream), 1, sum);
+      sender->encode_gradient({same, weights, 0.1}, stream), 1, sum);
   CHECK(at::equal(sum, same));
   CHECK_THROWS_WITH(make("top_k", {{"ef21", true}, {"residual", false}}),
                     contains("residual = true"));
 }
 
-TEST_CASE("factors from another process are checked", "[reducer]") {
+TEST_CASE("malformed low-rank factors are rejected", "[reducer]") {
   caps::random_stream stream{4};
   auto x = normal_vector(1, stream);
   auto weights = at::zeros_like(x);
-  auto sent = make("powersgd")->reduce_gradient({x, weights, 0.1}, stream);
+  auto sent = make("powersgd")->encode_gradient({x, weights, 0.1}, stream);
   auto refuse = [&](auto change, const char* text) {
     auto bad = sent;
     bad.indices = sent.indices.clone();
@@ -505,31 +507,31 @@ TEST_CASE("factors from another process are checked", "[reducer]") {
   refuse([](auto& v) { v.values = v.values.narrow(0, 1, 100); }, "100 values");
   refuse([](auto& v) { v.indices[0] = 99; }, "elements");
   refuse([](auto& v) { v.indices[2] = 11; }, "rank 11");
-  refuse([](auto& v) { v.indices = v.indices.narrow(0, 0, 2); }, "run wild");
+  refuse([](auto& v) { v.indices = v.indices.narrow(0, 0, 2); }, "overlong varint");
   refuse([](auto& v) { v.indices = v.indices.narrow(0, 0, 3); },
          "1000 of 1320");
   CHECK(largest(weights) == 0);
 }
 
-TEST_CASE("parts from another process are checked", "[reducer]") {
+TEST_CASE("malformed partial updates are rejected", "[reducer]") {
   caps::random_stream stream{4};
   auto sender = make("caps", fixed(-1, 100));
   auto weights = at::zeros({layout().numel()}, at::kDouble);
   sender->start(weights);
   weights += 1;
-  auto message = sender->reduce_parameters(weights, stream);
+  auto message = sender->encode_parameters(weights, stream);
   auto copy = at::zeros_like(weights);
   auto longer = message;
   longer.values = at::zeros({1321}, at::kDouble);
-  CHECK_THROWS_WITH(caps::bring_up_to_date(longer, copy), contains("1320"));
+  CHECK_THROWS_WITH(caps::apply_to_replica(longer, copy), contains("1320"));
   auto elsewhere = message;
   elsewhere.indices = caps::pack_ranges(std::array{element_range{1, 1320}});
-  CHECK_THROWS_AS(caps::bring_up_to_date(elsewhere, copy), caps::error);
+  CHECK_THROWS_AS(caps::apply_to_replica(elsewhere, copy), caps::error);
   auto other = message;
   other.values = message.values.to(at::kFloat);
-  CHECK_THROWS_AS(caps::bring_up_to_date(other, copy), caps::error);
+  CHECK_THROWS_AS(caps::apply_to_replica(other, copy), caps::error);
   CHECK(largest(copy) == 0);
-  caps::bring_up_to_date(message, copy);
+  caps::apply_to_replica(message, copy);
   CHECK(at::equal(copy, weights));
 }
 

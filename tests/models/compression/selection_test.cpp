@@ -21,7 +21,7 @@ namespace {
 
 using indices = std::vector<int32_t>;
 
-/// Sorting everything: slow and plainly right.
+/// Reference implementation of top-k by sorting.
 indices largest_by_sorting(const at::Tensor& x, int64_t count) {
   auto wide = x.to(at::kDouble);
   auto p = wide.data_ptr<double>();
@@ -36,7 +36,7 @@ indices largest_by_sorting(const at::Tensor& x, int64_t count) {
   return result;
 }
 
-/// The same as the library finds them; their values must fit.
+/// Returns the indices selected by `largest_elements` and checks their values.
 indices largest(const at::Tensor& x, int64_t count) {
   auto found = caps::largest_elements(x, count);
   auto result = caps::unpack_indices(found.indices, count, x.numel());
@@ -57,17 +57,17 @@ at::Tensor vector_of(int64_t n, at::ScalarType type,
 
 } // namespace
 
-TEST_CASE("the largest elements are those that sorting finds", "[selection]") {
+TEST_CASE("top-k selection matches sorting", "[selection]") {
   auto type = GENERATE(at::kFloat, at::kDouble);
   caps::random_stream stream{7};
-  // Below and above the size of the sample, no multiple of anything.
+  // Irregular lengths below and above the sample size.
   for (int64_t n : {1, 15, 16, 17, 1000, 20'011, 100'003}) {
     auto even = vector_of(n, type, [&](int64_t) { return stream.normal(); });
     // Few different values: ties everywhere.
     auto coarse = vector_of(n, type, [&](int64_t) {
       return static_cast<double>(stream.below(7)) - 3;
     });
-    // All that is large lies together, where an even sample hardly looks.
+    // The large values are clustered, so a strided sample misses most of them.
     auto clustered = vector_of(n, type, [&](int64_t i) {
       return i % 1000 < 10 ? 100 + stream.uniform() : 0;
     });
@@ -80,8 +80,8 @@ TEST_CASE("the largest elements are those that sorting finds", "[selection]") {
   }
 }
 
-TEST_CASE("a sample that misleads costs time only", "[selection]") {
-  // Every element the sample looks at is large, or small, and no other.
+TEST_CASE("top-k is exact even with an unrepresentative sample", "[selection]") {
+  // The sampled elements are all larger, or all smaller, than the rest.
   auto n = int64_t{1} << 18;
   for (auto sampled : {0.0, 5.0}) {
     auto x = vector_of(n, at::kFloat, [=](int64_t i) {
@@ -92,7 +92,7 @@ TEST_CASE("a sample that misleads costs time only", "[selection]") {
   }
 }
 
-TEST_CASE("among equals the first are the largest", "[selection]") {
+TEST_CASE("top-k breaks ties by lowest index", "[selection]") {
   auto x = at::full({50'000}, -2.5, at::kFloat);
   indices first(100);
   std::iota(first.begin(), first.end(), 0);
@@ -112,19 +112,19 @@ TEST_CASE("NaN is larger than infinity", "[selection]") {
   CHECK(largest(x, 5) == indices{0, 1, 2, 3, 4});
 }
 
-TEST_CASE("selection refuses what it cannot do", "[selection]") {
+TEST_CASE("selection rejects invalid arguments", "[selection]") {
   CHECK_THROWS_WITH(caps::largest_elements(at::zeros({4}), 5),
                     contains("5 elements out of 4"));
   CHECK_THROWS_AS(caps::largest_elements(at::zeros({4}), -1), caps::error);
   CHECK_THROWS_WITH(caps::largest_elements(at::zeros({4}, at::kLong), 1),
-                    contains("not of Long"));
+                    contains("got Long"));
   CHECK_THROWS_AS(caps::largest_elements(at::zeros({2, 2}), 1), caps::error);
   CHECK_THROWS_AS(caps::random_elements(1, 5, 4), caps::error);
   CHECK_THROWS_AS(caps::random_elements(1, 1, int64_t{1} << 31), caps::error);
 }
 
 TEST_CASE("random elements are a function of the seed", "[selection]") {
-  // Fixed forever: sender and receiver may be different builds.
+  // The result must never change: sender and receiver may be different builds.
   CHECK(caps::random_elements(42, 5, 100) == caps::random_elements(42, 5, 100));
   CHECK(caps::random_elements(42, 5, 100) != caps::random_elements(43, 5, 100));
   CHECK(caps::random_elements(42, 5, 100) == indices{5, 19, 54, 76, 84});
@@ -152,27 +152,27 @@ TEST_CASE("every subset is equally likely", "[selection]") {
       CHECK(std::abs(seen[i * 5 + j] - 2000) < 5 * 43);
 }
 
-TEST_CASE("indices survive packing", "[selection]") {
-  // Gaps at every change of length, up to the largest index there is.
+TEST_CASE("indices round-trip through packing", "[selection]") {
+  // Gaps at each varint length boundary, up to the maximum index.
   indices all{0,       1,         128,       129,     257,     16'641,   33'026,
               300'000, 2'397'152, 4'494'304, 8 << 20, 1 << 29, INT32_MAX};
   auto packed = caps::pack_indices(all);
   auto count = static_cast<int64_t>(all.size());
   CHECK(caps::unpack_indices(packed, count, int64_t{INT32_MAX} + 1) == all);
   CHECK_THROWS_WITH(caps::unpack_indices(packed, count, INT32_MAX),
-                    contains("names element 2147483647"));
+                    contains("is 2147483647, out of range"));
   CHECK(caps::pack_indices({}).numel() == 0);
   CHECK(caps::unpack_indices(at::empty({0}, at::kByte), 0, 0).empty());
-  // One in a hundred: close to one byte each.
+  // At 1% density, each index takes one byte.
   indices sparse;
   for (int32_t i = 0; i < 100'000; i += 100)
     sparse.push_back(i);
   CHECK(caps::pack_indices(sparse).numel() == 1000);
 }
 
-TEST_CASE("indices may come in parts, with gaps of any length", "[selection]") {
+TEST_CASE("incremental packing matches packing all indices at once", "[selection]") {
   caps::random_stream stream{11};
-  // Bits of a gap at most: of one byte, of two, and now and then of more.
+  // Maximum gap width in bits, covering varints of one to three bytes.
   for (uint64_t bits : {1, 7, 8, 14, 15, 20}) {
     indices all;
     for (int64_t next = 0; all.size() < 500; next = all.back() + 1)
@@ -192,20 +192,20 @@ TEST_CASE("indices may come in parts, with gaps of any length", "[selection]") {
   }
 }
 
-TEST_CASE("damaged indices are refused", "[selection]") {
+TEST_CASE("corrupt indices are rejected", "[selection]") {
   auto bytes = [](std::vector<uint8_t> x) { return at::tensor(x, at::kByte); };
   auto check = [](const at::Tensor& x, int64_t count, int64_t numel) {
     caps::check_packed_indices(x, count, numel);
   };
   CHECK_NOTHROW(check(bytes({3, 0, 0x80, 1}), 3, 200));
-  CHECK_THROWS_WITH(check(bytes({3, 0}), 3, 200), contains("at index 2 of 3"));
-  CHECK_THROWS_WITH(check(bytes({3, 0x80}), 2, 200), contains("at index 1"));
+  CHECK_THROWS_WITH(check(bytes({3, 0}), 3, 200), contains("at packed index 2 of 3"));
+  CHECK_THROWS_WITH(check(bytes({3, 0x80}), 2, 200), contains("at packed index 1"));
   CHECK_THROWS_WITH(check(bytes({3, 0, 7}), 2, 200),
                     contains("1 bytes follow"));
-  CHECK_THROWS_WITH(check(bytes({3, 7}), 2, 11), contains("names element 11"));
+  CHECK_THROWS_WITH(check(bytes({3, 7}), 2, 11), contains("is 11, out of range"));
   CHECK_THROWS_WITH(
     check(bytes({0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x01}), 1, 200),
-    contains("run wild"));
+    contains("overlong varint"));
   CHECK_THROWS_AS(check(bytes({0xff, 0xff, 0xff, 0xff, 0x7f}), 1, 1 << 30),
                   caps::error);
 }

@@ -18,13 +18,13 @@ caps::dataset_pair load(const std::string& name, const std::string& path,
   return configured(caps::built_in_datasets(), name, options)->make({path, 0});
 }
 
-std::string complaint(const std::string& name, const std::string& path) {
+std::string load_error(const std::string& name, const std::string& path) {
   return message_of<data_error>([&] { load(name, path); });
 }
 
-const caps::picture_set&
-pictures(const std::shared_ptr<const caps::dataset>& x) {
-  return dynamic_cast<const caps::picture_dataset&>(*x).pictures();
+const caps::image_set&
+images(const std::shared_ptr<const caps::dataset>& x) {
+  return dynamic_cast<const caps::image_dataset&>(*x).images();
 }
 
 /// Record with these label bytes; its pixels count up from `first`.
@@ -61,10 +61,10 @@ TEST_CASE("CIFAR-10 files are read in order", "[cifar]") {
     auto data = load("cifar10", folder.path());
     CHECK(data.train->shape().sample == std::vector<int64_t>{3, 32, 32});
     CHECK(data.train->shape().classes == 10);
-    CHECK(pictures(data.train).labels
+    CHECK(images(data.train).labels
           == std::vector<int64_t>{0, 1, 2, 3, 4, 5, 6, 7, 8, 9});
-    CHECK(pictures(data.test).labels == std::vector<int64_t>{9, 0, 4});
-    const auto& x = pictures(data.train).pixels;
+    CHECK(images(data.test).labels == std::vector<int64_t>{9, 0, 4});
+    const auto& x = images(data.train).pixels;
     REQUIRE(x.size() == 10 * 3'072);
     for (size_t i : {0u, 1u, 7u, 9u})
       for (size_t k : {0u, 31u, 1'024u, 3'071u})
@@ -78,14 +78,14 @@ TEST_CASE("CIFAR-100 has fine and coarse labels", "[cifar]") {
   write_cifar100(folder);
   auto fine = load("cifar100", folder.path());
   CHECK(fine.train->shape().classes == 100);
-  CHECK(pictures(fine.train).labels == std::vector<int64_t>{99, 42});
-  CHECK(pictures(fine.test).labels == std::vector<int64_t>{7});
-  CHECK(pictures(fine.train).pixels[0] == 0);
-  CHECK(pictures(fine.train).pixels[3'072] == 1);
+  CHECK(images(fine.train).labels == std::vector<int64_t>{99, 42});
+  CHECK(images(fine.test).labels == std::vector<int64_t>{7});
+  CHECK(images(fine.train).pixels[0] == 0);
+  CHECK(images(fine.train).pixels[3'072] == 1);
   auto coarse
     = load("cifar100", folder.path(), {{"labels", std::string{"coarse"}}});
   CHECK(coarse.train->shape().classes == 20);
-  CHECK(pictures(coarse.train).labels == std::vector<int64_t>{19, 3});
+  CHECK(images(coarse.train).labels == std::vector<int64_t>{19, 3});
 }
 
 TEST_CASE("damaged CIFAR files are refused", "[cifar]") {
@@ -94,43 +94,43 @@ TEST_CASE("damaged CIFAR files are refused", "[cifar]") {
   auto batch = record({1}, 0) + record({2}, 0);
   auto with = [&](const bytes& content) {
     auto path = folder.write("data_batch_3.bin", content);
-    auto message = complaint("cifar10", folder.path());
+    auto message = load_error("cifar10", folder.path());
     CHECK(contains(message, path));
     return message;
   };
-  CHECK(contains(with(batch + bytes{1}), "record 2 breaks off at byte 6147"));
+  CHECK(contains(with(batch + bytes{1}), "record 2 ends early at byte 6147"));
   batch.pop_back();
-  CHECK(contains(with(batch), "record 1 breaks off at byte 6145"));
-  CHECK(contains(with({}), "its 0 bytes"));
+  CHECK(contains(with(batch), "record 1 ends early at byte 6145"));
+  CHECK(contains(with({}), "its size, 0 bytes"));
   CHECK(contains(with(record({9}, 0) + record({10}, 0)),
-                 "class label 10 at byte 3073; labels go from 0 to 9"));
+                 "class label 10 at byte 3073, expected 0 to 9"));
   std::filesystem::remove(folder.path() + "/data_batch_3.bin");
   CHECK(
-    contains(complaint("cifar10", folder.path()), "lacks data_batch_3.bin"));
+    contains(load_error("cifar10", folder.path()), "does not contain data_batch_3.bin"));
   temporary_folder hundred;
   write_cifar100(hundred);
   hundred.write("test.bin", record({20, 7}, 0));
-  CHECK(contains(complaint("cifar100", hundred.path()),
+  CHECK(contains(load_error("cifar100", hundred.path()),
                  "coarse label 20 at byte 0"));
   hundred.write("test.bin", record({3, 100}, 0));
-  CHECK(contains(complaint("cifar100", hundred.path()),
+  CHECK(contains(load_error("cifar100", hundred.path()),
                  "fine label 100 at byte 1"));
 }
 
-TEST_CASE("CIFAR found elsewhere must be complete", "[cifar]") {
+TEST_CASE("CIFAR on the search path must be complete", "[cifar]") {
   temporary_folder folder;
   write_cifar10(folder, "cifar-10-batches-bin/");
   environment variable{"CAPS_DATA_DIR", folder.path()};
-  auto message = complaint("cifar10", "");
-  CHECK(contains(message, "holds 2 pictures, CIFAR-10's has 10000"));
+  auto message = load_error("cifar10", "");
+  CHECK(contains(message, "has 2 images, but the official CIFAR-10 file has 10000"));
   CHECK(contains(message, "data.path"));
-  message = complaint("cifar100", "");
+  message = load_error("cifar100", "");
   CHECK(contains(message, folder.path() + "/cifar-100-binary, "));
   CHECK(contains(message, "cifar-100-binary.tar.gz"));
 }
 
 TEST_CASE("CIFAR-10 decodes to known statistics", "[cifar]") {
-  // The build folder keeps what is decoded once (12 seconds).
+  // Decoding takes 12 seconds, so the result is cached in the build directory.
   const std::string cache = CAPS_TEST_CIFAR10_CACHE;
   const std::string unpack = CAPS_TEST_CIFAR10_UNPACK;
   if (!std::filesystem::exists(cache)) {
@@ -157,8 +157,8 @@ TEST_CASE("CIFAR-10 decodes to known statistics", "[cifar]") {
   for (auto label : data.train->labels())
     ++count[static_cast<size_t>(label)];
   CHECK(count == std::vector<int64_t>(10, 5'000));
-  // The figures of the original data; one pass through JPEG hardly moves them.
-  auto statistics = caps::measure(pictures(data.train));
+  // Statistics of the original dataset; JPEG compression barely changes them.
+  auto statistics = caps::measure(images(data.train));
   const std::vector<double> means{0.4914, 0.4822, 0.4465};
   const std::vector<double> deviations{0.2470, 0.2435, 0.2616};
   for (size_t c = 0; c < 3; ++c) {
@@ -167,13 +167,13 @@ TEST_CASE("CIFAR-10 decodes to known statistics", "[cifar]") {
   }
 }
 
-TEST_CASE("CIFAR-10 is upright and in colour order", "[cifar]") {
+TEST_CASE("CIFAR-10 has the correct orientation and channel order", "[cifar]") {
   const std::string cache = CAPS_TEST_CIFAR10_CACHE;
   if (!std::filesystem::exists(cache))
-    return; // the case above says why
+    return; // the previous test prints the warning
   auto data = load("cifar10", cache);
-  const auto& x = pictures(data.test);
-  // Mean colours of airplanes (0): blue sky above.
+  const auto& x = images(data.test);
+  // Mean colors of airplanes (0): blue sky above.
   double blue = 0, red = 0, upper = 0, lower = 0;
   for (size_t i = 0; i < x.labels.size(); ++i)
     for (size_t k = 0; x.labels[i] == 0 && k < 1'024; ++k) {

@@ -27,10 +27,10 @@ using arrays = std::map<std::string, at::Tensor>;
 
 dataset_pair load(const std::string& kind, const std::string& path,
                   option_values options = {}) {
-  auto recipe = built_in_datasets().at(kind).recipe();
+  auto factory = built_in_datasets().at(kind).factory();
   option_setter setter{std::move(options)};
-  recipe->describe(setter);
-  return recipe->make({path, 1});
+  factory->describe(setter);
+  return factory->make({path, 1});
 }
 
 batch all_of(const dataset& x, at::ScalarType dtype = at::kFloat) {
@@ -44,8 +44,8 @@ std::vector<int64_t> labels_of(const dataset& x) {
   return {labels.begin(), labels.end()};
 }
 
-/// Pictures of one channel and their classes.
-arrays small_pictures() {
+/// Returns single-channel images with labels.
+arrays small_images() {
   return {{"x_train",
            at::arange(96).mul(37).remainder(256).to(at::kByte).view({6, 4, 4})},
           {"y_train", at::arange(6).remainder(3)},
@@ -53,7 +53,7 @@ arrays small_pictures() {
           {"y_test", at::arange(2).to(at::kInt)}};
 }
 
-std::string complaint(const std::string& kind, const std::string& path,
+std::string load_error(const std::string& kind, const std::string& path,
                       option_values options = {}) {
   try {
     load(kind, path, std::move(options));
@@ -65,9 +65,9 @@ std::string complaint(const std::string& kind, const std::string& path,
 
 } // namespace
 
-TEST_CASE("arrays of bytes are what built-in pictures are", "[file_data]") {
+TEST_CASE("uint8 arrays behave like built-in image datasets", "[file_data]") {
   temporary_folder folder;
-  auto xs = small_pictures();
+  auto xs = small_images();
   auto file = (folder / "a.npz").string();
   write_npz(file, xs);
   auto data = load("npz", file);
@@ -75,11 +75,11 @@ TEST_CASE("arrays of bytes are what built-in pictures are", "[file_data]") {
   CHECK(data.train->shape().classes == 3);
   CHECK(labels_of(*data.train) == std::vector<int64_t>{0, 1, 2, 0, 1, 2});
   auto pixels = xs["x_train"].contiguous();
-  picture_set same{1, 4, 4, 3, {}, {0, 1, 2, 0, 1, 2}};
+  image_set same{1, 4, 4, 3, {}, {0, 1, 2, 0, 1, 2}};
   same.pixels.assign(pixels.data_ptr<uint8_t>(),
                      pixels.data_ptr<uint8_t>() + 96);
   auto statistics = measure(same);
-  picture_dataset expected{same, statistics};
+  image_dataset expected{same, statistics};
   CHECK(all_of(*data.train).input.equal(all_of(expected).input));
   // The same crops and flips as well.
   std::vector<int64_t> indices{5, 0, 3};
@@ -89,9 +89,9 @@ TEST_CASE("arrays of bytes are what built-in pictures are", "[file_data]") {
             expected.gather(indices, at::kDouble, {2, true}, &other).input));
 }
 
-TEST_CASE("one set of arrays in every kind of file", "[file_data]") {
+TEST_CASE("all array formats load the same data", "[file_data]") {
   temporary_folder folder;
-  auto xs = small_pictures();
+  auto xs = small_images();
   xs["x_train"] = xs["x_train"].to(at::kFloat).div(9);
   xs["x_test"] = xs["x_test"].to(at::kDouble);
   write_npz(folder / "plain.npz", xs);
@@ -115,11 +115,11 @@ TEST_CASE("one set of arrays in every kind of file", "[file_data]") {
   }
 }
 
-TEST_CASE("channels of pictures may come last", "[file_data]") {
+TEST_CASE("channels-last images are supported", "[file_data]") {
   temporary_folder folder;
   auto first = at::arange(2 * 3 * 6 * 5).to(at::kByte).view({2, 3, 6, 5});
   auto load_of = [&](const at::Tensor& x, const std::string& channels) {
-    // Arrays stay in their files.
+    // Use separate files, because loaded arrays are memory-mapped.
     auto file = (folder / (channels + ".npz")).string();
     write_npz(file, {{"x_train", x}, {"y_train", at::arange(2)}});
     return load("npz", file, {{"channels", channels}, {"test_share", 0.5}});
@@ -130,7 +130,7 @@ TEST_CASE("channels of pictures may come last", "[file_data]") {
   CHECK(all_of(*last.train).input.equal(all_of(*expected.train).input));
 }
 
-TEST_CASE("samples are split, numbered and normalized as said", "[file_data]") {
+TEST_CASE("split, label and normalization options are applied", "[file_data]") {
   temporary_folder folder;
   auto file = (folder / "a.npz").string();
   write_npz(file, {{"x_train", at::arange(40, at::kDouble).view({20, 2})},
@@ -144,50 +144,50 @@ TEST_CASE("samples are split, numbered and normalized as said", "[file_data]") {
   CHECK(data.train->shape().classes == 2);
   CHECK(labels_of(*data.test).size() == 5);
   auto x = all_of(*data.train, at::kDouble);
-  auto row = (x.input.select(1, 0) * 2 + 1) / 2; // which it was
+  auto row = (x.input.select(1, 0) * 2 + 1) / 2; // original row index
   CHECK(row.remainder(2).to(at::kLong).equal(x.target));
   CHECK(at::allclose(x.input.select(1, 1) * 4 + 1, row * 2 + 1));
   CHECK(load("npz", file, {{"regression", true}}).train->shape().classes == 0);
-  CHECK_THAT(complaint("npz", file, {{"classes", int64_t{2}}}),
+  CHECK_THAT(load_error("npz", file, {{"classes", int64_t{2}}}),
              contains("sample 0 has label -1, expected 0 to 1"));
 }
 
-TEST_CASE("arrays that are wrong are named", "[file_data]") {
+TEST_CASE("errors identify the invalid array", "[file_data]") {
   temporary_folder folder;
   auto file = (folder / "a.npz").string();
-  auto says = [&](arrays xs, const std::string& expected) {
+  auto check_error = [&](arrays xs, const std::string& expected) {
     write_npz(file, xs);
-    CHECK_THAT(complaint("npz", file), starts_with(file) && contains(expected));
+    CHECK_THAT(load_error("npz", file), starts_with(file) && contains(expected));
   };
-  auto xs = small_pictures();
+  auto xs = small_images();
   xs.erase("y_test");
-  says(xs, "has no array 'y_test'; it has x_test, x_train, y_train");
-  xs = small_pictures();
+  check_error(xs, "has no array 'y_test'; it has x_test, x_train, y_train");
+  xs = small_images();
   xs["y_train"] = at::arange(5);
-  says(xs, "x_train: has 6 samples, but there are 5 labels");
+  check_error(xs, "x_train: has 6 samples, but there are 5 labels");
   xs["y_train"] = at::ones({6, 2});
-  says(xs, "y_train: has the shape [6, 2], expected one label for each sample");
-  xs = small_pictures();
+  check_error(xs, "y_train: has the shape [6, 2], expected one label for each sample");
+  xs = small_images();
   xs["x_test"] = at::ones({2, 4, 5});
-  says(xs, "training samples have the shape [1, 4, 4], test samples [1, 4, 5]");
-  write_npz(file, small_pictures());
-  CHECK_THAT(complaint("npz", file, {{"test_share", 0.5}}),
+  check_error(xs, "training samples have the shape [1, 4, 4], test samples [1, 4, 5]");
+  write_npz(file, small_images());
+  CHECK_THAT(load_error("npz", file, {{"test_share", 0.5}}),
              contains("data.test_share"));
   auto bytes = read_text(file);
   for (size_t size :
        {size_t{0}, size_t{30}, bytes.size() / 2, bytes.size() - 9})
     CHECK_THAT(
-      complaint("npz", folder.write_text("b.npz", bytes.substr(0, size))),
+      load_error("npz", folder.write_text("b.npz", bytes.substr(0, size))),
       contains("b.npz"));
   bytes[300] = static_cast<char>(bytes[300] ^ 1);
-  CHECK_THAT(complaint("npz", folder.write_text("b.npz", bytes)),
-             contains("is damaged"));
-  CHECK_THAT(complaint("npz", (folder / "none.npz").string()),
+  CHECK_THAT(load_error("npz", folder.write_text("b.npz", bytes)),
+             contains("is corrupt"));
+  CHECK_THAT(load_error("npz", (folder / "none.npz").string()),
              contains("cannot be read"));
-  CHECK_THAT(complaint("npz", ""), contains("data.path: is not set"));
+  CHECK_THAT(load_error("npz", ""), contains("data.path: is not set"));
 }
 
-TEST_CASE("tables of words and numbers are data", "[file_data]") {
+TEST_CASE("CSV files load with text or numeric labels", "[file_data]") {
   temporary_folder folder;
   auto file = folder.write_text("a.csv", "width,\"kind, of\",height\r\n"
                                          "1,small,2.5\r\n\r\n"
@@ -205,17 +205,17 @@ TEST_CASE("tables of words and numbers are data", "[file_data]") {
   auto both = load("csv", (folder / "both").string());
   CHECK(both.test->size() == 1);
   CHECK(labels_of(*both.test) == std::vector<int64_t>{1});
-  auto says = [&](const std::string& text, const std::string& expected,
+  auto check_error = [&](const std::string& text, const std::string& expected,
                   option_values options = {}) {
-    CHECK_THAT(complaint("csv", folder.write_text("b.csv", text), options),
+    CHECK_THAT(load_error("csv", folder.write_text("b.csv", text), options),
                contains(expected));
   };
-  says("a,b\n1,0\n2\n", "b.csv:3: has 1 fields, expected 2");
-  says("a,b\n1,0\nx,1\n", "b.csv:3: a: expected a number, found 'x'");
-  says("a,b\n1,0.5\n", "b.csv:2: b: expected a class, found 0.5");
-  says("a,b\n1,2\n", R"(has no column 'c'; it has "a", "b")",
+  check_error("a,b\n1,0\n2\n", "b.csv:3: has 1 fields, expected 2");
+  check_error("a,b\n1,0\nx,1\n", "b.csv:3: a: expected a number, found 'x'");
+  check_error("a,b\n1,0.5\n", "b.csv:2: b: expected a class, found 0.5");
+  check_error("a,b\n1,2\n", R"(has no column 'c'; it has "a", "b")",
        {{"label", std::string{"c"}}});
-  says("", "b.csv: the file is empty");
+  check_error("", "b.csv: the file is empty");
 }
 
 } // namespace file_data_test

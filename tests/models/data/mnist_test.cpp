@@ -30,13 +30,13 @@ caps::dataset_pair load(const std::string& name, const std::string& path = {}) {
     ->make(data_source{path, 0});
 }
 
-std::string complaint(const std::string& name, const std::string& path = {}) {
+std::string load_error(const std::string& name, const std::string& path = {}) {
   return message_of<data_error>([&] { load(name, path); });
 }
 
-const caps::picture_set&
-pictures(const std::shared_ptr<const caps::dataset>& x) {
-  return dynamic_cast<const caps::picture_dataset&>(*x).pictures();
+const caps::image_set&
+images(const std::shared_ptr<const caps::dataset>& x) {
+  return dynamic_cast<const caps::image_dataset&>(*x).images();
 }
 
 /// Four small files in the layout of MNIST.
@@ -55,7 +55,7 @@ void write_small(const temporary_folder& folder, const std::string& prefix,
 
 } // namespace
 
-TEST_CASE("any data of the layout loads from a chosen folder", "[mnist]") {
+TEST_CASE("an explicit path accepts any data in MNIST format", "[mnist]") {
   for (auto name : {"mnist", "fashion_mnist"})
     for (auto prefix : {"", name})
       for (auto packed : {false, true}) {
@@ -67,67 +67,67 @@ TEST_CASE("any data of the layout loads from a chosen folder", "[mnist]") {
         CHECK(data.test->size() == 2);
         CHECK(data.train->shape().sample == std::vector<int64_t>{1, 4, 5});
         CHECK(data.train->shape().classes == 10);
-        CHECK(pictures(data.train).pixels == pattern(120));
-        CHECK(pictures(data.test).labels == std::vector<int64_t>{5, 4});
+        CHECK(images(data.train).pixels == pattern(120));
+        CHECK(images(data.test).labels == std::vector<int64_t>{5, 4});
       }
 }
 
-TEST_CASE("missing data says where and how", "[mnist]") {
+TEST_CASE("a missing dataset reports the search paths and how to install it", "[mnist]") {
   environment no_folder{"CAPS_DATA_DIR", std::nullopt};
   temporary_folder empty;
-  auto chosen = complaint("fashion_mnist", empty.path());
+  auto chosen = load_error("fashion_mnist", empty.path());
   CHECK(contains(chosen, "train-images-idx3-ubyte"));
   CHECK(contains(chosen, empty.path() + "/fashion-mnist, "));
   CHECK(contains(chosen, "apt-get install dataset-fashion-mnist"));
-  CHECK_FALSE(contains(chosen, system_folder)); // asked for is asked for
-  CHECK(contains(complaint("mnist"), "neither data.path nor CAPS_DATA_DIR"));
+  CHECK_FALSE(contains(chosen, system_folder)); // no fallback from data.path
+  CHECK(contains(load_error("mnist"), "neither data.path nor CAPS_DATA_DIR"));
   environment folder{"CAPS_DATA_DIR", empty.path()};
-  CHECK(contains(complaint("mnist"), empty.path() + "/mnist, "));
+  CHECK(contains(load_error("mnist"), empty.path() + "/mnist, "));
 }
 
-TEST_CASE("a folder that lacks one of the files is named", "[mnist]") {
+TEST_CASE("an incomplete dataset reports the missing file", "[mnist]") {
   temporary_folder folder;
   write_small(folder, "", true);
   std::filesystem::remove(folder.path() + "/t10k-labels-idx1-ubyte.gz");
-  auto message = complaint("mnist", folder.path());
+  auto message = load_error("mnist", folder.path());
   CHECK(contains(message, folder.path()));
   CHECK(contains(message, "t10k-labels-idx1-ubyte"));
 }
 
-TEST_CASE("test pictures have the size of training pictures", "[mnist]") {
+TEST_CASE("test and training images must have the same size", "[mnist]") {
   temporary_folder folder;
   write_small(folder, "", false);
   folder.write("t10k-images-idx3-ubyte", idx({2, 5, 4}, pattern(40)));
-  CHECK(contains(complaint("mnist", folder.path()),
-                 "training pictures are 1 x 4 x 5, test pictures 1 x 5 x 4"));
+  CHECK(contains(load_error("mnist", folder.path()),
+                 "training images are 1 x 4 x 5, but test images are 1 x 5 x 4"));
 }
 
-TEST_CASE("found data must be the published", "[mnist]") {
+TEST_CASE("MNIST on the search path must match the official files", "[mnist]") {
   temporary_folder folder;
   write_small(folder, "mnist/", true);
   write_small(folder, "fashion-mnist/", true);
   environment variable{"CAPS_DATA_DIR", folder.path()};
   for (auto name : {"mnist", "fashion_mnist"})
-    CHECK(contains(complaint(name), "holds [6, 4, 5] values"));
+    CHECK(contains(load_error(name), "has shape [6, 4, 5]"));
   if (!installed())
     return;
-  // One label of another class: the size is right, the checksum is not.
+  // Replace the labels, which keeps the size but changes the checksum.
   std::filesystem::remove_all(folder.path() + "/fashion-mnist");
   std::filesystem::copy(system_folder, folder.path() + "/fashion-mnist");
   auto labels = bytes(60'000, 1);
   folder.write("fashion-mnist/train-labels-idx1-ubyte.gz",
                gzip(idx({60'000}, labels)));
-  CHECK(contains(complaint("fashion_mnist"), "is not the published file"));
+  CHECK(contains(load_error("fashion_mnist"), "is not the official file"));
   CHECK(load("fashion_mnist", folder.path()).train->labels()[0] == 1);
 }
 
-TEST_CASE("Fashion-MNIST is not taken for MNIST", "[mnist]") {
+TEST_CASE("Fashion-MNIST is not accepted as MNIST", "[mnist]") {
   if (!installed())
     return;
-  CHECK(contains(complaint("mnist", system_folder), "is Fashion-MNIST's"));
+  CHECK(contains(load_error("mnist", system_folder), "belongs to Fashion-MNIST"));
 }
 
-TEST_CASE("Fashion-MNIST is as published", "[mnist]") {
+TEST_CASE("Fashion-MNIST matches its published statistics", "[mnist]") {
   if (!installed())
     return;
   environment no_folder{"CAPS_DATA_DIR", std::nullopt};
@@ -145,19 +145,19 @@ TEST_CASE("Fashion-MNIST is as published", "[mnist]") {
   CHECK(count_labels(*data.test) == std::vector<int64_t>(10, 1'000));
   const std::vector<int64_t> first{9, 0, 0, 3, 0, 2, 7, 2};
   CHECK(std::equal(first.begin(), first.end(), data.train->labels().begin()));
-  // The figures that everybody's scripts normalize with.
-  auto statistics = caps::measure(pictures(data.train));
+  // The commonly used normalization constants.
+  auto statistics = caps::measure(images(data.train));
   CHECK(std::abs(statistics[0].mean - 0.2860) < 5e-5);
   CHECK(std::abs(statistics[0].deviation - 0.3530) < 5e-5);
 }
 
-TEST_CASE("Fashion-MNIST stands upright", "[mnist]") {
+TEST_CASE("Fashion-MNIST has the correct orientation", "[mnist]") {
   if (!installed())
     return;
   // Trousers (class 1) have a waist above and a gap between the legs below;
   // sneakers (7) stand on the ground, most of them in the lower half.
   auto data = load("fashion_mnist", system_folder);
-  const auto& x = pictures(data.train);
+  const auto& x = images(data.train);
   double trousers_gap = 0, trousers_waist = 0, upper = 0, lower = 0;
   for (size_t i = 0; i < x.labels.size(); ++i) {
     auto picture = x.pixels.data() + i * 784;

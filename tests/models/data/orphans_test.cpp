@@ -2,7 +2,7 @@
 
 #include "models/data/orphans.hpp"
 
-using caps::inherited_samples;
+using caps::reassigned_samples;
 using caps::shards;
 using samples = std::vector<int64_t>;
 
@@ -10,41 +10,41 @@ namespace {
 
 const shards five{{10, 11}, {20, 21, 22}, {30}, {40, 41, 42, 43}, {50}};
 
-samples inherited(const samples& living, int64_t heir) {
-  return inherited_samples(five, living, heir);
+samples inherited(const samples& live_nodes, int64_t recipient) {
+  return reassigned_samples(five, live_nodes, recipient);
 }
 
 } // namespace
 
-TEST_CASE("who is gone leaves samples to all who live", "[orphans]") {
+TEST_CASE("samples of departed nodes are redistributed to live nodes", "[orphans]") {
   CHECK(inherited({0, 2, 3, 4}, 0) == samples{20});
   CHECK(inherited({0, 2, 3, 4}, 2) == samples{21});
   CHECK(inherited({0, 2, 3, 4}, 3) == samples{22});
   CHECK(inherited({0, 2, 3, 4}, 4).empty());
-  // Two are gone: 20 21 22 40 41 42 43, dealt one by one.
+  // Two nodes have left: 20 21 22 40 41 42 43 are assigned round-robin.
   CHECK(inherited({0, 2, 4}, 0) == samples{20, 40, 43});
   CHECK(inherited({0, 2, 4}, 2) == samples{21, 41});
   CHECK(inherited({0, 2, 4}, 4) == samples{22, 42});
   CHECK(inherited({4}, 4).size() == 10);
 }
 
-TEST_CASE("nobody inherits while all live, nor who does not", "[orphans]") {
+TEST_CASE("resharding requires a departed node and a live recipient", "[orphans]") {
   CHECK(inherited({0, 1, 2, 3, 4}, 1).empty());
   CHECK(inherited({0, 2}, 1).empty());
   CHECK(inherited({}, 1).empty());
 }
 
 TEST_CASE("redistributed sizes count the inherited samples", "[orphans]") {
-  auto living
+  auto live_nodes
     = GENERATE(samples{0, 2, 4, 5}, samples{0, 1, 2, 3, 4}, samples{5});
-  auto sizes = caps::redistributed_sizes({2, 3, 1, 4, 1}, living);
+  auto sizes = caps::redistributed_sizes({2, 3, 1, 4, 1}, live_nodes);
   for (size_t i = 0; i < five.size(); ++i)
     CHECK(sizes[i]
           == std::ssize(five[i])
-               + std::ssize(inherited(living, static_cast<int64_t>(i))));
+               + std::ssize(inherited(live_nodes, static_cast<int64_t>(i))));
 }
 
-TEST_CASE("servers neither leave nor inherit samples", "[orphans]") {
+TEST_CASE("resharding ignores parameter servers", "[orphans]") {
   CHECK(inherited({0, 2, 3, 4, 5, 6}, 4) == inherited({0, 2, 3, 4}, 4));
   CHECK(inherited({0, 2, 5, 6}, 5).empty());
 }

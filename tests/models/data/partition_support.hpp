@@ -11,9 +11,9 @@
 
 namespace caps::test {
 
-/// Labels are all that matters: pictures of one pixel.
-inline picture_dataset labelled(int64_t size, int64_t classes) {
-  picture_set x{1, 1, 1, classes, bytes(static_cast<size_t>(size)), {}};
+/// Returns a dataset of one-pixel images, for tests that use only the labels.
+inline image_dataset labeled(int64_t size, int64_t classes) {
+  image_set x{1, 1, 1, classes, bytes(static_cast<size_t>(size)), {}};
   for (int64_t i = 0; i < size; ++i)
     x.labels.push_back(i * 7 % classes);
   return {x, measure(x)};
@@ -25,7 +25,7 @@ inline std::vector<int64_t> all_of(const dataset& data) {
   return result;
 }
 
-inline shards deal(const std::string& name, const dataset& data, int64_t nodes,
+inline shards partition_data(const std::string& name, const dataset& data, int64_t nodes,
                    const option_values& options = {}, uint64_t seed = 1) {
   random_stream stream{seed, -1, "partition"};
   auto samples = all_of(data);

@@ -16,39 +16,39 @@ using caps::shards;
 using namespace caps::test;
 
 TEST_CASE("iid shards are even, random and complete", "[partition]") {
-  auto data = labelled(1'000, 10);
-  auto xs = deal("iid", data, 3);
+  auto data = labeled(1'000, 10);
+  auto xs = partition_data("iid", data, 3);
   CHECK(sizes(xs) == std::vector<int64_t>{334, 333, 333});
   CHECK(disjoint_and_complete(xs, data));
-  CHECK(deal("iid", data, 3) == xs);
-  CHECK(deal("iid", data, 3, {}, 2) != xs);
+  CHECK(partition_data("iid", data, 3) == xs);
+  CHECK(partition_data("iid", data, 3, {}, 2) != xs);
   for (const auto& x : xs)
     CHECK(classes_in(data, x).size() == 10);
-  CHECK(deal("iid", labelled(3, 2), 3).size() == 3);
+  CHECK(partition_data("iid", labeled(3, 2), 3).size() == 3);
 }
 
 TEST_CASE("contiguous shards keep the order", "[partition]") {
   caps::row_dataset data{at::zeros({7, 2}), at::zeros({7})};
-  CHECK(deal("contiguous", data, 3) == shards{{0, 1, 2}, {3, 4}, {5, 6}});
+  CHECK(partition_data("contiguous", data, 3) == shards{{0, 1, 2}, {3, 4}, {5, 6}});
 }
 
-TEST_CASE("shared data is everybody's", "[partition]") {
-  auto data = labelled(7, 3);
-  CHECK(deal("shared", data, 12) == shards(12, all_of(data)));
-  CHECK_THROWS_AS(deal("shared", data, 0), input_error);
-  CHECK_THROWS_AS(deal("shared", labelled(0, 3), 2), input_error);
+TEST_CASE("the shared partition gives every node all samples", "[partition]") {
+  auto data = labeled(7, 3);
+  CHECK(partition_data("shared", data, 12) == shards(12, all_of(data)));
+  CHECK_THROWS_AS(partition_data("shared", data, 0), input_error);
+  CHECK_THROWS_AS(partition_data("shared", labeled(0, 3), 2), input_error);
 }
 
 TEST_CASE("label shards hold few classes", "[partition]") {
-  auto data = labelled(1'000, 10);
-  auto xs = deal("shards", data, 10); // runs of 50, classes of 100
+  auto data = labeled(1'000, 10);
+  auto xs = partition_data("shards", data, 10); // runs of 50, classes of 100
   CHECK(sizes(xs) == std::vector<int64_t>(10, 100));
   CHECK(disjoint_and_complete(xs, data));
   for (const auto& x : xs)
     CHECK(classes_in(data, x).size() <= 2);
-  CHECK(deal("shards", data, 10) == xs);
-  CHECK(deal("shards", data, 10, {}, 2) != xs);
-  auto one = deal("shards", data, 10, {{"shards_per_node", int64_t{1}}});
+  CHECK(partition_data("shards", data, 10) == xs);
+  CHECK(partition_data("shards", data, 10, {}, 2) != xs);
+  auto one = partition_data("shards", data, 10, {{"shards_per_node", int64_t{1}}});
   std::set<int64_t> seen;
   for (const auto& x : one) {
     CHECK(classes_in(data, x).size() == 1);
@@ -57,8 +57,8 @@ TEST_CASE("label shards hold few classes", "[partition]") {
   CHECK(seen.size() == 10);
 }
 
-TEST_CASE("a partition deals only what it is given", "[partition]") {
-  auto data = labelled(100, 10);
+TEST_CASE("a partition assigns only the given samples", "[partition]") {
+  auto data = labeled(100, 10);
   const std::vector<int64_t> samples{3, 50, 51, 70, 71, 99};
   for (auto name : {"iid", "contiguous", "shards"}) {
     random_stream stream{1};
@@ -69,26 +69,26 @@ TEST_CASE("a partition deals only what it is given", "[partition]") {
 }
 
 TEST_CASE("more shards than samples are refused", "[partition]") {
-  auto data = labelled(5, 5);
-  auto complaint = [&](const std::string& name, int64_t nodes,
+  auto data = labeled(5, 5);
+  auto partition_error = [&](const std::string& name, int64_t nodes,
                        const option_values& options = {}) {
-    return message_of<input_error>([&] { deal(name, data, nodes, options); });
+    return message_of<input_error>([&] { partition_data(name, data, nodes, options); });
   };
-  CHECK(complaint("iid", 6)
-        == "partition 'iid' cannot make 6 shards of 5 samples");
-  CHECK(contains(complaint("contiguous", 6), "6 shards of 5"));
-  CHECK(contains(complaint("iid", 0), "at least one node, not 0"));
-  CHECK(contains(complaint("shards", 0), "at least one node, not 0"));
-  CHECK(contains(complaint("shards", 3), "3 nodes x 2 shards of 5 samples"));
+  CHECK(partition_error("iid", 6)
+        == "partition 'iid' cannot make 6 shards from 5 samples");
+  CHECK(contains(partition_error("contiguous", 6), "6 shards from 5"));
+  CHECK(contains(partition_error("iid", 0), "at least one node, not 0"));
+  CHECK(contains(partition_error("shards", 0), "at least one node, not 0"));
+  CHECK(contains(partition_error("shards", 3), "3 nodes x 2 shards from 5 samples"));
   CHECK(contains(
-    complaint("shards", 3,
+    partition_error("shards", 3,
               {{"shards_per_node", std::numeric_limits<int64_t>::max()}}),
-    "of 5 samples"));
+    "from 5 samples"));
   caps::row_dataset rows{at::zeros({7, 2}), at::zeros({7})};
-  CHECK_THROWS_AS(deal("shards", rows, 2), input_error);
+  CHECK_THROWS_AS(partition_data("shards", rows, 2), input_error);
 }
 
-TEST_CASE("held-out samples are drawn once", "[partition]") {
+TEST_CASE("the validation split is disjoint and deterministic", "[partition]") {
   random_stream stream{4}, same{4}, other{5};
   auto x = caps::hold_out(100, 20, stream);
   CHECK(x.validation.size() == 20);
@@ -125,7 +125,7 @@ TEST_CASE("each sample is held out in one fold", "[partition]") {
 }
 
 TEST_CASE("a histogram counts the classes of a shard", "[partition]") {
-  auto data = labelled(10, 4); // labels 0 3 2 1 0 3 2 1 0 3
+  auto data = labeled(10, 4); // labels 0 3 2 1 0 3 2 1 0 3
   CHECK(caps::class_histogram(data, std::vector<int64_t>{0, 1, 4, 8})
         == std::vector<int64_t>{3, 0, 0, 1});
   caps::row_dataset rows{at::zeros({7, 2}), at::zeros({7})};

@@ -12,22 +12,22 @@
 #include <numeric>
 
 using caps::augmentation;
-using caps::picture_dataset;
-using caps::picture_set;
+using caps::image_dataset;
+using caps::image_set;
 using caps::random_stream;
 
 namespace {
 
-picture_set some_pictures(int64_t count = 12) {
-  picture_set x{
+image_set example_images(int64_t count = 12) {
+  image_set x{
     2, 5, 7, 4, caps::test::pattern(70u * static_cast<size_t>(count)), {}};
   for (int64_t i = 0; i < count; ++i)
     x.labels.push_back(i * 3 % 4);
   return x;
 }
 
-/// The definition, in plain words.
-double normalized(const picture_set& x, int64_t i, int64_t c, int64_t row,
+/// Reference implementation of zero padding and normalization.
+double normalized(const image_set& x, int64_t i, int64_t c, int64_t row,
                   int64_t column) {
   double sum = 0, squares = 0;
   for (int64_t j = 0; j < x.size(); ++j)
@@ -50,8 +50,8 @@ double normalized(const picture_set& x, int64_t i, int64_t c, int64_t row,
 } // namespace
 
 TEST_CASE("pixels are normalized per channel", "[picture_dataset]") {
-  auto x = some_pictures();
-  picture_dataset data{x, caps::measure(x)};
+  auto x = example_images();
+  image_dataset data{x, caps::measure(x)};
   CHECK(data.shape().sample == std::vector<int64_t>{2, 5, 7});
   CHECK(data.shape().classes == 4);
   const std::vector<int64_t> indices{11, 0, 5, 5};
@@ -73,8 +73,8 @@ TEST_CASE("pixels are normalized per channel", "[picture_dataset]") {
   CHECK(half.input.scalar_type() == at::kBFloat16);
 }
 
-TEST_CASE("a training set has mean 0 and deviation 1", "[picture_dataset]") {
-  auto pair = caps::make_picture_datasets(some_pictures(), some_pictures(3));
+TEST_CASE("a normalized training set has mean 0 and standard deviation 1", "[picture_dataset]") {
+  auto pair = caps::make_image_datasets(example_images(), example_images(3));
   std::vector<int64_t> all(12);
   std::iota(all.begin(), all.end(), 0);
   auto input = pair.train->gather(all, at::kDouble).input;
@@ -83,18 +83,18 @@ TEST_CASE("a training set has mean 0 and deviation 1", "[picture_dataset]") {
     CHECK(std::abs(channel.mean().item<double>()) < 1e-12);
     CHECK(std::abs(channel.square().mean().item<double>() - 1) < 1e-12);
   }
-  // The test set is normalized by the training set's figures, not its own.
+  // The test set is normalized with the training set's statistics.
   auto first = std::vector<int64_t>{0, 1, 2};
   CHECK(at::equal(pair.test->gather(first, at::kFloat).input,
                   pair.train->gather(first, at::kFloat).input));
 }
 
-TEST_CASE("a constant channel does no harm", "[picture_dataset]") {
-  picture_set x{1, 2, 2, 2, caps::test::bytes(12, 51), {0, 1, 0}};
+TEST_CASE("a constant channel normalizes to zero", "[picture_dataset]") {
+  image_set x{1, 2, 2, 2, caps::test::bytes(12, 51), {0, 1, 0}};
   auto statistics = caps::measure(x);
   CHECK(statistics[0].mean == Approx(0.2));
   CHECK(statistics[0].deviation == 1);
-  picture_dataset data{x, statistics};
+  image_dataset data{x, statistics};
   CHECK(data.gather(std::vector<int64_t>{2}, at::kFloat)
           .input.abs()
           .max()
@@ -103,8 +103,8 @@ TEST_CASE("a constant channel does no harm", "[picture_dataset]") {
 }
 
 TEST_CASE("crop and flip follow their formula", "[picture_dataset]") {
-  auto x = some_pictures();
-  picture_dataset data{x, caps::measure(x)};
+  auto x = example_images();
+  image_dataset data{x, caps::measure(x)};
   for (auto change :
        {augmentation{3, true}, augmentation{9, false}, augmentation{0, true}}) {
     random_stream stream{5}, same{5};
@@ -134,15 +134,15 @@ TEST_CASE("crop and flip follow their formula", "[picture_dataset]") {
           }
     }
     CHECK(worst < 1e-12);
-    CHECK(stream.next() == same.next()); // not a number more was drawn
+    CHECK(stream.next() == same.next()); // no extra random draws
   }
 }
 
-TEST_CASE("every crop and both sides are drawn", "[picture_dataset]") {
-  // One white pixel in the middle tells where a crop lay.
-  picture_set x{1, 5, 5, 1, caps::test::bytes(25), {0}};
+TEST_CASE("crop offsets and flips are uniformly distributed", "[picture_dataset]") {
+  // A white center pixel reveals the crop offset.
+  image_set x{1, 5, 5, 1, caps::test::bytes(25), {0}};
   x.pixels[12] = 255;
-  picture_dataset data{x, {{0, 1}}};
+  image_dataset data{x, {{0, 1}}};
   random_stream stream{1};
   std::vector<int64_t> indices(9'000, 0);
   auto input = data.gather(indices, at::kFloat, {1, false}, &stream).input;
@@ -154,19 +154,19 @@ TEST_CASE("every crop and both sides are drawn", "[picture_dataset]") {
   }
   x.pixels[12] = 0;
   x.pixels[10] = 255;
-  picture_dataset left{x, {{0, 1}}};
+  image_dataset left{x, {{0, 1}}};
   input = left.gather(indices, at::kFloat, {0, true}, &stream).input;
   auto mirrored = input.select(3, 4).sum().item<double>();
   CHECK(std::abs(mirrored - 4'500) < 200);
   CHECK(input.select(3, 0).sum().item<double>() == 9'000 - mirrored);
 }
 
-TEST_CASE("wrong use of a dataset is an error", "[picture_dataset]") {
-  auto x = some_pictures();
-  picture_dataset data{x, caps::measure(x)};
+TEST_CASE("gather rejects invalid arguments", "[picture_dataset]") {
+  auto x = example_images();
+  image_dataset data{x, caps::measure(x)};
   for (int64_t bad : {-1, 12})
     CHECK_THROWS_WITH(data.gather(std::vector<int64_t>{bad}, at::kFloat),
-                      "sample " + std::to_string(bad) + " of a dataset of 12");
+                      "sample index " + std::to_string(bad) + " is out of range for a dataset of size 12");
   CHECK_THROWS_AS(
     data.gather(std::vector<int64_t>{0}, at::kFloat, {1, false}, nullptr),
     caps::error);

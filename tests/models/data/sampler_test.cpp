@@ -47,7 +47,7 @@ TEST_CASE("an epoch visits every sample once, in a new order", "[sampler]") {
   CHECK(step(x).size() == 4);
   CHECK(step(x).size() == 4);
   CHECK(x.epochs() == 0);
-  CHECK(step(x).size() == 2); // the rest
+  CHECK(step(x).size() == 2); // partial last batch
   CHECK(x.epochs() == 1);
   CHECK(x.steps() == 3);
   auto first = epoch(x);
@@ -57,7 +57,7 @@ TEST_CASE("an epoch visits every sample once, in a new order", "[sampler]") {
   CHECK(sorted(second) == shard(10));
 }
 
-TEST_CASE("every order is as likely", "[sampler]") {
+TEST_CASE("all sample orders are equally likely", "[sampler]") {
   sampler x{shard(3), {.batch_size = 1}, random_stream{2}};
   std::vector<int> count(10);
   for (int i = 0; i < 6'000; ++i) {
@@ -69,7 +69,7 @@ TEST_CASE("every order is as likely", "[sampler]") {
   CHECK(std::count(count.begin(), count.end(), 0) == 4);
 }
 
-TEST_CASE("walks depend on their stream alone", "[sampler]") {
+TEST_CASE("the sample order depends only on the random stream", "[sampler]") {
   sampler x{shard(50), {}, random_stream{1}};
   sampler same{shard(50), {}, random_stream{1}};
   sampler other{shard(50), {}, random_stream{2}};
@@ -101,7 +101,7 @@ TEST_CASE("a full batch keeps the order of the shard", "[sampler]") {
   }
 }
 
-TEST_CASE("a restored walk goes on exactly", "[sampler]") {
+TEST_CASE("a restored sampler yields the same batches", "[sampler]") {
   const caps::sampler_options options{.batch_size = 4, .train_length = 14};
   for (int taken : {0, 1, 3, 4, 7, 8, 9}) {
     sampler x{shard(30), options, random_stream{6}};
@@ -112,7 +112,7 @@ TEST_CASE("a restored walk goes on exactly", "[sampler]") {
     std::vector<std::vector<int64_t>> expected;
     for (int i = 0; i < 10; ++i)
       expected.push_back(step(x));
-    // Back on the same object, and on a fresh one.
+    // Restore into the same sampler and into a new one.
     state.load(x);
     sampler fresh{shard(30), options, random_stream{6}};
     state.load(fresh);
@@ -124,7 +124,7 @@ TEST_CASE("a restored walk goes on exactly", "[sampler]") {
   }
 }
 
-TEST_CASE("a sampler needs samples and sane options", "[sampler]") {
+TEST_CASE("a sampler rejects an empty shard and invalid options", "[sampler]") {
   CHECK_THROWS_AS((sampler{{}, {}, random_stream{1}}), caps::input_error);
   CHECK_THROWS_AS((sampler{{1}, {.batch_size = -1}, random_stream{1}}),
                   caps::input_error);

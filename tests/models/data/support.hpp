@@ -15,7 +15,7 @@ inline bytes operator+(bytes xs, const bytes& ys) {
   return xs;
 }
 
-/// The same bytes as a gzip file.
+/// Compresses `content` in gzip format.
 inline bytes gzip(const bytes& content) {
   z_stream stream{};
   deflateInit2(&stream, Z_BEST_COMPRESSION, Z_DEFLATED, 15 + 16, 8,

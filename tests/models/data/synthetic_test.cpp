@@ -33,7 +33,7 @@ caps::batch all_of(const caps::dataset& data) {
   return data.gather(indices, at::kDouble);
 }
 
-/// Share of the test set nearest to another class's training mean.
+/// Returns the test error of a nearest-centroid classifier.
 double nearest_mean_error(const caps::dataset_pair& data) {
   auto train = all_of(*data.train);
   auto test = all_of(*data.test);
@@ -58,7 +58,7 @@ double phi(double x) {
 
 } // namespace
 
-TEST_CASE("synthetic pictures depend on seed and options", "[synthetic]") {
+TEST_CASE("synthetic images depend on seed and options", "[synthetic]") {
   option_values small{{"train", int64_t{30}},  {"test", int64_t{7}},
                       {"classes", int64_t{3}}, {"channels", int64_t{2}},
                       {"height", int64_t{6}},  {"width", int64_t{9}}};
@@ -80,7 +80,7 @@ TEST_CASE("synthetic pictures depend on seed and options", "[synthetic]") {
                   caps::input_error);
 }
 
-TEST_CASE("synthetic classes overlap as announced", "[synthetic]") {
+TEST_CASE("synthetic classes have the documented overlap", "[synthetic]") {
   for (auto noise : {0.5, 1.0})
     for (int64_t side : {6, 14}) {
       auto data = make("synthetic", {{"train", int64_t{12'000}},
@@ -100,7 +100,7 @@ TEST_CASE("ten synthetic classes are learnable, not trivial", "[synthetic]") {
   CHECK(error < 0.12);
 }
 
-TEST_CASE("rows keep every digit", "[synthetic]") {
+TEST_CASE("a row dataset preserves double precision", "[synthetic]") {
   auto rows = at::tensor({0.1, 0.2, 1e-300, 3.0, 4.0, 5.0}, at::kDouble)
                 .reshape({3, 2});
   auto targets = at::tensor({1.0 / 3, 2.0, 3.0}, at::kDouble);
@@ -125,7 +125,7 @@ TEST_CASE("rows keep every digit", "[synthetic]") {
   CHECK_THROWS_AS((caps::row_dataset{targets, targets}), caps::input_error);
 }
 
-TEST_CASE("least squares has the announced solutions", "[synthetic]") {
+TEST_CASE("each least-squares group has its own solution", "[synthetic]") {
   option_values options{{"rows", int64_t{40}},  {"test_rows", int64_t{20}},
                         {"groups", int64_t{3}}, {"features", int64_t{5}},
                         {"spread", 1.0},        {"noise", 0.0}};
@@ -142,7 +142,8 @@ TEST_CASE("least squares has the announced solutions", "[synthetic]") {
   std::vector<at::Tensor> solutions;
   for (int64_t g = 0; g < 3; ++g) {
     auto solution = solve(train, 40 * g, 40);
-    // Without noise each group is solved exactly, test rows by the same.
+    // Without noise, a group's training and test rows have the same exact
+    // solution.
     CHECK(solve(test, 20 * g, 20).allclose(solution, 1e-10, 1e-10));
     solutions.push_back(solution);
   }

@@ -8,12 +8,12 @@
 
 using caps::test::device_to_test;
 
-TEST_CASE("a checksum is the same wherever its bytes are",
+TEST_CASE("device and CPU checksums match",
           "[device_checksum]") {
   auto dtype = GENERATE(at::kFloat, at::kDouble, at::kHalf, at::kByte);
   auto before = caps::test::far_kernels_run();
   auto all = at::arange(300'000, at::kDouble).mul(0.37).sin().mul(100);
-  // Around the blocks of the method: 1024 bytes.
+  // Sizes around the 1024-byte block size of XXH3.
   for (int64_t n : {0, 1, 60, 128, 255, 256, 257, 511, 512, 513, 1024, 1025,
                     2047, 2048, 2049, 3000, 4096, 5001, 299'999}) {
     INFO(n);
@@ -27,7 +27,7 @@ TEST_CASE("a checksum is the same wherever its bytes are",
     CHECK(caps::test::far_kernels_run() > before);
 }
 
-TEST_CASE("a checksum of part of a vector", "[device_checksum]") {
+TEST_CASE("device checksums handle unaligned slices", "[device_checksum]") {
   auto x = at::arange(10'000, at::kFloat);
   auto there = x.to(device_to_test());
   // Only every other element begins at a multiple of 8 bytes.

@@ -18,80 +18,80 @@ using namespace caps::test;
 
 namespace {
 
-/// Pictures that count how often they are gathered here.
-class counted_pictures final : public picture_dataset {
+/// An image dataset that counts its CPU `gather` calls.
+class counting_dataset final : public image_dataset {
 public:
-  counted_pictures(picture_set pictures, bool at_hand)
-    : picture_dataset(pictures, measure(pictures)), at_hand_(at_hand) {}
+  counting_dataset(image_set images, bool decoded)
+    : image_dataset(images, measure(images)), decoded_(decoded) {}
 
   batch gather(std::span<const int64_t> indices, at::ScalarType dtype,
                const augmentation& change,
                random_stream* stream) const override {
     ++gathered;
-    return picture_dataset::gather(indices, dtype, change, stream);
+    return image_dataset::gather(indices, dtype, change, stream);
   }
 
   using dataset::gather;
 
-  bool is_at_hand() const override { return at_hand_; }
+  bool is_decoded() const override { return decoded_; }
 
   mutable int gathered = 0;
 
 private:
-  bool at_hand_;
+  bool decoded_;
 };
 
-/// Five pictures of 2 channels, 6 rows and 4 columns, no two pixels alike.
-picture_set some_pictures() {
-  picture_set result{2, 6, 4, 3, {}, {0, 2, 1, 1, 0}};
+/// Returns five images of shape [2, 6, 4] with distinct pixel values.
+image_set example_images() {
+  image_set result{2, 6, 4, 3, {}, {0, 2, 1, 1, 0}};
   for (int i = 0; i < 5 * 2 * 6 * 4; ++i)
     result.pixels.push_back(static_cast<uint8_t>(i + 1));
   return result;
 }
 
-bool is_same(const batch& here, const batch& there) {
-  return there.input.device() == device_to_test()
-         && there.target.device() == device_to_test()
-         && at::equal(here.input, there.input.cpu())
-         && at::equal(here.target, there.target.cpu());
+bool is_same(const batch& on_cpu, const batch& on_device) {
+  return on_device.input.device() == device_to_test()
+         && on_device.target.device() == device_to_test()
+         && at::equal(on_cpu.input, on_device.input.cpu())
+         && at::equal(on_cpu.target, on_device.target.cpu());
 }
 
 } // namespace
 
-TEST_CASE("a device gathers the same batches as the processor",
+TEST_CASE("a device gathers the same batches as the CPU",
           "[device_samples]") {
   auto type = GENERATE(at::kFloat, at::kDouble);
-  counted_pictures pictures{some_pictures(), true};
+  counting_dataset images{example_images(), true};
   std::vector<int64_t> indices{3, 0, 4, 3};
-  CHECK(is_same(pictures.gather(indices, type),
-                pictures.gather_on(device_to_test(), indices, type)));
+  CHECK(is_same(images.gather(indices, type),
+                images.gather_on(device_to_test(), indices, type)));
   for (auto change :
        {augmentation{2, false}, augmentation{0, true}, augmentation{7, true}}) {
     INFO(change.crop_padding << " pixels");
     random_stream one{7}, two{7};
     for (int i = 0; i < 20; ++i) {
-      auto here = pictures.gather(indices, type, change, &one);
-      auto there
-        = pictures.gather_on(device_to_test(), indices, type, change, &two);
-      REQUIRE(is_same(here, there));
+      auto on_cpu = images.gather(indices, type, change, &one);
+      auto on_device
+        = images.gather_on(device_to_test(), indices, type, change, &two);
+      REQUIRE(is_same(on_cpu, on_device));
     }
     CHECK(one.next() == two.next());
   }
-  CHECK(pictures.gathered == 1 + 3 * 20 + 1);
+  CHECK(images.gathered == 1 + 3 * 20 + 1);
   CHECK_THROWS_WITH(
-    pictures.gather_on(device_to_test(), std::vector<int64_t>{5}, type),
-    "sample 5 of a dataset of 5");
+    images.gather_on(device_to_test(), std::vector<int64_t>{5}, type),
+    "sample index 5 is out of range for a dataset of size 5");
 }
 
-TEST_CASE("what has to be decoded is gathered by the processor",
+TEST_CASE("samples that need decoding are gathered on the CPU",
           "[device_samples]") {
-  counted_pictures pictures{some_pictures(), false};
+  counting_dataset images{example_images(), false};
   std::vector<int64_t> indices{1, 2};
   for (int i = 0; i < 3; ++i)
     CHECK(is_same(
-      pictures.picture_dataset::gather(indices, at::kFloat, {}, nullptr),
-      pictures.gather_on(device_to_test(), indices, at::kFloat)));
-  CHECK(pictures.gathered == 3);
+      images.image_dataset::gather(indices, at::kFloat, {}, nullptr),
+      images.gather_on(device_to_test(), indices, at::kFloat)));
+  CHECK(images.gathered == 3);
 }
 
 TEST_CASE("a device gathers rows, which cannot be cropped",

@@ -1,6 +1,5 @@
-// Rules on a device whose memory nobody here can read, as that of a GPU
-// (far_device.hpp). The golden trajectories are followed there too
-// (models.reference_far).
+// Tests update rules on the simulated GPU (far_device.hpp). The test
+// models.reference_far runs the golden trajectories on it.
 
 #include "tests/support/catch.hpp"
 #include "tests/support/far_device.hpp"
@@ -26,15 +25,15 @@ at::Tensor wave(int64_t n, double phase, at::ScalarType dtype) {
   return at::arange(n, at::kDouble).mul(0.37).add(phase).sin().to(dtype);
 }
 
-bool same_bits(const at::Tensor& far, const at::Tensor& here) {
-  return at::equal(far.cpu(), here);
+bool same_bits(const at::Tensor& on_device, const at::Tensor& on_cpu) {
+  return at::equal(on_device.cpu(), on_cpu);
 }
 
 } // namespace
 
-TEST_CASE("a kernel computes what the processor does", "[kernels]") {
+TEST_CASE("a kernel matches the CPU", "[kernels]") {
   auto dtype = GENERATE(at::kFloat, at::kDouble);
-  // Around the elements that a block of threads takes.
+  // Sizes around the number of elements per thread block.
   for (int64_t n : {0, 1, 255, 1023, 1024, 1025, 5000}) {
     auto a = wave(n + 3, 0, dtype), b = wave(n + 3, 0.7, dtype);
     auto rule = [c = caps::coefficient{0.3}](auto x, auto y) {
@@ -51,18 +50,18 @@ TEST_CASE("a kernel computes what the processor does", "[kernels]") {
       auto u = at::zeros_like(x), v = at::zeros_like(x);
       caps::fused_pass({3, n}, caps::into(u, v), caps::from(x, b.to(device)),
                        rule);
-      // One may write where it reads.
+      // The output may alias an input.
       caps::fused_pass({2, n}, caps::into(x), caps::from(x),
                        [](auto e) { return e + e; });
       return std::array{u.cpu(), v.cpu(), x.cpu()};
     };
     auto before = caps::test::far_kernels_run();
-    auto far = run(device_to_test());
+    auto on_device = run(device_to_test());
     if (device_to_test() == caps::test::far_device)
       CHECK(caps::test::far_kernels_run() == before + (n > 0 ? 2 : 0));
-    auto here = run(at::kCPU);
-    for (size_t i = 0; i < here.size(); ++i)
-      CHECK(at::equal(far[i], here[i]));
+    auto on_cpu = run(at::kCPU);
+    for (size_t i = 0; i < on_cpu.size(); ++i)
+      CHECK(at::equal(on_device[i], on_cpu[i]));
   }
 }
 
@@ -91,9 +90,9 @@ TEST_CASE("a kernel counts in each of its ranges", "[kernels]") {
   CHECK(run(device_to_test()) == run(at::kCPU));
 }
 
-TEST_CASE("a device knows a rule by what it does", "[kernels]") {
-  // The same rule with other coefficients needs no other kernel, one that looks
-  // the same in the code may need one.
+TEST_CASE("kernels are cached by their traced operations", "[kernels]") {
+  // New coefficients reuse a kernel, but a different branch of the same lambda
+  // needs a new one.
   auto x = at::zeros({10}, at::device(device_to_test()).dtype(at::kFloat));
   for (auto c : {1., 2., 3.})
     for (auto doubled : {false, true})
@@ -105,18 +104,18 @@ TEST_CASE("a device knows a rule by what it does", "[kernels]") {
   CHECK(x.cpu()[9].item<double>() == 44);
 }
 
-TEST_CASE("norms come over from a device together", "[kernels]") {
+TEST_CASE("batched norms on a device match the CPU", "[kernels]") {
   auto dtype = GENERATE(at::kFloat, at::kDouble, at::kHalf);
   auto x = wave(5000, 0, dtype);
   std::vector<caps::element_range> ranges{{0, 7}, {7, 3001}, {4000, 1000}};
-  auto far = caps::norms(x.to(device_to_test()), ranges);
-  auto here = caps::norms(x, ranges);
+  auto on_device = caps::norms(x.to(device_to_test()), ranges);
+  auto on_cpu = caps::norms(x, ranges);
   for (size_t i = 0; i < ranges.size(); ++i)
-    CHECK(far.at(i) == Approx(here.at(i)).epsilon(1e-4));
+    CHECK(on_device.at(i) == Approx(on_cpu.at(i)).epsilon(1e-4));
   CHECK(caps::norms(x.to(device_to_test()), {}).empty());
 }
 
-TEST_CASE("optimizers step as far away as here", "[kernels]") {
+TEST_CASE("optimizers on a device match the CPU", "[kernels]") {
   struct variant {
     const char* name;
     caps::test::option_values values;
@@ -144,12 +143,12 @@ TEST_CASE("optimizers step as far away as here", "[kernels]") {
         x->step(weights, wave(n, k, dtype).to(device), weights);
       return weights.cpu();
     };
-    auto far = run(device_to_test());
-    auto here = run(at::kCPU);
-    // Norms add up in another order there.
+    auto on_device = run(device_to_test());
+    auto on_cpu = run(at::kCPU);
+    // The device sums norms in a different order.
     if (std::string_view{name} == "lars")
-      CHECK(at::allclose(far, here, 1e-5));
+      CHECK(at::allclose(on_device, on_cpu, 1e-5));
     else
-      CHECK(same_bits(far, here));
+      CHECK(same_bits(on_device, on_cpu));
   }
 }

@@ -13,11 +13,11 @@ using caps::test::far_device;
 
 namespace {
 
-at::Tensor ones_there() {
+at::Tensor device_ones() {
   return at::ones({100}, at::device(far_device).dtype(at::kFloat));
 }
 
-void run_elsewhere(const std::function<void()>& work) {
+void run_in_thread(const std::function<void()>& work) {
   std::exception_ptr failure;
   std::thread{[&] {
     try {
@@ -32,17 +32,17 @@ void run_elsewhere(const std::function<void()>& work) {
 
 } // namespace
 
-TEST_CASE("the order of streams is looked after", "[own_stream]") {
+TEST_CASE("stream_order detects unsynchronized accesses", "[own_stream]") {
   caps::test::stream_order order;
   order.write(1, 7);
   CHECK_THROWS_AS(order.read(2, 7), caps::error);
-  // A point in a stream stands for all before it, and nothing after.
+  // An event covers only the operations queued before it.
   auto point = order.point(1);
   order.write(1, 8);
   order.wait(2, point);
   order.read(2, 7);
   CHECK_THROWS_AS(order.read(2, 8), caps::error);
-  // Reading side by side is no harm, but writing has to wait for all.
+  // Concurrent reads are allowed, but a write must wait for all readers.
   order.wait(3, point);
   order.read(3, 7);
   order.finish(2);
@@ -51,29 +51,29 @@ TEST_CASE("the order of streams is looked after", "[own_stream]") {
   order.write(1, 7);
 }
 
-TEST_CASE("threads have a device work side by side", "[own_stream]") {
-  auto x = ones_there();
+TEST_CASE("each thread uses its own device stream", "[own_stream]") {
+  auto x = device_ones();
   x.mul_(2);
-  auto work = caps::in_own_stream(far_device, [&] { x.mul_(3); });
-  run_elsewhere(work);
-  // It has been done.
+  auto work = caps::on_thread_stream(far_device, [&] { x.mul_(3); });
+  run_in_thread(work);
+  // The thread's stream is synchronized on return.
   x.add_(1);
   CHECK(x.cpu()[0].item<float>() == 7);
 
-  // What comes after it was asked for may be under way when it runs.
-  auto y = ones_there();
-  work = caps::in_own_stream(far_device, [&] { y.mul_(3); });
+  // Operations queued after the job was created race with it.
+  auto y = device_ones();
+  work = caps::on_thread_stream(far_device, [&] { y.mul_(3); });
   y.mul_(2);
-  CHECK_THROWS(run_elsewhere(work));
+  CHECK_THROWS(run_in_thread(work));
 }
 
-TEST_CASE("work that fails leaves its stream idle", "[own_stream]") {
-  auto x = ones_there();
-  auto work = caps::in_own_stream(far_device, [&] {
+TEST_CASE("a failing job still synchronizes its stream", "[own_stream]") {
+  auto x = device_ones();
+  auto work = caps::on_thread_stream(far_device, [&] {
     x.mul_(3);
     throw caps::error("enough");
   });
-  CHECK_THROWS_AS(run_elsewhere(work), caps::error);
+  CHECK_THROWS_AS(run_in_thread(work), caps::error);
   x.add_(1);
   CHECK(x.cpu()[0].item<float>() == 4);
 }

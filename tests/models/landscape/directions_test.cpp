@@ -24,7 +24,7 @@ double product(const at::Tensor& x, const at::Tensor& y) {
   return (x.to(at::kDouble) * y.to(at::kDouble)).sum().item<double>();
 }
 
-/// A vector of 1000 numbers of which the first three are not zero.
+/// Returns (x, y, z) zero-padded to 1000 elements.
 at::Tensor place(double x, double y, double z) {
   auto result = at::zeros({1000}, at::kDouble);
   result[0] = x;
@@ -35,7 +35,7 @@ at::Tensor place(double x, double y, double z) {
 
 } // namespace
 
-TEST_CASE("filters of a random direction are as long as those of the net",
+TEST_CASE("random directions are filter-normalized",
           "[directions]") {
   instance net{make_net("lenet5", {{1, 28, 28}, 10})};
   const auto& layout = net.model->layout();
@@ -59,12 +59,12 @@ TEST_CASE("filters of a random direction are as long as those of the net",
             < 0.9 * norm_of(trained[i][k]) * norm_of(trained[i][k]));
     }
   }
-  // The same seed draws the same.
+  // The same seed gives the same direction.
   random_stream again{7};
   CHECK(at::equal(random_direction(layout, net.weights, again), direction));
 }
 
-TEST_CASE("normalization layers have no part in a random direction",
+TEST_CASE("random directions are zero in normalization layers",
           "[directions]") {
   instance net{configured(built_in_nets(), "mlp", {{"batch_norm", true}})
                  ->make({{1, 8, 8}, 10})};
@@ -82,7 +82,7 @@ TEST_CASE("normalization layers have no part in a random direction",
   CHECK(normalizing > 0);
 }
 
-TEST_CASE("principal directions are those in which points lie apart",
+TEST_CASE("principal directions maximize variance",
           "[directions]") {
   auto type = GENERATE(at::kDouble, at::kFloat);
   // An ellipse in the plane of the first two coordinates, and a bit of a third.
@@ -104,7 +104,7 @@ TEST_CASE("principal directions are those in which points lie apart",
   CHECK(found.explained[1] == Approx(2 / 10.01).epsilon(1e-6));
 }
 
-TEST_CASE("points on a line have no two principal directions", "[directions]") {
+TEST_CASE("principal directions reject collinear points", "[directions]") {
   std::vector<at::Tensor> points{place(0, 0, 0), place(1, 1, 0)};
   CHECK_THROWS_AS(principal_directions_of(points), input_error);
   points.push_back(place(3, 3, 0));
@@ -117,8 +117,8 @@ TEST_CASE("points on a line have no two principal directions", "[directions]") {
     input_error);
 }
 
-TEST_CASE("a point is projected onto the nearest of a plane", "[directions]") {
-  // Directions that are neither long as one nor at right angles.
+TEST_CASE("projection finds the nearest point on a plane", "[directions]") {
+  // The directions are neither normalized nor orthogonal.
   parameter_plane plane{place(1, 2, 3), place(2, 0, 0), place(1, 3, 0)};
   auto x = project(plane, place(1 + 2 * 0.5 - 2, 2 - 2 * 3, 3 + 4));
   CHECK(x.a == Approx(0.5));
@@ -132,7 +132,7 @@ TEST_CASE("a point is projected onto the nearest of a plane", "[directions]") {
   CHECK(at::equal(point_of(plane, 0, 0), plane.origin));
 }
 
-TEST_CASE("directions that are none get no part", "[directions]") {
+TEST_CASE("degenerate directions get coordinate zero", "[directions]") {
   auto zero = place(0, 0, 0);
   auto one = project({zero, zero, place(0, 2, 0)}, place(0, 4, 3));
   CHECK(one.a == 0);

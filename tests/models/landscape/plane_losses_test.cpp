@@ -1,4 +1,4 @@
-// Losses on a plane against a plain loop over it, for all nets.
+// Compares loss landscape evaluation with plain LibTorch forward passes.
 
 #include "tests/support/catch.hpp"
 
@@ -20,7 +20,7 @@ using namespace caps::test;
 
 namespace {
 
-/// A net of which not all activations are zero, with random directions.
+/// A randomly initialized model with two random directions.
 struct subject {
   dataset_pair data;
   std::shared_ptr<const net> model;
@@ -42,7 +42,7 @@ struct subject {
       indices[i] = static_cast<int64_t>(i * 2);
   }
 
-  /// As a LibTorch program computes it.
+  /// Reference evaluation with plain LibTorch.
   evaluation plain(double a, double b) const {
     auto weights = plane.origin + plane.first * a + plane.second * b;
     auto samples = data.train->gather(indices, weights.scalar_type());
@@ -84,14 +84,14 @@ void check_parity(const subject& x, const plane_losses& losses) {
     auto got = to_evaluation(losses.at(a, b), x.data.train->shape());
     auto expected = x.plain(a, b);
     CHECK(got.loss == Approx(expected.loss).epsilon(2e-6));
-    // Two scores of a sample may be as good as equal.
+    // Nearly tied logits may flip one prediction.
     CHECK(std::abs(*got.accuracy - *expected.accuracy) < 0.011);
   }
 }
 
 } // namespace
 
-TEST_CASE("small nets are computed in lanes as a plain loop does",
+TEST_CASE("SIMD evaluation of small models matches LibTorch",
           "[plane_losses]") {
   pin_math_to_one_thread();
   auto name
@@ -100,14 +100,14 @@ TEST_CASE("small nets are computed in lanes as a plain loop does",
   auto channels = GENERATE(1, 3);
   INFO(name << " on " << channels << " x " << side << " x " << side);
   auto data = pictures(channels, side);
-  // Neither whole vectors of lanes nor less than one.
+  // The sample count exceeds the SIMD width and is not a multiple of it.
   subject x{net_for(name, data), data, 100};
   auto losses = x.losses();
   CHECK(losses.uses_lanes());
   check_parity(x, losses);
 }
 
-TEST_CASE("other nets pass forward in LibTorch", "[plane_losses]") {
+TEST_CASE("models without SIMD support fall back to LibTorch", "[plane_losses]") {
   pin_math_to_one_thread();
   auto with_buffers = GENERATE(false, true);
   auto data = pictures(3, 32, 40);
@@ -121,7 +121,7 @@ TEST_CASE("other nets pass forward in LibTorch", "[plane_losses]") {
   check_parity(x, losses);
 }
 
-TEST_CASE("strides and odd pictures have lanes as well", "[plane_losses]") {
+TEST_CASE("SIMD evaluation supports strides and odd image sizes", "[plane_losses]") {
   pin_math_to_one_thread();
   auto data = pictures(2, 11);
   net_builder builder{"odd", data.train->shape()};
@@ -136,7 +136,7 @@ TEST_CASE("strides and odd pictures have lanes as well", "[plane_losses]") {
   check_parity(x, losses);
 }
 
-TEST_CASE("windows that overlap have no lanes", "[plane_losses]") {
+TEST_CASE("overlapping pooling windows fall back to LibTorch", "[plane_losses]") {
   pin_math_to_one_thread();
   auto data = pictures(1, 12);
   net_builder builder{"overlapping", data.train->shape()};
@@ -148,7 +148,7 @@ TEST_CASE("windows that overlap have no lanes", "[plane_losses]") {
   check_parity(x, x.losses());
 }
 
-TEST_CASE("the centre of the plane is the net itself", "[plane_losses]") {
+TEST_CASE("the loss at the origin equals the model's loss", "[plane_losses]") {
   pin_math_to_one_thread();
   auto data = pictures(1, 28, 500);
   subject x{net_for("lenet5", data), data, 230};
@@ -163,7 +163,7 @@ TEST_CASE("the centre of the plane is the net itself", "[plane_losses]") {
   CHECK(fastest.loss == Approx(itself.loss).epsilon(1e-6));
 }
 
-TEST_CASE("doubles and regressions have losses on a plane, too",
+TEST_CASE("plane losses support float64 and regression",
           "[plane_losses]") {
   pin_math_to_one_thread();
   auto data = pictures(1, 12);
@@ -182,7 +182,7 @@ TEST_CASE("doubles and regressions have losses on a plane, too",
   CHECK_FALSE(got.accuracy);
 }
 
-TEST_CASE("other threads give the same bits", "[plane_losses]") {
+TEST_CASE("plane losses are bit-identical across threads", "[plane_losses]") {
   pin_math_to_one_thread();
   auto data = pictures(1, 12);
   subject x{net_for("lenet5", data), data, 120};
@@ -202,7 +202,7 @@ TEST_CASE("other threads give the same bits", "[plane_losses]") {
   CHECK(together == alone);
 }
 
-TEST_CASE("what is no number stays none", "[plane_losses]") {
+TEST_CASE("SIMD evaluation preserves non-finite losses", "[plane_losses]") {
   pin_math_to_one_thread();
   auto data = pictures(1, 12);
   subject x{net_for("lenet5", data), data, 60};

@@ -44,7 +44,7 @@ TEST_CASE("the same seed draws the same weights", "[initialize]") {
     at::equal(instance(model, 1).weights, instance(model, 2).weights));
 }
 
-TEST_CASE("drawing leaves the global generator alone", "[initialize]") {
+TEST_CASE("initialization does not use the global generator", "[initialize]") {
   auto global = at::detail::getDefaultCPUGenerator();
   auto before = global.get_state();
   instance{test::make_net("lenet5", mnist)};
@@ -88,7 +88,7 @@ TEST_CASE("normalization layers start as the identity", "[initialize]") {
   }
 }
 
-TEST_CASE("drawing without a generator is refused", "[initialize]") {
+TEST_CASE("initialization requires a generator", "[initialize]") {
   auto layout = every_kind();
   auto weights = at::empty({layout.numel()});
   auto buffers = at::empty({layout.buffer_numel()});

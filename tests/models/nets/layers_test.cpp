@@ -21,7 +21,8 @@ struct layer_fixture {
   std::vector<at::Tensor> parameters;
   std::vector<at::Tensor> buffers;
 
-  /// Fresh parameters and buffers, all on `value`.
+  /// Creates parameters filled with `value` and buffers with their initial
+  /// values.
   void fill(double value) {
     for (const auto& entry : layout.entries())
       parameters.push_back(at::empty(entry.shape, at::kDouble).fill_(value));
@@ -41,7 +42,7 @@ at::Tensor normal(at::IntArrayRef shape) {
 
 } // namespace
 
-TEST_CASE("windows count their positions", "[layers]") {
+TEST_CASE("a window computes its output size", "[layers]") {
   CHECK(window{.size = 5}.positions(28) == 24);
   CHECK(window{.size = 5, .padding = 2}.positions(28) == 28);
   CHECK(window{.size = 2, .stride = 2}.positions(7) == 3);
@@ -49,7 +50,7 @@ TEST_CASE("windows count their positions", "[layers]") {
   CHECK(window{.size = 3}.positions(2) == 0);
 }
 
-TEST_CASE("a convolution slides its kernel", "[layers]") {
+TEST_CASE("conv2d has the expected shape, cost and output", "[layers]") {
   layer_fixture x;
   conv2d conv{x.layout,
               "conv",
@@ -118,7 +119,7 @@ TEST_CASE("batch normalization refuses to train on one value", "[layers]") {
   CHECK_NOTHROW(norm(x.pass(true), normal({1, 2, 1, 2})));
 }
 
-TEST_CASE("group normalization levels each group of a sample", "[layers]") {
+TEST_CASE("group normalization standardizes each group of a sample", "[layers]") {
   layer_fixture x;
   group_norm norm{x.layout, "gn", 6, 3};
   x.fill(1);
@@ -139,7 +140,7 @@ TEST_CASE("dropout draws from the given generator only", "[layers]") {
   CHECK(at::equal(global.get_state(), before));
   CHECK(at::equal(y, drop(x.pass(true, generator(9)), input)));
   CHECK_FALSE(at::equal(y, drop(x.pass(true, generator(10)), input)));
-  // A quarter is gone, and what is left grew so that the mean stays.
+  // A quarter is dropped, and the rest is scaled to preserve the mean.
   auto kept = y.ne(0).to(at::kDouble).mean().item<double>();
   CHECK(std::abs(kept - 0.75) < 0.01);
   CHECK(y.max().item<double>() == Approx(1 / 0.75));
@@ -158,7 +159,7 @@ TEST_CASE("channel dropout keeps or drops a channel whole", "[layers]") {
   CHECK(y.max().item<double>() == Approx(1 / 0.75));
 }
 
-TEST_CASE("dropout passes everything when it has nothing to drop", "[layers]") {
+TEST_CASE("dropout is the identity in evaluation or with probability 0", "[layers]") {
   layer_fixture x;
   auto input = normal({3, 3});
   CHECK(dropout{0.5}(x.pass(false), input).is_same(input));

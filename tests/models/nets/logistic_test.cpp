@@ -8,12 +8,12 @@
 using namespace caps;
 using namespace caps::test;
 
-TEST_CASE("the gradient by formula is that of autograd", "[logistic]") {
+TEST_CASE("the analytic gradient matches autograd", "[logistic]") {
   const data_shape data{{1, 3, 3}, 10};
   constexpr int64_t samples = 16;
   auto type = GENERATE(at::kDouble, at::kFloat);
   auto own = make_logistic(data);
-  // The same loss, but not by formula.
+  // The same loss, differentiated by autograd.
   auto general = with_loss(own, {.kind = "cross_entropy"}, data);
   instance x{own, 1, type}, y{general, 1, type};
   batch some{random_input(data, samples, 2, type),
@@ -23,8 +23,8 @@ TEST_CASE("the gradient by formula is that of autograd", "[logistic]") {
                             some, {});
   };
   REQUIRE(
-    own->gradient_by_formula(x.weights, some.input, some.target, x.gradient));
-  REQUIRE(!general->gradient_by_formula(y.weights, some.input, some.target,
+    own->analytic_gradient(x.weights, some.input, some.target, x.gradient));
+  REQUIRE(!general->analytic_gradient(y.weights, some.input, some.target,
                                         y.gradient));
   auto quick = compute(x), slow = compute(y);
   auto tolerance = type == at::kDouble ? 1e-12 : 1e-5;
@@ -35,9 +35,9 @@ TEST_CASE("the gradient by formula is that of autograd", "[logistic]") {
   CHECK(y.gradient.abs().max().item<double>() > 0.01);
 }
 
-TEST_CASE("large ones leave it to autograd", "[logistic]") {
+TEST_CASE("large logistic models fall back to autograd", "[logistic]") {
   const data_shape data{{28, 28}, 10};
   instance x{make_logistic(data), 1};
-  CHECK(!x.model->gradient_by_formula(x.weights, random_input(data, 2),
+  CHECK(!x.model->analytic_gradient(x.weights, random_input(data, 2),
                                       random_target(data, 2), x.gradient));
 }

@@ -27,7 +27,7 @@ float loss_of(const loss_options& options, const at::Tensor& output,
 
 } // namespace
 
-TEST_CASE("losses are what their formulas say", "[loss]") {
+TEST_CASE("losses match their formulas", "[loss]") {
   auto scores = random_input({{4}, 0}, 6);
   auto target = at::arange(6).remainder(4);
   auto is_class = at::arange(4).unsqueeze(0).eq(target.unsqueeze(1));
@@ -47,7 +47,7 @@ TEST_CASE("losses are what their formulas say", "[loss]") {
      -(one_hot * share.log() + (1 - one_hot) * (1 - share).log()).mean());
 }
 
-TEST_CASE("a net keeps its own loss unless told otherwise", "[loss]") {
+TEST_CASE("a model uses its default loss unless overridden", "[loss]") {
   auto model = make_net("logistic", four_classes);
   CHECK(with_loss(model, {}, four_classes) == model);
   const data_shape rows{{5}, 0};

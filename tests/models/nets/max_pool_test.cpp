@@ -21,7 +21,7 @@ namespace {
 
 constexpr window halving{.size = 2, .stride = 2};
 
-/// Same numbers, NaN being the same as NaN.
+/// Elementwise equality that treats NaNs as equal.
 bool same(const at::Tensor& x, const at::Tensor& y) {
   return x.sizes() == y.sizes()
          && ((x == y) | ((x != x) & (y != y))).all().item<bool>();
@@ -32,7 +32,7 @@ struct result {
   at::Tensor derivative;
 };
 
-/// What `pool` makes of `x`, and of a derivative that differs everywhere.
+/// Runs `pool` forward, then backward with a random output gradient.
 template <class Pool>
 result apply(const at::Tensor& x, Pool pool) {
   at::AutoGradMode with_grad{true};
@@ -45,9 +45,9 @@ result apply(const at::Tensor& x, Pool pool) {
   return {y.detach(), input.grad()};
 }
 
-/// Ours and LibTorch's are the same.
+/// Checks outputs and gradients against LibTorch.
 void check_pool(const at::Tensor& x, const window& how) {
-  INFO("pictures of " << x.size(2) << " x " << x.size(3));
+  INFO("image size " << x.size(2) << " x " << x.size(3));
   auto ours = apply(x, [&](const at::Tensor& in) { return max_pool(in, how); });
   auto theirs = apply(x, [&](const at::Tensor& in) {
     return at::max_pool2d(in, {how.size, how.size}, {how.stride, how.stride},
@@ -65,7 +65,7 @@ at::Tensor normal(at::IntArrayRef shape, at::ScalarType type) {
 
 } // namespace
 
-TEST_CASE("pooling agrees with LibTorch for pictures of any size",
+TEST_CASE("pooling matches LibTorch for any image size",
           "[max_pool]") {
   for (auto type : {at::kFloat, at::kDouble})
     for (int64_t height : {2, 3, 10})
@@ -73,7 +73,7 @@ TEST_CASE("pooling agrees with LibTorch for pictures of any size",
         check_pool(normal({2, 3, height, width}, type), halving);
 }
 
-TEST_CASE("of equal numbers the first is the largest", "[max_pool]") {
+TEST_CASE("pooling breaks ties by first position", "[max_pool]") {
   for (auto type : {at::kFloat, at::kDouble}) {
     auto x = normal({4, 8, 9, 30}, type).mul_(2).round_();
     check_pool(x, halving);
@@ -81,7 +81,7 @@ TEST_CASE("of equal numbers the first is the largest", "[max_pool]") {
   }
 }
 
-TEST_CASE("pooling agrees with LibTorch where numbers end", "[max_pool]") {
+TEST_CASE("pooling matches LibTorch for infinity and NaN", "[max_pool]") {
   constexpr auto infinity = std::numeric_limits<double>::infinity();
   for (auto type : {at::kFloat, at::kDouble}) {
     auto kind
@@ -95,28 +95,28 @@ TEST_CASE("pooling agrees with LibTorch where numbers end", "[max_pool]") {
   }
 }
 
-TEST_CASE("pooling reads numbers wherever they lie", "[max_pool]") {
+TEST_CASE("pooling accepts non-contiguous input", "[max_pool]") {
   auto x = normal({5, 6, 8, 4}, at::kFloat);
   check_pool(x.transpose(2, 3), halving);
   check_pool(x.slice(1, 1, 4), halving);
   check_pool(x.contiguous(at::MemoryFormat::ChannelsLast), halving);
 }
 
-TEST_CASE("windows of other shapes pool as well", "[max_pool]") {
+TEST_CASE("pooling supports other window shapes", "[max_pool]") {
   auto x = normal({2, 3, 11, 13}, at::kDouble);
   check_pool(x, {.size = 3, .stride = 2, .padding = 1});
   check_pool(x, {.size = 2, .stride = 1});
   check_pool(x, {.size = 2, .stride = 2, .padding = 1});
 }
 
-TEST_CASE("a pooling that takes the place of a ReLU changes no number",
+TEST_CASE("pooling before ReLU preserves loss and gradient",
           "[max_pool]") {
   data_shape data{{1, 28, 28}, 10};
   instance node{make_net("lenet5", data)};
   batch sample{random_input(data, 8), random_target(data, 8)};
   auto found = compute_gradient(
     *node.model, {node.weights, node.gradient, node.buffers}, sample, {});
-  // The same net as it is written down, ReLU first.
+  // Reference model in the declared order, with ReLU before pooling.
   at::AutoGradMode with_grad{true};
   auto weights = node.weights.detach().clone();
   weights.set_requires_grad(true);
@@ -136,7 +136,7 @@ TEST_CASE("a pooling that takes the place of a ReLU changes no number",
   CHECK(at::equal(node.gradient, weights.grad()));
 }
 
-TEST_CASE("a ReLU of one branch is none of the other", "[max_pool]") {
+TEST_CASE("ReLU reordering does not cross branches", "[max_pool]") {
   data_shape data{{2, 8, 8}, 3};
   net_builder b{"branches", data};
   b.relu();

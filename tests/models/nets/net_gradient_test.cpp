@@ -52,7 +52,7 @@ void check_gradient(std::shared_ptr<const net> model, const data_shape& data,
 
 } // namespace
 
-TEST_CASE("gradients of small nets agree with differences", "[net_gradient]") {
+TEST_CASE("gradients of small models match finite differences", "[net_gradient]") {
   SECTION("logistic") {
     data_shape data{{1, 4, 4}, 3};
     check_gradient(make_logistic(data), data);
@@ -72,7 +72,7 @@ TEST_CASE("gradients of small nets agree with differences", "[net_gradient]") {
   }
 }
 
-TEST_CASE("gradients of convolutional nets agree with differences",
+TEST_CASE("gradients of convolutional models match finite differences",
           "[net_gradient]") {
   for (auto [name, side] : {std::pair{"lenet5", 12},
                             {"cnn1", 8},
@@ -93,7 +93,7 @@ TEST_CASE("gradients of convolutional nets agree with differences",
   }
 }
 
-TEST_CASE("gradients of other classifiers and norms agree with differences",
+TEST_CASE("gradients of VGG variants match finite differences",
           "[net_gradient]") {
   data_shape data{{1, 32, 32}, 3};
   for (auto norm : {"group", "none"}) {

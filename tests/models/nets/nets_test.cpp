@@ -25,7 +25,7 @@ const data_shape mnist{{1, 28, 28}, 10};
 const data_shape cifar10{{3, 32, 32}, 10};
 const data_shape cifar100{{3, 32, 32}, 100};
 
-/// A net as published: its data and the number of its parameters.
+/// A model, its input shape and its published parameter count.
 struct published {
   std::string name;
   data_shape data;
@@ -58,16 +58,16 @@ const std::vector<published> published_nets{
 
 } // namespace
 
-TEST_CASE("nets have the published number of parameters", "[nets]") {
+TEST_CASE("models have the published number of parameters", "[nets]") {
   for (const auto& x : published_nets) {
     INFO(x.name << " for samples " << shape_text(x.data.sample));
     CHECK(make_net(x.name, x.data)->layout().numel() == x.parameters);
   }
 }
 
-TEST_CASE("the list of published nets is complete", "[nets]") {
+TEST_CASE("the list of published models is complete", "[nets]") {
   for (const auto& name : built_in_nets().names()) {
-    if (name == "torchscript") // whatever its file holds
+    if (name == "torchscript") // size depends on the file
       continue;
     INFO(name);
     CHECK(std::any_of(published_nets.begin(), published_nets.end(),
@@ -75,7 +75,7 @@ TEST_CASE("the list of published nets is complete", "[nets]") {
   }
 }
 
-TEST_CASE("evaluation maps a batch to scores and changes nothing", "[nets]") {
+TEST_CASE("evaluation returns logits without side effects", "[nets]") {
   for (const auto& x : published_nets) {
     INFO(x.name << " for samples " << shape_text(x.data.sample));
     instance node{make_net(x.name, x.data)};
@@ -95,7 +95,7 @@ TEST_CASE("evaluation maps a batch to scores and changes nothing", "[nets]") {
   }
 }
 
-TEST_CASE("training moves the running statistics", "[nets]") {
+TEST_CASE("training updates the running statistics of resnet18", "[nets]") {
   instance node{make_net("resnet18", {{3, 8, 8}, 10})};
   auto before = node.buffers.clone();
   node.forward(random_input({{3, 8, 8}, 10}, 4), true);
@@ -108,12 +108,12 @@ TEST_CASE("multiply-adds count convolutions and matrix products", "[nets]") {
   CHECK(make_net("lenet5", mnist)->multiply_adds()
         == 28 * 28 * 6 * 25 + 10 * 10 * 16 * 150 + 48'000 + 10'080 + 840);
   CHECK(make_net("least_squares", {{9}, 0})->multiply_adds() == 9);
-  // Known figures of these nets: 0.56 and 0.31 billion.
+  // The published values are 0.56 and 0.31 billion.
   CHECK(make_net("resnet18", cifar10)->multiply_adds() == 555'422'720);
   CHECK(make_net("vgg16", cifar10)->multiply_adds() == 313'201'664);
 }
 
-TEST_CASE("a summary counts both vectors in bytes", "[nets]") {
+TEST_CASE("a model summary counts parameter and buffer bytes", "[nets]") {
   auto x = summarize(*make_net("resnet18", cifar10), at::kDouble);
   CHECK(x.parameters == 11'173'962);
   CHECK(x.buffers == 9'600); // mean and variance of 4,800 channels
@@ -122,7 +122,7 @@ TEST_CASE("a summary counts both vectors in bytes", "[nets]") {
   CHECK(x.multiply_adds == 555'422'720);
 }
 
-TEST_CASE("lenet5 computes what LibTorch's own modules compute", "[nets]") {
+TEST_CASE("lenet5 matches LibTorch's modules", "[nets]") {
   // torch::nn::Conv2d and Linear in this order after torch::manual_seed(42),
   // LibTorch 1.13.1.
   instance node{make_net("lenet5", mnist), 42};
@@ -135,7 +135,7 @@ TEST_CASE("lenet5 computes what LibTorch's own modules compute", "[nets]") {
   CHECK(scores[0][9].item<double>() == Approx(-0.00389387459).epsilon(1e-4));
 }
 
-TEST_CASE("parameters bear the names of a PyTorch state dictionary", "[nets]") {
+TEST_CASE("parameter names match the PyTorch state_dict", "[nets]") {
   auto names = [](const std::string& model, size_t first, size_t n) {
     auto x = make_net(model, cifar10);
     std::vector<std::string> result;
@@ -184,7 +184,7 @@ TEST_CASE("the gradient of least squares is A'(Ax - b)", "[nets]") {
   CHECK(at::allclose(node.gradient, expected, 1e-13, 1e-13));
 }
 
-TEST_CASE("data a net does not fit is refused with numbers", "[nets]") {
+TEST_CASE("models reject incompatible data and report its shape", "[nets]") {
   auto message = [](const std::string& name, const data_shape& data) {
     try {
       make_net(name, data);
@@ -194,11 +194,10 @@ TEST_CASE("data a net does not fit is refused with numbers", "[nets]") {
     return std::string{"accepted"};
   };
   CHECK(message("lenet5", {{1, 11, 28}, 10})
-        == "model 'lenet5' takes pictures [channels, height, width] of at "
-           "least 12 x 12 pixels; a sample of the data is [1, 11, 28]");
+        == "model 'lenet5' requires images [channels, height, width] of at least 12 x 12 pixels, got shape [1, 11, 28]");
   CHECK(message("lenet5", {{1, 12, 12}, 10}) == "accepted");
   CHECK(message("lenet5", {{784}, 10}).find("[784]") != std::string::npos);
-  // Each smallest picture is accepted, and one pixel less is not.
+  // The minimum image size is accepted, and one pixel less is not.
   for (auto [name, side] : {std::pair{"lenet5", 12},
                             {"cnn1", 6},
                             {"cnn2", 4},
@@ -211,8 +210,7 @@ TEST_CASE("data a net does not fit is refused with numbers", "[nets]") {
     CHECK(message(name, {{3, side, side - 1}, 10}) != "accepted");
   }
   CHECK(message("logistic", {{784}, 1})
-        == "model 'logistic' tells classes apart and needs at least 2 of "
-           "them; the data has 1");
+        == "model 'logistic' is a classifier and requires at least 2 classes, but the data has 1");
   CHECK(message("mlp", {{0, 28}, 10}).find("[0, 28]") != std::string::npos);
   CHECK(message("least_squares", {{9}, 10}).find("10 classes")
         != std::string::npos);
@@ -223,8 +221,7 @@ TEST_CASE("data a net does not fit is refused with numbers", "[nets]") {
   CHECK_THROWS_WITH(
     make_group_resnet("resnet10_gn", resnet10_depth, cifar10,
                       {.group_channels = 48}),
-    "model 'resnet10_gn' cannot normalize bn1 in groups of 48: 64 channels are "
-    "no multiple of that");
+    "model 'resnet10_gn' cannot normalize bn1 in groups of 48: 64 channels are not a multiple of the group size");
 }
 
 } // namespace nets_test

@@ -15,18 +15,18 @@
 
 namespace caps::test {
 
-/// A generator of its own, never the global one.
+/// Returns a new generator, independent of the global one.
 inline at::Generator generator(uint64_t seed) {
   return at::make_generator<at::CPUGeneratorImpl>(seed);
 }
 
-/// The net of that name with its options at their defaults.
+/// Creates a built-in model with default options.
 inline std::shared_ptr<const net> make_net(const std::string& name,
                                            const data_shape& data) {
-  return built_in_nets().at(name).recipe()->make(data);
+  return built_in_nets().at(name).factory()->make(data);
 }
 
-/// A net with fresh parameters, as a node would own it.
+/// A model with initialized weights, gradient and buffers.
 struct instance {
   std::shared_ptr<const net> model;
   at::Tensor weights;
@@ -42,7 +42,7 @@ struct instance {
     initialize(model->layout(), how, test::generator(seed), weights, buffers);
   }
 
-  /// Scores of `input` without a derivative.
+  /// Returns the logits of `input`, without autograd.
   at::Tensor forward(const at::Tensor& input, bool training = false,
                      const at::Generator& random = {}) const {
     at::NoGradGuard no_grad;
@@ -52,7 +52,7 @@ struct instance {
   }
 };
 
-/// Normal numbers of the shape of `n` samples.
+/// Returns a batch of `n` standard normal samples.
 inline at::Tensor random_input(const data_shape& data, int64_t n,
                                uint64_t seed = 2,
                                at::ScalarType dtype = at::kFloat) {
@@ -61,7 +61,7 @@ inline at::Tensor random_input(const data_shape& data, int64_t n,
   return at::empty(shape, dtype).normal_(0, 1, generator(seed));
 }
 
-/// `n` class indices, or normal numbers for regression.
+/// Returns `n` class indices, or standard normal targets for regression.
 inline at::Tensor random_target(const data_shape& data, int64_t n,
                                 uint64_t seed = 3) {
   if (data.classes == 0)

@@ -80,9 +80,9 @@ hyper_parameters read_hyper(const ptree& tree) {
   return result;
 }
 
-/// The files of one node only, which have no node dimension.
+/// Reads a single-node file, whose arrays have no node dimension.
 void read_single(const ptree& tree, reference& result) {
-  result.neighbours.resize(1);
+  result.neighbors.resize(1);
   result.losses.push_back(
     {read_matrix(tree.get_child("A")), read_list<double>(tree.get_child("b"))});
   result.start.push_back(read_list<double>(tree.get_child("x0")));
@@ -93,7 +93,7 @@ void read_single(const ptree& tree, reference& result) {
 void read_cluster(const ptree& tree, reference& result) {
   result.nodes = tree.get<size_t>("nodes");
   for (size_t i = 0; i < result.nodes; ++i)
-    result.neighbours.push_back(read_list<int64_t>(
+    result.neighbors.push_back(read_list<int64_t>(
       tree.get_child("neighbours").get_child(std::to_string(i))));
   result.mixing = tree.get("mixing", std::string{"uniform"});
   result.interval = tree.get("interval", int64_t{0});
@@ -122,7 +122,7 @@ std::filesystem::path built_in_folder() {
 void add_files(const std::filesystem::path& folder,
                std::vector<std::filesystem::path>& result) {
   if (!std::filesystem::is_directory(folder))
-    throw std::runtime_error("no folder of references: " + folder.string());
+    throw std::runtime_error("reference directory not found: " + folder.string());
   auto first = static_cast<std::ptrdiff_t>(result.size());
   for (const auto& entry : std::filesystem::directory_iterator{folder})
     if (entry.path().extension() == ".json")

@@ -1,49 +1,44 @@
 #pragma once
 
-// Golden trajectories of the update rules, computed in double precision with
-// the published programs or from the papers (tests/reference, and the folder
-// CAPS_REFERENCE_DIR), and a schedule without actors that reproduces them. The
-// schedule, in full:
+// Loads golden trajectories of the update rules and reproduces them without
+// actors. The files (tests/reference and CAPS_REFERENCE_DIR) were computed in
+// double precision with the published programs or from the papers.
 //
-// Start. Every node i starts from x0[i]. What it knows of a neighbour j before
-// the first swap is made up by itself: r_ij (the parameters of j) is a copy of
-// its own x0, z_ij (the dual of j) is zero, and the running mean of the duals
-// that the ADMM rules use is a copy of its own x0. What it has prepared for j
-// before its first step is the same: its own x0, and a zero dual.
+// Initialization. Node i starts from x0[i]. Before the first exchange with
+// neighbor j, r_ij (the parameters of j) and ADMM's running mean of the duals
+// are copies of x0[i], and z_ij (the dual of j) is zero. The initial outgoing
+// message is also x0[i] with a zero dual.
 //
 // Step k = 0, 1, ... has two phases.
 //
-// 1. Every node takes its local step with what it received last, however long
-//    ago that was: the gradient A^T (A w - b) at its own w, then the update
-//    rule once with all of its neighbours, in the order of `neighbours`. It
-//    then prepares a message for each neighbour, replacing the one prepared
-//    before:
+// 1. Local update. Each node computes the gradient A^T (A w - b) and applies
+// the rule once, using the latest values of all neighbors in list order,
+// however stale. It then replaces its outgoing message for each neighbor:
 //
-//    dsgd         w = SGD(w, g), then the mean of w and all r_ij; prepares w
-//    gossip_sgd   w = SGD(w, g), then for each j in order w = (w + r_ij)/2,
-//                 preparing for j the w right after its own turn
-//    pdmm, admm   (sgd and isvr) one formula; prepares z_ij - 2 a_ij w, and w
-//                 itself for the proximity term. ADMM updates every running
-//                 mean in every step, mean = (mean + z_ij)/2, new dual or not
-//    c_admm       one formula; prepares w
+//    dsgd         w = SGD(w, g), then the mean of w and all r_ij; sends w
+//    gossip_sgd   w = SGD(w, g), then for each j in order w = (w + r_ij)/2;
+//                 sends j the w right after averaging with j
+//    pdmm, admm   (sgd and isvr) one formula; sends z_ij - 2 a_ij w, and w
+//                 for the proximal term. ADMM sets mean = (mean + z_ij)/2
+//                 in every step, even without a new dual
+//    c_admm       one formula; sends w
 //
-//    Momentum runs on across steps and is not averaged.
+// Momentum persists across steps and is not averaged.
 //
-// 2. Swaps. A swap of i and j exchanges what both last prepared for each other,
-//    both ways at once, and replaces what they had received. All swaps of a
-//    step follow all local steps of it, so their order does not matter.
-//    - Files with `initiates` and `round` (D-SGD, ISVR): each [i, j, c] starts
-//      a swap in the steps with k mod round == c. An edge of two initiators
-//      swaps twice a round. K of the ISVR rules is `round`.
-//    - Files with `interval` (gossip, PDMM-SGD, ADMM-SGD): after every
-//      `interval` steps (first when k + 1 == interval) each node starts a swap
-//      with one neighbour: the first of its list, next time the second, and
-//      so on in rotation. Being swapped with by others does not move its turn.
+// 2. Exchanges. An exchange between i and j delivers both outgoing messages,
+// replacing the values received earlier. Exchanges follow all local updates of
+// the step, so their order does not matter.
+// - Files with `initiates` and `round` (D-SGD, ISVR): each [i, j, c] starts an
+//   exchange when k mod round == c. An edge with two initiators exchanges twice
+//   per round. K of the ISVR rules is `round`.
+// - Files with `interval` (gossip, PDMM-SGD, ADMM-SGD): every `interval` steps
+//   (first when k + 1 == interval), each node starts an exchange with its next
+//   neighbor, round-robin. Exchanges started by other nodes do not advance its
+//   position.
 //
-// Files with `local_steps` (made by make_papers.py) have no swaps: all nodes
-// take a local step with the optimizer `inner` (sgd if not given), and with the
-// last one of a round average at once what all have, with the weights `mixing`,
-// as is said there.
+// Files with `local_steps` have no pairwise exchanges. All nodes step with the
+// optimizer `inner` (default: sgd) and average with the weights `mixing` at the
+// end of each round; see make_papers.py, which generates them.
 //
 // trajectory[k][i] is w of node i after k steps; trajectory[0] is x0.
 
@@ -61,7 +56,7 @@ namespace caps::test {
 
 using vector = std::vector<double>;
 
-/// Hyper-parameters of all rules; a file sets those of its own.
+/// Hyperparameters of all rules. Each file sets only the relevant ones.
 struct hyper_parameters {
   double learning_rate = 0;
   double momentum = 0;
@@ -78,7 +73,7 @@ struct hyper_parameters {
   double beta2 = 0;
   double eps = 0;
   bool amsgrad = false;
-  /// H, of files with rounds of local steps.
+  /// Local steps H per round, if applicable.
   int64_t local_steps = 0;
   std::string inner = "sgd";
   std::string outer;
@@ -106,14 +101,14 @@ struct least_squares {
   vector b;
 };
 
-/// One file.
+/// The contents of one golden file.
 struct reference {
   std::string name;
-  /// With suffixes, such as "pdmm_isvr_round8".
+  /// May include a suffix, as in "pdmm_isvr_round8".
   std::string protocol;
   std::shared_ptr<const parameter_layout> layout;
   size_t nodes = 1;
-  std::vector<std::vector<int64_t>> neighbours;
+  std::vector<std::vector<int64_t>> neighbors;
   /// Averaging weights: "uniform" or "metropolis_hastings".
   std::string mixing = "uniform";
   /// Steps of a round; 0 in files with an interval.
@@ -126,8 +121,8 @@ struct reference {
   std::vector<vector> start;
   /// [step][node].
   std::vector<std::vector<vector>> trajectory;
-  /// Of files with a server: its parameters after each round of all workers;
-  /// with fragments, all parameters of servers after each step.
+  /// Server parameters, if any, after each round (with fragments: after each
+  /// step).
   std::vector<vector> center;
 
   /// Whether the protocol's name is `rule`, suffixes aside.
@@ -136,7 +131,8 @@ struct reference {
   }
 };
 
-/// Reads one file; throws `std::runtime_error` if it is none.
+/// Reads a golden file.
+/// @throws std::runtime_error if it is missing or malformed
 reference read_reference(const std::filesystem::path& file);
 
 /// The files of tests/reference and of CAPS_REFERENCE_DIR, in order.
@@ -145,9 +141,9 @@ std::vector<std::filesystem::path> reference_files();
 /// The file of tests/reference with that name.
 reference built_in_reference(const std::string& name);
 
-/// Runs the schedule above for `steps` steps with the rules of the models
-/// floor, starting at `start`, and calls `after_step(k, w)` for k = 0 (the
-/// start) up to `steps`. Throws `std::runtime_error` for an unknown protocol.
+/// Runs the schedule above with the update rules under test, and calls
+/// `after_step(k, w)` for k = 0 (the initial weights) to `steps`.
+/// @throws std::runtime_error if the protocol is unknown
 void simulate(
   const reference& x, int64_t steps,
   const std::function<void(int64_t, const std::vector<vector>&)>& after_step);

@@ -80,7 +80,7 @@ void compute_gradient(const least_squares& loss, const at::Tensor& weights,
 
 namespace {
 
-/// What travels from one node to another.
+/// The values that a node sends to a neighbor.
 struct message {
   at::Tensor parameters;
   at::Tensor dual;
@@ -93,19 +93,19 @@ struct node {
   at::Tensor gradient;
   std::unique_ptr<optimizer> local;
   at::Tensor multiplier;
-  std::vector<int64_t> neighbours;
-  // One element per neighbour:
+  std::vector<int64_t> neighbors;
+  // One element per neighbor:
   std::vector<message> received;
   std::vector<message> prepared;
   std::vector<at::Tensor> averages;
-  /// Whose turn it is in files with an interval.
+  /// Index of the next neighbor, for files with an interval.
   size_t turn = 0;
 
-  size_t slot_of(int64_t neighbour) const {
-    auto i = std::find(neighbours.begin(), neighbours.end(), neighbour);
-    if (i == neighbours.end())
-      throw std::runtime_error("a swap without an edge");
-    return static_cast<size_t>(i - neighbours.begin());
+  size_t slot_of(int64_t neighbor) const {
+    auto i = std::find(neighbors.begin(), neighbors.end(), neighbor);
+    if (i == neighbors.end())
+      throw std::runtime_error("exchange between nodes that are not neighbors");
+    return static_cast<size_t>(i - neighbors.begin());
   }
 
   std::vector<at::Tensor> received_parameters() const {
@@ -126,9 +126,9 @@ node make_node(const reference& x, size_t i) {
   result.gradient = at::zeros_like(result.weights);
   result.multiplier = at::zeros_like(result.weights);
   result.local = make_optimizer(x);
-  result.neighbours = x.neighbours[i];
+  result.neighbors = x.neighbors[i];
   message initial{result.weights, at::zeros_like(result.weights)};
-  for (size_t j = 0; j < result.neighbours.size(); ++j) {
+  for (size_t j = 0; j < result.neighbors.size(); ++j) {
     result.received.push_back(initial.copy());
     result.prepared.push_back(initial.copy());
     result.averages.push_back(result.weights.clone());
@@ -140,8 +140,8 @@ node make_node(const reference& x, size_t i) {
 template <class Sign, class Rule>
 void dual_step_of(node& self, int64_t id, Sign sign, Rule rule) {
   std::vector<dual_edge> edges;
-  for (size_t j = 0; j < self.neighbours.size(); ++j)
-    edges.push_back({.sign = sign(id, self.neighbours[j]),
+  for (size_t j = 0; j < self.neighbors.size(); ++j)
+    edges.push_back({.sign = sign(id, self.neighbors[j]),
                      .received = self.received[j].dual,
                      .average = self.averages[j],
                      .parameters = self.received[j].parameters,
@@ -197,7 +197,7 @@ void local_step(const reference& x, node& self, int64_t id) {
   }
 }
 
-void swap_messages(std::vector<node>& nodes, int64_t i, int64_t j) {
+void exchange_messages(std::vector<node>& nodes, int64_t i, int64_t j) {
   auto& a = nodes.at(static_cast<size_t>(i));
   auto& b = nodes.at(static_cast<size_t>(j));
   auto at_a = a.slot_of(j);
@@ -206,16 +206,16 @@ void swap_messages(std::vector<node>& nodes, int64_t i, int64_t j) {
   b.received[at_b] = a.prepared[at_a].copy();
 }
 
-void swap_all(const reference& x, std::vector<node>& nodes, int64_t step) {
+void exchange_all(const reference& x, std::vector<node>& nodes, int64_t step) {
   for (auto [i, j, c] : x.initiates)
     if (step % x.round == c)
-      swap_messages(nodes, i, j);
+      exchange_messages(nodes, i, j);
   if (x.interval == 0 || (step + 1) % x.interval != 0)
     return;
   for (size_t i = 0; i < nodes.size(); ++i) {
     auto& self = nodes[i];
-    swap_messages(nodes, static_cast<int64_t>(i), self.neighbours[self.turn]);
-    self.turn = (self.turn + 1) % self.neighbours.size();
+    exchange_messages(nodes, static_cast<int64_t>(i), self.neighbors[self.turn]);
+    self.turn = (self.turn + 1) % self.neighbors.size();
   }
 }
 
@@ -244,7 +244,7 @@ void simulate(
       compute_gradient(x.losses[i], nodes[i].weights, nodes[i].gradient);
       local_step(x, nodes[i], static_cast<int64_t>(i));
     }
-    swap_all(x, nodes, step);
+    exchange_all(x, nodes, step);
     after_step(step + 1, all_weights(nodes));
   }
 }

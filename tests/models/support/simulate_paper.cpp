@@ -28,7 +28,7 @@ namespace {
 
 using tensors = std::vector<at::Tensor>;
 
-/// What all nodes do after their local steps.
+/// Base class for simulations that alternate local steps and synchronization.
 class simulation {
 public:
   explicit simulation(const reference& x) : x_(x) {
@@ -60,18 +60,19 @@ protected:
       local_step(i, weights[i]);
   }
 
-  /// From the gradient at the node's weights.
+  /// Computes the gradient of node `i` and writes its updated weights to
+  /// `next`.
   void local_step(size_t i, const at::Tensor& next) {
     compute_gradient(x_.losses[i], weights[i], gradients[i]);
     inner[i]->step(weights[i], gradients[i], next);
   }
 
   mixing_matrix mixing() const {
-    return x_.mixing == "uniform" ? uniform_mixing(x_.neighbours)
-                                  : metropolis_hastings_mixing(x_.neighbours);
+    return x_.mixing == "uniform" ? uniform_mixing(x_.neighbors)
+                                  : metropolis_hastings_mixing(x_.neighbors);
   }
 
-  /// What all make of vectors that each has one of.
+  /// Applies the mixing matrix to one vector per node.
   tensors average_all(const mixing_matrix& by, const tensors& all) const {
     tensors result;
     for (size_t i = 0; i < all.size(); ++i) {
@@ -81,7 +82,7 @@ protected:
       auto place = std::ranges::count_if(
         by.graph[i], [&](int64_t j) { return j < static_cast<int64_t>(i); });
       result.push_back(at::empty_like(all[i]));
-      average_in_order(all[i], by.self[i], received, by.neighbours[i],
+      average_in_order(all[i], by.self[i], received, by.neighbors[i],
                        static_cast<size_t>(place), result.back());
     }
     return result;
@@ -167,14 +168,14 @@ private:
   void end_round(int64_t step) override {
     auto numel = weights[0].numel();
     auto seed = derive_seed(1, -1, fmt::format("elements of step {}", step));
-    auto elements = drawn_elements(seed, share_of(x_.hyper.share, numel), numel,
+    auto elements = random_index_tensor(seed, count_for_ratio(x_.hyper.share, numel), numel,
                                    simulated_device());
     tensors parts;
     for (const auto& w : weights)
-      parts.push_back(elements_at(w, elements));
+      parts.push_back(gather_elements(w, elements));
     parts = average_all(mixing(), parts);
     for (size_t i = 0; i < weights.size(); ++i)
-      put_elements(parts[i], elements, weights[i]);
+      scatter_elements(parts[i], elements, weights[i]);
   }
 };
 
@@ -191,7 +192,7 @@ private:
       local_steps();
   }
 
-  /// One worker after the other meets the center.
+  /// The workers exchange with the center sequentially.
   void end_round(int64_t) override {
     auto alpha = x_.hyper.moving_rate / static_cast<double>(x_.nodes);
     sgd pull{{.learning_rate = alpha}};
@@ -208,12 +209,12 @@ private:
   at::Tensor center_;
 };
 
-/// At the end of a round the server makes a step with each worker's way.
+/// After each round, the server applies each worker's pseudo-gradient in turn.
 class async_diloco_steps final : public simulation {
 public:
   explicit async_diloco_steps(const reference& x)
     : simulation(x), theta_(weights[0].clone()),
-      begun_(x.nodes, weights[0].clone()),
+      round_start_(x.nodes, weights[0].clone()),
       outer_({.learning_rate = x.hyper.outer_lr,
               .momentum = x.hyper.outer_momentum,
               .delay = x.hyper.outer_delay,
@@ -222,21 +223,22 @@ public:
 private:
   void end_round(int64_t) override {
     for (size_t i = 0; i < weights.size(); ++i) {
-      auto way = at::empty_like(theta_);
-      difference(begun_[i], weights[i], way);
-      outer_.step(theta_, way, theta_);
-      begun_[i] = theta_.clone();
+      auto pseudo_gradient = at::empty_like(theta_);
+      difference(round_start_[i], weights[i], pseudo_gradient);
+      outer_.step(theta_, pseudo_gradient, theta_);
+      round_start_[i] = theta_.clone();
       weights[i].copy_(theta_);
     }
   }
 
   at::Tensor theta_;
-  /// Theta as each worker was given it.
-  tensors begun_;
+  /// The server parameters that each worker last received.
+  tensors round_start_;
   delayed_nesterov outer_;
 };
 
-/// Each fragment has its own turns and outer optimizer, and comes back late.
+/// Each fragment has its own schedule and outer optimizer, and is merged after
+/// `overlap` steps.
 class streaming_diloco_steps final : public simulation {
 public:
   explicit streaming_diloco_steps(const reference& x)
@@ -280,11 +282,11 @@ private:
 
   void synchronize(fragment& x, int64_t made) {
     flat_buffer mean{x.numel, theta_.options()};
-    tensors ways;
+    tensors pseudo_gradients;
     for (const auto& w : weights)
       difference(x.of(theta_), x.of(w),
-                 ways.emplace_back(at::empty_like(x.of(w))));
-    average_known(ways, std::vector<int64_t>(ways.size(), 1), mean);
+                 pseudo_gradients.emplace_back(at::empty_like(x.of(w))));
+    average_defined(pseudo_gradients, std::vector<int64_t>(pseudo_gradients.size(), 1), mean);
     x.outer.step(x.of(theta_), mean.read(), x.of(theta_));
     x.back_at = std::min(made + x_.hyper.overlap, last_);
     x.turn += x_.hyper.local_steps;
@@ -299,7 +301,7 @@ private:
   std::vector<fragment> fragments_;
 };
 
-/// Of two nodes that begin each step at the same time.
+/// AD-PSGD for two nodes that step simultaneously.
 class ad_psgd_steps final : public simulation {
 public:
   using simulation::simulation;
@@ -339,16 +341,16 @@ void simulate_paper(
   const reference& x, int64_t steps,
   const std::function<void(int64_t, const std::vector<vector>&)>& after_step) {
   auto run = simulation_of(x);
-  auto tell = [&](int64_t step) {
+  auto report_step = [&](int64_t step) {
     std::vector<vector> all;
     for (const auto& w : run->weights)
       all.push_back(to_vector(w));
     after_step(step, all);
   };
-  tell(0);
+  report_step(0);
   for (int64_t step = 0; step < steps; ++step) {
     run->step(step);
-    tell(step + 1);
+    report_step(step + 1);
   }
 }
 

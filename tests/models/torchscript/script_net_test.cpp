@@ -30,13 +30,14 @@ std::shared_ptr<const net> make_script(const std::string& file,
                                        const data_shape& data,
                                        option_values more = {}) {
   more.emplace("file", file);
-  auto recipe = built_in_nets().at("torchscript").recipe();
+  auto factory = built_in_nets().at("torchscript").factory();
   option_setter setter{std::move(more)};
-  recipe->describe(setter);
-  return recipe->make(data);
+  factory->describe(setter);
+  return factory->make(data);
 }
 
-/// A net [n, 6] -> [n, 3] of one matrix with this code and further tensors.
+/// Creates a model [n, 6] -> [n, 3] from `code`, a weight matrix and the
+/// tensors in `more`.
 std::shared_ptr<const net> make_script(const temporary_folder& folder,
                                        const std::string& code,
                                        std::vector<script_part> more = {}) {
@@ -47,7 +48,7 @@ std::shared_ptr<const net> make_script(const temporary_folder& folder,
   return make_script(file, rows);
 }
 
-std::string refusal(const std::string& code,
+std::string load_error(const std::string& code,
                     const std::vector<script_part>& more = {}) {
   temporary_folder folder;
   try {
@@ -82,16 +83,16 @@ def forward(self, x):
 
 } // namespace
 
-TEST_CASE("a script computes as the built-in net does", "[script_net]") {
+TEST_CASE("a scripted MLP matches the built-in model", "[script_net]") {
   temporary_folder folder;
   auto file = (folder / "mlp.pt").string();
   const data_shape data{{1, 4, 4}, 5};
   write_mlp_script(file, 16, 7, 5);
   auto script = make_script(file, data);
-  auto recipe = built_in_nets().at("mlp").recipe();
+  auto factory = built_in_nets().at("mlp").factory();
   option_setter setter{{{"hidden", std::vector<int64_t>{7}}}};
-  recipe->describe(setter);
-  auto built_in = recipe->make(data);
+  factory->describe(setter);
+  auto built_in = factory->make(data);
   REQUIRE(script->layout().numel() == built_in->layout().numel());
   CHECK(script->multiply_adds() == built_in->multiply_adds());
   CHECK(script->layout().entries()[0].name == "w1");
@@ -105,7 +106,7 @@ TEST_CASE("a script computes as the built-in net does", "[script_net]") {
   CHECK(gradient_of(*script).equal(gradient_of(*built_in)));
 }
 
-TEST_CASE("a script is the same in all threads and at any time",
+TEST_CASE("a script is deterministic across threads and calls",
           "[script_net]") {
   temporary_folder folder;
   auto model = make_script(folder, R"(
@@ -131,7 +132,7 @@ def forward(self, x):
   }
 }
 
-TEST_CASE("dropout of a script is that of the built-in layers",
+TEST_CASE("scripted dropout matches the built-in layer",
           "[script_net]") {
   temporary_folder folder;
   auto model = make_script(folder, R"(
@@ -152,9 +153,9 @@ def forward(self, x):
                     contains("random generator"));
 }
 
-TEST_CASE("what tracing has fixed follows the run", "[script_net]") {
+TEST_CASE("a traced module follows the training mode", "[script_net]") {
   temporary_folder folder;
-  // Traced in evaluation: no mode is asked for.
+  // Tracing in evaluation mode hard-codes training = False.
   auto model = make_script(folder, R"(
 def forward(self, x):
     x = torch.batch_norm(x, None, None, self.mean, self.var, False, 0.1, 1e-5, False)
@@ -165,7 +166,7 @@ def forward(self, x):
   CHECK_FALSE(train(*model).second.equal(model->start()->buffers));
 }
 
-TEST_CASE("a script keeps what it sets in its buffers", "[script_net]") {
+TEST_CASE("buffer updates of a script persist", "[script_net]") {
   temporary_folder folder;
   auto model = make_script(folder, R"(
 def forward(self, x):
@@ -184,7 +185,7 @@ def forward(self, x):
   CHECK(buffers[1].item<float>() != 0);
 }
 
-TEST_CASE("frozen parameters and whole numbers stay as they are",
+TEST_CASE("frozen parameters and integer buffers are constants",
           "[script_net]") {
   temporary_folder folder;
   auto model = make_script(folder, R"(
@@ -203,7 +204,7 @@ def forward(self, x):
     (input.flip(1) * 2).matmul(in_double.weights.view({3, 6}).t())));
 }
 
-TEST_CASE("tied parameters are one", "[script_net]") {
+TEST_CASE("tied parameters are stored once", "[script_net]") {
   temporary_folder folder;
   auto shared = at::ones({6, 6}).div(6);
   auto code = R"(
@@ -224,11 +225,11 @@ def forward(self, x):
   auto two = gradient_of(*separate);
   auto sum = two.narrow(0, 18, 36) + two.narrow(0, 54, 36);
   CHECK(at::allclose(gradient_of(*model).narrow(0, 18, 36), sum, 1e-4, 1e-5));
-  CHECK_THAT(refusal(code, {{"a", shared}, {"b", shared.t()}}),
+  CHECK_THAT(load_error(code, {{"a", shared}, {"b", shared.t()}}),
              contains("'b' shares some of its numbers with 'a'"));
 }
 
-TEST_CASE("one score for two classes is binary cross entropy", "[script_net]") {
+TEST_CASE("a single logit for two classes uses binary cross entropy", "[script_net]") {
   temporary_folder folder;
   auto file = (folder / "net.pt").string();
   write_script(file, {{"weight", at::ones({1, 6})}}, plain_code);
@@ -242,7 +243,7 @@ TEST_CASE("one score for two classes is binary cross entropy", "[script_net]") {
   CHECK(at::allclose(model->loss(scores, target), expected.mean()));
 }
 
-TEST_CASE("a script predicts numbers", "[script_net]") {
+TEST_CASE("a script supports regression", "[script_net]") {
   temporary_folder folder;
   auto file = (folder / "net.pt").string();
   write_script(file, {{"weight", at::ones({1, 6})}}, plain_code);
@@ -253,38 +254,38 @@ TEST_CASE("a script predicts numbers", "[script_net]") {
   CHECK(model->loss(output, at::ones({4}) * 4).item<float>() == 4);
 }
 
-TEST_CASE("scripts that cannot be right are refused", "[script_net]") {
-  auto says = [](const std::string& body, const std::string& expected,
+TEST_CASE("unsupported scripts are rejected", "[script_net]") {
+  auto check_error = [](const std::string& body, const std::string& expected,
                  const std::vector<script_part>& more = {}) {
     auto code = "def forward(self, x):\n" + body;
     INFO(code);
-    CHECK_THAT(refusal(code, more), contains(expected));
+    CHECK_THAT(load_error(code, more), contains(expected));
   };
-  says("    self.weight.mul_(2)\n    return torch.linear(x, self.weight)\n",
+  check_error("    self.weight.mul_(2)\n    return torch.linear(x, self.weight)\n",
        "being modified inplace");
-  says("    self.weight.detach().mul_(2)\n"
+  check_error("    self.weight.detach().mul_(2)\n"
        "    return torch.linear(x, self.weight)\n",
        "changes its parameter 'weight' itself");
-  says("    self.count.add_(1)\n"
+  check_error("    self.count.add_(1)\n"
        "    return torch.linear(x, self.weight) / self.count\n",
        "computes with 'count', which it changes",
        {{"count", at::zeros({}, at::kLong), kind::buffer}});
-  says("    self.mean.add_(1)\n    return torch.linear(x, self.weight)\n",
+  check_error("    self.mean.add_(1)\n    return torch.linear(x, self.weight)\n",
        "changes its buffer 'mean' in evaluation",
        {{"mean", at::zeros({}), kind::buffer}});
-  says("    return torch.linear(x + torch.rand_like(x), self.weight)\n",
+  check_error("    return torch.linear(x + torch.rand_like(x), self.weight)\n",
        "aten::rand_like draws random numbers");
-  says("    torch.save(x, \"x\")\n    return torch.linear(x, self.weight)\n",
+  check_error("    torch.save(x, \"x\")\n    return torch.linear(x, self.weight)\n",
        "aten::save reaches beyond");
-  says("    return torch.linear(x, self.weight)[:, 0:2]\n",
+  check_error("    return torch.linear(x, self.weight)[:, 0:2]\n",
        "forward returns [3, 2] for 3 samples, expected [3, 3]");
-  says("    return torch.linear(x.view(2, 6), self.weight)\n",
+  check_error("    return torch.linear(x.view(2, 6), self.weight)\n",
        "cannot train on 3 samples of [6]");
-  CHECK_THAT(refusal("def forward(self, x, y):\n    return x + y\n"),
+  CHECK_THAT(load_error("def forward(self, x, y):\n    return x + y\n"),
              contains("forward takes 'y' besides the batch"));
 }
 
-TEST_CASE("files that are no scripts are refused", "[script_net]") {
+TEST_CASE("invalid TorchScript files are rejected", "[script_net]") {
   temporary_folder folder;
   CHECK_THROWS_WITH(make_script("", rows), contains("model.file: is not set"));
   CHECK_THROWS_WITH(make_script((folder / "none.pt").string(), rows),

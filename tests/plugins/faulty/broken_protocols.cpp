@@ -1,4 +1,4 @@
-// Protocols that must not pass.
+// Protocols that must fail the conformance suite.
 
 #include "actors/protocols/swapping.hpp"
 #include "models/consensus/averaging.hpp"
@@ -10,12 +10,12 @@
 
 namespace broken {
 
-struct whisper;
+struct unregistered_message;
 
 } // namespace broken
 
 CAF_BEGIN_TYPE_ID_BLOCK(broken, caf::id_block::caps_messages::end)
-  CAF_ADD_TYPE_ID(broken, (broken::whisper))
+  CAF_ADD_TYPE_ID(broken, (broken::unregistered_message))
 CAF_END_TYPE_ID_BLOCK(broken)
 
 namespace broken {
@@ -38,9 +38,8 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(broken::again)
 
 namespace broken {
 
-/// Counts messages and waits for as many as there are neighbours: fine until
-/// one is late, lost or comes twice, or a neighbour is gone. And it never looks
-/// at what they say.
+/// Waits for as many messages as it has neighbors and ignores their content.
+/// Fails if a message is late, dropped or duplicated, or a neighbor is lost.
 class naive final : public protocol {
 public:
   naive(node_context& node, std::string fault)
@@ -51,15 +50,15 @@ public:
       [this](start_training) { start(); },
       [this](again) { node_.after(std::chrono::milliseconds{1}, again{}); },
       [this](const gradient_ready&) {
-        for (auto to : node_.out_neighbours())
-          node_.send(to, parameters{{}, node_.lend_weights()});
+        for (auto to : node_.out_neighbors())
+          node_.send(to, parameters{{}, node_.weights_payload()});
         computed_ = true;
         proceed();
       },
       [this](const parameters& x) {
         if (x.stamp.step != node_.step())
-          throw std::runtime_error("a message of another step");
-        ++heard_;
+          throw std::runtime_error("message from the wrong step");
+        ++received_count_;
         proceed();
       },
     };
@@ -68,7 +67,7 @@ public:
 private:
   void start() {
     if (fault_ == "throws")
-      throw std::runtime_error("no luck today");
+      throw std::runtime_error("injected failure");
     if (fault_ == "segfault")
       std::raise(SIGSEGV);
     if (fault_ == "endless")
@@ -78,9 +77,9 @@ private:
   }
 
   void proceed() {
-    if (!computed_ || heard_ != node_.in_neighbours().size())
+    if (!computed_ || received_count_ != node_.in_neighbors().size())
       return;
-    heard_ = 0;
+    received_count_ = 0;
     computed_ = false;
     local_step(node_);
     if (node_.finish_step())
@@ -89,15 +88,15 @@ private:
 
   node_context& node_;
   std::string fault_;
-  size_t heard_ = 0;
+  size_t received_count_ = 0;
   bool computed_ = false;
 };
 
-struct naive_recipe final : protocol_recipe {
+struct naive_factory final : protocol_factory {
   void describe(option_visitor& visitor) override {
     visitor.choice("fault", fault,
                    {"none", "throws", "segfault", "endless", "silent"},
-                   "what goes wrong in any case");
+                   "failure to inject at startup");
   }
 
   std::unique_ptr<protocol> make(node_context& node) const override {
@@ -105,37 +104,38 @@ struct naive_recipe final : protocol_recipe {
   }
 
   round_cost cost(const node_setting& node) const override {
-    return swap_cost(node, 1);
+    return exchange_cost(node, 1);
   }
 
   std::string fault = "none";
 };
 
-/// A message that nobody has registered.
-struct whisper {
+/// A message type that is deliberately not registered.
+struct unregistered_message {
   message_stamp stamp;
   tensor_payload weights;
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, whisper& x) {
+typename Inspector::result_type inspect(Inspector& f, unregistered_message& x) {
   return f(caf::meta::type_name("whisper"), x.stamp, x.weights);
 }
 
-/// Waits well, but looks at the machine's clock and hides what it does.
-class careless final : public swapping {
+/// Synchronizes correctly, but depends on the wall clock and misreports its
+/// cost.
+class careless final : public peer_protocol {
 public:
   explicit careless(node_context& node)
-    : swapping(node, swap_order::swap_within_update) {}
+    : peer_protocol(node, exchange_order::exchange_within_update) {}
 
   caf::behavior behavior() override {
-    return handlers_for<whisper>([](const whisper&) {});
+    return handlers_for<unregistered_message>([](const unregistered_message&) {});
   }
 
 private:
   void send_to(size_t index) override {
-    context().send(context().out_neighbours()[index],
-                   whisper{{}, context().lend_weights()});
+    context().send(context().out_neighbors()[index],
+                   unregistered_message{{}, context().weights_payload()});
   }
 
   void update() override {
@@ -145,7 +145,7 @@ private:
   }
 };
 
-struct careless_recipe final : protocol_recipe {
+struct careless_factory final : protocol_factory {
   void describe(option_visitor& visitor) override {
     visitor.real("strength", strength, {}, "");
   }
@@ -156,21 +156,21 @@ struct careless_recipe final : protocol_recipe {
 
   round_cost cost(const node_setting& node) const override {
     return {.steps = 1,
-            .messages = static_cast<double>(node.out_neighbours.size()),
+            .messages = static_cast<double>(node.out_neighbors.size()),
             .vectors = 0};
   }
 
   double strength = 1;
 };
 
-/// Does all that is asked for, but of what it remembers it shows a part.
-class forgetful final : public swapping {
+/// Correct, except that `visit_state` omits part of the state.
+class forgetful final : public peer_protocol {
 public:
   forgetful(node_context& node, bool admits)
-    : swapping(node, swap_order::swap_within_update), admits_(admits) {}
+    : peer_protocol(node, exchange_order::exchange_within_update), admits_(admits) {}
 
   bool visit_state(state_visitor& visitor) override {
-    return swapping::visit_state(visitor) && !admits_;
+    return peer_protocol::visit_state(visitor) && !admits_;
   }
 
   caf::behavior behavior() override {
@@ -185,8 +185,8 @@ private:
   void prepare() override { local_step(context()); }
 
   void send_to(size_t index) override {
-    context().send(context().out_neighbours()[index],
-                   parameters{{}, context().lend_weights()});
+    context().send(context().out_neighbors()[index],
+                   parameters{{}, context().weights_payload()});
   }
 
   void update() override {
@@ -197,13 +197,13 @@ private:
   }
 
   bool admits_;
-  // Not shown.
+  // Omitted from `visit_state`.
   std::vector<at::Tensor> received_;
 };
 
-struct forgetful_recipe final : protocol_recipe {
+struct forgetful_factory final : protocol_factory {
   void describe(option_visitor& visitor) override {
-    visitor.boolean("admits", admits, "it says that it does not show all");
+    visitor.boolean("admits", admits, "declare that snapshots are unsupported");
   }
 
   std::unique_ptr<protocol> make(node_context& node) const override {
@@ -211,19 +211,19 @@ struct forgetful_recipe final : protocol_recipe {
   }
 
   round_cost cost(const node_setting& node) const override {
-    return swap_cost(node, 1);
+    return exchange_cost(node, 1);
   }
 
   bool admits = false;
 };
 
 void add_components(plugin_registrar& to) {
-  to.protocols.add({"forgetful", "does not show all it remembers",
-                    [] { return std::make_unique<forgetful_recipe>(); }});
-  to.protocols.add({"naive", "fails when anything else does",
-                    [] { return std::make_unique<naive_recipe>(); }});
-  to.protocols.add({"careless", "breaks promises in silence",
-                    [] { return std::make_unique<careless_recipe>(); }});
+  to.protocols.add({"forgetful", "omits state from snapshots",
+                    [] { return std::make_unique<forgetful_factory>(); }});
+  to.protocols.add({"naive", "tolerates no faults",
+                    [] { return std::make_unique<naive_factory>(); }});
+  to.protocols.add({"careless", "silently violates the protocol contract",
+                    [] { return std::make_unique<careless_factory>(); }});
 }
 
 } // namespace broken

@@ -1,4 +1,4 @@
-// Goes wrong while it adds its components, as CAPS_TEST_FAULT says.
+// Fails during registration in the way that CAPS_TEST_FAULT selects.
 
 #include "messages/actors.hpp"
 #include "runtime/plugin/plugin.hpp"
@@ -18,11 +18,11 @@ void add_components(caps::plugin_registrar& to) {
   if (fault == "twice")
     to.optimizers.add(optimizer);
   if (fault == "taken")
-    to.protocols.add({"dsgd", "not the one", nullptr});
+    to.protocols.add({"dsgd", "duplicate name", nullptr});
   if (fault == "message")
     to.messages.add<caf::id_block::caps_messages>();
   if (fault == "throws")
-    throw std::runtime_error("the moon is full");
+    throw std::runtime_error("injected failure");
   if (fault == "throws a number")
     throw 42;
 }

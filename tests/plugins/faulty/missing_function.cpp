@@ -1,4 +1,4 @@
-// Calls what the program does not have.
+// References a symbol that the runtime does not export.
 
 #include "runtime/plugin/abi.hpp"
 

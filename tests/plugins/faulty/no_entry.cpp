@@ -1,4 +1,4 @@
-// Says what it was built for, but has no entry point.
+// Has the ABI marker, but no entry point.
 
 #include "runtime/plugin/abi.hpp"
 

@@ -9,7 +9,7 @@
 
 namespace {
 
-/// What differs may not even be loaded.
+/// Aborts if loaded: the ABI check must come first.
 [[maybe_unused]] const int end = (std::abort(), 0);
 
 } // namespace

@@ -6,50 +6,50 @@ CAF_BEGIN_TYPE_ID_BLOCK(momentum_gossip, caf::id_block::caps_messages::end)
 CAF_END_TYPE_ID_BLOCK(momentum_gossip)
 namespace momentum_gossip {
 using namespace caps;
-struct state { // what a node sends: where it is, and where it is heading
+struct state { // the message sent to each neighbor
   message_stamp stamp;
   tensor_payload weights, momentum;
 };
 template <class F> typename F::result_type inspect(F& f, state& x) {
   return f(caf::meta::type_name("state"), x.stamp, x.weights, x.momentum);
 }
-struct node final : swapping { // averages its momentum too (Yu et al. 2019)
+struct node final : peer_protocol { // averages its momentum too (Yu et al. 2019)
   node(node_context& context, double beta)
-    : swapping(context, swap_order::swap_within_update), beta_(beta) {}
-  caf::behavior behavior() override { // what messages do when it is their turn
+    : peer_protocol(context, exchange_order::exchange_within_update), beta_(beta) {}
+  caf::behavior behavior() override { // message handlers
     return handlers_for<state>([this](const state& x) {
       auto i = index_of(x.stamp.source);
       weights_of_[i] = context().accept(x.stamp, x.weights);
       momentum_of_[i] = context().accept(x.stamp, x.momentum);
     });
   }
-  bool visit_state(state_visitor& visitor) override { // what snapshots hold
+  bool visit_state(state_visitor& visitor) override { // snapshot contents
     visit_value(visitor, "momentum", momentum_);
     visit_value(visitor, "weights_of", weights_of_);
     visit_value(visitor, "momentum_of", momentum_of_);
-    return swapping::visit_state(visitor);
+    return peer_protocol::visit_state(visitor);
   }
-  void begin() override { // all are thought to be where this node begins
+  void begin() override { // assumes identical initial weights
     momentum_ = weights().read().new_zeros(weights().read().sizes());
     weights_of_.assign(mixing().size(), weights().read());
     momentum_of_.assign(mixing().size(), momentum_);
   }
-  bool edges_changed(const edge_changes& x) override { // nodes came or went
-    edge_changes::carry_or(weights_of_, x.in, weights().read());
-    edge_changes::carry_or(momentum_of_, x.in, momentum_);
+  bool edges_changed(const edge_changes& x) override { // membership changed
+    edge_changes::remap_or(weights_of_, x.in, weights().read());
+    edge_changes::remap_or(momentum_of_, x.in, momentum_);
     return true;
   }
-  void prepare() override { // the local step, once the gradient has come
+  void prepare() override { // the local step, after the gradient is ready
     const auto& gradient = context().parameters().gradient().read();
     momentum_ = momentum_.mul(beta_).add(gradient);
     auto rate = context().optimizer().learning_rate();
     weights().adopt(weights().read().sub(momentum_, rate));
   }
   void send_to(size_t i) override {
-    context().send(context().out_neighbours()[i], state{
-      {}, context().lend_weights(), to_payload(momentum_)});
+    context().send(context().out_neighbors()[i], state{
+      {}, context().weights_payload(), to_payload(momentum_)});
   }
-  void update() override { // once the neighbours' messages have come
+  void update() override { // runs after the neighbors' messages arrive
     weights().adopt(averaged(weights().read(), weights_of_));
     momentum_ = averaged(momentum_, momentum_of_);
   }
@@ -61,9 +61,9 @@ struct node final : swapping { // averages its momentum too (Yu et al. 2019)
   flat_buffer& weights() { return context().parameters().weights(); }
   double beta_;
   at::Tensor momentum_;
-  std::vector<at::Tensor> weights_of_, momentum_of_; // as they sent them last
+  std::vector<at::Tensor> weights_of_, momentum_of_; // last received values
 };
-struct recipe final : protocol_recipe {
+struct factory final : protocol_factory {
   void describe(option_visitor& visitor) override {
     visitor.real("beta", beta_, between_open(0, 1), "share of momentum kept");
   }
@@ -71,14 +71,14 @@ struct recipe final : protocol_recipe {
     return std::make_unique<node>(context, beta_);
   }
   round_cost cost(const node_setting& node) const override {
-    return swap_cost(node, 2);
+    return exchange_cost(node, 2);
   }
   double beta_ = 0.9;
 };
 void add_components(plugin_registrar& to) {
   to.messages.add<caf::id_block::momentum_gossip>();
   to.protocols.add({"momentum_gossip", "SGD whose momentum is averaged too",
-                    [] { return std::make_unique<recipe>(); }});
+                    [] { return std::make_unique<factory>(); }});
 }
 } // namespace momentum_gossip
 CAPS_PLUGIN(momentum_gossip::add_components)

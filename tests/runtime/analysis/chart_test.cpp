@@ -1,4 +1,4 @@
-// Axes, pictures and what may stand in them.
+// Tests axes, SVG figures and text escaping.
 
 #include "tests/support/catch.hpp"
 
@@ -33,7 +33,7 @@ std::vector<std::string> texts(const chart_axis& x) {
 
 using words = std::vector<std::string>;
 
-/// Elements of a picture with such a name and class.
+/// Counts the SVG elements with the given name and class prefix.
 int64_t count(const std::string& svg, const std::string& name,
               const std::string& kind = "") {
   int64_t result = 0;
@@ -61,7 +61,7 @@ line_chart chart_of(std::vector<chart_point> points) {
 
 } // namespace
 
-TEST_CASE("axes are marked at round numbers", "[chart]") {
+TEST_CASE("axis ticks are round numbers", "[chart]") {
   CHECK(texts({0, 10, axis_scale::linear, 5})
         == words{"0", "2", "4", "6", "8", "10"});
   CHECK(texts({0.31, 0.62, axis_scale::linear, 5})
@@ -74,11 +74,11 @@ TEST_CASE("axes are marked at round numbers", "[chart]") {
   CHECK(texts({1, 1, axis_scale::whole, 7}) == words{"1"});
   CHECK(texts({0.0004, 2, axis_scale::logarithmic, 5})
         == words{"1e-4", "0.001", "0.01", "0.1", "1", "10"});
-  // Not far enough apart for powers of ten, or not positive.
+  // Narrow or non-positive ranges fall back to a linear scale.
   CHECK(texts({1, 5, axis_scale::logarithmic, 5})
         == words{"1", "2", "3", "4", "5"});
   CHECK(texts({0, 500, axis_scale::logarithmic, 5}).front() == "0");
-  // As short as the others.
+  // Zero is printed without an exponent.
   CHECK(texts({0, 7e-14, axis_scale::linear, 5})
         == words{"0", "2e-14", "4e-14", "6e-14", "8e-14"});
   chart_axis bytes{0, 1.9e9, axis_scale::bytes, 5};
@@ -86,7 +86,7 @@ TEST_CASE("axes are marked at round numbers", "[chart]") {
   CHECK(texts(bytes) == words{"0.0", "0.5", "1.0", "1.5", "2.0"});
 }
 
-TEST_CASE("axes show all numbers between their ends", "[chart]") {
+TEST_CASE("axes cover the data range", "[chart]") {
   for (auto scale : {axis_scale::linear, axis_scale::percent, axis_scale::bytes,
                      axis_scale::logarithmic})
     for (auto [low, high] :
@@ -103,21 +103,21 @@ TEST_CASE("axes show all numbers between their ends", "[chart]") {
     }
 }
 
-TEST_CASE("a chart is a picture of its points", "[chart]") {
-  auto svg = chart_of({{1, 2}, {2, 4}, {3, 3}}).svg(picture_use::file);
+TEST_CASE("a line chart draws its points", "[chart]") {
+  auto svg = chart_of({{1, 2}, {2, 4}, {3, 3}}).svg(figure_target::file);
   CHECK(count(svg, "circle") == 3);
   CHECK(count(svg, "style") == 1);
   CHECK_THAT(svg, contains("a &lt;b&gt; &amp; &quot;c&quot;"));
   CHECK_THAT(svg, contains("node &#39;one&#39;: 3 at the end"));
-  CHECK(count(chart_of({{1, 2}}).svg(picture_use::page), "style") == 0);
+  CHECK(count(chart_of({{1, 2}}).svg(figure_target::page), "style") == 0);
 }
 
-TEST_CASE("what is no number is left out of a chart", "[chart]") {
+TEST_CASE("a chart omits non-finite values", "[chart]") {
   auto nan = std::numeric_limits<double>::quiet_NaN();
   auto inf = std::numeric_limits<double>::infinity();
   auto chart = chart_of({{1, 2}, {2, nan}, {3, inf}, {4, 5}});
   CHECK_FALSE(chart.empty());
-  auto svg = chart.svg(picture_use::page);
+  auto svg = chart.svg(figure_target::page);
   CHECK(count(svg, "circle") == 2);
   CHECK(svg.find("nan") == std::string::npos);
   CHECK(svg.find("inf") == std::string::npos);
@@ -127,58 +127,58 @@ TEST_CASE("what is no number is left out of a chart", "[chart]") {
         && x.attributes.at("d").find('h') == std::string::npos)
       CHECK(std::ranges::count(x.attributes.at("d"), 'M') == 2);
   CHECK(chart_of({{1, nan}}).empty());
-  CHECK(count(chart_of({}).svg(picture_use::page), "circle") == 0);
+  CHECK(count(chart_of({}).svg(figure_target::page), "circle") == 0);
 }
 
-TEST_CASE("a long line is drawn with fewer points", "[chart]") {
+TEST_CASE("long lines are downsampled", "[chart]") {
   std::vector<chart_point> points;
   for (int i = 0; i < 100'000; ++i)
     points.push_back({double(i), std::sin(i / 1000.)});
-  auto svg = chart_of(points).svg(picture_use::page);
+  auto svg = chart_of(points).svg(figure_target::page);
   CHECK(svg.size() < 20'000);
   CHECK(count(svg, "circle") == 0);
 }
 
-TEST_CASE("bars, graphs and matrices are pictures", "[chart]") {
+TEST_CASE("bar charts, graphs and confusion matrices render as SVG", "[chart]") {
   bar_chart bars{
     "b", "bars", "x", "y", axis_scale::percent, {{"0", 0.25}, {"1", 0.75}}};
-  CHECK(count(bars.svg(picture_use::page), "rect", "f0") == 2);
-  graph_picture graph{
+  CHECK(count(bars.svg(figure_target::page), "rect", "f0") == 2);
+  graph_figure graph{
     "g",
     "graph",
     {{"0", "node 0"}, {"1", "node 1"}, {"2", "node 2"}},
     {{0, 1, true, "0.5", "0 to 1", 1}, {1, 2, false, "0.25", "1 to 2", 0.5}}};
-  auto drawn = graph.svg(picture_use::file);
+  auto drawn = graph.svg(figure_target::file);
   CHECK(count(drawn, "circle", "node") == 3);
   CHECK(count(drawn, "path", "edge") == 2);
   CHECK(count(drawn, "path", "arrow") == 1);
   CHECK_THAT(drawn, contains(">0.25</text>"));
   graph.columns = 2;
-  CHECK(count(graph.svg(picture_use::page), "circle", "node") == 3);
-  // Nodes in a row: an edge past one of them is bowed around it.
+  CHECK(count(graph.svg(figure_target::page), "circle", "node") == 3);
+  // With collinear nodes, an edge curves around the node in between.
   graph.columns = 3;
-  CHECK(graph.svg(picture_use::page).find('Q') == std::string::npos);
+  CHECK(graph.svg(figure_target::page).find('Q') == std::string::npos);
   graph.edges.push_back({2, 0, true, "", "2 to 0", 1});
-  CHECK(graph.svg(picture_use::page).find('Q') != std::string::npos);
+  CHECK(graph.svg(figure_target::page).find('Q') != std::string::npos);
   confusion_matrix counts{3};
   counts.add(0, 0, 7);
   counts.add(1, 2, 4);
-  auto matrix = confusion_svg(counts, {}, "matrix", picture_use::file);
+  auto matrix = confusion_svg(counts, {}, "matrix", figure_target::file);
   CHECK(count(matrix, "rect", "heat") == 2);
-  CHECK_THAT(matrix, contains("4 of 4 samples of class 1 taken for 2"));
-  // No room for the numbers of a hundred classes.
+  CHECK_THAT(matrix, contains("4 of 4 samples of class 1 predicted as 2"));
+  // Counts are omitted with 100 classes.
   CHECK(
-    parse_xml(confusion_svg(confusion_matrix{100}, {}, "", picture_use::page))
+    parse_xml(confusion_svg(confusion_matrix{100}, {}, "", figure_target::page))
       .size()
     < 60);
 }
 
-TEST_CASE("text does no harm where it stands", "[chart]") {
+TEST_CASE("text is escaped and sanitized", "[chart]") {
   CHECK(escaped("<script>alert('&\"')</script>")
         == "&lt;script&gt;alert(&#39;&amp;&quot;&#39;)&lt;/script&gt;");
   CHECK(escaped("ä 例 🙂 \n") == "ä 例 🙂 \n");
   const std::string mark = "\xef\xbf\xbd";
-  // Control characters, cut-off and overlong UTF-8, surrogates, U+FFFF.
+  // Control characters, truncated and overlong UTF-8, surrogates, U+FFFF.
   CHECK(escaped(std::string{'a', '\0', 'b'}) == "a" + mark + "b");
   CHECK(escaped("\x1b[2J") == mark + "[2J");
   CHECK(escaped("\xc3") == mark);
@@ -191,7 +191,7 @@ TEST_CASE("text does no harm where it stands", "[chart]") {
   CHECK(shortened("äöüßx", 4) == "äöü…");
 }
 
-TEST_CASE("layers of a large net are shown by its parts", "[chart]") {
+TEST_CASE("layers of a large model are grouped by module", "[chart]") {
   auto names_of = [](int blocks) {
     finished_run run;
     for (int i = 0; i < blocks; ++i)
@@ -216,7 +216,7 @@ TEST_CASE("layers of a large net are shown by its parts", "[chart]") {
   CHECK(parts.at("layer1") == Approx(1.375));
 }
 
-TEST_CASE("a table is drawn as dots", "[chart]") {
+TEST_CASE("a table renders as a dot chart", "[chart]") {
   constexpr auto never = std::numeric_limits<double>::infinity();
   dot_chart x;
   x.title = "seconds";
@@ -228,19 +228,19 @@ TEST_CASE("a table is drawn as dots", "[chart]") {
                     {chart_dot{.value = 1, .spread = 2, .other = 3},
                      chart_dot{.value = 90, .spread = 1, .other = {}}}});
   CHECK_FALSE(x.empty());
-  auto complete = x.svg(picture_use::file);
+  auto complete = x.svg(figure_target::file);
   CHECK(count(complete, "circle", "f") == 4); // two in the legend
   CHECK(count(complete, "circle", "hollow") == 1);
   CHECK(count(complete, "path", "line") == 2);
   CHECK(complete.find("never") == std::string::npos);
-  // Nothing is known of the first; the second has no number.
+  // The first cell is missing; the second is infinite.
   x.rows.push_back(
     {"c", {std::nullopt, chart_dot{.value = never, .spread = 0, .other = {}}}});
-  auto lacking = x.svg(picture_use::file);
+  auto lacking = x.svg(figure_target::file);
   CHECK(count(lacking, "circle", "f") == 5);
   CHECK(lacking.find("c, far: never") != std::string::npos);
   CHECK(lacking.find("c, near") == std::string::npos);
-  // The dot of 90 is right of that of 1, and that of none beside all.
+  // From left to right: 1, 90, infinity.
   std::vector<double> places;
   for (const auto& element : parse_xml(lacking))
     if (element.name == "circle"

@@ -1,4 +1,5 @@
-// How pages say that test samples were classified: as computed by hand.
+// Checks the report's classification metrics against an independent
+// computation.
 
 #include "tests/support/catch.hpp"
 
@@ -12,7 +13,7 @@
 #include <limits>
 #include <map>
 
-namespace classified_report_test {
+namespace classification_report_test {
 
 using caps::test::check_self_contained;
 using caps::test::read_csv;
@@ -20,11 +21,11 @@ using caps::test::read_text;
 using caps::test::report;
 using caps::test::reported_scenario;
 using caps::test::summary_of;
-using caps::test::workshop;
+using caps::test::cli_sandbox;
 
 namespace {
 
-/// The class that a logistic regression gives a sample, computed by hand.
+/// Returns the class that a logistic regression predicts for a sample.
 int64_t class_of(const std::vector<double>& weight,
                  const std::vector<double>& bias, const float* pixels) {
   int64_t result = 0;
@@ -49,13 +50,13 @@ std::vector<double> numbers_of(const at::Tensor& x) {
 
 using class_counts = std::map<std::pair<int64_t, int64_t>, int64_t>;
 
-/// How often test samples of one class were taken for another, from the files
-/// of some nodes, whose mean is taken.
-class_counts counted(const workshop& shop, const std::vector<int>& nodes) {
+/// Computes the test confusion counts of the average of the nodes' saved
+/// weights.
+class_counts counted(const cli_sandbox& sandbox, const std::vector<int>& nodes) {
   std::vector<double> weight, bias;
   for (auto node : nodes) {
     auto file = caps::read_safetensors(
-      shop / "out" / (std::to_string(node) + ".safetensors"));
+      sandbox / "out" / (std::to_string(node) + ".safetensors"));
     for (const auto& tensor : file.tensors) {
       auto values = numbers_of(tensor.value);
       auto& to = tensor.value.dim() == 2 ? weight : bias;
@@ -65,7 +66,7 @@ class_counts counted(const workshop& shop, const std::vector<int>& nodes) {
     }
   }
   auto known = caps::built_in_components();
-  auto test = known.datasets->at("fashion_mnist").recipe()->make({"", 1}).test;
+  auto test = known.datasets->at("fashion_mnist").factory()->make({"", 1}).test;
   std::vector<int64_t> all(static_cast<size_t>(test->size()));
   for (size_t i = 0; i < all.size(); ++i)
     all[i] = static_cast<int64_t>(i);
@@ -82,12 +83,12 @@ class_counts counted(const workshop& shop, const std::vector<int>& nodes) {
 
 } // namespace
 
-TEST_CASE("classes are counted as the nets decide", "[classified_report]") {
-  workshop shop{reported_scenario};
-  // All of the test samples, so that the drawing of some is not in question.
-  REQUIRE(shop.train({"--set", "evaluation.test_length=0"}).code == 0);
-  auto got = report(shop, {"out", "--tables", "tables"})["runs"][0];
-  auto summary = summary_of(shop);
+TEST_CASE("confusion matrices match the models' predictions", "[classified_report]") {
+  cli_sandbox sandbox{reported_scenario};
+  // Use the full test set, so that subsampling does not matter.
+  REQUIRE(sandbox.train({"--set", "evaluation.test_length=0"}).code == 0);
+  auto got = report(sandbox, {"out", "--tables", "tables"})["runs"][0];
+  auto summary = summary_of(sandbox);
   const auto& models = got["classification"];
   REQUIRE(models.size() == 4);
   CHECK(models[0]["correct"].get<double>() / 10000
@@ -98,15 +99,15 @@ TEST_CASE("classes are counted as the nets decide", "[classified_report]") {
           == summary["nodes"][i]["test_acc"].get<double>());
   }
   std::map<std::string, class_counts> written;
-  for (auto& row : read_csv(shop / "tables" / "confusion.csv").rows)
+  for (auto& row : read_csv(sandbox / "tables" / "confusion.csv").rows)
     written[row["parameters"]]
            [{std::stoll(row["actual"]), std::stoll(row["predicted"])}]
       = std::stoll(row["samples"]);
-  auto expected = counted(shop, {1});
+  auto expected = counted(sandbox, {1});
   CHECK(written["node 1"] == expected);
-  CHECK(written["mean of all parameters"] == counted(shop, {0, 1, 2}));
+  CHECK(written["mean of all parameters"] == counted(sandbox, {0, 1, 2}));
   // Precision and recall by their definitions.
-  auto rows = read_csv(shop / "tables" / "classification_1.csv").rows;
+  auto rows = read_csv(sandbox / "tables" / "classification_1.csv").rows;
   REQUIRE(rows.size() == 12);
   double f1_sum = 0;
   for (int64_t c = 0; c < 10; ++c) {
@@ -130,23 +131,23 @@ TEST_CASE("classes are counted as the nets decide", "[classified_report]") {
     f1_sum += hits == 0 ? 0 : 2 * precision * recall / (precision + recall);
   }
   CHECK(std::stod(rows[10]["f1"]) == Approx(f1_sum / 10));
-  auto none = report(shop, {"out", "--classify", "none"})["runs"][0];
+  auto none = report(sandbox, {"out", "--classify", "none"})["runs"][0];
   CHECK(none["classification"].empty());
-  auto mean = report(shop, {"out", "--classify", "mean"})["runs"][0];
+  auto mean = report(sandbox, {"out", "--classify", "mean"})["runs"][0];
   CHECK(mean["classification"].size() == 1);
 }
 
-TEST_CASE("a regression has a report without classes", "[classified_report]") {
-  workshop shop{"[data]\nname = \"least_squares\"\n[model]\n"
+TEST_CASE("a regression report has no classification section", "[classified_report]") {
+  cli_sandbox sandbox{"[data]\nname = \"least_squares\"\n[model]\n"
                 "name = \"least_squares\"\n[optimizer]\nlr = 1e-4\n"};
-  REQUIRE(shop.train().code == 0);
-  auto got = report(shop, {"out"})["runs"][0];
+  REQUIRE(sandbox.train().code == 0);
+  auto got = report(sandbox, {"out"})["runs"][0];
   CHECK(got["mean_test_acc"].is_null());
   CHECK(got["classification"].empty());
   CHECK(got["remarks"].empty());
-  auto page = read_text(shop / "out" / "report.html");
+  auto page = read_text(sandbox / "out" / "report.html");
   check_self_contained(page);
   CHECK(page.find("Classification") == std::string::npos);
 }
 
-} // namespace classified_report_test
+} // namespace classification_report_test

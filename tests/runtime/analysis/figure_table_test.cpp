@@ -1,4 +1,4 @@
-// Tables of results, and the files that results are read from.
+// Tests report tables and the CSV reader.
 
 #include "tests/support/catch.hpp"
 
@@ -8,15 +8,15 @@
 #include "tests/runtime/support/xml.hpp"
 #include "tests/support/files.hpp"
 
-namespace figure_table_test {
+namespace report_table_test {
 
 using namespace caps;
 using caps::test::temporary_folder;
 
 namespace {
 
-figure_table sample_table() {
-  figure_table result{
+report_table sample_table() {
+  report_table result{
     "t", "A table", {{"run", "run"}, {"acc %", "acc"}, {"sent", "bytes"}}};
   result.add({cell_of(std::string{"a|b, \"c\" & <d>_{e}"}),
               cell_of(0.81234, 2, 100), bytes_cell(1234567)});
@@ -27,14 +27,14 @@ figure_table sample_table() {
 
 } // namespace
 
-TEST_CASE("a table as CSV has exact numbers", "[figure_table]") {
+TEST_CASE("CSV tables have full precision", "[figure_table]") {
   CHECK(sample_table().csv()
         == "run,acc,bytes\n"
            "\"a|b, \"\"c\"\" & <d>_{e}\",0.81234,1234567\n"
            "plain,,0\n");
 }
 
-TEST_CASE("a table as Markdown, LaTeX and HTML", "[figure_table]") {
+TEST_CASE("tables render as Markdown, LaTeX and HTML", "[figure_table]") {
   auto x = sample_table();
   CHECK(x.markdown()
         == "| run | acc % | sent |\n"
@@ -56,7 +56,7 @@ TEST_CASE("a table as Markdown, LaTeX and HTML", "[figure_table]") {
   CHECK_THAT(html, contains("a|b, &quot;c&quot; &amp; &lt;d&gt;_{e}"));
 }
 
-TEST_CASE("a CSV file is read by the names of its columns", "[figure_table]") {
+TEST_CASE("CSV fields are accessed by column name", "[figure_table]") {
   temporary_folder folder;
   auto file
     = folder.write_text("x.csv", "a,b,c\n1,2.5,\"x, y\"\n-3,,\nnan\n1,2");
@@ -71,24 +71,23 @@ TEST_CASE("a CSV file is read by the names of its columns", "[figure_table]") {
   CHECK(in.integer("a") == -3);
   CHECK_FALSE(in.real("b"));
   CHECK_THROWS_WITH(in.next(),
-                    contains("x.csv:4: damaged: 1 fields, expected 3"));
-  // A line without an end is still being written.
+                    contains("x.csv:4: malformed CSV: 1 fields, expected 3"));
+  // An unterminated line is still being written.
   CHECK_FALSE(in.next());
 }
 
-TEST_CASE("a damaged CSV file is refused with the place", "[figure_table]") {
+TEST_CASE("CSV errors include their location", "[figure_table]") {
   temporary_folder folder;
   auto file = folder.write_text("x.csv", "a,b\n1x,2y\n\"1,2\n");
   csv_reader in{file, {"a"}};
   REQUIRE(in.next());
   CHECK_THROWS_WITH(in.integer("a"),
-                    contains("x.csv:2: damaged: a: expected an integer, found "
-                             "'1x'"));
+                    contains("x.csv:2: malformed CSV: a: expected an integer, found '1x'"));
   CHECK_THROWS_WITH(in.real("b"), contains("expected a number, found '2y'"));
   CHECK_THROWS_AS(in.next(), data_error);
   CHECK_THROWS_WITH((csv_reader{file, {"a", "c"}}),
-                    contains("there is no column 'c'"));
+                    contains("missing column 'c'"));
   CHECK_THROWS_AS((csv_reader{folder / "none.csv", {}}), data_error);
 }
 
-} // namespace figure_table_test
+} // namespace report_table_test

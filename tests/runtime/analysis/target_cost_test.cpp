@@ -1,4 +1,4 @@
-// What a run had taken by the time it came to an accuracy.
+// Tests the time and traffic needed to reach a target accuracy.
 
 #include "tests/support/catch.hpp"
 
@@ -23,7 +23,7 @@ metrics_row row(node_id node, int64_t epoch, double time, uint64_t bytes,
   return result;
 }
 
-/// Two nodes, which are measured after epochs 1 and 3.
+/// Two nodes, evaluated after epochs 1 and 3.
 const std::vector<metrics_row> rows{
   row(0, 1, 1.0, 100, 0.4),          row(1, 1, 2.0, 300, 0.6),
   row(0, 2, 3.0, 200, std::nullopt), row(1, 2, 4.0, 600, std::nullopt),
@@ -31,7 +31,7 @@ const std::vector<metrics_row> rows{
 
 } // namespace
 
-TEST_CASE("targets are reached between two measurements", "[target_cost]") {
+TEST_CASE("the cost to target is interpolated between evaluations", "[target_cost]") {
   auto x = cost_of_target(rows, 0.6); // halfway from 0.5 to 0.7
   REQUIRE(x);
   CHECK(x->seconds == Approx(4));
@@ -39,14 +39,14 @@ TEST_CASE("targets are reached between two measurements", "[target_cost]") {
   CHECK(cost_of_target(rows, 0.7)->seconds == Approx(6));
 }
 
-TEST_CASE("the first measurement may be beyond the target", "[target_cost]") {
+TEST_CASE("the first evaluation can already meet the target", "[target_cost]") {
   auto x = cost_of_target(rows, 0.5);
   REQUIRE(x);
   CHECK(x->seconds == Approx(2));
   CHECK(x->bytes == Approx(400));
 }
 
-TEST_CASE("some targets are never reached", "[target_cost]") {
+TEST_CASE("an unreached target has no cost", "[target_cost]") {
   CHECK_FALSE(cost_of_target(rows, 0.71));
   CHECK_FALSE(cost_of_target({}, 0.1));
 }

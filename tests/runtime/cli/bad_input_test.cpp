@@ -1,5 +1,4 @@
-// What the program says of input it cannot use, and with which exit code it
-// ends. The program itself is run.
+// End-to-end tests of error messages and exit codes for invalid input.
 
 #include "tests/support/catch.hpp"
 
@@ -16,26 +15,25 @@
 
 #include <fmt/format.h>
 
-using caps::test::workshop;
+using caps::test::cli_sandbox;
 
 namespace {
 
-/// The error message is one line, nothing else is printed, and nothing is left
-/// behind.
-void check_refused(const workshop& shop, const caps::test::process_result& got,
+/// Checks for a one-line error, no other output, and no created directories.
+void check_rejected(const cli_sandbox& sandbox, const caps::test::process_result& got,
                    const std::string& expected, int code = 2) {
   CHECK(got.err == "error: " + expected + "\n");
   CHECK(got.out == "");
   CHECK(got.code == code);
-  CHECK_FALSE(std::filesystem::exists(shop / "out"));
-  CHECK_FALSE(std::filesystem::exists(shop / "runs"));
+  CHECK_FALSE(std::filesystem::exists(sandbox / "out"));
+  CHECK_FALSE(std::filesystem::exists(sandbox / "runs"));
 }
 
-/// Trains what `text` says.
+/// Runs the scenario `text` and checks that it is rejected.
 void check_scenario(const std::string& text, const std::string& expected,
                     int code = 2) {
-  workshop shop{text};
-  check_refused(shop, shop.train(), expected, code);
+  cli_sandbox sandbox{text};
+  check_rejected(sandbox, sandbox.train(), expected, code);
 }
 
 template <class Registry>
@@ -45,42 +43,41 @@ std::string names(const Registry& x) {
 
 } // namespace
 
-TEST_CASE("a scenario that cannot be read is refused", "[bad_input]") {
-  workshop shop;
-  check_refused(shop, shop.caps({"--scenario", "none.toml"}),
+TEST_CASE("a scenario that cannot be read is rejected", "[bad_input]") {
+  cli_sandbox sandbox;
+  check_rejected(sandbox, sandbox.caps({"--scenario", "none.toml"}),
                 "none.toml: cannot read the scenario: No such file or "
                 "directory");
-  check_refused(shop, shop.caps({"--scenario", "."}),
-                ".: is a folder, expected a scenario file (TOML)");
+  check_rejected(sandbox, sandbox.caps({"--scenario", "."}),
+                ".: is a directory, expected a scenario file (TOML)");
   if (geteuid() != 0) { // root may read everything
-    std::filesystem::permissions(shop / "scenario.toml",
+    std::filesystem::permissions(sandbox / "scenario.toml",
                                  std::filesystem::perms::none);
-    check_refused(shop, shop.train(),
+    check_rejected(sandbox, sandbox.train(),
                   "scenario.toml: cannot read the scenario: Permission denied");
   }
 }
 
-TEST_CASE("a name leads to no folder elsewhere", "[bad_input]") {
-  workshop shop;
+TEST_CASE("a run name cannot escape the output directory", "[bad_input]") {
+  cli_sandbox sandbox;
   for (std::string name : {"../elsewhere", "/tmp/elsewhere", "..", "a/b"})
-    check_refused(shop,
-                  shop.caps({"--scenario", "scenario.toml", "--set",
+    check_rejected(sandbox,
+                  sandbox.caps({"--scenario", "scenario.toml", "--set",
                              "name='" + name + "'"}),
-                  "the name '" + name
-                    + "' is that of no folder in runs (it may not be empty, "
-                      "'.' or '..', nor hold a '/'); give another one");
+                  "'" + name
+                    + "' is not a valid name for a subdirectory of runs: it must not be empty, '.' or '..', or contain '/'");
 }
 
-TEST_CASE("wrong TOML is refused", "[bad_input]") {
-  workshop shop{"name = \"x\"\n[nodes\ncount = 3\n"};
-  auto got = shop.train();
+TEST_CASE("malformed TOML is rejected", "[bad_input]") {
+  cli_sandbox sandbox{"name = \"x\"\n[nodes\ncount = 3\n"};
+  auto got = sandbox.train();
   // The wording is the parser's.
   CHECK_THAT(got.err, starts_with("error: scenario.toml:2:7: "));
   CHECK(std::ranges::count(got.err, '\n') == 1);
   CHECK(got.code == 2);
 }
 
-TEST_CASE("unknown keys are refused, with the nearest known one",
+TEST_CASE("unknown keys are rejected with a suggestion",
           "[bad_input]") {
   check_scenario("[topology]\nknd = \"ring\"\n",
                  "scenario.toml:2:1: unknown key 'topology.knd'; did you mean "
@@ -89,11 +86,10 @@ TEST_CASE("unknown keys are refused, with the nearest known one",
                  "scenario.toml:1:2: unknown key 'topolgy'; did you mean "
                  "'topology'?");
   check_scenario("[nodes]\n  xyz = 1\n",
-                 "scenario.toml:2:3: unknown key 'nodes.xyz'; known here: "
-                 "count");
+                 "scenario.toml:2:3: unknown key 'nodes.xyz'; valid keys: count");
 }
 
-TEST_CASE("values of the wrong type are refused", "[bad_input]") {
+TEST_CASE("values of the wrong type are rejected", "[bad_input]") {
   check_scenario("[nodes]\ncount = \"three\"\n",
                  "scenario.toml:2:9: nodes.count: expected an integer, found "
                  "\"three\" (string)");
@@ -101,72 +97,63 @@ TEST_CASE("values of the wrong type are refused", "[bad_input]") {
                                 "[nodes], found 3 (integer)");
 }
 
-TEST_CASE("values out of range are refused", "[bad_input]") {
+TEST_CASE("values out of range are rejected", "[bad_input]") {
   check_scenario("[nodes]\ncount = 0\n",
                  "scenario.toml:2:9: nodes.count: 0 (integer) is out of range, "
                  "expected at least 1 and at most 1000000");
 }
 
-TEST_CASE("unknown components are refused, with the known ones",
+TEST_CASE("unknown components are rejected with a list of valid names",
           "[bad_input]") {
   check_scenario("[protocol]\nname = \"dsgdd\"\n",
-                 "scenario.toml:2:8: protocol.name: there is no 'dsgdd' (did "
-                 "you mean 'dsgd'?); known: "
+                 "scenario.toml:2:8: protocol.name: unknown value 'dsgdd' (did you mean 'dsgd'?); known: "
                    + names(caps::built_in_protocols()));
   check_scenario("[model]\nname = \"transformer\"\n",
-                 "scenario.toml:2:8: model.name: there is no 'transformer'; "
-                 "known: "
+                 "scenario.toml:2:8: model.name: unknown value 'transformer'; known: "
                    + names(caps::built_in_nets()));
   check_scenario("[data]\nname = \"imagenet\"\n",
-                 "scenario.toml:2:8: data.name: there is no 'imagenet'; "
-                 "known: "
+                 "scenario.toml:2:8: data.name: unknown value 'imagenet'; known: "
                    + names(caps::built_in_datasets()));
   check_scenario("[topology]\nkind = \"moebius\"\n",
-                 "scenario.toml:2:8: topology.kind: there is no 'moebius'; "
-                 "known: "
+                 "scenario.toml:2:8: topology.kind: unknown value 'moebius'; known: "
                    + names(caps::built_in_topologies()));
 }
 
-TEST_CASE("an option the protocol does not have is refused", "[bad_input]") {
+TEST_CASE("an option the protocol does not have is rejected", "[bad_input]") {
   check_scenario("[protocol]\nname = \"dsgd\"\nwarp = 9\n",
-                 "scenario.toml:3:1: unknown key 'protocol.warp'; known here: "
-                 "compressor, mix, name");
+                 "scenario.toml:3:1: unknown key 'protocol.warp'; valid keys: compressor, mix, name");
 }
 
-TEST_CASE("a graph that is not connected is refused", "[bad_input]") {
+TEST_CASE("a graph that is not connected is rejected", "[bad_input]") {
   check_scenario("[nodes]\ncount = 4\n[topology]\nkind = \"edges\"\n"
                  "edges = [0, 1, 2, 3]\n",
                  "scenario.toml:4:8: the graph is not connected: from node 0 "
                  "only nodes 0, 1 can be reached");
 }
 
-TEST_CASE("more shards than samples are refused", "[bad_input]") {
+TEST_CASE("more shards than samples are rejected", "[bad_input]") {
   check_scenario("[nodes]\ncount = 9\n[data]\nname = \"synthetic\"\n"
                  "train = 5\n[partition]\nkind = \"iid\"\n",
-                 "scenario.toml:6:1: partition 'iid' cannot make 9 shards of 5 "
-                 "samples");
+                 "scenario.toml:6:1: partition 'iid' cannot make 9 shards from 5 samples");
   check_scenario("[nodes]\ncount = 9\n[data]\nname = \"synthetic\"\n"
                  "train = 5\n",
-                 "scenario.toml:2:9: partition 'iid' cannot make 9 shards of 5 "
-                 "samples");
+                 "scenario.toml:2:9: partition 'iid' cannot make 9 shards from 5 samples");
 }
 
-TEST_CASE("a model that does not fit the data is refused", "[bad_input]") {
+TEST_CASE("a model that does not fit the data is rejected", "[bad_input]") {
   check_scenario("[data]\nname = \"least_squares\"\n[model]\n"
                  "name = \"lenet5\"\n",
                  "scenario.toml:3:1: model 'lenet5' is a classifier, but the "
                  "data has regression targets; use 'mlp' or 'least_squares'");
   check_scenario("[data]\nname = \"synthetic\"\nheight = 8\nwidth = 8\n"
                  "[model]\nname = \"lenet5\"\n",
-                 "scenario.toml:5:1: model 'lenet5' takes pictures [channels, "
-                 "height, width] of at least 12 x 12 pixels; a sample of the "
-                 "data is [1, 8, 8]");
+                 "scenario.toml:5:1: model 'lenet5' requires images [channels, height, width] of at least 12 x 12 pixels, got shape [1, 8, 8]");
 }
 
 TEST_CASE("missing data names the package to install", "[bad_input]") {
-  workshop shop{"[data]\nname = \"fashion_mnist\"\npath = \"nowhere\"\n"};
-  auto nowhere = (shop / "nowhere").string();
-  check_refused(shop, shop.train(),
+  cli_sandbox sandbox{"[data]\nname = \"fashion_mnist\"\npath = \"nowhere\"\n"};
+  auto nowhere = (sandbox / "nowhere").string();
+  check_rejected(sandbox, sandbox.train(),
                 "no Fashion-MNIST data: train-images-idx3-ubyte.gz not found "
                 "in "
                   + nowhere + "/fashion_mnist, " + nowhere + "/fashion-mnist, "
@@ -175,15 +162,15 @@ TEST_CASE("missing data names the package to install", "[bad_input]") {
                 3);
 }
 
-TEST_CASE("damaged data is refused", "[bad_input]") {
+TEST_CASE("corrupt data is rejected", "[bad_input]") {
   using caps::test::gzip;
   using caps::test::idx;
   using caps::test::pattern;
-  workshop shop{"[data]\nname = \"fashion_mnist\"\npath = \"data\"\n"
+  cli_sandbox sandbox{"[data]\nname = \"fashion_mnist\"\npath = \"data\"\n"
                 "[model]\nname = \"mlp\"\n"};
   auto write = [&](const std::string& name, const caps::test::bytes& content) {
-    std::filesystem::create_directories(shop / "data");
-    caps::test::write_text(shop / "data" / name,
+    std::filesystem::create_directories(sandbox / "data");
+    caps::test::write_text(sandbox / "data" / name,
                            {content.begin(), content.end()});
   };
   constexpr uint32_t count = 60;
@@ -194,102 +181,99 @@ TEST_CASE("damaged data is refused", "[bad_input]") {
   for (auto name : {"train-labels-idx1-ubyte.gz", "t10k-labels-idx1-ubyte.gz"})
     write(name, labels);
   auto file = std::string{"train-images-idx3-ubyte.gz"};
-  auto folder = (shop / "data").string() + "/";
-  SECTION("whole, it is not") {
-    CHECK(shop.train().code == 0);
+  auto folder = (sandbox / "data").string() + "/";
+  SECTION("intact data is accepted") {
+    CHECK(sandbox.train().code == 0);
   }
-  SECTION("cut off") {
+  SECTION("truncated") {
     auto half = pictures;
     half.resize(half.size() / 2);
     write(file, half);
-    check_refused(shop, shop.train(),
+    check_rejected(sandbox, sandbox.train(),
                   "'" + folder + file
-                    + "' is cut off: the compressed data breaks off at byte "
-                    + std::to_string(half.size()) + " of the file",
+                    + "' is truncated: the gzip stream ends unexpectedly at byte "
+                    + std::to_string(half.size()),
                   3);
   }
   SECTION("corrupt") {
     auto bad = pictures;
     bad[bad.size() / 2] ^= 0x55;
     write(file, bad);
-    auto got = shop.train();
-    // Where a flipped byte shows is up to the compression.
+    auto got = sandbox.train();
+    // The offset of the error depends on the compressor.
     CHECK_THAT(got.err,
-               starts_with("error: '" + folder + file + "' is damaged: "));
+               starts_with("error: '" + folder + file + "' is corrupt: "));
     CHECK(got.code == 3);
   }
-  SECTION("labels of another number of pictures") {
+  SECTION("label and image counts differ") {
     write("train-labels-idx1-ubyte.gz", gzip(idx({2}, {1, 2})));
-    check_refused(shop, shop.train(),
+    check_rejected(sandbox, sandbox.train(),
                   "'" + folder
-                    + "train-labels-idx1-ubyte.gz' holds 2 labels, but there "
-                      "are 60 pictures",
+                    + "train-labels-idx1-ubyte.gz' has 2 labels, but there are 60 images",
                   3);
   }
 }
 
-TEST_CASE("a folder with something in it is not written to", "[bad_input]") {
-  workshop shop;
-  std::filesystem::create_directories(shop / "full" / "of" / "things");
-  check_refused(shop,
-                shop.caps({"--scenario", "scenario.toml", "--out", "full"}),
-                "--out full: the folder is not empty; give another one, or "
-                "--force to replace the results in it and leave all else");
-  check_refused(
-    shop, shop.caps({"--scenario", "scenario.toml", "--out", "scenario.toml"}),
-    "--out scenario.toml: is a file, expected a folder");
+TEST_CASE("a nonempty output directory requires --force", "[bad_input]") {
+  cli_sandbox sandbox;
+  std::filesystem::create_directories(sandbox / "full" / "of" / "things");
+  check_rejected(sandbox,
+                sandbox.caps({"--scenario", "scenario.toml", "--out", "full"}),
+                "--out full: the directory is not empty; choose another, or use --force to replace its results (other files are kept)");
+  check_rejected(
+    sandbox, sandbox.caps({"--scenario", "scenario.toml", "--out", "scenario.toml"}),
+    "--out scenario.toml: is a file, expected a directory");
   auto forced
-    = shop.caps({"--scenario", "scenario.toml", "--out", "full", "--force"});
+    = sandbox.caps({"--scenario", "scenario.toml", "--out", "full", "--force"});
   CHECK(forced.code == 0);
-  CHECK(std::filesystem::exists(shop / "full" / "metrics.csv"));
-  CHECK(std::filesystem::exists(shop / "full" / "of" / "things"));
+  CHECK(std::filesystem::exists(sandbox / "full" / "metrics.csv"));
+  CHECK(std::filesystem::exists(sandbox / "full" / "of" / "things"));
 }
 
-TEST_CASE("a folder that cannot be made is an error of the machine",
+TEST_CASE("failure to create the output directory is a system error",
           "[bad_input]") {
-  workshop shop;
-  auto got = shop.caps({"--scenario", "scenario.toml", "--out", "/proc/x/y"});
+  cli_sandbox sandbox;
+  auto got = sandbox.caps({"--scenario", "scenario.toml", "--out", "/proc/x/y"});
   CHECK(got.err
-        == "error: cannot make the folder /proc/x/y: No such file or "
-           "directory\n");
+        == "error: cannot create the directory /proc/x/y: No such file or directory\n");
   CHECK(got.code == 1);
 }
 
-TEST_CASE("settings of the command line are named when they are wrong",
+TEST_CASE("errors in --set name the override",
           "[bad_input]") {
-  workshop shop;
-  check_refused(shop, shop.train({"--set", "optimizer.lr"}),
+  cli_sandbox sandbox;
+  check_rejected(sandbox, sandbox.train({"--set", "optimizer.lr"}),
                 "--set optimizer.lr: expected key=value, such as --set "
                 "optimizer.lr=0.1");
-  check_refused(shop, shop.train({"--set", "optimizer.lt=1"}),
+  check_rejected(sandbox, sandbox.train({"--set", "optimizer.lt=1"}),
                 "--set optimizer.lt=1: unknown key 'optimizer.lt'; did you "
                 "mean 'lr'?");
-  check_refused(shop, shop.train({"--set", "optimizer.lr=fast"}),
+  check_rejected(sandbox, sandbox.train({"--set", "optimizer.lr=fast"}),
                 "--set optimizer.lr=fast: optimizer.lr: expected a number, "
                 "found \"fast\" (string)");
-  check_refused(shop, shop.train({"--seed", "-1"}),
+  check_rejected(sandbox, sandbox.train({"--seed", "-1"}),
                 "--set seed=-1: seed: -1 (integer) is out of range, expected "
                 "at least 0");
 }
 
-TEST_CASE("a wrong command line is refused", "[bad_input]") {
-  workshop shop;
+TEST_CASE("an invalid command line is rejected", "[bad_input]") {
+  cli_sandbox sandbox;
   auto hint = std::string{"; see caps_runtime --help"};
-  check_refused(shop, shop.caps({}), "--scenario is required" + hint);
-  check_refused(shop, shop.train({"--bogus"}),
+  check_rejected(sandbox, sandbox.caps({}), "--scenario is required" + hint);
+  check_rejected(sandbox, sandbox.train({"--bogus"}),
                 "The following argument was not expected: --bogus" + hint);
-  check_refused(shop, shop.train({"--clock", "sundial"}),
+  check_rejected(sandbox, sandbox.train({"--clock", "sundial"}),
                 "--clock: sundial not in {virtual,real}" + hint);
-  auto threads = shop.train({"--threads", "0"});
-  // The words are those of CLI11, and later versions have others.
+  auto threads = sandbox.train({"--threads", "0"});
+  // The wording depends on the CLI11 version.
   auto later = threads.err.find("[1 - 1024]") != std::string::npos;
-  check_refused(shop, threads,
+  check_rejected(sandbox, threads,
                 fmt::format("--threads: Value 0 not in range {}",
                             later ? "[1 - 1024]" : "1 to 1024")
                   + hint);
-  check_refused(shop, shop.train({"--processes", "4"}),
+  check_rejected(sandbox, sandbox.train({"--processes", "4"}),
                 "--processes 4: the scenario has only 3 nodes");
-  check_refused(shop, shop.train({"--processes", "2", "--clock", "virtual"}),
+  check_rejected(sandbox, sandbox.train({"--processes", "2", "--clock", "virtual"}),
                 "--clock virtual: the virtual clock cannot run on several "
                 "processes; use --clock real, or run in one process");
 }

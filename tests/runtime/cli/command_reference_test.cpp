@@ -1,5 +1,4 @@
-// Completion of the command line, the manual page, and --version. The program
-// itself is run, and bash.
+// End-to-end tests of shell completion, the man page and --version.
 
 #include "tests/support/catch.hpp"
 
@@ -9,15 +8,15 @@
 
 namespace command_reference_test {
 
-using caps::test::workshop;
+using caps::test::cli_sandbox;
 using caps::test::write_text;
 
 namespace {
 
-/// The words that bash offers for the last of these.
-std::string completed(const workshop& shop, const std::string& words) {
+/// Returns bash's completions for the last of `words`.
+std::string completed(const cli_sandbox& sandbox, const std::string& words) {
   caps::test::process_options options;
-  options.folder = shop.path();
+  options.folder = sandbox.path();
   auto got = caps::test::run(
     {"/bin/bash", "-c",
      "source completion; COMP_WORDS=(" + words
@@ -29,7 +28,7 @@ std::string completed(const workshop& shop, const std::string& words) {
   return got.out;
 }
 
-/// The long options in a text, each once.
+/// Returns the long options that occur in `text`.
 std::set<std::string> options_in(const std::string& text) {
   std::set<std::string> result;
   for (auto i = text.find("--"); i != std::string::npos;
@@ -49,35 +48,35 @@ const std::vector<std::string> commands{
 } // namespace
 
 TEST_CASE("bash completes the command line", "[command_reference]") {
-  workshop shop;
-  auto script = shop.caps({"document", "bash"});
+  cli_sandbox sandbox;
+  auto script = sandbox.caps({"document", "bash"});
   REQUIRE(script.code == 0);
-  write_text(shop / "completion", script.out);
-  CHECK(completed(shop, "caps_runtime che") == "check\n");
-  CHECK(completed(shop, "caps_runtime --scen") == "--scenario\n");
-  CHECK(completed(shop, "caps_runtime --clock ''") == "virtual real\n");
-  CHECK(completed(shop, "caps_runtime check --clo") == "--clock\n");
-  CHECK(completed(shop, "caps_runtime list swa") == "swaps\n");
-  CHECK(completed(shop, "caps_runtime document z") == "zsh\n");
-  // Files are left to bash itself, and there is nothing to say of numbers.
-  CHECK(completed(shop, "caps_runtime check sc") == "\n");
-  CHECK(completed(shop, "caps_runtime --out check") == "\n");
-  CHECK(completed(shop, "caps_runtime --seed ''") == "\n");
+  write_text(sandbox / "completion", script.out);
+  CHECK(completed(sandbox, "caps_runtime che") == "check\n");
+  CHECK(completed(sandbox, "caps_runtime --scen") == "--scenario\n");
+  CHECK(completed(sandbox, "caps_runtime --clock ''") == "virtual real\n");
+  CHECK(completed(sandbox, "caps_runtime check --clo") == "--clock\n");
+  CHECK(completed(sandbox, "caps_runtime list swa") == "swaps\n");
+  CHECK(completed(sandbox, "caps_runtime document z") == "zsh\n");
+  // File names are left to bash, and numbers have no completions.
+  CHECK(completed(sandbox, "caps_runtime check sc") == "\n");
+  CHECK(completed(sandbox, "caps_runtime --out check") == "\n");
+  CHECK(completed(sandbox, "caps_runtime --seed ''") == "\n");
 }
 
-TEST_CASE("references name every option of --help", "[command_reference]") {
-  workshop shop;
-  auto man = shop.caps({"document", "man"}).out;
+TEST_CASE("the man page and completions cover every option", "[command_reference]") {
+  cli_sandbox sandbox;
+  auto man = sandbox.caps({"document", "man"}).out;
   auto plain = man;
   for (auto i = plain.find("\\-"); i != std::string::npos;
        i = plain.find("\\-", i))
     plain.erase(i, 1);
-  auto bash = shop.caps({"document", "bash"}).out;
-  auto zsh = shop.caps({"document", "zsh"}).out;
+  auto bash = sandbox.caps({"document", "bash"}).out;
+  auto zsh = sandbox.caps({"document", "zsh"}).out;
   CHECK_THAT(man, starts_with(".TH CAPS_RUNTIME 1 "));
   CHECK_THAT(zsh, starts_with("#compdef caps_runtime\n"));
   for (const auto& command : commands) {
-    auto help = shop.caps({command, "--help"});
+    auto help = sandbox.caps({command, "--help"});
     REQUIRE(help.code == 0);
     auto options = options_in(help.out);
     CHECK(options.size() >= 1);
@@ -88,15 +87,15 @@ TEST_CASE("references name every option of --help", "[command_reference]") {
         CHECK((x + " " + std::to_string(known.count(x))) == x + " 1");
     }
   }
-  // What the launcher alone passes is for nobody else.
+  // Internal options are hidden.
   CHECK(options_in(plain).count("--join") == 0);
-  CHECK(shop.caps({"document", "poems"}).code == 2);
+  CHECK(sandbox.caps({"document", "poems"}).code == 2);
 }
 
-TEST_CASE("--version names what decides the arithmetic",
+TEST_CASE("--version lists libraries, compiler and CPU kernels",
           "[command_reference]") {
-  workshop shop;
-  auto got = shop.caps({"--version"});
+  cli_sandbox sandbox;
+  auto got = sandbox.caps({"--version"});
   CHECK(got.code == 0);
   for (auto part : {"caps_runtime ", "CAF 0.17", "LibTorch ",
                     "\ncompiler: ", "\nCPU kernels: ", " (LibTorch)"})

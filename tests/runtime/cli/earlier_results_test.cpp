@@ -1,4 +1,4 @@
-// What --force does to a folder of an earlier run. The program itself is run.
+// End-to-end tests of --force on the output directory of an earlier run.
 
 #include "tests/support/catch.hpp"
 
@@ -12,14 +12,14 @@
 namespace earlier_results_test {
 
 using caps::test::read_text;
-using caps::test::workshop;
+using caps::test::cli_sandbox;
 using caps::test::write_text;
 
 namespace {
 
 using names = std::set<std::string>;
 
-/// All files below a folder, by their paths within it.
+/// Returns the relative paths of all files under a directory.
 names files_below(const std::filesystem::path& folder) {
   names result;
   for (const auto& x : std::filesystem::recursive_directory_iterator{folder})
@@ -43,64 +43,63 @@ const names three_nodes{"0.safetensors", "1.safetensors", "2.safetensors",
 
 } // namespace
 
-TEST_CASE("the list of a run names its files and no others",
+TEST_CASE("files.txt lists exactly the files of a run",
           "[earlier_results]") {
-  workshop shop;
-  REQUIRE(shop.train({"--set", "evaluation.rounds=1"}).code == 0);
-  CHECK(listed_in(shop / "out") == files_below(shop / "out"));
+  cli_sandbox sandbox;
+  REQUIRE(sandbox.train({"--set", "evaluation.rounds=1"}).code == 0);
+  CHECK(listed_in(sandbox / "out") == files_below(sandbox / "out"));
 }
 
 TEST_CASE("--force replaces a run as a whole", "[earlier_results]") {
-  workshop shop;
+  cli_sandbox sandbox;
   REQUIRE(
-    shop.train({"--set", "nodes.count=4", "--set", "evaluation.rounds=1"}).code
+    sandbox.train({"--set", "nodes.count=4", "--set", "evaluation.rounds=1"}).code
     == 0);
-  REQUIRE(files_below(shop / "out").count("3.safetensors") == 1);
-  REQUIRE(files_below(shop / "out").count("rounds.csv") == 1);
-  write_text(shop / "out" / "notes.md", "mine");
-  write_text(shop / "out" / "9.safetensors", "mine");
-  auto got = shop.train({"--force"});
+  REQUIRE(files_below(sandbox / "out").count("3.safetensors") == 1);
+  REQUIRE(files_below(sandbox / "out").count("rounds.csv") == 1);
+  write_text(sandbox / "out" / "notes.md", "mine");
+  write_text(sandbox / "out" / "9.safetensors", "mine");
+  auto got = sandbox.train({"--force"});
   CHECK(got.err == "");
   CHECK(got.code == 0);
   auto expected = three_nodes;
   expected.insert({"notes.md", "9.safetensors"});
-  CHECK(files_below(shop / "out") == expected);
-  CHECK(read_text(shop / "out" / "9.safetensors") == "mine");
+  CHECK(files_below(sandbox / "out") == expected);
+  CHECK(read_text(sandbox / "out" / "9.safetensors") == "mine");
 }
 
-TEST_CASE("files of others are no results", "[earlier_results]") {
-  workshop shop;
-  std::filesystem::create_directory(shop / "out");
-  write_text(shop / "out" / "metrics.csv", "mine");
-  auto got = shop.train({"--force"});
+TEST_CASE("--force never overwrites unrelated files", "[earlier_results]") {
+  cli_sandbox sandbox;
+  std::filesystem::create_directory(sandbox / "out");
+  write_text(sandbox / "out" / "metrics.csv", "mine");
+  auto got = sandbox.train({"--force"});
   CHECK(got.code == 2);
   CHECK(got.err
-        == "error: --out out: metrics.csv is there and no result of an earlier "
-           "run; give another folder\n");
-  CHECK(files_below(shop / "out") == names{"metrics.csv"});
-  // A list names nothing outside of its folder.
-  write_text(shop / "precious", "mine");
-  write_text(shop / "out" / "files.txt", "../precious\nmetrics.csv\n..\n.\n\n");
-  CHECK(shop.train({"--force"}).code == 0);
-  CHECK(read_text(shop / "precious") == "mine");
+        == "error: --out out: metrics.csv already exists and is not a result of an earlier run; choose another directory\n");
+  CHECK(files_below(sandbox / "out") == names{"metrics.csv"});
+  // Entries of files.txt cannot escape the directory.
+  write_text(sandbox / "precious", "mine");
+  write_text(sandbox / "out" / "files.txt", "../precious\nmetrics.csv\n..\n.\n\n");
+  CHECK(sandbox.train({"--force"}).code == 0);
+  CHECK(read_text(sandbox / "precious") == "mine");
 }
 
-TEST_CASE("a run that fails at its start loses nothing", "[earlier_results]") {
-  workshop shop;
-  REQUIRE(shop.train().code == 0);
-  auto weights = read_text(shop / "out" / "0.safetensors");
-  auto log = read_text(shop / "out" / "log.txt");
+TEST_CASE("a failure at startup preserves the earlier results", "[earlier_results]") {
+  cli_sandbox sandbox;
+  REQUIRE(sandbox.train().code == 0);
+  auto weights = read_text(sandbox / "out" / "0.safetensors");
+  auto log = read_text(sandbox / "out" / "log.txt");
   SECTION("before its first file") {
-    CHECK(shop.train({"--force", "--set", "model.name=unknown"}).code == 2);
+    CHECK(sandbox.train({"--force", "--set", "model.name=unknown"}).code == 2);
   }
-  SECTION("because of somebody else's file") {
-    std::filesystem::create_directory(shop / "out" / "rounds.csv");
-    CHECK(shop.train({"--force"}).code == 2);
-    std::filesystem::remove(shop / "out" / "rounds.csv");
+  SECTION("because of an unrelated file") {
+    std::filesystem::create_directory(sandbox / "out" / "rounds.csv");
+    CHECK(sandbox.train({"--force"}).code == 2);
+    std::filesystem::remove(sandbox / "out" / "rounds.csv");
   }
   SECTION("because its own first files cannot be written") {
     caps::test::process_options options;
-    options.folder = shop.path();
+    options.folder = sandbox.path();
     auto blocks = GENERATE(0, 1);
     auto got
       = caps::test::run({"/bin/sh", "-c",
@@ -111,64 +110,64 @@ TEST_CASE("a run that fails at its start loses nothing", "[earlier_results]") {
     CHECK(got.code == 1);
   }
   SECTION("killed before it starts") {
-    // What such a run leaves: its own first files and the earlier results.
-    auto aside = shop / "out" / "earlier_results";
+    // Such a run leaves its first files and a backup of the earlier results.
+    auto aside = sandbox / "out" / "earlier_results";
     std::filesystem::create_directory(aside);
     for (const auto& x : three_nodes)
-      std::filesystem::rename(shop / "out" / x, aside / x);
-    write_text(shop / "out" / "log.txt", "new");
-    write_text(shop / "out" / "files.txt", "log.txt\n");
-    write_text(shop / "out" / "rounds.csv", "mine");
-    CHECK(shop.train({"--force"}).code == 2);
-    std::filesystem::remove(shop / "out" / "rounds.csv");
+      std::filesystem::rename(sandbox / "out" / x, aside / x);
+    write_text(sandbox / "out" / "log.txt", "new");
+    write_text(sandbox / "out" / "files.txt", "log.txt\n");
+    write_text(sandbox / "out" / "rounds.csv", "mine");
+    CHECK(sandbox.train({"--force"}).code == 2);
+    std::filesystem::remove(sandbox / "out" / "rounds.csv");
   }
-  CHECK(files_below(shop / "out") == three_nodes);
-  CHECK(read_text(shop / "out" / "0.safetensors") == weights);
-  CHECK(read_text(shop / "out" / "log.txt") == log);
+  CHECK(files_below(sandbox / "out") == three_nodes);
+  CHECK(read_text(sandbox / "out" / "0.safetensors") == weights);
+  CHECK(read_text(sandbox / "out" / "log.txt") == log);
 }
 
 TEST_CASE("a run that was killed is replaced as well", "[earlier_results]") {
-  workshop shop;
-  auto run = shop.start({"--set", "training.epochs=1000000"}, {});
+  cli_sandbox sandbox;
+  auto run = sandbox.start({"--set", "training.epochs=1000000"}, {});
   REQUIRE(caps::test::wait_until([&] {
-    return std::filesystem::exists(shop / "out" / "metrics.csv")
-           && read_text(shop / "out" / "metrics.csv").size() > 1000;
+    return std::filesystem::exists(sandbox / "out" / "metrics.csv")
+           && read_text(sandbox / "out" / "metrics.csv").size() > 1000;
   }));
   run->send_signal(SIGKILL);
   run->wait();
-  REQUIRE(files_below(shop / "out").count("summary.json") == 0);
-  CHECK(shop.train({"--force"}).code == 0);
-  CHECK(files_below(shop / "out") == three_nodes);
+  REQUIRE(files_below(sandbox / "out").count("summary.json") == 0);
+  CHECK(sandbox.train({"--force"}).code == 0);
+  CHECK(files_below(sandbox / "out") == three_nodes);
 }
 
 TEST_CASE("a comparison is replaced with its runs", "[earlier_results]") {
-  workshop shop;
+  cli_sandbox sandbox;
   auto compare = [&](const std::string& seeds) {
-    return shop.caps({"compare", "scenario.toml", "--seeds", seeds, "--out",
+    return sandbox.caps({"compare", "scenario.toml", "--seeds", seeds, "--out",
                       "out", "--force"});
   };
   REQUIRE(compare("3").code == 0);
-  REQUIRE(files_below(shop / "out").count("tiny-seed3/run.caps") == 1);
-  write_text(shop / "out" / "tiny-seed3" / "notes.md", "mine");
+  REQUIRE(files_below(sandbox / "out").count("tiny-seed3/run.caps") == 1);
+  write_text(sandbox / "out" / "tiny-seed3" / "notes.md", "mine");
   auto got = compare("2");
   CHECK(got.err == "");
   CHECK(got.code == 0);
   names expected{"files.txt", "table.md", "tiny-seed3/notes.md"};
   for (const auto& x : three_nodes)
     expected.insert({"tiny-seed1/" + x, "tiny-seed2/" + x});
-  CHECK(files_below(shop / "out") == expected);
+  CHECK(files_below(sandbox / "out") == expected);
 }
 
-TEST_CASE("scenarios of one name are compared beside each other",
+TEST_CASE("compare disambiguates scenarios with the same name",
           "[earlier_results]") {
-  workshop shop;
-  write_text(shop / "other.toml", "include = \"scenario.toml\"\n");
-  auto got = shop.caps({"compare", "scenario.toml", "other.toml", "--set",
+  cli_sandbox sandbox;
+  write_text(sandbox / "other.toml", "include = \"scenario.toml\"\n");
+  auto got = sandbox.caps({"compare", "scenario.toml", "other.toml", "--set",
                         "recording.level=off", "--out", "out"});
   CHECK(got.code == 0);
   CHECK_THAT(got.out, contains("| tiny |") && contains("| tiny-2 |"));
   for (auto name : {"tiny-seed1", "tiny-2-seed1"})
-    CHECK(std::filesystem::exists(shop / "out" / name / "summary.json"));
+    CHECK(std::filesystem::exists(sandbox / "out" / name / "summary.json"));
 }
 
 } // namespace earlier_results_test

@@ -1,5 +1,4 @@
-// Checkpoints of a run, and what is measured of them. The program itself is
-// run.
+// End-to-end tests of checkpoints and the `evaluate` command.
 
 #include "tests/support/catch.hpp"
 
@@ -26,10 +25,10 @@ std::set<std::string> names_in(const fs::path& folder) {
   return result;
 }
 
-nlohmann::json evaluated(const workshop& shop, std::vector<std::string> more) {
+nlohmann::json evaluated(const cli_sandbox& sandbox, std::vector<std::string> more) {
   more.insert(more.begin(), "evaluate");
   more.emplace_back("--json");
-  auto got = shop.caps(more);
+  auto got = sandbox.caps(more);
   INFO(got.err);
   REQUIRE(got.code == 0);
   return nlohmann::json::parse(got.out)["files"];
@@ -37,19 +36,19 @@ nlohmann::json evaluated(const workshop& shop, std::vector<std::string> more) {
 
 } // namespace
 
-TEST_CASE("checkpoints are as the run measured them", "[evaluate]") {
-  workshop shop;
+TEST_CASE("evaluating checkpoints reproduces the run's metrics", "[evaluate]") {
+  cli_sandbox sandbox;
   REQUIRE(
-    shop
+    sandbox
       .train({"--set", "training.epochs=6", "--set", "checkpoint.every=2",
               "--set", "checkpoint.keep=2", "--set", "checkpoint.best=true"})
       .code
     == 0);
-  auto kept = shop / "out" / "checkpoints";
+  auto kept = sandbox / "out" / "checkpoints";
   CHECK(names_in(kept)
         == std::set<std::string>{"best", "epoch-00004", "epoch-00006"});
   CHECK(names_in(kept / "epoch-00004").size() == 3);
-  auto rows = read_csv(shop / "out" / "metrics.csv").rows;
+  auto rows = read_csv(sandbox / "out" / "metrics.csv").rows;
   auto recorded = [&](const nlohmann::json& x, const char* column) {
     for (const auto& row : rows)
       if (x["node"] == row.at("node") && x["epoch"] == row.at("epoch"))
@@ -57,62 +56,62 @@ TEST_CASE("checkpoints are as the run measured them", "[evaluate]") {
     FAIL("no such row");
     return 0.0;
   };
-  for (const auto& x : evaluated(shop, {"out/checkpoints"})) {
+  for (const auto& x : evaluated(sandbox, {"out/checkpoints"})) {
     INFO(x);
     CHECK(x["samples"] == 50);
     CHECK(x["accuracy"].get<double>() == Approx(recorded(x, "test_acc")));
     CHECK(x["loss"].get<double>() == Approx(recorded(x, "test_loss")));
   }
-  // Nobody was better before.
-  for (const auto& x : evaluated(shop, {"out/checkpoints/best"}))
+  // No epoch has a higher accuracy than the best checkpoint.
+  for (const auto& x : evaluated(sandbox, {"out/checkpoints/best"}))
     for (const auto& row : rows)
       if (x["node"] == row.at("node"))
         CHECK(std::stod(row.at("test_acc")) <= x["accuracy"].get<double>());
-  // Whoever asks for more gets it, and --force takes all away.
-  auto top = evaluated(shop, {"out/0.safetensors", "--top", "3", "--samples-of",
+  // Top-k and other splits are supported; --force removes the checkpoints.
+  auto top = evaluated(sandbox, {"out/0.safetensors", "--top", "3", "--samples-of",
                               "train", "--batch", "7"});
   CHECK(top[0]["samples"] == 300);
   CHECK(top[0]["top_accuracy"] >= top[0]["accuracy"]);
-  REQUIRE(shop.train({"--force"}).code == 0);
+  REQUIRE(sandbox.train({"--force"}).code == 0);
   CHECK_FALSE(fs::exists(kept));
 }
 
-TEST_CASE("a run that goes on keeps its checkpoints", "[evaluate]") {
-  workshop shop;
+TEST_CASE("a resumed run keeps its checkpoints", "[evaluate]") {
+  cli_sandbox sandbox;
   auto run
-    = shop.start({"--set", "training.epochs=1500", "--set",
+    = sandbox.start({"--set", "training.epochs=1500", "--set",
                   "checkpoint.every=20", "--set", "checkpoint.best=true"});
   REQUIRE(wait_until(
-    [&] { return fs::exists(shop / "out" / "checkpoints" / "epoch-00400"); },
+    [&] { return fs::exists(sandbox / "out" / "checkpoints" / "epoch-00400"); },
     std::chrono::seconds{60}));
   run->send_signal(SIGKILL);
   run->wait();
-  auto resumed = shop.caps({"resume", "out"});
+  auto resumed = sandbox.caps({"resume", "out"});
   INFO(resumed.err);
   REQUIRE(resumed.code == 0);
-  CHECK_THAT(resumed.out, contains("it goes on from its state after event"));
-  auto there = names_in(shop / "out" / "checkpoints");
+  CHECK_THAT(resumed.out, contains("resuming from the run snapshot after event"));
+  auto there = names_in(sandbox / "out" / "checkpoints");
   CHECK(there.size() == 76);
   CHECK(there.contains("epoch-00020"));
 }
 
-TEST_CASE("what cannot be evaluated says why", "[evaluate]") {
-  workshop shop;
-  REQUIRE(shop.train().code == 0);
+TEST_CASE("evaluate rejects invalid input", "[evaluate]") {
+  cli_sandbox sandbox;
+  REQUIRE(sandbox.train().code == 0);
   auto refused = [&](std::vector<std::string> arguments, int code,
                      const std::string& why) {
     arguments.insert(arguments.begin(), "evaluate");
-    auto got = shop.caps(arguments);
+    auto got = sandbox.caps(arguments);
     CHECK(got.code == code);
     CHECK_THAT(got.err, contains(why));
   };
   refused({"nowhere.safetensors"}, 3, "nowhere.safetensors");
-  fs::create_directory(shop / "empty");
-  refused({"empty"}, 2, "there are no .safetensors files");
-  refused({"out", "--samples-of", "validation"}, 2, "there are no samples");
+  fs::create_directory(sandbox / "empty");
+  refused({"empty"}, 2, "contains no .safetensors files");
+  refused({"out", "--samples-of", "validation"}, 2, "--samples-of validation is empty");
   refused({"out/0.safetensors", "--scenario", "missing.toml"}, 2,
           "missing.toml");
-  write_text(shop / "larger.toml",
+  write_text(sandbox / "larger.toml",
              "include = \"scenario.toml\"\nmodel.hidden = [9]\n");
   refused({"out/0.safetensors", "--scenario", "larger.toml"}, 2, "shape");
 }

@@ -12,7 +12,7 @@ namespace explicit_settings_test {
 using namespace caps::test;
 
 /// Runs a space-separated command line; checks its exit code and output.
-void expect(const workshop& shop, const std::string& command, int code,
+void expect(const cli_sandbox& shop, const std::string& command, int code,
             const std::string& text) {
   CAPTURE(command);
   std::istringstream words{command};
@@ -24,12 +24,12 @@ void expect(const workshop& shop, const std::string& command, int code,
 
 TEST_CASE("an explicit virtual clock is rejected with several processes",
           "[explicit_settings]") {
-  workshop shop{"clock.kind = 'virtual'\n" + tiny_scenario};
+  cli_sandbox shop{"clock.kind = 'virtual'\n" + tiny_scenario};
   expect(shop, "--scenario scenario.toml --processes 2", 2,
          "scenario.toml:1:14: the virtual clock cannot");
   expect(shop, "check scenario.toml --processes 2 --clock real", 0,
          "kind = \"real\"");
-  expect(workshop{},
+  expect(cli_sandbox{},
          "--scenario scenario.toml --processes 2 --set clock.kind=virtual", 2,
          "--set clock.kind=virtual: the virtual clock cannot");
 }
@@ -51,12 +51,12 @@ TEST_CASE("settings that would be overridden are rejected",
     {"conform --protocol dsgd --set protocol.name=easgd", "use --protocol"},
     {"replay out --verify --time-limit 1s", "excludes"},
   }));
-  expect(workshop{}, command, 2, text);
+  expect(cli_sandbox{}, command, 2, text);
 }
 
 TEST_CASE("a study rejects options that it cannot honor",
           "[explicit_settings]") {
-  workshop shop;
+  cli_sandbox shop;
   write_text(shop / "s.toml", R"(
 base = "scenario.toml"
 seeds = [1, 2]
@@ -73,7 +73,7 @@ row = [{name = "slow", set = ["optimizer.lr=0.01"]},
 }
 
 TEST_CASE("clamped and unused values cause warnings", "[explicit_settings]") {
-  workshop shop;
+  cli_sandbox shop;
   auto got = shop.caps(
     {"compare", "scenario.toml", "--set", "training.batch=101", "--set",
      "checkpoint.every=3", "--set", "evaluation={every=2, top=10}", "--set",

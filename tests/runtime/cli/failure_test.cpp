@@ -1,4 +1,4 @@
-// Runs that go wrong on the way. The program itself is run.
+// End-to-end tests of failures during a run.
 
 #include "tests/support/catch.hpp"
 
@@ -12,11 +12,11 @@
 
 using caps::test::read_csv;
 using caps::test::read_text;
-using caps::test::workshop;
+using caps::test::cli_sandbox;
 
 namespace {
 
-/// A disk of a few kilobytes, if this user may make one.
+/// Mounts a tmpfs of a few kilobytes, if permitted.
 class small_disk {
 public:
   small_disk(const std::filesystem::path& place, const std::string& size)
@@ -41,13 +41,13 @@ private:
 
 } // namespace
 
-TEST_CASE("a run that diverges says where and keeps its outputs", "[failure]") {
+TEST_CASE("a diverged run reports the step and keeps its outputs", "[failure]") {
   auto more = GENERATE(std::vector<std::string>{},
                        std::vector<std::string>{"--clock", "real"},
                        std::vector<std::string>{"--processes", "3"});
-  workshop shop;
+  cli_sandbox sandbox;
   more.insert(more.end(), {"--set", "optimizer.lr=1e30", "--threads", "1"});
-  auto got = shop.train(more);
+  auto got = sandbox.train(more);
   CHECK(got.code == 4);
   // On the real clock any node may be the first.
   CHECK_THAT(got.err, contains("error: node "));
@@ -59,10 +59,10 @@ TEST_CASE("a run that diverges says where and keeps its outputs", "[failure]") {
           == "error: node 0 diverged: its training loss is nan at step 2; a "
              "smaller optimizer.lr usually helps\n");
   auto summary
-    = nlohmann::json::parse(read_text(shop / "out" / "summary.json"));
+    = nlohmann::json::parse(read_text(sandbox / "out" / "summary.json"));
   CHECK(summary["exit_code"] == 4);
   CHECK("error: " + summary["error"].get<std::string>() + "\n" == got.err);
-  auto table = read_csv(shop / "out" / "metrics.csv");
+  auto table = read_csv(sandbox / "out" / "metrics.csv");
   REQUIRE(table.rows.size() == 3);
   // Others may not have made their first update yet.
   auto diverged = got.err.substr(std::string{"error: node "}.size(), 1);
@@ -70,82 +70,80 @@ TEST_CASE("a run that diverges says where and keeps its outputs", "[failure]") {
     if (row["node"] == diverged)
       CHECK(row["test_loss"] == "nan");
   for (auto file : {"0.safetensors", "1.safetensors", "2.safetensors"})
-    CHECK(std::filesystem::exists(shop / "out" / file));
+    CHECK(std::filesystem::exists(sandbox / "out" / file));
 }
 
-TEST_CASE("a run that diverges in its last step is told from a good one",
+TEST_CASE("divergence in the last step is detected",
           "[failure]") {
-  workshop shop;
+  cli_sandbox sandbox;
   // There is one step, and no loss after it.
-  auto got = shop.train({"--set", "training.epochs=1", "--set",
+  auto got = sandbox.train({"--set", "training.epochs=1", "--set",
                          "training.batch=100", "--set", "optimizer.lr=1e39"});
   CHECK(got.code == 4);
   CHECK_THAT(got.err, contains("diverged: its parameters are not finite after "
                                "its last step"));
 }
 
-TEST_CASE("a full disk is told at once and does not stop the training",
+TEST_CASE("a full disk is reported and does not stop training",
           "[failure]") {
-  workshop shop{};
-  small_disk disk{shop / "out", "24k"};
+  cli_sandbox sandbox{};
+  small_disk disk{sandbox / "out", "24k"};
   if (!disk.mounted()) {
-    WARN("only root can make a disk to fill");
+    WARN("skipped: mounting a tmpfs requires root");
     return;
   }
-  auto got = shop.train({"--set", "training.epochs=60", "--record", "off"});
+  auto got = sandbox.train({"--set", "training.epochs=60", "--record", "off"});
   CHECK(got.code == 1);
-  // The log or a table hits the end of the disk first.
+  // Either the log or a CSV file runs out of space first.
   CHECK_THAT(got.err,
-             contains(".csv: No space left on device; the run goes on\n"));
+             contains(".csv: No space left on device; the run continues\n"));
   CHECK_THAT(got.out, contains("epoch 60/60"));
-  auto text = read_text(shop / "out" / "metrics.csv");
+  auto text = read_text(sandbox / "out" / "metrics.csv");
   CHECK(text.back() == '\n');
-  auto table = read_csv(shop / "out" / "metrics.csv");
+  auto table = read_csv(sandbox / "out" / "metrics.csv");
   REQUIRE(table.rows.size() > 3);
   CHECK(table.rows.back().at("bytes_sent") != "");
-  // Nothing half-written is left.
-  for (const auto& x : std::filesystem::directory_iterator{shop / "out"})
+  // No partially written files remain.
+  for (const auto& x : std::filesystem::directory_iterator{sandbox / "out"})
     CHECK(x.path().extension() != ".tmp");
 }
 
 TEST_CASE("a disk full from the start is an error", "[failure]") {
-  workshop shop;
-  // Room for the list of the files and for the scenario.
-  small_disk disk{shop / "out", "8k"};
+  cli_sandbox sandbox;
+  // Enough space for files.txt and scenario.toml.
+  small_disk disk{sandbox / "out", "8k"};
   if (!disk.mounted()) {
-    WARN("only root can make a disk to fill");
+    WARN("skipped: mounting a tmpfs requires root");
     return;
   }
-  auto got = shop.train({"--record", "off"});
+  auto got = sandbox.train({"--record", "off"});
   CHECK(got.code == 1);
-  // The log, which a run can do without, is told of before.
+  // A non-fatal error about the log comes first.
   CHECK_THAT(got.err, contains("error: cannot write out/metrics.csv: No space "
                                "left on device\n"));
 }
 
-TEST_CASE("a disk without room for the weights is refused", "[failure]") {
-  workshop shop;
-  small_disk disk{shop / "out", "4k"};
+TEST_CASE("a disk without room for the weights is rejected", "[failure]") {
+  cli_sandbox sandbox;
+  small_disk disk{sandbox / "out", "4k"};
   if (!disk.mounted()) {
-    WARN("only root can make a disk to fill");
+    WARN("skipped: mounting a tmpfs requires root");
     return;
   }
-  auto got = shop.train({"--record", "off"});
+  auto got = sandbox.train({"--record", "off"});
   CHECK(got.code == 1);
   CHECK(got.err
-        == "error: out: the weights of 3 nodes take 4.6 kB, and 4.1 kB are "
-           "free there\n");
-  CHECK(std::filesystem::is_empty(shop / "out"));
+        == "error: out: not enough disk space: the weights of 3 nodes need 4.6 kB, but only 4.1 kB are free\n");
+  CHECK(std::filesystem::is_empty(sandbox / "out"));
 }
 
-TEST_CASE("a late message ends the run if it must not be missed", "[failure]") {
-  workshop shop{caps::test::tiny_scenario
+TEST_CASE("a late message exits with code 5 if max_missed is 0", "[failure]") {
+  cli_sandbox sandbox{caps::test::tiny_scenario
                 + "[communication]\ntimeout = \"50ms\"\nmax_missed = 0\n"
                   "[[edge]]\nfrom = 2\nto = 1\nboth_ways = false\n"
                   "latency = \"1s\"\n"};
-  auto got = shop.train();
+  auto got = sandbox.train();
   CHECK(got.code == 5);
   CHECK(got.err
-        == "error: node 1 has waited 0.050 s for the message of step 1 from "
-           "node 2, longer than communication.timeout (50ms)\n");
+        == "error: node 1 timed out after 0.050 s waiting for the message of step 1 from node 2; check that node or increase communication.timeout (50ms)\n");
 }

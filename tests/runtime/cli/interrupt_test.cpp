@@ -1,4 +1,4 @@
-// Ctrl-C and deaths of processes. The program itself is run.
+// End-to-end tests of signals and process failures.
 
 #include "tests/support/catch.hpp"
 
@@ -20,32 +20,32 @@ using caps::test::children_of;
 using caps::test::is_alive;
 using caps::test::process;
 using caps::test::wait_until;
-using caps::test::workshop;
+using caps::test::cli_sandbox;
 
 namespace {
 
 using namespace std::chrono_literals;
 
-/// How long the end of a run may take, as promised.
-constexpr auto end_limit = 10s;
+/// The documented time limit for shutdown.
+constexpr auto shutdown_timeout = 10s;
 
-/// How long a process may be silent, as promised.
-constexpr auto silence_limit = 10s;
+/// The documented heartbeat timeout.
+constexpr auto heartbeat_timeout = 10s;
 
-/// A run that nobody wants to wait for.
+/// A run that continues until it is stopped.
 const std::string endless
   = caps::test::tiny_scenario + "[evaluation]\nevery = 5\n";
 const std::vector<std::string> endless_settings{"--set",
                                                 "training.epochs=1000000"};
 
-/// Starts an endless run and waits until it has measured its nodes once.
-std::unique_ptr<process> start_endless(const workshop& shop,
+/// Starts an endless run and waits for its first evaluation.
+std::unique_ptr<process> start_endless(const cli_sandbox& sandbox,
                                        std::vector<std::string> more) {
   more.insert(more.end(), endless_settings.begin(), endless_settings.end());
-  auto result = shop.start(more);
+  auto result = sandbox.start(more);
   auto measured = wait_until([&] {
     return !result->running()
-           || caps::test::read_csv(shop / "out" / "metrics.csv").rows.size()
+           || caps::test::read_csv(sandbox / "out" / "metrics.csv").rows.size()
                 >= 3;
   });
   REQUIRE(measured);
@@ -53,12 +53,12 @@ std::unique_ptr<process> start_endless(const workshop& shop,
   return result;
 }
 
-bool all_gone(const std::vector<pid_t>& processes) {
+bool all_exited(const std::vector<pid_t>& processes) {
   return std::ranges::none_of(processes, [](pid_t x) { return is_alive(x); });
 }
 
-int64_t steps_in(const workshop& shop, int node) {
-  auto x = caps::read_safetensors(shop / "out"
+int64_t steps_in(const cli_sandbox& sandbox, int node) {
+  auto x = caps::read_safetensors(sandbox / "out"
                                   / fmt::format("{}.safetensors", node));
   CHECK(x.tensors.size() == 4); // weights and biases of two layers
   return std::stoll(x.metadata.at("step"));
@@ -66,45 +66,45 @@ int64_t steps_in(const workshop& shop, int node) {
 
 } // namespace
 
-TEST_CASE("an interrupted run keeps what it has computed", "[interrupt]") {
+TEST_CASE("an interrupted run saves its results", "[interrupt]") {
   auto more = GENERATE(std::vector<std::string>{},
                        std::vector<std::string>{"--clock", "real"},
                        std::vector<std::string>{"--processes", "3"});
   auto signal = GENERATE(SIGINT, SIGTERM, SIGHUP);
-  workshop shop{endless};
-  auto run = start_endless(shop, more);
+  cli_sandbox sandbox{endless};
+  auto run = start_endless(sandbox, more);
   auto children = children_of(run->pid());
   CHECK(children.size() == (more.size() > 1 && more[1] == "3" ? 3 : 0));
   run->send_signal(signal);
-  auto got = run->wait(end_limit);
+  auto got = run->wait(shutdown_timeout);
   CHECK_FALSE(got.timed_out);
   CHECK(got.code == 130);
   CHECK(got.err == "error: interrupted\n");
   CHECK_THAT(got.out, contains("  node    step  train loss"));
   for (auto child : children)
     CHECK_FALSE(is_alive(child));
-  auto summary = summary_of(shop);
+  auto summary = summary_of(sandbox);
   CHECK(summary["exit_code"] == 130);
   CHECK(summary["error"] == "interrupted");
   REQUIRE(summary["nodes"].size() == 3);
   int64_t steps = 0;
   for (int node = 0; node < 3; ++node) {
     CHECK(summary["nodes"][static_cast<size_t>(node)]["step"]
-          == steps_in(shop, node));
-    steps += steps_in(shop, node);
+          == steps_in(sandbox, node));
+    steps += steps_in(sandbox, node);
   }
   CHECK(summary["steps"] == steps);
   CHECK(steps >= 3 * 25);
 }
 
 TEST_CASE("a run names the process that died", "[interrupt]") {
-  workshop shop{endless};
-  auto run = start_endless(shop, {"--processes", "3"});
+  cli_sandbox sandbox{endless};
+  auto run = start_endless(sandbox, {"--processes", "3"});
   auto children = children_of(run->pid());
   REQUIRE(children.size() == 3);
   auto victim = static_cast<size_t>(GENERATE(0, 1, 2));
   kill(children[victim], SIGKILL);
-  auto got = run->wait(end_limit);
+  auto got = run->wait(shutdown_timeout);
   CHECK_FALSE(got.timed_out);
   CHECK(got.code == 5);
   auto text = fmt::format("process {} (pid {}) was killed by signal 9; node {} "
@@ -113,28 +113,28 @@ TEST_CASE("a run names the process that died", "[interrupt]") {
   CHECK_THAT(got.err, contains("error: " + text + "\n"));
   for (auto child : children)
     CHECK_FALSE(is_alive(child));
-  auto summary = summary_of(shop);
+  auto summary = summary_of(sandbox);
   CHECK(summary["exit_code"] == 5);
   CHECK(summary["error"] == text);
-  // The others had the time to hand in their weights.
+  // The other nodes had time to report their weights.
   for (int node = 0; node < 3; ++node)
     if (static_cast<size_t>(node) != victim)
-      CHECK(steps_in(shop, node) >= 25);
+      CHECK(steps_in(sandbox, node) >= 25);
 }
 
 TEST_CASE("processes that die before the run starts are named too",
           "[interrupt]") {
-  workshop shop{endless};
+  cli_sandbox sandbox{endless};
   auto more = endless_settings;
   more.insert(more.end(), {"--processes", "3"});
-  auto run = shop.start(more);
+  auto run = sandbox.start(more);
   std::vector<pid_t> children;
   REQUIRE(wait_until([&] {
     children = children_of(run->pid());
     return children.size() == 3;
   }));
   kill(children[1], SIGKILL);
-  auto got = run->wait(end_limit);
+  auto got = run->wait(shutdown_timeout);
   CHECK_FALSE(got.timed_out);
   CHECK(got.code == 5);
   CHECK_THAT(got.err,
@@ -145,71 +145,69 @@ TEST_CASE("processes that die before the run starts are named too",
     CHECK_FALSE(is_alive(child));
 }
 
-TEST_CASE("a run ends without a process that is stopped", "[interrupt]") {
-  workshop shop{endless};
-  auto run = start_endless(shop, {"--processes", "3"});
+TEST_CASE("a suspended process fails the run", "[interrupt]") {
+  cli_sandbox sandbox{endless};
+  auto run = start_endless(sandbox, {"--processes", "3"});
   auto children = children_of(run->pid());
   REQUIRE(children.size() == 3);
   kill(children[1], SIGSTOP);
-  auto got = run->wait(silence_limit + end_limit);
+  auto got = run->wait(heartbeat_timeout + shutdown_timeout);
   CHECK_FALSE(got.timed_out);
   CHECK(got.code == 5);
-  auto text = fmt::format("process 1 (pid {}) has given no sign of life for 10 "
-                          "s; node 1 lost",
+  auto text = fmt::format("process 1 (pid {}) sent no heartbeat for 10 s; node 1 lost",
                           children[1]);
   CHECK_THAT(got.err, contains("error: " + text + "\n"));
   for (auto child : children)
     CHECK_FALSE(is_alive(child));
-  CHECK(summary_of(shop)["error"] == text);
+  CHECK(summary_of(sandbox)["error"] == text);
   for (int node : {0, 2})
-    CHECK(steps_in(shop, node) >= 25);
+    CHECK(steps_in(sandbox, node) >= 25);
 }
 
-TEST_CASE("processes end when their launcher is stopped", "[interrupt]") {
-  workshop shop{endless};
-  auto run = start_endless(shop, {"--processes", "3"});
+TEST_CASE("processes exit when their launcher is suspended", "[interrupt]") {
+  cli_sandbox sandbox{endless};
+  auto run = start_endless(sandbox, {"--processes", "3"});
   auto children = children_of(run->pid());
   REQUIRE(children.size() == 3);
   run->send_signal(SIGSTOP);
-  CHECK(wait_until([&] { return all_gone(children); },
-                   silence_limit + end_limit));
+  CHECK(wait_until([&] { return all_exited(children); },
+                   heartbeat_timeout + shutdown_timeout));
   run->send_signal(SIGCONT);
-  auto got = run->wait(end_limit);
+  auto got = run->wait(shutdown_timeout);
   CHECK(got.code == 5);
   CHECK_THAT(got.err,
-             contains("process 0: error: the process that started this run has "
-                      "given no sign of life for 10 s\n"));
+             contains("process 0: error: no heartbeat from the launching process for 10 s\n"));
 }
 
-TEST_CASE("Ctrl-Z stops all processes, which go on together", "[interrupt]") {
-  workshop shop{endless};
-  auto run = start_endless(shop, {"--processes", "3"});
+TEST_CASE("Ctrl-Z suspends all processes, and they resume together", "[interrupt]") {
+  cli_sandbox sandbox{endless};
+  auto run = start_endless(sandbox, {"--processes", "3"});
   auto children = children_of(run->pid());
   REQUIRE(children.size() == 3);
   auto rows = [&] {
-    return caps::test::read_csv(shop / "out" / "metrics.csv").rows.size();
+    return caps::test::read_csv(sandbox / "out" / "metrics.csv").rows.size();
   };
   run->send_signal(SIGTSTP);
   std::this_thread::sleep_for(500ms);
   auto then = rows();
-  std::this_thread::sleep_for(silence_limit + 2s);
+  std::this_thread::sleep_for(heartbeat_timeout + 2s);
   CHECK(rows() == then);
   run->send_signal(SIGCONT);
   CHECK(wait_until([&] { return rows() > then + 30; }));
   run->send_signal(SIGINT);
-  auto got = run->wait(end_limit);
+  auto got = run->wait(shutdown_timeout);
   CHECK(got.code == 130);
   CHECK(got.err == "error: interrupted\n");
 }
 
 TEST_CASE("processes end when their launcher dies", "[interrupt]") {
-  workshop shop{endless};
-  auto run = start_endless(shop, {"--processes", "3"});
+  cli_sandbox sandbox{endless};
+  auto run = start_endless(sandbox, {"--processes", "3"});
   auto children = children_of(run->pid());
   REQUIRE(children.size() == 3);
   run->send_signal(SIGKILL);
-  CHECK(run->wait(end_limit).code == 128 + SIGKILL);
-  CHECK(wait_until([&] { return all_gone(children); }, end_limit));
+  CHECK(run->wait(shutdown_timeout).code == 128 + SIGKILL);
+  CHECK(wait_until([&] { return all_exited(children); }, shutdown_timeout));
 }
 
 } // namespace interrupt_test

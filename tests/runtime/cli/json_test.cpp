@@ -1,5 +1,5 @@
-// What --json prints. Programs of others read it, so a key that is missing or
-// of another type breaks them. The program itself is run.
+// End-to-end tests of the --json schemas. External tools depend on the keys and
+// their types.
 
 #include "tests/support/catch.hpp"
 
@@ -11,14 +11,14 @@ namespace json_test {
 
 using caps::test::process_result;
 using caps::test::read_text;
-using caps::test::workshop;
+using caps::test::cli_sandbox;
 using caps::test::write_text;
 
 namespace {
 
 using ordered = nlohmann::ordered_json;
 
-/// Types instead of values; of a list, that of its first entry.
+/// Describes the types in a JSON value; arrays by their first element.
 std::string shape(const ordered& x) {
   switch (x.type()) {
     case ordered::value_t::object: {
@@ -39,7 +39,7 @@ std::string shape(const ordered& x) {
   }
 }
 
-/// What a command prints, which must be one object and nothing else.
+/// Parses a command's output, which must be exactly one JSON object.
 ordered parsed(const process_result& got) {
   CHECK(got.err == "");
   CHECK(got.code == 0);
@@ -51,23 +51,23 @@ const std::string one_run = "{runs:integer mean:number deviation:null}";
 } // namespace
 
 TEST_CASE("list as JSON", "[json]") {
-  workshop shop;
-  auto got = parsed(shop.caps({"list", "models", "--json"}));
+  cli_sandbox sandbox;
+  auto got = parsed(sandbox.caps({"list", "models", "--json"}));
   CHECK(shape(got)
         == "{kind:string components:[{name:string meaning:string options:[] "
            "costs:[{sample:[integer] parameters:integer buffers:integer "
            "bytes:integer multiply_adds:integer}]}]}");
   CHECK(got["components"][0]["name"] == "logistic");
   CHECK(got["components"][0]["costs"][0]["parameters"] == 7850);
-  auto protocols = parsed(shop.caps({"list", "protocols", "--json"}));
+  auto protocols = parsed(sandbox.caps({"list", "protocols", "--json"}));
   CHECK_THAT(shape(protocols), contains("options:[{key:string type:string "
                                         "default:string meaning:string}]"));
-  CHECK(shop.caps({"list", "rabbits", "--json"}).code == 2);
+  CHECK(sandbox.caps({"list", "rabbits", "--json"}).code == 2);
 }
 
 TEST_CASE("check as JSON", "[json]") {
-  workshop shop;
-  auto got = parsed(shop.caps({"check", "scenario.toml", "--json"}));
+  cli_sandbox sandbox;
+  auto got = parsed(sandbox.caps({"check", "scenario.toml", "--json"}));
   CHECK(got["scenario"]["optimizer"]["lr"] == 0.01);
   CHECK(got["scenario"]["model"]["hidden"] == ordered{8});
   got.erase("scenario");
@@ -85,26 +85,26 @@ TEST_CASE("check as JSON", "[json]") {
   CHECK(got["steps"] == 10);
   CHECK(got["parameters"] == 386);
   CHECK(got["shards"].size() == 3);
-  auto served = parsed(shop.caps(
+  auto served = parsed(sandbox.caps(
     {"check", "scenario.toml", "--json", "--set", "protocol.name=sync_sgd"}));
   CHECK(served["servers"] == 1);
   CHECK(served["graph"].is_null());
 }
 
-TEST_CASE("check takes what a run takes", "[json]") {
-  workshop shop;
+TEST_CASE("check accepts the same options as a run", "[json]") {
+  cli_sandbox sandbox;
   auto check = [&](std::vector<std::string> more) {
     more.insert(more.begin(), {"check", "scenario.toml", "--json"});
-    return parsed(shop.caps(more))["scenario"];
+    return parsed(sandbox.caps(more))["scenario"];
   };
   CHECK(check({"--seed", "7"})["seed"] == 7);
   CHECK(check({"--clock", "real"})["clock"]["kind"] == "real");
   CHECK(check({"--record", "off"})["recording"]["level"] == "off");
   CHECK(check({"--processes", "3"})["clock"]["kind"] == "real");
-  auto refused = shop.caps({"check", "scenario.toml", "--processes", "9"});
+  auto refused = sandbox.caps({"check", "scenario.toml", "--processes", "9"});
   CHECK(refused.code == 2);
-  CHECK(refused.err == shop.train({"--processes", "9"}).err);
-  CHECK(shop
+  CHECK(refused.err == sandbox.train({"--processes", "9"}).err);
+  CHECK(sandbox
           .caps({"check", "scenario.toml", "--processes", "2", "--clock",
                  "virtual"})
           .code
@@ -112,9 +112,9 @@ TEST_CASE("check takes what a run takes", "[json]") {
 }
 
 TEST_CASE("compare as JSON", "[json]") {
-  workshop shop;
+  cli_sandbox sandbox;
   auto got
-    = parsed(shop.caps({"compare", "scenario.toml", "--out", "out", "--json"}));
+    = parsed(sandbox.caps({"compare", "scenario.toml", "--out", "out", "--json"}));
   CHECK(shape(got)
         == "{folder:string exit_code:integer wall_seconds:number "
            "scenarios:[{name:string scenario:string mean_test_acc:"
@@ -123,15 +123,15 @@ TEST_CASE("compare as JSON", "[json]") {
              + " virtual_seconds:" + one_run + " wall_seconds:" + one_run
              + " error:null}]}");
   auto summary
-    = ordered::parse(read_text(shop / "out" / "tiny-seed1" / "summary.json"));
+    = ordered::parse(read_text(sandbox / "out" / "tiny-seed1" / "summary.json"));
   const auto& line = got["scenarios"][0];
   CHECK(line["mean_test_acc"]["mean"] == summary["mean_test_acc"]);
   CHECK(line["consensus_distance"]["mean"] == summary["consensus_distance"]);
 }
 
 TEST_CASE("a comparison with a run that fails as JSON", "[json]") {
-  workshop shop;
-  auto got = shop.caps(
+  cli_sandbox sandbox;
+  auto got = sandbox.caps(
     {"compare", "scenario.toml", "--json", "--set", "optimizer.lr=1e30"});
   CHECK(got.code == 4);
   auto x = ordered::parse(got.out);
@@ -142,8 +142,8 @@ TEST_CASE("a comparison with a run that fails as JSON", "[json]") {
 }
 
 TEST_CASE("study as JSON", "[json]") {
-  workshop shop;
-  write_text(shop / "rates.study.toml", R"(base = "scenario.toml"
+  cli_sandbox sandbox;
+  write_text(sandbox / "rates.study.toml", R"(base = "scenario.toml"
 seeds = [1, 2]
 [[table]]
 title = "Rates"
@@ -154,7 +154,7 @@ name = "all"
 published = [50]
 )");
   auto study = [&] {
-    return parsed(shop.caps({"study", "rates.study.toml", "--json"}));
+    return parsed(sandbox.caps({"study", "rates.study.toml", "--json"}));
   };
   auto got = study();
   const std::string two_runs = "{runs:integer mean:number deviation:number}";
@@ -175,9 +175,9 @@ published = [50]
 }
 
 TEST_CASE("conform as JSON", "[json]") {
-  workshop shop;
+  cli_sandbox sandbox;
   auto got = parsed(
-    shop.caps({"conform", "--protocol", "dsgd", "--out", "out", "--json"}));
+    sandbox.caps({"conform", "--protocol", "dsgd", "--out", "out", "--json"}));
   CHECK(shape(got)
         == "{protocol:string folder:string checks:[{name:string result:string "
            "found:string command:null}] failed:integer wall_seconds:number}");
@@ -187,50 +187,50 @@ TEST_CASE("conform as JSON", "[json]") {
 }
 
 TEST_CASE("topology as JSON", "[json]") {
-  workshop shop;
+  cli_sandbox sandbox;
   auto got
-    = parsed(shop.caps({"topology", "ring", "full", "--nodes", "8", "--json"}));
+    = parsed(sandbox.caps({"topology", "ring", "full", "--nodes", "8", "--json"}));
   CHECK(shape(got["graphs"][0])
         == "{kind:string directed:boolean edges:integer degree_min:integer "
            "degree_max:integer spectral_gap:number rounds:number "
            "fastest_spectral_gap:number fastest_rounds:number}");
   CHECK(got["graphs"][0]["edges"] == 8);
   CHECK(got["graphs"][1]["rounds"] == 1);
-  auto one_way = parsed(shop.caps(
+  auto one_way = parsed(sandbox.caps(
     {"topology", "exponential", "--set", "topology.one_way=true", "--json"}));
   CHECK(one_way["graphs"][0]["directed"] == true);
 }
 
 TEST_CASE("graphs can be compared and drawn", "[json]") {
-  workshop shop;
-  auto all = shop.caps({"topology", "--nodes", "7", "--charts", "graphs"});
+  cli_sandbox sandbox;
+  auto all = sandbox.caps({"topology", "--nodes", "7", "--charts", "graphs"});
   INFO(all.out << all.err);
   CHECK(all.code == 0);
-  // Of degree 3 there is none.
+  // No 3-regular graph has 7 nodes.
   CHECK_THAT(all.out,
-             contains("random_regular   there is no graph of 7 nodes"));
-  CHECK_THAT(read_text(shop / "graphs" / "ring.svg"), contains("<svg"));
-  auto none = shop.caps({"topology", "circle"});
+             contains("random_regular   no regular graph has 7 nodes"));
+  CHECK_THAT(read_text(sandbox / "graphs" / "ring.svg"), contains("<svg"));
+  auto none = sandbox.caps({"topology", "circle"});
   CHECK(none.code == 2);
-  CHECK_THAT(none.err, contains("no topology 'circle'"));
+  CHECK_THAT(none.err, contains("unknown topology 'circle'"));
 }
 
 TEST_CASE("verify and diff as JSON", "[json]") {
-  workshop shop;
-  REQUIRE(shop.train().code == 0);
-  auto got = parsed(shop.caps({"verify", "out/run.caps", "--json"}));
+  cli_sandbox sandbox;
+  REQUIRE(sandbox.train().code == 0);
+  auto got = parsed(sandbox.caps({"verify", "out/run.caps", "--json"}));
   CHECK(shape(got)
         == "{recording:string events:integer metrics:integer notes:integer "
            "snapshots:integer payloads:integer transactions:integer "
            "ended:boolean}");
   CHECK(got["ended"] == true);
-  REQUIRE(shop
+  REQUIRE(sandbox
             .caps({"--scenario", "scenario.toml", "--seed", "2", "--out",
                    "other", "--quiet"})
             .code
           == 0);
   auto two
-    = parsed(shop.caps({"diff", "out/run.caps", "other/run.caps", "--json"}));
+    = parsed(sandbox.caps({"diff", "out/run.caps", "other/run.caps", "--json"}));
   const std::string event
     = "{sequence:integer time:integer kind:string source:integer "
       "destination:integer step:integer}";

@@ -1,4 +1,4 @@
-// Machines that give a run less than it needs. The program itself is run.
+// End-to-end tests under resource limits.
 
 #include "tests/support/catch.hpp"
 
@@ -7,25 +7,25 @@
 #include <algorithm>
 
 using caps::test::process_result;
-using caps::test::workshop;
+using caps::test::cli_sandbox;
 
 namespace {
 
-/// Runs the program in `shop` after a shell has said `limit`.
-process_result run_within(const workshop& shop, const std::string& limit,
+/// Runs the program after the shell command `limit`.
+process_result run_within(const cli_sandbox& sandbox, const std::string& limit,
                           const std::string& arguments) {
   caps::test::process_options options;
-  options.folder = shop.path();
+  options.folder = sandbox.path();
   return caps::test::run(
     {"/bin/sh", "-c",
      limit + "; exec " + caps::test::program_path() + " " + arguments},
     options);
 }
 
-/// The same for scenario.toml.
-process_result train_within(const workshop& shop, const std::string& limit,
+/// Runs scenario.toml after the shell command `limit`.
+process_result train_within(const cli_sandbox& sandbox, const std::string& limit,
                             const std::string& more) {
-  return run_within(shop, limit,
+  return run_within(sandbox, limit,
                     "--scenario scenario.toml --out out --force --quiet "
                     "--threads 2 "
                       + more);
@@ -35,12 +35,12 @@ std::string memory_limit(int megabytes) {
   return "ulimit -v " + std::to_string(megabytes * 1000);
 }
 
-/// The memory with which libraries get so far as to be loaded. With less they
-/// say so themselves.
-int megabytes_to_load(const workshop& shop) {
+/// Returns the memory limit needed to load the shared libraries. Below it, they
+/// print their own errors.
+int megabytes_to_load(const cli_sandbox& sandbox) {
   auto result = 500;
   while (result < 1200
-         && run_within(shop, memory_limit(result), "--version").code != 0)
+         && run_within(sandbox, memory_limit(result), "--version").code != 0)
     result += 200;
   return result;
 }
@@ -52,37 +52,36 @@ bool is_one_error(const std::string& text) {
 
 } // namespace
 
-TEST_CASE("too few files for processes are told of in one line", "[limits]") {
-  workshop shop;
-  auto got = train_within(shop, "ulimit -n 16", "--processes 3");
+TEST_CASE("a low file descriptor limit is reported in one line", "[limits]") {
+  cli_sandbox sandbox;
+  auto got = train_within(sandbox, "ulimit -n 16", "--processes 3");
   CHECK_FALSE(got.timed_out);
   CHECK(got.code == 1);
-  CHECK_THAT(got.err, contains("files and connections at once, but may have 16 "
-                               "(ulimit -n)"));
+  CHECK_THAT(got.err, contains("file descriptors are needed, but the limit is 16; raise ulimit -n"));
   CHECK(is_one_error(got.err));
-  // As many as it asks for are enough.
-  auto needs = got.err.substr(std::string{"error: needs "}.size());
+  // The number in the error message is sufficient.
+  auto needs = got.err.substr(std::string{"error: "}.size());
   auto count = needs.substr(0, needs.find(' '));
-  got = train_within(shop, "ulimit -n " + count, "--processes 3");
+  got = train_within(sandbox, "ulimit -n " + count, "--processes 3");
   CHECK(got.err == "");
   CHECK(got.code == 0);
 }
 
-TEST_CASE("a limit that may be raised is raised", "[limits]") {
-  workshop shop;
-  auto got = train_within(shop, "ulimit -S -n 16", "--processes 3");
+TEST_CASE("a low soft limit is raised automatically", "[limits]") {
+  cli_sandbox sandbox;
+  auto got = train_within(sandbox, "ulimit -S -n 16", "--processes 3");
   CHECK(got.err == "");
   CHECK(got.code == 0);
 }
 
 #if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
-TEST_CASE("too little memory is told of in one line", "[limits]") {
-  workshop shop;
+TEST_CASE("a low memory limit is reported in one line", "[limits]") {
+  cli_sandbox sandbox;
   auto more = GENERATE(as<std::string>{}, "--clock virtual", "--clock real",
                        "--processes 2");
-  static const auto least = megabytes_to_load(shop);
+  static const auto least = megabytes_to_load(sandbox);
   for (int megabytes = least; megabytes < 2500; megabytes += 200) {
-    auto got = train_within(shop, memory_limit(megabytes), more);
+    auto got = train_within(sandbox, memory_limit(megabytes), more);
     INFO(megabytes << " MB: " << got.err);
     CHECK_FALSE(got.timed_out);
     if (got.code == 0)

@@ -1,4 +1,4 @@
-// What a run prints and writes. The program itself is run.
+// End-to-end tests of console output and result files.
 
 #include "tests/support/catch.hpp"
 
@@ -19,7 +19,7 @@
 
 using caps::test::read_csv;
 using caps::test::read_text;
-using caps::test::workshop;
+using caps::test::cli_sandbox;
 
 namespace {
 
@@ -34,7 +34,7 @@ nlohmann::json read_json(const std::filesystem::path& file) {
   return nlohmann::json::parse(read_text(file));
 }
 
-/// A terminal for a program to write to.
+/// A pseudo-terminal that captures a program's output.
 class terminal {
 public:
   terminal() : master_(posix_openpt(O_RDWR | O_NOCTTY | O_NONBLOCK)) {
@@ -52,7 +52,7 @@ public:
 
   std::string path() const { return ptsname(master_); }
 
-  /// What has been written since the last call.
+  /// Returns the output since the last call.
   std::string text() const {
     std::string result;
     char buffer[4096];
@@ -72,11 +72,11 @@ private:
 } // namespace
 
 TEST_CASE("a run writes its files", "[outputs]") {
-  workshop shop;
-  auto got = shop.train();
+  cli_sandbox sandbox;
+  auto got = sandbox.train();
   CHECK(got.err == "");
   REQUIRE(got.code == 0);
-  CHECK(files_in(shop / "out")
+  CHECK(files_in(sandbox / "out")
         == std::set<std::string>{"0.safetensors", "1.safetensors",
                                  "2.safetensors", "edges.csv", "files.txt",
                                  "log.txt", "metrics.csv", "run.caps",
@@ -84,9 +84,9 @@ TEST_CASE("a run writes its files", "[outputs]") {
 }
 
 TEST_CASE("metrics.csv has a line per node and epoch", "[outputs]") {
-  workshop shop;
-  REQUIRE(shop.train({"--set", "data.validation=30"}).code == 0);
-  auto table = read_csv(shop / "out" / "metrics.csv");
+  cli_sandbox sandbox;
+  REQUIRE(sandbox.train({"--set", "data.validation=30"}).code == 0);
+  auto table = read_csv(sandbox / "out" / "metrics.csv");
   CHECK(table.columns
         == std::vector<std::string>{
           "node", "epoch", "step", "virtual_time", "wall_time", "train_loss",
@@ -116,21 +116,21 @@ TEST_CASE("metrics.csv has a line per node and epoch", "[outputs]") {
   }
 }
 
-TEST_CASE("what does not exist is an empty field", "[outputs]") {
-  workshop shop{"[data]\nname = \"least_squares\"\n[model]\n"
+TEST_CASE("unavailable metrics are empty fields", "[outputs]") {
+  cli_sandbox sandbox{"[data]\nname = \"least_squares\"\n[model]\n"
                 "name = \"least_squares\"\n[optimizer]\nlr = 1e-4\n"};
-  REQUIRE(shop.train().code == 0);
-  for (auto& row : read_csv(shop / "out" / "metrics.csv").rows)
+  REQUIRE(sandbox.train().code == 0);
+  for (auto& row : read_csv(sandbox / "out" / "metrics.csv").rows)
     for (auto column : {"val_loss", "train_acc", "val_acc", "test_acc"})
       CHECK(row[column] == "");
 }
 
-TEST_CASE("summary.json tells how the run ended", "[outputs]") {
-  workshop shop;
-  auto got = shop.train({"--json", "--threads", "1"});
+TEST_CASE("summary.json contains the final results", "[outputs]") {
+  cli_sandbox sandbox;
+  auto got = sandbox.train({"--json", "--threads", "1"});
   REQUIRE(got.code == 0);
-  CHECK(got.out == read_text(shop / "out" / "summary.json"));
-  auto x = read_json(shop / "out" / "summary.json");
+  CHECK(got.out == read_text(sandbox / "out" / "summary.json"));
+  auto x = read_json(sandbox / "out" / "summary.json");
   CHECK(x["scenario"] == "tiny");
   CHECK(x["seed"] == 1);
   CHECK(x["exit_code"] == 0);
@@ -152,7 +152,7 @@ TEST_CASE("summary.json tells how the run ended", "[outputs]") {
   // The last step of a run sends nothing.
   CHECK(x["messages_sent"] == 3 * 2 * 9);
   REQUIRE(x["nodes"].size() == 3);
-  auto table = read_csv(shop / "out" / "metrics.csv");
+  auto table = read_csv(sandbox / "out" / "metrics.csv");
   double sum = 0;
   double worst = 1;
   for (size_t i = 0; i < 3; ++i) {
@@ -168,11 +168,11 @@ TEST_CASE("summary.json tells how the run ended", "[outputs]") {
   CHECK(x["worst_test_acc"] == worst);
 }
 
-TEST_CASE("weights are written under the names of the net", "[outputs]") {
-  workshop shop;
-  REQUIRE(shop.train().code == 0);
+TEST_CASE("weights are saved under the model's parameter names", "[outputs]") {
+  cli_sandbox sandbox;
+  REQUIRE(sandbox.train().code == 0);
   for (auto node : {"0", "1", "2"}) {
-    auto x = caps::read_safetensors(shop / "out"
+    auto x = caps::read_safetensors(sandbox / "out"
                                     / (std::string{node} + ".safetensors"));
     CHECK(x.metadata.at("scenario") == "tiny");
     CHECK(x.metadata.at("node") == node);
@@ -184,20 +184,20 @@ TEST_CASE("weights are written under the names of the net", "[outputs]") {
   }
 }
 
-TEST_CASE("the resolved scenario runs to the same results", "[outputs]") {
-  workshop shop;
-  REQUIRE(shop.train({"--set", "optimizer.lr=0.05", "--seed", "7"}).code == 0);
-  REQUIRE(shop.caps({"--scenario", "out/scenario.toml", "--out", "again"}).code
+TEST_CASE("the resolved scenario reproduces the results", "[outputs]") {
+  cli_sandbox sandbox;
+  REQUIRE(sandbox.train({"--set", "optimizer.lr=0.05", "--seed", "7"}).code == 0);
+  REQUIRE(sandbox.caps({"--scenario", "out/scenario.toml", "--out", "again"}).code
           == 0);
-  CHECK(read_text(shop / "again" / "scenario.toml")
-        == read_text(shop / "out" / "scenario.toml"));
-  CHECK(read_text(shop / "again" / "1.safetensors")
-        == read_text(shop / "out" / "1.safetensors"));
+  CHECK(read_text(sandbox / "again" / "scenario.toml")
+        == read_text(sandbox / "out" / "scenario.toml"));
+  CHECK(read_text(sandbox / "again" / "1.safetensors")
+        == read_text(sandbox / "out" / "1.safetensors"));
 }
 
 TEST_CASE("without a terminal a run prints plain lines", "[outputs]") {
-  workshop shop;
-  auto got = shop.train({"--threads", "1"});
+  cli_sandbox sandbox;
+  auto got = sandbox.train({"--threads", "1"});
   CHECK_THAT(got.out,
              starts_with("tiny: 3 nodes (ring), dsgd, mlp (386 parameters) on "
                          "synthetic, virtual clock, 1 thread\n"
@@ -210,12 +210,12 @@ TEST_CASE("without a terminal a run prints plain lines", "[outputs]") {
   CHECK(got.out.find_first_of("\r\x1b") == std::string::npos);
 }
 
-TEST_CASE("on a terminal a run draws a bar", "[outputs]") {
-  workshop shop;
+TEST_CASE("on a terminal a run shows a progress bar", "[outputs]") {
+  cli_sandbox sandbox;
   terminal screen;
   caps::test::process_options options;
   options.output = screen.path();
-  CHECK(shop.train({}, options).code == 0);
+  CHECK(sandbox.train({}, options).code == 0);
   auto text = screen.text();
   CHECK_THAT(text, contains("\r\x1b[K[.............................."
                             "]   0 %  0 steps/s  ? left"));
@@ -223,14 +223,14 @@ TEST_CASE("on a terminal a run draws a bar", "[outputs]") {
   CHECK_THAT(text, contains("test acc %"));
 }
 
-TEST_CASE("on a terminal Ctrl-C is answered at once", "[outputs]") {
-  workshop shop;
+TEST_CASE("on a terminal Ctrl-C is acknowledged immediately", "[outputs]") {
+  cli_sandbox sandbox;
   terminal screen;
   caps::test::process_options options;
   options.output = screen.path();
   options.errors = screen.path();
   auto more = GENERATE(as<std::string>{}, "--threads=1", "--processes=3");
-  auto run = shop.start({"--set", "training.epochs=1000000", more}, options);
+  auto run = sandbox.start({"--set", "training.epochs=1000000", more}, options);
   std::string text;
   auto shows = [&](const std::string& expected) {
     return caps::test::wait_until([&] {
@@ -240,8 +240,7 @@ TEST_CASE("on a terminal Ctrl-C is answered at once", "[outputs]") {
   };
   REQUIRE(shows("epoch 1/1000000"));
   run->send_signal(SIGINT);
-  std::string answer = "interrupted: ends with what it has; Ctrl-C again ends "
-                       "it at once\r\n";
+  std::string answer = "interrupted: saving results; press Ctrl-C again to exit immediately\r\n";
   CHECK(shows("\r\x1b[K" + answer));
   CHECK(run->wait().code == 130);
   text += screen.text();
@@ -249,14 +248,14 @@ TEST_CASE("on a terminal Ctrl-C is answered at once", "[outputs]") {
   CHECK_THAT(text, contains("error: interrupted\r\n"));
 }
 
-TEST_CASE("on a terminal a long set-up shows what it is at", "[outputs]") {
-  // It reads its scenario from a pipe into which nobody writes.
-  workshop shop{"include = \"pipe\"\n"};
-  REQUIRE(mkfifo((shop / "pipe").c_str(), 0600) == 0);
+TEST_CASE("on a terminal a slow setup shows its current phase", "[outputs]") {
+  // Reading the scenario blocks on a pipe that has no writer.
+  cli_sandbox sandbox{"include = \"pipe\"\n"};
+  REQUIRE(mkfifo((sandbox / "pipe").c_str(), 0600) == 0);
   terminal screen;
   caps::test::process_options options;
   options.errors = screen.path();
-  auto run = shop.start({}, options);
+  auto run = sandbox.start({}, options);
   std::string text;
   CHECK(caps::test::wait_until([&] {
     text += screen.text();
@@ -271,71 +270,70 @@ TEST_CASE("on a terminal a long set-up shows what it is at", "[outputs]") {
 }
 
 TEST_CASE("--quiet prints nothing", "[outputs]") {
-  workshop shop;
-  auto got = shop.train({"--quiet"});
+  cli_sandbox sandbox;
+  auto got = sandbox.train({"--quiet"});
   CHECK(got.code == 0);
   CHECK(got.out == "");
   CHECK(got.err == "");
 }
 
-TEST_CASE("the log is as detailed as asked for", "[outputs]") {
-  workshop shop;
+TEST_CASE("--log-level controls the verbosity of the log", "[outputs]") {
+  cli_sandbox sandbox;
   auto log = [&](const std::string& level) {
-    CHECK(shop.train({"--force", "--quiet", "--log-level", level}).code == 0);
-    return read_text(shop / "out" / "log.txt");
+    CHECK(sandbox.train({"--force", "--quiet", "--log-level", level}).code == 0);
+    return read_text(sandbox / "out" / "log.txt");
   };
   auto info = log("info");
   CHECK_THAT(info, contains("runs scenario scenario.toml"));
   CHECK_THAT(info, contains("all nodes start"));
-  CHECK_THAT(info, contains("node 2 ends epoch 2 at step 10, 0.100 s"));
+  CHECK_THAT(info, contains("node 2 finished epoch 2 at step 10, 0.100 s"));
   CHECK_THAT(info, contains("the run ends"));
-  CHECK_THAT(info, !contains("has made"));
-  CHECK_THAT(log("debug"), contains("[debug] node 1 has made 10 steps"));
+  CHECK_THAT(info, !contains(" completed "));
+  CHECK_THAT(log("debug"), contains("[debug] node 1 completed 10 steps"));
   CHECK(log("error") == "");
   CHECK(log("off") == "");
-  CHECK(shop.train({"--force", "--log-level", "loud"}).code == 2);
+  CHECK(sandbox.train({"--force", "--log-level", "loud"}).code == 2);
 }
 
-TEST_CASE("results go to runs/ unless said otherwise", "[outputs]") {
-  workshop shop;
+TEST_CASE("the default output directory is under runs/", "[outputs]") {
+  cli_sandbox sandbox;
   for (int i = 0; i < 2; ++i)
-    REQUIRE(shop.caps({"--scenario", "scenario.toml", "--quiet"}).code == 0);
-  auto made = files_in(shop / "runs");
+    REQUIRE(sandbox.caps({"--scenario", "scenario.toml", "--quiet"}).code == 0);
+  auto made = files_in(sandbox / "runs");
   CHECK(made.size() == 2);
   for (const auto& name : made) {
     CHECK_THAT(name, starts_with("tiny-"));
-    CHECK(std::filesystem::exists(shop / "runs" / name / "summary.json"));
+    CHECK(std::filesystem::exists(sandbox / "runs" / name / "summary.json"));
   }
 }
 
-TEST_CASE("check says what a scenario will cost", "[outputs]") {
-  workshop shop;
-  auto got = shop.caps({"check", "scenario.toml"});
+TEST_CASE("check prints the cost of a scenario", "[outputs]") {
+  cli_sandbox sandbox;
+  auto got = sandbox.caps({"check", "scenario.toml"});
   CHECK(got.code == 0);
   CHECK(got.err == "");
   for (auto part :
        {"# scenario.toml is a valid scenario\n",
         "# nodes: 3, ring: 3 edges, degree 2 to 2, connected\n",
         "# mixing: metropolis_hastings, doubly stochastic, spectral gap 1\n",
-        "# model: mlp, 386 parameters (1.5 kB), 0 buffers, 368 multiply-adds a "
-        "sample\n",
-        "# steps: 10 a node (2 epochs of 5), batch 20\n",
-        "# traffic: 6 messages and 9.3 kB a round of 1 step, 92.6 kB in all\n",
-        "# samples: 300 to train, 0 held out, 50 to test\n",
+        "# model: mlp, 386 parameters (1.5 kB), 0 buffers, 368 multiply-adds per sample\n",
+        "# steps: 10 per node (2 epochs of 5), batch size 20\n",
+        "# traffic: 6 messages and 9.3 kB per round of 1 step, 92.6 kB in total\n",
+        "# samples: 300 training, 0 validation, 50 test\n",
         "# node 0: 100 samples, by class: "})
     CHECK_THAT(got.out, contains(part));
   // The rest is the resolved scenario.
   auto resolved = got.out.substr(got.out.find("\n\n") + 2);
-  REQUIRE(shop.train().code == 0);
-  CHECK(resolved == read_text(shop / "out" / "scenario.toml"));
-  CHECK(files_in(shop.path()).count("runs") == 0);
+  REQUIRE(sandbox.train().code == 0);
+  CHECK(resolved == read_text(sandbox / "out" / "scenario.toml"));
+  CHECK(files_in(sandbox.path()).count("runs") == 0);
 }
 
 TEST_CASE("list shows every component of a kind", "[outputs]") {
-  workshop shop;
+  cli_sandbox sandbox;
   auto known = caps::built_in_components();
   auto check = [&](const std::string& kind, const auto& components) {
-    auto got = shop.caps({"list", kind});
+    auto got = sandbox.caps({"list", kind});
     CHECK(got.code == 0);
     for (const auto& x : components.entries())
       CHECK_THAT("\n" + got.out,
@@ -345,22 +343,22 @@ TEST_CASE("list shows every component of a kind", "[outputs]") {
   check("models", *known.models);
   check("datasets", *known.datasets);
   check("topologies", *known.topologies);
-  auto models = shop.caps({"list", "models"}).out;
+  auto models = sandbox.caps({"list", "models"}).out;
   for (auto part :
        {"    on 1x28x28: 61706 parameters, 0 buffers, 246824 bytes, ",
         "    on 3x32x32: 11173962 parameters, 9600 buffers, 44734248 bytes, ",
         "    on 16: 16 parameters, 0 buffers, 64 bytes, 16 multiply-adds"})
     CHECK_THAT(models, contains(part));
-  CHECK(shop.caps({"list", "rabbits"}).code == 2);
+  CHECK(sandbox.caps({"list", "rabbits"}).code == 2);
 }
 
-TEST_CASE("--version and --help answer", "[outputs]") {
-  workshop shop;
-  auto version = shop.caps({"--version"});
+TEST_CASE("--version and --help succeed", "[outputs]") {
+  cli_sandbox sandbox;
+  auto version = sandbox.caps({"--version"});
   CHECK(version.code == 0);
   CHECK_THAT(version.out, starts_with("caps_runtime "));
   CHECK_THAT(version.out, contains("CAF 0.17"));
-  auto help = shop.caps({"--help"});
+  auto help = sandbox.caps({"--help"});
   CHECK(help.code == 0);
   for (auto option : {"--scenario", "--out", "--seed", "--clock", "--set",
                       "--processes", "--threads", "--quiet", "--json",
@@ -368,32 +366,32 @@ TEST_CASE("--version and --help answer", "[outputs]") {
     CHECK_THAT(help.out, contains(option));
 }
 
-TEST_CASE("closed and full outputs do no harm", "[outputs]") {
-  workshop shop;
+TEST_CASE("closed and full output streams are handled", "[outputs]") {
+  cli_sandbox sandbox;
   auto shell = [&](const std::string& command) {
     caps::test::process_options options;
-    options.folder = shop.path();
+    options.folder = sandbox.path();
     return caps::test::run({"/bin/sh", "-c", command}, options);
   };
   auto program = caps::test::program_path() + " ";
   auto train = program + "--scenario scenario.toml --force --out out ";
   SECTION("standard output closed") {
     CHECK(shell(train + ">&-").code == 0);
-    // The first file of the run must not be taken for standard output.
-    for (const auto& name : files_in(shop / "out"))
-      CHECK_THAT(read_text(shop / "out" / name), !contains("results in"));
+    // No output file may reuse the descriptor of standard output.
+    for (const auto& name : files_in(sandbox / "out"))
+      CHECK_THAT(read_text(sandbox / "out" / name), !contains("results in"));
   }
   SECTION("standard error closed") {
     CHECK(shell(program + "--scenario none 2>&-").code == 2);
   }
-  SECTION("a reader that goes away") {
-    // Like "| head -1", but knowing the code of the first program.
+  SECTION("a broken pipe") {
+    // Like "| head -1", but captures the program's exit code.
     auto got = shell("(" + train
                      + "--set training.epochs=50; echo $? > code) "
                        "| head -n 1 > first");
-    CHECK_THAT(read_text(shop / "first"), starts_with("tiny: 3 nodes"));
-    CHECK(read_text(shop / "code") == "0\n");
-    CHECK(read_json(shop / "out" / "summary.json")["steps"] == 3 * 50 * 5);
+    CHECK_THAT(read_text(sandbox / "first"), starts_with("tiny: 3 nodes"));
+    CHECK(read_text(sandbox / "code") == "0\n");
+    CHECK(read_json(sandbox / "out" / "summary.json")["steps"] == 3 * 50 * 5);
   }
   SECTION("a full device") {
     CHECK(shell(train + "> /dev/full").code == 0);

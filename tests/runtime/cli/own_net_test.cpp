@@ -1,4 +1,4 @@
-// Runs with a net and data of one's own. The program itself is run.
+// End-to-end tests with a custom model and dataset.
 
 #include "tests/support/catch.hpp"
 
@@ -9,7 +9,7 @@
 
 #include <filesystem>
 
-namespace own_net_test {
+namespace custom_model_test {
 
 namespace fs = std::filesystem;
 
@@ -17,7 +17,7 @@ using namespace caps::test;
 
 namespace {
 
-const std::string own_scenario = R"(name = "own"
+const std::string custom_scenario = R"(name = "own"
 [nodes]
 count = 3
 [data]
@@ -31,10 +31,9 @@ epochs = 2
 batch = 10
 )";
 
-/// A folder with the scenario, its net and its data: points that are above a
-/// line or below it.
-struct own_workshop : workshop {
-  own_workshop() : workshop(own_scenario) {
+/// A directory with the scenario, its model, and linearly separable 2-D points.
+struct custom_model_sandbox : cli_sandbox {
+  custom_model_sandbox() : cli_sandbox(custom_scenario) {
     write_mlp_script(*this / "net.pt", 2, 6, 2);
     std::string points = "x,y,side\n";
     for (int i = 0; i < 200; ++i) {
@@ -49,73 +48,73 @@ struct own_workshop : workshop {
 
 } // namespace
 
-TEST_CASE("a net and data of one's own are found beside the scenario",
+TEST_CASE("custom model and data paths are relative to the scenario",
           "[own_net]") {
-  own_workshop shop;
-  auto run = shop.train({"--threads", "2"});
+  custom_model_sandbox sandbox;
+  auto run = sandbox.train({"--threads", "2"});
   INFO(run.err);
   REQUIRE(run.code == 0);
-  auto resolved = read_text(shop / "out" / "scenario.toml");
-  CHECK_THAT(resolved, contains((shop / "net.pt").string()));
+  auto resolved = read_text(sandbox / "out" / "scenario.toml");
+  CHECK_THAT(resolved, contains((sandbox / "net.pt").string()));
   CHECK_THAT(resolved, contains("digest = \""));
-  // From elsewhere, on other threads and in several processes it is the same.
-  auto again = shop.caps({"--scenario", "out/scenario.toml", "--out", "again",
+  // The result is independent of the directory, threads and processes.
+  auto again = sandbox.caps({"--scenario", "out/scenario.toml", "--out", "again",
                           "--threads", "1", "--quiet"});
   INFO(again.err);
   REQUIRE(again.code == 0);
-  auto weights = read_text(shop / "out" / "0.safetensors");
-  CHECK(read_text(shop / "again" / "0.safetensors") == weights);
+  auto weights = read_text(sandbox / "out" / "0.safetensors");
+  CHECK(read_text(sandbox / "again" / "0.safetensors") == weights);
   auto processes
-    = shop.caps({"--scenario", "out/scenario.toml", "--out", "real", "--clock",
+    = sandbox.caps({"--scenario", "out/scenario.toml", "--out", "real", "--clock",
                  "real", "--processes", "3", "--quiet"});
   INFO(processes.err);
   REQUIRE(processes.code == 0);
-  CHECK(read_text(shop / "real" / "0.safetensors") == weights);
+  CHECK(read_text(sandbox / "real" / "0.safetensors") == weights);
 }
 
-TEST_CASE("a recording runs the code of its net only with consent",
+TEST_CASE("a recording executes model code only with consent",
           "[own_net]") {
-  own_workshop shop;
-  REQUIRE(shop.train().code == 0);
+  custom_model_sandbox sandbox;
+  REQUIRE(sandbox.train().code == 0);
   auto fork = [&](const std::vector<std::string>& more) {
     std::vector<std::string> words{"fork",  "out/run.caps", "--at",   "20",
                                    "--out", "forked",       "--force"};
     words.insert(words.end(), more.begin(), more.end());
-    return shop.caps(words);
+    return sandbox.caps(words);
   };
   auto refused = fork({});
   CHECK(refused.code == 2);
-  CHECK_THAT(refused.err, contains("its net is the program"));
+  CHECK_THAT(refused.err, contains("net.pt would execute its code"));
   auto trusted = fork({"--trust"});
   INFO(trusted.err);
   CHECK(trusted.code == 0);
-  write_mlp_script(shop / "net.pt", 2, 7, 2);
+  write_mlp_script(sandbox / "net.pt", 2, 7, 2);
   auto changed = fork({"--trust"});
   CHECK(changed.code == 2);
   CHECK_THAT(changed.err,
-             contains("net.pt: is another file than the scenario means"));
+             contains("net.pt: content does not match the scenario"));
 }
 
-TEST_CASE("a run starts where another one ended", "[own_net]") {
-  own_workshop shop;
-  REQUIRE(shop.train().code == 0);
-  fs::copy(shop / "out" / "0.safetensors", shop / "start.safetensors");
+TEST_CASE("a run can start from the final weights of another", "[own_net]") {
+  custom_model_sandbox sandbox;
+  REQUIRE(sandbox.train().code == 0);
+  fs::copy(sandbox / "out" / "0.safetensors", sandbox / "start.safetensors");
   auto first_loss = [&] {
     return std::stod(
-      read_csv(shop / "out" / "metrics.csv").rows.at(0).at("train_loss"));
+      read_csv(sandbox / "out" / "metrics.csv").rows.at(0).at("train_loss"));
   };
   auto before = first_loss();
   auto further
-    = shop.train({"--force", "--set", "training.start=start.safetensors"});
+    = sandbox.train({"--force", "--set", "training.start=start.safetensors"});
   INFO(further.err);
   REQUIRE(further.code == 0);
   CHECK(first_loss() < before);
   auto other
-    = shop.train({"--force", "--set", "training.start=start.safetensors",
+    = sandbox.train({"--force", "--set", "training.start=start.safetensors",
                   "--set", "model.name=logistic"});
   CHECK(other.code == 2);
-  CHECK_THAT(other.err, contains("does not hold 'fc.weight'")
-                          && contains("it holds 'b1', 'b2', 'w1', 'w2'"));
+  CHECK_THAT(other.err, contains("is missing 'fc.weight'")
+                          && contains("unexpected tensors 'b1', 'b2', 'w1', 'w2'"));
 }
 
-} // namespace own_net_test
+} // namespace custom_model_test

@@ -1,4 +1,4 @@
-// Which order of a node's events decided something. The program itself is run.
+// End-to-end tests of message race detection.
 
 #include "tests/support/catch.hpp"
 
@@ -16,12 +16,12 @@ using namespace caps::test;
 
 namespace {
 
-nlohmann::json races(const workshop& shop,
+nlohmann::json races(const cli_sandbox& sandbox,
                      const std::vector<std::string>& more = {}) {
   std::vector<std::string> arguments{"race", "out/run.caps", "--node", "1",
                                      "--json"};
   arguments.insert(arguments.end(), more.begin(), more.end());
-  auto got = shop.caps(arguments);
+  auto got = sandbox.caps(arguments);
   INFO(got.err);
   REQUIRE(got.code == 0);
   return nlohmann::json::parse(got.out);
@@ -38,15 +38,15 @@ void check_pairs(const nlohmann::json& all) {
 
 } // namespace
 
-TEST_CASE("in rounds nothing depends on who comes first", "[race]") {
-  workshop shop;
-  // Neighbours begin a step apart, so that messages wait.
-  REQUIRE(shop
+TEST_CASE("arrival order does not affect synchronous training", "[race]") {
+  cli_sandbox sandbox;
+  // Neighbors start their steps at different times, so messages are buffered.
+  REQUIRE(sandbox
             .train({"--set", "training.epochs=4", "--set",
                     "compute={step_time=\"10ms\", step_time_std=\"3ms\"}"})
             .code
           == 0);
-  auto got = races(shop, {"--events", "100"});
+  auto got = races(sandbox, {"--events", "100"});
   CHECK(got["races"].size() > 5);
   check_pairs(got);
   for (const auto& x : got["races"]) {
@@ -56,11 +56,11 @@ TEST_CASE("in rounds nothing depends on who comes first", "[race]") {
   }
 }
 
-TEST_CASE("without rounds the order decides", "[race]") {
+TEST_CASE("arrival order affects asynchronous training", "[race]") {
   auto clock = GENERATE("virtual", "real");
   INFO(clock);
-  workshop shop;
-  REQUIRE(shop
+  cli_sandbox sandbox;
+  REQUIRE(sandbox
             .train({"--set", "protocol.name=gossip_sgd", "--set",
                     "communication.mode=overlap", "--set", "training.epochs=6",
                     "--set", std::string{"clock.kind="} + clock, "--set",
@@ -69,7 +69,7 @@ TEST_CASE("without rounds the order decides", "[race]") {
             .code
           == 0);
   auto got = races(
-    shop, {"--events", "60", "--at", "200", "--gradients", "5", "--play", "2"});
+    sandbox, {"--events", "60", "--at", "200", "--gradients", "5", "--play", "2"});
   check_pairs(got);
   REQUIRE(got["decided"] >= 2);
   int played = 0, changed = 0;
@@ -81,18 +81,18 @@ TEST_CASE("without rounds the order decides", "[race]") {
     }
   CHECK(played == 2);
   CHECK(changed > 0);
-  auto text = shop.caps({"race", "out/run.caps", "--node", "1", "--events",
+  auto text = sandbox.caps({"race", "out/run.caps", "--node", "1", "--events",
                          "60", "--at", "200", "--play", "0"});
-  CHECK_THAT(text.out, contains("could have come the other way round"));
+  CHECK_THAT(text.out, contains("could have been reordered"));
 }
 
-TEST_CASE("races are asked of nodes and events that there are", "[race]") {
-  workshop shop;
-  REQUIRE(shop.train().code == 0);
+TEST_CASE("race rejects unknown nodes and events", "[race]") {
+  cli_sandbox sandbox;
+  REQUIRE(sandbox.train().code == 0);
   auto bad = [&](const std::vector<std::string>& more) {
     std::vector<std::string> arguments{"race", "out/run.caps"};
     arguments.insert(arguments.end(), more.begin(), more.end());
-    auto got = shop.caps(arguments);
+    auto got = sandbox.caps(arguments);
     CHECK(got.code == 2);
     return got.err;
   };

@@ -1,5 +1,4 @@
-// Forks of runs on the real clock, which go on on the virtual one. The program
-// itself is run.
+// End-to-end tests of forking real-clock runs onto the virtual clock.
 
 #include "tests/support/catch.hpp"
 
@@ -25,27 +24,27 @@ nlohmann::json answer_of(const process_result& got) {
   return nlohmann::json::parse(got.out);
 }
 
-int64_t events_in(const workshop& shop, const std::string& recording) {
-  return answer_of(shop.caps({"verify", recording, "--json"}))["events"];
+int64_t events_in(const cli_sandbox& sandbox, const std::string& recording) {
+  return answer_of(sandbox.caps({"verify", recording, "--json"}))["events"];
 }
 
-process_result fork(const workshop& shop, const std::string& recording,
+process_result fork(const cli_sandbox& sandbox, const std::string& recording,
                     int64_t at, const std::string& out,
                     const std::vector<std::string>& more = {}) {
   std::vector<std::string> arguments{
     "fork", recording, "--at", std::to_string(at), "--out", out, "--quiet"};
   arguments.insert(arguments.end(), more.begin(), more.end());
-  return shop.caps(arguments);
+  return sandbox.caps(arguments);
 }
 
-/// How many events two recordings begin with that are the same.
-int64_t equal_events(const workshop& shop, const std::string& one,
+/// Returns the length of the common event prefix of two recordings.
+int64_t equal_events(const cli_sandbox& sandbox, const std::string& one,
                      const std::string& other) {
-  return answer_of(shop.caps({"diff", one, other, "--json"}))["equal_events"];
+  return answer_of(sandbox.caps({"diff", one, other, "--json"}))["equal_events"];
 }
 
-void check_replays(const workshop& shop, const std::string& recording) {
-  auto got = shop.caps({"replay", recording, "--verify"});
+void check_replays(const cli_sandbox& sandbox, const std::string& recording) {
+  auto got = sandbox.caps({"replay", recording, "--verify"});
   INFO(got.out << got.err);
   CHECK(got.code == 0);
   CHECK_THAT(got.out, contains("all as recorded"));
@@ -65,7 +64,7 @@ nlohmann::json summary_in(const std::filesystem::path& x) {
 
 } // namespace
 
-TEST_CASE("a run on the real clock goes on on the virtual one", "[real_fork]") {
+TEST_CASE("the fork of a real-clock run continues on the virtual clock", "[real_fork]") {
   using setting = std::pair<std::vector<std::string>, const char*>;
   auto [settings, processes] = GENERATE(
     setting{{"protocol.name=dsgd", "clock.kind=real"}, "1"},
@@ -77,68 +76,68 @@ TEST_CASE("a run on the real clock goes on on the virtual one", "[real_fork]") {
              "communication.timeout=50ms", "clock.kind=real"},
             "1"});
   CAPTURE(settings, processes);
-  workshop shop;
+  cli_sandbox sandbox;
   std::vector<std::string> run{"--processes", processes, "--set",
                                "training.epochs=6"};
   for (const auto& x : settings)
     run.insert(run.end(), {"--set", x});
-  auto real = shop.train(run);
+  auto real = sandbox.train(run);
   INFO(real.err);
   REQUIRE(real.code == 0);
-  auto at = events_in(shop, "out/run.caps") / 2;
-  auto got = fork(shop, "out/run.caps", at, "one");
+  auto at = events_in(sandbox, "out/run.caps") / 2;
+  auto got = fork(sandbox, "out/run.caps", at, "one");
   INFO(got.err);
   REQUIRE(got.code == 0);
-  CHECK(equal_events(shop, "out/run.caps", "one/run.caps") >= at);
-  CHECK(summary_in(shop / "one")["steps"] == summary_in(shop / "out")["steps"]);
-  check_replays(shop, "one/run.caps");
-  // Where the clock decides, a run is the same each time.
-  REQUIRE(fork(shop, "out/run.caps", at, "two", {"--threads", "2"}).code == 0);
-  CHECK(weights_in(shop / "one") == weights_in(shop / "two"));
-  // And can be forked in its turn: where it was told what happens, from its
-  // start; where it was not, from a state.
+  CHECK(equal_events(sandbox, "out/run.caps", "one/run.caps") >= at);
+  CHECK(summary_in(sandbox / "one")["steps"] == summary_in(sandbox / "out")["steps"]);
+  check_replays(sandbox, "one/run.caps");
+  // The continuation is deterministic.
+  REQUIRE(fork(sandbox, "out/run.caps", at, "two", {"--threads", "2"}).code == 0);
+  CHECK(weights_in(sandbox / "one") == weights_in(sandbox / "two"));
+  // The fork can be forked again: from the start within the replayed prefix,
+  // and from a run snapshot after it.
   for (auto again : {at / 2, at + at / 2}) {
     INFO(again);
-    got = fork(shop, "one/run.caps", again, "three",
+    got = fork(sandbox, "one/run.caps", again, "three",
                {"--force", "--set", "optimizer.lr=0.001"});
     INFO(got.err);
     REQUIRE(got.code == 0);
-    CHECK(equal_events(shop, "one/run.caps", "three/run.caps") >= again);
-    check_replays(shop, "three/run.caps");
+    CHECK(equal_events(sandbox, "one/run.caps", "three/run.caps") >= again);
+    check_replays(sandbox, "three/run.caps");
   }
 }
 
-TEST_CASE("a link may be slower in the fork of a run on the real clock",
+TEST_CASE("the fork of a real-clock run can slow down a link",
           "[real_fork]") {
-  workshop shop;
-  REQUIRE(shop.train({"--processes", "3", "--set", "training.epochs=6"}).code
+  cli_sandbox sandbox;
+  REQUIRE(sandbox.train({"--processes", "3", "--set", "training.epochs=6"}).code
           == 0);
-  auto at = events_in(shop, "out/run.caps") / 2;
-  REQUIRE(fork(shop, "out/run.caps", at, "usual").code == 0);
+  auto at = events_in(sandbox, "out/run.caps") / 2;
+  REQUIRE(fork(sandbox, "out/run.caps", at, "usual").code == 0);
   auto got
-    = fork(shop, "out/run.caps", at, "slow",
+    = fork(sandbox, "out/run.caps", at, "slow",
            {"--set", "edge=[{from=0, to=1, latency=\"200ms\", trace=\"\"}]"});
   INFO(got.err);
   REQUIRE(got.code == 0);
   auto seconds = [&](const char* folder) {
-    return summary_in(shop / folder)["virtual_seconds"].get<double>();
+    return summary_in(sandbox / folder)["virtual_seconds"].get<double>();
   };
   CHECK(seconds("slow") > seconds("usual") + 1);
 }
 
-TEST_CASE("forks of a run on the real clock end where it was stopped",
+TEST_CASE("a real-clock run cannot be forked after its stop event",
           "[real_fork]") {
-  workshop shop;
-  auto run = shop.start(
+  cli_sandbox sandbox;
+  auto run = sandbox.start(
     {"--set", "clock.kind=real", "--set", "training.epochs=1000000"});
-  REQUIRE(log_says(shop / "out", "epoch 2"));
+  REQUIRE(wait_for_log(sandbox / "out", "epoch 2"));
   run->send_signal(SIGINT);
   REQUIRE(run->wait().code == 130);
-  auto last = events_in(shop, "out/run.caps");
-  auto got = fork(shop, "out/run.caps", last, "no");
+  auto last = events_in(sandbox, "out/run.caps");
+  auto got = fork(sandbox, "out/run.caps", last, "no");
   CHECK(got.code == 2);
-  CHECK_THAT(got.err, contains("were told to stop in event"));
-  CHECK_FALSE(std::filesystem::exists(shop / "no-times"));
+  CHECK_THAT(got.err, contains("was stopped at event"));
+  CHECK_FALSE(std::filesystem::exists(sandbox / "no-times"));
 }
 
 } // namespace real_fork_test

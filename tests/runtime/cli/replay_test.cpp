@@ -1,4 +1,4 @@
-// Walking through what the program itself has recorded.
+// End-to-end tests of the replay debugger.
 
 #include "tests/support/catch.hpp"
 
@@ -8,20 +8,20 @@
 
 #include <sstream>
 
-using caps::test::workshop;
+using caps::test::cli_sandbox;
 using json = nlohmann::json;
 
 namespace {
 
-/// The answers to these commands on the recording of the shop.
-std::vector<json> answers(const workshop& shop,
+/// Runs debugger commands on out/run.caps and returns their JSON results.
+std::vector<json> answers(const cli_sandbox& sandbox,
                           const std::vector<std::string>& commands) {
   std::vector<std::string> arguments{"replay", "out/run.caps", "--json"};
   for (const auto& command : commands) {
     arguments.emplace_back("--command");
     arguments.push_back(command);
   }
-  auto got = shop.caps(arguments);
+  auto got = sandbox.caps(arguments);
   INFO(got.err);
   REQUIRE(got.code == 0);
   std::vector<json> result;
@@ -34,10 +34,10 @@ std::vector<json> answers(const workshop& shop,
 
 } // namespace
 
-TEST_CASE("a run can be walked through", "[replay]") {
-  workshop shop;
-  REQUIRE(shop.train().code == 0);
-  auto got = answers(shop, {"goto round 3", "nodes", "until test_loss > 0",
+TEST_CASE("the debugger navigates a recorded run", "[replay]") {
+  cli_sandbox sandbox;
+  REQUIRE(sandbox.train().code == 0);
+  auto got = answers(sandbox, {"goto round 3", "nodes", "until test_loss > 0",
                             "goto end", "where", "why"});
   for (const auto& node : got[1]["nodes"])
     CHECK(node["step"] >= 3);
@@ -48,24 +48,24 @@ TEST_CASE("a run can be walked through", "[replay]") {
   CHECK(got[5]["length"] > 10);
 }
 
-TEST_CASE("the folder of a run stands for its recording", "[replay]") {
-  workshop shop;
-  REQUIRE(shop.train().code == 0);
-  auto got = shop.caps({"verify", "out"});
+TEST_CASE("a run directory is accepted in place of its recording", "[replay]") {
+  cli_sandbox sandbox;
+  REQUIRE(sandbox.train().code == 0);
+  auto got = sandbox.caps({"verify", "out"});
   CHECK(got.code == 0);
-  CHECK_THAT(got.out, contains("out/run.caps: sound"));
-  got = shop.caps({"diff", "out", "out/run.caps"});
+  CHECK_THAT(got.out, contains("out/run.caps: intact"));
+  got = sandbox.caps({"diff", "out", "out/run.caps"});
   CHECK(got.code == 0);
-  // Of one without a recording the error names what was given.
-  got = shop.caps({"verify", "."});
+  // If the directory has no recording, the error names the given path.
+  got = sandbox.caps({"verify", "."});
   CHECK(got.code == 3);
-  CHECK_THAT(got.err, contains(".: not a file but something else"));
+  CHECK_THAT(got.err, contains(".: not a regular file"));
 }
 
-TEST_CASE("running a run again leads to its snapshots", "[replay]") {
-  workshop shop;
-  REQUIRE(shop.train().code == 0);
-  auto got = answers(shop, {"goto end", "show 1 weights", "exact on",
+TEST_CASE("re-execution reproduces the recorded snapshots", "[replay]") {
+  cli_sandbox sandbox;
+  REQUIRE(sandbox.train().code == 0);
+  auto got = answers(sandbox, {"goto end", "show 1 weights", "exact on",
                             "show 1 weights", "goto step 4", "show 1 weights",
                             "exact off", "show 1 weights"});
   CHECK(got[1]["exact"] == true);
@@ -76,48 +76,48 @@ TEST_CASE("running a run again leads to its snapshots", "[replay]") {
   CHECK(got[5]["layers"] != got[7]["layers"]);
 }
 
-TEST_CASE("a recording of metrics is no run to walk through", "[replay]") {
-  workshop shop;
-  REQUIRE(shop.train({"--record", "metrics"}).code == 0);
-  CHECK(answers(shop, {"plot test_loss"})[0]["series"].size() == 3);
-  auto got = shop.caps({"replay", "out/run.caps", "--command", "step"});
+TEST_CASE("a metrics-only recording cannot be stepped through", "[replay]") {
+  cli_sandbox sandbox;
+  REQUIRE(sandbox.train({"--record", "metrics"}).code == 0);
+  CHECK(answers(sandbox, {"plot test_loss"})[0]["series"].size() == 3);
+  auto got = sandbox.caps({"replay", "out/run.caps", "--command", "step"});
   CHECK(got.code == 2);
-  CHECK_THAT(got.err, contains("holds no events (its level is 'metrics')"));
-  got = shop.caps({"replay", "out/run.caps", "--command", "exact on"});
+  CHECK_THAT(got.err, contains("has no events (its level is 'metrics')"));
+  got = sandbox.caps({"replay", "out/run.caps", "--command", "exact on"});
   CHECK(got.code == 2);
 }
 
-TEST_CASE("a walk that goes wrong says so", "[replay]") {
-  workshop shop;
-  auto got = shop.caps({"replay", "none.caps", "--command", "where"});
+TEST_CASE("replay reports invalid files and commands", "[replay]") {
+  cli_sandbox sandbox;
+  auto got = sandbox.caps({"replay", "none.caps", "--command", "where"});
   CHECK(got.code == 3);
-  CHECK(got.err == "error: none.caps: there is no such file\n");
-  got = shop.caps({"replay", "scenario.toml", "--command", "where"});
+  CHECK(got.err == "error: none.caps: no such file\n");
+  got = sandbox.caps({"replay", "scenario.toml", "--command", "where"});
   CHECK(got.code == 3);
   CHECK_THAT(got.err, contains("scenario.toml: not a recording"));
-  REQUIRE(shop.train().code == 0);
-  got = shop.caps({"replay", "out/run.caps", "--command", "goto 3", "--command",
+  REQUIRE(sandbox.train().code == 0);
+  got = sandbox.caps({"replay", "out/run.caps", "--command", "goto 3", "--command",
                    "stpe", "--command", "goto 4"});
   CHECK(got.code == 2);
   CHECK_THAT(got.out, contains("#3 at") && !contains("#4 at"));
   CHECK(got.err == "error: unknown command 'stpe' (did you mean 'step'?)\n");
 }
 
-TEST_CASE("an export replaces a file only if it is told to", "[replay]") {
-  workshop shop;
-  REQUIRE(shop.train().code == 0);
+TEST_CASE("export overwrites a file only with --force", "[replay]") {
+  cli_sandbox sandbox;
+  REQUIRE(sandbox.train().code == 0);
   auto run = [&](const std::string& command) {
-    return shop.caps({"replay", "out/run.caps", "--command", command});
+    return sandbox.caps({"replay", "out/run.caps", "--command", command});
   };
   for (std::string what : {"metrics", "events", "trace"}) {
     auto file = what + ".out";
-    caps::test::write_text(shop / file, "precious");
+    caps::test::write_text(sandbox / file, "precious");
     auto got = run("export " + what + " " + file);
     CHECK(got.code == 2);
-    CHECK_THAT(got.err, contains(file + ": is there already; 'export " + what
-                                 + " --force FILE' overwrites it"));
-    CHECK(caps::test::read_text(shop / file) == "precious");
+    CHECK_THAT(got.err, contains(file + ": file already exists; use 'export " + what
+                                 + " --force FILE' to overwrite it"));
+    CHECK(caps::test::read_text(sandbox / file) == "precious");
     CHECK(run("export " + what + " --force " + file).code == 0);
-    CHECK(caps::test::read_text(shop / file) != "precious");
+    CHECK(caps::test::read_text(sandbox / file) != "precious");
   }
 }

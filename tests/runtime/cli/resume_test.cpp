@@ -1,5 +1,4 @@
-// Going on with runs that were interrupted or killed. The program itself is
-// run.
+// End-to-end tests of resuming interrupted and killed runs.
 
 #include "tests/support/catch.hpp"
 
@@ -28,7 +27,7 @@ namespace {
 namespace fs = std::filesystem;
 using list = std::vector<std::string>;
 
-/// Long enough to be killed amid it, and with a state every now and then.
+/// Long enough to be killed mid-run, with periodic run snapshots.
 const std::string some_epochs = tiny_scenario + R"([recording]
 snapshot_steps = 0
 [link]
@@ -46,11 +45,11 @@ int64_t events_in(const fs::path& recording) {
   try {
     return recording_file{recording}.events();
   } catch (const error&) {
-    return 0; // not there yet
+    return 0; // not created yet
   }
 }
 
-/// Waits until a run has recorded so many events, or has ended.
+/// Waits until the run has recorded `events` events or has exited.
 void wait_for_events(process& run, const fs::path& recording, int64_t events) {
   REQUIRE(wait_until(
     [&] { return !run.running() || events_in(recording) >= events; }));
@@ -62,15 +61,15 @@ void kill_at(process& run, const fs::path& recording, int64_t events) {
   run.wait();
 }
 
-/// Makes of the results of a whole run what one leaves that was killed when it
-/// had recorded the event `last`.
-void cut_off(const fs::path& results, int64_t last) {
+/// Modifies a finished run's output as if it had been killed after event
+/// `last`.
+void truncate_run(const fs::path& results, int64_t last) {
   auto file = results / "run.caps";
   auto whole = results / "whole.caps";
   fs::rename(file, whole);
   {
     recording_file original{whole};
-    recording_facts facts;
+    recording_metadata facts;
     query meta{original, "SELECT key, value FROM meta WHERE key NOT IN "
                          "('ended', 'events', 'chain')"};
     while (meta.next())
@@ -80,7 +79,7 @@ void cut_off(const fs::path& results, int64_t last) {
       facts.nodes.push_back({static_cast<node_id>(*nodes.integer(0)),
                              nodes.text(1), nodes.text(2), nodes.text(3)});
     recording_writer writer{file, facts};
-    copy_start_of(original, last, writer, [&] { writer.commit(); });
+    copy_recording_prefix(original, last, writer, [&] { writer.commit(); });
   }
   fs::remove(whole);
   fs::remove(results / "summary.json");
@@ -89,9 +88,9 @@ void cut_off(const fs::path& results, int64_t last) {
       fs::remove(x.path());
 }
 
-/// The names in the list of a folder's results that are there: one that is
-/// killed at its very end still lists all that it might have written.
-std::string names_there(const fs::path& folder) {
+/// Returns the entries of files.txt that exist. A run that is killed at the
+/// very end still lists all files that it might have written.
+std::string existing_listed_files(const fs::path& folder) {
   std::istringstream names{read_text(folder / "files.txt")};
   std::string result;
   for (std::string name; std::getline(names, name);)
@@ -100,7 +99,7 @@ std::string names_there(const fs::path& folder) {
   return result;
 }
 
-/// What a run leaves but for what depends on the machine, by name.
+/// Returns a run's output by file name, without machine-dependent values.
 std::map<std::string, std::string> results_in(const fs::path& folder) {
   std::map<std::string, std::string> result;
   if (fs::exists(folder / "checkpoints"))
@@ -113,12 +112,12 @@ std::map<std::string, std::string> results_in(const fs::path& folder) {
       continue;
     auto name = x.path().filename().string();
     auto ending = x.path().extension();
-    if (ending == ".tmp") // of one that was killed while it wrote its last file
+    if (ending == ".tmp") // left by a kill during the last write
       continue;
     if (name == "metrics.csv")
       result[name] = csv_without(x.path(), "wall_time");
     else if (name == "files.txt")
-      result[name] = names_there(folder);
+      result[name] = existing_listed_files(folder);
     else if (name == "log.txt" || ending == ".caps")
       result[name] = "there";
     else if (name != "summary.json")
@@ -133,7 +132,7 @@ std::map<std::string, std::string> results_in(const fs::path& folder) {
   return result;
 }
 
-/// Checks that two runs have left the same, times of the machine aside.
+/// Checks that two runs have identical output, except for wall times.
 void check_same(const fs::path& one, const fs::path& other) {
   auto xs = results_in(one);
   auto ys = results_in(other);
@@ -157,7 +156,7 @@ void check_same(const fs::path& one, const fs::path& other) {
   }
 }
 
-/// All bytes of a folder, by name.
+/// Returns the contents of all files under a directory, by relative path.
 std::map<std::string, std::string> bytes_in(const fs::path& folder) {
   std::map<std::string, std::string> result;
   for (const auto& x : fs::recursive_directory_iterator{folder})
@@ -166,20 +165,20 @@ std::map<std::string, std::string> bytes_in(const fs::path& folder) {
   return result;
 }
 
-/// Makes a whole run, to compare with, in "whole".
-void make_whole(const workshop& shop, const list& settings) {
-  REQUIRE(shop.train(settings_of(settings)).code == 0);
-  fs::rename(shop / "out", shop / "whole");
+/// Produces an uninterrupted reference run in "whole".
+void make_reference_run(const cli_sandbox& sandbox, const list& settings) {
+  REQUIRE(sandbox.train(settings_of(settings)).code == 0);
+  fs::rename(sandbox / "out", sandbox / "whole");
 }
 
-void copy_whole(const workshop& shop) {
-  fs::remove_all(shop / "out");
-  fs::copy(shop / "whole", shop / "out", fs::copy_options::recursive);
+void copy_reference_run(const cli_sandbox& sandbox) {
+  fs::remove_all(sandbox / "out");
+  fs::copy(sandbox / "whole", sandbox / "out", fs::copy_options::recursive);
 }
 
 } // namespace
 
-TEST_CASE("a run that was cut off anywhere comes to the same end", "[resume]") {
+TEST_CASE("resuming from any event reproduces the uninterrupted run", "[resume]") {
   auto settings
     = GENERATE(list{"training.epochs=6", "evaluation.rounds=3"},
                list{"training.epochs=6", "protocol.name=pdmm_sgd",
@@ -192,146 +191,146 @@ TEST_CASE("a run that was cut off anywhere comes to the same end", "[resume]") {
                     "communication.timeout=50ms",
                     "fault=[{node=1, at='300ms', kind='crash'}]"});
   INFO(fmt::format("{}", fmt::join(settings, " ")));
-  workshop shop{some_epochs};
-  make_whole(shop, settings);
-  auto events = events_in(shop / "whole/run.caps");
+  cli_sandbox sandbox{some_epochs};
+  make_reference_run(sandbox, settings);
+  auto events = events_in(sandbox / "whole/run.caps");
   auto has_views = settings[1] == "membership.views=true";
   for (auto tenths : {0, 3, 7, 10}) {
     auto last = events * tenths / 10;
     INFO(last << " of " << events);
-    copy_whole(shop);
-    cut_off(shop / "out", last);
-    auto got = shop.caps({"resume", "out", "--threads", "2"});
+    copy_reference_run(sandbox);
+    truncate_run(sandbox / "out", last);
+    auto got = sandbox.caps({"resume", "out", "--threads", "2"});
     INFO(got.err);
     REQUIRE(got.code == 0);
-    auto goes_on = contains("it goes on from its state after event");
+    auto resumes = contains("resuming from the run snapshot after event");
     if (tenths >= 7 && !has_views)
-      CHECK_THAT(got.out, goes_on);
+      CHECK_THAT(got.out, resumes);
     else if (tenths == 0 || has_views)
-      CHECK_THAT(got.out, contains("starts again from its beginning"));
-    check_same(shop / "whole", shop / "out");
+      CHECK_THAT(got.out, contains("restarting from the beginning"));
+    check_same(sandbox / "whole", sandbox / "out");
   }
 }
 
-TEST_CASE("a run that is killed goes on, as often as it takes", "[resume]") {
+TEST_CASE("a run can be killed and resumed repeatedly", "[resume]") {
   auto settings
     = GENERATE(list{"training.epochs=60", "protocol.name=choco_sgd"},
-               // Nodes are far from each other in their epochs.
+               // The nodes are many epochs apart.
                list{"training.epochs=60", "communication.mode=overlap",
                     "checkpoint.every=2", "checkpoint.best=true",
                     "node=[{id=2, factor=5}]"});
-  workshop shop{some_epochs};
-  make_whole(shop, settings);
-  auto events = events_in(shop / "whole/run.caps");
-  auto file = shop / "out/run.caps";
+  cli_sandbox sandbox{some_epochs};
+  make_reference_run(sandbox, settings);
+  auto events = events_in(sandbox / "whole/run.caps");
+  auto file = sandbox / "out/run.caps";
   {
-    auto run = shop.start(settings_of(settings));
+    auto run = sandbox.start(settings_of(settings));
     kill_at(*run, file, events / 5);
   }
   auto reached = events_in(file);
   for (auto fifths : {2, 3}) {
     process_options options;
-    options.folder = shop.path();
+    options.folder = sandbox.path();
     process again{{program_path(), "resume", "out"}, options};
     kill_at(again, file, events * fifths / 5);
-    // Nothing of what there was is gone, if not all of it is here.
-    auto aside = shop / "out/earlier_results/run.caps";
+    // No recorded events are lost, although they may be in the backup.
+    auto aside = sandbox / "out/earlier_results/run.caps";
     auto now = fs::exists(aside) ? events_in(aside) : events_in(file);
     CHECK(now >= reached);
     reached = now;
   }
-  auto got = shop.caps({"resume", "out/run.caps"});
+  auto got = sandbox.caps({"resume", "out/run.caps"});
   INFO(got.err);
   REQUIRE(got.code == 0);
-  check_same(shop / "whole", shop / "out");
-  CHECK_FALSE(fs::exists(shop / "out/earlier_results"));
+  check_same(sandbox / "whole", sandbox / "out");
+  CHECK_FALSE(fs::exists(sandbox / "out/earlier_results"));
 }
 
-TEST_CASE("a run that was killed between its end and its summary goes on",
+TEST_CASE("a run killed just before its summary can be resumed",
           "[resume]") {
-  workshop shop{some_epochs};
-  make_whole(shop, {});
-  fs::copy(shop / "whole", shop / "out");
+  cli_sandbox sandbox{some_epochs};
+  make_reference_run(sandbox, {});
+  fs::copy(sandbox / "whole", sandbox / "out");
   for (const auto* name : {"summary.json", "0.safetensors"})
-    REQUIRE(fs::remove(shop / "out" / name));
-  auto got = shop.caps({"resume", "out"});
+    REQUIRE(fs::remove(sandbox / "out" / name));
+  auto got = sandbox.caps({"resume", "out"});
   INFO(got.err);
   REQUIRE(got.code == 0);
-  check_same(shop / "whole", shop / "out");
+  check_same(sandbox / "whole", sandbox / "out");
 }
 
-TEST_CASE("an interrupted run goes on, and then has ended", "[resume]") {
+TEST_CASE("an interrupted run resumes, and a finished run is left unchanged", "[resume]") {
   const list settings{"training.epochs=40", "checkpoint.every=1",
                       "checkpoint.best=true"};
-  workshop shop{some_epochs};
-  make_whole(shop, settings);
-  auto events = events_in(shop / "whole/run.caps");
-  auto run = shop.start(settings_of(settings));
-  wait_for_events(*run, shop / "out/run.caps", events / 4);
+  cli_sandbox sandbox{some_epochs};
+  make_reference_run(sandbox, settings);
+  auto events = events_in(sandbox / "whole/run.caps");
+  auto run = sandbox.start(settings_of(settings));
+  wait_for_events(*run, sandbox / "out/run.caps", events / 4);
   run->send_signal(SIGINT);
   if (run->wait().code != 130)
     return; // a fast machine
-  auto before = bytes_in(shop / "out");
+  auto before = bytes_in(sandbox / "out");
   REQUIRE(before.contains("0.safetensors"));
-  // Before it has caught up, an interrupt leaves everything as it was.
+  // An interrupt before the run has caught up leaves the output unchanged.
   {
     process_options options;
-    options.folder = shop.path();
+    options.folder = sandbox.path();
     process again{{program_path(), "resume", "out", "--from-start"}, options};
     REQUIRE(wait_until([&] {
       return !again.running()
-             || fs::exists(shop / "out/earlier_results/files.txt");
+             || fs::exists(sandbox / "out/earlier_results/files.txt");
     }));
     again.send_signal(SIGINT);
     auto got = again.wait();
     if (got.code == 130) {
-      CHECK_THAT(got.err, contains("out is as before"));
-      CHECK(bytes_in(shop / "out") == before);
+      CHECK_THAT(got.err, contains("out is unchanged"));
+      CHECK(bytes_in(sandbox / "out") == before);
     }
   }
-  auto got = shop.caps({"resume", "out", "--json"});
+  auto got = sandbox.caps({"resume", "out", "--json"});
   INFO(got.err);
   REQUIRE(got.code == 0);
   CHECK(nlohmann::json::parse(got.out)["exit_code"] == 0);
-  check_same(shop / "whole", shop / "out");
-  auto whole = bytes_in(shop / "out");
-  got = shop.caps({"resume", "out"});
+  check_same(sandbox / "whole", sandbox / "out");
+  auto whole = bytes_in(sandbox / "out");
+  got = sandbox.caps({"resume", "out"});
   CHECK(got.code == 0);
-  CHECK(got.out == "out/run.caps: the run has come to its end already\n");
-  got = shop.caps({"resume", "out", "--json"});
+  CHECK(got.out == "out/run.caps: the run has already finished\n");
+  got = sandbox.caps({"resume", "out", "--json"});
   CHECK(nlohmann::json::parse(got.out)["ended"] == true);
-  CHECK(bytes_in(shop / "out") == whole);
+  CHECK(bytes_in(sandbox / "out") == whole);
 }
 
-TEST_CASE("a damaged recording goes on from what is sound, or is refused",
+TEST_CASE("a corrupt recording resumes from its valid prefix or is rejected",
           "[resume]") {
-  workshop shop{some_epochs};
-  make_whole(shop, {"training.epochs=6"});
-  auto events = events_in(shop / "whole/run.caps");
-  copy_whole(shop);
-  cut_off(shop / "out", events * 9 / 10);
-  auto file = shop / "out/run.caps";
+  cli_sandbox sandbox{some_epochs};
+  make_reference_run(sandbox, {"training.epochs=6"});
+  auto events = events_in(sandbox / "whole/run.caps");
+  copy_reference_run(sandbox);
+  truncate_run(sandbox / "out", events * 9 / 10);
+  auto file = sandbox / "out/run.caps";
   auto sound = read_text(file);
   auto check = [&](const std::string& bytes) {
     write_text(file, bytes);
-    auto before = bytes_in(shop / "out");
-    auto got = shop.caps({"resume", "out"});
+    auto before = bytes_in(sandbox / "out");
+    auto got = sandbox.caps({"resume", "out"});
     INFO(got.err);
     if (got.code == 0) {
-      check_same(shop / "whole", shop / "out");
-      fs::remove_all(shop / "out");
-      copy_whole(shop);
-      cut_off(shop / "out", events * 9 / 10);
+      check_same(sandbox / "whole", sandbox / "out");
+      fs::remove_all(sandbox / "out");
+      copy_reference_run(sandbox);
+      truncate_run(sandbox / "out", events * 9 / 10);
       return;
     }
     CHECK(got.code == 3);
     CHECK_THAT(got.err, starts_with("error: out/run.caps: "));
     CHECK(std::ranges::count(got.err, '\n') == 1);
-    CHECK(bytes_in(shop / "out") == before);
+    CHECK(bytes_in(sandbox / "out") == before);
   };
   for (auto part : {0.0, 0.1, 0.55, 0.999}) {
     auto length = static_cast<size_t>(part * static_cast<double>(sound.size()));
-    INFO("cut off after " << length << " bytes");
+    INFO("truncated to " << length << " bytes");
     check(sound.substr(0, length));
   }
   for (auto part : {0.02, 0.2, 0.4, 0.6, 0.8, 0.97}) {
@@ -343,43 +342,43 @@ TEST_CASE("a damaged recording goes on from what is sound, or is refused",
   }
 }
 
-TEST_CASE("the events before the damage count", "[resume]") {
-  workshop shop{some_epochs};
-  make_whole(shop, {"training.epochs=6"});
-  auto events = events_in(shop / "whole/run.caps");
-  copy_whole(shop);
-  SQLite::Database{(shop / "out/run.caps").string(), SQLite::OPEN_READWRITE}
+TEST_CASE("resume uses the events before a checksum mismatch", "[resume]") {
+  cli_sandbox sandbox{some_epochs};
+  make_reference_run(sandbox, {"training.epochs=6"});
+  auto events = events_in(sandbox / "whole/run.caps");
+  copy_reference_run(sandbox);
+  SQLite::Database{(sandbox / "out/run.caps").string(), SQLite::OPEN_READWRITE}
     .exec(fmt::format("UPDATE event SET step = step + 1 WHERE sequence = {}",
                       events - 2));
-  auto got = shop.caps({"resume", "out"});
+  auto got = sandbox.caps({"resume", "out"});
   INFO(got.err);
   REQUIRE(got.code == 0);
-  CHECK_THAT(got.err, contains(fmt::format("damaged: event {}: its checksum",
+  CHECK_THAT(got.err, contains(fmt::format("damaged: event {}: checksum mismatch",
                                            events - 2)));
-  check_same(shop / "whole", shop / "out");
+  check_same(sandbox / "whole", sandbox / "out");
 }
 
-TEST_CASE("what cannot go on says why", "[resume]") {
-  workshop shop;
+TEST_CASE("resume rejects invalid input", "[resume]") {
+  cli_sandbox sandbox;
   auto refusal = [&](const list& arguments, int code) {
-    auto got = shop.caps(arguments);
+    auto got = sandbox.caps(arguments);
     CHECK(got.code == code);
     CHECK(std::ranges::count(got.err, '\n') == 1);
     return got.err;
   };
-  CHECK_THAT(refusal({"resume", "none"}, 2), contains("expected a folder"));
-  fs::create_directory(shop / "empty");
-  CHECK_THAT(refusal({"resume", "empty"}, 3), contains("no run.caps in it"));
-  REQUIRE(shop.train().code == 0);
-  cut_off(shop / "out", 10);
+  CHECK_THAT(refusal({"resume", "none"}, 2), contains("expected a run directory"));
+  fs::create_directory(sandbox / "empty");
+  CHECK_THAT(refusal({"resume", "empty"}, 3), contains("cannot resume without run.caps"));
+  REQUIRE(sandbox.train().code == 0);
+  truncate_run(sandbox / "out", 10);
   CHECK_THAT(refusal({"resume", "out", "--set", "training.epochs=9"}, 2),
-             contains("'fork' goes on otherwise"));
-  fs::create_directory(shop / "alone");
-  fs::copy_file(shop / "out/run.caps", shop / "alone/run.caps");
-  CHECK_THAT(refusal({"resume", "alone"}, 2), contains("no results of a run"));
+             contains("use 'fork' instead"));
+  fs::create_directory(sandbox / "alone");
+  fs::copy_file(sandbox / "out/run.caps", sandbox / "alone/run.caps");
+  CHECK_THAT(refusal({"resume", "alone"}, 2), contains("not a run directory"));
 }
 
-TEST_CASE("a killed run on the real clock goes on", "[resume]") {
+TEST_CASE("a killed real-clock run can be resumed", "[resume]") {
   auto [processes, settings] = GENERATE(table<std::string, list>(
     {{"1", {}},
      {"1", {"protocol.name=async_sgd", "optimizer.momentum=0.9"}},
@@ -387,65 +386,64 @@ TEST_CASE("a killed run on the real clock goes on", "[resume]") {
      {"3", {"protocol.name=pdmm_sgd"}},
      {"4", {"protocol.name=async_sgd"}}}));
   INFO(processes << " processes, " << fmt::format("{}", settings));
-  workshop shop{some_epochs};
+  cli_sandbox sandbox{some_epochs};
   auto arguments = settings_of(settings);
   arguments.insert(arguments.end(),
                    {"--clock", "real", "--processes", processes, "--set",
                     "training.epochs=150", "--set", "link.latency=1ms"});
-  auto run = shop.start(arguments);
-  REQUIRE(log_says(shop / "out", "ends epoch 60"));
+  auto run = sandbox.start(arguments);
+  REQUIRE(wait_for_log(sandbox / "out", "finished epoch 60"));
   auto others = children_of(run->pid());
   run->send_signal(SIGKILL);
   for (auto pid : others)
     kill(pid, SIGKILL);
   run->wait();
-  auto got = shop.caps({"resume", "out"});
+  auto got = sandbox.caps({"resume", "out"});
   INFO(got.out << got.err);
   REQUIRE(got.code == 0);
-  CHECK_THAT(got.out, contains("it goes on from its state after event"));
-  auto again = shop.caps({"replay", "--verify", "out/run.caps"});
+  CHECK_THAT(got.out, contains("resuming from the run snapshot after event"));
+  auto again = sandbox.caps({"replay", "--verify", "out/run.caps"});
   INFO(again.out << again.err);
   CHECK(again.code == 0);
   CHECK_THAT(again.out, contains("all as recorded"));
-  // Each node tells of each epoch once, in all files.
-  auto rows = read_csv(shop / "out/metrics.csv").rows;
+  // Every file has exactly one row per node and epoch.
+  auto rows = read_csv(sandbox / "out/metrics.csv").rows;
   std::set<std::pair<std::string, std::string>> epochs;
   for (auto& row : rows)
     epochs.emplace(row["node"], row["epoch"]);
   CHECK(epochs.size() == rows.size());
   CHECK(rows.size() >= 150);
-  recording_file file{shop / "out/run.caps"};
+  recording_file file{sandbox / "out/run.caps"};
   query recorded{file, "SELECT count(*) FROM metric WHERE name = 'bytes_sent'"};
   REQUIRE(recorded.next());
   CHECK(recorded.integer(0) == std::ssize(rows));
-  CHECK_THAT(shop.caps({"resume", "out"}).out, contains("to its end already"));
+  CHECK_THAT(sandbox.caps({"resume", "out"}).out, contains("has already finished"));
 }
 
-TEST_CASE("a run that goes on is left alone", "[resume]") {
-  workshop shop{some_epochs};
-  auto run = shop.start({"--set", "training.epochs=1000000"});
-  wait_for_events(*run, shop / "out/run.caps", 100);
-  auto got = shop.caps({"resume", "out"});
+TEST_CASE("resume rejects an active run", "[resume]") {
+  cli_sandbox sandbox{some_epochs};
+  auto run = sandbox.start({"--set", "training.epochs=1000000"});
+  wait_for_events(*run, sandbox / "out/run.caps", 100);
+  auto got = sandbox.caps({"resume", "out"});
   CHECK(got.code == 1);
   CHECK(got.err
-        == fmt::format("error: out/run.caps: process {} has it open: the run "
-                       "may still be going on\n",
+        == fmt::format("error: out/run.caps: in use by process {}; the run may still be active\n",
                        run->pid()));
   run->send_signal(SIGKILL);
 }
 
-TEST_CASE("a run of which metrics alone are recorded starts again",
+TEST_CASE("resume restarts a metrics-only run",
           "[resume]") {
-  workshop shop;
-  make_whole(shop, {"recording.level=metrics"});
-  copy_whole(shop);
-  cut_off(shop / "out", 0);
-  auto got = shop.caps({"resume", "out"});
+  cli_sandbox sandbox;
+  make_reference_run(sandbox, {"recording.level=metrics"});
+  copy_reference_run(sandbox);
+  truncate_run(sandbox / "out", 0);
+  auto got = sandbox.caps({"resume", "out"});
   INFO(got.err);
   REQUIRE(got.code == 0);
-  CHECK_THAT(got.out, contains("holds no events")
-                        && contains("starts again from its beginning"));
-  check_same(shop / "whole", shop / "out");
+  CHECK_THAT(got.out, contains("has no events")
+                        && contains("restarting from the beginning"));
+  check_same(sandbox / "whole", sandbox / "out");
 }
 
 } // namespace resume_test

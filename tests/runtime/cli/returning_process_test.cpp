@@ -1,4 +1,4 @@
-// Processes of a run that are lost and come back. The program itself is run.
+// End-to-end tests of restarting lost worker processes.
 
 #include "tests/support/catch.hpp"
 
@@ -13,14 +13,14 @@
 #include <set>
 #include <utility>
 
-namespace returning_process_test {
+namespace process_restart_test {
 
 using namespace caps::test;
 using namespace std::chrono_literals;
 
 namespace {
 
-/// A run of three processes that goes on until it is interrupted.
+/// A multi-process run that continues until it is interrupted.
 class endless_run {
 public:
   explicit endless_run(std::vector<std::string> settings,
@@ -30,16 +30,16 @@ public:
     std::vector<std::string> more{"--processes", processes};
     for (const auto& x : settings)
       more.insert(more.end(), {"--set", x});
-    run_ = shop_.start(more);
-    REQUIRE(says("all nodes start"));
+    run_ = sandbox_.start(more);
+    REQUIRE(logged("all nodes start"));
   }
 
   /// Waits for a line of the log.
-  bool says(const std::string& text, int times = 1) {
-    return log_says(shop_ / "out", text, times);
+  bool logged(const std::string& text, int times = 1) {
+    return wait_for_log(sandbox_ / "out", text, times);
   }
 
-  /// Of nodes, in their order; the server's last.
+  /// Returns the worker process IDs in node order; the server's is last.
   std::vector<pid_t> processes() const { return children_of(run_->pid()); }
 
   process_result interrupt() {
@@ -50,38 +50,38 @@ public:
   process_result wait() { return run_->wait(); }
 
   nlohmann::json summary() const {
-    return nlohmann::json::parse(read_text(shop_ / "out" / "summary.json"));
+    return nlohmann::json::parse(read_text(sandbox_ / "out" / "summary.json"));
   }
 
   csv_table table(const std::string& name) const {
-    return read_csv(shop_ / "out" / name);
+    return read_csv(sandbox_ / "out" / name);
   }
 
-  /// Files in which nodes keep their states.
+  /// Returns the number of saved node state files.
   int64_t states() const {
     return std::ranges::count_if(
-      std::filesystem::directory_iterator{shop_ / "out"}, [](const auto& x) {
+      std::filesystem::directory_iterator{sandbox_ / "out"}, [](const auto& x) {
         return x.path().filename().string().starts_with("state-");
       });
   }
 
-  /// The recording is sound, and runs again as it was.
+  /// Checks that the recording verifies and replays.
   void check_recording() const {
-    auto sound = shop_.caps({"verify", "out/run.caps"});
+    auto sound = sandbox_.caps({"verify", "out/run.caps"});
     INFO(sound.out << sound.err);
     CHECK(sound.code == 0);
-    auto again = shop_.caps({"replay", "out/run.caps", "--verify"});
+    auto again = sandbox_.caps({"replay", "out/run.caps", "--verify"});
     INFO(again.out << again.err);
     CHECK(again.code == 0);
     CHECK_THAT(again.out, contains("all as recorded"));
   }
 
 private:
-  workshop shop_;
+  cli_sandbox sandbox_;
   std::unique_ptr<process> run_;
 };
 
-bool names(const nlohmann::json& views, const std::string& cause) {
+bool has_cause(const nlohmann::json& views, const std::string& cause) {
   return std::ranges::any_of(views, [&](const auto& x) {
     return x["cause"].template get<std::string>().find(cause)
            != std::string::npos;
@@ -103,46 +103,46 @@ void check_rows(const endless_run& run) {
 
 } // namespace
 
-TEST_CASE("nodes of a process that is killed come back",
+TEST_CASE("the nodes of a killed process rejoin",
           "[returning_process]") {
-  // One of each kind: averages, duals, sums that must not get lost. Conformance
-  // has nodes of all protocols come and go.
+  // One protocol per family: averaging, primal-dual and push-sum. The
+  // conformance suite covers churn for all protocols.
   auto protocol = GENERATE("dsgd", "pdmm_sgd", "push_sum");
   INFO(protocol);
   endless_run run{{std::string{"protocol.name="} + protocol}};
   auto before = run.processes();
   REQUIRE(before.size() == 3);
   REQUIRE(kill(before.front(), SIGKILL) == 0);
-  REQUIRE(run.says("node 0 begins in view"));
+  REQUIRE(run.logged("node 0 begins in view"));
   auto after = run.processes();
   CHECK(after.size() == before.size());
   CHECK(after != before);
-  // Another one, while the first may not have done much.
+  // Kill a second process, possibly before the first has made progress.
   REQUIRE(kill(before[1], SIGKILL) == 0);
-  REQUIRE(run.says("node 1 begins in view"));
-  // And the first once more.
+  REQUIRE(run.logged("node 1 begins in view"));
+  // Kill the first process again.
   for (auto pid : after)
     if (std::ranges::find(before, pid) == before.end())
       REQUIRE(kill(pid, SIGKILL) == 0);
-  REQUIRE(run.says("node 0 begins in view", 2));
+  REQUIRE(run.logged("node 0 begins in view", 2));
   auto got = run.interrupt();
   INFO(got.err);
   CHECK_FALSE(got.timed_out);
   CHECK(got.code == 130);
-  CHECK_THAT(got.err, contains("note: process 0 is started again"));
+  CHECK_THAT(got.err, contains("note: restarting process 0"));
   auto summary = run.summary();
-  CHECK(names(summary["views"], "was killed by signal 9: node"));
-  CHECK(names(summary["views"], "back"));
+  CHECK(has_cause(summary["views"], "was killed by signal 9: node"));
+  CHECK(has_cause(summary["views"], "rejoining"));
   CHECK(summary["lost_nodes"].empty());
   check_rows(run);
   run.check_recording();
 }
 
-TEST_CASE("nodes find the state that they kept", "[returning_process]") {
+TEST_CASE("restarted nodes load their saved state", "[returning_process]") {
   endless_run run{{"protocol.name=dsgd", "membership.state_from=file"}};
-  REQUIRE(run.says("node 0 ends epoch"));
+  REQUIRE(run.logged("node 0 finished epoch"));
   REQUIRE(kill(run.processes().front(), SIGKILL) == 0);
-  REQUIRE(run.says("with the state that it kept"));
+  REQUIRE(run.logged("with its own saved state"));
   auto got = run.interrupt();
   CHECK(got.code == 130);
   CHECK(run.summary()["attendance"]["missed_updates"] > 0);
@@ -150,44 +150,43 @@ TEST_CASE("nodes find the state that they kept", "[returning_process]") {
   CHECK(run.states() == 0);
 }
 
-TEST_CASE("a process that is stopped is replaced", "[returning_process]") {
+TEST_CASE("a suspended process is replaced", "[returning_process]") {
   endless_run run{{"protocol.name=dsgd", "membership.deadline=700ms"}};
   auto stopped = run.processes().front();
   REQUIRE(kill(stopped, SIGSTOP) == 0);
-  REQUIRE(run.says("node 0 begins in view"));
+  REQUIRE(run.logged("node 0 begins in view"));
   CHECK(kill(stopped, 0) != 0);
   auto got = run.interrupt();
   CHECK(got.code == 130);
-  CHECK(names(run.summary()["views"], "has given no sign of life for"));
+  CHECK(has_cause(run.summary()["views"], "sent no heartbeat for"));
   run.check_recording();
 }
 
-TEST_CASE("faults befall nodes of several processes", "[returning_process]") {
+TEST_CASE("fault injection works across processes", "[returning_process]") {
   auto fault = GENERATE(R"({kind="restart", at="200ms", for="100ms", node=0})",
                         R"({kind="join", at="200ms", node=0})");
   INFO(fault);
   endless_run run{{std::string{"fault=["} + fault + "]"}};
-  REQUIRE(run.says("node 0 begins in view"));
-  // Its process has been there all the time.
+  REQUIRE(run.logged("node 0 begins in view"));
+  // The node's process was never restarted.
   auto got = run.interrupt();
   CHECK(got.code == 130);
-  CHECK_THAT(got.err, !contains("started again"));
-  CHECK(names(run.summary()["views"], "node 0 is"));
+  CHECK_THAT(got.err, !contains("restarting "));
+  CHECK(has_cause(run.summary()["views"], "node 0 is"));
   run.check_recording();
 }
 
-TEST_CASE("nobody can be without all", "[returning_process]") {
+TEST_CASE("losing all processes fails the run", "[returning_process]") {
   endless_run run{{"protocol.name=dsgd"}};
   for (auto pid : run.processes())
     REQUIRE(kill(pid, SIGKILL) == 0);
   auto got = run.wait();
   CHECK_FALSE(got.timed_out);
   CHECK(got.code == 5);
-  CHECK_THAT(got.err, contains("no node is left that has the state of the "
-                               "run"));
+  CHECK_THAT(got.err, contains("no node is left that holds the training state"));
 }
 
-TEST_CASE("workers and their server come back", "[returning_process]") {
+TEST_CASE("workers and their server rejoin", "[returning_process]") {
   auto protocol = GENERATE("async_sgd", "sync_sgd");
   INFO(protocol);
   endless_run run{{std::string{"protocol.name="} + protocol,
@@ -195,23 +194,23 @@ TEST_CASE("workers and their server come back", "[returning_process]") {
                   "4"};
   auto processes = run.processes();
   REQUIRE(kill(processes.back(), SIGKILL) == 0);
-  REQUIRE(run.says("server 3 goes on at version"));
+  REQUIRE(run.logged("server 3 recovered version"));
   REQUIRE(kill(processes.front(), SIGKILL) == 0);
-  REQUIRE(run.says("node 0 begins in view"));
+  REQUIRE(run.logged("node 0 begins in view"));
   auto got = run.interrupt();
   CHECK(got.code == 130);
   check_rows(run);
   run.check_recording();
 }
 
-TEST_CASE("a silence that processes cannot keep is refused",
+TEST_CASE("a deadline that is too short for processes is rejected",
           "[returning_process]") {
-  workshop shop;
-  auto got = shop.train({"--processes", "3", "--set", "membership.views=true",
+  cli_sandbox sandbox;
+  auto got = sandbox.train({"--processes", "3", "--set", "membership.views=true",
                          "--set", "membership.deadline=10ms"});
   CHECK(got.code == 2);
   CHECK_THAT(got.err, contains("membership.deadline"));
   CHECK_THAT(got.err, contains("at least 500ms"));
 }
 
-} // namespace returning_process_test
+} // namespace process_restart_test

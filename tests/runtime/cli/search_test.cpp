@@ -1,4 +1,4 @@
-// Looking for a cause in what the program itself has recorded.
+// End-to-end tests of the debugger commands bisect, blame and views.
 
 #include "tests/support/catch.hpp"
 
@@ -12,21 +12,21 @@
 
 namespace search_test {
 
-using caps::test::workshop;
+using caps::test::cli_sandbox;
 using json = nlohmann::json;
 
 namespace {
 
 using list = std::vector<std::string>;
 
-/// The answers to these commands on the recording of the shop.
-std::vector<json> answers(const workshop& shop, const list& commands) {
+/// Runs debugger commands on out/run.caps and returns their JSON results.
+std::vector<json> answers(const cli_sandbox& sandbox, const list& commands) {
   list arguments{"replay", "out/run.caps", "--json"};
   for (const auto& command : commands) {
     arguments.emplace_back("--command");
     arguments.push_back(command);
   }
-  auto got = shop.caps(arguments);
+  auto got = sandbox.caps(arguments);
   INFO(got.err);
   REQUIRE(got.code == 0);
   std::vector<json> result;
@@ -37,24 +37,24 @@ std::vector<json> answers(const workshop& shop, const list& commands) {
   return result;
 }
 
-/// Three workers that do not wait for each other, and their server, node 3; the
-/// whole run is kept every now and then.
-const list own_pace{
+/// Three asynchronous workers and a server (node 3), with periodic run
+/// snapshots.
+const list async_settings{
   "--set", "training.epochs=6",       "--set", "recording.snapshot_steps=0",
   "--set", "protocol.name=async_sgd", "--set", "link.latency=3ms"};
 
 } // namespace
 
-TEST_CASE("bisect finds where a run had crossed a line", "[search]") {
-  workshop shop;
-  REQUIRE(shop.train(own_pace).code == 0);
-  auto seen = answers(shop, {"exact on", "goto 1", "show 3 weights", "goto end",
+TEST_CASE("bisect finds the event at which a threshold is crossed", "[search]") {
+  cli_sandbox sandbox;
+  REQUIRE(sandbox.train(async_settings).code == 0);
+  auto seen = answers(sandbox, {"exact on", "goto 1", "show 3 weights", "goto end",
                              "show 3 weights"});
   auto line
     = (seen[2]["norm"].get<double>() + seen[4]["norm"].get<double>()) / 2;
   auto sign = seen[4]["norm"] > seen[2]["norm"] ? '>' : '<';
   auto found
-    = answers(shop, {fmt::format("bisect norm(3) {} {:.17g}", sign, line),
+    = answers(sandbox, {fmt::format("bisect norm(3) {} {:.17g}", sign, line),
                      "show 3 weights", "back", "show 3 weights"});
   REQUIRE(found[0]["found"] == true);
   CHECK(found[0]["event"]["destination"] == 3);
@@ -66,35 +66,35 @@ TEST_CASE("bisect finds where a run had crossed a line", "[search]") {
   CHECK_FALSE(is_over(found[3]));
   CHECK(found[0]["after"]["norm(3)"].get<double>()
         == Approx(found[1]["norm"].get<double>()));
-  // It looks at few of the states of the run.
+  // The search examines only some of the states.
   CHECK(found[0]["states"] < found[0]["event"]["sequence"]);
 }
 
-TEST_CASE("bisect finds the first number that is none", "[search]") {
-  workshop shop;
-  REQUIRE(shop.train({"--set", "optimizer.lr=1e39"}).code == 4);
-  auto found = answers(shop, {"bisect nan(any) > 0"})[0];
+TEST_CASE("bisect finds the first non-finite parameter", "[search]") {
+  cli_sandbox sandbox;
+  REQUIRE(sandbox.train({"--set", "optimizer.lr=1e39"}).code == 4);
+  auto found = answers(sandbox, {"bisect nan(any) > 0"})[0];
   REQUIRE(found["found"] == true);
   CHECK(found["before"]["nan(any)"] == 0);
   CHECK(found["after"]["nan(any)"] > 0);
   auto layers = answers(
-    shop,
+    sandbox,
     {"exact on", fmt::format("goto {}", found["position"].get<int64_t>()),
      fmt::format("show {} weights",
                  found["event"]["destination"].get<int64_t>())})[2]["layers"];
   CHECK(std::ranges::any_of(layers, [](const json& x) {
-    return x["norm"].is_null(); // JSON knows no infinity
+    return x["norm"].is_null(); // JSON has no infinity
   }));
 }
 
-TEST_CASE("blame counts what each sender has moved", "[search]") {
-  workshop shop;
-  REQUIRE(shop.train(own_pace).code == 0);
+TEST_CASE("blame attributes parameter changes to senders", "[search]") {
+  cli_sandbox sandbox;
+  REQUIRE(sandbox.train(async_settings).code == 0);
   auto layer
-    = answers(shop, {"goto end", "show 3 weights"})[1]["layers"][0]["name"]
+    = answers(sandbox, {"goto end", "show 3 weights"})[1]["layers"][0]["name"]
         .get<std::string>();
   auto at_server
-    = answers(shop, {"goto end", fmt::format("blame 3 {} last 30", layer)})[1];
+    = answers(sandbox, {"goto end", fmt::format("blame 3 {} last 30", layer)})[1];
   int64_t events = 0;
   double moved = 0;
   for (const auto& x : at_server["by"]) {
@@ -110,12 +110,12 @@ TEST_CASE("blame counts what each sender has moved", "[search]") {
   CHECK(at_server["net"] > 0);
 }
 
-TEST_CASE("blame tells a node's own steps from messages", "[search]") {
-  workshop shop;
-  REQUIRE(shop.train({"--set", "protocol.name=gossip_sgd"}).code == 0);
-  auto got = answers(shop, {"goto end", "show 0 weights"});
+TEST_CASE("blame separates local steps from messages", "[search]") {
+  cli_sandbox sandbox;
+  REQUIRE(sandbox.train({"--set", "protocol.name=gossip_sgd"}).code == 0);
+  auto got = answers(sandbox, {"goto end", "show 0 weights"});
   auto layer = got[1]["layers"][0]["name"].get<std::string>();
-  auto by = answers(shop, {"goto end", "blame 0 " + layer})[1]["by"];
+  auto by = answers(sandbox, {"goto end", "blame 0 " + layer})[1]["by"];
   auto own = std::ranges::find_if(
     by, [](const json& x) { return x["by"] == "own gradient"; });
   REQUIRE(own != by.end());
@@ -124,16 +124,16 @@ TEST_CASE("blame tells a node's own steps from messages", "[search]") {
   CHECK(by.size() >= 2);
 }
 
-TEST_CASE("the prompt knows who took part from when on", "[search]") {
-  workshop shop;
-  REQUIRE(shop
+TEST_CASE("the debugger lists membership views", "[search]") {
+  cli_sandbox sandbox;
+  REQUIRE(sandbox
             .train({"--set", "training.epochs=4", "--set",
                     "membership.views=true", "--set", "nodes.count=4", "--set",
                     "fault=[{kind=\"restart\", node=2, at=\"80ms\", "
                     "for=\"60ms\"}]"})
             .code
           == 0);
-  auto all = answers(shop, {"goto start", "views", "goto end", "views"});
+  auto all = answers(sandbox, {"goto start", "views", "goto end", "views"});
   auto views = all[1]["views"];
   REQUIRE(views.size() == 2);
   CHECK_THAT(views[0]["view"].get<std::string>(),
@@ -141,10 +141,10 @@ TEST_CASE("the prompt knows who took part from when on", "[search]") {
   CHECK_THAT(views[1]["view"].get<std::string>(), contains("nodes 0 1 2 3;"));
   CHECK(views[0]["event"] < views[1]["event"]);
   CHECK(all[3]["views"] == views);
-  auto text = shop.caps({"replay", "out/run.caps", "--command", "views",
+  auto text = sandbox.caps({"replay", "out/run.caps", "--command", "views",
                          "--command", "goto end", "--command", "views"});
   CHECK_THAT(text.out,
-             contains("here: the first view") && contains("here: view 2"));
+             contains("current: the initial view") && contains("current: view 2"));
 }
 
 } // namespace search_test

@@ -1,5 +1,5 @@
-// Interrupts before a run begins. The program itself is run, with a scenario
-// that never comes: a pipe into which nobody writes.
+// End-to-end tests of interrupts during setup. The program blocks while reading
+// its scenario from a pipe that is never written.
 
 #include "tests/support/catch.hpp"
 
@@ -17,23 +17,23 @@ namespace setup_test {
 
 using caps::test::process;
 using caps::test::wait_until;
-using caps::test::workshop;
+using caps::test::cli_sandbox;
 
 namespace {
 
 using namespace std::chrono_literals;
 
-/// The end of a pipe that a program reads its scenario from.
-class silent_pipe {
+/// The write end of the pipe from which the program reads its scenario.
+class blocking_pipe {
 public:
-  explicit silent_pipe(const std::filesystem::path& path) : path_(path) {
+  explicit blocking_pipe(const std::filesystem::path& path) : path_(path) {
     REQUIRE(mkfifo(path_.c_str(), 0600) == 0);
   }
 
-  ~silent_pipe() { close(end_); }
+  ~blocking_pipe() { close(end_); }
 
-  silent_pipe(const silent_pipe&) = delete;
-  silent_pipe& operator=(const silent_pipe&) = delete;
+  blocking_pipe(const blocking_pipe&) = delete;
+  blocking_pipe& operator=(const blocking_pipe&) = delete;
 
   /// Waits for the program to read.
   void wait_for_reader() {
@@ -50,20 +50,20 @@ private:
 
 } // namespace
 
-TEST_CASE("an interrupt ends a set-up that would take for ever", "[setup]") {
+TEST_CASE("an interrupt aborts a blocked setup", "[setup]") {
   auto signal = GENERATE(SIGINT, SIGTERM, SIGHUP);
   auto arguments = GENERATE(
     std::vector<std::string>{"--scenario", "scenario.toml", "--out", "out"},
     std::vector<std::string>{"--scenario", "scenario.toml", "--processes", "2"},
     std::vector<std::string>{"compare", "scenario.toml", "scenario.toml"});
-  workshop shop{"include = \"pipe\"\n"};
-  silent_pipe pipe{shop / "pipe"};
+  cli_sandbox sandbox{"include = \"pipe\"\n"};
+  blocking_pipe pipe{sandbox / "pipe"};
   arguments.insert(arguments.begin(), caps::test::program_path());
   caps::test::process_options options;
-  options.folder = shop.path();
+  options.folder = sandbox.path();
   process program{arguments, options};
   pipe.wait_for_reader();
-  // A thread sanitizer holds a signal back that comes just before a read.
+  // ThreadSanitizer defers a signal that arrives just before a read.
   std::this_thread::sleep_for(100ms);
   program.send_signal(signal);
   auto got = program.wait();
@@ -71,17 +71,16 @@ TEST_CASE("an interrupt ends a set-up that would take for ever", "[setup]") {
   CHECK(got.code == 130);
   CHECK(got.out == "");
   CHECK(got.err == "error: interrupted\n");
-  CHECK_FALSE(std::filesystem::exists(shop / "out"));
+  CHECK_FALSE(std::filesystem::exists(sandbox / "out"));
 }
 
-TEST_CASE("a scenario that has no end is refused", "[setup]") {
-  workshop shop{"include = \"/dev/zero\"\n"};
-  auto got = shop.train();
+TEST_CASE("an infinite scenario file is rejected", "[setup]") {
+  cli_sandbox sandbox{"include = \"/dev/zero\"\n"};
+  auto got = sandbox.train();
   CHECK_FALSE(got.timed_out);
   CHECK(got.code == 2);
   CHECK(got.err
-        == "error: scenario.toml:1:11: include: /dev/zero: is longer than 64 "
-           "MiB, expected a scenario file (TOML)\n");
+        == "error: scenario.toml:1:11: include: /dev/zero: is larger than 64 MiB, expected a scenario file (TOML)\n");
 }
 
 } // namespace setup_test

@@ -14,13 +14,13 @@
 #include <vector>
 
 using caps::test::read_text;
-using caps::test::workshop;
+using caps::test::cli_sandbox;
 using caps::test::write_text;
 
 namespace {
 
 struct status_fixture {
-  workshop shop;
+  cli_sandbox shop;
   caps::test::process_result printed;
 
   /// Runs the scenario with overrides and returns its summary.

@@ -1,5 +1,4 @@
-// Runs whose steps and messages take on the virtual clock what they took in a
-// recording. The program itself is run.
+// End-to-end tests of calibrating the simulator to a recorded run.
 
 #include "tests/support/catch.hpp"
 
@@ -9,25 +8,25 @@
 
 #include <cmath>
 
-namespace twin_test {
+namespace calibrate_test {
 
 using namespace caps::test;
 
 namespace {
 
-nlohmann::json figures(const workshop& shop, const std::string& recording) {
-  auto got = shop.caps({"twin", recording, "--json"});
+nlohmann::json timings_of(const cli_sandbox& sandbox, const std::string& recording) {
+  auto got = sandbox.caps({"twin", recording, "--json"});
   INFO(got.err);
   REQUIRE(got.code == 0);
   return nlohmann::json::parse(got.out);
 }
 
-process_result run_twin(const workshop& shop,
+process_result run_calibrated(const cli_sandbox& sandbox,
                         const std::vector<std::string>& more = {}) {
   std::vector<std::string> arguments{"--scenario", "twin.toml", "--out",
                                      "again", "--quiet"};
   arguments.insert(arguments.end(), more.begin(), more.end());
-  return shop.caps(arguments);
+  return sandbox.caps(arguments);
 }
 
 bool is_near(const nlohmann::json& a, const nlohmann::json& b, double share) {
@@ -37,26 +36,26 @@ bool is_near(const nlohmann::json& a, const nlohmann::json& b, double share) {
 
 } // namespace
 
-TEST_CASE("a twin goes as fast, waits as long and is as stale", "[twin]") {
+TEST_CASE("calibration reproduces throughput, waiting time and staleness", "[twin]") {
   auto protocol = GENERATE("dsgd", "gossip_sgd", "async_sgd");
   INFO(protocol);
-  workshop shop;
-  // Nodes and edges that differ, and times that vary.
+  cli_sandbox sandbox;
+  // Heterogeneous nodes and edges with random timings.
   std::vector<std::string> more{
     "--set", std::string{"protocol.name="} + protocol,
     "--set", "training.epochs=40",
     "--set", "compute={step_time=\"10ms\", step_time_std=\"2ms\"}",
     "--set", "node=[{id=1, factor=1.5}]",
     "--set", "link={latency=\"4ms\", jitter=\"1ms\"}"};
-  REQUIRE(shop.train(more).code == 0);
-  auto got = shop.caps({"twin", "out/run.caps", "--out", "twin.toml"});
+  REQUIRE(sandbox.train(more).code == 0);
+  auto got = sandbox.caps({"twin", "out/run.caps", "--out", "twin.toml"});
   INFO(got.err);
   REQUIRE(got.code == 0);
-  auto again = run_twin(shop);
+  auto again = run_calibrated(sandbox);
   INFO(again.err);
   REQUIRE(again.code == 0);
-  auto run = figures(shop, "out/run.caps");
-  auto twin = figures(shop, "again/run.caps");
+  auto run = timings_of(sandbox, "out/run.caps");
+  auto twin = timings_of(sandbox, "again/run.caps");
   INFO(run << "\n" << twin);
   CHECK(run["gradients"] == twin["gradients"]);
   CHECK(run["waiting"] > 0.05);
@@ -71,67 +70,67 @@ TEST_CASE("a twin goes as fast, waits as long and is as stale", "[twin]") {
         > 1.3 * run["steps"]["0"]["mean"].get<double>());
 }
 
-TEST_CASE("a run of several processes has a twin", "[twin]") {
-  workshop shop;
-  REQUIRE(shop.train({"--processes", "3"}).code == 0);
-  auto got = shop.caps({"twin", "out/run.caps", "--out", "twin.toml"});
+TEST_CASE("a multi-process run can be calibrated", "[twin]") {
+  cli_sandbox sandbox;
+  REQUIRE(sandbox.train({"--processes", "3"}).code == 0);
+  auto got = sandbox.caps({"twin", "out/run.caps", "--out", "twin.toml"});
   INFO(got.err);
   REQUIRE(got.code == 0);
-  CHECK_THAT(got.out, contains("the same on the virtual clock"));
-  REQUIRE(run_twin(shop).code == 0);
-  CHECK(figures(shop, "out/run.caps")["gradients"]
-        == figures(shop, "again/run.caps")["gradients"]);
+  CHECK_THAT(got.out, contains("calibrated scenario for the virtual clock"));
+  REQUIRE(run_calibrated(sandbox).code == 0);
+  CHECK(timings_of(sandbox, "out/run.caps")["gradients"]
+        == timings_of(sandbox, "again/run.caps")["gradients"]);
 }
 
-TEST_CASE("a twin of nodes that are all alike can be larger", "[twin]") {
-  workshop shop;
-  REQUIRE(shop.train({"--set", "compute.step_time_std=2ms"}).code == 0);
+TEST_CASE("pooled calibration scales to more nodes", "[twin]") {
+  cli_sandbox sandbox;
+  REQUIRE(sandbox.train({"--set", "compute.step_time_std=2ms"}).code == 0);
   auto got
-    = shop.caps({"twin", "out/run.caps", "--out", "twin.toml", "--pooled"});
+    = sandbox.caps({"twin", "out/run.caps", "--out", "twin.toml", "--pooled"});
   INFO(got.err);
   REQUIRE(got.code == 0);
-  auto again = run_twin(shop, {"--set", "nodes.count=7"});
+  auto again = run_calibrated(sandbox, {"--set", "nodes.count=7"});
   INFO(again.err);
   REQUIRE(again.code == 0);
-  CHECK(figures(shop, "again/run.caps")["steps"].size() == 7);
+  CHECK(timings_of(sandbox, "again/run.caps")["steps"].size() == 7);
 }
 
-TEST_CASE("what is no twin is refused", "[twin]") {
-  workshop shop;
-  REQUIRE(shop.train({"--set", "recording.level=metrics"}).code == 0);
-  auto got = shop.caps({"twin", "out/run.caps", "--out", "twin.toml"});
+TEST_CASE("calibration rejects invalid input", "[twin]") {
+  cli_sandbox sandbox;
+  REQUIRE(sandbox.train({"--set", "recording.level=metrics"}).code == 0);
+  auto got = sandbox.caps({"twin", "out/run.caps", "--out", "twin.toml"});
   CHECK(got.code == 2);
-  CHECK_THAT(got.err, contains("holds no events"));
-  CHECK_FALSE(exists(shop / "twin.toml"));
-  write_text(shop / "twin.toml", "mine");
-  got = shop.caps({"twin", "out/run.caps", "--out", "twin.toml"});
+  CHECK_THAT(got.err, contains("without events"));
+  CHECK_FALSE(exists(sandbox / "twin.toml"));
+  write_text(sandbox / "twin.toml", "mine");
+  got = sandbox.caps({"twin", "out/run.caps", "--out", "twin.toml"});
   CHECK(got.code == 2);
-  CHECK_THAT(got.err, contains("twin.toml: is there"));
-  CHECK(read_text(shop / "twin.toml") == "mine");
-  got = shop.caps({"twin", "out/run.caps", "--pooled"});
+  CHECK_THAT(got.err, contains("twin.toml: already exists"));
+  CHECK(read_text(sandbox / "twin.toml") == "mine");
+  got = sandbox.caps({"twin", "out/run.caps", "--pooled"});
   CHECK(got.code == 2);
-  CHECK_THAT(got.err, contains("are for --out"));
-  got = shop.caps({"twin", "out/run.caps", "--out", "twin.json"});
+  CHECK_THAT(got.err, contains("require --out"));
+  got = sandbox.caps({"twin", "out/run.caps", "--out", "twin.json"});
   CHECK_THAT(got.err, contains("ends in .toml"));
 }
 
 TEST_CASE("step times can be read from a file", "[twin]") {
-  workshop shop;
-  write_text(shop / "steps.txt", "0.010\n0.030 # slow\n");
-  REQUIRE(shop.train({"--set", "compute.trace=steps.txt"}).code == 0);
-  auto steps = figures(shop, "out/run.caps")["steps"]["0"];
+  cli_sandbox sandbox;
+  write_text(sandbox / "steps.txt", "0.010\n0.030 # slow\n");
+  REQUIRE(sandbox.train({"--set", "compute.trace=steps.txt"}).code == 0);
+  auto steps = timings_of(sandbox, "out/run.caps")["steps"]["0"];
   CHECK((steps["median"] == 0.01 || steps["median"] == 0.03));
   CHECK(steps["p99"] == 0.03);
   CHECK(steps["mean"] > 0.018);
   CHECK(steps["mean"] < 0.022);
-  write_text(shop / "steps.txt", "0.010\nlong\n");
-  auto got = shop.train({"--set", "compute.trace=steps.txt", "--force"});
+  write_text(sandbox / "steps.txt", "0.010\nlong\n");
+  auto got = sandbox.train({"--set", "compute.trace=steps.txt", "--force"});
   CHECK(got.code == 2);
-  CHECK_THAT(got.err, contains("steps.txt:2: 'long' is no time"));
-  got = shop.train({"--force", "--set", "compute.trace=steps.txt", "--set",
+  CHECK_THAT(got.err, contains("steps.txt:2: 'long' is not a valid duration"));
+  got = sandbox.train({"--force", "--set", "compute.trace=steps.txt", "--set",
                     "compute.step_time_std=1ms"});
   CHECK(got.code == 2);
   CHECK_THAT(got.err, contains("but step_time_std is 1ms"));
 }
 
-} // namespace twin_test
+} // namespace calibrate_test

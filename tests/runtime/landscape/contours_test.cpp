@@ -1,4 +1,4 @@
-// Levels, cuts of a grid at them, and the pictures of a landscape.
+// Tests contour levels, contour lines and loss landscape figures.
 
 #include "tests/support/catch.hpp"
 
@@ -61,7 +61,7 @@ double area_of(const std::string& path) {
   return std::abs(result) / 1e4;
 }
 
-/// Length of all parts of a path.
+/// Returns the total length of a path.
 double length_of(const std::string& path) {
   double result = 0;
   std::string text = path;
@@ -80,7 +80,7 @@ double length_of(const std::string& path) {
   return result / 100;
 }
 
-landscape_plan plan_with_ways() {
+landscape_plan plan_with_trajectories() {
   landscape_plan result;
   result.title = "a <b>";
   result.explained = std::array{0.75, 0.125};
@@ -107,7 +107,7 @@ int64_t count(const std::string& svg, const std::string& name,
 
 } // namespace
 
-TEST_CASE("axes of a grid hold both ends and the middle", "[contours]") {
+TEST_CASE("grid axes include both endpoints and zero exactly", "[contours]") {
   grid_axis x{-1, 1, 51};
   CHECK(x.at(0) == -1);
   CHECK(x.at(25) == 0);
@@ -118,7 +118,7 @@ TEST_CASE("axes of a grid hold both ends and the middle", "[contours]") {
 }
 
 TEST_CASE("levels are round numbers", "[contours]") {
-  level_scale far{
+  contour_levels far{
     grid_of(3, 3, [](double a, double) { return std::pow(10, 2 * a); })};
   CHECK(far.levels().size() >= 5);
   CHECK(far.levels().size() <= 12);
@@ -132,78 +132,78 @@ TEST_CASE("levels are round numbers", "[contours]") {
   CHECK(far.band(0.01) == 0);
   CHECK(far.band(std::numeric_limits<double>::infinity())
         == far.levels().size());
-  CHECK(far.shade(far.levels().size()) == picture_shades - 1);
-  level_scale near{grid_of(3, 3, [](double a, double) { return 2 + a; })};
+  CHECK(far.shade(far.levels().size()) == shade_count - 1);
+  contour_levels near{grid_of(3, 3, [](double a, double) { return 2 + a; })};
   CHECK(near.levels().size() >= 5);
   CHECK(near.place(2) == Approx(0.5));
-  level_scale flat{grid_of(3, 3, [](double, double) { return 2.; })};
+  contour_levels flat{grid_of(3, 3, [](double, double) { return 2.; })};
   CHECK(flat.place(2) == 0);
   auto huge
     = grid_of(3, 3, [](double a, double) { return std::pow(10, 40 * a); });
-  CHECK(level_scale{huge}.levels().size() <= 12);
+  CHECK(contour_levels{huge}.levels().size() <= 12);
 }
 
-TEST_CASE("a grid is cut where it is as high as a level", "[contours]") {
-  // A plane: its cut is a straight line, and half of it is above.
+TEST_CASE("contours follow the level sets", "[contours]") {
+  // A plane: the contour is a straight line, with half of the area above it.
   auto plane = grid_of(5, 5, [](double a, double b) { return 10 + a + b; });
-  level_scale scale{plane};
-  CHECK(area_of(path_above(plane, scale, 10, as_is)) == Approx(8));
-  CHECK(length_of(path_along(plane, scale, 10, as_is))
+  contour_levels scale{plane};
+  CHECK(area_of(filled_contour_path(plane, scale, 10, as_is)) == Approx(8));
+  CHECK(length_of(contour_line_path(plane, scale, 10, as_is))
         == Approx(4 * std::sqrt(2)));
-  CHECK(area_of(path_above(plane, scale, 8, as_is)) == Approx(16));
-  CHECK(path_along(plane, scale, 8, as_is) == "");
-  // A bowl: what is above a height lies around a circle.
+  CHECK(area_of(filled_contour_path(plane, scale, 8, as_is)) == Approx(16));
+  CHECK(contour_line_path(plane, scale, 8, as_is) == "");
+  // A paraboloid: the area above a level lies outside a circle.
   auto bowl
     = grid_of(81, 81, [](double a, double b) { return 1 + a * a + b * b; });
-  level_scale round{bowl};
+  contour_levels round{bowl};
   auto circle = M_PI * 40 * 40 * 0.25;
-  CHECK(80 * 80 - area_of(path_above(bowl, round, 1.25, as_is))
+  CHECK(80 * 80 - area_of(filled_contour_path(bowl, round, 1.25, as_is))
         == Approx(circle).epsilon(0.01));
-  CHECK(length_of(path_along(bowl, round, 1.25, as_is))
+  CHECK(length_of(contour_line_path(bowl, round, 1.25, as_is))
         == Approx(2 * M_PI * 20).epsilon(0.01));
 }
 
-TEST_CASE("what is no number is high", "[contours]") {
+TEST_CASE("NaN counts as above every level", "[contours]") {
   auto nan = std::numeric_limits<double>::quiet_NaN();
   auto grid = grid_of(5, 5, [&](double a, double b) {
     return a > 0.9 && b > 0.9 ? nan : 1 + a * a;
   });
-  level_scale scale{grid};
-  auto path = path_above(grid, scale, 1.9, as_is);
+  contour_levels scale{grid};
+  auto path = filled_contour_path(grid, scale, 1.9, as_is);
   CHECK(path.find("nan") == std::string::npos);
   CHECK(area_of(path) > 0);
 }
 
-TEST_CASE("a landscape has two pictures", "[contours]") {
-  auto plan = plan_with_ways();
+TEST_CASE("a landscape has a contour plot and a surface plot", "[contours]") {
+  auto plan = plan_with_trajectories();
   auto grid
     = grid_of(21, 31, [](double a, double b) { return 0.1 + a * a + b * b; });
-  auto contour = contour_svg(plan, grid, picture_use::file);
+  auto contour = contour_svg(plan, grid, figure_target::file);
   CHECK_THAT(contour, contains("Loss landscape: a &lt;b&gt;"));
   CHECK_THAT(contour, contains("first principal direction, 75.0 % of"));
   CHECK_THAT(contour, contains("<title>one &amp; only</title>"));
-  // Three points of each way, and its ends once more.
+  // Three points per trajectory, plus the endpoint markers.
   CHECK(count(contour, "circle", "f1") == 4);
   CHECK(count(contour, "circle", "hollow s2") == 1);
   CHECK(count(contour, "path", "level") >= 5);
-  auto surface = surface_svg(plan, grid, picture_use::page);
+  auto surface = surface_svg(plan, grid, figure_target::page);
   CHECK(count(surface, "path", "mesh") == 20 * 30);
   CHECK(count(surface, "path", "edging") == 2);
   CHECK(surface.find("nan") == std::string::npos);
-  // More cells than can be seen are drawn as fewer.
+  // Very fine grids are downsampled.
   auto fine = grid_of(301, 301, [](double a, double b) { return 1 + a + b; });
-  CHECK(count(surface_svg(plan, fine, picture_use::page), "path", "mesh")
+  CHECK(count(surface_svg(plan, fine, figure_target::page), "path", "mesh")
         <= 75 * 75);
 }
 
-TEST_CASE("a landscape that is flat, or nowhere finite, has pictures",
+TEST_CASE("flat and non-finite landscapes can be plotted",
           "[contours]") {
   auto value = GENERATE(2., std::numeric_limits<double>::infinity());
-  auto plan = plan_with_ways();
+  auto plan = plan_with_trajectories();
   plan.explained.reset();
   auto grid = grid_of(5, 5, [&](double, double) { return value; });
-  for (const auto& svg : {contour_svg(plan, grid, picture_use::file),
-                          surface_svg(plan, grid, picture_use::file)}) {
+  for (const auto& svg : {contour_svg(plan, grid, figure_target::file),
+                          surface_svg(plan, grid, figure_target::file)}) {
     CHECK_THAT(svg, contains("first random direction"));
     CHECK(svg.find("nan") == std::string::npos);
     CHECK(svg.find("inf") == std::string::npos);

@@ -1,4 +1,4 @@
-// What a run shows of itself while it goes on.
+// Tests the live run status and the Prometheus endpoint.
 
 #include "tests/support/catch.hpp"
 
@@ -23,14 +23,14 @@ namespace {
 
 struct no_observer final : run_observer {};
 
-/// What a server answers to these bytes.
-std::string answer_to(uint16_t port, const std::string& bytes) {
+/// Sends a raw request and returns the response.
+std::string response_to(uint16_t port, const std::string& bytes) {
   auto deadline = std::chrono::steady_clock::now() + 10s;
   auto socket = connect_to({"127.0.0.1", port}, deadline);
   static_cast<void>(::send(socket, bytes.data(), bytes.size(), MSG_NOSIGNAL));
   std::string result;
   char part[4096];
-  while (wait_at(socket, false, deadline)) {
+  while (wait_for_socket(socket, false, deadline)) {
     auto count = ::recv(socket, part, sizeof part, 0);
     if (count <= 0)
       break;
@@ -58,42 +58,42 @@ metrics_row row(node_id node, int64_t step) {
 
 } // namespace
 
-TEST_CASE("a board keeps what a run is at", "[metrics]") {
+TEST_CASE("the status tracker follows the progress of a run", "[metrics]") {
   no_observer next;
-  status_board board{next, "ring", 3};
-  CHECK(board.look().phase == "setting up");
+  live_status_tracker board{next, "ring", 3};
+  CHECK(board.current_status().phase == "setting up");
   board.on_start();
   board.on_progress(0, 5);
   board.on_progress(1, 3);
   board.on_progress(2, 7);
-  board.on_progress(7, 7); // no node of this run
-  auto x = board.look();
+  board.on_progress(7, 7); // unknown node
+  auto x = board.current_status();
   CHECK(x.phase == "running");
   CHECK(x.behind == std::vector<node_id>{1});
   CHECK(x.nodes[2].step == 7);
   board.on_row(row(1, 4));
   board.on_finished(1);
-  x = board.look();
+  x = board.current_status();
   CHECK(x.nodes[1].step == 4);
   CHECK(x.nodes[1].finished);
   CHECK(x.behind == std::vector<node_id>{0});
   board.on_end({});
-  CHECK(board.look().phase == "over");
-  auto text = status_text(to_json(board.look()));
+  CHECK(board.current_status().phase == "over");
+  auto text = status_text(to_json(board.current_status()));
   CHECK_THAT(text, contains("ring: over"));
-  CHECK_THAT(text, contains("the others may wait for it"));
+  CHECK_THAT(text, contains("slowest"));
   CHECK_THAT(text, contains("1         4      2         0.5          75"));
 }
 
-TEST_CASE("both ends of a link tell of it", "[metrics]") {
+TEST_CASE("link statistics combine both endpoints", "[metrics]") {
   no_observer next;
-  status_board board{next, "ring", 2};
-  auto before = to_json(board.look());
+  live_status_tracker board{next, "ring", 2};
+  auto before = to_json(board.current_status());
   CHECK(before["links"].empty());
   CHECK_THAT(status_text(before), !contains("waiting"));
   board.on_links({0, {{0, 1, 5'000'000, 10, 1, 2, 0}}, {{1, 0, 0.002, 0.1}}});
   board.on_links({0, {{0, 1, 7'000'000, 12, 3, 2, 1}}, {}});
-  auto links = to_json(board.look())["links"];
+  auto links = to_json(board.current_status())["links"];
   REQUIRE(links.size() == 2);
   CHECK(links[0]
         == nlohmann::json({{"from", 0},
@@ -108,20 +108,20 @@ TEST_CASE("both ends of a link tell of it", "[metrics]") {
                            {"to", 0},
                            {"latency_median", 0.002},
                            {"latency_p99", 0.1}}));
-  auto text = status_text(to_json(board.look()));
+  auto text = status_text(to_json(board.current_status()));
   CHECK_THAT(text, contains("0       1         7.0         3         2"));
   CHECK_THAT(text, contains("1       0         0.0         0         0"
                             "           2         100"));
 }
 
-TEST_CASE("Prometheus can read it", "[metrics]") {
+TEST_CASE("metrics use the Prometheus text format", "[metrics]") {
   no_observer next;
-  status_board board{next, "ring", 2};
+  live_status_tracker board{next, "ring", 2};
   board.on_start();
   board.on_row(row(1, 4));
   board.on_links({0, {{0, 1, 5'000'000, 10, 1, 2, 0}}, {}});
   board.on_links({1, {}, {{0, 1, 0.002, 0.1}}});
-  auto text = prometheus_text(board.look());
+  auto text = prometheus_text(board.current_status());
   CHECK_THAT(text, contains("# TYPE caps_steps_total counter\n"
                             "caps_steps_total{node=\"0\"} 0\n"
                             "caps_steps_total{node=\"1\"} 4\n"));
@@ -146,39 +146,39 @@ TEST_CASE("Prometheus can read it", "[metrics]") {
   CHECK(got.err + got.out == "");
 }
 
-TEST_CASE("metrics are served on this machine", "[metrics]") {
+TEST_CASE("metrics are served on localhost", "[metrics]") {
   int asked = 0;
   metrics_server server{0, [&] {
                           ++asked;
                           return std::string{"caps_running 1\n"};
                         }};
-  auto got = answer_to(server.port(), get("/metrics"));
+  auto got = response_to(server.port(), get("/metrics"));
   CHECK_THAT(got, contains("HTTP/1.1 200 OK"));
   CHECK_THAT(got, contains("text/plain; version=0.0.4"));
   CHECK_THAT(got, contains("\r\n\r\ncaps_running 1\n"));
-  CHECK_THAT(answer_to(server.port(), get("/")), contains("404"));
+  CHECK_THAT(response_to(server.port(), get("/")), contains("404"));
   CHECK_THAT(
-    answer_to(server.port(), "POST /metrics HTTP/1.1\r\nHost: here\r\n\r\n"),
+    response_to(server.port(), "POST /metrics HTTP/1.1\r\nHost: here\r\n\r\n"),
     contains("405"));
-  CHECK(answer_to(server.port(), std::string(100'000, 'x')).find("caps_running")
+  CHECK(response_to(server.port(), std::string(100'000, 'x')).find("caps_running")
         == std::string::npos);
   CHECK(asked == 1);
   CHECK_THROWS_WITH(metrics_server(server.port(), [] { return ""; }),
-                    contains("--metrics: cannot listen at 127.0.0.1"));
+                    contains("--metrics: cannot listen on 127.0.0.1"));
 }
 
-TEST_CASE("a run shows what it is at", "[metrics]") {
-  workshop shop;
-  auto listener = listen_at({"127.0.0.1", 0});
+TEST_CASE("a run serves live metrics", "[metrics]") {
+  cli_sandbox sandbox;
+  auto listener = listen_on({"127.0.0.1", 0});
   auto port = port_of(listener);
   ::close(listener);
-  auto run = shop.start({"--metrics", std::to_string(port), "--set",
+  auto run = sandbox.start({"--metrics", std::to_string(port), "--set",
                          "training.epochs=2000", "--clock", "real"});
   REQUIRE(wait_until([&] {
-    return read_text(shop / "out" / "log.txt").find("epoch 3")
+    return read_text(sandbox / "out" / "log.txt").find("epoch 3")
            != std::string::npos;
   }));
-  auto text = answer_to(port, get("/metrics"));
+  auto text = response_to(port, get("/metrics"));
   CHECK_THAT(text, contains("caps_running 1\n"));
   CHECK_THAT(text, contains("caps_test_accuracy_ratio{node=\"2\"} 0."));
   CHECK(text.find("caps_steps_total{node=\"0\"} 0\n") == std::string::npos);

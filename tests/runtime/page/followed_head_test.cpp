@@ -9,7 +9,7 @@
 #include <atomic>
 #include <thread>
 
-namespace followed_head_test {
+namespace cluster_status_recorder_test {
 
 using namespace caps;
 using namespace caps::test;
@@ -38,20 +38,20 @@ std::string ended(recording_file& file) {
 
 } // namespace
 
-TEST_CASE("what a head tells is a recording", "[followed_head]") {
+TEST_CASE("the status of a cluster head is written to a recording", "[followed_head]") {
   temporary_folder folder;
   auto path = folder / "head.caps";
-  SECTION("until the run is over") {
+  SECTION("the run ends") {
     std::atomic<int> asked{0};
-    followed_head head{[&] {
+    cluster_status_recorder head{[&] {
                          return ++asked < 3 ? status("running", asked, 5)
                                             : status("over", 9, 30);
                        },
                        path};
     recording_file file{path};
-    CHECK_THAT(ended(file), contains("the run is over"));
+    CHECK_THAT(ended(file), contains("the run has ended"));
     CHECK(file.meta("scenario_name") == "far");
-    CHECK(file.nodes().at(0).neighbours == std::vector<int64_t>{1});
+    CHECK(file.nodes().at(0).neighbors == std::vector<int64_t>{1});
     query last{file,
                "SELECT time, value FROM metric WHERE name = 'steps' ORDER "
                "BY id DESC"};
@@ -59,23 +59,23 @@ TEST_CASE("what a head tells is a recording", "[followed_head]") {
     CHECK(last.integer(0) == 9'000'000'000);
     CHECK(last.real(1) == 30);
   }
-  SECTION("until it tells nothing more") {
+  SECTION("the head stops responding") {
     std::atomic<int> asked{0};
-    followed_head head{[&] {
+    cluster_status_recorder head{[&] {
                          if (++asked > 1)
-                           throw error("nobody is there");
+                           throw error("head unreachable");
                          return status("running", 1, 5);
                        },
                        path};
     recording_file file{path};
-    CHECK_THAT(ended(file), contains("nobody is there"));
+    CHECK_THAT(ended(file), contains("head unreachable"));
   }
-  SECTION("or there is none") {
+  SECTION("the head never responds") {
     CHECK_THROWS_WITH(
-      followed_head([]() -> nlohmann::json { throw error("nobody is there"); },
+      cluster_status_recorder([]() -> nlohmann::json { throw error("head unreachable"); },
                     path),
-      "nobody is there");
+      "head unreachable");
   }
 }
 
-} // namespace followed_head_test
+} // namespace cluster_status_recorder_test

@@ -1,4 +1,4 @@
-// A process that is done but whose threads are not.
+// Tests the forced exit of a process whose threads do not shut down.
 
 #include "tests/support/catch.hpp"
 
@@ -12,18 +12,18 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-namespace exit_deadline_test {
+namespace shutdown_watchdog_test {
 
 using caps::exit_code;
-using caps::exit_deadline;
+using caps::shutdown_watchdog;
 using caps::run_end;
 
 namespace {
 
 using namespace std::chrono_literals;
 
-/// Runs `f` in a process of its own and returns its exit code; -1 if a signal
-/// ended it.
+/// Runs `f` in a child process and returns its exit code, or -1 if it was
+/// killed by a signal.
 int code_of_process(const std::function<int()>& f) {
   auto child = fork();
   if (child == 0)
@@ -40,16 +40,16 @@ int code_of_process(const std::function<int()>& f) {
 
 } // namespace
 
-TEST_CASE("a process leaves with its code when its end takes too long",
+TEST_CASE("a stalled shutdown exits with the run's code",
           "[exit_deadline]") {
   CHECK(code_of_process([]() -> int {
-          exit_deadline leaving{20ms};
+          shutdown_watchdog leaving{20ms};
           leaving.bound([] { return run_end{exit_code::lost, "a text"}; });
           wait_for_ever();
         })
         == 5);
   CHECK(code_of_process([]() -> int {
-          exit_deadline leaving{20ms};
+          shutdown_watchdog leaving{20ms};
           try {
             leaving.bound(
               []() -> run_end { throw caps::data_error("damaged"); });
@@ -59,10 +59,10 @@ TEST_CASE("a process leaves with its code when its end takes too long",
         == 3);
 }
 
-TEST_CASE("a process that ends in time is left alone", "[exit_deadline]") {
+TEST_CASE("the watchdog does not affect a timely shutdown", "[exit_deadline]") {
   CHECK(code_of_process([] {
           {
-            exit_deadline leaving{1h};
+            shutdown_watchdog leaving{1h};
             auto end = leaving.bound([] {
               return run_end{exit_code::lost, "a text"};
             });
@@ -73,4 +73,4 @@ TEST_CASE("a process that ends in time is left alone", "[exit_deadline]") {
         == 7);
 }
 
-} // namespace exit_deadline_test
+} // namespace shutdown_watchdog_test

@@ -11,12 +11,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-namespace scratch_folder_test {
+namespace scratch_directory_test {
 
-using caps::scratch_folder;
+using caps::scratch_directory;
 namespace fs = std::filesystem;
 
-TEST_CASE("scratch folders of killed processes go", "[scratch_folder]") {
+TEST_CASE("scratch directories of killed processes are removed", "[scratch_folder]") {
   caps::test::temporary_folder temporary;
   REQUIRE(::setenv("TMPDIR", temporary.path().c_str(), 1) == 0);
   auto count = [&] {
@@ -24,17 +24,17 @@ TEST_CASE("scratch folders of killed processes go", "[scratch_folder]") {
                          fs::directory_iterator{});
   };
   {
-    std::optional<scratch_folder> mine{std::in_place};
+    std::optional<scratch_directory> mine{std::in_place};
     caps::test::write_text(mine->path() / "x", "x");
     auto child = ::fork();
     if (child == 0) {
-      scratch_folder left;
+      scratch_directory left;
       ::kill(::getpid(), SIGKILL);
     }
     REQUIRE(::waitpid(child, nullptr, 0) == child);
     CHECK(count() == 2);
-    scratch_folder next;
-    CHECK(count() == 2); // mine and the next one
+    scratch_directory next;
+    CHECK(count() == 2); // `mine` and `next`
     CHECK(fs::exists(mine->path() / "x"));
     auto gone = mine->path();
     mine.reset();
@@ -44,4 +44,4 @@ TEST_CASE("scratch folders of killed processes go", "[scratch_folder]") {
   ::unsetenv("TMPDIR");
 }
 
-} // namespace scratch_folder_test
+} // namespace scratch_directory_test

@@ -76,7 +76,7 @@ TEST_CASE("a recording gives back every event as it was", "[event_rows]") {
   writer.finish({{"ended", "{}"}});
 
   recording_file file{path};
-  event_rows rows{file};
+  event_reader rows{file};
   event_row x;
   for (int64_t i = 1; i <= events; ++i) {
     REQUIRE(rows.next(x));

@@ -9,7 +9,7 @@
 
 #include <string_view>
 
-namespace last_events_test {
+namespace write_ahead_log_test {
 
 using namespace caps;
 using namespace caps::test;
@@ -27,15 +27,15 @@ event_row event(int64_t sequence, int64_t wall) {
   return result;
 }
 
-/// A recording of a process that was killed during its fifth event, when two
-/// were committed.
+/// The recording of a process that was killed during its fifth event, with two
+/// events committed.
 class killed_process {
 public:
   killed_process() {
     recording_writer writer{file,
                             {{{"schema", std::to_string(recording_version)}},
                              {{2, "peer", "peer 2", "[]"}}}};
-    last_events last{file};
+    write_ahead_log last{file};
     for (int64_t i = 1; i <= 5; ++i) {
       last.add(event(i, 0));
       if (i < 5)
@@ -50,14 +50,14 @@ public:
     constexpr std::string_view message{"a view"};
     last.add_payload(4, 2, message);
     last.add(note_row{4, 40, 2, false, "hears of it"});
-    // As they are when the system takes the process away.
-    for (auto ending : endings_of_last_events)
+    // Save the log files as a kill would leave them.
+    for (auto ending : write_ahead_log_suffixes)
       std::filesystem::copy_file(file + ending, kept(ending));
   }
 
-  /// The files that the destructor of `last_events` has removed.
+  /// Restores the log files that the destructor removed.
   void put_back() const {
-    for (auto ending : endings_of_last_events)
+    for (auto ending : write_ahead_log_suffixes)
       std::filesystem::copy_file(
         kept(ending), file + ending,
         std::filesystem::copy_options::overwrite_existing);
@@ -73,12 +73,12 @@ public:
 
 } // namespace
 
-TEST_CASE("what a killed process has done is put into its recording",
+TEST_CASE("uncommitted events are recovered from the write-ahead log",
           "[last_events]") {
   killed_process x;
   CHECK(recording_file{x.file}.events() == 2);
   x.put_back();
-  complete_recording(x.file);
+  recover_recording(x.file);
   recording_file whole{x.file};
   CHECK(whole.events() == 5);
   query walls{whole, "SELECT wall, loss FROM event ORDER BY sequence"};
@@ -94,25 +94,25 @@ TEST_CASE("what a killed process has done is put into its recording",
   query payloads{whole, "SELECT sequence FROM payload"};
   REQUIRE(payloads.next());
   CHECK(payloads.integer(0) == 4);
-  for (auto ending : endings_of_last_events)
+  for (auto ending : write_ahead_log_suffixes)
     CHECK_FALSE(std::filesystem::exists(x.file + ending));
-  // Once is enough.
-  complete_recording(x.file);
+  // Recovery is idempotent.
+  recover_recording(x.file);
   CHECK(recording_file{x.file}.events() == 5);
 }
 
-TEST_CASE("what is damaged of the last events is left out", "[last_events]") {
+TEST_CASE("recovery drops truncated log records", "[last_events]") {
   killed_process x;
   x.put_back();
-  for (auto ending : endings_of_last_events) {
+  for (auto ending : write_ahead_log_suffixes) {
     auto path = x.file + ending;
     if (auto size = std::filesystem::file_size(path); size > 0)
       std::filesystem::resize_file(path, size / 2);
   }
-  complete_recording(x.file);
+  recover_recording(x.file);
   auto events = recording_file{x.file}.events();
   CHECK(events >= 2);
   CHECK(events < 5);
 }
 
-} // namespace last_events_test
+} // namespace write_ahead_log_test

@@ -1,4 +1,4 @@
-// States of runs on the real clock, kept while they go on.
+// Tests distributed snapshots of real-clock runs.
 
 #include "tests/runtime/support/program.hpp"
 #include "tests/runtime/support/recorded_run.hpp"
@@ -13,7 +13,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-namespace real_states_test {
+namespace distributed_snapshot_test {
 
 using namespace caps;
 using namespace caps::test;
@@ -27,15 +27,15 @@ list with(list settings, const list& more) {
   return settings;
 }
 
-/// Enough epochs for some states; messages of this net are small.
+/// Enough epochs for several run snapshots, given this model's small messages.
 const list on_real_clock{"clock.kind=real", "training.epochs=40",
                          "recording.snapshot_every=4"};
 
-/// The states in a recording, the first ones first.
-std::vector<run_state> states_in(recording_file& file) {
-  std::vector<run_state> result;
+/// Returns the run snapshots of a recording, oldest first.
+std::vector<run_snapshot> run_snapshots_in(recording_file& file) {
+  std::vector<run_snapshot> result;
   for (int64_t before = file.last() + 1;;) {
-    auto x = state_before(file, before);
+    auto x = run_snapshot_before(file, before);
     if (!x)
       break;
     before = x->position;
@@ -44,7 +44,7 @@ std::vector<run_state> states_in(recording_file& file) {
   return result;
 }
 
-/// The last event of the node that ended first.
+/// Returns the last event of the node that finished first.
 int64_t first_end(recording_file& file) {
   query last{file, "SELECT min(last) FROM (SELECT max(sequence) AS last FROM "
                    "event GROUP BY destination)"};
@@ -52,12 +52,12 @@ int64_t first_end(recording_file& file) {
   return last.integer(0).value_or(0);
 }
 
-/// Runs the rest of a recording again from a state in it.
-void check_rest(recording_file& file, const run_plan& plan,
-                const run_state& from) {
-  INFO("from the state after event " << from.position << " of " << file.last());
-  rerun again{plan, 1, rerun_facts_of(file, plan), from};
-  event_rows rows{file, from.position + 1};
+/// Replays the rest of a recording from a run snapshot.
+void check_replay_from(recording_file& file, const run_plan& plan,
+                const run_snapshot& from) {
+  INFO("from the snapshot after event " << from.position << " of " << file.last());
+  rerun again{plan, 1, load_rerun_inputs(file, plan), from};
+  event_reader rows{file, from.position + 1};
   int64_t events = from.position;
   for (event_row x; rows.next(x); ++events)
     if (auto differs = again.handle(x)) {
@@ -67,22 +67,22 @@ void check_rest(recording_file& file, const run_plan& plan,
   CHECK(events == file.last());
 }
 
-/// Checks all states of a recording and that there are some after a node has
-/// ended; returns them.
-std::vector<run_state> check_states_after_an_end(recording_file& file) {
+/// Checks and returns all run snapshots. At least one must have been taken
+/// after a node finished.
+std::vector<run_snapshot> check_snapshots_after_first_finish(recording_file& file) {
   verify(file);
   auto plan = plan_of(file, built_in_components());
-  auto states = states_in(file);
+  auto states = run_snapshots_in(file);
   REQUIRE_FALSE(states.empty());
   CHECK(states.back().position > first_end(file));
   for (const auto& x : states)
-    check_rest(file, plan, x);
+    check_replay_from(file, plan, x);
   return states;
 }
 
 } // namespace
 
-TEST_CASE("states on the real clock fit what goes on after them",
+TEST_CASE("distributed snapshots are consistent with later events",
           "[real_states]") {
   auto settings
     = GENERATE(list{}, list{"optimizer.momentum=0.9", "topology.kind=full"},
@@ -100,16 +100,16 @@ TEST_CASE("states on the real clock fit what goes on after them",
   recording_file file{run.file};
   verify(file);
   auto plan = plan_of(file, built_in_components());
-  auto states = states_in(file);
+  auto states = run_snapshots_in(file);
   REQUIRE(states.size() >= 2);
   for (const auto& x : states)
-    check_rest(file, plan, x);
+    check_replay_from(file, plan, x);
 }
 
-TEST_CASE("nodes that have ended belong to states", "[real_states]") {
-  // The first worker is left alone long before the end, however slow the
-  // machine is; the other one ends, or crashes. With so many features messages
-  // are large enough for many states.
+TEST_CASE("distributed snapshots include finished nodes", "[real_states]") {
+  // The second worker finishes or crashes long before the first, on any
+  // machine. The many features make messages large enough for frequent
+  // snapshots.
   list settings{
     "protocol.name=async_sgd", "nodes.count=2",
     "training.epochs=30",      "data.features=1000",
@@ -121,64 +121,64 @@ TEST_CASE("nodes that have ended belong to states", "[real_states]") {
   auto whole = record(folder / "run.caps", with(on_real_clock, settings), 3);
   REQUIRE(whole.end.code == exit_code::success);
   recording_file file{whole.file};
-  auto states = check_states_after_an_end(file);
+  auto states = check_snapshots_after_first_finish(file);
   auto on = go_on(whole, folder / "on.caps", states[states.size() / 2]);
   CHECK(on.end.code == exit_code::success);
   recording_file longer{on.file};
   verify(longer);
-  CHECK(states_in(longer).size() > states.size() / 2 + 1);
+  CHECK(run_snapshots_in(longer).size() > states.size() / 2 + 1);
   check_replays(on);
 }
 
-TEST_CASE("processes keep their parts of a state", "[real_states]") {
+TEST_CASE("distributed snapshots span multiple processes", "[real_states]") {
   auto [protocol, processes] = GENERATE(table<std::string, std::string>(
     {{"dsgd", "3"}, {"pdmm_sgd", "2"}, {"sync_sgd", "3"}, {"async_sgd", "4"}}));
   INFO(protocol << " in " << processes << " processes");
-  workshop shop;
-  auto got = shop.train(
+  cli_sandbox sandbox;
+  auto got = sandbox.train(
     {"--processes", processes, "--set", "protocol.name=" + protocol, "--set",
      "training.epochs=60", "--set", "recording.snapshot_steps=0"});
   INFO(got.err);
   REQUIRE(got.code == 0);
-  recording_file file{shop / "out/run.caps"};
+  recording_file file{sandbox / "out/run.caps"};
   verify(file);
   auto plan = plan_of(file, built_in_components());
-  auto states = states_in(file);
+  auto states = run_snapshots_in(file);
   REQUIRE_FALSE(states.empty());
   for (const auto& x : states)
-    check_rest(file, plan, x);
+    check_replay_from(file, plan, x);
 }
 
-TEST_CASE("processes all of whose nodes have ended belong to states",
+TEST_CASE("distributed snapshots include processes whose nodes have finished",
           "[real_states]") {
-  workshop shop;
-  // With so large messages there are states all along the way.
-  auto got = shop.train({"--processes", "3", "--set", "protocol.name=async_sgd",
+  cli_sandbox sandbox;
+  // Large messages cause snapshots throughout the run.
+  auto got = sandbox.train({"--processes", "3", "--set", "protocol.name=async_sgd",
                          "--set", "nodes.count=2", "--set",
                          "training.epochs=100", "--set", "model.hidden=[400]",
                          "--set", "node=[{id=0, delay='5ms'}]", "--set",
                          "recording.snapshot_steps=0"});
   INFO(got.err);
   REQUIRE(got.code == 0);
-  recording_file file{shop / "out/run.caps"};
-  check_states_after_an_end(file);
+  recording_file file{sandbox / "out/run.caps"};
+  check_snapshots_after_first_finish(file);
 }
 
-TEST_CASE("a run on the real clock goes on from a state", "[real_states]") {
+TEST_CASE("a real-clock run resumes from a snapshot", "[real_states]") {
   auto settings = GENERATE(list{}, list{"protocol.name=pdmm_sgd"},
                            list{"protocol.name=async_sgd"});
   INFO(fmt::format("{}", fmt::join(settings, " ")));
   temporary_folder folder;
   auto whole = record(folder / "whole.caps", with(on_real_clock, settings), 3);
   recording_file file{whole.file};
-  auto states = states_in(file);
+  auto states = run_snapshots_in(file);
   REQUIRE(states.size() >= 2);
   auto from = states[states.size() / 2];
   auto on = go_on(whole, folder / "on.caps", from);
   REQUIRE(on.end.code == exit_code::success);
   recording_file longer{on.file};
   verify(longer);
-  // Up to the state it is the same run, and as a whole it is one run.
+  // The events match up to the snapshot, and the whole recording replays.
   auto before = contents(whole, "event");
   auto after = contents(on, "event");
   auto same = static_cast<size_t>(from.position);
@@ -187,7 +187,7 @@ TEST_CASE("a run on the real clock goes on from a state", "[real_states]") {
     std::equal(before.begin(), before.begin() + from.position, after.begin()));
   check_replays(on);
   CHECK(on.weights.size() == whole.weights.size());
-  // Every node tells of every epoch once.
+  // Every node reports each epoch exactly once.
   auto rows = [](const recorded_run& x) {
     recording_file in{x.file};
     query found{in, "SELECT count(*), count(DISTINCT node * 1000 + epoch) FROM "
@@ -200,7 +200,7 @@ TEST_CASE("a run on the real clock goes on from a state", "[real_states]") {
   CHECK(rows(on).first == rows(on).second);
 }
 
-TEST_CASE("a fork of a run on the real clock begins at its last state",
+TEST_CASE("the fork of a real-clock run starts from the latest snapshot",
           "[real_states]") {
   temporary_folder folder;
   auto whole = record(folder / "whole.caps", on_real_clock, 3);
@@ -215,4 +215,4 @@ TEST_CASE("a fork of a run on the real clock begins at its last state",
   CHECK(near.weights == far.weights);
 }
 
-} // namespace real_states_test
+} // namespace distributed_snapshot_test

@@ -15,7 +15,7 @@ using namespace caps::test;
 
 namespace {
 
-/// Many enough parameters to be packed.
+/// Enough parameters for snapshots to be compressed.
 const std::vector<std::string> wide{"data.features=200", "data.rows=60",
                                     "training.epochs=30"};
 
@@ -33,7 +33,7 @@ int64_t vectors_in(const recorded_run& run) {
 
 } // namespace
 
-TEST_CASE("snapshots become rarer and stay within the budget",
+TEST_CASE("snapshots are thinned to stay within the budget",
           "[recording_budget]") {
   constexpr size_t bytes = 100;
   recording_budget budget{10'000, 0};
@@ -41,7 +41,7 @@ TEST_CASE("snapshots become rarer and stay within the budget",
   std::vector<int64_t> kept;
   for (int64_t epoch = 1; epoch <= 2000; ++epoch) {
     budget.use(used);
-    if (budget.keeps_vectors(0, epoch, epoch, snapshot_reason::epoch, bytes)) {
+    if (budget.admit_snapshot(0, epoch, epoch, snapshot_reason::epoch, bytes)) {
       used += bytes;
       kept.push_back(epoch);
     }
@@ -49,15 +49,15 @@ TEST_CASE("snapshots become rarer and stay within the budget",
   CHECK(used <= 10'000);
   CHECK(used > 8'000);
   CHECK(kept.at(20) == 21);
-  // There is something of the later parts as well.
+  // Late epochs are covered too.
   CHECK(kept.back() > 1000);
-  CHECK(budget.vectors_left_out() == 2000 - static_cast<int64_t>(kept.size()));
+  CHECK(budget.skipped_snapshots() == 2000 - static_cast<int64_t>(kept.size()));
 }
 
-TEST_CASE("updates lie between two snapshots", "[recording_budget]") {
+TEST_CASE("snapshots respect the minimum step interval", "[recording_budget]") {
   recording_budget budget{10'000, 10};
   auto keeps = [&](node_id node, int64_t step, snapshot_reason why) {
-    return budget.keeps_vectors(node, step, step, why, 1);
+    return budget.admit_snapshot(node, step, step, why, 1);
   };
   CHECK(keeps(0, 0, snapshot_reason::start));
   CHECK_FALSE(keeps(0, 9, snapshot_reason::epoch));
@@ -65,10 +65,10 @@ TEST_CASE("updates lie between two snapshots", "[recording_budget]") {
   CHECK(keeps(1, 9, snapshot_reason::epoch));
   CHECK_FALSE(keeps(0, 19, snapshot_reason::epoch));
   CHECK(keeps(0, 19, snapshot_reason::end));
-  CHECK(budget.vectors_left_out() == 2);
+  CHECK(budget.skipped_snapshots() == 2);
 }
 
-TEST_CASE("packed snapshots are what their events say", "[recording_budget]") {
+TEST_CASE("compressed snapshots match the digests of their events", "[recording_budget]") {
   auto type = GENERATE("float32", "float64");
   temporary_folder folder;
   auto run = record(folder / "run.caps",
@@ -89,7 +89,7 @@ TEST_CASE("packed snapshots are what their events say", "[recording_budget]") {
   CHECK(found > 3 * 20);
 }
 
-TEST_CASE("a budget leaves out snapshots and never an event",
+TEST_CASE("the budget drops snapshots but never events",
           "[recording_budget]") {
   temporary_folder folder;
   auto all = record(folder / "all.caps", wide, 1);
@@ -105,7 +105,7 @@ TEST_CASE("a budget leaves out snapshots and never an event",
   CHECK(vectors_in(none) == 0);
   CHECK(contents(some, "event") == contents(all, "event"));
   CHECK(contents(none, "event") == contents(all, "event"));
-  // And whatever there is, is good for a fork that is the same run.
+  // A fork from the remaining snapshots reproduces the run.
   auto at = some.outcome.events * 9 / 10;
   auto same = fork(some, folder / "same.caps", at, {});
   CHECK(same.from > 0);
@@ -113,19 +113,19 @@ TEST_CASE("a budget leaves out snapshots and never an event",
     CHECK(contents(same, table) == contents(some, table));
 }
 
-TEST_CASE("snapshots at the start and the end alone", "[recording_budget]") {
+TEST_CASE("snapshot_every = 0 keeps only the first and last snapshots", "[recording_budget]") {
   temporary_folder folder;
   auto run
     = record(folder / "run.caps", wide_and("recording.snapshot_every=0"), 1);
   CHECK(vectors_in(run) == 3 * 2);
 }
 
-TEST_CASE("an epoch may have several snapshots, evenly", "[recording_budget]") {
+TEST_CASE("snapshots_per_epoch spaces snapshots evenly", "[recording_budget]") {
   temporary_folder folder;
   auto per_epoch = [&](int64_t n) {
     auto settings
       = wide_and(fmt::format("recording.snapshots_per_epoch={}", n));
-    // Left alone, it does not count.
+    // The default value causes no conflict.
     settings.push_back("recording.snapshot_steps=10");
     return record(folder / fmt::format("{}.caps", n), settings, 1);
   };
@@ -133,7 +133,7 @@ TEST_CASE("an epoch may have several snapshots, evenly", "[recording_budget]") {
   CHECK(vectors_in(per_epoch(1)) == 3 * (1 + 29 + 1));
   auto two = per_epoch(2);
   CHECK(vectors_in(two) == 3 * (1 + 59 + 1));
-  // No more than there are updates.
+  // At most one snapshot per update.
   CHECK(vectors_in(per_epoch(20)) == 3 * (1 + 449 + 1));
   recording_file file{two.file};
   query rows{file, "SELECT step FROM snapshot WHERE node = 1 AND kind = "
@@ -142,23 +142,23 @@ TEST_CASE("an epoch may have several snapshots, evenly", "[recording_budget]") {
   while (rows.next())
     steps.push_back(*rows.integer(0));
   CHECK(steps == std::vector<int64_t>{0, 8, 15, 23, 30});
-  // And they are what a replay sees, and a fork.
+  // A fork reproduces the snapshots.
   auto same = fork(two, folder / "same.caps", two.outcome.events / 2, {});
   for (auto table : {"event", "snapshot"})
     CHECK(contents(same, table) == contents(two, table));
 }
 
-TEST_CASE("snapshots have one rhythm", "[recording_budget]") {
+TEST_CASE("conflicting snapshot intervals are rejected", "[recording_budget]") {
   for (auto other :
        {"recording.snapshot_every=2", "recording.snapshot_steps=3"})
     CHECK_THROWS_WITH(small_plan({"recording.snapshot_steps=10",
                                   "recording.snapshots_per_epoch=2", other}),
-                      contains("snapshots_per_epoch says when"));
+                      contains("conflicts with snapshots_per_epoch"));
 }
 
-TEST_CASE("recordings of the version before are read", "[recording_budget]") {
+TEST_CASE("recordings with schema version 1 can be read", "[recording_budget]") {
   temporary_folder folder;
-  // Small vectors lie in it as they did then.
+  // Small vectors are stored as in version 1.
   auto run = record(folder / "run.caps", {}, 1);
   SQLite::Database{run.file.string(), SQLite::OPEN_READWRITE}.exec(
     "UPDATE meta SET value = '1' WHERE key = 'schema'; "

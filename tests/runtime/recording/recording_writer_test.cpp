@@ -12,7 +12,7 @@ namespace recording_writer_test {
 using namespace caps;
 using namespace caps::test;
 
-TEST_CASE("a recording that somebody reads is finished all the same",
+TEST_CASE("a recording can be finalized while a reader has it open",
           "[recording_writer]") {
   temporary_folder folder;
   auto path = folder / "run.caps";
@@ -33,10 +33,10 @@ TEST_CASE("a recording that somebody reads is finished all the same",
   CHECK(later.meta("ended") == "{}");
 }
 
-TEST_CASE("what a real run measured before it was cut off is kept once",
+TEST_CASE("resuming a real-clock run does not duplicate metrics",
           "[recording_writer]") {
   temporary_folder folder;
-  recording_facts facts{
+  recording_metadata facts{
     {{"schema", std::to_string(recording_version)}, {"clock", "real"}},
     {{0, "peer", "peer 0", "[]"}}};
   auto before = folder / "before.caps";
@@ -56,7 +56,7 @@ TEST_CASE("what a real run measured before it was cut off is kept once",
   options.original = &original;
   options.after = 1;
   recorder again{options, facts};
-  // A state that is older than the first measurement: it is made again.
+  // The snapshot predates the first evaluation, which is therefore repeated.
   again.on_resumed();
   metrics_row row;
   row.node = 0;

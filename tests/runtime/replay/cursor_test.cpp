@@ -9,7 +9,7 @@ using namespace caps::test;
 
 namespace {
 
-/// A ring of 10 steps, of two a round and two an epoch.
+/// A ring run of 10 steps, with two steps per round and per epoch.
 struct fixture {
   fixture() {
     make_ring(made, 10);
@@ -18,19 +18,19 @@ struct fixture {
     place.emplace(*file);
   }
 
-  made_recording made;
+  synthetic_recording made;
   std::optional<recording_file> file;
   std::optional<cursor> place;
 };
 
-/// The last gradient of step k (from 0), with which all have made it.
+/// Returns the event at which the last node completes step `k` (zero-based).
 int64_t step_done(int64_t k) {
   return 3 + 9 * k + 3;
 }
 
 } // namespace
 
-TEST_CASE_METHOD(fixture, "a cursor goes by events", "[cursor]") {
+TEST_CASE_METHOD(fixture, "a cursor moves by events", "[cursor]") {
   CHECK(place->position() == 0);
   CHECK(place->time() == 0);
   CHECK(place->forward(5, stride::event));
@@ -44,10 +44,10 @@ TEST_CASE_METHOD(fixture, "a cursor goes by events", "[cursor]") {
   CHECK(place->position() == 93);
   place->to_event(7);
   CHECK(place->position() == 7);
-  CHECK_THROWS_WITH(place->to_event(94), contains("from 1 to 93"));
+  CHECK_THROWS_WITH(place->to_event(94), contains("expected 1 to 93"));
 }
 
-TEST_CASE_METHOD(fixture, "a cursor goes by steps", "[cursor]") {
+TEST_CASE_METHOD(fixture, "a cursor moves by steps", "[cursor]") {
   CHECK(place->forward(1, stride::step));
   CHECK(place->position() == 4);
   CHECK(place->forward(3, stride::step));
@@ -65,7 +65,7 @@ TEST_CASE_METHOD(fixture, "a cursor goes by steps", "[cursor]") {
   CHECK(place->position() == step_done(2));
 }
 
-TEST_CASE_METHOD(fixture, "a cursor goes by rounds", "[cursor]") {
+TEST_CASE_METHOD(fixture, "a cursor moves by rounds", "[cursor]") {
   CHECK(place->steps_per_round() == 2);
   CHECK(place->forward(1, stride::round));
   CHECK(place->position() == step_done(1));
@@ -80,12 +80,12 @@ TEST_CASE_METHOD(fixture, "a cursor goes by rounds", "[cursor]") {
   CHECK(place->back(2, stride::round));
   CHECK(place->position() == step_done(3));
   CHECK_THROWS_WITH(place->to(6, stride::round),
-                    contains("node 0 made only 10 steps"));
+                    contains("node 0 completed only 10 steps"));
   CHECK_FALSE(place->forward(4, stride::round));
   CHECK(place->position() == 93);
 }
 
-TEST_CASE_METHOD(fixture, "a cursor goes by epochs", "[cursor]") {
+TEST_CASE_METHOD(fixture, "a cursor moves by epochs", "[cursor]") {
   CHECK(place->forward(1, stride::epoch));
   CHECK(place->position() == 3 + 9 * 2);
   CHECK(place->epochs() == 1);
@@ -97,12 +97,12 @@ TEST_CASE_METHOD(fixture, "a cursor goes by epochs", "[cursor]") {
   CHECK(place->position() == 3 + 9 * 4);
   place->to(5, stride::epoch);
   CHECK(place->position() == 93);
-  CHECK_THROWS_WITH(place->to(6, stride::epoch), contains("the last are of 5"));
+  CHECK_THROWS_WITH(place->to(6, stride::epoch), contains("the last recorded epoch is 5"));
   CHECK_FALSE(place->back(7, stride::epoch));
   CHECK(place->position() == 0);
 }
 
-TEST_CASE_METHOD(fixture, "a cursor goes to a time", "[cursor]") {
+TEST_CASE_METHOD(fixture, "a cursor seeks to a time", "[cursor]") {
   place->to_time(std::chrono::milliseconds{0});
   CHECK(place->position() == 3);
   place->to_time(std::chrono::milliseconds{10});
@@ -113,9 +113,9 @@ TEST_CASE_METHOD(fixture, "a cursor goes to a time", "[cursor]") {
   CHECK(place->position() == 93);
 }
 
-TEST_CASE_METHOD(fixture, "a cursor goes to where a condition is met",
+TEST_CASE_METHOD(fixture, "a cursor seeks to an event that matches a condition",
                  "[cursor]") {
-  event_question stale{*file,
+  event_query stale{*file,
                        {"kind = 'parameters' and staleness = 2", {}, {}}};
   CHECK(place->until(stale));
   CHECK(place->position() == 3 + 9 * 2 + 4);
@@ -124,14 +124,14 @@ TEST_CASE_METHOD(fixture, "a cursor goes to where a condition is met",
   CHECK(place->until_back(stale));
   CHECK_FALSE(place->until_back(stale));
   CHECK(place->position() == 3 + 9 * 2 + 4);
-  event_question learned{*file, {"test_loss < 0.3", {}, {}}};
+  event_query learned{*file, {"test_loss < 0.3", {}, {}}};
   CHECK(place->until(learned));
   CHECK(place->position() == 3 + 9 * 8);
 }
 
-TEST_CASE("nodes are where they were at any position", "[cursor]") {
-  // More events than are read at a time.
-  made_recording made;
+TEST_CASE("the node index gives node progress at any position", "[cursor]") {
+  // More events than fit in one read batch.
+  synthetic_recording made;
   make_ring(made, 6000);
   made.commit();
   recording_file file{made.file()};

@@ -24,26 +24,26 @@ struct fixture {
   recording_file& file() { return *opened; }
 
   int64_t count(const std::string& condition) {
-    auto q = event_question{file(), {condition, {}, {}}}.ask("count(*)", "");
+    auto q = event_query{file(), {condition, {}, {}}}.ask("count(*)", "");
     return q.next() ? q.integer(0).value_or(-1) : -1;
   }
 
   std::string refusal(const std::string& condition) {
     try {
-      event_question{file(), {condition, {}, {}}}.ask("1", "").next();
+      event_query{file(), {condition, {}, {}}}.ask("1", "").next();
     } catch (const input_error& e) {
       return e.what();
     }
     return "not refused";
   }
 
-  made_recording made;
+  synthetic_recording made;
   std::optional<recording_file> opened;
 };
 
 } // namespace
 
-TEST_CASE_METHOD(fixture, "conditions pick events", "[event_question]") {
+TEST_CASE_METHOD(fixture, "conditions select events", "[event_question]") {
   CHECK(count("") == 75);
   CHECK(count("kind = 'parameters'") == 48);
   CHECK(count("kind = 'parameters' and staleness > 1") == 12);
@@ -59,14 +59,14 @@ TEST_CASE_METHOD(fixture, "metrics are columns", "[event_question]") {
   CHECK(count("test_loss < 0.4 and node = 1") == 2);
   CHECK(count("epoch = 2") == 3);
   CHECK(count("test_loss is null and kind = 'start'") == 3);
-  auto q = event_question{file(), {"test_loss < 0.6", {}, {}}}.ask(
+  auto q = event_query{file(), {"test_loss < 0.6", {}, {}}}.ask(
     "sequence", "ORDER BY sequence LIMIT 1");
   REQUIRE(q.next());
   CHECK(q.integer(0) == 3 + 9 * 4);
 }
 
 TEST_CASE("metrics may have any name", "[event_question]") {
-  made_recording made;
+  synthetic_recording made;
   make_ring(made, 2);
   made.metric(5, 0, 0, 1, "edge.\"distance'.1", 3);
   made.metric(5, 0, 0, 1, "loss", 4);
@@ -74,7 +74,7 @@ TEST_CASE("metrics may have any name", "[event_question]") {
   made.commit();
   recording_file file{made.file()};
   auto first = [&](const std::string& condition) {
-    auto q = event_question{file, {condition, {}, {}}}.ask("sequence", "");
+    auto q = event_query{file, {condition, {}, {}}}.ask("sequence", "");
     return q.next() ? q.integer(0) : std::nullopt;
   };
   CHECK(first("\"edge.\"\"distance'.1\" = 3") == 5);
@@ -82,32 +82,32 @@ TEST_CASE("metrics may have any name", "[event_question]") {
   CHECK_FALSE(first("test_loss > 100"));
 }
 
-TEST_CASE_METHOD(fixture, "questions may compute", "[event_question]") {
-  event_question sum{file(), {"kind = 'parameters'", "avg(staleness)", ""}};
-  CHECK(sum.sums_up());
-  event_question each{file(), {"", "staleness, max(step, version)", ""}};
-  CHECK_FALSE(each.sums_up());
-  event_question metrics{file(), {"", "min(test_loss)", ""}};
-  CHECK(metrics.sums_up());
+TEST_CASE_METHOD(fixture, "queries support expressions and aggregates", "[event_question]") {
+  event_query sum{file(), {"kind = 'parameters'", "avg(staleness)", ""}};
+  CHECK(sum.is_aggregate());
+  event_query each{file(), {"", "staleness, max(step, version)", ""}};
+  CHECK_FALSE(each.is_aggregate());
+  event_query metrics{file(), {"", "min(test_loss)", ""}};
+  CHECK(metrics.is_aggregate());
   auto q = metrics.ask("min(test_loss)", "");
   REQUIRE(q.next());
   CHECK(q.real(0) == 0.25);
-  CHECK_THROWS_WITH((event_question{file(), {"", "stalenes", ""}}),
+  CHECK_THROWS_WITH((event_query{file(), {"", "stalenes", ""}}),
                     contains("did you mean 'staleness'?"));
 }
 
-TEST_CASE_METHOD(fixture, "wrong conditions are explained",
+TEST_CASE_METHOD(fixture, "invalid conditions give helpful errors",
                  "[event_question]") {
   CHECK_THAT(refusal("stalenes > 4"), contains("did you mean 'staleness'?"));
   CHECK_THAT(refusal("kind = gradient"), contains("single quotes"));
   CHECK_THAT(refusal("kind = \"gradient\""), contains("single quotes"));
-  CHECK_THAT(refusal("staleness >"), contains("cannot understand"));
+  CHECK_THAT(refusal("staleness >"), contains("invalid expression"));
   CHECK_THAT(refusal("test_los < 1"), contains("did you mean 'test_loss'?"));
-  CHECK_THAT(refusal("kind = 'x"), contains("' is not closed"));
-  CHECK_THAT(refusal("(step = 1"), contains("( is not closed"));
+  CHECK_THAT(refusal("kind = 'x"), contains("unclosed '"));
+  CHECK_THAT(refusal("(step = 1"), contains("unclosed ("));
 }
 
-TEST_CASE_METHOD(fixture, "conditions can do nothing but read",
+TEST_CASE_METHOD(fixture, "conditions are sandboxed",
                  "[event_question]") {
   for (auto text :
        {"1) or (1",
@@ -137,7 +137,7 @@ TEST_CASE_METHOD(fixture, "conditions can do nothing but read",
   CHECK(count("1") == 75);
 }
 
-TEST_CASE_METHOD(fixture, "what takes too long is stopped",
+TEST_CASE_METHOD(fixture, "slow queries time out or can be canceled",
                  "[event_question]") {
   auto slow = "(select count(*) from event a, event b, event c, event d) > 0";
   file().guard().limit(std::chrono::milliseconds{20});
@@ -145,23 +145,23 @@ TEST_CASE_METHOD(fixture, "what takes too long is stopped",
     count(slow);
     FAIL("was not stopped");
   } catch (const error& e) {
-    CHECK_THAT(e.what(), contains("stopped after 20ms"));
+    CHECK_THAT(e.what(), contains("timed out after 20ms"));
     CHECK(e.code() == exit_code::failure);
   }
   file().guard().limit(std::chrono::minutes{1});
-  std::atomic<bool> cancelled{true};
-  file().guard().watch(&cancelled);
+  std::atomic<bool> canceled{true};
+  file().guard().watch(&canceled);
   try {
     count(slow);
-    FAIL("was not cancelled");
+    FAIL("was not canceled");
   } catch (const error& e) {
     CHECK(e.code() == exit_code::interrupted);
   }
-  cancelled = false;
+  canceled = false;
   CHECK(count("1") == 75);
 }
 
-TEST_CASE("words of SQL are found", "[event_question]") {
+TEST_CASE("SQL keywords are found outside quotes and parentheses", "[event_question]") {
   CHECK(find_sql_word("avg(x) at kind = 'a'", "at") == 7);
   CHECK(find_sql_word("avg(x) AT 1", "at") == 7);
   CHECK(find_sql_word("'at' || that || (1 at 2) || \"at\"", "at")

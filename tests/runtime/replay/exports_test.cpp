@@ -31,7 +31,7 @@ struct fixture {
     return read_text(made / name);
   }
 
-  made_recording made;
+  synthetic_recording made;
   std::optional<recording_file> file;
 };
 
@@ -59,7 +59,7 @@ TEST_CASE_METHOD(fixture, "events are exported as JSON Lines", "[exports]") {
   CHECK_FALSE(std::filesystem::exists(made / "x"));
 }
 
-TEST_CASE_METHOD(fixture, "a trace has bars, arrows and counters",
+TEST_CASE_METHOD(fixture, "a trace has slices, flows and counters",
                  "[exports]") {
   CHECK(export_trace(*file, made / "trace.json") == 21);
   auto trace = json::parse(read("trace.json")).at("traceEvents");
@@ -72,7 +72,7 @@ TEST_CASE_METHOD(fixture, "a trace has bars, arrows and counters",
   CHECK(count("f") == 12);
   CHECK(count("C") == 3);
   CHECK(count("X") == 21 + 6);
-  // Every arrow leaves and meets a bar that stands before it in the file.
+  // Both ends of a flow lie in slices that precede it in the file.
   for (auto arrow = trace.begin(); arrow != trace.end(); ++arrow) {
     if (arrow->at("ph") != "s" && arrow->at("ph") != "f")
       continue;
@@ -86,7 +86,7 @@ TEST_CASE_METHOD(fixture, "a trace has bars, arrows and counters",
     INFO(arrow->dump());
     CHECK(held);
   }
-  // Bars of one thread do not overlap in part.
+  // Slices of one thread do not partially overlap.
   for (const auto& a : trace)
     for (const auto& b : trace)
       if (a.at("ph") == "X" && b.at("ph") == "X" && a.at("pid") == b.at("pid")
@@ -96,16 +96,16 @@ TEST_CASE_METHOD(fixture, "a trace has bars, arrows and counters",
       }
 }
 
-TEST_CASE_METHOD(fixture, "a file that cannot be written is named",
+TEST_CASE_METHOD(fixture, "a failed export names the file",
                  "[exports]") {
   CHECK_THROWS_WITH(export_metrics(*file, made / "none/m.csv"),
                     contains("none/m.csv"));
 }
 
-TEST_CASE("gnuplot gets lines, not orders", "[exports]") {
+TEST_CASE("gnuplot scripts escape untrusted text", "[exports]") {
   std::vector<series> all{{0, {{0, 1}, {1, 0.5}}}, {-1, {{2, 3}}}};
   auto script = gnuplot_script(all, "it's `date`\nset output 'x'", "step",
-                               "o'file.png", picture::png);
+                               "o'file.png", plot_file_format::png);
   CHECK_THAT(script, contains("set output 'o''file.png'\n"));
   CHECK_THAT(script, contains("set title 'it''s `date`?set output ''x'''\n"));
   CHECK_THAT(script, contains("$data0 << EOD\n0 1\n1 0.5\nEOD\n"));
@@ -113,11 +113,11 @@ TEST_CASE("gnuplot gets lines, not orders", "[exports]") {
   CHECK_THAT(script, contains("title 'all nodes'\n"));
 }
 
-TEST_CASE("gnuplot draws where it is installed", "[exports]") {
-  made_recording made;
+TEST_CASE("gnuplot renders plots if it is installed", "[exports]") {
+  synthetic_recording made;
   std::vector<series> all{{0, {{0, 1}, {1, 0.5}}}};
   for (auto [format, begin] :
-       {std::pair{picture::png, "\x89PNG"}, std::pair{picture::svg, "<?xml"}}) {
+       {std::pair{plot_file_format::png, "\x89PNG"}, std::pair{plot_file_format::svg, "<?xml"}}) {
     auto file = made / "plot";
     try {
       run_gnuplot(gnuplot_script(all, "loss", "step", file, format));

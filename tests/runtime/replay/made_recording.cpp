@@ -39,7 +39,7 @@ factor = 2.0
 
 } // namespace
 
-made_recording::made_recording()
+synthetic_recording::synthetic_recording()
   : file_(folder_ / "run.caps"),
     database_(file_.string(), SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE) {
   database_.exec("PRAGMA synchronous = OFF");
@@ -55,14 +55,14 @@ made_recording::made_recording()
           "'peer', 'peer 1', '[0, 2]'), (2, 'peer', 'peer 2', '[0, 1]')");
 }
 
-void made_recording::meta(const std::string& key, const std::string& value) {
+void synthetic_recording::meta(const std::string& key, const std::string& value) {
   SQLite::Statement put{database_, "INSERT OR REPLACE INTO meta VALUES (?, ?)"};
   put.bind(1, key);
   put.bind(2, value);
   put.exec();
 }
 
-void made_recording::event(const recorded_event& x) {
+void synthetic_recording::event(const recorded_event& x) {
   if (!put_event_)
     put_event_.emplace(database_,
                        "INSERT INTO event VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, "
@@ -87,7 +87,7 @@ void made_recording::event(const recorded_event& x) {
   put.exec();
 }
 
-void made_recording::metric(int64_t sequence, int64_t time, int64_t node,
+void synthetic_recording::metric(int64_t sequence, int64_t time, int64_t node,
                             int64_t epoch, const std::string& name,
                             std::optional<double> value) {
   SQLite::Statement put{
@@ -102,7 +102,7 @@ void made_recording::metric(int64_t sequence, int64_t time, int64_t node,
   put.exec();
 }
 
-void made_recording::snapshot(int64_t sequence, int64_t node, int64_t step,
+void synthetic_recording::snapshot(int64_t sequence, int64_t node, int64_t step,
                               const std::string& kind,
                               const std::vector<float>& values, int64_t epoch) {
   auto raw = std::as_bytes(std::span{values});
@@ -122,18 +122,18 @@ void made_recording::snapshot(int64_t sequence, int64_t node, int64_t step,
   put.exec();
 }
 
-void made_recording::execute(const std::string& sql) {
+void synthetic_recording::execute(const std::string& sql) {
   put_event_.reset();
   database_.exec(sql);
 }
 
-void made_recording::commit() {
+void synthetic_recording::commit() {
   put_event_.reset();
   database_.exec("COMMIT");
   database_.exec("BEGIN");
 }
 
-void make_ring(made_recording& to, int64_t steps) {
+void make_ring(synthetic_recording& to, int64_t steps) {
   constexpr int64_t nodes = 3;
   constexpr int64_t step_time = 10'000'000;
   constexpr int64_t link_time = 2'000'000;

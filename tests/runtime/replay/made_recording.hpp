@@ -15,15 +15,14 @@
 
 namespace caps::test {
 
-/// A recording that a test makes by hand, row by row, in a folder of its own
-/// that is gone after the test.
-class made_recording {
+/// A recording that a test builds row by row, in a temporary directory.
+class synthetic_recording {
 public:
   /// Three peers in a ring.
-  made_recording();
+  synthetic_recording();
 
-  made_recording(const made_recording&) = delete;
-  made_recording& operator=(const made_recording&) = delete;
+  synthetic_recording(const synthetic_recording&) = delete;
+  synthetic_recording& operator=(const synthetic_recording&) = delete;
 
   const std::filesystem::path& file() const noexcept { return file_; }
   std::filesystem::path operator/(const std::string& name) const {
@@ -34,14 +33,14 @@ public:
   void event(const recorded_event& x);
   void metric(int64_t sequence, int64_t time, int64_t node, int64_t epoch,
               const std::string& name, std::optional<double> value);
-  /// Parameters (or buffers) as float32.
+  /// Adds a float32 snapshot of parameters or buffers.
   void snapshot(int64_t sequence, int64_t node, int64_t step,
                 const std::string& kind, const std::vector<float>& values,
                 int64_t epoch = 0);
-  /// Any SQL, such as one that does damage.
+  /// Executes arbitrary SQL, for example to corrupt the recording.
   void execute(const std::string& sql);
 
-  /// Makes everything so far one transaction in the file.
+  /// Commits all pending rows as one transaction.
   void commit();
 
 private:
@@ -52,19 +51,19 @@ private:
   int64_t snapshot_chain_ = 0;
 };
 
-/// A run of three peers in a ring: `steps` steps of 10 ms, in each of which a
-/// node computes a gradient ("gradient_ready", which is also its step) and
-/// sends "parameters" to both others, which take 2 ms and are handled as they
-/// come. Nodes start at events 1 to 3 in the order 0, 1, 2. Every step has nine
-/// events; "test_loss" 1/epoch is reported by every node for each epoch of two
-/// steps, at the last event of the epoch.
+/// Writes a run of three peers in a ring, with `steps` steps of 10 ms. In each
+/// step, a node computes a gradient ("gradient_ready", which also updates it)
+/// and sends "parameters" to both neighbors, which handle them on arrival 2 ms
+/// later. Nodes 0 to 2 start at events 1 to 3, and each step has nine events.
+/// An epoch has two steps; at its last event, every node reports "test_loss" =
+/// 1/epoch.
 ///
-/// Event 4 + 9k + i is node i's gradient k, event 7 + 9k + j message j of step
-/// k: from 0 to 1, 0 to 2, 1 to 0, 1 to 2, 2 to 0, 2 to 1. Staleness of a
-/// message is the step modulo 3, the loss 1/(step + 1).
+/// Event 4 + 9k + i is gradient k of node i. Event 7 + 9k + j is message j of
+/// step k, in the order 0->1, 0->2, 1->0, 1->2, 2->0, 2->1. Staleness is k mod
+/// 3, and the loss is 1/(k + 1).
 ///
-/// Each node's weights are two layers, "a" of 3 and "b" of 2 elements; there
-/// are snapshots at the start (all 0) and at the end (all i + 1).
-void make_ring(made_recording& to, int64_t steps);
+/// The weights have two layers, "a" with 3 elements and "b" with 2. Node i has
+/// snapshots at the start (all 0) and at the end (all i + 1).
+void make_ring(synthetic_recording& to, int64_t steps);
 
 } // namespace caps::test

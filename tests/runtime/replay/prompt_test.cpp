@@ -20,7 +20,7 @@ using json = nlohmann::json;
 namespace {
 
 struct opened {
-  explicit opened(const made_recording& made)
+  explicit opened(const synthetic_recording& made)
     : file(made.file()), states(file), walk(file, states) {}
 
   recording_file file;
@@ -28,9 +28,9 @@ struct opened {
   session walk;
 };
 
-/// What `run` prints into a file.
+/// Returns the text that `run` writes to the file passed to it.
 template <class F>
-std::string printed(const made_recording& made, F run) {
+std::string printed(const synthetic_recording& made, F run) {
   auto path = made / "printed";
   auto out = std::fopen(path.c_str(), "w");
   REQUIRE(out != nullptr);
@@ -39,37 +39,37 @@ std::string printed(const made_recording& made, F run) {
   return read_text(path);
 }
 
-/// The prompt on a recording, with its history beside it.
-int prompt(const made_recording& made) {
+/// Runs the prompt, with its history in the recording's directory.
+int prompt(const synthetic_recording& made) {
   ::setenv("XDG_STATE_HOME", made.file().parent_path().c_str(), 1);
   opened x{made};
-  run_prompt(x.walk, answer_format::text);
+  run_prompt(x.walk, replay_output_format::text);
   return 7;
 }
 
 } // namespace
 
 TEST_CASE("lines are executed up to the first error", "[prompt]") {
-  made_recording made;
+  synthetic_recording made;
   make_ring(made, 2);
   made.commit();
   opened x{made};
   auto text = printed(made, [&](std::FILE* out) {
     CHECK_THROWS_AS(
-      run_lines(x.walk, {"goto 7", "leap", "goto 9"}, answer_format::text, out),
+      run_lines(x.walk, {"goto 7", "leap", "goto 9"}, replay_output_format::text, out),
       input_error);
   });
   CHECK_THAT(text, contains("#7 at 12ms") && !contains("#9"));
   CHECK(x.walk.place().position() == 7);
   std::istringstream lines{"# remark\n\nstep\nquit\nleap\n"};
   text = printed(made, [&](std::FILE* out) {
-    run_lines(x.walk, lines, answer_format::text, out);
+    run_lines(x.walk, lines, replay_output_format::text, out);
   });
   CHECK_THAT(text, contains("#8 at 12ms"));
 }
 
-TEST_CASE("every answer is one line of JSON", "[prompt]") {
-  made_recording made;
+TEST_CASE("every result is one line of JSON", "[prompt]") {
+  synthetic_recording made;
   make_ring(made, 2);
   made.commit();
   opened x{made};
@@ -77,7 +77,7 @@ TEST_CASE("every answer is one line of JSON", "[prompt]") {
     CHECK_THROWS_AS(run_lines(x.walk,
                               {"goto 7", "nodes", "show 0", "help", "marks", "",
                                "why", "leap"},
-                              answer_format::json, out),
+                              replay_output_format::json, out),
                     input_error);
   });
   std::istringstream lines{text};
@@ -92,20 +92,20 @@ TEST_CASE("every answer is one line of JSON", "[prompt]") {
              contains("unknown command"));
 }
 
-TEST_CASE("output that gets lost is an error", "[prompt]") {
-  made_recording made;
+TEST_CASE("a failed write to the output is an error", "[prompt]") {
+  synthetic_recording made;
   make_ring(made, 2);
   made.commit();
   opened x{made};
   auto full = std::fopen("/dev/full", "w");
   REQUIRE(full != nullptr);
-  CHECK_THROWS_WITH(run_lines(x.walk, {"nodes"}, answer_format::text, full),
+  CHECK_THROWS_WITH(run_lines(x.walk, {"nodes"}, replay_output_format::text, full),
                     contains("cannot write to standard output"));
   std::fclose(full);
 }
 
-TEST_CASE("a user talks to a recording", "[prompt]") {
-  made_recording made;
+TEST_CASE("the prompt supports editing, completion and history", "[prompt]") {
+  synthetic_recording made;
   make_ring(made, 200);
   made.commit();
   {
@@ -113,17 +113,17 @@ TEST_CASE("a user talks to a recording", "[prompt]") {
     REQUIRE(screen.shows("1803 events of 3 nodes"));
     REQUIRE(screen.shows("start> "));
     screen.type("goto 7\r");
-    REQUIRE(screen.shows("parameters of node 0 to node 1"));
+    REQUIRE(screen.shows("parameters from node 0 to node 1"));
     REQUIRE(screen.shows("#7 12ms> "));
     // Editing: go back to the beginning of the line.
     screen.type("ere\x01wh\r");
     REQUIRE(screen.shows("7 of 1803 events"));
     REQUIRE(screen.shows("#7 12ms> "));
-    // Errors do not end it.
+    // Errors do not end the session.
     screen.type("leap\r");
     REQUIRE(screen.shows("error: unknown command 'leap'"));
     REQUIRE(screen.shows("#7 12ms> "));
-    // Completion: of one word, and of several.
+    // Unique and ambiguous completions.
     screen.type("unt\t");
     REQUIRE(screen.shows("il"));
     screen.type("\t");
@@ -142,7 +142,7 @@ TEST_CASE("a user talks to a recording", "[prompt]") {
     REQUIRE(screen.shows("#7 12ms> "));
     CHECK(screen.leave("\x04") == 7);
   }
-  // The next session remembers the lines of this one.
+  // The history persists across sessions.
   terminal screen{[&] { return prompt(made); }};
   REQUIRE(screen.shows("start> "));
   screen.type("\x10\r");
@@ -151,7 +151,7 @@ TEST_CASE("a user talks to a recording", "[prompt]") {
 }
 
 TEST_CASE("Ctrl-C stops a search", "[prompt]") {
-  made_recording made;
+  synthetic_recording made;
   make_ring(made, 200);
   made.commit();
   terminal screen{[&] { return prompt(made); }};
@@ -159,7 +159,7 @@ TEST_CASE("Ctrl-C stops a search", "[prompt]") {
   screen.type("until (select count(*) from event a, event b, event c) < 0\r");
   REQUIRE(screen.shows("< 0\r\n"));
   screen.type("\x03");
-  REQUIRE(screen.shows("error: cancelled"));
+  REQUIRE(screen.shows("error: canceled"));
   REQUIRE(screen.shows("start> "));
   CHECK(screen.leave("\x04") == 7);
 }

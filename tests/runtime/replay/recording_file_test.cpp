@@ -17,9 +17,9 @@ using namespace caps::test;
 
 namespace {
 
-/// Asks all that can be asked; input errors are of places, names and nodes that
-/// are not there any more.
-void walk_through(recording_file& file) {
+/// Runs a wide range of commands. Ignores input errors, because corruption can
+/// remove positions, names and nodes.
+void run_all_commands(recording_file& file) {
   snapshot_states states{file};
   session walk{file, states};
   for (auto line :
@@ -43,9 +43,9 @@ std::string refusal(const std::filesystem::path& file) {
   return "not refused";
 }
 
-/// The same for a good recording to which something was done.
+/// Returns the error from opening a valid recording after applying `sql`.
 std::string refusal_after(const std::string& sql) {
-  made_recording made;
+  synthetic_recording made;
   make_ring(made, 2);
   made.execute(sql);
   made.commit();
@@ -54,8 +54,8 @@ std::string refusal_after(const std::string& sql) {
 
 } // namespace
 
-TEST_CASE("a recording is opened with what it holds", "[recording_file]") {
-  made_recording made;
+TEST_CASE("a recording exposes its metadata, nodes and events", "[recording_file]") {
+  synthetic_recording made;
   make_ring(made, 4);
   made.commit();
   recording_file file{made.file()};
@@ -66,55 +66,55 @@ TEST_CASE("a recording is opened with what it holds", "[recording_file]") {
   CHECK_FALSE(file.meta("nothing"));
   CHECK(file.metrics() == std::vector<std::string>{"test_loss"});
   REQUIRE(file.nodes().size() == 3);
-  CHECK(file.node(1).neighbours == std::vector<int64_t>{0, 2});
-  CHECK_THROWS_WITH(file.node(3), contains("expected one from 0 to 2"));
+  CHECK(file.node(1).neighbors == std::vector<int64_t>{0, 2});
+  CHECK_THROWS_WITH(file.node(3), contains("expected 0 to 2"));
   auto event = find_event(file, 7);
   REQUIRE(event);
-  CHECK(to_text(*event) == "#7 at 12ms: parameters of node 0 to node 1");
+  CHECK(to_text(*event) == "#7 at 12ms: parameters from node 0 to node 1");
   CHECK_FALSE(event->state);
   CHECK(event->cause == 4);
 }
 
-TEST_CASE("what is no recording is refused", "[recording_file]") {
-  made_recording made;
+TEST_CASE("files that are not recordings are rejected", "[recording_file]") {
+  synthetic_recording made;
   made.commit();
-  CHECK_THAT(refusal(made / "none.caps"), contains("there is no such file"));
-  CHECK_THAT(refusal(made.file().parent_path()), contains("not a file"));
+  CHECK_THAT(refusal(made / "none.caps"), contains("no such file"));
+  CHECK_THAT(refusal(made.file().parent_path()), contains("not a regular file"));
   write_text(made / "text.caps", std::string(5000, 'x'));
   CHECK_THAT(refusal(made / "text.caps"), contains("not a recording"));
   write_text(made / "empty.caps", "");
-  CHECK_THAT(refusal(made / "empty.caps"), contains("no table 'meta'"));
+  CHECK_THAT(refusal(made / "empty.caps"), contains("table 'meta' is missing"));
   CHECK_THAT(refusal(made / "what?#%.caps"), contains("no such file"));
 }
 
-TEST_CASE("a file with more than a recording's tables is refused",
+TEST_CASE("a file with an unexpected schema is rejected",
           "[recording_file]") {
   CHECK(refusal_after("SELECT 1") == "not refused");
   CHECK_THAT(refusal_after("CREATE VIEW '\x1b[2J' AS SELECT 1"),
-             contains("holds the view '?[2J'"));
+             contains("unexpected view '?[2J'"));
   CHECK_THAT(refusal_after("CREATE VIEW x AS SELECT 1"),
-             contains("holds the view 'x'"));
+             contains("unexpected view 'x'"));
   CHECK_THAT(refusal_after("DROP TABLE note; CREATE VIEW note AS SELECT 1"),
-             contains("holds the view 'note'"));
+             contains("unexpected view 'note'"));
   CHECK_THAT(refusal_after("CREATE TRIGGER x AFTER INSERT ON note BEGIN "
                            "DELETE FROM event; END"),
-             contains("holds the trigger 'x'"));
+             contains("unexpected trigger 'x'"));
   CHECK_THAT(refusal_after("CREATE VIRTUAL TABLE x USING fts5(a)"),
-             contains("holds the table 'x"));
+             contains("unexpected table 'x"));
   CHECK_THAT(refusal_after("CREATE INDEX x ON event(abs(time))"),
-             contains("holds the index 'x'"));
+             contains("unexpected index 'x'"));
   CHECK_THAT(refusal_after("DROP TABLE payload"),
-             contains("table 'payload' is not that of a recording"));
+             contains("table 'payload' does not match the recording schema"));
   CHECK_THAT(refusal_after("ALTER TABLE event ADD COLUMN x INTEGER"),
-             contains("table 'event' is not that of a recording"));
+             contains("table 'event' does not match the recording schema"));
   CHECK_THAT(refusal_after("UPDATE meta SET value = '99' WHERE key = 'schema'"),
-             contains("a recording of schema 99"));
+             contains("unsupported recording schema 99"));
   CHECK_THAT(refusal_after("UPDATE node SET neighbours = 'all'"),
-             contains("neighbours of node 0"));
+             contains("neighbors of node 0"));
 }
 
-TEST_CASE("a run that goes on can be read", "[recording_file]") {
-  made_recording made;
+TEST_CASE("the recording of an active run can be read", "[recording_file]") {
+  synthetic_recording made;
   made.commit();
   made.execute("COMMIT; PRAGMA journal_mode = WAL; BEGIN");
   make_ring(made, 2);
@@ -123,8 +123,8 @@ TEST_CASE("a run that goes on can be read", "[recording_file]") {
   CHECK(file.events() == 21);
 }
 
-TEST_CASE("damage is found or harmless", "[recording_file]") {
-  made_recording made;
+TEST_CASE("corruption is detected or harmless", "[recording_file]") {
+  synthetic_recording made;
   make_ring(made, 30);
   made.commit();
   auto whole = read_text(made.file());
@@ -142,7 +142,7 @@ TEST_CASE("damage is found or harmless", "[recording_file]") {
     INFO("round " << round);
     try {
       recording_file file{damaged};
-      walk_through(file);
+      run_all_commands(file);
     } catch (const error& e) {
       REQUIRE(e.code() == exit_code::bad_data);
       ++found;
@@ -151,8 +151,8 @@ TEST_CASE("damage is found or harmless", "[recording_file]") {
   CHECK(found > 100);
 }
 
-TEST_CASE("a snapshot is checked before it is shown", "[recording_file]") {
-  made_recording made;
+TEST_CASE("snapshot checksums are verified on read", "[recording_file]") {
+  synthetic_recording made;
   make_ring(made, 2);
   made.execute("UPDATE snapshot SET bytes = zeroblob(20) WHERE id = 5");
   made.commit();

@@ -18,11 +18,11 @@ namespace {
 
 using changes = std::map<std::pair<int64_t, int64_t>, std::vector<double>>;
 
-/// Nodes whose layer "a" of two elements is the sum of changes, and "b" of one
-/// stays.
-class moved_states final : public node_states {
+/// Node states in which layer "a" (two elements) accumulates the given changes
+/// and layer "b" (one element) is constant.
+class scripted_states final : public node_states {
 public:
-  explicit moved_states(const changes& all) : all_(all) {}
+  explicit scripted_states(const changes& all) : all_(all) {}
 
   std::optional<node_state> find(state_kind, int64_t node,
                                  int64_t position) override {
@@ -41,8 +41,7 @@ private:
   const changes& all_;
 };
 
-/// A ring of 4 steps. In its first one, nodes 0, 1 and 2 write their parameters
-/// in events 4, 5 and 6, and nine events later in each next one.
+/// A ring run of 4 steps. Node i writes its parameters at events 4 + i + 9k.
 struct fixture {
   fixture() {
     make_ring(made, 4);
@@ -50,7 +49,7 @@ struct fixture {
     file.emplace(made.file());
     states.emplace(*file);
     walk.emplace(*file, *states);
-    walk->offer([this] { return std::make_unique<moved_states>(moves); });
+    walk->set_exact_provider([this] { return std::make_unique<scripted_states>(moves); });
   }
 
   json ask(const std::string& line) { return walk->execute(line).json; }
@@ -65,7 +64,7 @@ struct fixture {
   }
 
   changes moves;
-  made_recording made;
+  synthetic_recording made;
   std::optional<recording_file> file;
   std::optional<snapshot_states> states;
   std::optional<session> walk;
@@ -73,7 +72,7 @@ struct fixture {
 
 } // namespace
 
-TEST_CASE_METHOD(fixture, "bisect goes to the first event of a state",
+TEST_CASE_METHOD(fixture, "bisect finds the first event at which a state condition holds",
                  "[search]") {
   moves = {{{1, 14}, {3, 4}}, {{1, 23}, {3, 4}}, {{2, 24}, {0, 30}}};
   auto found = ask("bisect norm(1.a) > 4");
@@ -85,33 +84,33 @@ TEST_CASE_METHOD(fixture, "bisect goes to the first event of a state",
   CHECK(ask("bisect norm(1) > 9 and largest(2.a) = 30")["position"] == 24);
   CHECK(ask("bisect largest(any.a) > 3.5")["position"] == 14);
   CHECK(ask("bisect distance(0, 1.a) >= 10")["position"] == 23);
-  // From the mean (0.., 5/3): of three nodes, and only of this layer.
+  // Distance to the mean of the three nodes, overall and for one layer.
   CHECK(ask("bisect distance(0) > 1")["position"] == 14);
   CHECK(ask("bisect distance(0.b) = 0")["position"] == 1);
   CHECK(ask("bisect norm(1.a) > 2 * abs(-2)")["position"] == 14);
 }
 
-TEST_CASE_METHOD(fixture, "bisect finds what is no number", "[search]") {
+TEST_CASE_METHOD(fixture, "bisect finds non-finite values", "[search]") {
   moves = {{{0, 13}, {std::nan(""), 1}},
            {{2, 33}, {std::numeric_limits<double>::infinity(), 1}}};
   CHECK(ask("bisect nan(any.a)")["position"] == 13);
   CHECK(ask("bisect nan(2)")["position"] == 33);
-  // Nothing is true of what is no number.
+  // Comparisons with NaN are false.
   CHECK(ask("bisect norm(0) > 0")["found"] == false);
 }
 
-TEST_CASE_METHOD(fixture, "bisect says what does not last", "[search]") {
+TEST_CASE_METHOD(fixture, "bisect reports a condition that is false at the end", "[search]") {
   moves = {{{1, 14}, {3, 4}}, {{1, 23}, {-3, -4}}};
   ask("goto 7");
   auto answer = ask("bisect norm(1.a) > 4");
   CHECK(answer["found"] == false);
   CHECK(answer["position"] == 7);
   CHECK_THAT(answer["note"].get<std::string>(),
-             contains("does not hold at the end") && contains("norm(1.a) = 0"));
+             contains("is false after the last event") && contains("norm(1.a) = 0"));
   CHECK(answer["after"]["norm(1.a)"] == 0);
 }
 
-TEST_CASE("bisect looks at few states where many are kept", "[search]") {
+TEST_CASE("bisect uses run snapshots to examine fewer states", "[search]") {
   fixture x;
   for (int64_t at : {9, 18, 27, 36})
     x.made.snapshot(at, -1, 0, "run", {1});
@@ -119,29 +118,29 @@ TEST_CASE("bisect looks at few states where many are kept", "[search]") {
   x.moves = {{{1, 23}, {3, 4}}};
   auto found = x.ask("bisect norm(1.a) > 4");
   CHECK(found["position"] == 23);
-  // The end, 27 and 18 of those kept, 18 again and the one write behind it.
+  // The end, the snapshots at 27 and 18, 18 again, and the write after it.
   CHECK(found["states"] <= 6);
 }
 
-TEST_CASE_METHOD(fixture, "a condition on states is read with care",
+TEST_CASE_METHOD(fixture, "invalid state conditions are rejected",
                  "[search]") {
-  CHECK_THAT(refusal("bisect"), contains("condition is missing"));
-  CHECK_THAT(refusal("bisect loss > 2"), contains("asks for no state"));
-  CHECK_THAT(refusal("bisect norm(7) > 1"), contains("there is no node 7"));
-  CHECK_THAT(refusal("bisect norm(x) > 1"), contains("'x' is no node"));
-  CHECK_THAT(refusal("bisect norm() > 1"), contains("'' is no node"));
-  CHECK_THAT(refusal("bisect norm(1.c) > 1"), contains("there is no 'c'"));
+  CHECK_THAT(refusal("bisect"), contains("expected a condition"));
+  CHECK_THAT(refusal("bisect loss > 2"), contains("the condition must use norm(...)"));
+  CHECK_THAT(refusal("bisect norm(7) > 1"), contains("node 7 does not exist"));
+  CHECK_THAT(refusal("bisect norm(x) > 1"), contains("invalid node 'x'"));
+  CHECK_THAT(refusal("bisect norm() > 1"), contains("invalid node ''"));
+  CHECK_THAT(refusal("bisect norm(1.c) > 1"), contains("unknown tensor 'c'"));
   CHECK_THAT(refusal("bisect norm(1) >"),
-             contains("cannot understand 'norm(1) >'"));
+             contains("invalid expression 'norm(1) >'"));
   CHECK_THAT(refusal("bisect norm(1) > loss"),
-             contains("no such column: loss; beside states"));
-  CHECK_THAT(refusal("bisect norm(1"), contains("is not closed"));
-  CHECK_THAT(refusal("bisect [a\"b] = norm(1)"), contains("asks for no state"));
-  // Within quotes there is none.
-  CHECK_THAT(refusal("bisect kind = 'norm(1)'"), contains("asks for no state"));
+             contains("no such column: loss; only state functions"));
+  CHECK_THAT(refusal("bisect norm(1"), contains("unclosed ("));
+  CHECK_THAT(refusal("bisect [a\"b] = norm(1)"), contains("the condition must use norm(...)"));
+  // Quoted text is not a state function.
+  CHECK_THAT(refusal("bisect kind = 'norm(1)'"), contains("the condition must use norm(...)"));
 }
 
-TEST_CASE_METHOD(fixture, "blame adds up the moves of each sender",
+TEST_CASE_METHOD(fixture, "blame sums the changes per sender",
                  "[search]") {
   moves = {{{1, 14}, {3, 4}}, {{1, 23}, {-3, -4}}, {{1, 32}, {0, 2}}};
   ask("goto end");
@@ -159,8 +158,8 @@ TEST_CASE_METHOD(fixture, "blame adds up the moves of each sender",
     events += x["events"].get<int64_t>();
   CHECK(events == 12);
   CHECK(ask("blame 1 b")["moved"] == 0);
-  CHECK_THAT(refusal("blame 1 c"), contains("there is no 'c'"));
-  CHECK_THAT(refusal("blame 9 a"), contains("there is no node 9"));
+  CHECK_THAT(refusal("blame 1 c"), contains("unknown tensor 'c'"));
+  CHECK_THAT(refusal("blame 9 a"), contains("node 9 does not exist"));
   CHECK_THAT(refusal("blame 1"), contains("layer is missing"));
-  CHECK_THAT(refusal("blame 1 a last 0"), contains("none was asked for"));
+  CHECK_THAT(refusal("blame 1 a last 0"), contains("the requested count is 0"));
 }

@@ -39,7 +39,7 @@ struct fixture {
     return "not refused";
   }
 
-  made_recording made;
+  synthetic_recording made;
   std::optional<recording_file> file;
   std::optional<snapshot_states> states;
   std::optional<session> walk;
@@ -47,7 +47,7 @@ struct fixture {
 
 } // namespace
 
-TEST_CASE_METHOD(fixture, "commands move", "[session]") {
+TEST_CASE_METHOD(fixture, "navigation commands move the cursor", "[session]") {
   CHECK(ask("step")["position"] == 1);
   CHECK(ask("step 2 step")["position"] == 5);
   CHECK(ask("back")["position"] == 4);
@@ -67,21 +67,20 @@ TEST_CASE_METHOD(fixture, "commands move", "[session]") {
   CHECK_THAT(text("goto start"), contains("before event #1"));
 }
 
-TEST_CASE_METHOD(fixture, "a position is explained", "[session]") {
+TEST_CASE_METHOD(fixture, "goto and where describe the current event", "[session]") {
   CHECK(text("goto 7")
-        == "#7 at 12ms: parameters of node 0 to node 1\n"
-           "  sent at 10ms, step 1, version 1, 40 bytes, staleness 0, caused "
-           "by #4, node 1 is at step 1\n");
+        == "#7 at 12ms: parameters from node 0 to node 1\n"
+"  sent at 10ms, step 1, version 1, 40 bytes, staleness 0, caused by #4, node 1 is at step 1\n");
   CHECK_THAT(text("where"), contains("7 of 39 events (17.9 %), 0 rounds and 0 "
                                      "epochs"));
-  CHECK_THAT(text("where"), contains("node 2 notes: hello"));
+  CHECK_THAT(text("where"), contains("node 2 logged: hello"));
   CHECK(text("goto 4")
         == "#4 at 10ms: gradient_ready at node 0\n"
            "  loss 1, norm 2, caused by #1, node 0 is at step 1 with new "
            "parameters\n");
 }
 
-TEST_CASE_METHOD(fixture, "marks lead back", "[session]") {
+TEST_CASE_METHOD(fixture, "goto returns to a bookmark", "[session]") {
   ask("goto 9");
   ask("mark here");
   ask("goto end");
@@ -89,11 +88,11 @@ TEST_CASE_METHOD(fixture, "marks lead back", "[session]") {
   CHECK(ask("marks")["marks"]
         == json::parse(R"([{"mark": "here", "event": 9, "time": "12ms"}])"));
   CHECK_THAT(text("where"), contains("marked 'here'"));
-  CHECK_THAT(refusal("mark end"), contains("cannot name a mark"));
-  CHECK_THAT(refusal("mark 3"), contains("cannot name a mark"));
+  CHECK_THAT(refusal("mark end"), contains("invalid mark name"));
+  CHECK_THAT(refusal("mark 3"), contains("invalid mark name"));
 }
 
-TEST_CASE_METHOD(fixture, "nodes are listed where they are", "[session]") {
+TEST_CASE_METHOD(fixture, "nodes lists the progress of each node", "[session]") {
   ask("goto 5");
   auto nodes = ask("nodes")["nodes"];
   REQUIRE(nodes.size() == 3);
@@ -106,9 +105,9 @@ TEST_CASE_METHOD(fixture, "nodes are listed where they are", "[session]") {
   CHECK(one["neighbours"] == json::parse("[0, 2]"));
 }
 
-TEST_CASE_METHOD(fixture, "an inbox holds what is on its way", "[session]") {
+TEST_CASE_METHOD(fixture, "the inbox lists messages in flight", "[session]") {
   ask("goto 4");
-  // Node 0 has sent to node 1, and node 1 still computes.
+  // Node 0 has sent to node 1, which is still computing.
   auto inbox = ask("show 1 inbox")["inbox"];
   REQUIRE(inbox.size() == 2);
   CHECK(inbox[0]["sequence"] == 5);
@@ -133,17 +132,17 @@ TEST_CASE_METHOD(fixture, "weights come from snapshots", "[session]") {
   CHECK(late["layers"][1]["mean"] == 2);
   CHECK(ask("show 1 weights a")["values"] == json::parse("[2.0, 2.0, 2.0]"));
   CHECK_THAT(refusal("show 1 weights c"), contains("known: a, b"));
-  CHECK_THAT(refusal("show 1 grad"), contains("snapshots hold weights"));
+  CHECK_THAT(refusal("show 1 grad"), contains("snapshots contain only weights"));
   CHECK_THAT(refusal("show 1 grad"), contains("'exact on'"));
-  CHECK_THAT(refusal("show 1 buffers"), contains("nothing is known"));
+  CHECK_THAT(refusal("show 1 buffers"), contains("no buffers available"));
   ask("goto 1");
-  CHECK_THAT(refusal("show 1 weights"), contains("nothing is known"));
+  CHECK_THAT(refusal("show 1 weights"), contains("no weights available"));
 }
 
 namespace {
 
-/// Knows every state: node i has i + the number of the event in layer "a", and
-/// 1 in layer "b" from event 9 on.
+/// Provides a state at every event. For node i, layer "a" is i plus the event
+/// number, and layer "b" is 1 from event 9 on.
 class all_states final : public node_states {
 public:
   std::optional<node_state> find(state_kind kind, int64_t node,
@@ -163,8 +162,8 @@ public:
 } // namespace
 
 TEST_CASE_METHOD(fixture, "states are exact on demand", "[session]") {
-  CHECK_THAT(refusal("exact on"), contains("cannot be run again"));
-  walk->offer([] { return std::make_unique<all_states>(); });
+  CHECK_THAT(refusal("exact on"), contains("cannot re-execute the recording"));
+  walk->set_exact_provider([] { return std::make_unique<all_states>(); });
   ask("goto 20");
   CHECK(ask("show 1 weights a")["sequence"] == 2);
   CHECK(ask("exact on")["exact"] == true);
@@ -175,7 +174,7 @@ TEST_CASE_METHOD(fixture, "states are exact on demand", "[session]") {
   CHECK_THAT(text("when 1 b"), contains("last written at event #9: 1 of 1"));
   ask("exact off");
   CHECK(ask("show 1 weights a")["sequence"] == 2);
-  CHECK_THAT(refusal("exact maybe"), contains("'maybe' is too much"));
+  CHECK_THAT(refusal("exact maybe"), contains("unexpected argument 'maybe'"));
 }
 
 TEST_CASE_METHOD(fixture, "nodes are compared by layer", "[session]") {
@@ -193,7 +192,7 @@ TEST_CASE_METHOD(fixture, "options of a node are shown", "[session]") {
   CHECK(ask("show 1 options")["options"]["node"]["factor"] == 2.0);
 }
 
-TEST_CASE_METHOD(fixture, "messages are listed around a place", "[session]") {
+TEST_CASE_METHOD(fixture, "messages lists events around the cursor", "[session]") {
   ask("goto 12");
   auto last = ask("messages last 2")["events"];
   REQUIRE(last.size() == 2);
@@ -206,22 +205,22 @@ TEST_CASE_METHOD(fixture, "messages are listed around a place", "[session]") {
   CHECK(ask("messages")["events"].size() == 12);
 }
 
-TEST_CASE_METHOD(fixture, "causes lead to the start", "[session]") {
+TEST_CASE_METHOD(fixture, "why traces the causal chain to the start", "[session]") {
   auto why = ask("why 25");
   CHECK(why["length"] == 5);
   std::vector<int64_t> chain;
   for (const auto& x : why["chain"])
     chain.push_back(x["sequence"]);
   CHECK(chain == std::vector<int64_t>{1, 4, 13, 22, 25});
-  CHECK_THAT(refusal("why"), contains("nothing has happened yet"));
+  CHECK_THAT(refusal("why"), contains("no current event"));
   CHECK(ask("why 25 2")["chain"].size() == 2);
-  CHECK_THAT(text("why 25 2"), contains("3 causes before these"));
+  CHECK_THAT(text("why 25 2"), contains("3 earlier causes"));
   ask("goto 8");
   CHECK(ask("why")["event"] == 8);
 }
 
-TEST_CASE("causes that follow are damage", "[session]") {
-  made_recording made;
+TEST_CASE("a cause after its effect is reported as corruption", "[session]") {
+  synthetic_recording made;
   make_ring(made, 2);
   made.execute("UPDATE event SET cause = 9 WHERE sequence = 5");
   made.commit();
@@ -232,7 +231,7 @@ TEST_CASE("causes that follow are damage", "[session]") {
     walk.execute("why 9");
     FAIL("was not refused");
   } catch (const error& e) {
-    CHECK_THAT(e.what(), contains("event 5 has no cause before it"));
+    CHECK_THAT(e.what(), contains("the cause of event 5 is not an earlier event"));
     CHECK(e.code() == exit_code::bad_data);
   }
 }
@@ -240,7 +239,7 @@ TEST_CASE("causes that follow are damage", "[session]") {
 TEST_CASE_METHOD(fixture, "the last write is found", "[session]") {
   ask("goto 21");
   CHECK(ask("when 2")["event"]["sequence"] == 15);
-  CHECK_THAT(refusal("when 2 a"), contains("no write to a is known"));
+  CHECK_THAT(refusal("when 2 a"), contains("no write to a found"));
   ask("goto end");
   auto layer = ask("when 2 b");
   CHECK(layer["after"] == 3);
@@ -278,24 +277,22 @@ TEST_CASE_METHOD(fixture, "quantiles are printed", "[session]") {
   CHECK(rows["high"] == values);
   CHECK(rows["m"] == (1 + values) / 2);
   CHECK(rows["quarter"] == 1 + (values - 1) / 4);
-  // Beyond the middle of two.
+  // The median of two values is their mean.
   CHECK(ask("print median(sequence) as m at sequence < 3")["rows"][0]["m"]
         == 1.5);
   CHECK(ask("print median(loss) by kind")["count"] > 1);
-  CHECK_THAT(refusal("print percentile(loss, 101)"), contains("from 0 to 100"));
-  CHECK_THAT(refusal("print percentile(sequence, step)"), contains("one p"));
-  CHECK_THAT(refusal("print median(kind)"), contains("those of numbers"));
+  CHECK_THAT(refusal("print percentile(loss, 101)"), contains("between 0 and 100"));
+  CHECK_THAT(refusal("print percentile(sequence, step)"), contains("the same p"));
+  CHECK_THAT(refusal("print median(kind)"), contains("require numeric values"));
 }
 
-TEST_CASE_METHOD(fixture, "what comes out empty says why", "[session]") {
+TEST_CASE_METHOD(fixture, "print explains empty results", "[session]") {
   CHECK_THAT(text("print avg(staleness) as s at step = 77"),
              contains("s: no event meets the condition"));
   CHECK_THAT(text("print median(test_loss), count(*) at sequence < 3"),
-             contains("median(test_loss): none of the 2 events has a value; "
-                      "that of a metric stands at the event at which it was "
-                      "reported"));
+             contains("median(test_loss): none of the 2 events has a value; a metric has a value only at the event at which it was reported"));
   CHECK_THAT(text("print test_loss at sequence = 2"),
-             contains("test_loss: the one event has no value"));
+             contains("test_loss: the only matching event has no value"));
   CHECK_THAT(text("print count(*), avg(staleness)"), !contains(": n"));
 }
 
@@ -310,10 +307,10 @@ TEST_CASE_METHOD(fixture, "metrics are plotted", "[session]") {
   CHECK(ask("plot staleness")["series"][0]["points"].size() == 8);
   CHECK_THAT(text("plot test_loss"), contains("0 node 0, 1 node 1"));
   CHECK_THAT(refusal("plot tset_loss"), contains("did you mean 'test_loss'?"));
-  CHECK_THAT(refusal("plot test_loss 7"), contains("there is no node 7"));
+  CHECK_THAT(refusal("plot test_loss 7"), contains("node 7 does not exist"));
 }
 
-TEST_CASE_METHOD(fixture, "a refused command changes nothing", "[session]") {
+TEST_CASE_METHOD(fixture, "a rejected command changes nothing", "[session]") {
   ask("goto 9");
   for (auto line : {"step 3 leaps",  "step 0",        "goto 4 5",
                     "goto nowhere",  "until",         "until kind = 'x",
@@ -330,7 +327,7 @@ TEST_CASE_METHOD(fixture, "a refused command changes nothing", "[session]") {
   CHECK_THAT(refusal("xyzzy"), contains("'help' lists all commands"));
 }
 
-TEST_CASE_METHOD(fixture, "every command is explained", "[session]") {
+TEST_CASE_METHOD(fixture, "every command has help", "[session]") {
   auto all = text("help");
   for (const auto& x : replay_commands()) {
     CHECK_THAT(all, contains(std::string{x.name}));
@@ -344,7 +341,7 @@ TEST_CASE_METHOD(fixture, "every command is explained", "[session]") {
   CHECK(text("# a remark").empty());
 }
 
-TEST_CASE_METHOD(fixture, "words are completed", "[session]") {
+TEST_CASE_METHOD(fixture, "commands and arguments are completed", "[session]") {
   using list = std::vector<std::string>;
   CHECK(walk->completions("un") == list{"until", "until-back"});
   CHECK(walk->completions("step 3 e") == list{"epoch", "event"});
@@ -358,7 +355,7 @@ TEST_CASE_METHOD(fixture, "words are completed", "[session]") {
 }
 
 TEST_CASE("a recording without events can be plotted", "[session]") {
-  made_recording made;
+  synthetic_recording made;
   made.meta("level", "metrics");
   made.metric(0, 5, 1, 1, "test_loss", 2);
   made.commit();
@@ -369,11 +366,11 @@ TEST_CASE("a recording without events can be plotted", "[session]") {
   CHECK(walk.execute("where").json["position"] == 0);
   CHECK(walk.execute("nodes").json["nodes"].size() == 3);
   CHECK_THROWS_WITH(walk.execute("step"), contains("its level is 'metrics'"));
-  CHECK_THROWS_WITH(walk.execute("goto end"), contains("holds no events"));
+  CHECK_THROWS_WITH(walk.execute("goto end"), contains("has no events"));
 }
 
-TEST_CASE("text of a file cannot reach the terminal's controls", "[session]") {
-  made_recording made;
+TEST_CASE("terminal control characters in a recording are sanitized", "[session]") {
+  synthetic_recording made;
   make_ring(made, 2);
   made.execute("UPDATE event SET kind = char(27) || '[2J' || char(155) || 'é' "
                "WHERE sequence = 5");

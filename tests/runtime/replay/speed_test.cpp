@@ -17,7 +17,7 @@ using namespace caps::test;
 
 namespace {
 
-/// Events of the recording that is measured on.
+/// Number of events in the benchmark recording.
 constexpr int64_t events = 2'000'001;
 
 double seconds(const std::function<void()>& f) {
@@ -27,8 +27,8 @@ double seconds(const std::function<void()>& f) {
     .count();
 }
 
-/// The time that 95 % of the commands stay below, in seconds; prints it and
-/// the longest. Each begins at a place of its own.
+/// Runs a command from random positions. Prints the 95th percentile and maximum
+/// latency, and returns the former in seconds.
 double p95(session& walk, const std::string& what, int count,
            const std::function<std::string()>& line) {
   std::mt19937_64 random{1};
@@ -48,10 +48,10 @@ double p95(session& walk, const std::string& what, int count,
 
 } // namespace
 
-// Hidden: takes a minute, and its limits hold on a machine that does nothing
-// else. tests_replay "[.speed]"
-TEST_CASE("two million events are walked through at once", "[.speed]") {
-  made_recording made;
+// Hidden: takes a minute and needs an idle machine.
+// Run with: tests_replay "[.speed]"
+TEST_CASE("the debugger stays responsive with two million events", "[.speed]") {
+  synthetic_recording made;
   make_ring(made, (events - 3) / 9);
   made.commit();
   fmt::print("{} events, {:.0f} bytes each\n", events,

@@ -14,9 +14,9 @@ namespace caps::test {
 
 namespace {
 
-constexpr auto patience = std::chrono::seconds{10};
+constexpr auto read_timeout = std::chrono::seconds{10};
 
-/// Between two strokes of a key.
+/// Delay between repeated key presses.
 constexpr auto key_pause = std::chrono::milliseconds{300};
 
 } // namespace
@@ -24,7 +24,7 @@ constexpr auto key_pause = std::chrono::milliseconds{300};
 terminal::terminal(const std::function<int()>& program) {
   process_ = ::forkpty(&screen_descriptor_, nullptr, nullptr, nullptr);
   if (process_ < 0)
-    throw std::runtime_error("cannot make a terminal");
+    throw std::runtime_error("cannot create a pseudo-terminal");
   if (process_ == 0) {
     ::setenv("TERM", "vt100", 1);
     ::_exit(program());
@@ -42,7 +42,7 @@ terminal::~terminal() {
 void terminal::type(std::string_view keys) {
   if (::write(screen_descriptor_, keys.data(), keys.size())
       != static_cast<ssize_t>(keys.size()))
-    throw std::runtime_error("cannot type");
+    throw std::runtime_error("cannot write to the pseudo-terminal");
 }
 
 bool terminal::read_some() {
@@ -52,25 +52,25 @@ bool terminal::read_some() {
   char bytes[4096];
   auto n = ::read(screen_descriptor_, bytes, sizeof bytes);
   if (n <= 0)
-    return false; // the process is gone
+    return false; // the process has exited
   screen_.append(bytes, static_cast<size_t>(n));
   return true;
 }
 
 bool terminal::shows(std::string_view text) {
-  auto end = std::chrono::steady_clock::now() + patience;
+  auto end = std::chrono::steady_clock::now() + read_timeout;
   do {
-    if (auto at = screen_.find(text, looked_at_); at != std::string::npos) {
-      looked_at_ = at + text.size();
+    if (auto at = screen_.find(text, consumed_); at != std::string::npos) {
+      consumed_ = at + text.size();
       return true;
     }
   } while (std::chrono::steady_clock::now() < end && read_some());
-  return screen_.find(text, looked_at_) != std::string::npos;
+  return screen_.find(text, consumed_) != std::string::npos;
 }
 
 int terminal::leave(std::string_view key) {
   using clock = std::chrono::steady_clock;
-  auto end = clock::now() + patience;
+  auto end = clock::now() + read_timeout;
   for (auto next = clock::now(); clock::now() < end;) {
     int status = 0;
     if (::waitpid(process_, &status, WNOHANG) == process_) {
@@ -78,7 +78,7 @@ int terminal::leave(std::string_view key) {
       return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
     }
     if (clock::now() >= next) {
-      // After the end, nobody reads any more.
+      // The write fails once the process has exited.
       static_cast<void>(!::write(screen_descriptor_, key.data(), key.size()));
       next = clock::now() + key_pause;
     }

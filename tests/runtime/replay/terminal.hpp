@@ -8,11 +8,10 @@
 
 namespace caps::test {
 
-/// A process of its own at a terminal of its own, which a test types on.
+/// A child process on a pseudo-terminal that a test can type into.
 class terminal {
 public:
-  /// Runs `program` there, in a copy of this process; its result is the exit
-  /// code.
+  /// Runs `program` in a forked child; its return value is the exit code.
   explicit terminal(const std::function<int()>& program);
   ~terminal();
 
@@ -21,15 +20,15 @@ public:
 
   void type(std::string_view keys);
 
-  /// Reads until `text` is on the screen; false if it does not come within
-  /// ten seconds. What was read before is not looked at again.
+  /// Consumes output up to and including `text`; returns false after ten
+  /// seconds without a match.
   bool shows(std::string_view text);
 
-  /// All that was ever on the screen.
+  /// Returns all output read so far.
   const std::string& screen() const noexcept { return screen_; }
 
-  /// Waits for the end, pressing `key` every now and then; the exit code, or -1
-  /// for a process that did not end by itself.
+  /// Presses `key` periodically until the process exits. Returns the exit code,
+  /// or -1 on a timeout or signal.
   int leave(std::string_view key);
 
 private:
@@ -38,7 +37,7 @@ private:
   pid_t process_ = -1;
   int screen_descriptor_ = -1;
   std::string screen_;
-  size_t looked_at_ = 0;
+  size_t consumed_ = 0;
 };
 
 } // namespace caps::test

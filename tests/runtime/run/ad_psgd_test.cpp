@@ -1,5 +1,5 @@
-// Pairs of nodes that average at once, without rounds. That steps follow the
-// paper is held against a golden trajectory in protocol_reference_test.cpp.
+// Tests asynchronous pairwise averaging. protocol_reference_test.cpp checks the
+// update rule against a golden trajectory.
 
 #include "tests/support/catch.hpp"
 
@@ -21,8 +21,8 @@ namespace {
 
 using list = std::vector<std::string>;
 
-/// First and last parameters of all nodes, and what they told.
-class keeper final : public run_observer {
+/// Collects the final parameters and metrics of all nodes.
+class result_collector final : public run_observer {
 public:
   void on_snapshot(const node_snapshot& x) override {
     weights[x.stamp.source] = to_tensor(x.weights).clone();
@@ -36,7 +36,7 @@ public:
       metrics[{x.stamp.source, y.name}] = y.value;
   }
 
-  /// Of all nodes.
+  /// Returns the sum of a metric over all nodes.
   double sum_of(const std::string& name) const {
     double result = 0;
     for (const auto& [key, value] : metrics)
@@ -65,11 +65,11 @@ public:
   std::map<std::pair<node_id, std::string>, double> metrics;
 };
 
-keeper run(const list& more) {
+result_collector run(const list& more) {
   list settings{"protocol.name=ad_psgd", "nodes.count=5", "data.groups=5"};
   settings.insert(settings.end(), more.begin(), more.end());
   auto plan = small_plan(settings);
-  keeper result;
+  result_collector result;
   auto end = run_virtual(plan, {}, result);
   INFO(end.text);
   REQUIRE(end.text.empty());
@@ -81,9 +81,9 @@ keeper run(const list& more) {
 
 } // namespace
 
-TEST_CASE("averages in pairs keep the mean on every graph", "[ad_psgd]") {
+TEST_CASE("pairwise averaging preserves the mean on every graph", "[ad_psgd]") {
   auto topology = GENERATE("ring", "chain", "star", "full");
-  // All begin at the same time, or nobody knows who is first.
+  // Simultaneous requests, or requests in random order.
   auto timing = GENERATE(
     list{},
     list{"compute.step_time_std=3ms", "link.latency=2ms", "link.jitter=2ms"},
@@ -96,9 +96,9 @@ TEST_CASE("averages in pairs keep the mean on every graph", "[ad_psgd]") {
   first.emplace_back("training.batch=0");
   first.emplace_back("training.epochs=1");
   auto early = run(first);
-  // When answers take longer than steps, the hub of a star always waits for one
-  // and grants no other request: its own 24 averages alone would leave, by
-  // E[W] = I - L/8 with the star's second eigenvalue 1, (7/8)^12 = 20 %.
+  // If replies take longer than steps, the hub of a star is always waiting and
+  // declines all requests. With E[W] = I - L/8 and the star's second eigenvalue
+  // 1, its own 24 averages would leave (7/8)^12 = 20% of the spread.
   settings.emplace_back("training.epochs=18");
   auto late = run(settings);
   CHECK((late.mean() - early.mean()).norm().item<double>()
@@ -107,7 +107,7 @@ TEST_CASE("averages in pairs keep the mean on every graph", "[ad_psgd]") {
   CHECK(late.sum_of("pairs_averaged") > 24);
 }
 
-TEST_CASE("nobody waits for a slow node", "[ad_psgd]") {
+TEST_CASE("AD-PSGD does not wait for a straggler", "[ad_psgd]") {
   auto x = run({"node=[{id=2, factor=10}]"});
   // 24 updates of 10 ms.
   for (auto [node, end] : x.ends)
@@ -115,18 +115,18 @@ TEST_CASE("nobody waits for a slow node", "[ad_psgd]") {
   CHECK(x.sum_of("pairs_averaged") > 24);
 }
 
-TEST_CASE("lost messages cost a wait and no more", "[ad_psgd]") {
+TEST_CASE("AD-PSGD tolerates dropped messages", "[ad_psgd]") {
   auto x = run({"link.drop=0.3", "link.latency=1ms",
                 "communication.timeout=20ms", "link.duplicate=0.2"});
   CHECK(x.sum_of("pairs_averaged") > 24);
   CHECK(x.spread() < 1);
 }
 
-TEST_CASE("one node alone trains by itself", "[ad_psgd]") {
+TEST_CASE("AD-PSGD on a single node is plain SGD", "[ad_psgd]") {
   auto alone = run({"nodes.count=1", "data.groups=1"});
   list sgd{"nodes.count=1", "data.groups=1", "protocol.name=dsgd"};
   auto plan = small_plan(sgd);
-  keeper dsgd;
+  result_collector dsgd;
   REQUIRE(run_virtual(plan, {}, dsgd).text.empty());
   CHECK(at::equal(alone.weights.at(0), dsgd.weights.at(0)));
 }

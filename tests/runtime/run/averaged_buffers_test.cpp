@@ -1,4 +1,4 @@
-// Statistics of batch normalization that peers average: training.buffers.
+// Tests averaging of BatchNorm statistics between peers (training.buffers).
 
 #include "tests/support/catch.hpp"
 
@@ -23,7 +23,7 @@ namespace {
 
 using words = std::vector<std::string>;
 
-/// Nodes with different pictures and a net with statistics of them.
+/// Non-IID image shards and a model with BatchNorm.
 constexpr auto scenario_text = R"(
 seed = 3
 nodes.count = 4
@@ -41,7 +41,7 @@ run_plan plan_with(const words& settings) {
     parse_scenario(scenario_text, "test", settings, built_in_components()));
 }
 
-/// What a run left.
+/// The final state of a run.
 struct result final : run_observer {
   void on_snapshot(const node_snapshot& x) override {
     if (!x.final)
@@ -52,7 +52,7 @@ struct result final : run_observer {
     bytes += x.bytes_sent;
   }
 
-  /// How far the nodes' statistics are apart.
+  /// Returns the spread of the statistics across nodes.
   double spread() const {
     return at::stack(buffers).std(0).norm().item<double>();
   }
@@ -80,7 +80,7 @@ words operator+(words x, const std::string& y) {
 
 } // namespace
 
-TEST_CASE("averaged statistics come closer and change nothing else",
+TEST_CASE("averaging reduces the spread of statistics and leaves weights unchanged",
           "[averaged_buffers]") {
   auto settings = GENERATE(
     words{"protocol.mix=fresh"}, words{"protocol.mix=last"},
@@ -107,16 +107,16 @@ TEST_CASE("averaged statistics come closer and change nothing else",
   auto averaged = run(settings + "training.buffers=averaged");
   CHECK(local.spread() > 0.1);
   CHECK(averaged.spread() < 0.7 * local.spread());
-  // Training sees the statistics of its batches alone.
+  // Training uses only the statistics of the current batch.
   for (size_t i = 0; i < local.weights.size(); ++i)
     CHECK(at::equal(averaged.weights[i], local.weights[i]));
-  // They travel in the same messages: type, rank, extent, size, elements.
+  // Buffers share the parameter messages: dtype, rank, extent, size, elements.
   CHECK(averaged.messages == local.messages);
   auto added = 1 + 1 + 8 + 8 + averaged.buffers[0].nbytes();
   CHECK(averaged.bytes == local.bytes + averaged.messages * added);
 }
 
-TEST_CASE("pairs average statistics and go on", "[averaged_buffers]") {
+TEST_CASE("AD-PSGD averages statistics pairwise", "[averaged_buffers]") {
   words settings{"protocol.name=ad_psgd", "link.latency=1ms"};
   auto local = run(settings + "training.buffers=local");
   auto averaged = run(settings + "training.buffers=averaged");
@@ -126,13 +126,14 @@ TEST_CASE("pairs average statistics and go on", "[averaged_buffers]") {
     CHECK(at::equal(averaged.weights[i], local.weights[i]));
 }
 
-TEST_CASE("statistics are averaged as parameters are", "[averaged_buffers]") {
-  // Everybody averages all there is.
+TEST_CASE("statistics use the same mixing weights as parameters", "[averaged_buffers]") {
+  // Uniform mixing on a complete graph gives the global mean.
   auto all = run({"protocol.mix=fresh", "topology.mixing=uniform",
                   "training.buffers=averaged"});
   for (const auto& x : all.buffers)
     CHECK(x.sub(all.buffers[0]).norm().item<double>() < 1e-12);
-  // Nodes that hear nobody keep their own where there is no average else.
+  // In a protocol that does not mix parameters, isolated nodes keep their own
+  // statistics.
   words alone{"protocol={name=\"pdmm_sgd\", mu=50, eta=1}",
               "link.drop=0.999999", "communication.timeout=1ms"};
   auto own = run(alone + "training.buffers=local");
@@ -141,28 +142,27 @@ TEST_CASE("statistics are averaged as parameters are", "[averaged_buffers]") {
     CHECK(at::equal(kept.buffers[i], own.buffers[i]));
 }
 
-TEST_CASE("estimates know averaged statistics", "[averaged_buffers]") {
+TEST_CASE("traffic estimates include averaged statistics", "[averaged_buffers]") {
   auto bytes = [](const words& settings) {
-    return traffic_of(plan_with(settings)).bytes_a_round;
+    return traffic_of(plan_with(settings)).bytes_per_round;
   };
-  // Twelve neighbours get two statistics of six units.
+  // 12 directed edges, each with two statistics for six units.
   CHECK(bytes({}) == bytes({"training.buffers=local"}) + 12 * 2 * 6 * 8);
 }
 
-TEST_CASE("who averages no statistics says so", "[averaged_buffers]") {
+TEST_CASE("an ineffective training.buffers is reported", "[averaged_buffers]") {
   CHECK_THROWS_WITH(
     plan_with({"protocol.name=sync_sgd", "training.buffers=local"}),
-    contains("training.buffers: sync_sgd makes no use of it"));
+    contains("training.buffers: is not used by sync_sgd"));
   auto plan
     = plan_with({"model={name=\"logistic\"}", "training.buffers=local"});
   CHECK_FALSE(plan.environment->averages_buffers);
   REQUIRE(plan.warnings.size() == 1);
   CHECK_THAT(plan.warnings.front(),
-             contains("training.buffers: changes nothing: the model has none"));
+             contains("training.buffers: has no effect: the model has no buffers"));
 }
 
-TEST_CASE("statistics that are averaged while a gradient is computed are the "
-          "same in any thread",
+TEST_CASE("averaging statistics during a gradient computation is deterministic",
           "[averaged_buffers]") {
   auto with = [](size_t threads) {
     auto plan

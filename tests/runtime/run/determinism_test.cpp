@@ -1,5 +1,5 @@
-// The same scenario and seed give the same bytes. The program itself is run,
-// with everything in the scenario that draws random numbers.
+// End-to-end tests that a scenario and seed give bit-identical output, with all
+// sources of randomness enabled.
 
 #include "tests/support/catch.hpp"
 
@@ -7,11 +7,11 @@
 
 using caps::test::csv_without;
 using caps::test::read_text;
-using caps::test::workshop;
+using caps::test::cli_sandbox;
 
 namespace {
 
-const std::string restless = R"(name = "restless"
+const std::string randomized_scenario = R"(name = "restless"
 seed = 11
 [nodes]
 count = 5
@@ -55,9 +55,9 @@ rounds = 3
 chunk = 17
 )";
 
-/// Everything a run wrote that must not depend on the machine.
-std::string fingerprint(const workshop& shop, const std::string& folder) {
-  auto out = shop / folder;
+/// Returns all output of a run that must be machine-independent.
+std::string fingerprint(const cli_sandbox& sandbox, const std::string& folder) {
+  auto out = sandbox / folder;
   auto result = csv_without(out / "metrics.csv", "wall_time");
   for (auto name : {"edges.csv", "rounds.csv", "scenario.toml"})
     result += read_text(out / name);
@@ -66,10 +66,10 @@ std::string fingerprint(const workshop& shop, const std::string& folder) {
   return result;
 }
 
-std::string weights(const workshop& shop, const std::string& folder) {
+std::string weights(const cli_sandbox& sandbox, const std::string& folder) {
   std::string result;
   for (int node = 0; node < 3; ++node) {
-    auto text = read_text(shop / folder
+    auto text = read_text(sandbox / folder
                           / (std::to_string(node) + ".safetensors"));
     CHECK(text != "");
     result += text;
@@ -77,25 +77,25 @@ std::string weights(const workshop& shop, const std::string& folder) {
   return result;
 }
 
-/// Trains scenario.toml of the folder into `out`.
-void train_into(const workshop& shop, const std::string& out,
+/// Runs scenario.toml with the output directory `out`.
+void train_into(const cli_sandbox& sandbox, const std::string& out,
                 const std::vector<std::string>& more) {
   std::vector<std::string> arguments{"--scenario", "scenario.toml", "--out",
                                      out, "--quiet"};
   arguments.insert(arguments.end(), more.begin(), more.end());
-  auto got = shop.caps(arguments);
+  auto got = sandbox.caps(arguments);
   INFO(got.err);
   REQUIRE(got.code == 0);
 }
 
 } // namespace
 
-TEST_CASE("runs of one scenario give the same bytes", "[determinism]") {
-  workshop shop{restless};
+TEST_CASE("repeated runs are bit-identical for any thread count", "[determinism]") {
+  cli_sandbox sandbox{randomized_scenario};
   auto run = [&](const std::string& name,
                  const std::vector<std::string>& more) {
-    train_into(shop, name, more);
-    return fingerprint(shop, name);
+    train_into(sandbox, name, more);
+    return fingerprint(sandbox, name);
   };
   auto one = run("one", {"--threads", "1"});
   CHECK(one.size() > 10'000);
@@ -107,18 +107,18 @@ TEST_CASE("runs of one scenario give the same bytes", "[determinism]") {
 
 TEST_CASE("clocks and processes do not change a synchronous run",
           "[determinism]") {
-  workshop shop{caps::test::tiny_scenario
+  cli_sandbox sandbox{caps::test::tiny_scenario
                 + "[optimizer]\nlr = 0.05\nmomentum = 0.9\n"};
   auto run = [&](const std::string& name,
                  const std::vector<std::string>& more) {
-    train_into(shop, name, more);
-    return weights(shop, name);
+    train_into(sandbox, name, more);
+    return weights(sandbox, name);
   };
   auto expected = run("virtual", {});
   CHECK(run("real", {"--clock", "real"}) == expected);
   CHECK(run("three", {"--processes", "3"}) == expected);
   CHECK(run("two", {"--processes", "2"}) == expected);
-  // Numbers of 16 bits travel as well.
+  // The same holds for float16 messages.
   auto half = std::string{"protocol.compressor=half"};
   auto rounded = run("half", {"--set", half});
   CHECK(rounded != expected);

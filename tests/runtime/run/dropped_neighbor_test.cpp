@@ -116,7 +116,7 @@ TEST_CASE("the dropped-neighbor tests cover every peer protocol",
   auto known = built_in_protocols();
   for (const auto& x : known.entries()) {
     CAPTURE(x.name);
-    if (x.recipe()->servers().servers == 0)
+    if (x.factory()->servers().servers == 0)
       CHECK(std::ranges::count(variants, x.name, &variant::protocol) > 0);
   }
 }
@@ -139,7 +139,7 @@ std::vector<variant> variants_in(const std::string& mode) {
     auto settings = x.settings;
     settings.push_back("protocol.name=" + x.protocol);
     auto loaded = parse_scenario(ring, "test", settings, built_in_components());
-    auto modes = loaded.content.protocol.recipe()->modes();
+    auto modes = loaded.content.protocol.factory()->modes();
     x.settings.push_back("communication.mode=" + mode);
     // The other tests cover each protocol's default mode.
     if (modes.front() != wanted && std::ranges::count(modes, wanted) > 0)

@@ -1,5 +1,5 @@
-// Every documented key of a scenario changes the run, or is refused, or warned
-// about: none is accepted in silence.
+// Tests that no documented scenario key is silently ignored: it must change the
+// run, be rejected, or cause a warning.
 
 #include "tests/support/catch.hpp"
 
@@ -24,8 +24,8 @@ namespace {
 
 using words = std::vector<std::string>;
 
-/// A run in which chance, lateness and losses have a say.
-constexpr auto restless_scenario = R"(
+/// A run that is sensitive to randomness, latency and dropped messages.
+constexpr auto randomized_scenario = R"(
 seed = 3
 nodes.count = 4
 topology.kind = "chain"
@@ -46,15 +46,15 @@ link.drop = 0.1
 
 /// Keys that are not meant to change what a run computes.
 const std::set<std::string> neutral{
-  "name",         // what the run is called
-  "plugins.load", // brings components, which other keys choose
-  "model.device", // where it is computed
-  "report.html",  // what is made of the results
-  "data.path",    // where the files are
+  "name",         // only a label
+  "plugins.load", // adds components that other keys select
+  "model.device", // results are device-independent
+  "report.html",  // only affects the output files
+  "data.path",    // only a location
   "report.tensorboard",
 };
 
-/// A file of times, as TOML; there until the tests end.
+/// Returns the TOML-quoted path of a timing trace that exists until exit.
 std::string times_file() {
   static const test::temporary_folder folder;
   auto file = folder / "times";
@@ -62,7 +62,7 @@ std::string times_file() {
   return toml_string(file.string());
 }
 
-/// Values that no rule finds.
+/// Alternative values that cannot be derived automatically.
 const std::map<std::string, words> other_values{
   {"model.hidden", {"[5]", "[]"}},
   {"partition.min_samples", {"30", "50"}},
@@ -70,9 +70,9 @@ const std::map<std::string, words> other_values{
   {"protocol.servers", {"2"}},
   {"protocol.share", {"0.9", "0.5"}},
   {"protocol.unchange_rate", {"0", "90"}},
-  // Rounds of one step are what every_step does.
+  // One-step rounds are equivalent to every_step.
   {"communication.kind", {"\"rotation\"", "\"random_matching\""}},
-  // Once an epoch is what snapshot_every says.
+  // One per epoch is equivalent to the default snapshot_every.
   {"recording.snapshots_per_epoch", {"2", "3"}},
   {"communication.positions", {"[0, 1, 1, 1, 2, 1, 2, 3, 1, 3, 0, 1]"}},
   {"topology.edges", {"[0, 1, 1, 2, 2, 3]"}},
@@ -82,8 +82,8 @@ const std::map<std::string, words> other_values{
   {"edge[0].trace", {times_file()}},
 };
 
-/// What must be so that a key can make a difference.
-const std::map<std::string, words> needs{
+/// Settings that a key needs in order to have an effect.
+const std::map<std::string, words> prerequisites{
   {"compute.trace", {"compute.step_time_std=0ms"}},
   {"node[0].trace", {"compute.step_time_std=0ms"}},
   {"link.trace", {"link.latency=0ms", "link.jitter=0ms"}},
@@ -109,7 +109,7 @@ const std::map<std::string, words> needs{
   {"training.buffers", {"model.name=mlp", "model.batch_norm=true"}},
 };
 
-/// Other values for each option, as TOML.
+/// Generates alternative TOML values for each option.
 class option_changer final : public option_visitor {
 public:
   explicit option_changer(std::string prefix) : prefix_(std::move(prefix)) {}
@@ -184,8 +184,8 @@ private:
   std::string prefix_;
 };
 
-/// The keys of a scenario with other values for each. Those of the first entry
-/// of an array are called "edge[0].drop".
+/// Collects all scenario keys with alternative values. Keys of the first entry
+/// of an array have the form "edge[0].drop".
 class scenario_changer final : public scenario_visitor {
 public:
   void table(std::string_view name, std::string_view,
@@ -218,7 +218,7 @@ struct key_context {
   std::set<std::string> tables;
   /// The first entries of arrays of tables.
   std::map<std::string, std::string> entries{};
-  /// Keys that another context tries.
+  /// Keys that are covered by another context.
   std::set<std::string> without{};
 };
 
@@ -227,7 +227,7 @@ std::string table_of(const std::string& key) {
   return end == std::string::npos ? "" : key.substr(0, end);
 }
 
-/// All that a run computes, sends and measures.
+/// Returns a fingerprint of a run's weights, messages and metrics.
 std::string fingerprint(run_plan& plan) {
   test::temporary_folder folder;
   auto run = test::record(folder / "run.caps", plan, 1);
@@ -253,7 +253,7 @@ std::string fingerprint(run_plan& plan) {
 }
 
 struct outcome {
-  /// Of a run; empty where the scenario was refused.
+  /// The run's fingerprint; empty if the scenario was rejected.
   std::string run;
   words warnings;
   std::string refusal;
@@ -262,7 +262,7 @@ struct outcome {
 outcome outcome_of(const words& settings) {
   outcome result;
   try {
-    auto plan = make_plan(parse_scenario(restless_scenario, "base.toml",
+    auto plan = make_plan(parse_scenario(randomized_scenario, "base.toml",
                                          settings, built_in_components()));
     result.warnings = plan.warnings;
     result.run = fingerprint(plan);
@@ -295,7 +295,7 @@ words with_value(const key_context& context, words settings,
     settings.push_back(key + "=" + value);
     return settings;
   }
-  // An entry is given as a whole, without what the key had before.
+  // An entry is overridden as a whole, so replace the key's previous value.
   auto entries = context.entries;
   auto name = key.substr(bracket + 4);
   auto& entry = entries.at(key.substr(0, bracket));
@@ -309,12 +309,12 @@ words with_value(const key_context& context, words settings,
   return with_entries(std::move(settings), entries);
 }
 
-/// Whether a key that `context` shows is accepted in silence and changes
-/// nothing; the value with which it is, else empty.
+/// Returns a value of `key` that is silently ignored; empty if there is none,
+/// or if any value changes the run.
 std::string silent_value(const key_context& context, const std::string& key,
                          const words& values, std::map<words, outcome>& known) {
   auto settings = context.settings;
-  if (auto more = needs.find(key); more != needs.end())
+  if (auto more = prerequisites.find(key); more != prerequisites.end())
     settings.insert(settings.end(), more->second.begin(), more->second.end());
   auto plain = with_entries(settings, context.entries);
   if (!known.contains(plain))
@@ -335,7 +335,7 @@ std::string silent_value(const key_context& context, const std::string& key,
 void check_keys(const key_context& context) {
   auto settings = with_entries(context.settings, context.entries);
   INFO(fmt::format("{}", fmt::join(settings, "  ")));
-  auto loaded = parse_scenario(restless_scenario, "base.toml", settings,
+  auto loaded = parse_scenario(randomized_scenario, "base.toml", settings,
                                built_in_components());
   loaded.content.mode = make_plan(loaded).content.mode; // resolves "auto"
   scenario_changer changer;
@@ -349,7 +349,7 @@ void check_keys(const key_context& context) {
     if (auto value = silent_value(context, key, values, known); !value.empty())
       silent.push_back(fmt::format("{} = {}", key, value));
   }
-  INFO(fmt::format("accepted in silence: {}", fmt::join(silent, ", ")));
+  INFO(fmt::format("silently ignored: {}", fmt::join(silent, ", ")));
   CHECK(silent.empty());
 }
 
@@ -358,7 +358,7 @@ const std::set<std::string> own_tables{"protocol",  "topology", "communication",
 
 } // namespace
 
-TEST_CASE("the same run is known again", "[every_key]") {
+TEST_CASE("the fingerprint identifies equivalent runs", "[every_key]") {
   auto plain = outcome_of({});
   REQUIRE(plain.refusal.empty());
   REQUIRE(plain.run.size() > 1000);
@@ -371,7 +371,7 @@ TEST_CASE("the same run is known again", "[every_key]") {
   CHECK_FALSE(is_same({"link.drop=0.2"}));
 }
 
-TEST_CASE("every key of a run between peers counts", "[every_key]") {
+TEST_CASE("no key of a peer-to-peer run is silently ignored", "[every_key]") {
   check_keys(
     {{},
      {"", "nodes", "topology", "communication", "data", "partition", "model",
@@ -390,7 +390,7 @@ TEST_CASE("every key of a run between peers counts", "[every_key]") {
   check_keys({{"communication.timeout=adaptive"}, {"communication"}});
 }
 
-TEST_CASE("every key of a run with servers counts", "[every_key]") {
+TEST_CASE("no key of a parameter server run is silently ignored", "[every_key]") {
   for (auto protocol :
        {"{name=\"sync_sgd\", min_workers=1}",
         "{name=\"async_sgd\", min_workers=1}",
@@ -407,7 +407,7 @@ TEST_CASE("every key of a run with servers counts", "[every_key]") {
                 {{"edge", "from = 0, to = 4, drop = 0.5"}}});
 }
 
-TEST_CASE("every key counts with every protocol", "[every_key]") {
+TEST_CASE("no protocol silently ignores a key", "[every_key]") {
   const std::map<std::string, words> more{
     {"c_admm", {"protocol.mu=500", "optimizer.lr=0.01"}},
     {"d_squared", {"topology.lazy=true"}},
@@ -428,7 +428,7 @@ TEST_CASE("every key counts with every protocol", "[every_key]") {
   }
 }
 
-TEST_CASE("every key of every component counts", "[every_key]") {
+TEST_CASE("no component silently ignores a key", "[every_key]") {
   auto known = built_in_components();
   for (const auto& name : known.optimizers->names())
     check_keys({{"optimizer={name=\"" + name + "\"}"}, {"optimizer"}});
@@ -438,11 +438,11 @@ TEST_CASE("every key of every component counts", "[every_key]") {
       more.insert(more.end(), {"schedule.unit=step", "schedule.every=2"});
     check_keys({more, {"schedule"}});
   }
-  for (const auto& name : known.swap_schedules->names()) {
+  for (const auto& name : known.exchange_schedules->names()) {
     words more{"communication.kind=" + name};
     if (name == "one_peer_exponential")
       more.push_back("topology.kind=exponential");
-    if (name == "base_k") // of four nodes, more peers make no difference
+    if (name == "base_k") // the peer count has no effect with four nodes
       more.insert(more.end(), {"topology.kind=base_k", "nodes.count=6"});
     if (name == "moshpit")
       more.push_back("topology.kind=hamming");
@@ -452,7 +452,7 @@ TEST_CASE("every key of every component counts", "[every_key]") {
     words more{"topology.kind=" + name, "nodes.count=6", "partition.kind=iid"};
     if (name == "edges")
       more.push_back("topology.edges=[0, 1, 1, 2, 2, 3, 3, 4, 4, 5, 5, 0]");
-    // In regular graphs all mixings are the same.
+    // All mixing rules coincide on regular graphs.
     check_keys({more, {"topology"}, {}, {"topology.mixing"}});
   }
   for (const auto& name : known.partitions->names())
@@ -466,11 +466,11 @@ TEST_CASE("every key of every component counts", "[every_key]") {
     check_keys(
       {{fmt::format("model.name={}", model), "data.height=32", "data.width=32",
         "training.epochs=1", "training.batch=4", "data.train=4", "data.test=4",
-        "nodes.count=1", "recording.level=off"}, // the parameters alone say it
+        "nodes.count=1", "recording.level=off"}, // the weights suffice
        {"model"}});
 }
 
-TEST_CASE("every key of every compressor counts", "[every_key]") {
+TEST_CASE("no compressor silently ignores a key", "[every_key]") {
   for (std::string name : {"none", "top_k", "random_k", "half", "quantize8",
                            "quantize4", "sign", "powersgd", "caps"})
     for (auto protocol : {"dsgd", "sync_sgd"}) {

@@ -1,5 +1,4 @@
-// What the scenario lets go wrong, and what becomes of the others. The program
-// itself is run.
+// End-to-end tests of fault injection.
 
 #include "tests/support/catch.hpp"
 
@@ -11,7 +10,7 @@ using caps::test::csv_without;
 using caps::test::read_csv;
 using caps::test::read_text;
 using caps::test::tiny_scenario;
-using caps::test::workshop;
+using caps::test::cli_sandbox;
 
 namespace {
 
@@ -22,48 +21,47 @@ const std::string crash_of_1
 
 } // namespace
 
-TEST_CASE("peers go on without one that crashes", "[fault]") {
-  workshop shop{tiny_scenario + crash_of_1};
-  auto got = shop.train();
+TEST_CASE("peers continue after a node crashes", "[fault]") {
+  cli_sandbox sandbox{tiny_scenario + crash_of_1};
+  auto got = sandbox.train();
   CHECK(got.err == "");
   REQUIRE(got.code == 0);
-  CHECK_THAT(read_text(shop / "out/log.txt"),
-             contains("node 1 crashes at 55ms after 5 steps, as "
-                      "[[fault]] says (step 5, 0.055 s)"));
-  // Of it, one epoch is known and no last parameters; of the others, all.
-  CHECK(std::filesystem::exists(shop / "out/0.safetensors"));
-  CHECK_FALSE(std::filesystem::exists(shop / "out/1.safetensors"));
-  auto metrics = read_csv(shop / "out/metrics.csv");
+  CHECK_THAT(read_text(sandbox / "out/log.txt"),
+             contains("node 1 crashes at 55ms after 5 steps, injected by [[fault]] (step 5, 0.055 s)"));
+  // The crashed node has one evaluated epoch and no final weights.
+  CHECK(std::filesystem::exists(sandbox / "out/0.safetensors"));
+  CHECK_FALSE(std::filesystem::exists(sandbox / "out/1.safetensors"));
+  auto metrics = read_csv(sandbox / "out/metrics.csv");
   std::string lines;
   for (const auto& row : metrics.rows)
     lines += row.at("node") + ":" + row.at("epoch") + " ";
   CHECK(lines == "0:1 1:1 2:1 0:2 1:2 2:2 ");
   CHECK(metrics.rows[4].at("step") == "5");
   CHECK(metrics.rows[4].at("test_acc") == "");
-  // They waited for it as often as the scenario says, and no more.
-  CHECK_THAT(read_text(shop / "out/log.txt"),
-             contains("node 0 waits for node 1 no more"));
+  // The neighbors stop waiting after max_missed timeouts.
+  CHECK_THAT(read_text(sandbox / "out/log.txt"),
+             contains("node 0 stops waiting for node 1"));
 }
 
-TEST_CASE("a crash is the same in every run", "[fault]") {
-  workshop shop{tiny_scenario + crash_of_1};
-  REQUIRE(shop.train().code == 0);
-  auto first = csv_without(shop / "out/metrics.csv", "wall_time")
-               + read_text(shop / "out/0.safetensors");
-  REQUIRE(shop.train({"--force", "--threads", "2"}).code == 0);
+TEST_CASE("injected crashes are deterministic", "[fault]") {
+  cli_sandbox sandbox{tiny_scenario + crash_of_1};
+  REQUIRE(sandbox.train().code == 0);
+  auto first = csv_without(sandbox / "out/metrics.csv", "wall_time")
+               + read_text(sandbox / "out/0.safetensors");
+  REQUIRE(sandbox.train({"--force", "--threads", "2"}).code == 0);
   CHECK(first
-        == csv_without(shop / "out/metrics.csv", "wall_time")
-             + read_text(shop / "out/0.safetensors"));
+        == csv_without(sandbox / "out/metrics.csv", "wall_time")
+             + read_text(sandbox / "out/0.safetensors"));
 }
 
-TEST_CASE("epochs are reported when those who live have finished them",
+TEST_CASE("an epoch is reported when all live nodes have finished it",
           "[fault]") {
-  workshop shop{tiny_scenario + crash_of_1};
-  REQUIRE(shop.train({"--set", "training.epochs=4"}).code == 0);
-  // Each at an event of its own, and none before its end.
+  cli_sandbox sandbox{tiny_scenario + crash_of_1};
+  REQUIRE(sandbox.train({"--set", "training.epochs=4"}).code == 0);
+  // Each epoch ends at a distinct event, and only the last at the final one.
   auto at = [&](const std::string& command) {
     auto got
-      = shop.caps({"replay", "out/run.caps", "--json", "--command", command});
+      = sandbox.caps({"replay", "out/run.caps", "--json", "--command", command});
     REQUIRE(got.code == 0);
     return nlohmann::json::parse(got.out);
   };
@@ -76,7 +74,7 @@ TEST_CASE("epochs are reported when those who live have finished them",
     CHECK((now == end) == (std::string{epoch} == "4"));
     before = now;
   }
-  // The crash is an event, at its time.
+  // The crash is recorded as an event at the scheduled time.
   auto crash = at("until kind = 'crash'")["event"];
   CHECK(crash["destination"] == 1);
   CHECK(crash["time"] == 55'000'000);
@@ -84,48 +82,46 @@ TEST_CASE("epochs are reported when those who live have finished them",
   CHECK(at("when 1 died")["event"] == crash);
   CHECK(at("when 0 died")["event"].is_null());
   CHECK(at("when 0 died")["time"].is_null());
-  // Those who live finish rounds without it.
+  // Rounds complete without the crashed node.
   CHECK(at("goto round 20")["position"] == end);
 }
 
-TEST_CASE("deaths are known where no events are recorded", "[fault]") {
-  workshop shop{tiny_scenario + crash_of_1};
-  REQUIRE(shop.train({"--record", "metrics"}).code == 0);
-  auto got = shop.caps({"replay", "out/run.caps", "--command", "when 1 died",
+TEST_CASE("a metrics-only recording includes node failures", "[fault]") {
+  cli_sandbox sandbox{tiny_scenario + crash_of_1};
+  REQUIRE(sandbox.train({"--record", "metrics"}).code == 0);
+  auto got = sandbox.caps({"replay", "out/run.caps", "--command", "when 1 died",
                         "--command", "when 0 died"});
   CHECK(got.out
-        == "at 55ms: node 1 crashes at 55ms after 5 steps, as [[fault]] "
-           "says\nno death of node 0 is recorded\n");
+        == "at 55ms: node 1 crashes at 55ms after 5 steps, injected by [[fault]]\n"
+"no failure of node 0 is recorded\n");
 }
 
-TEST_CASE("a run that no node survives has failed", "[fault]") {
-  workshop shop{tiny_scenario + crash_of_1
+TEST_CASE("a run fails if all nodes crash", "[fault]") {
+  cli_sandbox sandbox{tiny_scenario + crash_of_1
                 + "[[fault]]\nnode = 0\nat = \"15ms\"\n"
                   "[[fault]]\nnode = 2\nat = \"25ms\"\n"};
-  auto got = shop.train();
+  auto got = sandbox.train();
   CHECK(got.err == "error: no node is left: all have crashed\n");
   CHECK(got.code == 5);
 }
 
 TEST_CASE("workers notice that their server has crashed", "[fault]") {
-  workshop shop{tiny_scenario + timing
+  cli_sandbox sandbox{tiny_scenario + timing
                 + "[protocol]\nname = \"async_sgd\"\n"
                   "[[fault]]\nnode = 3\nat = \"55ms\"\n"};
-  auto got = shop.train();
+  auto got = sandbox.train();
   CHECK_THAT(got.err,
-             contains("worker 0 has waited 50.000 s for the parameters "
-                      "of server 3"));
+             contains("worker 0 timed out after 50.000 s waiting for parameters from server 3"));
   CHECK(got.code == 5);
-  // The replay knows of a death that no [[fault]] asked for.
+  // The debugger also finds failures that were not injected.
   auto death
-    = shop.caps({"replay", "out/run.caps", "--command", "when 0 died"});
-  CHECK_THAT(death.out, contains("timer at node 0, after 5 steps\n  "
-                                 "worker 0 has waited 50.000 s"));
+    = sandbox.caps({"replay", "out/run.caps", "--command", "when 0 died"});
+  CHECK_THAT(death.out, contains("timer at node 0, after 5 steps\n  worker 0 timed out after 50.000 s"));
 }
 
-TEST_CASE("a fault of nobody is refused", "[fault]") {
-  workshop shop{tiny_scenario + "[[fault]]\nnode = 3\nat = \"1s\"\n"};
-  auto got = shop.train();
+TEST_CASE("a fault on an unknown node is rejected", "[fault]") {
+  cli_sandbox sandbox{tiny_scenario + "[[fault]]\nnode = 3\nat = \"1s\"\n"};
+  auto got = sandbox.train();
   CHECK(got.err
         == "error: scenario.toml:17:8: fault.node: there is no node 3, nodes "
            "are 0 to 2\n");

@@ -13,8 +13,8 @@ using namespace caps;
 
 namespace {
 
-/// Interrupts a run after so many steps of its nodes, and remembers what was
-/// said of each last.
+/// Interrupts a run after a number of steps, and tracks each node's last
+/// evaluated and last saved step.
 class interrupter final : public run_observer {
 public:
   explicit interrupter(int64_t left) : left_(left) {}
@@ -39,9 +39,9 @@ private:
 
 } // namespace
 
-TEST_CASE("whenever a run is interrupted, what it keeps is measured",
+TEST_CASE("an interrupted run always evaluates the weights that it saves",
           "[interrupted_run]") {
-  // Every step is told of, and those of 16 epochs are more than are taken.
+  // Every step is reported, and 16 epochs have more than 200 steps in total.
   for (int64_t steps = 1; steps < 200; ++steps) {
     auto plan = test::small_plan({"training.epochs=16", "evaluation.every=5"});
     interrupter seen{steps};

@@ -1,5 +1,5 @@
-// Messages that come late, twice, never, or from a partner that was given up;
-// whole runs on the virtual clock.
+// Tests virtual-clock runs with late, duplicated and dropped messages, and with
+// unresponsive neighbors.
 
 #include "tests/support/catch.hpp"
 
@@ -51,7 +51,7 @@ public:
       weights[x.stamp.source] = to_tensor(x.weights).clone();
   }
 
-  bool told(const std::string& part) const {
+  bool logged(const std::string& part) const {
     return std::ranges::any_of(events, [&](const std::string& x) {
       return x.find(part) != std::string::npos;
     });
@@ -89,7 +89,7 @@ recorder execute(const std::vector<std::string>& settings,
   return result;
 }
 
-/// What a protocol needs to be itself on the ring.
+/// Returns the settings that a protocol needs on a ring.
 std::vector<std::string> settings_of(const std::string& protocol) {
   std::vector<std::string> result{"protocol.name=" + protocol};
   if (protocol == "d_squared")
@@ -105,24 +105,24 @@ std::vector<std::string> settings_of(const std::string& protocol) {
   return result;
 }
 
-/// All protocols between peers.
+/// Returns all peer-to-peer protocols.
 std::vector<std::string> peer_protocols() {
   std::vector<std::string> result;
   auto known = built_in_protocols();
   for (const auto& x : known.entries())
-    if (x.recipe()->servers().servers == 0)
+    if (x.factory()->servers().servers == 0)
       result.push_back(x.name);
   return result;
 }
 
 /// Those of them whose nodes go through the same steps: what arrives in time
 /// decides nothing. Only those that also support `mode`.
-std::vector<std::string> protocols_in_step(communication_mode mode
+std::vector<std::string> synchronous_protocols(communication_mode mode
                                            = communication_mode::sync) {
   auto known = built_in_protocols();
   auto result = peer_protocols();
   std::erase_if(result, [&](const std::string& x) {
-    auto modes = known.at(x).recipe()->modes();
+    auto modes = known.at(x).factory()->modes();
     return modes.front() != communication_mode::sync
            || std::ranges::count(modes, mode) == 0;
   });
@@ -135,7 +135,7 @@ std::vector<std::string> operator+(std::vector<std::string> x,
   return x;
 }
 
-const std::string mute = R"(
+const std::string dead_edge = R"(
 [[edge]]
 from = 2
 to = 1
@@ -145,24 +145,23 @@ drop = 1
 
 } // namespace
 
-TEST_CASE("a lost partner costs its deadlines, not the run", "[lateness]") {
+TEST_CASE("an unresponsive neighbor causes timeouts but no failure", "[lateness]") {
   auto ideal = execute({});
   CHECK(ideal.duration() == Approx(0.3));
   CHECK(ideal.events.empty());
-  auto got = execute({}, mute);
+  auto got = execute({}, dead_edge);
   REQUIRE(got.end.code == exit_code::success);
   CHECK(got.rows.size() == 4 * 30);
-  // Three swaps are waited for, then no more.
+  // The node stops waiting after three timeouts.
   CHECK(got.duration() == Approx(0.3 + 3 * 0.1));
   CHECK(got.missed[{2, 1}] == 3);
   CHECK(got.missed[{0, 1}] == 0);
   REQUIRE(got.events.size() == 1);
-  CHECK(got.told("node 1 waits for node 2 no more: it missed 3 swaps in a "
-                 "row"));
+  CHECK(got.logged("node 1 stops waiting for node 2 after 3 consecutive missed exchanges"));
 }
 
-TEST_CASE("a partner that answers again is waited for again", "[lateness]") {
-  // The fifth message arrives at once, the four before it never in time.
+TEST_CASE("waiting resumes when a neighbor responds again", "[lateness]") {
+  // The first four messages time out; the fifth arrives immediately.
   test::temporary_folder folder;
   auto trace = folder.path() + "/trace";
   test::write_text(trace, "90\n90\n90\n90\n0\n0\n0\n0\n0\n0\n"
@@ -173,23 +172,22 @@ TEST_CASE("a partner that answers again is waited for again", "[lateness]") {
                            + trace + "\"\n");
   REQUIRE(got.end.code == exit_code::success);
   CHECK(got.missed[{2, 1}] == 3);
-  CHECK(got.told("node 1 waits for node 2 no more"));
-  CHECK(got.told("node 1 hears from node 2 again"));
+  CHECK(got.logged("node 1 stops waiting for node 2"));
+  CHECK(got.logged("node 1: node 2 is responding again"));
   CHECK(got.duration() == Approx(0.3 + 3 * 0.1));
 }
 
-TEST_CASE("with max_missed 0 a missed swap ends the run", "[lateness]") {
-  auto got = execute({"communication.max_missed=0"}, mute);
+TEST_CASE("with max_missed 0 a missed exchange fails the run", "[lateness]") {
+  auto got = execute({"communication.max_missed=0"}, dead_edge);
   CHECK(got.end.code == exit_code::lost);
   CHECK(got.end.text
-        == "node 1 has waited 0.100 s for the message of step 1 from node 2, "
-           "longer than communication.timeout (100ms)");
+        == "node 1 timed out after 0.100 s waiting for the message of step 1 from node 2; check that node or increase communication.timeout (100ms)");
   CHECK(got.weights.size() == 4);
 }
 
-TEST_CASE("latency within the deadline changes no result", "[lateness]") {
-  // No message overtakes another one, which would be given up for it.
-  for (const auto& protocol : protocols_in_step()) {
+TEST_CASE("latency below the timeout does not change the result", "[lateness]") {
+  // The jitter is too small for reordering, which would discard older messages.
+  for (const auto& protocol : synchronous_protocols()) {
     INFO(protocol);
     auto settings = settings_of(protocol);
     auto ideal = execute(settings);
@@ -205,7 +203,7 @@ TEST_CASE("latency within the deadline changes no result", "[lateness]") {
   }
 }
 
-TEST_CASE("copies of messages change no result", "[lateness]") {
+TEST_CASE("duplicate messages do not change the result", "[lateness]") {
   for (const auto& protocol : peer_protocols()) {
     INFO(protocol);
     auto settings
@@ -219,11 +217,11 @@ TEST_CASE("copies of messages change no result", "[lateness]") {
   }
 }
 
-TEST_CASE("every protocol bears losses and a slow node", "[lateness]") {
+TEST_CASE("every protocol tolerates drops and a straggler", "[lateness]") {
   auto mode = GENERATE(std::pair{communication_mode::sync, "sync"},
                        std::pair{communication_mode::async, "async"},
                        std::pair{communication_mode::overlap, "overlap"});
-  for (const auto& protocol : protocols_in_step(mode.first)) {
+  for (const auto& protocol : synchronous_protocols(mode.first)) {
     INFO(protocol << ", " << mode.second);
     auto got = execute(
       settings_of(protocol)
@@ -235,7 +233,7 @@ TEST_CASE("every protocol bears losses and a slow node", "[lateness]") {
     CHECK(got.rows.size() == 4 * 30);
     for (const auto& [node, x] : got.weights)
       CHECK(std::isfinite(x.abs().max().item<double>()));
-    // Waiting for nobody, the fast nodes are done long before the slow one.
+    // Without waiting, the fast nodes finish long before the straggler.
     if (mode.first == communication_mode::overlap)
       for (const auto& x : got.rows)
         CHECK(x.time
@@ -244,7 +242,7 @@ TEST_CASE("every protocol bears losses and a slow node", "[lateness]") {
   }
 }
 
-TEST_CASE("adaptive deadlines cost a lost message a gradient's time",
+TEST_CASE("with adaptive timeouts a drop costs about one step",
           "[lateness]") {
   std::vector<std::string> lossy{"link.drop=0.1", "training.epochs=200",
                                  "link.latency=1ms"};
@@ -258,14 +256,14 @@ TEST_CASE("adaptive deadlines cost a lost message a gradient's time",
   CHECK(adaptive.end.code == exit_code::success);
   CHECK(patient.duration() > 20 * ideal.duration());
   CHECK(adaptive.duration() < 1.5 * ideal.duration());
-  // Who is slow, but always as slow, is waited for.
+  // A consistently slow node does not time out.
   auto slow
     = execute({"communication.timeout=adaptive", "node=[{id=1, factor=4}]"});
   for (const auto& [edge, missed] : slow.missed)
     CHECK(missed == 0);
 }
 
-TEST_CASE("adaptive deadlines end where answers take no time", "[lateness]") {
+TEST_CASE("adaptive timeouts terminate with zero latency", "[lateness]") {
   auto protocol = GENERATE("sync_sgd", "ad_psgd", "streaming_diloco");
   auto got
     = execute({std::string{"protocol.name="} + protocol,
@@ -316,7 +314,7 @@ TEST_CASE("async mode stops waiting for a dead responder", "[lateness]") {
     "communication.mode=async", "link.latency=20ms", "protocol.name=pdmm_isvr"};
   auto crash = execute(settings, "fault = [{node=1, at='105ms'}]\n");
   for (std::string id : {"0", "2"})
-    CHECK(crash.told("node " + id + " waits for node 1 no more"));
+    CHECK(crash.logged("node " + id + " waits for node 1 no more"));
   // Waiting nodes still reply, so the timeouts do not spread.
   CHECK(crash.missed.at({0, 3}) + crash.missed.at({2, 3}) == 0);
   // With membership, the next view ends the wait.

@@ -1,6 +1,6 @@
-// Rounds of local updates, between peers and with servers. That single nodes
-// follow the papers is held against golden trajectories in
-// protocol_reference_test.cpp.
+// Tests local-update protocols, peer-to-peer and with servers.
+// protocol_reference_test.cpp checks the update rules against golden
+// trajectories.
 
 #include "tests/support/catch.hpp"
 
@@ -28,9 +28,9 @@ list operator+(list x, const list& y) {
   return x;
 }
 
-/// The last parameters of each node, or of the servers by the first of them,
-/// and what all have sent in the end.
-class end_keeper final : public run_observer {
+/// Collects final parameters and message counts by node. The servers'
+/// parameters are stored under the first server's ID.
+class result_collector final : public run_observer {
 public:
   void on_snapshot(const node_snapshot& x) override {
     if (x.final)
@@ -50,9 +50,9 @@ public:
   std::map<node_id, uint64_t> sent;
 };
 
-end_keeper run(const list& settings) {
+result_collector run(const list& settings) {
   auto plan = small_plan(settings);
-  end_keeper result;
+  result_collector result;
   auto end = run_virtual(plan, {}, result);
   INFO(end.text);
   REQUIRE(end.text.empty());
@@ -88,7 +88,7 @@ TEST_CASE("on a full graph all nodes are equal after a round",
   CHECK(distance(apart.weights.at(0), apart.weights.at(1)) > 1e-6);
 }
 
-TEST_CASE("servers do what peers do", "[local_rounds]") {
+TEST_CASE("server and peer-to-peer variants give the same result", "[local_rounds]") {
   auto own = GENERATE(list{"protocol.name=local_sgd"},
                       list{"protocol.name=diloco"} + nesterov,
                       list{"protocol.name=diloco"} + adam);
@@ -104,21 +104,21 @@ TEST_CASE("servers do what peers do", "[local_rounds]") {
     CHECK(distance(served.weights.at(4), weights) < 1e-12);
 }
 
-TEST_CASE("the last round at servers is as long as there are updates",
+TEST_CASE("with servers the last round covers the remaining updates",
           "[local_rounds]") {
   // 24 updates are two rounds of ten and one of four.
   list own{"protocol={name=\"local_sgd\", local_steps=10, servers=1}",
            "nodes.count=1", "data.groups=1"};
   auto served = run(own);
-  // One worker alone trains as if it were by itself.
+  // With a single worker, the round length has no effect.
   auto alone = run({"protocol={name=\"local_sgd\", local_steps=24, servers=1}",
                     "nodes.count=1", "data.groups=1"});
   CHECK(distance(served.weights.at(1), alone.weights.at(1)) < 1e-12);
-  // A pull, three pushes, and the parameters as often.
+  // One pull and three pushes, each answered with parameters.
   CHECK(served.messages() == 8);
 }
 
-TEST_CASE("DiLoCo with plain steps of rate 1 is local SGD", "[local_rounds]") {
+TEST_CASE("DiLoCo with outer SGD at learning rate 1 is local SGD", "[local_rounds]") {
   list rounds{"protocol.local_steps=4", "nodes.count=4", "data.groups=4",
               "topology.kind=ring"};
   auto local = run(rounds + list{"protocol.name=local_sgd"});
@@ -130,7 +130,7 @@ TEST_CASE("DiLoCo with plain steps of rate 1 is local SGD", "[local_rounds]") {
     CHECK(distance(weights, local.weights.at(node)) < 1e-12);
 }
 
-TEST_CASE("workers of one speed make rounds of DiLoCo if they may wait",
+TEST_CASE("async DiLoCo with equal speeds and a grace period is DiLoCo",
           "[local_rounds]") {
   list workers{"nodes.count=4", "data.groups=4", "protocol.local_steps=4"};
   auto diloco
@@ -138,13 +138,14 @@ TEST_CASE("workers of one speed make rounds of DiLoCo if they may wait",
   list asynchronous{"protocol.name=async_diloco", "protocol.outer_delay=4"};
   auto waiting = run(workers + asynchronous + list{"protocol.grace=1ms"});
   CHECK(distance(waiting.weights.at(4), diloco.weights.at(4)) < 1e-12);
-  // Otherwise the first one goes on without what the others have learnt.
-  auto hasty = run(workers + asynchronous);
-  CHECK(distance(hasty.weights.at(4), diloco.weights.at(4)) > 1e-6);
+  // Without a grace period, the first worker misses the others' updates.
+  auto without_grace = run(workers + asynchronous);
+  CHECK(distance(without_grace.weights.at(4), diloco.weights.at(4)) > 1e-6);
 }
 
-TEST_CASE("a fragment that is lost is soon sent again", "[local_rounds]") {
-  // Before the server gives its worker up, whatever else comes in time.
+TEST_CASE("a dropped fragment is resent promptly", "[local_rounds]") {
+  // The resend must precede the worker's eviction, even if other fragments
+  // arrive on time.
   auto seed = GENERATE(range(1, 7));
   INFO(seed);
   auto x
@@ -166,26 +167,26 @@ TEST_CASE("local SGD with rounds of one update is D-SGD", "[local_rounds]") {
   CHECK(local.messages() == dsgd.messages());
 }
 
-TEST_CASE("who was not heard does not count", "[local_rounds]") {
-  // Of 24 updates one in eight averages, and nearly nothing arrives.
-  list lonely{"link.drop=0.999999", "communication.timeout=1ms",
+TEST_CASE("neighbors that time out are excluded from the average", "[local_rounds]") {
+  // Nodes average every 8 of 24 updates, but almost all messages are dropped.
+  list isolated{"link.drop=0.999999", "communication.timeout=1ms",
               "communication.max_missed=9"};
   list own{"protocol.name=local_sgd", "protocol.local_steps=8"};
-  auto x = run(own + lonely);
+  auto x = run(own + isolated);
   auto alone = run({"protocol.name=local_sgd", "protocol.local_steps=25"});
   for (const auto& [node, weights] : x.weights)
     CHECK(at::equal(weights, alone.weights.at(node)));
 }
 
-TEST_CASE("any schedule of swaps counts rounds", "[local_rounds]") {
-  // In six rounds of four updates; in each every node has a partner.
+TEST_CASE("exchange schedules advance once per round", "[local_rounds]") {
+  // Six rounds of four updates; every node has a partner in each.
   auto x = run({"protocol.name=local_sgd", "protocol.local_steps=4",
                 "nodes.count=4", "data.groups=4", "topology.kind=full",
                 "communication.kind=random_matching"});
   CHECK(x.messages() == 6 * 4);
 }
 
-TEST_CASE("a round of base_k gives all the mean of all", "[local_rounds]") {
+TEST_CASE("base_k reaches exact consensus in one round", "[local_rounds]") {
   auto protocol
     = GENERATE("name=\"dsgd\"", "name=\"dsgd\", mix=\"fresh\"",
                "name=\"local_sgd\", local_steps=2", "name=\"sparta\", share=1");
@@ -205,26 +206,27 @@ TEST_CASE("a round of base_k gives all the mean of all", "[local_rounds]") {
   auto mean = at::zeros_like(x.weights[0]);
   for (const auto& [node, weights] : apart.weights)
     mean.add_(weights, 1.0 / 7);
-  // With what was sent last, all hear all their neighbours before they begin.
+  // With mix = "last", nodes first receive from all neighbors; check only that
+  // they agree.
   if (protocol == std::string{"name=\"dsgd\""})
     mean = x.weights[0];
   for (const auto& [node, weights] : x.weights)
     CHECK(distance(weights, mean) < 1e-6);
 }
 
-TEST_CASE("messages are as many as the cost says", "[local_rounds]") {
+TEST_CASE("message counts match the declared cost", "[local_rounds]") {
   auto own = GENERATE(list{"protocol.servers=0"}, list{"protocol.servers=2"});
   list settings{"protocol.name=diloco", "protocol.local_steps=6",
                 "nodes.count=4", "data.groups=4"};
   auto sent = run(settings + own);
-  auto promised = traffic_of(small_plan(settings + own));
-  CHECK(promised.steps_a_round == 6);
-  // Besides, workers ask servers for the first parameters, and get them.
+  auto estimated = traffic_of(small_plan(settings + own));
+  CHECK(estimated.steps_per_round == 6);
+  // Add the workers' initial pulls and the replies.
   auto first = own.front().ends_with('2') ? 2 * 4 * 2 : 0;
-  CHECK(static_cast<double>(sent.messages()) == promised.messages + first);
+  CHECK(static_cast<double>(sent.messages()) == estimated.messages + first);
 }
 
-TEST_CASE("keys that make no sense without servers are refused",
+TEST_CASE("server keys are rejected without servers",
           "[local_rounds]") {
   for (auto key : {"min_workers=1", "compressor=half", "compress_pulls=true"})
     CHECK_THROWS_WITH(
@@ -232,19 +234,19 @@ TEST_CASE("keys that make no sense without servers are refused",
       contains("there are no servers"));
   CHECK_THROWS_WITH(
     small_plan({"protocol={name=\"diloco\", servers=1}", "topology.kind=full"}),
-    contains("diloco makes no use of it"));
+    contains("is not used by diloco"));
   CHECK_THROWS_WITH(
     small_plan({"protocol.name=sync_sgd", "protocol.servers=0"}),
     contains("out of range"));
 }
 
-TEST_CASE("a run that ends before its first round says so", "[local_rounds]") {
+TEST_CASE("a run shorter than one round causes a warning", "[local_rounds]") {
   auto warnings
     = small_plan({"protocol.name=local_sgd", "protocol.local_steps=25"})
         .warnings;
   REQUIRE(warnings.size() == 1);
   CHECK_THAT(warnings.front(),
-             contains("protocol.local_steps: no round comes to its end"));
+             contains("protocol.local_steps: exceeds the run's 24 steps"));
   CHECK(small_plan({"protocol.name=local_sgd", "protocol.local_steps=24"})
           .warnings.empty());
 }

@@ -1,4 +1,4 @@
-// Nodes that die, stop, leave, come back and join, on the virtual clock.
+// Tests crashes, pauses, departures, restarts and joins on the virtual clock.
 
 #include "tests/support/catch.hpp"
 
@@ -21,15 +21,15 @@ namespace {
 
 using list = std::vector<std::string>;
 
-/// Five nodes of which each has other data.
+/// Five nodes with non-IID data.
 list five_nodes(const list& more) {
   list result{"nodes.count=5", "data.groups=5", "recording.level=payloads"};
   result.insert(result.end(), more.begin(), more.end());
   return result;
 }
 
-/// What a run tells of its views.
-class view_keeper_observer final : public run_observer {
+/// Collects the membership views of a run.
+class view_collector final : public run_observer {
 public:
   void on_view(const view_row& x) override { views.push_back(x); }
 
@@ -40,27 +40,27 @@ public:
   }
 
   std::vector<view_row> views;
-  /// Of those who ended by themselves.
+  /// Final steps of the nodes that finished normally.
   std::map<node_id, int64_t> steps;
-  /// When the last node was measured.
+  /// Time of the last evaluation.
   std::chrono::nanoseconds last{0};
 };
 
-struct seen_run {
+struct observed_run {
   run_end end;
   std::vector<view_row> views;
   std::map<node_id, int64_t> steps;
   std::chrono::nanoseconds last{0};
 };
 
-seen_run run(const list& settings) {
+observed_run run(const list& settings) {
   auto plan = small_plan(settings);
-  view_keeper_observer seen;
+  view_collector seen;
   auto end = run_virtual(plan, {}, seen);
   return {end, seen.views, seen.steps, seen.last};
 }
 
-/// What a protocol needs to be itself on the ring.
+/// Returns the settings that a protocol needs on a ring.
 list settings_of(std::string_view protocol) {
   if (protocol == "served diloco")
     return {"protocol={name=\"diloco\", local_steps=3, servers=1, "
@@ -70,7 +70,7 @@ list settings_of(std::string_view protocol) {
     result.emplace_back("protocol.piw=1");
   if (protocol == "d_squared")
     result.emplace_back("topology.lazy=true");
-  // Views come in the middle of rounds too.
+  // Make views change mid-round too.
   if (protocol == "local_sgd" || protocol == "diloco" || protocol == "slowmo"
       || protocol == "async_diloco" || protocol == "streaming_diloco"
       || protocol == "easgd")
@@ -85,8 +85,8 @@ list five_nodes(std::string_view protocol, const list& more) {
   return result;
 }
 
-/// How often a run said something like that.
-int64_t said(const recorded_run& run, const std::string& pattern) {
+/// Counts the recorded notes that match an SQL LIKE pattern.
+int64_t count_notes(const recorded_run& run, const std::string& pattern) {
   recording_file file{run.file};
   query notes{file, "SELECT count(*) FROM note WHERE text LIKE ?"};
   notes.bind(pattern);
@@ -98,8 +98,8 @@ std::vector<node_id> ids(std::initializer_list<node_id> xs) {
   return xs;
 }
 
-/// Sound besides.
-void check_sound(const recorded_run& run) {
+/// Checks that the recording verifies and replays.
+void check_recording_valid(const recorded_run& run) {
   recording_file file{run.file};
   CHECK(verify(file).events == run.outcome.events);
   check_replays(run);
@@ -107,7 +107,7 @@ void check_sound(const recorded_run& run) {
 
 } // namespace
 
-TEST_CASE("whatever befalls a node, all protocols go on", "[membership]") {
+TEST_CASE("every protocol survives every kind of fault", "[membership]") {
   auto protocol
     = GENERATE("dsgd", "gossip_sgd", "pdmm_sgd", "admm_sgd", "pdmm_isvr",
                "admm_isvr", "c_admm", "push_sum", "choco_sgd", "d_squared",
@@ -128,7 +128,7 @@ TEST_CASE("whatever befalls a node, all protocols go on", "[membership]") {
     protocol, {fault, "membership.views=true", "membership.deadline=30ms"});
   auto one = record(folder / "one.caps", settings, 1);
   CHECK(one.end.text == "");
-  check_sound(one);
+  check_recording_valid(one);
   auto two = record(folder / "two.caps", settings, 2);
   CHECK(one.weights == two.weights);
   for (auto table : {"event", "metric", "note", "payload"}) {
@@ -137,7 +137,7 @@ TEST_CASE("whatever befalls a node, all protocols go on", "[membership]") {
   }
 }
 
-TEST_CASE("nobody waits for what was lost between nodes", "[membership]") {
+TEST_CASE("nodes do not wait for messages lost in a brief partition", "[membership]") {
   auto protocol = GENERATE("choco_sgd", "push_sum", "gradient_tracking",
                            "c_admm", "d_squared", "dsgd", "pdmm_sgd");
   auto parted = GENERATE("nodes=[0, 1]", "link=[1, 2]", "link=[0, 2]");
@@ -150,16 +150,16 @@ TEST_CASE("nobody waits for what was lost between nodes", "[membership]") {
   temporary_folder folder;
   auto one = record(folder / "one.caps", settings, 1);
   CHECK(one.end.text == "");
-  check_sound(one);
+  check_recording_valid(one);
   auto seen = run(settings);
   CHECK(seen.last < std::chrono::seconds{1});
-  // Nodes 0 and 2 are no neighbours.
+  // Nodes 0 and 2 are not neighbors.
   REQUIRE(seen.views.size() == (parted == "link=[0, 2]"s ? 0 : 1));
   if (!seen.views.empty())
-    CHECK_THAT(seen.views[0].cause, contains("have heard nothing of"));
+    CHECK_THAT(seen.views[0].cause, contains("have briefly lost contact with"));
 }
 
-TEST_CASE("a server that has lost everything asks its workers",
+TEST_CASE("a restarted server recovers its state from the workers",
           "[membership]") {
   auto protocol = GENERATE("sync_sgd", "async_sgd", "served diloco",
                            "async_diloco", "easgd");
@@ -171,11 +171,11 @@ TEST_CASE("a server that has lost everything asks its workers",
   auto settings = five_nodes(protocol, {fault, "membership.deadline=30ms"});
   auto one = record(folder / "one.caps", settings, 1);
   CHECK(one.end.text == "");
-  check_sound(one);
-  CHECK(said(one, "%as its workers know it") == 1);
+  check_recording_valid(one);
+  CHECK(count_notes(one, "%recovered version % from its workers") == 1);
 }
 
-TEST_CASE("a server waits while it hears of no worker", "[membership]") {
+TEST_CASE("a partitioned server waits for its workers", "[membership]") {
   auto protocol = GENERATE("sync_sgd", "async_sgd", "served diloco",
                            "async_diloco", "easgd");
   INFO(protocol);
@@ -189,14 +189,14 @@ TEST_CASE("a server waits while it hears of no worker", "[membership]") {
   auto healed = cut(R"(, for="70s")");
   CHECK(healed.end.text == "");
   REQUIRE(healed.views.size() == 2);
-  CHECK(healed.views[1].cause == "node 5 hears of the others again");
-  auto calm = run(five_nodes(protocol, {}));
-  CHECK(healed.steps == calm.steps);
+  CHECK(healed.views[1].cause == "node 5 has contact with the others again");
+  auto fault_free = run(five_nodes(protocol, {}));
+  CHECK(healed.steps == fault_free.steps);
 
   auto forever = cut("");
   CHECK(forever.end.code == exit_code::lost);
   CHECK(forever.end.text
-        == "parameter server 5 has heard of no worker for 1min");
+        == "parameter server 5 has had no reachable worker for 1min");
 }
 
 TEST_CASE("all nodes enter a view after the same update", "[membership]") {
@@ -205,55 +205,55 @@ TEST_CASE("all nodes enter a view after the same update", "[membership]") {
   CHECK(seen.end.text == "");
   REQUIRE(seen.views.size() == 2);
   CHECK(seen.views[0].number == 1);
-  CHECK(seen.views[0].living == ids({0, 1, 2, 4}));
+  CHECK(seen.views[0].live_nodes == ids({0, 1, 2, 4}));
   CHECK(seen.views[0].cause == "node 3 crashed");
-  CHECK(seen.views[1].living == ids({0, 1, 2, 3, 4}));
+  CHECK(seen.views[1].live_nodes == ids({0, 1, 2, 3, 4}));
   CHECK(seen.views[1].cause == "node 3 is back");
-  // Six updates were made; after the next one each waits for the view, which
-  // holds from the one after it.
+  // Six updates are complete. After the seventh, each node waits for the view,
+  // which takes effect at the eighth.
   CHECK(seen.views[0].from_step == 8);
   CHECK(seen.views[1].from_step > seen.views[0].from_step);
   for (node_id id = 0; id < 5; ++id)
     CHECK(seen.steps[id] == 24);
 }
 
-TEST_CASE("a pause that is shorter than the deadline is none", "[membership]") {
-  auto calm = run(five_nodes({"membership.views=true"}));
+TEST_CASE("a pause shorter than the deadline causes no view change", "[membership]") {
+  auto fault_free = run(five_nodes({"membership.views=true"}));
   auto seen = run(
     five_nodes({R"(fault=[{kind="pause", node=3, at="63ms", for="40ms"}])",
                 "membership.deadline=50ms"}));
   CHECK(seen.end.text == "");
   CHECK(seen.views.empty());
-  CHECK(seen.steps == calm.steps);
+  CHECK(seen.steps == fault_free.steps);
 }
 
-TEST_CASE("a node that is silent for too long comes back when it can",
+TEST_CASE("a node evicted during a pause rejoins",
           "[membership]") {
   auto seen = run(
     five_nodes({R"(fault=[{kind="pause", node=3, at="63ms", for="80ms"}])",
                 "membership.deadline=50ms"}));
   CHECK(seen.end.text == "");
   REQUIRE(seen.views.size() == 2);
-  CHECK(seen.views[0].cause == "node 3 has said nothing for 50ms");
+  CHECK(seen.views[0].cause == "node 3 has not responded for 50ms");
   CHECK(seen.views[1].cause == "node 3 is back");
   CHECK(seen.steps[3] == 24);
 }
 
-TEST_CASE("whoever leaves has ended, whoever joins begins with the others",
+TEST_CASE("a leaving node stops, and a joiner starts at the current step",
           "[membership]") {
   auto seen = run(five_nodes({R"(fault=[{kind="leave", node=0, at="63ms"},
                                         {kind="join", node=2, at="103ms"}])"}));
   CHECK(seen.end.text == "");
   REQUIRE(seen.views.size() == 2);
-  CHECK(seen.views[0].living == ids({1, 3, 4}));
-  CHECK(seen.views[1].living == ids({1, 2, 3, 4}));
+  CHECK(seen.views[0].live_nodes == ids({1, 3, 4}));
+  CHECK(seen.views[1].live_nodes == ids({1, 2, 3, 4}));
   CHECK(seen.views[1].cause == "node 2 is new");
   CHECK(seen.steps[0] == seen.views[0].from_step);
   for (node_id id = 1; id < 5; ++id)
     CHECK(seen.steps[id] == 24);
 }
 
-TEST_CASE("a node begins with the state that it kept", "[membership]") {
+TEST_CASE("a restarted node uses its saved state if it has one", "[membership]") {
   // Epochs end every 60 ms.
   auto [at, kept] = GENERATE(std::pair{"83ms", true}, std::pair{"33ms", false});
   auto protocol = GENERATE("dsgd", "pdmm_sgd", "choco_sgd", "gradient_tracking",
@@ -267,15 +267,16 @@ TEST_CASE("a node begins with the state that it kept", "[membership]") {
      "membership.state_from=file"});
   auto one = record(folder / "one.caps", settings, 1);
   CHECK(one.end.text == "");
-  check_sound(one);
-  CHECK(said(one, std::string{"node 3 begins % with the state "}
-                    + (kept ? "that it kept" : "of node %"))
+  check_recording_valid(one);
+  CHECK(count_notes(one, std::string{"node 3 begins % with "}
+                    + (kept ? "its own saved state" : "the state of node %"))
         == 1);
 }
 
-TEST_CASE("faults during the recovery of others", "[membership]") {
+TEST_CASE("a run survives faults during recovery", "[membership]") {
   auto faults = GENERATE(
-    // Another one while all are asked; the donor while it sends; all but two.
+    // A second crash during view agreement, the donor failing during a state
+    // transfer, and the loss of all but two nodes.
     R"({node=1, at="63ms"}, {node=2, at="63.001ms"})",
     R"({kind="restart", node=3, at="63ms", for="20ms"},
        {kind="restart", node=2, at="83ms", for="20ms"},
@@ -292,11 +293,11 @@ TEST_CASE("faults during the recovery of others", "[membership]") {
                   "membership.deadline=30ms"});
   auto one = record(folder / "one.caps", settings, 1);
   CHECK(one.end.text == "");
-  check_sound(one);
+  check_recording_valid(one);
 }
 
-TEST_CASE("a node that begins waits for nobody who is gone", "[membership]") {
-  // Node 4 is lost while node 3, its neighbour, waits for its state.
+TEST_CASE("a joining node does not wait for a lost neighbor", "[membership]") {
+  // Node 4 is lost while node 3, its neighbor, waits for its state.
   auto seen
     = run(five_nodes({R"(fault=[{kind="restart", node=3, at="63ms", for="20ms"},
                {node=4, at="86ms"}])",
@@ -308,7 +309,7 @@ TEST_CASE("a node that begins waits for nobody who is gone", "[membership]") {
   CHECK(seen.last < std::chrono::seconds{1});
 }
 
-TEST_CASE("a run with too few nodes ends and says so", "[membership]") {
+TEST_CASE("a run fails with fewer than min_nodes nodes", "[membership]") {
   auto seen = run(five_nodes(
     {R"(fault=[{nodes=[0, 1, 2], at="63ms"}])", "membership.min_nodes=3"}));
   CHECK(seen.end.code == exit_code::lost);
@@ -316,7 +317,7 @@ TEST_CASE("a run with too few nodes ends and says so", "[membership]") {
              contains("2 nodes are left, membership.min_nodes is 3"));
 }
 
-TEST_CASE("two short pauses are no long silence", "[membership]") {
+TEST_CASE("two short pauses do not add up to a timeout", "[membership]") {
   auto seen = run(five_nodes({"membership.deadline=30ms", R"(fault=[
     {kind="pause", node=3, at="40ms", for="20ms"},
     {kind="pause", node=3, at="65ms", for="20ms"}])"}));
@@ -324,7 +325,7 @@ TEST_CASE("two short pauses are no long silence", "[membership]") {
   CHECK(seen.views.size() <= 1);
 }
 
-TEST_CASE("a server that comes back counts no update twice", "[membership]") {
+TEST_CASE("a restarted server counts no update twice", "[membership]") {
   auto protocol = GENERATE("async_diloco", "easgd");
   temporary_folder folder;
   auto got
@@ -342,7 +343,7 @@ TEST_CASE("a server that comes back counts no update twice", "[membership]") {
     CHECK(made.integer(0).value() >= 60 - 3);
 }
 
-TEST_CASE("a node that dies at once comes back with all it needs",
+TEST_CASE("a node that restarts before its first step still converges",
           "[membership]") {
   list settings{"protocol={name='choco_sgd', share=0.5, step_size=0.3}",
                 "communication.mode=overlap", "training.epochs=60",
@@ -364,15 +365,15 @@ TEST_CASE("a node that dies at once comes back with all it needs",
         < 1.1 * undisturbed);
 }
 
-TEST_CASE("a run ends with those who are there", "[membership]") {
-  // Node 3 would come back long after the others have finished.
+TEST_CASE("a run does not wait for absent nodes to finish", "[membership]") {
+  // Node 3 would rejoin long after the others have finished.
   auto seen = run(
     five_nodes({R"(fault=[{kind="restart", node=3, at="63ms", for="10s"}])"}));
   CHECK(seen.end.text == "");
   CHECK(seen.steps[0] == 24);
 }
 
-TEST_CASE("views that nobody needs change nothing", "[membership]") {
+TEST_CASE("elastic membership has no effect without faults", "[membership]") {
   auto protocol = GENERATE("dsgd", "pdmm_sgd", "push_sum", "async_sgd");
   temporary_folder folder;
   list settings{fmt::format("protocol.name={}", protocol)};
@@ -384,27 +385,27 @@ TEST_CASE("views that nobody needs change nothing", "[membership]") {
   CHECK(contents(without, "event") == contents(with, "event"));
 }
 
-TEST_CASE("faults that make no sense are refused", "[membership]") {
+TEST_CASE("invalid faults are rejected", "[membership]") {
   auto [settings, text] = GENERATE(table<std::string, std::string>({
-    {R"(fault=[{kind="restart", node=1, at="1ms"}])", "a restart has an end"},
+    {R"(fault=[{kind="restart", node=1, at="1ms"}])", "a restart requires a duration"},
     {R"(fault=[{kind="crash", node=7, at="1ms"}])", "there is no node 7"},
     {R"(fault=[{kind="crash", node=1, at="1ms", for="2ms"}])",
-     "crash has no end"},
-    {R"(fault=[{kind="heal", nodes=[1], at="1ms"}])", "all partitions end"},
-    {R"(fault=[{kind="restart", for="1ms", rate="often"}])", "is no rate"},
+     "crash has no duration"},
+    {R"(fault=[{kind="heal", nodes=[1], at="1ms"}])", "heal ends all partitions"},
+    {R"(fault=[{kind="restart", for="1ms", rate="often"}])", "is not a valid rate"},
     {R"(fault=[{kind="join", node=1, rate="1 per 30s"}])",
-     "only what befalls single nodes"},
-    {R"(membership.deadline="2s")", "there are no views"},
+     "does not apply to partition, heal or join"},
+    {R"(membership.deadline="2s")", "requires elastic membership"},
   }));
   INFO(settings);
   CHECK_THROWS_WITH(small_plan({settings}), contains(text));
 }
 
-TEST_CASE("workers keep no states", "[membership]") {
+TEST_CASE("state_from is rejected with parameter servers", "[membership]") {
   CHECK_THROWS_WITH(
     small_plan({"protocol.name=async_sgd",
                 "membership={views=true, state_from=\"file\"}"}),
-    contains("workers ask their servers"));
+    contains("workers pull their parameters"));
 }
 
 } // namespace membership_test

@@ -1,5 +1,5 @@
-// Whatever a run leaves behind says the same of it, however the run goes. The
-// program itself is run.
+// End-to-end tests that all output files of a run are consistent, also with
+// faults and interrupts.
 
 #include "tests/support/catch.hpp"
 
@@ -22,36 +22,36 @@ using caps::test::read_csv;
 using caps::test::read_text;
 using caps::test::tiny_scenario;
 using caps::test::wait_until;
-using caps::test::workshop;
+using caps::test::cli_sandbox;
 
 namespace {
 
 using row = std::map<std::string, std::string>;
 
-int64_t whole(const std::string& x) {
+int64_t parse_integer(const std::string& x) {
   return std::stoll(x);
 }
 
-const std::string restless_timing = R"([compute]
+const std::string random_timing = R"([compute]
 step_time = "10ms"
 step_time_std = "3ms"
 [communication]
 timeout = "40ms"
 )";
 
-/// What a run left in "out".
+/// The parsed output files in "out".
 struct results {
-  explicit results(const workshop& shop)
-    : summary(nlohmann::json::parse(read_text(shop / "out/summary.json"))),
-      metrics(read_csv(shop / "out/metrics.csv").rows),
-      edges(read_csv(shop / "out/edges.csv").rows),
-      recording((shop / "out/run.caps").string()) {
-    if (std::filesystem::exists(shop / "out/rounds.csv"))
-      rounds = read_csv(shop / "out/rounds.csv").rows;
-    if (std::filesystem::exists(shop / "out/protocol.csv"))
-      protocol = read_csv(shop / "out/protocol.csv").rows;
+  explicit results(const cli_sandbox& sandbox)
+    : summary(nlohmann::json::parse(read_text(sandbox / "out/summary.json"))),
+      metrics(read_csv(sandbox / "out/metrics.csv").rows),
+      edges(read_csv(sandbox / "out/edges.csv").rows),
+      recording((sandbox / "out/run.caps").string()) {
+    if (std::filesystem::exists(sandbox / "out/rounds.csv"))
+      rounds = read_csv(sandbox / "out/rounds.csv").rows;
+    if (std::filesystem::exists(sandbox / "out/protocol.csv"))
+      protocol = read_csv(sandbox / "out/protocol.csv").rows;
     for (const auto& x : metrics)
-      last[whole(x.at("node"))] = x;
+      last[parse_integer(x.at("node"))] = x;
   }
 
   /// The first column of the first row.
@@ -70,14 +70,14 @@ struct results {
 void check_epochs(const results& x, int64_t nodes, int64_t steps_per_epoch) {
   std::map<int64_t, row> before;
   for (const auto& now : x.metrics) {
-    auto node = whole(now.at("node"));
-    auto epoch = whole(now.at("epoch"));
-    auto step = whole(now.at("step"));
+    auto node = parse_integer(now.at("node"));
+    auto epoch = parse_integer(now.at("epoch"));
+    auto step = parse_integer(now.at("step"));
     if (before.count(node) > 0) {
-      CHECK(epoch > whole(before[node].at("epoch")));
-      CHECK(step >= whole(before[node].at("step")));
+      CHECK(epoch > parse_integer(before[node].at("epoch")));
+      CHECK(step >= parse_integer(before[node].at("step")));
     }
-    // Of an asynchronous server every gradient is a step.
+    // An asynchronous server counts every gradient as a step.
     auto per_epoch = node < nodes ? steps_per_epoch : 0;
     if (per_epoch > 0) {
       CHECK(step >= (epoch - 1) * per_epoch);
@@ -97,7 +97,7 @@ void check_summary(const results& x, int64_t nodes) {
   for (const auto& own : x.summary["nodes"]) {
     const auto& line = x.last.at(own["node"]);
     for (auto name : {"epoch", "step", "bytes_sent"})
-      CHECK(own[name] == whole(line.at(name)));
+      CHECK(own[name] == parse_integer(line.at(name)));
     for (auto name : {"train_loss", "test_loss", "test_acc", "lr"})
       CHECK((own[name].is_null() ? line.at(name) == ""
                                  : own[name] == std::stod(line.at(name))));
@@ -128,18 +128,18 @@ void check_summary(const results& x, int64_t nodes) {
   }
 }
 
-/// Edges add up to what their node has sent, in every epoch.
+/// Checks that per-edge traffic sums to per-node traffic in every epoch.
 void check_edges(const results& x) {
   std::map<std::pair<int64_t, int64_t>, int64_t> bytes;
   std::map<std::pair<int64_t, int64_t>, int64_t> messages;
   for (const auto& edge : x.edges) {
-    std::pair place{whole(edge.at("from")), whole(edge.at("epoch"))};
-    bytes[place] += whole(edge.at("bytes_sent"));
-    messages[place] += whole(edge.at("messages_sent"));
+    std::pair place{parse_integer(edge.at("from")), parse_integer(edge.at("epoch"))};
+    bytes[place] += parse_integer(edge.at("bytes_sent"));
+    messages[place] += parse_integer(edge.at("messages_sent"));
   }
   for (const auto& line : x.metrics)
-    CHECK(bytes[{whole(line.at("node")), whole(line.at("epoch"))}]
-          == whole(line.at("bytes_sent")));
+    CHECK(bytes[{parse_integer(line.at("node")), parse_integer(line.at("epoch"))}]
+          == parse_integer(line.at("bytes_sent")));
   for (const auto& own : x.summary["nodes"])
     CHECK(messages[{own["node"], own["epoch"]}] == own["messages_sent"]);
 }
@@ -151,12 +151,12 @@ void check_protocol(const results& x) {
              && y.at("epoch") == line.at("epoch");
     };
     auto i = std::ranges::find_if(x.metrics, same);
-    // The first of several servers reports when all have sent their parts.
+    // The first server reports once all servers have sent their shards.
     if (i == x.metrics.end())
       continue;
     CHECK(i->at("step") == line.at("step"));
     CHECK(i->at("virtual_time") == line.at("virtual_time"));
-    if (*i != x.last.at(whole(line.at("node"))) || line.at("of") != "")
+    if (*i != x.last.at(parse_integer(line.at("node"))) || line.at("of") != "")
       continue;
     auto told = x.summary["protocol_metrics"][line.at("node")][line.at("name")];
     if (told.is_number())
@@ -174,7 +174,7 @@ void check_rounds(const results& x) {
       if (std::ranges::all_of(lines, [&](const row& y) {
             // A node that is stopped may have averaged once more.
             return y.at("step") == round.at("step")
-                   && y != x.last.at(whole(y.at("node")));
+                   && y != x.last.at(parse_integer(y.at("node")));
           }))
         CHECK(lines.front().at("consensus_distance")
               == round.at("consensus_distance"));
@@ -207,13 +207,13 @@ void check_recording(results& x, bool copies) {
                             "destination = {}",
                             node))
             .getInt64()
-          == whole(line.at("step")));
-    // What is lost, or comes too late, is no event.
+          == parse_integer(line.at("step")));
+    // Dropped and late messages produce no event.
     auto came = x.ask(fmt::format("SELECT coalesce(sum(bytes), 0) FROM event "
                                   "WHERE source = {0} AND destination <> {0}",
                                   node));
     if (!copies)
-      CHECK(came.getInt64() <= whole(line.at("bytes_sent")));
+      CHECK(came.getInt64() <= parse_integer(line.at("bytes_sent")));
   }
   const auto& lost = x.summary["lost_nodes"];
   CHECK(x.ask("SELECT count(*) FROM event WHERE kind = 'crash'").getInt64()
@@ -225,13 +225,13 @@ void check_recording(results& x, bool copies) {
     CHECK(x.ask("SELECT time" + of).getInt64()
           == std::llround(one["virtual_seconds"].get<double>() * 1e9));
     CHECK(x.ask("SELECT node_step" + of).getInt64() == one["step"]);
-    CHECK(whole(x.last.at(one["node"]).at("step")) == one["step"]);
+    CHECK(parse_integer(x.last.at(one["node"]).at("step")) == one["step"]);
   }
 }
 
-void check_all(const workshop& shop, int64_t nodes, bool copies) {
-  results x{shop};
-  // 300 samples in batches of 20, the largest shard decides.
+void check_all(const cli_sandbox& sandbox, int64_t nodes, bool copies) {
+  results x{sandbox};
+  // 300 samples in batches of 20; the largest shard sets the epoch length.
   auto shard = (300 + nodes - 1) / nodes;
   check_epochs(x, nodes, (shard + 19) / 20);
   check_summary(x, nodes);
@@ -313,24 +313,24 @@ TEST_CASE("all outputs of a run agree", "[numbers]") {
         if (draw(3) == 0)
           faults += fmt::format("{{node={}, at=\"{}ms\"}},", node, draw(200));
       settings.push_back("--set=fault=[" + faults + "]");
-      workshop shop{tiny_scenario + restless_timing};
-      auto got = shop.train(settings);
+      cli_sandbox sandbox{tiny_scenario + random_timing};
+      auto got = sandbox.train(settings);
       INFO(fmt::format("{}", fmt::join(settings, " ")));
       INFO(got.err);
       REQUIRE((got.code == 0 || got.code == 4 || got.code == 5));
-      check_all(shop, nodes, copies);
+      check_all(sandbox, nodes, copies);
     }
 }
 
 TEST_CASE("all outputs of an interrupted run agree", "[numbers]") {
   for (const auto& x : subjects) {
-    workshop shop{tiny_scenario + restless_timing};
+    cli_sandbox sandbox{tiny_scenario + random_timing};
     auto settings = with(x, 4);
     settings.emplace_back("--set=training.epochs=100000");
     settings.emplace_back("--set=fault=[{node=1, at=\"70ms\"}]");
-    auto run = shop.start(settings);
+    auto run = sandbox.start(settings);
     CHECK(wait_until([&] {
-      return read_text(shop / "out/metrics.csv").find("\n0,3,")
+      return read_text(sandbox / "out/metrics.csv").find("\n0,3,")
              != std::string::npos;
     }));
     run->send_signal(SIGINT);
@@ -338,6 +338,6 @@ TEST_CASE("all outputs of an interrupted run agree", "[numbers]") {
     INFO(x.protocol);
     INFO(got.err);
     CHECK((got.code == 130 || got.code == 4));
-    check_all(shop, 4, false);
+    check_all(sandbox, 4, false);
   }
 }

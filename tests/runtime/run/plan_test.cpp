@@ -1,4 +1,4 @@
-// What a plan makes of the settings of a scenario.
+// Tests how scenario settings are resolved into a run plan.
 
 #include "tests/support/catch.hpp"
 
@@ -11,23 +11,23 @@
 using namespace caps;
 using test::small_plan;
 
-TEST_CASE("edges may have weights of their own", "[plan]") {
+TEST_CASE("mixing weights can be set per edge", "[plan]") {
   auto plan = small_plan({"edge=[{from=0, to=1, weight=0.5}, "
                           "{from=2, to=0, both_ways=false, weight=0.125}]"});
-  // Metropolis and Hastings give each edge of a ring of three a third.
+  // The Metropolis-Hastings weights of a three-node ring are 1/3.
   const auto& first = plan.nodes[0];
-  CHECK(first.in_neighbours[0].weight == 0.5);
-  CHECK(first.in_neighbours[1].weight == 0.125);
+  CHECK(first.in_neighbors[0].weight == 0.5);
+  CHECK(first.in_neighbors[1].weight == 0.125);
   CHECK(first.self_weight == 0.375);
   const auto& second = plan.nodes[1];
-  CHECK(second.in_neighbours[0].weight == 0.5);
+  CHECK(second.in_neighbors[0].weight == 0.5);
   CHECK(second.self_weight == Approx(1.0 / 6));
   CHECK(plan.nodes[2].self_weight == Approx(1.0 / 3));
-  CHECK_THAT(plan.mixing_facts.not_doubly_stochastic, contains("column"));
+  CHECK_THAT(plan.mixing_properties.not_doubly_stochastic, contains("column"));
 }
 
-TEST_CASE("the weights of edges are what averages use", "[plan]") {
-  // Whoever takes nothing of anybody trains alone.
+TEST_CASE("averaging uses the per-edge weights", "[plan]") {
+  // With zero edge weights, nodes train independently.
   auto run = [](const std::vector<std::string>& settings) {
     test::temporary_folder folder;
     return test::record(folder / "run.caps", settings, 1).weights;
@@ -35,12 +35,12 @@ TEST_CASE("the weights of edges are what averages use", "[plan]") {
   const std::string cut = "edge=[{from=0, to=1, weight=0}, "
                           "{from=1, to=2, weight=0}, {from=2, to=0, weight=0}]";
   auto cut_off = run({cut});
-  // What is lost then makes no difference.
+  // Dropped messages then have no effect.
   CHECK(cut_off == run({cut, "communication.mode=overlap", "link.drop=0.5"}));
   CHECK(cut_off != run({}));
 }
 
-TEST_CASE("weights that cannot be are refused", "[plan]") {
+TEST_CASE("invalid edge weights are rejected", "[plan]") {
   auto refusal = [](const std::vector<std::string>& settings) {
     try {
       small_plan(settings);
@@ -55,20 +55,19 @@ TEST_CASE("weights that cannot be are refused", "[plan]") {
                       "edge=[{from=0, to=2, weight=0.1}]"}),
              contains("edge") && contains("node 0 does not send to node 2"));
   CHECK_THAT(refusal({"edge=[{from=0, to=7, weight=0.1}]"}),
-             contains("nodes are 0 to 2"));
+             contains("node ids must be from 0 to 2"));
   CHECK_THAT(refusal({"edge=[{from=0, to=1, weight=1.5}]"}), contains("1.5"));
   CHECK_THAT(
     refusal({"protocol.name=sync_sgd", "edge=[{from=0, to=3, weight=0.5}]"}),
-    contains("edge[0].weight: sync_sgd makes no use of it"));
+    contains("edge[0].weight: is not used by sync_sgd"));
 }
 
-TEST_CASE("a node or an edge has one table of its own", "[plan]") {
+TEST_CASE("duplicate node and edge entries are rejected", "[plan]") {
   CHECK_THROWS_WITH(small_plan({"node=[{id=1, factor=2}, {id=1, factor=3}]"}),
-                    contains("a second [[node]] of node 1; the first is at"));
+                    contains("duplicate [[node]] for node 1; the first is at"));
   CHECK_THROWS_WITH(small_plan({"edge=[{from=0, to=1, drop=0.1}, "
                                 "{from=1, to=0, drop=0.2}]"}),
-                    contains("a second [[edge]] of the edge from node 1 to "
-                             "node 0; the first is at"));
+                    contains("duplicate [[edge]] for the edge from node 1 to node 0; the first is at"));
   CHECK_NOTHROW(small_plan({"edge=[{from=0, to=1, both_ways=false}, "
                             "{from=1, to=0, both_ways=false}]"}));
   CHECK_THROWS_WITH(small_plan({"topology={kind=\"edges\", "
@@ -76,7 +75,7 @@ TEST_CASE("a node or an edge has one table of its own", "[plan]") {
                     contains("edge 1 - 0 is given twice"));
 }
 
-TEST_CASE("nodes and edges begin spread over a trace", "[plan]") {
+TEST_CASE("nodes and edges start at different offsets of a shared trace", "[plan]") {
   test::temporary_folder folder;
   auto trace = folder / "times";
   test::write_text(trace, "0.1\n0.2\n0.3\n0.4\n0.5\n0.6\n");
@@ -96,7 +95,7 @@ TEST_CASE("nodes and edges begin spread over a trace", "[plan]") {
   CHECK(plan.nodes[2].compute.trace_start == 4);
 }
 
-TEST_CASE("a rule that divides by the learning rate needs one", "[plan]") {
+TEST_CASE("rules that divide by the learning rate reject a rate of zero", "[plan]") {
   auto protocol = GENERATE("{name='pdmm_sgd'}", "{name='admm_sgd'}",
                            "{name='pdmm_isvr'}", "{name='admm_isvr', piw=1}");
   auto plan_with = [&](const std::string& schedule) {
@@ -111,14 +110,14 @@ TEST_CASE("a rule that divides by the learning rate needs one", "[plan]") {
   CHECK_NOTHROW(plan_with("{kind='cosine', length=3}"));
 }
 
-TEST_CASE("devices are found or refused", "[plan]") {
+TEST_CASE("device names are resolved or rejected", "[plan]") {
   CHECK(find_device("cpu").is_cpu());
   CHECK(find_device("auto").is_cpu() == !at::hasCUDA());
   CHECK(small_plan({"model.device=auto"}).environment->options.device()
         == find_device("auto"));
   for (auto name : {"gpu", "cuda:", "cuda:x", "cuda:-1", "cuda0", ""})
     CHECK_THROWS_WITH(find_device(name), contains("expected auto"));
-  CHECK_THROWS_WITH(find_device("cuda:1000"), contains("no GPU 1000"));
+  CHECK_THROWS_WITH(find_device("cuda:1000"), contains("GPU 1000 is not available"));
   CHECK_THROWS_WITH(small_plan({"model.device=cuda:1000"}),
-                    contains("model.device") && contains("no GPU 1000"));
+                    contains("model.device") && contains("GPU 1000 is not available"));
 }

@@ -1,4 +1,4 @@
-// What becomes of the samples of nodes that are gone, on the virtual clock.
+// Tests resharding the samples of absent nodes, on the virtual clock.
 
 #include "tests/support/catch.hpp"
 
@@ -20,8 +20,8 @@ namespace {
 
 using list = std::vector<std::string>;
 
-/// Five nodes of which each has other data, 24 samples; all in one batch.
-list whole_batches(const std::string& data, const std::string& fault) {
+/// Five nodes with 24 non-IID samples each, in full batches.
+list full_batch_settings(const std::string& data, const std::string& fault) {
   return {"nodes.count=5",        "data.groups=5",
           "topology.kind=full",   "training.batch=0",
           "training.epochs=2000", fault,
@@ -29,7 +29,7 @@ list whole_batches(const std::string& data, const std::string& fault) {
           "protocol.mix=fresh",   "membership.views=true"};
 }
 
-/// The least-squares solution over all samples but those of these nodes.
+/// Returns the least-squares solution, excluding the shards of `without`.
 at::Tensor solution(const run_plan& plan, const std::vector<node_id>& without) {
   std::vector<int64_t> samples;
   for (const auto& node : plan.nodes)
@@ -40,7 +40,7 @@ at::Tensor solution(const run_plan& plan, const std::vector<node_id>& without) {
     .reshape(-1);
 }
 
-/// How far a node is from x in the end.
+/// Returns the distance from a node's final weights to `x`.
 double distance(const recorded_run& run, node_id id, const at::Tensor& x) {
   auto bytes = run.weights.at(id);
   auto own = at::from_blob(bytes.data(), {x.numel()}, at::kDouble);
@@ -49,16 +49,16 @@ double distance(const recorded_run& run, node_id id, const at::Tensor& x) {
 
 } // namespace
 
-TEST_CASE("dealt out, the samples of a lost node count as before",
+TEST_CASE("resharding a lost node's samples preserves the optimum",
           "[shared_data]") {
   const std::string fault = R"(fault=[{node=3, at="1s"}])";
   temporary_folder folder;
-  auto plan = small_plan(whole_batches("keep", fault));
+  auto plan = small_plan(full_batch_settings("keep", fault));
   auto of_all = solution(plan, {});
   auto of_living = solution(plan, {3});
   REQUIRE((of_all - of_living).norm().item<double>() > 0.1);
-  auto keep = record(folder / "keep", whole_batches("keep", fault), 1);
-  auto share = record(folder / "share", whole_batches("share", fault), 1);
+  auto keep = record(folder / "keep", full_batch_settings("keep", fault), 1);
+  auto share = record(folder / "share", full_batch_settings("share", fault), 1);
   CHECK(keep.end.text == "");
   CHECK(share.end.text == "");
   for (node_id id : {0, 1, 2, 4}) {
@@ -67,23 +67,23 @@ TEST_CASE("dealt out, the samples of a lost node count as before",
   }
 }
 
-TEST_CASE("whoever is back has its own samples again", "[shared_data]") {
+TEST_CASE("a rejoining node gets its shard back", "[shared_data]") {
   auto fault
     = GENERATE(R"(fault=[{kind="restart", node=3, at="1s", for="2s"}])",
                R"(fault=[{kind="join", node=3, at="2s"}])",
                R"(fault=[{node=1, at="1s"}, {kind="join", node=4, at="3s"}])");
   INFO(fault);
   temporary_folder folder;
-  auto share = record(folder / "share", whole_batches("share", fault), 1);
+  auto share = record(folder / "share", full_batch_settings("share", fault), 1);
   CHECK(share.end.text == "");
-  auto of_all = solution(small_plan(whole_batches("share", fault)), {});
+  auto of_all = solution(small_plan(full_batch_settings("share", fault)), {});
   for (const auto& [id, weights] : share.weights)
     if (!(id == 1
           && std::string_view{fault}.find("node=1") != std::string::npos))
       CHECK(distance(share, id, of_all) < 1e-9);
 }
 
-TEST_CASE("runs with shared data run again as recorded", "[shared_data]") {
+TEST_CASE("runs with resharding replay", "[shared_data]") {
   auto protocol = GENERATE("dsgd", "pdmm_sgd", "async_sgd");
   temporary_folder folder;
   list settings{"nodes.count=5",
@@ -100,7 +100,7 @@ TEST_CASE("runs with shared data run again as recorded", "[shared_data]") {
   CHECK(one.end.text == "");
   auto told = contents(one, "note");
   CHECK(std::ranges::any_of(told, [](const std::string& row) {
-    return row.find("trains on 5 samples of others") != std::string::npos;
+    return row.find("trains on 5 samples of absent nodes") != std::string::npos;
   }));
   recording_file file{one.file};
   CHECK(verify(file).events == one.outcome.events);
@@ -110,7 +110,7 @@ TEST_CASE("runs with shared data run again as recorded", "[shared_data]") {
   CHECK(contents(one, "event") == contents(two, "event"));
 }
 
-TEST_CASE("samples cannot be shared without views", "[shared_data]") {
+TEST_CASE("resharding requires elastic membership", "[shared_data]") {
   CHECK_THROWS_WITH(small_plan({"membership.data=share"}),
                     contains("membership.data"));
 }

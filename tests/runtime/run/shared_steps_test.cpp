@@ -1,4 +1,4 @@
-// Workers whose updates belong to all: protocol.shared_steps.
+// Tests workers that share one step budget (protocol.shared_steps).
 
 #include "tests/runtime/support/recorded_run.hpp"
 #include "tests/support/catch.hpp"
@@ -30,8 +30,8 @@ list settings_of(const std::string& protocol) {
 
 constexpr node_id server = 3;
 
-/// What the nodes have made, and the server's parameters by epoch.
-class course final : public run_observer {
+/// Collects the steps per node and the server's parameters per epoch.
+class run_history final : public run_observer {
 public:
   void on_row(const metrics_row& x) override { steps[x.node] = x.step; }
 
@@ -46,10 +46,10 @@ public:
   run_end end;
 };
 
-course execute(list settings, const list& more = {}) {
+run_history execute(list settings, const list& more = {}) {
   settings.insert(settings.end(), more.begin(), more.end());
   auto plan = small_plan(settings);
-  course result;
+  run_history result;
   run_settings how;
   how.threads = 2;
   if (plan.content.clock == "virtual")
@@ -61,11 +61,11 @@ course execute(list settings, const list& more = {}) {
 
 } // namespace
 
-TEST_CASE("workers share their steps by how fast they are", "[shared_steps]") {
+TEST_CASE("faster workers take more of the shared steps", "[shared_steps]") {
   auto protocol = GENERATE("async_sgd", "async_diloco", "easgd");
   auto clock = GENERATE("virtual", "real");
   INFO(protocol << ", " << clock);
-  // On the real clock a delay makes it slow, however fast the machine is.
+  // The delay makes worker 0 slow on the real clock, on any machine.
   auto run
     = execute(settings_of(protocol), {fmt::format("clock.kind={}", clock),
                                       "node=[{id=0, factor=4, delay='30ms'}]"});
@@ -75,7 +75,7 @@ TEST_CASE("workers share their steps by how fast they are", "[shared_steps]") {
   CHECK(run.steps[1] + run.steps[2] > 48);
 }
 
-TEST_CASE("a run with shared steps happens again as it was recorded",
+TEST_CASE("a run with shared steps replays",
           "[shared_steps]") {
   auto protocol = GENERATE("async_sgd", "async_diloco", "easgd");
   INFO(protocol);
@@ -85,7 +85,7 @@ TEST_CASE("a run with shared steps happens again as it was recorded",
   check_replays(run);
 }
 
-TEST_CASE("workers end with their server though its last word gets lost",
+TEST_CASE("workers finish even if the server's final message is dropped",
           "[shared_steps]") {
   for (int seed = 1; seed <= 40; ++seed) {
     INFO("seed " << seed);
@@ -98,10 +98,10 @@ TEST_CASE("workers end with their server though its last word gets lost",
   }
 }
 
-TEST_CASE("learning rates of workers go by the steps of all",
+TEST_CASE("learning rate schedules follow the global step count",
           "[shared_steps]") {
-  // The second and third worker make half as many steps again as their epochs
-  // have: by their own steps their rate would be 0 in the end.
+  // Workers 1 and 2 take 1.5 times their nominal steps, so a schedule on local
+  // steps would reach a rate of 0 early.
   list settings{R"(protocol={name="async_diloco", shared_steps=true})",
                 "protocol.local_steps=2",
                 R"(protocol={outer="sgd", outer_lr=0.5, outer_momentum=0})",
@@ -114,10 +114,10 @@ TEST_CASE("learning rates of workers go by the steps of all",
   CHECK_FALSE(at::equal(run.weights[3], run.weights[4]));
 }
 
-TEST_CASE("workers that are alike share steps as if each had its own",
+TEST_CASE("shared steps have no effect with identical workers",
           "[shared_steps]") {
-  // Rounds as long as the run end with each one's share, and rates go by the
-  // steps within them.
+  // A round that spans the run ends at each worker's quota, and the learning
+  // rate follows the steps within it.
   auto protocol = GENERATE("async_diloco", "easgd");
   INFO(protocol);
   auto run = [&](bool shared) {
@@ -132,7 +132,7 @@ TEST_CASE("workers that are alike share steps as if each had its own",
   CHECK(at::equal(one.weights[4], other.weights[4]));
 }
 
-TEST_CASE("a fork cannot begin to share steps", "[shared_steps]") {
+TEST_CASE("a fork cannot enable shared steps", "[shared_steps]") {
   temporary_folder folder;
   auto run = record(folder / "run.caps", {"protocol.name=async_sgd"}, 1);
   recording_file file{run.file};
@@ -141,11 +141,11 @@ TEST_CASE("a fork cannot begin to share steps", "[shared_steps]") {
                     contains("protocol.shared_steps: cannot change"));
 }
 
-TEST_CASE("steps can be shared with one server alone", "[shared_steps]") {
+TEST_CASE("shared steps require a single server", "[shared_steps]") {
   auto settings = settings_of("async_sgd");
   settings.emplace_back("protocol.servers=2");
   CHECK_THROWS_WITH(small_plan(settings),
-                    contains("with shared_steps there can be only one server"));
+                    contains("shared_steps requires a single server"));
 }
 
 } // namespace shared_steps_test

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace packed_words_test {
+namespace delta_codec_test {
 
 using namespace caps;
 
@@ -24,7 +24,7 @@ std::string text_of_floats(const std::vector<float>& x) {
 
 } // namespace
 
-TEST_CASE("whatever is packed comes back as it was", "[packed_words]") {
+TEST_CASE("delta encoding round-trips", "[packed_words]") {
   random_stream stream{7};
   auto noise = [&](size_t size) {
     std::string result;
@@ -37,13 +37,13 @@ TEST_CASE("whatever is packed comes back as it was", "[packed_words]") {
   for (const auto& x : {noise(size), std::string(size, '\0'),
                         std::string(size, '\xff'), std::string(size, '\x80')})
     for (const auto& base : {std::string{}, noise(size), x}) {
-      auto packed = pack(bytes_of_text(x), bytes_of_text(base), word);
-      CHECK(unpack(bytes_of_text(packed), bytes_of_text(base), word, size)
+      auto packed = delta_encode(bytes_of_text(x), bytes_of_text(base), word);
+      CHECK(delta_decode(bytes_of_text(packed), bytes_of_text(base), word, size)
             == x);
     }
 }
 
-TEST_CASE("the nearer the base, the fewer bytes", "[packed_words]") {
+TEST_CASE("a closer delta base compresses better", "[packed_words]") {
   random_stream stream{8};
   std::vector<float> first, near, far;
   for (int i = 0; i < 5000; ++i) {
@@ -56,7 +56,7 @@ TEST_CASE("the nearer the base, the fewer bytes", "[packed_words]") {
   auto base = text_of_floats(first);
   auto size = [&](const std::vector<float>& x, const std::string& from) {
     auto text = text_of_floats(x);
-    return pack(bytes_of_text(text), bytes_of_text(from), word_size::four)
+    return delta_encode(bytes_of_text(text), bytes_of_text(from), word_size::four)
       .size();
   };
   auto apart = [&](const std::vector<float>& x) {
@@ -70,12 +70,12 @@ TEST_CASE("the nearer the base, the fewer bytes", "[packed_words]") {
   CHECK(apart(near) < apart(far));
 }
 
-TEST_CASE("what is no packed snapshot is refused", "[packed_words]") {
+TEST_CASE("malformed encoded snapshots are rejected", "[packed_words]") {
   std::string x(1000, 'x');
-  auto packed = pack(bytes_of_text(x), {}, word_size::four);
+  auto packed = delta_encode(bytes_of_text(x), {}, word_size::four);
   auto refused
     = [](const std::string& bytes, const std::string& base, size_t most) {
-        CHECK_THROWS_AS(unpack(bytes_of_text(bytes), bytes_of_text(base),
+        CHECK_THROWS_AS(delta_decode(bytes_of_text(bytes), bytes_of_text(base),
                                word_size::four, most),
                         data_error);
       };
@@ -92,4 +92,4 @@ TEST_CASE("what is no packed snapshot is refused", "[packed_words]") {
     CHECK(parse_snapshot_encoding(text).text() == text);
 }
 
-} // namespace packed_words_test
+} // namespace delta_codec_test

@@ -32,7 +32,7 @@ TEST_CASE("aliases rename tables, keys and values", "[aliases]") {
           "protocol = {name='dsgd', ratio=0.5, rate=1}",
           "expected"));
   // Relative paths and error messages depend on the source location.
-  CHECK(place_of(layers[0]["model"]["init_from"].node()->source())
+  CHECK(location_of(layers[0]["model"]["init_from"].node()->source())
         == "a.toml:1:18");
 }
 
@@ -48,7 +48,7 @@ TEST_CASE("old and new spellings override each other", "[aliases]") {
                            built_in_components());
   CHECK(got.content.mode == "async");
   CHECK(got.content.max_missed == 8);
-  CHECK(got.content.swap_timeout == "3s");
+  CHECK(got.content.exchange_timeout == "3s");
   REQUIRE(got.places.warnings().size() == 4);
   CHECK_THAT(
     got.places.warnings()[0],
@@ -70,7 +70,7 @@ TEST_CASE("a recorded async_step never waits and does not relax", "[aliases]") {
   auto got = parse_recorded_scenario(
     "swaps.step = 'async_step'\nprotocol.name = '" + protocol + "'", "run.caps",
     {}, built_in_components());
-  auto plan = draw_settled(got.content, got.places).second;
+  auto plan = plan_communication(got.content, got.places).second;
   CHECK(plan.mode == communication_mode::overlap);
   CHECK(plan.dual_relaxation == 1);
   CHECK(got.places.warnings().empty());

@@ -36,7 +36,7 @@ void refuse(const std::string& text, const std::string& expected,
 
 TEST_CASE("an empty scenario has the documented defaults", "[scenario]") {
   auto x = content("");
-  CHECK(x.name.empty()); // load_scenario takes the file's
+  CHECK(x.name.empty()); // load_scenario uses the file name
   CHECK(x.seed == 1);
   CHECK(x.nodes == 3);
   CHECK(x.topology.name() == "ring");
@@ -45,7 +45,7 @@ TEST_CASE("an empty scenario has the documented defaults", "[scenario]") {
   CHECK(x.data.name() == "fashion_mnist");
 }
 
-TEST_CASE("the resolved scenario reads as itself", "[scenario]") {
+TEST_CASE("a resolved scenario round-trips", "[scenario]") {
   for (const auto& text : {std::string{}, std::string{R"(
 name = "a \"quoted\" name\twith \\ and é"
 seed = 7
@@ -91,7 +91,7 @@ drop = 0.25
   CHECK(x.link_overrides[0].link.latency == std::chrono::milliseconds{3});
 }
 
-TEST_CASE("settings of the command line win, the last of them most",
+TEST_CASE("--set overrides the file, and the last override wins",
           "[scenario]") {
   auto text = "seed = 2\n[optimizer]\nlr = 0.5\n";
   auto x = content(text, {"optimizer.lr=0.25", "seed=9", "optimizer.lr=0.125"});
@@ -100,23 +100,23 @@ TEST_CASE("settings of the command line win, the last of them most",
   CHECK(read(text).places.where("seed") == "test.toml:1:8");
   CHECK(read(text).places.where("optimizer.momentum") == "test.toml:2:1");
   CHECK(to_toml(x).find("lr = 0.125") != std::string::npos);
-  // A word needs no quotes, neither do lists.
+  // Bare words and arrays need no quotes.
   CHECK(content("", {"topology.kind=star"}).topology.name() == "star");
   CHECK(content("", {"topology.kind=edges", "topology.edges=[0, 1]"})
           .topology.name()
         == "edges");
 }
 
-TEST_CASE("a component of the command line drops options of another one",
+TEST_CASE("overriding a component drops the original's options",
           "[scenario]") {
-  // dsgd has no option "mu": the file's is for the protocol it names.
+  // "mu" belongs to the file's protocol; dsgd has no such option.
   auto text = "[protocol]\nname = \"c_admm\"\nmu = 3\n";
   CHECK(content(text, {"protocol.name=dsgd"}).protocol.name() == "dsgd");
   refuse("[protocol]\nname = \"dsgd\"\nmu = 3\n",
          "test.toml:3:1: unknown key 'protocol.mu'");
 }
 
-TEST_CASE("a scenario goes over the files it includes", "[scenario]") {
+TEST_CASE("a scenario overrides the files that it includes", "[scenario]") {
   test::temporary_folder folder;
   auto write = [&](const std::string& name, const std::string& text) {
     std::filesystem::create_directories((folder / name).parent_path());
@@ -138,7 +138,7 @@ TEST_CASE("a scenario goes over the files it includes", "[scenario]") {
   CHECK_THAT(x.places.where("optimizer.momentum"), contains("base.toml:4:"));
   write("loop.toml", "include = \"loop.toml\"\n");
   CHECK_THROWS_WITH(load_scenario(folder / "loop.toml", {}, known),
-                    contains("include each other"));
+                    contains("check for an include cycle"));
   write("lost.toml", "seed = 1\ninclude = \"none.toml\"\n");
   CHECK_THROWS_WITH(load_scenario(folder / "lost.toml", {}, known),
                     contains("lost.toml:2:11: include: ")
@@ -148,7 +148,7 @@ TEST_CASE("a scenario goes over the files it includes", "[scenario]") {
                     contains("expected a string, found 5"));
 }
 
-TEST_CASE("wrong values of every type are placed", "[scenario]") {
+TEST_CASE("errors for values of every type include their location", "[scenario]") {
   refuse("seed = 1.5\n", "test.toml:1:8: seed: expected an integer");
   refuse("[optimizer]\nlr = \"x\"\n", "test.toml:2:6: optimizer.lr: expected a "
                                       "number");
@@ -168,7 +168,7 @@ TEST_CASE("wrong values of every type are placed", "[scenario]") {
   refuse("", "--set optimizer=1", {"optimizer=1"});
 }
 
-TEST_CASE("keys of very many parts are refused", "[scenario]") {
+TEST_CASE("deeply nested keys are rejected", "[scenario]") {
   std::string deep = "a";
   for (int i = 1; i < 40'000; ++i)
     deep += i % 2 ? ".\"a\"" : " . a";
@@ -177,7 +177,7 @@ TEST_CASE("keys of very many parts are refused", "[scenario]") {
   refuse("[" + deep + "]\n", "test.toml:1:2: expected a key");
   refuse("x = {" + deep + " = 1}\n", "test.toml:1:6: expected a key");
   refuse("", "...: expected a key of at most 16 parts", {deep + "=1"});
-  // Dots elsewhere are none of a key.
+  // Dots in strings and comments do not count.
   refuse("name = \"" + deep.substr(0, 1) + std::string(100, '.')
            + "\"\n"
              "# a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a\nx = 1.5\n",
@@ -194,7 +194,7 @@ TEST_CASE("every shipped scenario is valid", "[scenario]") {
         || name.ends_with(".study.toml"))
       continue;
     INFO(file.path().string());
-    // Its protocol makes use of all that it says, too.
+    // The protocol must also use every key that is set.
     CHECK_NOTHROW([&] {
       auto loaded = load_scenario(file.path(), {}, known);
       settle(loaded);

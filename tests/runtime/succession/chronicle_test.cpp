@@ -1,4 +1,4 @@
-// What another head of a run is told of it.
+// Tests the log that is replicated to the standby head.
 
 #include "tests/support/catch.hpp"
 
@@ -40,8 +40,8 @@ metrics_row row_of(node_id node, int64_t epoch) {
   return result;
 }
 
-/// Tells one of each kind of the end of an epoch.
-void tell(run_observer& to, int64_t epoch) {
+/// Reports one observation of each kind for the end of an epoch.
+void report_epoch(run_observer& to, int64_t epoch) {
   auto number = static_cast<uint64_t>(10 * epoch);
   for (node_id node : {0, 1})
     to.on_row(row_of(node, epoch));
@@ -54,12 +54,12 @@ void tell(run_observer& to, int64_t epoch) {
 
 } // namespace
 
-TEST_CASE("another head tells the same again, and nothing twice",
+TEST_CASE("a new head replays the log without duplicates",
           "[chronicle]") {
   counter first;
   chronicle before{first};
   before.on_start();
-  tell(before, 1);
+  report_epoch(before, 1);
   view_row view{3, 2s, 1s, 17, {0, 1}, "node 1 is back"};
   view.begun = {1};
   view.donors = {{1, 0}};
@@ -76,7 +76,7 @@ TEST_CASE("another head tells the same again, and nothing twice",
   CHECK(after.letter(0).first == before.letter(0).first);
   CHECK(after.heard().epoch == 1);
   counter second;
-  after.go_on(second);
+  after.resume(second);
   CHECK(second.started == 1);
   CHECK(second.rows == first.rows);
   CHECK(second.edges == first.edges);
@@ -87,8 +87,8 @@ TEST_CASE("another head tells the same again, and nothing twice",
   CHECK(second.finished == 1);
   CHECK(second.taken_over == 1);
 
-  // What nodes say again is known, what comes next is not.
-  tell(after, 1);
+  // Resent observations are dropped; new ones are forwarded.
+  report_epoch(after, 1);
   after.on_finished(0);
   CHECK(second.rows == 2);
   CHECK(second.edges == 1);
@@ -96,17 +96,17 @@ TEST_CASE("another head tells the same again, and nothing twice",
   CHECK(second.said == 1);
   CHECK(second.metrics == 1);
   CHECK(second.finished == 1);
-  tell(after, 2);
+  report_epoch(after, 2);
   CHECK(second.rows == 4);
   CHECK(second.said == 2);
 }
 
-TEST_CASE("another head finds out where the run is", "[chronicle]") {
+TEST_CASE("a new head recovers the progress of the run", "[chronicle]") {
   run_observer nobody;
   chronicle all{nobody};
   all.on_start();
-  tell(all, 1);
-  tell(all, 2);
+  report_epoch(all, 1);
+  report_epoch(all, 2);
   all.on_forgotten(1, {40, 4, {}});
   all.on_view({1, 2s, 1s, 17, {0}, "node 1 gone"});
   all.on_finished(0);
@@ -120,7 +120,7 @@ TEST_CASE("another head finds out where the run is", "[chronicle]") {
   CHECK(past.sent[0].bytes == 200);
   REQUIRE(past.sent[0].edges.size() == 1);
   CHECK(past.sent[0].edges[0].bytes_sent == 70);
-  // What came late over an edge, its receiver has counted.
+  // Missed messages are counted at the receiver.
   REQUIRE(past.sent[1].edges.size() == 1);
   CHECK(past.sent[1].edges[0].missed == 2);
   CHECK(past.forgotten[1].bytes == 40);

@@ -1,4 +1,4 @@
-// What a process keeps for another head of its run.
+// Tests the buffer of messages that are resent after a head failover.
 
 #include "tests/support/catch.hpp"
 
@@ -31,10 +31,10 @@ bool post(unheard_mail& mail, const caf::message& x) {
   return mail.passes(0, -4, x);
 }
 
-/// The epochs of the snapshots that are kept, and a point for all else.
+/// Returns the epoch of each buffered snapshot, and a dot for other messages.
 std::string kept(unheard_mail& mail) {
   std::string result;
-  for (const auto& x : mail.tell_again())
+  for (const auto& x : mail.resend_reports())
     result += x.content.match_elements<node_snapshot>()
                 ? std::to_string(x.content.get_as<node_snapshot>(0).epoch)
                 : ".";
@@ -43,7 +43,7 @@ std::string kept(unheard_mail& mail) {
 
 } // namespace
 
-TEST_CASE("what a head has not heard is kept for the next one",
+TEST_CASE("unacknowledged messages are buffered for the next head",
           "[unheard_mail]") {
   unheard_mail mail;
   CHECK(post(mail, caf::make_message(process_wired{0})));
@@ -52,14 +52,14 @@ TEST_CASE("what a head has not heard is kept for the next one",
   CHECK(post(mail, snapshot(2)));
   CHECK(post(mail, snapshot(3)));
   CHECK(kept(mail) == ".1.23");
-  // It may have been on its way when the head spoke.
+  // Messages may still have been in flight at the first acknowledgment.
   mail.forget({2, -1});
   CHECK(kept(mail) == ".1.23");
   mail.forget({2, -1});
   CHECK(kept(mail) == "3");
 }
 
-TEST_CASE("rounds are forgotten as epochs are", "[unheard_mail]") {
+TEST_CASE("acknowledged rounds are removed like epochs", "[unheard_mail]") {
   unheard_mail mail;
   for (int64_t round : {5, 10, 15})
     post(mail, report(round));
@@ -68,7 +68,7 @@ TEST_CASE("rounds are forgotten as epochs are", "[unheard_mail]") {
   CHECK(mail.size() == 1);
 }
 
-TEST_CASE("last words are kept, and those of the moment are not",
+TEST_CASE("final messages are buffered, transient ones are not",
           "[unheard_mail]") {
   unheard_mail mail;
   post(mail, snapshot(4, true));
@@ -82,7 +82,7 @@ TEST_CASE("last words are kept, and those of the moment are not",
   CHECK(kept(mail) == "4..");
 }
 
-TEST_CASE("another head hears nothing before it has asked", "[unheard_mail]") {
+TEST_CASE("messages are held until the new head requests a resend", "[unheard_mail]") {
   unheard_mail mail;
   CHECK(post(mail, snapshot(1)));
   mail.change();

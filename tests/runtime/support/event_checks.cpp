@@ -12,8 +12,8 @@ namespace fs = std::filesystem;
 
 using row = std::map<std::string, std::string>;
 
-/// Columns of metrics.csv that are about one node, and their tags.
-const std::map<std::string, std::string> own_columns{
+/// Per-node columns of metrics.csv and their tags.
+const std::map<std::string, std::string> node_columns{
   {"epoch", "epoch"},
   {"train_loss", "loss/train"},
   {"val_loss", "loss/validation"},
@@ -24,16 +24,16 @@ const std::map<std::string, std::string> own_columns{
   {"bytes_sent", "bytes_sent"},
   {"lr", "learning_rate"}};
 
-/// Those that are about all.
+/// Run-wide columns and their tags.
 const std::map<std::string, std::string> common_columns{
   {"consensus_distance", "consensus_distance"},
   {"mean_model_test_acc", "accuracy/test_of_mean_model"}};
 
 /// Columns that say where a line stands and how much it weighs.
-const std::set<std::string> places{"node", "step", "virtual_time", "wall_time",
+const std::set<std::string> index_columns{"node", "step", "virtual_time", "wall_time",
                                    "train_samples"};
 
-/// The lines of one node.
+/// Returns the rows of one node.
 std::vector<row> rows_of(const csv_table& table, const std::string& node) {
   std::vector<row> result;
   for (const auto& x : table.rows)
@@ -75,9 +75,9 @@ events_by_tag check_node(const fs::path& run, const fs::path& session,
   auto table = read_csv(run / "metrics.csv");
   auto events = read_event_folder(session / name);
   for (const auto& column : table.columns) {
-    if (places.contains(column) || common_columns.contains(column))
+    if (index_columns.contains(column) || common_columns.contains(column))
       continue;
-    check_column(rows_of(table, node), column, events, own_columns.at(column),
+    check_column(rows_of(table, node), column, events, node_columns.at(column),
                  start_of(session));
   }
   return events;
@@ -94,10 +94,10 @@ events_by_tag check_mean(const fs::path& run, const fs::path& session) {
   for (const auto& x : table.rows)
     epochs[std::stoi(x.at("epoch"))].push_back(x);
   for (const auto& column : table.columns) {
-    if (places.contains(column))
+    if (index_columns.contains(column))
       continue;
     INFO(column);
-    auto tag = own_columns.contains(column) ? own_columns.at(column)
+    auto tag = node_columns.contains(column) ? node_columns.at(column)
                                             : common_columns.at(column);
     size_t i = 0;
     for (const auto& [epoch, rows] : epochs) {
@@ -120,7 +120,7 @@ events_by_tag check_mean(const fs::path& run, const fs::path& session) {
   return events;
 }
 
-std::map<int, double> counts_in(const read_histogram& x) {
+std::map<int, double> counts_in(const parsed_histogram& x) {
   std::map<int, double> result;
   for (size_t i = 0; i < x.counts.size(); ++i)
     if (x.counts[i] > 0)

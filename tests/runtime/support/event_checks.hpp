@@ -11,36 +11,34 @@
 
 namespace caps::test {
 
-/// The values in a folder, by tags.
-using events_by_tag = std::map<std::string, std::vector<read_value>>;
+/// The TensorBoard values in a directory, by tag.
+using events_by_tag = std::map<std::string, std::vector<parsed_summary_value>>;
 
-/// When a run began: the time of the first event of its session.
+/// Returns the start time of a run: that of its session's first event.
 double start_of(const std::filesystem::path& session);
 
-/// Checks that a column of some lines is in `events` under a tag, and nothing
-/// else is; takes it out of there.
+/// Checks that the values under `tag` equal a CSV column, then erases the tag.
 void check_column(const std::vector<std::map<std::string, std::string>>& rows,
                   const std::string& column, events_by_tag& events,
                   const std::string& tag, double start);
 
-/// Checks that the folder `name` of a session holds the lines of a node in
-/// metrics.csv of a run; gives what it holds besides.
+/// Checks the subdirectory `name` of a session against a node's rows in
+/// metrics.csv, and returns the remaining tags.
 events_by_tag check_node(const std::filesystem::path& run,
                          const std::filesystem::path& session,
                          const std::string& node, const std::string& name);
 
-/// The same of the folder of the mean, and the means of all lines of each
-/// epoch.
+/// Like `check_node`, for the "mean" subdirectory and the per-epoch means.
 events_by_tag check_mean(const std::filesystem::path& run,
                          const std::filesystem::path& session);
 
-/// What was counted how often.
-std::map<int, double> counts_in(const read_histogram& x);
+/// Returns the nonzero counts of a histogram, by value.
+std::map<int, double> counts_in(const parsed_histogram& x);
 
-/// How many messages of a recording were how many updates old.
+/// Returns the staleness histogram of a recording's messages.
 std::map<int, double> recorded_staleness(const std::filesystem::path& file);
 
-/// What is in a folder.
+/// Returns the names of a directory's entries.
 std::set<std::string> names_in(const std::filesystem::path& folder);
 
 } // namespace caps::test

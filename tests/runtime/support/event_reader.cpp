@@ -11,17 +11,17 @@ namespace caps::test {
 
 namespace {
 
-uint64_t little_end_first(std::string_view raw) {
+uint64_t read_little_endian(std::string_view raw) {
   uint64_t result = 0;
   for (auto i = raw.size(); i > 0; --i)
     result = result << 8 | static_cast<unsigned char>(raw[i - 1]);
   return result;
 }
 
-/// Takes what comes next off the front of `raw`.
+/// Removes and returns the first `size` bytes of `raw`.
 std::string_view take(std::string_view& raw, uint64_t size) {
   if (raw.size() < size)
-    throw std::runtime_error("something ends too early");
+    throw std::runtime_error("unexpected end of data");
   auto result = raw.substr(0, size);
   raw.remove_prefix(size);
   return result;
@@ -30,19 +30,19 @@ std::string_view take(std::string_view& raw, uint64_t size) {
 uint64_t take_varint(std::string_view& raw) {
   uint64_t result = 0;
   for (int shift = 0; shift < 64; shift += 7) {
-    auto byte = little_end_first(take(raw, 1));
+    auto byte = read_little_endian(take(raw, 1));
     result |= (byte & 0x7F) << shift;
     if (byte < 0x80)
       return result;
   }
-  throw std::runtime_error("a number has no end");
+  throw std::runtime_error("unterminated varint");
 }
 
 template <class Number>
 Number number_in(std::string_view raw) {
   Number result;
   if (raw.size() != sizeof result)
-    throw std::runtime_error("a number of another size");
+    throw std::runtime_error("wrong size for a fixed-width number");
   std::memcpy(&result, raw.data(), sizeof result);
   return result;
 }
@@ -71,17 +71,17 @@ std::vector<double> doubles_of(const wire_field& x) {
   throw std::runtime_error("field " + std::to_string(x.number) + " of " + of);
 }
 
-/// The fields of a message that has each of these numbers once at most.
+/// Parses a message without repeated fields.
 std::map<uint32_t, wire_field> single_fields(std::string_view raw) {
   std::map<uint32_t, wire_field> result;
   for (auto& x : read_message(raw))
     if (!result.emplace(x.number, x).second)
-      unknown(x, "a message, again");
+      unknown(x, "a message is repeated");
   return result;
 }
 
-read_histogram histogram_in(const std::string& raw) {
-  read_histogram result;
+parsed_histogram histogram_in(const std::string& raw) {
+  parsed_histogram result;
   for (const auto& x : read_message(raw))
     switch (x.number) {
       case 1:
@@ -111,19 +111,19 @@ read_histogram histogram_in(const std::string& raw) {
   return result;
 }
 
-/// A tensor of no floats, which is what TensorBoard itself puts beside the
-/// settings of a session: type 1 (float), one dimension of size 0.
+/// Checks for the empty tensor that TensorBoard attaches to hyperparameters:
+/// dtype 1 (float), shape [0].
 void check_empty_tensor(const std::string& raw) {
   auto fields = single_fields(raw);
   auto dimensions = read_message(bytes_of(fields.at(2)));
   if (fields.size() != 2 || integer_of(fields.at(1)) != 1
       || dimensions.size() != 1 || dimensions.front().number != 2
       || bytes_of(dimensions.front()) != "")
-    throw std::runtime_error("another tensor");
+    throw std::runtime_error("expected an empty float tensor");
 }
 
-read_value value_in(const std::string& raw) {
-  read_value result;
+parsed_summary_value value_in(const std::string& raw) {
+  parsed_summary_value result;
   for (const auto& [number, x] : single_fields(raw))
     switch (number) {
       case 1:
@@ -150,10 +150,10 @@ read_value value_in(const std::string& raw) {
   return result;
 }
 
-/// What is in a field of the plug-in data of HPARAMS.
-std::string hparams_field(const read_value& x, uint32_t number) {
+/// Returns a field of the HPARAMS plugin data.
+std::string hparams_field(const parsed_summary_value& x, uint32_t number) {
   if (x.plugin != "hparams")
-    throw std::runtime_error(x.tag + " is for the plug-in " + x.plugin);
+    throw std::runtime_error(x.tag + " is for the plugin " + x.plugin);
   return bytes_of(single_fields(x.content).at(number));
 }
 
@@ -199,24 +199,24 @@ std::vector<wire_field> read_message(std::string_view raw) {
 std::vector<std::string> read_records(const std::filesystem::path& file) {
   auto take_checked = [](std::string_view& from, uint64_t size) {
     auto raw = take(from, size);
-    auto masked = static_cast<uint32_t>(little_end_first(take(from, 4)));
+    auto masked = static_cast<uint32_t>(read_little_endian(take(from, 4)));
     auto turned = masked - 0xA282EAD8;
     if ((turned >> 17 | turned << 15) != crc32c(raw))
-      throw std::runtime_error("a checksum is wrong");
+      throw std::runtime_error("checksum mismatch");
     return raw;
   };
   auto text = read_text(file);
   std::string_view rest = text;
   std::vector<std::string> result;
   while (!rest.empty()) {
-    auto size = little_end_first(take_checked(rest, 8));
+    auto size = read_little_endian(take_checked(rest, 8));
     result.emplace_back(take_checked(rest, size));
   }
   return result;
 }
 
-std::vector<read_value> read_events(const std::filesystem::path& file) {
-  std::vector<read_value> result;
+std::vector<parsed_summary_value> read_events(const std::filesystem::path& file) {
+  std::vector<parsed_summary_value> result;
   auto is_first = true;
   for (const auto& record : read_records(file)) {
     auto fields = single_fields(record);
@@ -252,16 +252,16 @@ std::filesystem::path event_file_in(const std::filesystem::path& folder) {
   return found.front();
 }
 
-std::map<std::string, std::vector<read_value>>
+std::map<std::string, std::vector<parsed_summary_value>>
 read_event_folder(const std::filesystem::path& folder) {
-  std::map<std::string, std::vector<read_value>> result;
+  std::map<std::string, std::vector<parsed_summary_value>> result;
   for (auto& x : read_events(event_file_in(folder)))
     result[x.tag].push_back(std::move(x));
   return result;
 }
 
 std::map<std::string, std::string>
-read_session_settings(const read_value& start) {
+read_session_settings(const parsed_summary_value& start) {
   std::map<std::string, std::string> result;
   for (const auto& x : read_message(hparams_field(start, 3))) {
     if (x.number != 1)
@@ -282,7 +282,7 @@ read_session_settings(const read_value& start) {
   return result;
 }
 
-std::map<std::string, uint64_t> read_columns(const read_value& experiment) {
+std::map<std::string, uint64_t> read_columns(const parsed_summary_value& experiment) {
   std::map<std::string, uint64_t> result;
   for (const auto& x : read_message(hparams_field(experiment, 2)))
     if (x.number == 4) {
@@ -292,7 +292,7 @@ std::map<std::string, uint64_t> read_columns(const read_value& experiment) {
   return result;
 }
 
-std::vector<std::string> read_outcomes(const read_value& experiment) {
+std::vector<std::string> read_metric_tags(const parsed_summary_value& experiment) {
   std::vector<std::string> result;
   for (const auto& x : read_message(hparams_field(experiment, 2)))
     if (x.number == 5) {
@@ -302,7 +302,7 @@ std::vector<std::string> read_outcomes(const read_value& experiment) {
   return result;
 }
 
-uint64_t read_status(const read_value& end) {
+uint64_t read_status(const parsed_summary_value& end) {
   return integer_of(single_fields(hparams_field(end, 4)).at(1));
 }
 

@@ -23,11 +23,11 @@ std::string program_path() {
   return CAPS_RUNTIME_PROGRAM;
 }
 
-workshop::workshop(const std::string& text) {
+cli_sandbox::cli_sandbox(const std::string& text) {
   write_text(path() / "scenario.toml", text);
 }
 
-process_result workshop::caps(const std::vector<std::string>& arguments,
+process_result cli_sandbox::caps(const std::vector<std::string>& arguments,
                               process_options options) const {
   std::vector<std::string> all{program_path()};
   all.insert(all.end(), arguments.begin(), arguments.end());
@@ -36,19 +36,19 @@ process_result workshop::caps(const std::vector<std::string>& arguments,
 }
 
 std::vector<std::string>
-workshop::training(const std::vector<std::string>& more) const {
+cli_sandbox::training(const std::vector<std::string>& more) const {
   std::vector<std::string> result{"--scenario", "scenario.toml", "--out",
                                   "out"};
   result.insert(result.end(), more.begin(), more.end());
   return result;
 }
 
-process_result workshop::train(const std::vector<std::string>& more,
+process_result cli_sandbox::train(const std::vector<std::string>& more,
                                const process_options& options) const {
   return caps(training(more), options);
 }
 
-std::unique_ptr<process> workshop::start(const std::vector<std::string>& more,
+std::unique_ptr<process> cli_sandbox::start(const std::vector<std::string>& more,
                                          process_options options) const {
   auto arguments = training(more);
   arguments.insert(arguments.begin(), program_path());
@@ -56,7 +56,7 @@ std::unique_ptr<process> workshop::start(const std::vector<std::string>& more,
   return std::make_unique<process>(arguments, options);
 }
 
-bool log_says(const std::filesystem::path& folder, const std::string& text,
+bool wait_for_log(const std::filesystem::path& folder, const std::string& text,
               int times) {
   return wait_until([&] {
     auto log = read_text(folder / "log.txt");

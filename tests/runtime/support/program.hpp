@@ -10,8 +10,8 @@
 
 namespace caps::test {
 
-/// A scenario that trains in a few hundredths of a second: three nodes, ten
-/// steps of an MLP on small generated pictures, two epochs.
+/// A scenario that trains in tens of milliseconds: three nodes, an MLP on small
+/// synthetic images, ten steps in two epochs.
 inline const std::string tiny_scenario = R"(name = "tiny"
 [nodes]
 count = 3
@@ -32,11 +32,11 @@ batch = 20
 /// Path of caps_runtime.
 std::string program_path();
 
-/// A folder to run caps_runtime in.
-class workshop {
+/// A temporary working directory for running `caps_runtime`.
+class cli_sandbox {
 public:
-  /// Starts with `text` in scenario.toml.
-  explicit workshop(const std::string& text = tiny_scenario);
+  /// Writes `text` to scenario.toml.
+  explicit cli_sandbox(const std::string& text = tiny_scenario);
 
   std::filesystem::path path() const { return folder_.path(); }
 
@@ -44,15 +44,15 @@ public:
     return path() / name;
   }
 
-  /// Runs the program in the folder with these arguments.
+  /// Runs the program in the directory and waits for it.
   process_result caps(const std::vector<std::string>& arguments,
                       process_options options = {}) const;
 
-  /// Runs scenario.toml into "out" with further arguments.
+  /// Runs scenario.toml with extra arguments and the output directory "out".
   process_result train(const std::vector<std::string>& more = {},
                        const process_options& options = {}) const;
 
-  /// Starts what `train` runs.
+  /// Like `train`, but returns without waiting.
   std::unique_ptr<process> start(const std::vector<std::string>& more,
                                  process_options options = {}) const;
 
@@ -63,12 +63,12 @@ private:
   temporary_folder folder_;
 };
 
-/// Waits until the log of the run with results in `folder` has a text so many
-/// times; returns whether it came to that.
-bool log_says(const std::filesystem::path& folder, const std::string& text,
+/// Waits until `text` occurs `times` times in the log.txt in `folder`; returns
+/// false on timeout.
+bool wait_for_log(const std::filesystem::path& folder, const std::string& text,
               int times = 1);
 
-/// A CSV file: the column names, then the fields of each line by column.
+/// A parsed CSV file, with rows keyed by column name.
 struct csv_table {
   std::vector<std::string> columns;
   std::vector<std::map<std::string, std::string>> rows;
@@ -76,7 +76,7 @@ struct csv_table {
 
 csv_table read_csv(const std::filesystem::path& file);
 
-/// The file without a column, as text.
+/// Returns the text of a CSV file without `column`.
 std::string csv_without(const std::filesystem::path& file,
                         const std::string& column);
 

@@ -42,10 +42,10 @@ compute.step_time = "10ms"
 recording.snapshot_steps = 0
 )";
 
-/// Keeps what a recording must not change.
-class result_keeper final : public run_observer {
+/// Collects the results that recording must not affect.
+class final_weights_collector final : public run_observer {
 public:
-  explicit result_keeper(recorded_run& result) : result_(result) {}
+  explicit final_weights_collector(recorded_run& result) : result_(result) {}
 
   void on_snapshot(const node_snapshot& x) override {
     if (!x.final)
@@ -76,8 +76,8 @@ recorded_run record(const std::filesystem::path& file,
 
 namespace {
 
-/// Runs a plan with a recording, which says `more` about it, and which begins
-/// as `original` up to event `after`. `execute` runs it.
+/// Records the run that `execute` performs. The recording has the extra
+/// metadata `more` and copies `original` up to event `after`.
 template <class F>
 recorded_run record_as(const std::filesystem::path& file, run_plan& plan,
                        const std::map<std::string, std::string>& more,
@@ -98,14 +98,14 @@ recorded_run record_as(const std::filesystem::path& file, run_plan& plan,
       after,
       plan.content.recording_steps,
       plan.content.recording_budget};
-    auto facts = facts_of(plan);
+    auto facts = recording_metadata_of(plan);
     for (const auto& [key, value] : more)
       facts.meta[key] = value;
     recording = &all.add<recorder>(options, std::move(facts));
     if (recording->wants_events())
       plan.environment->events = recording;
   }
-  all.add<result_keeper>(result);
+  all.add<final_weights_collector>(result);
   result.end = execute(all);
   if (recording != nullptr)
     result.outcome = recording->outcome();
@@ -138,12 +138,12 @@ recorded_run fork(const recorded_run& original,
   std::map<std::string, std::string> more;
   if (!changes.empty())
     more["changes"] = to_json(changes);
-  std::optional<run_state> state;
+  std::optional<run_snapshot> state;
   if (start == fork_start::last_state)
-    state = state_before(source, after);
+    state = run_snapshot_before(source, after);
   auto from = state ? state->position : 0;
   auto run = [&](run_observer& all) {
-    fork_watch watch{source,  plan, after, plan.environment->events,
+    fork_driver watch{source,  plan, after, plan.environment->events,
                      nullptr, from};
     run_settings own;
     own.threads = 2;
@@ -156,7 +156,7 @@ recorded_run fork(const recorded_run& original,
 }
 
 recorded_run go_on(const recorded_run& original,
-                   const std::filesystem::path& file, const run_state& from) {
+                   const std::filesystem::path& file, const run_snapshot& from) {
   recording_file source{original.file};
   auto plan = plan_of(source, built_in_components());
   return record_as(file, plan, {}, &source, from.position,
@@ -234,10 +234,10 @@ void check_replays(const recorded_run& run) {
   INFO(report.text());
   CHECK_FALSE(report.first);
   CHECK(report.events == run.outcome.events);
-  // And event by event.
+  // Replay event by event.
   auto other = plan_of(file, known);
-  rerun again{other, 1, rerun_facts_of(file, other)};
-  event_rows rows{file};
+  rerun again{other, 1, load_rerun_inputs(file, other)};
+  event_reader rows{file};
   for (event_row x; rows.next(x);) {
     auto found = again.handle(x);
     INFO((found ? found->text() : ""));

@@ -14,17 +14,18 @@
 
 namespace caps::test {
 
-/// A run and what was kept of it.
+/// The results and recording of a test run.
 struct recorded_run {
   std::filesystem::path file;
   run_end end;
   recording_outcome outcome;
-  /// What the recorder said went wrong.
+  /// Errors reported by the recorder.
   std::vector<std::string> failures;
-  /// The last parameters of every node, as bytes.
+  /// The final parameters of every node, as bytes.
   std::map<node_id, std::string> weights;
   uint64_t bytes_sent = 0;
-  /// Of a fork: the event after which it went on; 0 if it started again.
+  /// For a fork, the event of the snapshot that it resumed from; 0 if it
+  /// re-executed from the start.
   int64_t from = 0;
 };
 
@@ -35,36 +36,35 @@ enum class fork_start : uint8_t { last_state, first_event };
 /// `settings` override keys.
 run_plan small_plan(const std::vector<std::string>& settings);
 
-/// Runs `small_plan` and records it as its keys say.
+/// Runs and records `small_plan(settings)`.
 recorded_run record(const std::filesystem::path& file,
                     const std::vector<std::string>& settings, size_t threads);
 
-/// The same for a plan that is there; the recording says of it what `facts`
-/// say.
+/// Runs and records `plan`; `facts` override the recording's metadata.
 recorded_run record(const std::filesystem::path& file, run_plan& plan,
                     size_t threads,
                     const std::map<std::string, std::string>& facts = {});
 
-/// Forks a recorded run after an event; throws what `prepare_fork` throws.
+/// Forks a recorded run after an event. Propagates errors from `prepare_fork`.
 recorded_run fork(const recorded_run& original,
                   const std::filesystem::path& file, int64_t after,
                   const std::vector<std::string>& settings,
                   fork_start start = fork_start::last_state);
 
-/// Has a recorded run on the real clock go on from one of its states; throws
-/// what `run_real` throws.
+/// Resumes a real-clock run from a run snapshot. Propagates errors from
+/// `run_real`.
 recorded_run go_on(const recorded_run& original,
-                   const std::filesystem::path& file, const run_state& from);
+                   const std::filesystem::path& file, const run_snapshot& from);
 
-/// All rows of a table as text, without what differs from run to run.
+/// Returns all rows of a table as text, without wall-clock times.
 std::vector<std::string> contents(const recorded_run& run,
                                   const std::string& table);
 
 /// All rows of the table `event`.
 std::vector<event_row> events_of(const recorded_run& run);
 
-/// Runs a recording again, forks included, as a whole and event by event, and
-/// checks that all happens as it was recorded.
+/// Checks that a recording or fork replays exactly, both as a whole and event
+/// by event.
 void check_replays(const recorded_run& run);
 
 } // namespace caps::test

@@ -157,14 +157,14 @@ bool averages(const reference& x, const std::string& protocol) {
          && std::ranges::find(others, protocol) == others.end();
 }
 
-/// Who talks to whom and when, where the nodes are peers.
+/// Returns the topology and exchange schedule of a peer-to-peer run as TOML.
 std::string graph_of(const reference& x, const std::string& protocol) {
   std::vector<int64_t> ends;
   for (size_t i = 0; i < x.nodes; ++i)
-    for (auto j : x.neighbours[i])
+    for (auto j : x.neighbors[i])
       if (static_cast<int64_t>(i) < j)
         ends.insert(ends.end(), {static_cast<int64_t>(i), j});
-  // Only what the protocol makes use of may be said.
+  // Keys that the protocol does not use would be rejected.
   auto mixing = averages(x, protocol)
                   ? fmt::format("mixing = \"{}\"\n", x.mixing)
                   : std::string{};
@@ -191,8 +191,8 @@ std::string scenario_of(const reference& x, int64_t steps) {
                                   : "");
 }
 
-/// All losses as one dataset; node i owns a run of rows.
-void put_in_losses(const reference& x, run_plan& plan) {
+/// Combines all losses into one dataset, with a contiguous shard per node.
+void inject_losses(const reference& x, run_plan& plan) {
   std::vector<double> rows, targets;
   for (size_t i = 0; i < x.nodes; ++i) {
     const auto& loss = x.losses[i];
@@ -212,23 +212,23 @@ void put_in_losses(const reference& x, run_plan& plan) {
   plan.environment->steps_per_epoch = 1;
 }
 
-/// The order of neighbours decides the order of averages and turns.
-void put_in_order(const reference& x, run_plan& plan) {
+/// The neighbor order determines the order of averaging and of exchanges.
+void inject_neighbor_order(const reference& x, run_plan& plan) {
   for (size_t i = 0; i < x.nodes; ++i) {
     auto& node = plan.nodes[i];
-    auto before = node.in_neighbours;
-    node.in_neighbours.clear();
-    node.out_neighbours.clear();
-    for (auto j : x.neighbours[i]) {
+    auto before = node.in_neighbors;
+    node.in_neighbors.clear();
+    node.out_neighbors.clear();
+    for (auto j : x.neighbors[i]) {
       auto id = static_cast<node_id>(j);
-      node.in_neighbours.push_back(
-        *std::ranges::find(before, id, &neighbour::id));
-      node.out_neighbours.push_back(id);
+      node.in_neighbors.push_back(
+        *std::ranges::find(before, id, &neighbor::id));
+      node.out_neighbors.push_back(id);
     }
   }
-  plan.environment->swaps.schedule
-    = after_rounds(plan.content.swaps.recipe()->make({x.neighbours, false, 1}),
-                   plan.content.protocol.recipe()->local_steps());
+  plan.environment->communication.schedule
+    = with_local_steps(plan.content.communication.factory()->make({x.neighbors, false, 1}),
+                   plan.content.protocol.factory()->local_steps());
 }
 
 class trajectory_recorder final : public run_observer {
@@ -259,9 +259,9 @@ run_plan plan_of(const reference& x, int64_t steps,
                                        built_in_components()));
   plan.model = std::make_shared<flat_regression>(x.layout);
   plan.environment->model = plan.model;
-  put_in_losses(x, plan);
+  inject_losses(x, plan);
   if (x.center.empty())
-    put_in_order(x, plan);
+    inject_neighbor_order(x, plan);
   auto& servers = plan.environment->servers;
   auto count = static_cast<int64_t>(servers.size());
   for (int64_t i = 0; i < count; ++i) {

@@ -11,7 +11,7 @@ using nlohmann::json;
 
 namespace {
 
-/// Where a page leads to or takes something from.
+/// Returns the URLs that a page links to or loads.
 std::set<std::string> references_in(const std::string& page) {
   std::set<std::string> result;
   for (const auto& x : parse_xml(page))
@@ -41,17 +41,17 @@ lr = 0.02
 test_length = 300
 )";
 
-json report(const workshop& shop, std::vector<std::string> arguments) {
+json report(const cli_sandbox& sandbox, std::vector<std::string> arguments) {
   arguments.insert(arguments.begin(), "report");
   arguments.insert(arguments.end(), {"--json", "--force"});
-  auto got = shop.caps(arguments);
+  auto got = sandbox.caps(arguments);
   CHECK(got.err == "");
   REQUIRE(got.code == 0);
   return json::parse(got.out);
 }
 
-json summary_of(const workshop& shop, const std::string& folder) {
-  return json::parse(read_text(shop / folder / "summary.json"));
+json summary_of(const cli_sandbox& sandbox, const std::string& folder) {
+  return json::parse(read_text(sandbox / folder / "summary.json"));
 }
 
 void check_self_contained(const std::string& page) {

@@ -9,19 +9,18 @@
 
 namespace caps::test {
 
-/// Three peers on some hundred pictures, two epochs.
+/// Three peers, a few hundred images, two epochs.
 extern const std::string reported_scenario;
 
-/// What `caps_runtime report ARGUMENTS --json --force` prints; fails the test
-/// unless it ends well and without a word of complaint.
-nlohmann::json report(const workshop& shop, std::vector<std::string> arguments);
+/// Returns the output of `caps_runtime report ARGUMENTS --json --force`. Fails
+/// the test on an error or warning.
+nlohmann::json report(const cli_sandbox& sandbox, std::vector<std::string> arguments);
 
 /// A run's summary.json.
-nlohmann::json summary_of(const workshop& shop,
+nlohmann::json summary_of(const cli_sandbox& sandbox,
                           const std::string& folder = "out");
 
-/// Checks that a page is one file for everything: no script, no style or
-/// picture from elsewhere, no link but those within it.
+/// Checks that a page has no scripts and no external styles, images or links.
 void check_self_contained(const std::string& page);
 
 } // namespace caps::test

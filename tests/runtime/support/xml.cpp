@@ -9,7 +9,7 @@ namespace caps::test {
 
 namespace {
 
-/// Reads a document from left to right.
+/// A single-pass XML parser.
 class xml_reader {
 public:
   explicit xml_reader(const std::string& text) : text_(text) {}
@@ -23,7 +23,7 @@ public:
       else
         character();
     if (!open_.empty())
-      fail("no end of <" + result_[open_.back()].name + ">");
+      fail("unclosed <" + result_[open_.back()].name + ">");
     if (result_.empty())
       fail("no element");
     return result_;
@@ -64,11 +64,11 @@ private:
     at_ += std::strlen(what);
   }
 
-  /// One character of a text or of a value.
+  /// Reads one character or entity of text or of an attribute value.
   std::string plain() {
     auto c = static_cast<unsigned char>(text_[at_]);
     if (c == '<' || (c < 0x20 && c != '\n' && c != '\t'))
-      fail("a character that may not be here");
+      fail("invalid character");
     if (c != '&')
       return {text_[at_++]};
     for (auto entity : {"&amp;", "&lt;", "&gt;", "&quot;", "&#39;"})
@@ -76,7 +76,7 @@ private:
         at_ += std::strlen(entity);
         return entity;
       }
-    fail("an entity that XML does not know");
+    fail("unknown entity");
   }
 
   void character() {
@@ -94,7 +94,7 @@ private:
       skip_space();
       expect(">");
       if (open_.empty() || result_[open_.back()].name != own)
-        fail("</" + own + "> ends what has not begun");
+        fail("</" + own + "> has no matching start tag");
       open_.pop_back();
       return;
     }
@@ -119,13 +119,13 @@ private:
       value += plain();
     expect("\"");
     if (!to.attributes.emplace(key, value).second)
-      fail(key + " is there twice");
+      fail(key + " is a duplicate attribute");
   }
 
   const std::string& text_;
   size_t at_ = 0;
   std::vector<xml_element> result_;
-  /// Places of those that have not ended.
+  /// Indices of the open elements.
   std::vector<size_t> open_;
 };
 

@@ -6,18 +6,17 @@
 
 namespace caps::test {
 
-/// An element of a document: its start, wherever it stands.
+/// An XML element, without its children.
 struct xml_element {
   std::string name;
   std::map<std::string, std::string> attributes;
-  /// The text in it that is in no element within it, entities as written.
+  /// Text directly inside the element; entities are not decoded.
   std::string text;
 };
 
-/// All elements of a text that must be well-formed XML, in the order of their
-/// starts; fails the test at the first place that is not: an end without its
-/// start, an attribute twice or without quotes, a character or an entity that
-/// may not be there. Comments and declarations but a first DOCTYPE are refused.
+/// Returns all elements in document order. Fails the test on unbalanced tags,
+/// duplicate or unquoted attributes, invalid characters or entities, comments,
+/// and declarations other than a leading DOCTYPE.
 std::vector<xml_element> parse_xml(const std::string& text);
 
 } // namespace caps::test

@@ -1,4 +1,4 @@
-// Records and events, read back bit by bit; and what becomes of a run's rows.
+// Tests the TensorBoard file format and the conversion of metrics to events.
 
 #include "tests/support/catch.hpp"
 
@@ -32,7 +32,7 @@ metrics_row row_of(node_id node, int64_t epoch, double loss) {
   return result;
 }
 
-/// Training losses of the mean, as far as they are written.
+/// Returns the mean training losses written so far.
 std::vector<float> mean_losses(const temporary_folder& folder) {
   std::vector<float> result;
   if (!std::filesystem::exists(folder / "events/mean"))
@@ -45,7 +45,7 @@ std::vector<float> mean_losses(const temporary_folder& folder) {
 
 } // namespace
 
-TEST_CASE("checksums of records are the published ones", "[event_files]") {
+TEST_CASE("record checksums match published test vectors", "[event_files]") {
   std::string zeros(32, '\0'), ones(32, '\xFF'), rising;
   for (char i = 0; i < 32; ++i)
     rising += i;
@@ -61,7 +61,7 @@ TEST_CASE("checksums of records are the published ones", "[event_files]") {
   }
 }
 
-TEST_CASE("a record stands between its length and checksums", "[event_files]") {
+TEST_CASE("records are framed by their length and checksums", "[event_files]") {
   temporary_folder folder;
   record_file out{folder / "records"};
   CHECK(read_text(folder / "records") == "");
@@ -77,7 +77,7 @@ TEST_CASE("a record stands between its length and checksums", "[event_files]") {
   CHECK(records[0] == "abc");
   CHECK(records[1] == "");
   CHECK(records[2] == std::string(70'000, 'x'));
-  // A reader that sees no damage would prove nothing.
+  // Check that the test reader detects corruption.
   text = read_text(folder / "records");
   for (size_t i : {0, 9, 13, 16, 20, 1'000}) {
     auto damaged = text;
@@ -88,7 +88,7 @@ TEST_CASE("a record stands between its length and checksums", "[event_files]") {
   CHECK_THROWS_AS(record_file(folder / "no" / "folder"), error);
 }
 
-TEST_CASE("events hold what was measured, and when", "[event_files]") {
+TEST_CASE("events contain values, steps and times", "[event_files]") {
   temporary_folder folder;
   {
     event_file out{folder / "events", 1'700'000'000.5};
@@ -123,7 +123,7 @@ TEST_CASE("events hold what was measured, and when", "[event_files]") {
   CHECK(events[4].step == -1);
 }
 
-TEST_CASE("settings are what the values of a scenario say", "[event_files]") {
+TEST_CASE("hyperparameters are extracted from the scenario", "[event_files]") {
   auto all = hyperparameters_of(R"(name = "x"
 seed = 7
 [data]
@@ -170,13 +170,13 @@ from = 1
   CHECK_THROWS_AS(hyperparameters_of("seed =", "here"), input_error);
 }
 
-TEST_CASE("the columns are what any session has", "[event_files]") {
+TEST_CASE("HPARAMS columns are the union over all sessions", "[event_files]") {
   std::vector<hyperparameters> sessions{
     {{"a", 1.}, {"b", true}, {"c", 2.}},
     {{"c", std::string{"inf"}}, {"d", std::string{"ring"}}}};
   auto value = experiment_value(sessions, 5);
   CHECK(value.tag == "_hparams_/experiment");
-  read_value read;
+  parsed_summary_value read;
   read.plugin = value.plugin;
   read.content = value.content;
   CHECK(
@@ -184,9 +184,9 @@ TEST_CASE("the columns are what any session has", "[event_files]") {
     == std::map<std::string, uint64_t>{{"a", 3}, {"b", 2}, {"c", 1}, {"d", 1}});
 }
 
-TEST_CASE("a mean is written once all have ended an epoch", "[event_files]") {
+TEST_CASE("the mean is written once all nodes finish an epoch", "[event_files]") {
   temporary_folder folder;
-  run_events events{folder / "events", {{}, 3, 0, 1'700'000'000}};
+  tensorboard_session events{folder / "events", {{}, 3, 0, 1'700'000'000}};
   events.write_means_when_complete();
   events.add(row_of(0, 1, 1));
   events.add(row_of(0, 2, 2));
@@ -197,7 +197,7 @@ TEST_CASE("a mean is written once all have ended an epoch", "[event_files]") {
   auto mean = read_event_folder(folder / "events/mean")["loss/train"].at(0);
   CHECK(mean.step == 10);
   CHECK(mean.wall_time == 1'700'000'000 + 1.2);
-  // Nobody waits for one that crashed, but its last line counts.
+  // A crashed node is not waited for, but its last row counts.
   events.add(row_of(0, 3, 1));
   events.add(row_of(2, 2, 9));
   auto crashed = row_of(1, 2, 4);
@@ -205,35 +205,36 @@ TEST_CASE("a mean is written once all have ended an epoch", "[event_files]") {
   CHECK(mean_losses(folder) == std::vector{3.f});
   events.add(crashed);
   CHECK(mean_losses(folder) == std::vector{3.f, 5.f});
-  // Nor for one that is lost.
+  // A lost node is not waited for.
   events.lose(2);
   events.add(row_of(0, 4, 2));
   CHECK(mean_losses(folder) == std::vector{3.f, 5.f, 1.f});
-  // What comes too late is in no mean, and who goes on counts again.
+  // Late rows are excluded from the mean; a node that reports again is
+  // included.
   events.add(row_of(2, 3, 100));
   events.add(row_of(0, 5, 3));
   CHECK(mean_losses(folder).size() == 3);
   events.add(row_of(2, 4, 4));
   CHECK(mean_losses(folder) == std::vector{3.f, 5.f, 1.f, 3.f});
-  // Of those who take part, all are waited for, and of the others nobody.
+  // Exactly the members of the view are waited for.
   events.wait_for({0, 1});
   events.add(row_of(0, 6, 1));
   CHECK(mean_losses(folder).size() == 4);
   events.add(row_of(1, 6, 2));
   CHECK(mean_losses(folder).size() == 5);
   CHECK(mean_losses(folder).back() == 3);
-  // At the end all is written.
+  // All pending means are flushed at the end.
   events.add(row_of(0, 7, 7));
   events.write_means();
   CHECK(mean_losses(folder) == std::vector{3.f, 5.f, 1.f, 3.f, 3.f, 1.5f, 7.f});
 }
 
-TEST_CASE("of many nodes only what is about all is written", "[event_files]") {
+TEST_CASE("large runs write only aggregate events", "[event_files]") {
   temporary_folder folder;
   {
-    run_events events{folder / "events", {{}, event_nodes_max, 1, 100}};
+    tensorboard_session events{folder / "events", {{}, tensorboard_nodes_max, 1, 100}};
     events.add(row_of(0, 1, 1));
-    events.add(event_numbers{0, 10, 1, {{"waiting_seconds", "", 0, 0.5}}});
+    events.add(protocol_metrics_row{0, 10, 1, {{"waiting_seconds", "", 0, 0.5}}});
     events.write_means();
   }
   CHECK(mean_losses(folder) == std::vector{1.f});
@@ -242,10 +243,10 @@ TEST_CASE("of many nodes only what is about all is written", "[event_files]") {
         == "events.out.tfevents.0000000100.caps\nmean\n");
 }
 
-TEST_CASE("names of numbers from elsewhere do no harm", "[event_files]") {
+TEST_CASE("metric names are sanitized", "[event_files]") {
   temporary_folder folder;
-  run_events events{folder / "events", {{}, 1, 0, 100}};
-  events.add(event_numbers{0, 10, 1, {{"a\xFF\n", "of b", 0, 0.5}}});
+  tensorboard_session events{folder / "events", {{}, 1, 0, 100}};
+  events.add(protocol_metrics_row{0, 10, 1, {{"a\xFF\n", "of b", 0, 0.5}}});
   auto read = read_event_folder(folder / "events/node-0");
   REQUIRE(read.size() == 1);
   CHECK(read.begin()->first == "protocol/a__/of_b");

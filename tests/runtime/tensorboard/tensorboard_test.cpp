@@ -1,5 +1,5 @@
-// Event files of runs on real data, read by a reader of their own: what they
-// say is what the other results say. The program itself is run.
+// End-to-end tests that event files, parsed by an independent reader, match the
+// other output of runs on real data.
 
 #include "tests/support/catch.hpp"
 
@@ -28,7 +28,7 @@ std::vector<std::string> and_more(const std::vector<std::string>& more) {
   return result;
 }
 
-/// All files below a folder.
+/// Returns the relative paths of all files under a directory.
 std::set<std::string> files_below(const fs::path& folder) {
   std::set<std::string> result;
   for (const auto& x : fs::recursive_directory_iterator{folder})
@@ -39,49 +39,49 @@ std::set<std::string> files_below(const fs::path& folder) {
 
 } // namespace
 
-TEST_CASE("event files say what the tables of a run say", "[tensorboard]") {
-  workshop shop{reported_scenario};
+TEST_CASE("event files match the CSV files", "[tensorboard]") {
+  cli_sandbox sandbox{reported_scenario};
   auto now = std::chrono::duration<double>(
                std::chrono::system_clock::now().time_since_epoch())
                .count();
-  auto got = shop.train(
+  auto got = sandbox.train(
     and_more({"--set", "data.validation=100", "--set", "evaluation.rounds=5"}));
   REQUIRE(got.err == "");
   REQUIRE(got.code == 0);
-  auto session = shop / "out" / "tensorboard";
+  auto session = sandbox / "out" / "tensorboard";
   auto start = start_of(session);
   CHECK(start >= now);
   for (auto node : {"0", "1", "2"})
-    CHECK(check_node(shop / "out", session, node, std::string{"node-"} + node)
+    CHECK(check_node(sandbox / "out", session, node, std::string{"node-"} + node)
             .empty());
-  auto rest = check_mean(shop / "out", session);
-  auto rounds = read_csv(shop / "out" / "rounds.csv").rows;
+  auto rest = check_mean(sandbox / "out", session);
+  auto rounds = read_csv(sandbox / "out" / "rounds.csv").rows;
   REQUIRE(rounds.size() > 2);
   check_column(rounds, "consensus_distance", rest,
                "consensus_distance_by_round", start);
   REQUIRE(rest.size() == 1);
   CHECK(counts_in(rest["staleness"].at(0).histogram.value())
-        == recorded_staleness(shop / "out" / "run.caps"));
+        == recorded_staleness(sandbox / "out" / "run.caps"));
 }
 
-TEST_CASE("event files say what a protocol has counted", "[tensorboard]") {
-  workshop shop{reported_scenario};
-  REQUIRE(shop
+TEST_CASE("event files contain protocol metrics", "[tensorboard]") {
+  cli_sandbox sandbox{reported_scenario};
+  REQUIRE(sandbox
             .train(and_more({"--set", "protocol={name=\"async_sgd\"}", "--set",
                              "node=[{id=1, factor=3}]"}))
             .code
           == 0);
-  auto session = shop / "out" / "tensorboard";
+  auto session = sandbox / "out" / "tensorboard";
   std::map<std::string, events_by_tag> rest;
   for (std::string node : {"0", "1", "2", "3"}) {
     auto name = (node == "3" ? "server-" : "worker-") + node;
-    rest[node] = check_node(shop / "out", session, node, name);
+    rest[node] = check_node(sandbox / "out", session, node, name);
   }
-  // By node, tag and step: numbers, and counts.
+  // Scalars and histograms by node, tag and step.
   using place = std::tuple<std::string, std::string, int64_t>;
   std::map<place, double> numbers;
   std::map<place, std::map<int, double>> counts;
-  for (const auto& x : read_csv(shop / "out" / "protocol.csv").rows) {
+  for (const auto& x : read_csv(sandbox / "out" / "protocol.csv").rows) {
     auto name = x.at("name");
     auto counted = name == "staleness" || name == "steps_ahead";
     auto tag = (counted ? name : "protocol/" + name)
@@ -111,32 +111,32 @@ TEST_CASE("event files say what a protocol has counted", "[tensorboard]") {
       }
   CHECK(counts.empty());
   CHECK(numbers.empty());
-  auto of_all = check_mean(shop / "out", session);
+  auto of_all = check_mean(sandbox / "out", session);
   CHECK(counts_in(of_all["staleness"].at(0).histogram.value())
-        == recorded_staleness(shop / "out" / "run.caps"));
+        == recorded_staleness(sandbox / "out" / "run.caps"));
 }
 
-TEST_CASE("event files go on without nodes that are gone", "[tensorboard]") {
-  workshop shop{reported_scenario};
+TEST_CASE("event files continue after a node is lost", "[tensorboard]") {
+  cli_sandbox sandbox{reported_scenario};
   auto fault
     = GENERATE(as<std::string>{}, "{node=1, at=\"150ms\"}",
                "{node=1, kind=\"restart\", at=\"150ms\", for=\"120ms\"}",
                "{node=1, kind=\"leave\", at=\"150ms\"}");
-  REQUIRE(shop
+  REQUIRE(sandbox
             .train(and_more(
               {"--set", "fault=[" + fault + "]", "--set", "training.epochs=5"}))
             .code
           == 0);
-  auto session = shop / "out" / "tensorboard";
+  auto session = sandbox / "out" / "tensorboard";
   for (auto node : {"0", "1", "2"})
-    check_node(shop / "out", session, node, std::string{"node-"} + node);
-  check_mean(shop / "out", session);
+    check_node(sandbox / "out", session, node, std::string{"node-"} + node);
+  check_mean(sandbox / "out", session);
 }
 
-TEST_CASE("a run is a line of the table of settings", "[tensorboard]") {
-  workshop shop{reported_scenario};
-  REQUIRE(shop.train(with_events).code == 0);
-  auto events = read_event_folder(shop / "out" / "tensorboard");
+TEST_CASE("a run has a row in the HPARAMS table", "[tensorboard]") {
+  cli_sandbox sandbox{reported_scenario};
+  REQUIRE(sandbox.train(with_events).code == 0);
+  auto events = read_event_folder(sandbox / "out" / "tensorboard");
   REQUIRE(events.size() == 3);
   const auto& experiment = events["_hparams_/experiment"].at(0);
   auto settings
@@ -155,10 +155,10 @@ TEST_CASE("a run is a line of the table of settings", "[tensorboard]") {
   CHECK(columns["optimizer.lr"] == 3);
   CHECK(columns["topology.kind"] == 1);
   CHECK(columns["training.same_start"] == 2);
-  // What the table tells of a run is where it says.
-  auto outcomes = read_outcomes(experiment);
+  // Every HPARAMS metric refers to an existing tag.
+  auto outcomes = read_metric_tags(experiment);
   CHECK(outcomes.size() == 6);
-  auto mean = read_event_folder(shop / "out" / "tensorboard" / "mean");
+  auto mean = read_event_folder(sandbox / "out" / "tensorboard" / "mean");
   for (const auto& x : outcomes) {
     REQUIRE(x.starts_with("mean/"));
     CHECK(mean.contains(x.substr(5)));
@@ -167,48 +167,48 @@ TEST_CASE("a run is a line of the table of settings", "[tensorboard]") {
 }
 
 TEST_CASE("a run that is interrupted keeps its event files", "[tensorboard]") {
-  workshop shop{reported_scenario};
-  auto endless = shop.start(and_more({"--set", "training.epochs=1000000"}));
-  // They can be read while the run goes on.
-  REQUIRE(log_says(shop / "out", "ends epoch 2", 3));
-  auto session = shop / "out" / "tensorboard";
+  cli_sandbox sandbox{reported_scenario};
+  auto endless = sandbox.start(and_more({"--set", "training.epochs=1000000"}));
+  // The files are readable during the run.
+  REQUIRE(wait_for_log(sandbox / "out", "finished epoch 2", 3));
+  auto session = sandbox / "out" / "tensorboard";
   CHECK(wait_until([&] {
     try {
       return read_event_folder(session / "mean")["epoch"].size() >= 1;
     } catch (const std::exception&) {
-      return false; // not there yet, or half of an event
+      return false; // missing file or partial event
     }
   }));
   CHECK_FALSE(
     read_event_folder(session).contains("_hparams_/session_end_info"));
   endless->send_signal(SIGINT);
   REQUIRE(endless->wait().code == 130);
-  CHECK(check_node(shop / "out", session, "0", "node-0").empty());
-  check_mean(shop / "out", session);
+  CHECK(check_node(sandbox / "out", session, "0", "node-0").empty());
+  check_mean(sandbox / "out", session);
   auto events = read_event_folder(session);
   CHECK(read_status(events["_hparams_/session_end_info"].at(0)) == 2);
 }
 
-TEST_CASE("event files make way with their run", "[tensorboard]") {
-  workshop shop;
-  REQUIRE(shop.train(with_events).code == 0);
-  CHECK(names_in(shop / "out" / "tensorboard")
+TEST_CASE("overwriting a run removes its event files", "[tensorboard]") {
+  cli_sandbox sandbox;
+  REQUIRE(sandbox.train(with_events).code == 0);
+  CHECK(names_in(sandbox / "out" / "tensorboard")
         == std::set<std::string>{
-          event_file_in(shop / "out" / "tensorboard").filename().string(),
+          event_file_in(sandbox / "out" / "tensorboard").filename().string(),
           "files.txt", "mean", "node-0", "node-1", "node-2"});
-  REQUIRE(shop.train({"--force"}).code == 0);
-  CHECK_FALSE(fs::exists(shop / "out" / "tensorboard"));
-  CHECK(read_text(shop / "out" / "files.txt").find("tensorboard")
+  REQUIRE(sandbox.train({"--force"}).code == 0);
+  CHECK_FALSE(fs::exists(sandbox / "out" / "tensorboard"));
+  CHECK(read_text(sandbox / "out" / "files.txt").find("tensorboard")
         == std::string::npos);
-  // A run that is refused leaves those of the earlier one.
-  REQUIRE(shop.train(and_more({"--force"})).code == 0);
-  auto before = files_below(shop / "out");
-  CHECK(shop
+  // A rejected run preserves the earlier event files.
+  REQUIRE(sandbox.train(and_more({"--force"})).code == 0);
+  auto before = files_below(sandbox / "out");
+  CHECK(sandbox
           .train(and_more({"--force", "--set", "data.path=\"nowhere\"", "--set",
                            "data.name=fashion_mnist"}))
           .code
         != 0);
-  CHECK(files_below(shop / "out") == before);
+  CHECK(files_below(sandbox / "out") == before);
 }
 
 } // namespace tensorboard_test

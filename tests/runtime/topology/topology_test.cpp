@@ -23,8 +23,8 @@ std::vector<int64_t> list(std::initializer_list<int64_t> xs) {
   return xs;
 }
 
-/// Neighbours ascend, without the node itself or anybody twice, and an
-/// undirected edge is known at both ends.
+/// Checks that adjacency lists are sorted, free of self-loops and duplicates,
+/// and symmetric in an undirected graph.
 void check_form(const graph& g) {
   for (int64_t i = 0; i < g.nodes(); ++i) {
     const auto& xs = g.out[static_cast<size_t>(i)];
@@ -42,7 +42,7 @@ void check_form(const graph& g) {
 
 } // namespace
 
-TEST_CASE("all topologies are connected and in order", "[topology]") {
+TEST_CASE("all topologies are connected and well-formed", "[topology]") {
   auto known = caps::built_in_topologies();
   for (const auto& name : known.names()) {
     if (name == "edges")
@@ -50,7 +50,7 @@ TEST_CASE("all topologies are connected and in order", "[topology]") {
     for (int64_t nodes : {1, 2, 3, 4, 8, 12, 30}) {
       INFO(name << " of " << nodes);
       if (name == "random_regular" && nodes < 4)
-        continue; // of degree 3
+        continue; // degree 3 needs four nodes
       auto g = draw(name, nodes);
       CHECK(g.nodes() == nodes);
       check_form(g);
@@ -59,7 +59,7 @@ TEST_CASE("all topologies are connected and in order", "[topology]") {
   }
 }
 
-TEST_CASE("topologies join whom they should", "[topology]") {
+TEST_CASE("topologies have the expected edges", "[topology]") {
   CHECK(draw("ring", 5).out[0] == list({1, 4}));
   CHECK(draw("ring", 2).out[0] == list({1}));
   CHECK(draw("chain", 5).out[0] == list({1}));
@@ -106,7 +106,7 @@ TEST_CASE("random graphs follow their seed and options", "[topology]") {
   CHECK(edges == Approx(0.3 * 4950).margin(161));
 }
 
-TEST_CASE("graphs that cannot be are refused", "[topology]") {
+TEST_CASE("impossible graphs are rejected", "[topology]") {
   CHECK_THROWS_WITH(draw("random_regular", 5, {{"degree", int64_t{3}}}),
                     contains("5") && contains("3"));
   CHECK_THROWS_WITH(draw("random_regular", 3, {{"degree", int64_t{3}}}),
@@ -115,16 +115,16 @@ TEST_CASE("graphs that cannot be are refused", "[topology]") {
                     contains("connected"));
   CHECK_THROWS_WITH(draw("grid", 7, {{"rows", int64_t{2}}}), contains("7"));
   CHECK_THROWS_WITH(draw("hamming", 7, {{"sides", list({2, 3})}}),
-                    contains("2 x 3 does not hold 7"));
+                    contains("2 x 3 does not match 7"));
   CHECK_THROWS_WITH(draw("edges", 3, {{"edges", list({0, 1, 2})}}),
                     contains("edges"));
   CHECK_THROWS_WITH(draw("edges", 3, {{"edges", list({0, 3})}}), contains("3"));
   CHECK_THROWS_WITH(draw("edges", 3, {{"edges", list({1, 1})}}),
-                    contains("itself"));
+                    contains("self-loop"));
   auto apart = draw("edges", 4, {{"edges", list({0, 1, 2, 3})}});
   CHECK(!caps::is_connected(apart));
   CHECK(caps::reachable_from_first(apart) == list({0, 1}));
-  // A directed graph is connected only if every node hears of every other.
+  // A directed graph must be strongly connected.
   auto path
     = draw("edges", 3, {{"edges", list({0, 1, 1, 2})}, {"one_way", true}});
   CHECK(!caps::is_connected(path));
@@ -133,7 +133,7 @@ TEST_CASE("graphs that cannot be are refused", "[topology]") {
   CHECK(caps::is_connected(circle));
 }
 
-TEST_CASE("the spectral gaps are those known", "[topology]") {
+TEST_CASE("spectral gaps match their closed forms", "[topology]") {
   using std::numbers::pi;
   auto gap = [](const graph& g) {
     auto weights = caps::metropolis_hastings_mixing(g.out);
@@ -147,6 +147,6 @@ TEST_CASE("the spectral gaps are those known", "[topology]") {
           == Approx(1 - (1 + 2 * std::cos(angle)) / 3).epsilon(1e-6));
   }
   CHECK(gap(draw("full", 7)) == Approx(1));
-  // 1/n everywhere but at the leaves themselves: eigenvalue 1 - 1/n.
+  // All weights are 1/n except the leaves' self weights: eigenvalue 1 - 1/n.
   CHECK(gap(draw("star", 6)) == Approx(1.0 / 6));
 }

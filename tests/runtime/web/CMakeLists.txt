@@ -6,9 +6,9 @@ target_sources(tests_web PRIVATE
 caps_test(PROGRAM tests_web FILE view_api_test.cpp)
 caps_test(PROGRAM tests_web FILE web_server_test.cpp)
 
-# The page as a person uses it, in Chromium, on recordings of real runs; where
-# that, Node.js or npm is missing, it says so and is skipped. Programs with
-# sanitizers are too slow for it.
+# Browser tests of the viewer, on recordings of real runs. They are skipped if
+# Chromium, Node.js or npm is missing. Builds with
+# sanitizers are too slow for them.
 if(NOT CAPS_SANITIZE)
   add_test(NAME web.page COMMAND bash
     ${CMAKE_CURRENT_SOURCE_DIR}/page_test.sh

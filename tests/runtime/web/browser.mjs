@@ -1,4 +1,4 @@
-// Chromium, and caps_runtime with recordings to look at.
+// Helpers that start Chromium and the caps_runtime viewer.
 import { execFileSync, spawn } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -25,7 +25,7 @@ function arguments_of(name, scenario, settings) {
   ];
 }
 
-/** The recording of a run, which is made when it is asked for first. */
+/** Returns the recording of a run, creating it on first use. */
 export function recording(name, scenario, settings = []) {
   const file = join(folder, "runs", name, "run.caps");
   if (!existsSync(file))
@@ -53,18 +53,18 @@ export async function cut_off(name, scenario, settings) {
   return file;
 }
 
-/** Has caps_runtime show recordings: its address, and what ends it. */
+/** Starts the viewer; returns its URL and a function that stops it. */
 export const view = (recordings) => serve(["view", ...recordings], 1);
 
-/** Starts a run that can be looked at while it goes on. */
+/** Starts a run with a live viewer. */
 export const live = (name, scenario, settings) =>
   serve([...arguments_of(name, scenario, settings), "--view"], 2);
 
-/** The program ends well at as many signals as it is said to take. */
+/** Starts a server that exits cleanly after the given number of signals. */
 async function serve(all, signals) {
-  // What runs begin at the page lies here as well.
+  // Runs started from the viewer also write to this directory.
   const server = spawn(program, all, { cwd: folder });
-  process.once("exit", () => server.kill("SIGKILL")); // of a test that failed
+  process.once("exit", () => server.kill("SIGKILL")); // if a test failed
   let told = "";
   server.stderr.on("data", (text) => (told += text));
   const address = await new Promise((done, fail) => {
@@ -78,7 +78,7 @@ async function serve(all, signals) {
       fail(Object.assign(new Error(told), { code })),
     );
   });
-  // A run ends at the first signal, its page at the next one.
+  // The first signal stops the run, and the second the viewer.
   const end = () =>
     new Promise((done) => {
       const interrupt = () => signals-- > 0 && server.kill("SIGINT");

@@ -1,5 +1,5 @@
-// What it costs a run that somebody looks at it while it goes on: steps a second
-// alone, with a program that asks what the page asks, and with a browser that
+// Measures the overhead of the live viewer, in training steps per second:
+// alone, with a client that sends the viewer's requests, and with a browser that
 // uses the same cores.
 import { readFileSync } from "node:fs";
 import { folder, launch, live } from "./browser.mjs";
@@ -7,7 +7,7 @@ import { folder, launch, live } from "./browser.mjs";
 const rounds = 3;
 const settings = ["training.epochs=6"];
 const wait = (time) => new Promise((done) => setTimeout(done, time));
-const has_ended = (run) => run.told().includes("stays until");
+const has_ended = (run) => run.told().includes("viewer keeps running");
 
 async function asks(run) {
   const [, server, token] = /^(.*)\/\?token=(.*)$/.exec(run.address);

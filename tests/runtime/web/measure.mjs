@@ -1,4 +1,4 @@
-// How quick the page is, with one recording or those that are named.
+// Measures the viewer's latency on a default recording or the given ones.
 import { readFileSync } from "node:fs";
 import { launch, recording, rest, view } from "./browser.mjs";
 
@@ -41,7 +41,7 @@ for (const run of runs) {
   );
   await page.keyboard.press("Space");
 
-  // From the mouse to what every node is at there.
+  // Time from a mouse move to the updated node states.
   const { x, y, width } = await page.locator(".timeline canvas").boundingBox();
   await page.keyboard.press("0");
   const times = [];

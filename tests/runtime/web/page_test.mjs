@@ -1,4 +1,4 @@
-// The page by mouse and keyboard, on recordings of real runs.
+// Browser tests of the viewer, on recordings of real runs.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import {
@@ -48,7 +48,7 @@ async function open(
     ]);
   const page = await context.newPage();
   page.setDefaultTimeout(20_000);
-  // The browser itself tells of conditions that are refused.
+  // The browser logs rejected conditions as HTTP 400 errors.
   page.on(
     "console",
     (x) =>
@@ -79,7 +79,7 @@ async function test(name, what) {
   }
 }
 
-/** What the prompt answers in the terminal. */
+/** Runs debugger commands in the CLI and returns the last result. */
 const prompt = (file, ...lines) =>
   JSON.parse(
     execFileSync(program, [
@@ -99,7 +99,7 @@ const link = (page) =>
   page.evaluate(() =>
     Object.fromEntries(new URLSearchParams(location.hash.slice(1))),
   );
-/** Waits until the address says so. */
+/** Waits until a parameter of the URL fragment has the given value. */
 const linked = (page, name, value) =>
   page.waitForFunction(
     ([key, x]) => new URLSearchParams(location.hash.slice(1)).get(key) === x,
@@ -107,7 +107,7 @@ const linked = (page, name, value) =>
   );
 const box = async (page, what) => page.locator(what).boundingBox();
 
-await test("plays at once, and stops at the space bar", async () => {
+await test("autoplays and pauses on Space", async () => {
   const page = await open("");
   const clock = page.locator(".clock");
   await page.waitForSelector('button:text("Pause")');
@@ -122,7 +122,7 @@ await test("plays at once, and stops at the space bar", async () => {
   await page.context().close();
 });
 
-await test("steps as the prompt does", async () => {
+await test("steps like the CLI debugger", async () => {
   const page = await open();
   for (const [key, lines] of [
     ["ArrowRight", ["step"]],
@@ -138,7 +138,7 @@ await test("steps as the prompt does", async () => {
   await page.context().close();
 });
 
-await test("says why", async () => {
+await test("shows the causal chain", async () => {
   const page = await open("#event=100");
   await said(page, "event 100 of");
   await page.keyboard.press("w");
@@ -199,7 +199,7 @@ await test("brushes the curve", async () => {
   await page.context().close();
 });
 
-await test("looks into a node", async () => {
+await test("inspects a node", async () => {
   const page = await open("#event=500");
   const { x, y, width } = await box(page, ".graph .front");
   // The first node of a ring stands on top.
@@ -242,7 +242,7 @@ await test("looks into a node", async () => {
   await page.context().close();
 });
 
-await test("takes conditions, and completes them", async () => {
+await test("completes and evaluates conditions", async () => {
   const page = await open("#recording=1&event=0");
   await page.keyboard.press("/");
   await page.keyboard.type("until stal");
@@ -261,7 +261,7 @@ await test("takes conditions, and completes them", async () => {
   await page.context().close();
 });
 
-await test("links lead back, in the dark too", async () => {
+await test("restores state from the URL and supports dark mode", async () => {
   const page = await open("#event=200&node=2&metric=loss&colour=loss", {
     colorScheme: "dark",
   });
@@ -288,7 +288,7 @@ await test("links lead back, in the dark too", async () => {
   await page.context().close();
 });
 
-await test("compares two moments, and names them", async () => {
+await test("compares and bookmarks positions", async () => {
   const page = await open("#event=9&node=0");
   await said(page, "event 9 of");
   await page.keyboard.press("p");
@@ -307,7 +307,7 @@ await test("compares two moments, and names them", async () => {
   await page.context().close();
 });
 
-await test("knows exactly what it has run again", async () => {
+await test("re-executes the run for exact states", async () => {
   const page = await open("#event=100&node=1");
   await page.selectOption('[aria-label="State"]', "grad");
   await page.click(':text("Run it again")');
@@ -315,7 +315,7 @@ await test("knows exactly what it has run again", async () => {
   await page.context().close();
 });
 
-await test("forks a run, and says where the two part", async () => {
+await test("forks a run and shows the divergence", async () => {
   const page = await open("#event=300&node=0");
   await said(page, "event 300 of");
   await page.keyboard.press("f");
@@ -339,7 +339,7 @@ await test("forks a run, and says where the two part", async () => {
   await page.context().close();
 });
 
-await test("saves curves as tables and pictures", async () => {
+await test("exports curves as CSV and SVG", async () => {
   const page = await open();
   await page.waitForSelector(".u-over");
   for (const [name, begin] of [
@@ -369,7 +369,7 @@ await test("follows a run to its end", async () => {
   );
   await page.screenshot({ path: `${folder}/pictures/live.png` });
   const before = await page.evaluate(event);
-  // It is whole, and stands alone, though somebody looks.
+  // The recording is finalized to one file although the viewer has it open.
   await page.waitForSelector(".live", { state: "detached", timeout: 60_000 });
   await page.waitForFunction(
     (x) => Number(new URLSearchParams(location.hash.slice(1)).get("event")) > x,
@@ -384,7 +384,7 @@ await test("follows a run to its end", async () => {
   await run.end();
 });
 
-await test("takes a newcomer along", async () => {
+await test("shows the tour on the first visit", async () => {
   const alone = await view([]);
   const page = await open("", { from: alone, toured: false });
   for (let step = 1; step <= 7; ++step) {
@@ -434,7 +434,7 @@ await test("shows the curves of a recording without events", async () => {
   await curves.end();
 });
 
-await test("tells that a run was cut off", async () => {
+await test("flags an incomplete run", async () => {
   const page = await open();
   await page.selectOption('[aria-label="Recording"]', "2");
   await page.waitForSelector(':text("was cut off")');
@@ -443,10 +443,10 @@ await test("tells that a run was cut off", async () => {
   await page.context().close();
 });
 
-await test("tells what is damaged", async () => {
+await test("reports a corrupt recording", async () => {
   const file = `${folder}/runs/damaged.caps`;
   copyFileSync(ring, file);
-  // A page with events, in the middle of them.
+  // Corrupt a database page in the middle of the event table.
   const bytes = readFileSync(file);
   const places = [];
   for (

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# The page in the program is what its sources make, and does what it should:
+# Checks that the embedded viewer is up to date, then runs the browser tests:
 #
 #   page_test.sh PROGRAM FOLDER [SCRIPT [ARGUMENTS]]
 #
-# PROGRAM is caps_runtime, FOLDER a place for npm's packages, pictures and
-# recordings. SCRIPT runs in place of page_test.mjs. Exit code 77: something is
-# missing here, and nothing is wrong with what could be tested.
+# PROGRAM is caps_runtime, FOLDER a directory for npm packages, screenshots and
+# recordings. SCRIPT runs in place of page_test.mjs. Exit code 77: a tool is
+# missing, and all checks that could run have passed.
 set -euo pipefail
 
 here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
@@ -38,11 +38,11 @@ fi
 node_modules/.bin/tsc --noEmit
 node build.mjs built
 if ! diff -r built "$ui/page" >/dev/null; then
-  echo "runtime/web/ui/page is not what its sources make: run 'npm ci && npm run" \
+  echo "runtime/web/ui/page is out of date: run 'npm ci && npm run" \
     "build' in runtime/web/ui"
   exit 1
 fi
-echo "the page is what its sources make"
+echo "the embedded viewer is up to date"
 
 chromium=$(command -v chromium || command -v chromium-browser) \
   || skip "Chromium is missing (Debian: chromium)"

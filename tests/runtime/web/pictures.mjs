@@ -1,4 +1,4 @@
-// The pictures of runtime/web/README.md, into the folder that is named.
+// Writes the screenshots of runtime/web/README.md to the given directory.
 import { launch, recording, rest, view } from "./browser.mjs";
 
 const [folder] = rest;

@@ -26,24 +26,24 @@ double seconds(const std::function<void()>& f) {
 
 } // namespace
 
-// Hidden: takes half a minute, and its limits hold on a machine that does
-// nothing else. tests_web "[.speed]"
-TEST_CASE("two million events are drawn at once", "[.speed]") {
-  made_recording made;
+// Hidden: takes half a minute and needs an idle machine.
+// Run with: tests_web "[.speed]"
+TEST_CASE("the viewer stays responsive with two million events", "[.speed]") {
+  synthetic_recording made;
   make_ring(made, (events - 3) / 9);
   made.commit();
-  std::atomic<bool> cancelled{false};
-  view_api api{{{made.file()}}, cancelled};
+  std::atomic<bool> canceled{false};
+  view_api api{{{made.file()}}, canceled};
   nlohmann::ordered_json run;
   fmt::print("read in {:.2f} s\n", seconds([&] {
-               while (api.run(0).read_on() == viewed_run::progress::reading)
+               while (api.run(0).load_more() == viewed_run::progress::reading)
                  continue;
                run = api.answer("run", nlohmann::json::object());
              }));
   auto end = run["end"].get<int64_t>();
   std::mt19937_64 random{1};
   for (std::string view : {"lanes", "traffic", "moment", "curves"}) {
-    // The curve is read once.
+    // Warm up: the curve is loaded on first use.
     if (view == "curves")
       api.answer(
         view, {{"from", 0}, {"to", end}, {"columns", 700}, {"metric", "loss"}});

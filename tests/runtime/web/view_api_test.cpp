@@ -1,4 +1,4 @@
-// What the page is told of a run.
+// Tests the viewer's JSON API.
 
 #include "tests/support/catch.hpp"
 
@@ -30,7 +30,7 @@ struct fixture {
   json ask(const std::string& view, const std::string& question) {
     if (!api) {
       shown.recordings.insert(shown.recordings.begin(), made.file());
-      api.emplace(shown, cancelled);
+      api.emplace(shown, canceled);
     }
     return api->answer(view, nlohmann::json::parse(question));
   }
@@ -44,16 +44,16 @@ struct fixture {
     return "not refused";
   }
 
-  made_recording made;
-  /// Besides that one.
+  synthetic_recording made;
+  /// Options with additional recordings.
   view_api::options shown{{}};
-  std::atomic<bool> cancelled{false};
+  std::atomic<bool> canceled{false};
   std::optional<view_api> api;
 };
 
 } // namespace
 
-TEST_CASE_METHOD(fixture, "a run is described", "[view_api]") {
+TEST_CASE_METHOD(fixture, "the run endpoint returns an overview", "[view_api]") {
   made.meta("scenario_name", "ring");
   made.commit();
   CHECK(ask("recordings", "{}")["recordings"][0]["name"] == "ring");
@@ -64,59 +64,59 @@ TEST_CASE_METHOD(fixture, "a run is described", "[view_api]") {
   CHECK(run["nodes"].size() == 3);
   CHECK(run["ended"] == nullptr);
   CHECK(run["problem"] == "");
-  // From node 0 to node 1: a message a step, of 40 bytes, 2 ms on its way.
+  // Edge 0 -> 1: one 40-byte message per step, with a latency of 2 ms.
   CHECK(run["edges"][0] == json({0, 1, 4, 160, 2 * ms}));
   CHECK(run["metrics"][0] == "test_loss");
 }
 
-TEST_CASE_METHOD(fixture, "lanes say what nodes do", "[view_api]") {
+TEST_CASE_METHOD(fixture, "lanes show node activity", "[view_api]") {
   auto lanes = ask("lanes", R"({"from": 0, "to": 42000000, "first": 1,
                                 "count": 5, "columns": 400})")["lanes"];
   REQUIRE(lanes.size() == 2);
   CHECK(lanes[0]["node"] == 1);
-  // Four gradients, one after the other, and the end.
+  // Four consecutive gradients, then idle time.
   REQUIRE(lanes[0]["stretches"].size() == 5);
   CHECK(lanes[0]["stretches"][1]
-        == json({10 * ms, 20 * ms, doing::computing, -1}));
-  CHECK(lanes[0]["stretches"][4] == json({40 * ms, 42 * ms, doing::idle, -1}));
+        == json({10 * ms, 20 * ms, node_activity::computing, -1}));
+  CHECK(lanes[0]["stretches"][4] == json({40 * ms, 42 * ms, node_activity::idle, -1}));
   auto shades = ask("lanes", R"({"from": 0, "to": 42000000, "count": 1,
                                  "columns": 7})")["lanes"][0]["shades"];
   CHECK(shades == "ZZZZZZZ");
 }
 
-TEST_CASE_METHOD(fixture, "who waits is shown with whom for", "[view_api]") {
-  // Node 0 begins its third gradient only with what node 2 sent.
+TEST_CASE_METHOD(fixture, "a waiting span names the awaited node", "[view_api]") {
+  // Node 0 starts its third gradient only after the message from node 2.
   made.execute("UPDATE event SET cause = 20, sent = 22000000 WHERE sequence = "
                "22");
   made.commit();
   auto stretches = ask("lanes", R"({"from": 0, "to": 42000000, "count": 1,
                                     "columns": 400})")["lanes"][0]["stretches"];
-  CHECK(stretches[2] == json({20 * ms, 22 * ms, doing::waiting, 2}));
+  CHECK(stretches[2] == json({20 * ms, 22 * ms, node_activity::waiting, 2}));
   auto moment = ask("moment", R"({"event": 17, "metric": "loss"})");
   CHECK(moment["time"] == 22 * ms);
-  // Waits for node 2, is at step 2 since #13, and two messages are on their way
-  // to it.
-  CHECK(moment["nodes"][0] == json({doing::waiting, 2, 2, 2, 13}));
+  // Node 0 waits for node 2, has been at step 2 since #13, and has two incoming
+  // messages in flight.
+  CHECK(moment["nodes"][0] == json({node_activity::waiting, 2, 2, 2, 13}));
   CHECK(moment["values"] == json({0.5, 0.5, 0.5}));
-  CHECK(ask("moment", R"({"event": 20})")["nodes"][0][0] == doing::computing);
+  CHECK(ask("moment", R"({"event": 20})")["nodes"][0][0] == node_activity::computing);
   CHECK(ask("moment", R"({"time": 11000000})")["event"] == 6);
   CHECK(ask("moment", "{}")["event"] == nullptr);
 }
 
-TEST_CASE_METHOD(fixture, "the dead are down until they return", "[view_api]") {
+TEST_CASE_METHOD(fixture, "failed nodes are shown as down until they rejoin", "[view_api]") {
   made.execute("UPDATE event SET kind = 'down', state = NULL WHERE sequence = "
                "14");
   made.commit();
   auto stretches = ask("lanes", R"({"from": 0, "to": 42000000, "first": 1,
                                     "count": 1, "columns": 400})")["lanes"][0]
                                                                   ["stretches"];
-  CHECK(stretches[2] == json({20 * ms, 22 * ms, doing::down, -1}));
+  CHECK(stretches[2] == json({20 * ms, 22 * ms, node_activity::down, -1}));
 }
 
-TEST_CASE_METHOD(fixture, "traffic fits the screen", "[view_api]") {
+TEST_CASE_METHOD(fixture, "traffic is limited to the requested range and count", "[view_api]") {
   auto all = ask("traffic", R"({"from": 11000000, "to": 11000001,
                                 "limit": 100})");
-  // The six messages of the first step are on their way, and nothing else.
+  // Only the six messages of the first step are in flight.
   CHECK(all["whole"] == true);
   REQUIRE(all["events"].size() == 6);
   CHECK(all["events"][0] == json({7, 2, 0, 1, 10 * ms, 12 * ms, 4}));
@@ -127,7 +127,7 @@ TEST_CASE_METHOD(fixture, "traffic fits the screen", "[view_api]") {
   CHECK(some["events"].size() == 8);
 }
 
-TEST_CASE_METHOD(fixture, "curves fit the screen", "[view_api]") {
+TEST_CASE_METHOD(fixture, "curves are downsampled to the requested width", "[view_api]") {
   auto loss = ask("curves", R"({"metric": "loss", "from": 0, "to": 42000000,
                                 "columns": 1000})");
   CHECK(loss["times"] == json({10 * ms, 20 * ms, 30 * ms, 40 * ms}));
@@ -144,7 +144,7 @@ TEST_CASE_METHOD(fixture, "curves fit the screen", "[view_api]") {
   CHECK(metric["times"] == json({22 * ms, 42 * ms}));
 }
 
-TEST_CASE_METHOD(fixture, "what follows from a recording is a curve as well",
+TEST_CASE_METHOD(fixture, "derived metrics are available",
                  "[view_api]") {
   for (int node : {0, 1, 2}) {
     std::vector<float> all(5, static_cast<float>(node));
@@ -160,7 +160,7 @@ TEST_CASE_METHOD(fixture, "what follows from a recording is a curve as well",
   CHECK(apart[1] == 0);
 }
 
-TEST_CASE_METHOD(fixture, "the prompt's commands go from any place",
+TEST_CASE_METHOD(fixture, "debugger commands run from any position",
                  "[view_api]") {
   CHECK(ask("command", R"({"event": 5, "line": "step 2"})")["position"] == 7);
   auto until = ask("command", R"({"event": 7, "line": "until staleness = 2"})");
@@ -172,9 +172,9 @@ TEST_CASE_METHOD(fixture, "the prompt's commands go from any place",
   CHECK(ask("words", R"({"line": "exp"})")["words"].empty());
 }
 
-TEST_CASE_METHOD(fixture, "a run that goes on is followed to its end",
+TEST_CASE_METHOD(fixture, "a live run is followed to its end",
                  "[view_api]") {
-  // As it is while the run writes: with a log, and without its last events.
+  // Emulate an active run: WAL mode, with the last events missing.
   SQLite::Database run{made.file().string(), SQLite::OPEN_READWRITE};
   run.exec("PRAGMA journal_mode = WAL; CREATE TEMP TABLE later AS SELECT * "
            "FROM event WHERE sequence > 21; DELETE FROM event WHERE sequence > "
@@ -184,20 +184,20 @@ TEST_CASE_METHOD(fixture, "a run that goes on is followed to its end",
   ask("command", R"({"event": 20, "line": "mark here"})");
   run.exec("INSERT INTO event SELECT * FROM later");
   auto& seen = api->run(0);
-  CHECK(seen.read_on() == viewed_run::progress::reading);
-  seen.read_on();
+  CHECK(seen.load_more() == viewed_run::progress::reading);
+  seen.load_more();
   CHECK(ask("growth", "{}")["events"] == 39);
   CHECK(ask("moment", R"({"event": 38})")["event"] == 38);
-  seen.walk_on();
+  seen.refresh_debugger();
   CHECK(ask("command", R"({"event": 21, "line": "step"})")["position"] == 22);
-  // It becomes one file as soon as nobody has it open.
+  // The WAL file is merged once all readers have closed the recording.
   run.exec("INSERT INTO meta VALUES('ended', '{}')");
   std::thread writer{[&] {
     while (run.tryExec("PRAGMA journal_mode = DELETE") != SQLite::OK)
       std::this_thread::sleep_for(std::chrono::milliseconds{1});
   }};
-  std::thread walker{[&] { seen.walk_on(); }};
-  seen.read_on();
+  std::thread walker{[&] { seen.refresh_debugger(); }};
+  seen.load_more();
   walker.join();
   writer.join();
   CHECK_FALSE(std::filesystem::exists(made.file().string() + "-wal"));
@@ -206,7 +206,7 @@ TEST_CASE_METHOD(fixture, "a run that goes on is followed to its end",
         == 20);
 }
 
-TEST_CASE_METHOD(fixture, "states are drawn layer by layer", "[view_api]") {
+TEST_CASE_METHOD(fixture, "the layers endpoint returns per-layer statistics", "[view_api]") {
   auto end = ask("layers", R"({"event": 39, "node": 1, "layer": "a"})");
   CHECK(end["exact"] == true);
   REQUIRE(end["layers"].size() == 2);
@@ -224,13 +224,13 @@ TEST_CASE_METHOD(fixture, "states are drawn layer by layer", "[view_api]") {
   auto before = ask("layers", R"({"event": 5, "node": 2})");
   CHECK(before["event"] == 3);
   CHECK_THAT(refusal("layers", R"({"event": 5, "node": 2, "kind": "grad"})"),
-             contains("snapshots hold weights and buffers"));
+             contains("snapshots contain only weights and buffers"));
   CHECK_THAT(refusal("layers", R"({"event": 5, "node": 3})"),
              contains("from 0 to 2"));
 }
 
-TEST_CASE_METHOD(fixture, "two runs part where they do", "[view_api]") {
-  made_recording other, same;
+TEST_CASE_METHOD(fixture, "the first divergence of two runs is found", "[view_api]") {
+  synthetic_recording other, same;
   for (auto x : {&other, &same})
     make_ring(*x, 4);
   other.execute("UPDATE event SET loss = 9 WHERE sequence = 22");
@@ -244,10 +244,10 @@ TEST_CASE_METHOD(fixture, "two runs part where they do", "[view_api]") {
   CHECK(ask("apart", R"({"other": 2})")["event"] == nullptr);
 }
 
-TEST_CASE_METHOD(fixture, "a fork is one more recording", "[view_api]") {
+TEST_CASE_METHOD(fixture, "a fork is added to the list of recordings", "[view_api]") {
   CHECK_THAT(refusal("fork", R"({"event": 9, "settings": []})"),
              contains("only in `caps_runtime view`"));
-  made_recording fork;
+  synthetic_recording fork;
   make_ring(fork, 2);
   fork.commit();
   api.reset();
@@ -264,10 +264,10 @@ TEST_CASE_METHOD(fixture, "a fork is one more recording", "[view_api]") {
   CHECK(ask("run", R"({"recording": 1})")["events"] == 21);
   CHECK(ask("recordings", "{}")["recordings"].size() == 2);
   CHECK_THAT(refusal("fork", R"({"event": 9, "settings": "link.drop=1"})"),
-             contains("expected a list"));
+             contains("expected an array"));
 }
 
-TEST_CASE_METHOD(fixture, "a page cannot write, run or read anything else",
+TEST_CASE_METHOD(fixture, "viewer commands are sandboxed",
                  "[view_api]") {
   auto target = made / "stolen";
   for (const auto& line :
@@ -275,9 +275,9 @@ TEST_CASE_METHOD(fixture, "a page cannot write, run or read anything else",
         "plot loss --png " + target.string(), std::string{"exact on"},
         std::string{"bisect norm(0) > 1"}, std::string{"quit"}})
     CHECK_THAT(refusal("command", json::object({{"line", line}}).dump()),
-               contains("is no command of this page"));
+               contains("is not available in the viewer"));
   CHECK_FALSE(std::filesystem::exists(target));
-  // The guard of the prompt holds here, too.
+  // The debugger's SQL restrictions apply here too.
   for (std::string condition :
        {"1) UNION SELECT value FROM meta --", "(SELECT count(*) FROM payload)",
         "load_extension('x')", "randomblob(1000000000)"})
@@ -286,15 +286,15 @@ TEST_CASE_METHOD(fixture, "a page cannot write, run or read anything else",
       starts_with("until: "));
 }
 
-TEST_CASE_METHOD(fixture, "questions have bounds", "[view_api]") {
+TEST_CASE_METHOD(fixture, "request parameters are validated", "[view_api]") {
   CHECK(refusal("lanes", R"({"from": 0, "to": 0, "count": 1, "columns": 9})")
-        == "'to': expected a whole number from 1 to 9007199254740991");
+        == "'to': expected an integer from 1 to 9007199254740991");
   CHECK_THAT(refusal("lanes", R"({"from": 0, "to": 9, "count": 1,
                                   "columns": 1e9})"),
-             contains("'columns': expected a whole number"));
+             contains("'columns': expected an integer"));
   CHECK(refusal("lanes", R"({"count": 1, "columns": 9})")
         == "'from' is missing");
-  CHECK(refusal("run", "[]") == "a question is a JSON object");
+  CHECK(refusal("run", "[]") == "the request must be a JSON object");
   CHECK_THAT(refusal("run", R"({"recording": 1})"), contains("from 0 to 0"));
   CHECK_THAT(refusal("run", R"({"recording": "../../etc/passwd"})"),
              contains("from 0 to 0"));
@@ -303,10 +303,10 @@ TEST_CASE_METHOD(fixture, "questions have bounds", "[view_api]") {
     contains("at most 4000 bytes"));
   CHECK_THAT(refusal("curves", R"({"metric": "nothing", "from": 0, "to": 9,
                                    "columns": 9})"),
-             contains("there is no metric 'nothing'"));
+             contains("unknown metric 'nothing'"));
 }
 
-TEST_CASE_METHOD(fixture, "what is whole of a damaged recording is shown",
+TEST_CASE_METHOD(fixture, "the valid prefix of a corrupt recording is shown",
                  "[view_api]") {
   made.execute("DELETE FROM event WHERE sequence = 20");
   made.commit();

@@ -1,4 +1,4 @@
-// Who may look, and how much may be asked.
+// Tests authentication and request limits of the viewer's HTTP server.
 
 #include "tests/support/catch.hpp"
 
@@ -48,8 +48,8 @@ struct fixture {
     return result;
   }
 
-  /// All that comes back for these bytes, until the server closes.
-  std::string answer_to(const std::string& bytes) {
+  /// Sends a raw request and reads until the server closes the connection.
+  std::string response_to(const std::string& bytes) {
     auto socket = connect();
     boost::system::error_code problem;
     asio::write(socket, asio::buffer(bytes), problem);
@@ -59,24 +59,24 @@ struct fixture {
   }
 
   std::string get(const std::string& target, const std::string& fields = {}) {
-    return answer_to(fmt::format("GET {} HTTP/1.1\r\nHost: 127.0.0.1:{}\r\n{}"
+    return response_to(fmt::format("GET {} HTTP/1.1\r\nHost: 127.0.0.1:{}\r\n{}"
                                  "Connection: close\r\n\r\n",
                                  target, port, fields));
   }
 
   std::string ask(const std::string& view, const std::string& question,
                   const std::string& fields) {
-    return answer_to(fmt::format(
+    return response_to(fmt::format(
       "POST /api/1/{} HTTP/1.1\r\nHost: 127.0.0.1:{}\r\nContent-Length: {}\r\n"
       "Connection: close\r\n{}\r\n{}",
       view, port, question.size(), fields, question));
   }
 
-  std::string known() const {
+  std::string auth_header() const {
     return "Authorization: Bearer " + token + "\r\n";
   }
 
-  made_recording made;
+  synthetic_recording made;
   std::optional<web_server> server;
   uint16_t port = 0;
   std::string token;
@@ -86,7 +86,7 @@ struct fixture {
 
 } // namespace
 
-TEST_CASE_METHOD(fixture, "the page comes with its rules", "[web_server]") {
+TEST_CASE_METHOD(fixture, "the page is served with security headers", "[web_server]") {
   auto page = get("/?token=" + token);
   CHECK_THAT(page, starts_with("HTTP/1.1 200 OK"));
   CHECK_THAT(page, contains("<script src=\"/page.js\""));
@@ -98,7 +98,7 @@ TEST_CASE_METHOD(fixture, "the page comes with its rules", "[web_server]") {
   CHECK_THAT(get("/page.css"), contains("text/css"));
 }
 
-TEST_CASE_METHOD(fixture, "nobody looks without the token", "[web_server]") {
+TEST_CASE_METHOD(fixture, "requests require the access token", "[web_server]") {
   auto wrong = token;
   wrong.back() = wrong.back() == '0' ? '1' : '0';
   CHECK_THAT(get("/"), starts_with("HTTP/1.1 403"));
@@ -108,53 +108,52 @@ TEST_CASE_METHOD(fixture, "nobody looks without the token", "[web_server]") {
              starts_with("HTTP/1.1 401"));
   CHECK_THAT(ask("run", "{}", "Authorization: Bearer \r\n"),
              starts_with("HTTP/1.1 401"));
-  CHECK_THAT(ask("run", "{}", known()), contains("\"events\":39"));
-  // Another server has another one.
-  CHECK(visitor_check{1}.token() != visitor_check{1}.token());
+  CHECK_THAT(ask("run", "{}", auth_header()), contains("\"events\":39"));
+  // Each server has its own token.
+  CHECK(http_auth{1}.token() != http_auth{1}.token());
   CHECK(token.size() == 32);
 }
 
-TEST_CASE_METHOD(fixture, "pages of others are turned away", "[web_server]") {
-  // A name of elsewhere that leads to this machine.
+TEST_CASE_METHOD(fixture, "foreign Host and Origin headers are rejected", "[web_server]") {
+  // DNS rebinding: a foreign name that resolves to this machine.
   auto rebound
     = fmt::format("GET /?token={} HTTP/1.1\r\nHost: evil.example:{}\r\n"
                   "Connection: close\r\n\r\n",
                   token, port);
-  CHECK_THAT(answer_to(rebound), starts_with("HTTP/1.1 403"));
-  CHECK_THAT(ask("run", "{}", known() + "Origin: http://evil.example\r\n"),
+  CHECK_THAT(response_to(rebound), starts_with("HTTP/1.1 403"));
+  CHECK_THAT(ask("run", "{}", auth_header() + "Origin: http://evil.example\r\n"),
              starts_with("HTTP/1.1 403"));
-  CHECK_THAT(ask("run", "{}", known() + "Origin: null\r\n"),
+  CHECK_THAT(ask("run", "{}", auth_header() + "Origin: null\r\n"),
              starts_with("HTTP/1.1 403"));
   auto own = fmt::format("Origin: http://127.0.0.1:{}\r\n", port);
-  CHECK_THAT(ask("run", "{}", known() + own), starts_with("HTTP/1.1 200"));
+  CHECK_THAT(ask("run", "{}", auth_header() + own), starts_with("HTTP/1.1 200"));
 }
 
-TEST_CASE_METHOD(fixture, "addresses lead to no files", "[web_server]") {
+TEST_CASE_METHOD(fixture, "path traversal is rejected", "[web_server]") {
   for (std::string target :
        {"/etc/passwd", "/../../../../etc/passwd", "/%2e%2e/%2e%2e/etc/passwd",
         "//etc/passwd", "/page.js/../run.caps", "/run.caps", "/page.html"})
     CHECK_THAT(get(target), starts_with("HTTP/1.1 404"));
-  CHECK_THAT(ask("../run", "{}", known()), starts_with("HTTP/1.1 404"));
+  CHECK_THAT(ask("../run", "{}", auth_header()), starts_with("HTTP/1.1 404"));
 }
 
-TEST_CASE_METHOD(fixture, "requests have bounds", "[web_server]") {
-  CHECK_THAT(ask("run", std::string(70'000, ' '), known()),
+TEST_CASE_METHOD(fixture, "oversized and malformed requests are rejected", "[web_server]") {
+  CHECK_THAT(ask("run", std::string(70'000, ' '), auth_header()),
              starts_with("HTTP/1.1 413"));
   CHECK_THAT(get("/", "X: " + std::string(9000, 'x') + "\r\n"),
              starts_with("HTTP/1.1 413"));
-  CHECK(answer_to("\x16\x03\x01 no HTTP\r\n\r\n").empty());
-  CHECK_THAT(ask("run", "{", known()), contains("the question is no JSON"));
-  CHECK_THAT(ask("run", std::string(60'000, '['), known()),
-             contains("the question is no JSON"));
-  CHECK_THAT(answer_to(fmt::format("DELETE / HTTP/1.1\r\nHost: 127.0.0.1:{}"
+  CHECK(response_to("\x16\x03\x01 no HTTP\r\n\r\n").empty());
+  CHECK_THAT(ask("run", "{", auth_header()), contains("the request body is not valid JSON"));
+  CHECK_THAT(ask("run", std::string(60'000, '['), auth_header()),
+             contains("the request body is not valid JSON"));
+  CHECK_THAT(response_to(fmt::format("DELETE / HTTP/1.1\r\nHost: 127.0.0.1:{}"
                                    "\r\n\r\n",
                                    port)),
              starts_with("HTTP/1.1 405"));
 }
 
-TEST_CASE_METHOD(fixture, "connections have bounds", "[web_server]") {
-  // More than it takes: the last ones wait, and are answered when the others
-  // have gone.
+TEST_CASE_METHOD(fixture, "excess connections are queued", "[web_server]") {
+  // Connections beyond the limit are served after the others close.
   std::vector<tcp::socket> idle;
   for (int i = 0; i < 64; ++i)
     idle.push_back(connect());
@@ -170,13 +169,13 @@ TEST_CASE_METHOD(fixture, "connections have bounds", "[web_server]") {
   CHECK_THAT(got, starts_with("HTTP/1.1 200"));
 }
 
-TEST_CASE("a port that is taken is named", "[web_server]") {
-  made_recording made;
+TEST_CASE("a port that is in use is reported", "[web_server]") {
+  synthetic_recording made;
   made.commit();
   asio::io_context io;
   tcp::acceptor taken{io, {asio::ip::address_v4::loopback(), 0}};
   auto port = taken.local_endpoint().port();
   CHECK_THROWS_WITH(
     web_server(view_api::options{{made.file()}}, port),
-    contains(fmt::format("--port: cannot listen at 127.0.0.1:{}", port)));
+    contains(fmt::format("--port: cannot listen on 127.0.0.1:{}", port)));
 }

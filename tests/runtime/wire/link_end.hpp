@@ -20,7 +20,7 @@
 
 namespace caps::test {
 
-/// Two sockets that are connected.
+/// Returns two connected sockets.
 inline std::array<int, 2> socket_pair() {
   std::array<int, 2> result{};
   REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, result.data())
@@ -28,7 +28,8 @@ inline std::array<int, 2> socket_pair() {
   return result;
 }
 
-/// One end of a link, with a thread of its own, and what has come there.
+/// A link endpoint for tests that runs its own I/O thread and collects received
+/// messages.
 class link_end {
 public:
   link_end(caf::actor_system& system, std::unique_ptr<byte_stream> stream,
@@ -54,14 +55,14 @@ public:
     link_->send(from, to, x);
   }
 
-  /// What has passed over the link.
+  /// Returns the link's traffic statistics.
   link_report traffic() const {
     link_report result;
     link_->add_to(result);
     return result;
   }
 
-  /// Waits for what has come, and for nothing longer than `time`.
+  /// Waits up to `time` for `done`; returns false on timeout.
   bool wait(const std::function<bool()>& done,
             std::chrono::milliseconds time
             = std::chrono::seconds{10}) {
@@ -74,7 +75,7 @@ public:
   bool closed = false;
   std::vector<std::pair<node_id, node_id>> replaced;
 
-  /// Lets go of what has come.
+  /// Releases the received messages.
   void drop() {
     std::lock_guard lock{mutex_};
     arrived.clear();

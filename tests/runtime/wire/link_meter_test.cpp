@@ -20,7 +20,7 @@ using namespace caps;
 using namespace caps::test;
 using namespace std::chrono_literals;
 
-TEST_CASE("a histogram of times knows its quantiles", "[link_meter]") {
+TEST_CASE("the latency histogram estimates quantiles", "[link_meter]") {
   latency_histogram all;
   CHECK_FALSE(all.quantile(0.5));
   auto spread = GENERATE(1.0, 5.0, 15.0);
@@ -39,7 +39,7 @@ TEST_CASE("a histogram of times knows its quantiles", "[link_meter]") {
   }
 }
 
-TEST_CASE("a histogram takes any time", "[link_meter]") {
+TEST_CASE("the latency histogram accepts extreme values", "[link_meter]") {
   latency_histogram all;
   for (int64_t i = 0; i < 8; ++i) {
     latency_histogram one;
@@ -52,10 +52,10 @@ TEST_CASE("a histogram takes any time", "[link_meter]") {
   CHECK(*all.quantile(1) > 3600);
 }
 
-TEST_CASE("two clocks are told apart over a link that is slow at times",
+TEST_CASE("the clock offset is estimated despite queueing delays",
           "[link_meter]") {
   constexpr int64_t ahead = 86'400'000'000'000;
-  link_clock clock;
+  clock_offset_estimator clock;
   CHECK_FALSE(clock.offset());
   random_stream random{3};
   int64_t now = 1'000'000'000;
@@ -73,10 +73,10 @@ TEST_CASE("two clocks are told apart over a link that is slow at times",
 
 namespace {
 
-/// A plain stream that two hosts might have: no memory is shared.
-class far_stream final : public byte_stream {
+/// A plain stream without shared memory, as between two hosts.
+class remote_stream final : public byte_stream {
 public:
-  explicit far_stream(int socket) : stream_(socket) {}
+  explicit remote_stream(int socket) : stream_(socket) {}
 
   int handle() const noexcept override { return stream_.handle(); }
   std::optional<size_t> write(std::span<const iovec> parts) override {
@@ -115,7 +115,7 @@ std::vector<T> other_than_8(std::vector<T> all) {
 
 } // namespace
 
-TEST_CASE_METHOD(system_fixture, "a link tells what has passed on each edge",
+TEST_CASE_METHOD(system_fixture, "a link reports traffic per edge",
                  "[link_meter]") {
   auto between_hosts = GENERATE(false, true);
   // Bytes in shared memory count as well.
@@ -126,10 +126,10 @@ TEST_CASE_METHOD(system_fixture, "a link tells what has passed on each edge",
                      {numel * sizeof(float), slots},
                      100 * numel * sizeof(float)};
   auto streams
-    = between_hosts ? pair_of<far_stream>() : pair_of<plain_stream>();
+    = between_hosts ? pair_of<remote_stream>() : pair_of<plain_stream>();
   link_end a{system, std::move(streams[0]), limits};
   link_end b{system, std::move(streams[1]), limits};
-  if (between_hosts) // the time of the other host is not known at once
+  if (between_hosts) // wait for the clock offset estimate
     REQUIRE(wait_until([&] {
       a.send(caf::make_message(pull{}), 8, 9);
       return !b.traffic().received.empty();
@@ -139,7 +139,7 @@ TEST_CASE_METHOD(system_fixture, "a link tells what has passed on each edge",
   a.send(caf::make_message(pull{}), 2, 1);
   // Not between nodes.
   a.send(caf::make_message(pull{}), -5, -2);
-  // The last message has come, and all are known to have gone.
+  // Wait until the last message has arrived and the send queue is empty.
   REQUIRE(wait_until([&] {
     auto gone = a.traffic().sent;
     return other_than_8(b.traffic().received).size() == 2
@@ -167,10 +167,10 @@ TEST_CASE_METHOD(system_fixture, "a link tells what has passed on each edge",
   CHECK(a.traffic().received.empty());
 }
 
-TEST_CASE_METHOD(system_fixture, "a link tells what waits, and for how long",
+TEST_CASE_METHOD(system_fixture, "a link reports queue length and queueing delay",
                  "[link_meter]") {
   wire_limits limits{numel * sizeof(float), {}, 6 * numel * sizeof(float)};
-  limits.newest_suffices = true;
+  limits.drop_superseded = true;
   auto streams = pair_of<plain_stream>();
   link_end a{system, std::move(streams[0]), limits};
   for (int i = 0; i < 20; ++i)

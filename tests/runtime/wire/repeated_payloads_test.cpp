@@ -1,4 +1,4 @@
-// One payload for several nodes at the other end of a link.
+// Tests deduplication of payloads sent to several nodes over one link.
 
 #include "tests/support/catch.hpp"
 
@@ -6,7 +6,7 @@
 #include "tests/messages/support.hpp"
 #include "tests/runtime/wire/link_end.hpp"
 
-namespace repeated_payloads_test {
+namespace dedup_cache_test {
 
 using namespace caps;
 using namespace caps::test;
@@ -44,11 +44,11 @@ size_t payloads_sent_by(const link_end& x) {
 
 } // namespace
 
-TEST_CASE_METHOD(two_hosts, "what goes to several nodes crosses a link once",
+TEST_CASE_METHOD(two_hosts, "a payload for several nodes crosses the link once",
                  "[repeated_payloads]") {
   auto a = end(0), b = end(1);
   std::vector<dual> sent;
-  // Two nodes in turn; each has something for all, and something for each.
+  // Two senders alternate, each with one shared and one per-receiver payload.
   for (int64_t step = 1; step <= 5; ++step) {
     std::array weights{full_of(step), full_of(-step)};
     for (node_id to = 4; to < 8; ++to)
@@ -62,9 +62,9 @@ TEST_CASE_METHOD(two_hosts, "what goes to several nodes crosses a link once",
     CHECK(b->arrived[i].get_as<dual>(0).dual_vector == sent[i].dual_vector);
     CHECK(b->arrived[i].get_as<dual>(0).weights == sent[i].weights);
   }
-  // The first time that a node repeats itself nothing has been kept.
+  // A sender's first repetition is not cached yet.
   CHECK(payloads_sent_by(*a) == sent.size() + 2 * (5 + 1));
-  // Of the last message, only what is repeated stays.
+  // Only the repeated payload of the last message stays cached.
   std::weak_ptr own = b->arrived.back().get_as<dual>(0).dual_vector.storage();
   std::weak_ptr old = b->arrived[8].get_as<dual>(0).weights.storage();
   b->drop();
@@ -72,17 +72,17 @@ TEST_CASE_METHOD(two_hosts, "what goes to several nodes crosses a link once",
   CHECK(old.expired());
 }
 
-TEST_CASE_METHOD(two_hosts, "no message refers to one that was replaced",
+TEST_CASE_METHOD(two_hosts, "no message refers to a superseded payload",
                  "[repeated_payloads]") {
   constexpr int64_t steps = 30;
-  limits.newest_suffices = true;
+  limits.drop_superseded = true;
   auto a = end(0);
   std::unique_ptr<link_end> b;
   for (int64_t step = 1; step <= steps; ++step) {
-    if (step == steps / 2) // until then nobody reads
+    if (step == steps / 2) // the receiver starts late
       b = end(1);
     auto x = caf::make_message(parameters{{0, step, 0, 0}, full_of(step)});
-    // The first one is sent more than others, so its messages go first.
+    // Node 4 gets the most messages, so they are superseded first.
     for (node_id to = 4; to <= 4 + step % 4; ++to)
       a->send(x, 0, to);
   }
@@ -99,4 +99,4 @@ TEST_CASE_METHOD(two_hosts, "no message refers to one that was replaced",
   }
 }
 
-} // namespace repeated_payloads_test
+} // namespace dedup_cache_test

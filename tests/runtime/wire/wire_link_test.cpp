@@ -1,4 +1,4 @@
-// Two ends of a link in one process, as two processes of a host have them.
+// Tests a link between local processes, with both endpoints in one process.
 
 #include "tests/support/catch.hpp"
 
@@ -28,7 +28,7 @@ std::unique_ptr<byte_stream> over(int socket) {
   return std::make_unique<plain_stream>(socket);
 }
 
-/// Parameters of `step`, each element of which is the step.
+/// Returns parameters filled with the value `step`.
 parameters parameters_of(int64_t step, size_t numel) {
   parameters result;
   result.stamp = {0, step, static_cast<uint64_t>(step), 7};
@@ -51,7 +51,8 @@ wire_limits limits_with(uint32_t slots) {
           8 * large * sizeof(float)};
 }
 
-/// Of one of two processes, the other of which sends as node 0 at most.
+/// Returns the settings for one of two processes; its peer may send only as
+/// node 0.
 data_plane::settings settings_of(size_t other,
                                  std::unique_ptr<byte_stream> stream,
                                  std::string& problems) {
@@ -59,8 +60,8 @@ data_plane::settings settings_of(size_t other,
   x.streams.resize(2);
   x.streams[other] = std::move(stream);
   x.limits.assign(2, limits_with(4));
-  x.refusal = [](size_t, node_id from, node_id, const caf::message&) {
-    return std::string{from == 0 ? "" : "what it may not send"};
+  x.authorize = [](size_t, node_id from, node_id, const caf::message&) {
+    return std::string{from == 0 ? "" : "an unauthorized message"};
   };
   x.broken = [&](size_t, const std::string& text) { problems += text; };
   x.note = [&](const std::string& text) { problems += text; };
@@ -69,7 +70,7 @@ data_plane::settings settings_of(size_t other,
 
 } // namespace
 
-TEST_CASE_METHOD(system_fixture, "messages arrive whole and in order",
+TEST_CASE_METHOD(system_fixture, "messages arrive intact and in order",
                  "[wire_link]") {
   auto numel = GENERATE(size_t{0}, size_t{1}, size_t{500}, large);
   auto slots = GENERATE(0u, 1u, 3u, 64u);
@@ -79,7 +80,7 @@ TEST_CASE_METHOD(system_fixture, "messages arrive whole and in order",
   link_end b{system, over(sockets[1]), limits_with(slots)};
   constexpr int64_t count = 40;
   for (int64_t i = 0; i < count; ++i) {
-    // Both ways at once.
+    // Send in both directions concurrently.
     a.send(caf::make_message(parameters_of(i, numel)));
     b.send(caf::make_message(parameters_of(-i, numel)), 1, 0);
     auto caught_up = [&](link_end& x) {
@@ -122,7 +123,7 @@ TEST_CASE_METHOD(system_fixture, "messages of every kind arrive",
   CHECK(y.buffers == with.buffers);
 }
 
-TEST_CASE_METHOD(system_fixture, "slots are used again", "[wire_link]") {
+TEST_CASE_METHOD(system_fixture, "shared-memory slots are reused", "[wire_link]") {
   auto sockets = socket_pair();
   link_end a{system, over(sockets[0]), limits_with(2)};
   link_end b{system, over(sockets[1]), limits_with(2)};
@@ -138,11 +139,11 @@ TEST_CASE_METHOD(system_fixture, "slots are used again", "[wire_link]") {
   CHECK(places.size() <= 2);
 }
 
-TEST_CASE_METHOD(system_fixture, "who does not read costs no more memory",
+TEST_CASE_METHOD(system_fixture, "memory stays bounded if the receiver stalls",
                  "[wire_link]") {
   auto sockets = socket_pair();
   auto limits = limits_with(2);
-  limits.newest_suffices = true;
+  limits.drop_superseded = true;
   link_end a{system, over(sockets[0]), limits};
   link_end b{system, over(sockets[1]), limits, false};
   std::weak_ptr<const payload_storage> kept[100];
@@ -158,7 +159,7 @@ TEST_CASE_METHOD(system_fixture, "who does not read costs no more memory",
   CHECK(a.replaced == std::vector{std::pair<node_id, node_id>{0, 1}});
 }
 
-TEST_CASE_METHOD(system_fixture, "who needs every message is waited for",
+TEST_CASE_METHOD(system_fixture, "a lossless link blocks the sender",
                  "[wire_link]") {
   constexpr int64_t steps = 60;
   auto sockets = socket_pair();
@@ -171,7 +172,7 @@ TEST_CASE_METHOD(system_fixture, "who needs every message is waited for",
   }};
   std::this_thread::sleep_for(200ms);
   CHECK(sent <= 10);
-  SECTION("until it reads") {
+  SECTION("until the receiver reads") {
     link_end b{system, over(sockets[1]), limits};
     REQUIRE(b.wait([&] { return b.arrived.size() == steps; }));
     for (int64_t i = 0; i < steps; ++i)
@@ -180,20 +181,20 @@ TEST_CASE_METHOD(system_fixture, "who needs every message is waited for",
     CHECK(a.replaced.empty());
     sender.join();
   }
-  SECTION("or is gone") {
+  SECTION("until the receiver disconnects") {
     ::close(sockets[1]);
     sender.join();
     CHECK(sent == steps);
   }
 }
 
-TEST_CASE_METHOD(system_fixture, "what is no message breaks a link",
+TEST_CASE_METHOD(system_fixture, "a malformed frame fails the link",
                  "[wire_link]") {
   auto sockets = socket_pair();
   auto limits = limits_with(2);
   link_end b{system, over(sockets[1]), limits};
   slot_shape shape = limits.slots;
-  wire_head head;
+  wire_header head;
   wire_entry entry;
   std::string expected;
   auto bad = GENERATE("text", "magic", "payloads", "length", "memory", "slot",
@@ -202,30 +203,30 @@ TEST_CASE_METHOD(system_fixture, "what is no message breaks a link",
   std::string what = bad;
   if (what == "memory") {
     shape.count = 1;
-    expected = "memory of another size";
+    expected = "unsealed or has the wrong size";
   }
   link_end a{system, over(sockets[0]), {large * 4, shape, large}};
   if (what == "magic") {
     head.magic = 1;
-    expected = "no message";
+    expected = "invalid frame header";
   } else if (what == "payloads") {
     head.payloads = 65;
-    expected = "no message";
+    expected = "invalid frame header";
   } else if (what == "length") {
     head.message_bytes = 1u << 30;
-    expected = "no message";
+    expected = "invalid frame header";
   } else if (what == "text") {
     text = "x";
-    expected = "cannot be read";
+    expected = "malformed message";
   } else if (what == "nested") {
     for (int i = 0; i < 1000; ++i)
       text += "@<>+@message";
-    expected = "a message in a message in a message";
+    expected = "nested too deeply";
   } else if (what == "type") {
-    // Each value holds the next, in two bytes.
+    // Each nesting level takes two bytes.
     text = std::string{"\0\0\x12@<>+@config_value", 21}
            + std::string(50'000, '\7');
-    expected = "none of a run";
+    expected = "forbidden CAF type";
   } else if (what == "slot") {
     head.payloads = 1;
     entry = {16, 2, 0};
@@ -233,15 +234,15 @@ TEST_CASE_METHOD(system_fixture, "what is no message breaks a link",
   } else if (what == "kept") {
     head.payloads = 1;
     entry.reuse = payload_reuse::kept;
-    expected = "said to have come before";
-  } else if (what == "keep") { // for somebody who is no node
+    expected = "payload that is not cached";
+  } else if (what == "keep") { // not a valid node
     head.payloads = 1;
     entry.reuse = payload_reuse::keep;
-    expected = "cannot be kept";
+    expected = "invalid cache mode";
   } else if (what == "payload") {
     head.payloads = 1;
     entry.bytes = uint64_t{1} << 30;
-    expected = "1073741824 bytes, at most 400000";
+    expected = "1073741824 bytes, but the limit is 400000";
   }
   INFO(what);
   if (!text.empty())
@@ -250,7 +251,7 @@ TEST_CASE_METHOD(system_fixture, "what is no message breaks a link",
   bytes += text;
   if (head.payloads == 1)
     bytes.append(reinterpret_cast<const char*>(&entry), sizeof entry);
-  // The other end may have closed it by now.
+  // The peer may already have closed the socket.
   static_cast<void>(
     ::send(sockets[0], bytes.data(), bytes.size(), MSG_NOSIGNAL));
   REQUIRE(b.wait([&] { return !b.broken.empty() || !b.arrived.empty(); }));
@@ -258,7 +259,7 @@ TEST_CASE_METHOD(system_fixture, "what is no message breaks a link",
   CHECK(b.arrived.empty());
 }
 
-TEST_CASE_METHOD(system_fixture, "couriers stand for nodes elsewhere",
+TEST_CASE_METHOD(system_fixture, "proxies forward messages to remote nodes",
                  "[wire_link]") {
   auto sockets = socket_pair();
   caf::scoped_actor receiver{system};
@@ -268,18 +269,18 @@ TEST_CASE_METHOD(system_fixture, "couriers stand for nodes elsewhere",
     data_plane second{system, settings_of(0, over(sockets[1]), problems)};
     first.start({});
     second.start({{1, caf::actor{receiver}}});
-    auto way = first.courier_to(0, 1, 1);
+    auto way = first.make_proxy(0, 1, 1);
     for (int64_t i = 0; i < 10; ++i)
       caf::anon_send(way, parameters_of(i, large));
     for (int64_t i = 0; i < 10; ++i)
       receiver->receive([&](const parameters& x) { CHECK(holds(x, i, large)); },
-                        caf::after(10s) >> [] { FAIL("nothing has come"); });
+                        caf::after(10s) >> [] { FAIL("timed out waiting for a message"); });
   }
   CHECK(problems == "");
 }
 
 TEST_CASE_METHOD(system_fixture,
-                 "what is said to several of a process keeps its order",
+                 "messages to different actors of a process stay in order",
                  "[wire_link]") {
   auto sockets = socket_pair();
   caf::scoped_actor receiver{system};
@@ -289,54 +290,54 @@ TEST_CASE_METHOD(system_fixture,
     data_plane second{system, settings_of(0, over(sockets[1]), problems)};
     first.start({});
     second.start({{1, caf::actor{receiver}}, {2, caf::actor{receiver}}});
-    std::array ways{first.courier_to(0, 1, 1), first.courier_to(0, 2, 1)};
-    // As a node's last parameters, and the word that it has ended.
+    std::array ways{first.make_proxy(0, 1, 1), first.make_proxy(0, 2, 1)};
+    // For example, a node's final parameters and its completion notice.
     for (int64_t i = 0; i < 50; ++i) {
       caf::anon_send(ways[0], parameters_of(2 * i, large));
       caf::anon_send(ways[1], parameters_of(2 * i + 1, 1));
       for (auto step : {2 * i, 2 * i + 1})
         receiver->receive(
           [&](const parameters& x) { CHECK(x.stamp.step == step); },
-          caf::after(10s) >> [] { FAIL("nothing has come"); });
+          caf::after(10s) >> [] { FAIL("timed out waiting for a message"); });
     }
   }
   CHECK(problems == "");
 }
 
 TEST_CASE_METHOD(system_fixture,
-                 "who comes back is reached over another stream",
+                 "a restarted process is reached over a new stream",
                  "[wire_link]") {
   caf::scoped_actor receiver{system};
   auto expect = [&](int64_t step) {
     receiver->receive(
       [&](const parameters& x) { CHECK(holds(x, step, large)); },
-      caf::after(10s) >> [] { FAIL("nothing has come"); });
+      caf::after(10s) >> [] { FAIL("timed out waiting for a message"); });
   };
   auto sockets = socket_pair();
-  std::string problems; // the end of a process is one
+  std::string problems; // includes process exits
   data_plane first{system, settings_of(1, over(sockets[0]), problems)};
   auto second = std::make_unique<data_plane>(
     system, settings_of(0, over(sockets[1]), problems));
   first.start({});
   second->start({{1, caf::actor{receiver}}});
-  auto way = first.courier_to(0, 1, 1);
+  auto way = first.make_proxy(0, 1, 1);
   first.wait_until_open(10s);
   CHECK(first.is_open(1));
   caf::anon_send(way, parameters_of(1, large));
   expect(1);
   second.reset();
   REQUIRE(wait_until([&] { return !first.is_open(1); }));
-  SECTION("that this end knows of") {
+  SECTION("replaced directly") {
     sockets = socket_pair();
     first.replace(1, over(sockets[0]));
   }
-  SECTION("that another process sends to this end") {
+  SECTION("passed as a descriptor by another process") {
     int ends[2];
     REQUIRE(::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) == 0);
     first.take_streams_from(ends[0]);
     sockets = socket_pair();
-    REQUIRE(send_file(ends[1], sockets[0], 7)); // there is none of this number
-    REQUIRE(send_file(ends[1], sockets[0], 1));
+    REQUIRE(send_fd(ends[1], sockets[0], 7)); // unknown process
+    REQUIRE(send_fd(ends[1], sockets[0], 1));
     ::close(sockets[0]);
     ::close(ends[1]);
   }
