@@ -24,15 +24,10 @@ include(caps_dependencies)
 include(caps_plugin)
 caps_plugin_target(INCLUDE "${PROJECT_SOURCE_DIR}" VERSION "${PROJECT_VERSION}")
 
-# The floors, from the ground up; each may link only what stands above it here.
+# A layer depends only on those listed before it.
 add_subdirectory(messages)
 add_subdirectory(models)
 add_subdirectory(actors)
-add_subdirectory(runtime/run_file)
-add_subdirectory(runtime/scenario)
-add_subdirectory(runtime/replay)
-add_subdirectory(runtime/web)
-add_subdirectory(runtime/tensorboard)
 add_subdirectory(runtime)
 
 include(caps_install)
@@ -43,5 +38,5 @@ if(CAPS_TESTS)
   add_subdirectory(tests)
 endif()
 if(CAPS_BENCH)
-  add_subdirectory(tests/bench)
+  add_subdirectory(tests/bench EXCLUDE_FROM_ALL)
 endif()

@@ -27,11 +27,8 @@ install(FILES ${PROJECT_BINARY_DIR}/document.zsh
 
 install(DIRECTORY messages models actors DESTINATION ${caps_headers}
   FILES_MATCHING PATTERN "*.hpp")
-foreach(header components/components.hpp components/message_registry.hpp
-    plugin/abi.hpp plugin/plugin.hpp topology/graph.hpp)
-  get_filename_component(room ${header} DIRECTORY)
-  install(FILES runtime/${header} DESTINATION ${caps_headers}/runtime/${room})
-endforeach()
+install(DIRECTORY runtime/scenario/plugin runtime/scenario/topology
+  DESTINATION ${caps_headers}/runtime/scenario FILES_MATCHING PATTERN "*.hpp")
 
 configure_package_config_file(cmake/caps-config.cmake.in caps-config.cmake
   INSTALL_DESTINATION ${caps_package} PATH_VARS caps_headers)

@@ -6,6 +6,9 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 target_include_directories(caps_options INTERFACE "${PROJECT_SOURCE_DIR}")
 
+# Keeps LibTorch's headers from declaring all of its operators.
+target_compile_definitions(caps_options INTERFACE AT_PER_OPERATOR_HEADERS)
+
 # Floating-point contraction would make a result depend on the instruction set
 # a loop was vectorized for; determinism is a promise, so it is off.
 target_compile_options(caps_options INTERFACE
@@ -43,10 +46,28 @@ if(CAPS_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   set(CMAKE_CXX_COMPILER_LAUNCHER "${CAPS_CCACHE}")
 endif()
 
-# caps_floor(name SOURCES ... LINK ...): one static library for one top folder.
-function(caps_floor name)
-  cmake_parse_arguments(FLOOR "" "" "SOURCES;LINK" ${ARGN})
-  add_library(caps_${name} STATIC ${FLOOR_SOURCES})
+# caps_optimize(target flag): the target's optimization level in release builds.
+# Training time is spent in models/ and LibTorch; higher levels elsewhere mostly
+# cost build time.
+function(caps_optimize target flag)
+  target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:${flag}>)
+endfunction()
+
+# caps_library(name OPTIMIZE flag LINK ...): the static library caps::name.
+function(caps_library name)
+  cmake_parse_arguments(ARG "" "OPTIMIZE" "LINK" ${ARGN})
+  add_library(caps_${name} STATIC)
   add_library(caps::${name} ALIAS caps_${name})
-  target_link_libraries(caps_${name} PUBLIC caps_options ${FLOOR_LINK})
+  target_link_libraries(caps_${name} PUBLIC caps_options ${ARG_LINK})
+  set_target_properties(caps_${name} PROPERTIES UNITY_BUILD_MODE GROUP)
+  caps_optimize(caps_${name} ${ARG_OPTIMIZE})
+endfunction()
+
+# caps_sources(library GROUP name source...): adds sources that a unity build
+# compiles as one unit. Adding a file leaves the other groups cached.
+function(caps_sources library)
+  cmake_parse_arguments(ARG "" "GROUP" "" ${ARGN})
+  target_sources(caps_${library} PRIVATE ${ARG_UNPARSED_ARGUMENTS})
+  set_source_files_properties(${ARG_UNPARSED_ARGUMENTS} PROPERTIES
+    UNITY_GROUP ${ARG_GROUP})
 endfunction()

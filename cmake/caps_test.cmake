@@ -25,8 +25,7 @@ function(caps_test_program name)
   cmake_parse_arguments(ARG "" "" "LINK" ${ARGN})
   add_executable(${name})
   target_link_libraries(${name} PRIVATE caps_options Catch2::Catch2WithMain ${ARG_LINK})
-  # They run once where they are built: what more would cost is not won back.
-  target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:-O1>)
+  caps_optimize(${name} -O0)
   set_target_properties(${name} PROPERTIES
     RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/tests")
 endfunction()

@@ -65,7 +65,7 @@ sanitizer_settings() {
 
 sanitize_address() {
   configure asan "$root/build-asan"
-  build "$root/build-asan"
+  build "$root/build-asan" all fuzzers
   ctest --test-dir "$root/build-asan" --output-on-failure \
     --parallel "$(cores)" "$@"
 }

@@ -1,8 +1,10 @@
-caps_floor(messages
-  SOURCES
-    byte_pieces.cpp
-    error_code.cpp
-    payloads_apart.cpp
-    tensor_payload.cpp
-    types.cpp
+# Tensor payloads, message types and typed actor interfaces. No LibTorch.
+caps_library(messages OPTIMIZE -O2
   LINK CAF::core fmt::fmt)
+
+caps_sources(messages GROUP messages
+  error_code.cpp
+  out_of_band_payloads.cpp
+  payload_chunks.cpp
+  tensor_payload.cpp
+  types.cpp)

@@ -167,9 +167,9 @@ typename Inspector::result_type inspect(Inspector& f, weighted_peer& x) {
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, node_view& x) {
-  return f(caf::meta::type_name("node_view"), x.number, x.from_step, x.live_nodes,
-           x.in, x.out, double_bits{x.self_weight}, x.reset_peers, x.begins, x.ends,
-           x.donor, x.receivers);
+  return f(caf::meta::type_name("node_view"), x.number, x.from_step,
+           x.live_nodes, x.in, x.out, double_bits{x.self_weight}, x.reset_peers,
+           x.begins, x.ends, x.donor, x.receivers);
 }
 
 template <class Inspector>

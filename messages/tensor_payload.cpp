@@ -1,7 +1,7 @@
 #include "messages/tensor_payload.hpp"
 
 #include "messages/error_code.hpp"
-#include "messages/payloads_apart.hpp"
+#include "messages/out_of_band_payloads.hpp"
 
 #include <caf/binary_deserializer.hpp>
 #include <caf/deserializer.hpp>
@@ -61,8 +61,7 @@ std::string_view to_string(element_type type) noexcept {
 
 host_storage::host_storage(size_t bytes)
   : bytes_(bytes),
-    data_(static_cast<std::byte*>(::operator new(bytes, alignment))) {
-}
+    data_(static_cast<std::byte*>(::operator new(bytes, alignment))) {}
 
 void host_storage::copy_to(std::byte* destination) const {
   std::memcpy(destination, data_.get(), bytes_);
@@ -74,10 +73,10 @@ void host_storage::release::operator()(std::byte* x) const noexcept {
 
 tensor_payload::tensor_payload(element_type type, std::vector<int64_t> shape,
                                std::shared_ptr<const payload_storage> storage)
-  : tensor_payload(
-    type,
-    std::accumulate(shape.begin(), shape.end(), int64_t{1}, std::multiplies{}),
-    std::move(storage)) {
+  : tensor_payload(type,
+                   std::accumulate(shape.begin(), shape.end(), int64_t{1},
+                                   std::multiplies{}),
+                   std::move(storage)) {
   if (shape.size() != 1)
     shape_ = std::make_shared<const std::vector<int64_t>>(std::move(shape));
 }
@@ -180,18 +179,22 @@ caf::error inspect(caf::deserializer& source, tensor_payload& x) {
   if (auto err = source(bytes))
     return err;
   if (bytes != expected)
-    return malformed(fmt::format("payload of shape [{}] declares {} bytes, expected {}",
-                                 fmt::join(shape, ", "), bytes, expected));
+    return malformed(
+      fmt::format("payload of shape [{}] declares {} bytes, expected {}",
+                  fmt::join(shape, ", "), bytes, expected));
   if (bytes > limit)
-    return make_error(error_code::oversized_payload,
-                      fmt::format("payload of {} bytes exceeds the limit of {}",
-                                  bytes, limit));
-  if (auto apart = out_of_band_payloads::here(); apart != nullptr && bytes > 0) {
+    return make_error(
+      error_code::oversized_payload,
+      fmt::format("payload of {} bytes exceeds the limit of {}", bytes, limit));
+  if (auto apart = out_of_band_payloads::here();
+      apart != nullptr && bytes > 0) {
     auto storage = apart->take(bytes);
     if (storage == nullptr)
-      return make_error(error_code::truncated_payload,
-                        fmt::format("payload of {} bytes has no matching data segment in its message",
-                                    bytes));
+      return make_error(
+        error_code::truncated_payload,
+        fmt::format(
+          "payload of {} bytes has no matching data segment in its message",
+          bytes));
     x = tensor_payload{static_cast<element_type>(type), std::move(shape),
                        std::move(storage)};
     return caf::none;

@@ -1,35 +1,201 @@
-caps_floor(models
-  SOURCES
-    classification.cpp
-    confusion.cpp
-    deep_key.cpp
-    difference.cpp
-    evaluation.cpp
-    file_digest.cpp
-    finite.cpp
-    flat_buffer.cpp
-    fused_pass.cpp
-    gradient.cpp
-    large_blocks.cpp
-    memory.cpp
-    message_of.cpp
-    name_list.cpp
-    norms.cpp
-    options.cpp
-    parameter_layout.cpp
-    parameter_vector.cpp
-    prefixed_options.cpp
-    random_state.cpp
-    random_stream.cpp
-    state_values.cpp
-    registry.cpp
-    threads.cpp
-    time_trace.cpp
-    usual_time.cpp
-    vector_loop.cpp
-    vector_parts.cpp
-  LINK caps::torch fmt::fmt OpenSSL::Crypto ZLIB::ZLIB ${CMAKE_DL_LIBS})
+# Numerics: models, datasets, optimizers and update rules. No CAF.
+caps_library(models OPTIMIZE -O3
+  LINK caps::torch fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto
+    ZLIB::ZLIB ${CMAKE_DL_LIBS})
 
-foreach(room device nets data optim consensus compression checkpoint files landscape torchscript)
-  add_subdirectory(${room})
-endforeach()
+caps_sources(models GROUP tensor
+  base/checksums.cpp
+  base/exception_message.cpp
+  base/file_digest.cpp
+  base/median_mad.cpp
+  base/name_list.cpp
+  base/options.cpp
+  base/prefixed_options.cpp
+  base/random_stream.cpp
+  base/registry.cpp
+  base/time_trace.cpp
+  base/toml_depth.cpp
+  kernels/device/device.cpp
+  kernels/device/device_checksum.cpp
+  kernels/device/formula.cpp
+  kernels/device/formula_pass.cpp
+  kernels/device/kernel_source.cpp
+  kernels/device/kernels.cpp
+  kernels/device/shared_memory.cpp
+  kernels/device/thread_stream.cpp
+  kernels/difference.cpp
+  kernels/fused_pass.cpp
+  kernels/linear_sum.cpp
+  kernels/norms.cpp
+  kernels/vector_loop.cpp
+  kernels/vector_shards.cpp
+  tensor/flat_buffer.cpp
+  tensor/large_blocks.cpp
+  tensor/memory.cpp
+  tensor/parameter_layout.cpp
+  tensor/parameter_vector.cpp
+  tensor/random_state.cpp
+  tensor/state_values.cpp
+  tensor/threads.cpp)
+
+caps_sources(models GROUP data
+  data/array_data.cpp
+  data/built_in_datasets.cpp
+  data/built_in_partitions.cpp
+  data/byte_source.cpp
+  data/cifar.cpp
+  data/class_labels.cpp
+  data/csv_data.cpp
+  data/data_search.cpp
+  data/dataset.cpp
+  data/device_samples.cpp
+  data/file_data.cpp
+  data/file_dataset.cpp
+  data/idx.cpp
+  data/image_dataset.cpp
+  data/image_folder.cpp
+  data/image_samples.cpp
+  data/least_squares.cpp
+  data/mnist.cpp
+  data/partition.cpp
+  data/partition_dirichlet.cpp
+  data/partition_even.cpp
+  data/partition_labels.cpp
+  data/partition_schemes.cpp
+  data/partition_shards.cpp
+  data/preprocessing.cpp
+  data/resharding.cpp
+  data/row_dataset.cpp
+  data/sample_source.cpp
+  data/sampler.cpp
+  data/synthetic.cpp
+  data/table_split.cpp
+  io/atomic_file.cpp
+  io/checkpoint.cpp
+  io/csv_records.cpp
+  io/csv_table.cpp
+  io/folder_entries.cpp
+  io/image_cache.cpp
+  io/image_file.cpp
+  io/jpeg_check.cpp
+  io/json_reader.cpp
+  io/mapped_file.cpp
+  io/npy.cpp
+  io/npz.cpp
+  io/safetensors.cpp
+  io/safetensors_arrays.cpp
+  io/safetensors_header.cpp
+  io/state_archive.cpp
+  io/weights.cpp)
+
+caps_sources(models GROUP nets
+  nets/alexnet.cpp
+  nets/built_in_nets.cpp
+  nets/initialize.cpp
+  nets/layers.cpp
+  nets/least_squares.cpp
+  nets/lenet5.cpp
+  nets/logistic.cpp
+  nets/loss.cpp
+  nets/max_pool.cpp
+  nets/mlp.cpp
+  nets/net.cpp
+  nets/net_builder.cpp
+  nets/net_summary.cpp
+  nets/resnet.cpp
+  nets/small_cnn.cpp
+  nets/vgg.cpp
+  torchscript/multiply_adds.cpp
+  torchscript/script_file.cpp
+  torchscript/script_graph.cpp
+  torchscript/script_lowering.cpp
+  torchscript/script_net.cpp
+  torchscript/script_random.cpp
+  torchscript/script_trial.cpp
+  training/classification.cpp
+  training/confusion.cpp
+  training/evaluation.cpp
+  training/finite.cpp
+  training/gradient.cpp
+  training/landscape/directions.cpp
+  training/landscape/lane_net.cpp
+  training/landscape/lane_product.cpp
+  training/landscape/plane_losses.cpp)
+
+caps_sources(models GROUP rules
+  consensus/averaging.cpp
+  consensus/c_admm.cpp
+  consensus/choco.cpp
+  consensus/contraction_factor.cpp
+  consensus/d_squared.cpp
+  consensus/delay_compensation.cpp
+  consensus/distance.cpp
+  consensus/dual_edge.cpp
+  consensus/elastic.cpp
+  consensus/fastest_mixing.cpp
+  consensus/gossip.cpp
+  consensus/gradient_tracking.cpp
+  consensus/isvr.cpp
+  consensus/mixing.cpp
+  consensus/pdmm_sgd.cpp
+  consensus/push_sum.cpp
+  optim/adam.cpp
+  optim/built_in_optimizers.cpp
+  optim/decay_ranges.cpp
+  optim/delayed_nesterov.cpp
+  optim/direction.cpp
+  optim/lars.cpp
+  optim/optimizer.cpp
+  optim/outer_optimizer.cpp
+  optim/outer_step.cpp
+  optim/schedule.cpp
+  optim/sgd.cpp
+  optim/update.cpp)
+
+caps_sources(models GROUP compression
+  compression/built_in_compressors.cpp
+  compression/built_in_stream_compressors.cpp
+  compression/caps_skipping.cpp
+  compression/change_detection.cpp
+  compression/compressed_vector.cpp
+  compression/device_codec.cpp
+  compression/error_feedback.cpp
+  compression/feedback_compressor.cpp
+  compression/low_bit.cpp
+  compression/low_rank.cpp
+  compression/magnitude_filter.cpp
+  compression/packed_indices.cpp
+  compression/packed_ranges.cpp
+  compression/powersgd.cpp
+  compression/quantize8.cpp
+  compression/replica.cpp
+  compression/selection.cpp
+  compression/skip_threshold.cpp
+  compression/sparse_indexing.cpp
+  compression/sparsifiers.cpp
+  compression/stochastic_rounding.cpp
+  compression/stream_compressor.cpp
+  compression/value_format.cpp
+  compression/varint.cpp)
+
+target_link_libraries(caps_models PRIVATE caps::csv caps::minizip caps::xxhash
+  caps::opencv_imgcodecs caps::opencv_imgproc caps::opencv_core JPEG::JPEG)
+
+if(TARGET torch_cuda)
+  find_package(CUDAToolkit REQUIRED)
+  caps_sources(models GROUP cuda
+    kernels/device/cuda_kernels.cpp
+    kernels/device/cuda_sharing.cpp)
+  target_link_libraries(caps_models PUBLIC CUDA::cudart CUDA::nvrtc)
+else()
+  caps_sources(models GROUP tensor kernels/device/no_cuda.cpp)
+endif()
+
+# These define or include macros that would leak into a unity group.
+set_source_files_properties(
+  io/image_file.cpp io/jpeg_check.cpp torchscript/multiply_adds.cpp
+  PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+
+# Loss landscapes need not be bit-reproducible, so they may use FMA.
+set_source_files_properties(training/landscape/lane_product.cpp PROPERTIES
+  COMPILE_OPTIONS -ffp-contract=fast)

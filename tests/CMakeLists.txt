@@ -5,7 +5,7 @@ include(caps_test)
 include(caps_empty_libraries)
 
 # OpenBLAS and OpenMP threads of parallel tests fight for the same cores. What is said
-# to malloc is what keep_freed_memory (models/memory.hpp) says.
+# to malloc is what keep_freed_memory (models/tensor/memory.hpp) says.
 set(caps_test_environment
   OMP_NUM_THREADS=1 OPENBLAS_NUM_THREADS=1 MALLOC_MMAP_THRESHOLD_=33554432
   MALLOC_TRIM_THRESHOLD_=268435456 MALLOC_TOP_PAD_=16777216)
@@ -30,5 +30,5 @@ add_subdirectory(messages)
 add_subdirectory(models)
 add_subdirectory(plugins)
 add_subdirectory(runtime)
-add_subdirectory(runtime/replay)
-add_subdirectory(runtime/web)
+add_subdirectory(runtime/recording/debugger)
+add_subdirectory(runtime/reporting/viewer)

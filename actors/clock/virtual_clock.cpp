@@ -96,7 +96,8 @@ void virtual_clock::set_ordinary_timeout(time_point due,
 
 void virtual_clock::set_multi_timeout(time_point due, caf::abstract_actor* self,
                                       caf::atom_value type, uint64_t id) {
-  timeouts_.push_back(timeout_of(due, ++last_number_, self, caf::make_message_id(),
+  timeouts_.push_back(timeout_of(due, ++last_number_, self,
+                                 caf::make_message_id(),
                                  caf::timeout_msg{type, id}));
 }
 

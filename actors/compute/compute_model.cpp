@@ -1,7 +1,7 @@
 #include "actors/compute/compute_model.hpp"
 
-#include "models/errors.hpp"
-#include "models/time_trace.hpp"
+#include "models/base/errors.hpp"
+#include "models/base/time_trace.hpp"
 
 #include <fmt/format.h>
 
@@ -26,7 +26,8 @@ duration draw(duration mean, duration deviation, random_stream& stream) {
 
 void compute_model::describe(option_visitor& visitor) {
   visitor.time("step_time", step_time,
-               "mean simulated time per gradient; the real clock uses the actual compute time");
+               "mean simulated time per gradient; the real clock uses the "
+               "actual compute time");
   visitor.time("step_time_std", step_time_std,
                "standard deviation of step_time (normal, clamped at 0)");
   visitor.real("factor", factor, positive(),
@@ -35,16 +36,20 @@ void compute_model::describe(option_visitor& visitor) {
                "mean of a delay added to every gradient, on both clocks");
   visitor.time("delay_std", delay_std,
                "standard deviation of delay (normal, clamped at 0)");
-  visitor.text("trace", trace,
-               "file of step times in seconds, one per line, used cyclically instead of step_time; nodes that share a file start at different offsets");
+  visitor.text(
+    "trace", trace,
+    "file of step times in seconds, one per line, used cyclically instead of "
+    "step_time; nodes that share a file start at different offsets");
   if (!trace.empty())
     visitor.idle("step_time", "step times come from the trace");
 }
 
 void compute_model::check() const {
   if (!trace.empty() && step_time_std.count() != 0)
-    throw input_error(fmt::format("trace = \"{}\" already determines the variation of step times, but step_time_std is {}; remove one of them",
-                                  trace, to_text(step_time_std)));
+    throw input_error(
+      fmt::format("trace = \"{}\" already determines the variation of step "
+                  "times, but step_time_std is {}; remove one of them",
+                  trace, to_text(step_time_std)));
 }
 
 void compute_model::read_trace() {

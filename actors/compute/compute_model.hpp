@@ -1,7 +1,7 @@
 #pragma once
 
-#include "models/options.hpp"
-#include "models/random_stream.hpp"
+#include "models/base/options.hpp"
+#include "models/base/random_stream.hpp"
 
 #include <chrono>
 #include <memory>

@@ -1,6 +1,6 @@
 #include "actors/compute/compute_pool.hpp"
 
-#include "models/threads.hpp"
+#include "models/tensor/threads.hpp"
 
 namespace caps {
 

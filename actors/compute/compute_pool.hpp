@@ -20,7 +20,7 @@ public:
   compute_work() = default;
 
   template <class F>
-  requires std::invocable<F&>
+    requires std::invocable<F&>
   // NOLINTNEXTLINE(google-explicit-constructor): stands for the function.
   compute_work(F f)
     : of_(std::make_shared<F>(std::move(f))),

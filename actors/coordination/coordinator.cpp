@@ -1,8 +1,8 @@
 #include "actors/coordination/coordinator.hpp"
 
 #include "messages/error_code.hpp"
-#include "models/state.hpp"
-#include "models/state_values.hpp"
+#include "models/tensor/state.hpp"
+#include "models/tensor/state_values.hpp"
 
 #include <fmt/format.h>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/observation/mark_gate.hpp"
+#include "actors/observation/barrier_aligner.hpp"
 #include "actors/observation/run_observer.hpp"
 #include "messages/actors.hpp"
 

@@ -1,7 +1,7 @@
 #include "actors/coordination/hub.hpp"
 
 #include "messages/error_code.hpp"
-#include "models/options.hpp"
+#include "models/base/options.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -145,7 +145,8 @@ std::string difference(const run_identity& expected,
     return fmt::format("has different data: digest {:016x}, expected {:016x}",
                        found.data, expected.data);
   if (found.layout != expected.layout)
-    return fmt::format("has a different model: parameter layout digest {:016x}, expected {:016x}",
+    return fmt::format("has a different model: parameter layout digest "
+                       "{:016x}, expected {:016x}",
                        found.layout, expected.layout);
   return {};
 }

@@ -2,8 +2,8 @@
 
 #include "actors/node/payload_tensor.hpp"
 #include "models/consensus/distance.hpp"
-#include "models/device/own_stream.hpp"
-#include "models/evaluation.hpp"
+#include "models/kernels/device/thread_stream.hpp"
+#include "models/training/evaluation.hpp"
 
 #include <ATen/ops/cat.h>
 
@@ -164,7 +164,8 @@ void evaluator_state::handle_server_shard(const node_snapshot& x) {
   config.observer->on_closed(whole.epoch, closed_round);
 }
 
-void evaluator_state::report_centralized(const node_snapshot& x, metrics_row row) {
+void evaluator_state::report_centralized(const node_snapshot& x,
+                                         metrics_row row) {
   row.consensus_distance = 0; // there is one parameter vector
   config.observer->on_row(row);
   for (const auto& edge : x.edges)
@@ -219,7 +220,8 @@ void evaluator_state::close_complete_epochs() {
   // Nodes report epochs in order.
   while (!open.empty()) {
     auto& [epoch, record] = *open.begin();
-    if (!live_count_by_epoch.empty() && live_count_by_epoch.begin()->first < epoch)
+    if (!live_count_by_epoch.empty()
+        && live_count_by_epoch.begin()->first < epoch)
       return;
     close(epoch, record);
     closed_epoch = epoch;
@@ -251,8 +253,8 @@ void evaluator_state::close(int64_t epoch, epoch_record& record) {
 
 std::optional<double>
 evaluator_state::evaluate_mean_model(const std::map<node_id, vectors>& nodes,
-                              const epoch_record& record,
-                              const at::Tensor& weights) const {
+                                     const epoch_record& record,
+                                     const at::Tensor& weights) const {
   if (config.test.indices.empty() || config.test.data->shape().classes == 0)
     return std::nullopt; // there is no accuracy
   auto only = record.rows.find(nodes.begin()->first);
@@ -278,8 +280,8 @@ void evaluator_state::report_edges(const epoch_record& record,
     for (const auto& edge : edges) {
       if (edge.messages_sent == 0)
         continue;
-      auto row
-        = row_of(record.rows.at(from).epoch, from, edge, counters_of(edge.peer));
+      auto row = row_of(record.rows.at(from).epoch, from, edge,
+                        counters_of(edge.peer));
       auto other = nodes.find(edge.peer);
       if (own != nodes.end() && other != nodes.end())
         row.distance = distance(to_tensor(own->second.weights).to(device),

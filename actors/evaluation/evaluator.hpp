@@ -2,13 +2,13 @@
 
 #include "actors/compute/compute_pool.hpp"
 #include "actors/node/node_context.hpp"
-#include "actors/observation/mark_gate.hpp"
+#include "actors/observation/barrier_aligner.hpp"
 #include "actors/observation/run_observer.hpp"
 #include "messages/actors.hpp"
 #include "models/data/dataset.hpp"
-#include "models/evaluation.hpp"
 #include "models/nets/net.hpp"
-#include "models/state.hpp"
+#include "models/tensor/state.hpp"
+#include "models/training/evaluation.hpp"
 
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
@@ -155,9 +155,10 @@ struct evaluator_state {
   /// parameters.
   void close(int64_t epoch, epoch_record& record);
   /// Returns the test accuracy of `weights`, the average of `nodes`.
-  std::optional<double> evaluate_mean_model(const std::map<node_id, vectors>& nodes,
-                                     const epoch_record& record,
-                                     const at::Tensor& weights) const;
+  std::optional<double>
+  evaluate_mean_model(const std::map<node_id, vectors>& nodes,
+                      const epoch_record& record,
+                      const at::Tensor& weights) const;
   void report_edges(const epoch_record& record,
                     const std::map<node_id, vectors>& nodes);
   void close_complete_rounds();

@@ -1,7 +1,7 @@
 #include "actors/links/base_k.hpp"
 
 #include "actors/links/base_graphs.hpp"
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 
 #include <fmt/format.h>
 
@@ -43,7 +43,8 @@ class base_factory final : public exchange_schedule_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.integer("peers", peers_, {.min = 1, .max = 1'000'000},
-                    "k, the maximum number of neighbors per node and step, as in the base_k topology");
+                    "k, the maximum number of neighbors per node and step, as "
+                    "in the base_k topology");
   }
 
   std::shared_ptr<const exchange_schedule>

@@ -1,7 +1,7 @@
 #include "actors/links/link_model.hpp"
 
-#include "models/errors.hpp"
-#include "models/time_trace.hpp"
+#include "models/base/errors.hpp"
+#include "models/base/time_trace.hpp"
 
 #include <fmt/format.h>
 
@@ -29,9 +29,9 @@ void link_model::describe(option_visitor& visitor) {
   visitor.time("latency", latency, "mean time from sending to delivery");
   visitor.time("jitter", jitter,
                "latency variation per message; may reorder messages");
-  visitor.choice(
-    "distribution", distribution, {"gaussian", "uniform"},
-    "latency distribution (clamped at 0): gaussian with jitter as standard deviation, or uniform with jitter as half-width");
+  visitor.choice("distribution", distribution, {"gaussian", "uniform"},
+                 "latency distribution (clamped at 0): gaussian with jitter as "
+                 "standard deviation, or uniform with jitter as half-width");
   visitor.real("bandwidth", bandwidth, non_negative(),
                "bytes per second; messages queue behind each other; 0 for no "
                "limit");
@@ -44,7 +44,9 @@ void link_model::describe(option_visitor& visitor) {
   visitor.time("reorder_delay", reorder_delay,
                "extra delay of a reordered message");
   visitor.text("trace", trace,
-               "file of message latencies in seconds, one per line, used cyclically instead of latency and jitter; edges that share the file set in [link] start at different offsets");
+               "file of message latencies in seconds, one per line, used "
+               "cyclically instead of latency and jitter; edges that share the "
+               "file set in [link] start at different offsets");
   if (jitter.count() == 0)
     visitor.idle("distribution", "there is no jitter");
   if (reorder == 0)
@@ -57,8 +59,10 @@ void link_model::check() const {
   check_time("jitter", jitter);
   check_time("reorder_delay", reorder_delay);
   if (!trace.empty() && (latency.count() != 0 || jitter.count() != 0))
-    throw input_error(fmt::format("trace = \"{}\" replaces latency and jitter, but latency is {} and jitter {}; set both to 0s",
-                                  trace, to_text(latency), to_text(jitter)));
+    throw input_error(
+      fmt::format("trace = \"{}\" replaces latency and jitter, but latency is "
+                  "{} and jitter {}; set both to 0s",
+                  trace, to_text(latency), to_text(jitter)));
   if (reorder > 0 && reorder_delay.count() == 0)
     throw input_error(fmt::format("reorder is {}, but reorder_delay is 0s, so "
                                   "no message would be held back",

@@ -1,7 +1,7 @@
 #include "actors/links/link_traffic.hpp"
 
-#include "models/random_state.hpp"
-#include "models/state_values.hpp"
+#include "models/tensor/random_state.hpp"
+#include "models/tensor/state_values.hpp"
 
 #include <algorithm>
 #include <cmath>

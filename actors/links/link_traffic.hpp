@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/links/link_model.hpp"
-#include "models/random_stream.hpp"
+#include "models/base/random_stream.hpp"
 
 #include <array>
 #include <cstddef>

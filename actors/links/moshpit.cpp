@@ -1,7 +1,7 @@
 #include "actors/links/moshpit.hpp"
 
-#include "actors/links/node_box.hpp"
-#include "models/errors.hpp"
+#include "actors/links/node_grid.hpp"
+#include "models/base/errors.hpp"
 
 #include <fmt/format.h>
 
@@ -17,7 +17,8 @@ public:
   explicit moshpit_schedule(node_grid box) : grid_(std::move(box)) {}
 
   bool due(int64_t step, node_id from, node_id to) const override {
-    return grid_.axes() > 0 && grid_.on_same_line(step % grid_.axes(), from, to);
+    return grid_.axes() > 0
+           && grid_.on_same_line(step % grid_.axes(), from, to);
   }
 
   int64_t round() const override { return std::max<int64_t>(1, grid_.axes()); }
@@ -32,7 +33,8 @@ class moshpit_factory final : public exchange_schedule_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.integers("sides", sides_, at_least(1),
-                     "nodes along each grid axis, as in the hamming topology; empty: the 2-D grid closest to a square");
+                     "nodes along each grid axis, as in the hamming topology; "
+                     "empty: the 2-D grid closest to a square");
   }
 
   std::shared_ptr<const exchange_schedule>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/links/swap_schedule.hpp"
+#include "actors/links/exchange_schedule.hpp"
 
 namespace caps {
 

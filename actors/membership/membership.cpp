@@ -85,9 +85,9 @@ void membership_state::follow(const membership_history& x) {
       began[id] = number;
     donors = view.donors;
     edges_before = std::exchange(
-      edges,
-      edges_among(config.rules->graph, {view.live_nodes.begin(), view.live_nodes.end()},
-                  [](node_id, node_id) { return false; }));
+      edges, edges_among(config.rules->graph,
+                         {view.live_nodes.begin(), view.live_nodes.end()},
+                         [](node_id, node_id) { return false; }));
   }
   for (size_t i = 0; i < nodes.size(); ++i) {
     auto id = static_cast<node_id>(i);
@@ -143,7 +143,9 @@ membership(membership_actor::stateful_pointer<membership_state> self,
       it = member_status::member;
       st.donors.erase(x.stamp.source);
     },
-    [self](const node_returns& x) { self->state.handle_rejoin_request(x.stamp.source); },
+    [self](const node_returns& x) {
+      self->state.handle_rejoin_request(x.stamp.source);
+    },
     [self](const process_gone& x) { self->state.lose(x); },
     [self](const process_returned& x) { self->state.readmit(x); },
     [self](const process_leaves& x) { self->state.drain(x); },

@@ -3,7 +3,7 @@
 #include "actors/membership/membership.hpp"
 
 #include "messages/error_code.hpp"
-#include "models/options.hpp"
+#include "models/base/options.hpp"
 
 #include <caf/send.hpp>
 
@@ -83,16 +83,18 @@ void membership_state::inject_fault(const fault& x, node_id id) {
 std::set<node_id> membership_state::live_nodes() const {
   std::set<node_id> result;
   for (size_t i = 0; i < nodes.size(); ++i)
-    if (nodes[i] == member_status::member || nodes[i] == member_status::beginning
+    if (nodes[i] == member_status::member
+        || nodes[i] == member_status::beginning
         || nodes[i] == member_status::finished)
       result.insert(static_cast<node_id>(i));
   return result;
 }
 
-void membership_state::lose(node_id id, member_status to, const std::string& why,
-                            duration silent) {
+void membership_state::lose(node_id id, member_status to,
+                            const std::string& why, duration silent) {
   auto& it = nodes[static_cast<size_t>(id)];
-  if (it == member_status::gone || it == member_status::finished || it == member_status::away)
+  if (it == member_status::gone || it == member_status::finished
+      || it == member_status::away)
     return;
   it = to;
   if (check_min_nodes())
@@ -143,7 +145,8 @@ void membership_state::lose(const process_gone& x) {
       declare_dead(id, x.text);
     else if (it != member_status::away)
       lost.push_back(id);
-    it = it == member_status::leaving ? member_status::gone : member_status::away;
+    it = it == member_status::leaving ? member_status::gone
+                                      : member_status::away;
   }
   if (!lost.empty() && check_min_nodes())
     change_after_failure(fmt::format("{}: node{} {} lost", x.text,
@@ -181,7 +184,8 @@ void membership_state::drain(const process_leaves& x) {
     return; // duplicate request
   std::vector<node_id> leaving;
   for (auto id : x.nodes)
-    if (auto& it = nodes[static_cast<size_t>(id)]; it == member_status::member) {
+    if (auto& it = nodes[static_cast<size_t>(id)];
+        it == member_status::member) {
       it = member_status::leaving;
       leaving.push_back(id);
     }
@@ -228,8 +232,8 @@ void membership_state::await_server(node_id id) {
   auto patience = rejoin_timeout();
   later(patience, [this, id, patience] {
     if (nodes[static_cast<size_t>(id)] == member_status::away)
-      fail(id, fmt::format("parameter server {} did not rejoin within {}",
-                           id, to_text(patience)));
+      fail(id, fmt::format("parameter server {} did not rejoin within {}", id,
+                           to_text(patience)));
   });
 }
 
@@ -279,8 +283,8 @@ bool membership_state::check_min_nodes() {
       await_server(id);
     if (it != member_status::gone && it != member_status::leaving)
       continue;
-    fail(id, fmt::format("parameter server {} is lost and has no replacement",
-                         id));
+    fail(id,
+         fmt::format("parameter server {} is lost and has no replacement", id));
     return false;
   }
   // Every node has already reported its own end.
@@ -288,14 +292,16 @@ bool membership_state::check_min_nodes() {
     return false;
   int64_t left = 0;
   for (size_t i = 0; i < nodes.size(); ++i)
-    if (nodes[i] == member_status::member || nodes[i] == member_status::finished)
+    if (nodes[i] == member_status::member
+        || nodes[i] == member_status::finished)
       left += config.servers.contains(static_cast<node_id>(i)) ? 0 : 1;
   auto least = config.rules->min_nodes;
   // Servers hold the training state, so they can wait for workers to rejoin.
   if (left >= least || (least == 1 && !config.servers.empty() && any_offline()))
     return true;
   if (!config.servers.empty())
-    fail(no_node, fmt::format("{} workers are left, but {} are required (protocol.min_workers, membership.min_nodes)",
+    fail(no_node, fmt::format("{} workers are left, but {} are required "
+                              "(protocol.min_workers, membership.min_nodes)",
                               left, least));
   else if (left == 0)
     fail(no_node, "no node is left that holds the training state");

@@ -2,7 +2,7 @@
 
 #include "actors/membership/membership.hpp"
 
-#include "models/options.hpp"
+#include "models/base/options.hpp"
 
 #include <caf/send.hpp>
 
@@ -21,8 +21,9 @@ namespace {
 /// Formats a description such as "nodes 1 and 2 have lost contact with each
 /// other".
 /// @pre `phrase` starts with "hear" or "have"
-std::string describe_partition(const membership_state::partition& x, std::string_view phrase,
-                 std::string_view when = "") {
+std::string describe_partition(const membership_state::partition& x,
+                               std::string_view phrase,
+                               std::string_view when = "") {
   if (x.edge)
     return fmt::format("nodes {} and {} {} each other{}", x.edge->first,
                        x.edge->second, phrase, when);
@@ -69,8 +70,9 @@ void membership_state::part(const fault& x) {
     if (i == partitions.end())
       return;
     i->second.detected = true;
-    change_after_failure(describe_partition(i->second, "have lost contact with"),
-                         config.rules->deadline);
+    change_after_failure(
+      describe_partition(i->second, "have lost contact with"),
+      config.rules->deadline);
   });
   if (x.lasts)
     later(*x.lasts, [this, id] { heal_partition(id); });
@@ -110,7 +112,8 @@ void membership_state::recover_from_drops(const partition& ended) {
   if (!std::ranges::any_of(senders, lost_some))
     return;
   undetected_partitions.push_back(ended);
-  change_after_failure(describe_partition(ended, "have briefly lost contact with"));
+  change_after_failure(
+    describe_partition(ended, "have briefly lost contact with"));
 }
 
 std::optional<node_id> membership_state::isolated_server() const {
@@ -136,8 +139,9 @@ void membership_state::watch_isolated_server() {
   auto patience = rejoin_timeout();
   later(patience, [this, patience, since = number, id = *server] {
     if (isolated_since == since)
-      fail(id, fmt::format("parameter server {} has had no reachable worker for {}",
-                           id, to_text(patience)));
+      fail(id,
+           fmt::format("parameter server {} has had no reachable worker for {}",
+                       id, to_text(patience)));
   });
 }
 

@@ -203,15 +203,17 @@ node_view membership_state::view_of(node_id id,
   x.out = own.out;
   x.self_weight = own.self_weight;
   x.begins = begins(id);
-  x.ends = nodes[static_cast<size_t>(id)] == member_status::leaving && !is_draining(id);
+  x.ends = nodes[static_cast<size_t>(id)] == member_status::leaving
+           && !is_draining(id);
   for (const auto& [to, from] : donors) {
     if (to == id && x.begins)
       x.donor = from;
     if (from == id && to != id && begins(to))
       x.receivers.push_back(to);
   }
-  auto needs_reset
-    = [&](node_id peer) { return !config.tolerates_drops && dropped_messages(id, peer); };
+  auto needs_reset = [&](node_id peer) {
+    return !config.tolerates_drops && dropped_messages(id, peer);
+  };
   std::set<node_id> reset_peers;
   for (const auto& peer : own.in)
     if (begins(peer.id) || needs_reset(peer.id)
@@ -219,7 +221,8 @@ node_view membership_state::view_of(node_id id,
              == before.in.end())
       reset_peers.insert(peer.id);
   for (auto to : own.out)
-    if (needs_reset(to) || std::ranges::find(before.out, to) == before.out.end())
+    if (needs_reset(to)
+        || std::ranges::find(before.out, to) == before.out.end())
       reset_peers.insert(to);
   x.reset_peers.assign(reset_peers.begin(), reset_peers.end());
   return x;

@@ -23,8 +23,9 @@ adjacency edges_left(const adjacency& all, const std::set<node_id>& live_nodes,
 }
 
 /// Returns the strongly connected components, ordered by smallest id.
-std::vector<graph_component> strong_components(const adjacency& out, const adjacency& in,
-                                     std::set<node_id> left) {
+std::vector<graph_component> strong_components(const adjacency& out,
+                                               const adjacency& in,
+                                               std::set<node_id> left) {
   std::vector<graph_component> result;
   while (!left.empty()) {
     auto there = reached_from(out, *left.begin());
@@ -43,7 +44,7 @@ std::vector<graph_component> strong_components(const adjacency& out, const adjac
 /// allow one.
 std::optional<std::pair<node_id, node_id>>
 bridge_endpoints(const graph_component& a, const graph_component& b,
-             const adjacency& out, const partition_predicate& parted) {
+                 const adjacency& out, const partition_predicate& parted) {
   std::optional<std::pair<node_id, node_id>> result;
   auto least = std::numeric_limits<size_t>::max();
   for (auto i : a)
@@ -96,8 +97,9 @@ std::vector<node_edges> edges_among(const full_graph& all,
                                     const std::set<node_id>& live_nodes,
                                     const partition_predicate& parted) {
   auto out = edges_left(all.out, live_nodes, parted);
-  auto in = edges_left(
-    all.in, live_nodes, [&](node_id to, node_id from) { return parted(from, to); });
+  auto in = edges_left(all.in, live_nodes, [&](node_id to, node_id from) {
+    return parted(from, to);
+  });
   if (all.heals)
     heal(out, in, live_nodes, parted);
   auto weights = view_mixing_matrix(all, in);

@@ -1,8 +1,8 @@
 #include "actors/node/message_digest.hpp"
 
 #include "actors/node/payload_tensor.hpp"
-#include "models/checkpoint/checksums.hpp"
-#include "models/device/device_checksum.hpp"
+#include "models/base/checksums.hpp"
+#include "models/kernels/device/device_checksum.hpp"
 
 #include <caf/none.hpp>
 
@@ -24,7 +24,7 @@ uint64_t message_digest::of_vector(const at::Tensor& x) {
 }
 
 caf::error message_digest::put_block_digest(const void* data, size_t size,
-                                     uint64_t value) {
+                                            uint64_t value) {
   if (size >= min_cached_bytes)
     pieces_.push_back({data, size, value});
   return put(value);
@@ -81,13 +81,15 @@ caf::error message_digest::end_sequence() {
 
 caf::error message_digest::apply_raw(size_t size, void* data) {
   return put_block_digest(data, size, find(data, size, [=] {
-                     return checksum({static_cast<std::byte*>(data), size});
-                   }));
+                            return checksum(
+                              {static_cast<std::byte*>(data), size});
+                          }));
 }
 
 caf::error message_digest::apply_payload(const tensor_payload& x) {
   auto vector = to_tensor(x);
-  return put_block_digest(vector.data_ptr(), vector.nbytes(), of_vector(vector));
+  return put_block_digest(vector.data_ptr(), vector.nbytes(),
+                          of_vector(vector));
 }
 
 caf::error message_digest::apply_impl(int8_t& x) {

@@ -2,11 +2,11 @@
 
 #include "actors/node/node_events.hpp"
 #include "actors/node/payload_tensor.hpp"
-#include "actors/observation/start_number.hpp"
+#include "actors/observation/start_sequence.hpp"
 #include "messages/error_code.hpp"
-#include "models/errors.hpp"
-#include "models/random_state.hpp"
-#include "models/state_values.hpp"
+#include "models/base/errors.hpp"
+#include "models/tensor/random_state.hpp"
+#include "models/tensor/state_values.hpp"
 
 #include <caf/actor_clock.hpp>
 #include <caf/actor_ostream.hpp>
@@ -119,7 +119,8 @@ bool node::visit_state(state_visitor& visitor) {
 
 bool node::is_config_current() const noexcept {
   return phase_ == phase::finished
-         || (phase_ == phase::training && applied_config_ == environment_->changed);
+         || (phase_ == phase::training
+             && applied_config_ == environment_->changed);
 }
 
 // -- lifecycle ----------------------------------------------------------------
@@ -174,7 +175,8 @@ void node::apply_config_change() {
 
 // -- events -------------------------------------------------------------------
 
-bool node::has_cached_protocol_type(const caf::type_erased_tuple& content) const {
+bool node::has_cached_protocol_type(
+  const caf::type_erased_tuple& content) const {
   return content.size() == 1 && content.type(0).second == protocol_type_
          && protocol_type_ != nullptr;
 }
@@ -223,8 +225,9 @@ void node::dispatch(caf::message& msg) {
   guarded([&] {
     if (!protocol_.handle(msg))
       fail(error_code::fault,
-           fmt::format("node {} received a message that its protocol does not handle: {}",
-                       id(), caf::to_string(msg)));
+           fmt::format(
+             "node {} received a message that its protocol does not handle: {}",
+             id(), caf::to_string(msg)));
   });
 }
 

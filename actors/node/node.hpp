@@ -1,15 +1,15 @@
 #pragma once
 
-#include "actors/node/batch_quality.hpp"
-#include "actors/node/event_account.hpp"
-#include "actors/node/gradient_work.hpp"
+#include "actors/node/batch_metrics.hpp"
+#include "actors/node/event_tracer.hpp"
+#include "actors/node/gradient_runner.hpp"
 #include "actors/node/node_config.hpp"
 #include "actors/node/node_context.hpp"
 #include "actors/node/outbox.hpp"
 #include "actors/node/running_protocol.hpp"
-#include "actors/node/stall_account.hpp"
-#include "actors/node/trained_parameters.hpp"
-#include "actors/node/view_keeper.hpp"
+#include "actors/node/stall_tracker.hpp"
+#include "actors/node/training_state.hpp"
+#include "actors/node/view_tracker.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/event_based_actor.hpp>
@@ -118,7 +118,9 @@ public:
   int64_t steps_total() const noexcept override {
     return trained_.steps_total();
   }
-  void set_global_step(int64_t step) override { trained_.set_global_step(step); }
+  void set_global_step(int64_t step) override {
+    trained_.set_global_step(step);
+  }
   void recover(int64_t step, const at::Tensor& weights) override;
   void compute() override;
   bool finish_step() override;

@@ -1,17 +1,17 @@
 #pragma once
 
-#include "actors/links/swap_schedule.hpp"
+#include "actors/links/exchange_schedule.hpp"
 #include "actors/node/message_digest.hpp"
-#include "actors/node/sent_state.hpp"
+#include "actors/node/serialized_state.hpp"
 #include "messages/error_code.hpp"
 #include "messages/message_size.hpp"
 #include "messages/types.hpp"
-#include "models/errors.hpp"
-#include "models/fused_pass.hpp"
+#include "models/base/errors.hpp"
+#include "models/base/random_stream.hpp"
+#include "models/kernels/fused_pass.hpp"
 #include "models/optim/optimizer.hpp"
-#include "models/parameter_vector.hpp"
-#include "models/random_stream.hpp"
-#include "models/state.hpp"
+#include "models/tensor/parameter_vector.hpp"
+#include "models/tensor/state.hpp"
 
 #include <caf/fwd.hpp>
 #include <caf/message.hpp>
@@ -217,7 +217,8 @@ public:
   /// Saves or restores a piece of protocol state in CAF's binary format.
   /// @throws error if `value` cannot be serialized or deserialized
   template <class T>
-  void visit_serialized(state_visitor& visitor, std::string_view name, T& value) {
+  void visit_serialized(state_visitor& visitor, std::string_view name,
+                        T& value) {
     caps::visit_serialized(system(), visitor, name, value);
   }
 

@@ -3,8 +3,8 @@
 #include "actors/node/node.hpp"
 
 #include "actors/node/node_events.hpp"
-#include "models/finite.hpp"
-#include "models/options.hpp"
+#include "models/base/options.hpp"
+#include "models/training/finite.hpp"
 
 #include <caf/send.hpp>
 
@@ -85,14 +85,16 @@ void node::schedule_crash() {
 
 const std::optional<node::duration>& node::crash_time() const {
   const auto& next = environment_->changed;
-  return applied_config_ == next ? own_.crash_at
-                          : next->at(static_cast<size_t>(own_.id)).crash_at;
+  return applied_config_ == next
+           ? own_.crash_at
+           : next->at(static_cast<size_t>(own_.id)).crash_at;
 }
 
 void node::crash(const crash_due& x) {
   if (phase_ == phase::training && crash_time() == x.at)
-    crash_permanently(fmt::format("node {} crashes at {} after {} steps, injected by [[fault]]",
-                               id(), to_text(x.at), step()));
+    crash_permanently(
+      fmt::format("node {} crashes at {} after {} steps, injected by [[fault]]",
+                  id(), to_text(x.at), step()));
 }
 
 std::string node::crash_text() const {

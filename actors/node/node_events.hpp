@@ -2,8 +2,8 @@
 
 #include "actors/node/node.hpp"
 #include "messages/error_code.hpp"
-#include "models/errors.hpp"
-#include "models/message_of.hpp"
+#include "models/base/errors.hpp"
+#include "models/base/exception_message.hpp"
 
 #include <fmt/format.h>
 

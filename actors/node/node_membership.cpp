@@ -3,7 +3,7 @@
 #include "actors/node/node.hpp"
 
 #include "actors/node/node_events.hpp"
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 
 #include <caf/send.hpp>
 
@@ -41,11 +41,12 @@ caf::message_handler node::membership_messages() {
     [this](resume_node) { end_pause(); },
     [this](give_up) {
       if (phase_ == phase::away)
-        crash_permanently(fmt::format("node {} cannot rejoin: the other nodes have finished",
-                                   id()));
+        crash_permanently(fmt::format(
+          "node {} cannot rejoin: the other nodes have finished", id()));
       else if (phase_ == phase::training && !servers().empty())
         handle({.kind = event_kind::stop}, {}, [&] {
-          degrade(fmt::format("node {} stops after {} steps: its server finished while unreachable",
+          degrade(fmt::format("node {} stops after {} steps: its server "
+                              "finished while unreachable",
                               id(), step()));
           conclude();
         });
@@ -82,7 +83,8 @@ void node::stop_waiting() {
 
 void node::handle_view(const node_view& x) {
   if (phase_ == phase::away && x.ends)
-    crash_permanently(fmt::format("node {} leaves before it has finished joining", id()));
+    crash_permanently(
+      fmt::format("node {} leaves before it has finished joining", id()));
   if (phase_ == phase::finished || views_.knows(x.number))
     return;
   handle(origin_of(event_kind::view, x.number), caf::make_message(x), [&] {
@@ -107,8 +109,8 @@ void node::handle_view(const node_view& x) {
     }
     if (!in && !x.ends) {
       // The node was evicted.
-      go_offline(fmt::format("node {} was evicted from view {} and asks to rejoin",
-                          id(), x.number));
+      go_offline(fmt::format(
+        "node {} was evicted from view {} and asks to rejoin", id(), x.number));
       request_rejoin();
       return;
     }
@@ -142,7 +144,8 @@ void node::enter(const node_view& x) {
   auto changes = install_view(x);
   guarded([&] {
     if (!protocol_.neighbors_changed(changes))
-      throw input_error("this protocol does not support membership changes; implement protocol::neighbors_changed");
+      throw input_error("this protocol does not support membership changes; "
+                        "implement protocol::neighbors_changed");
     stop_waiting();
     for (auto to : x.receivers)
       send_state(to, x.number);
@@ -159,10 +162,10 @@ edge_changes node::install_view(const node_view& x) {
   sequence_ = std::max(sequence_, static_cast<uint64_t>(x.number)
                                     * view_tracker::sequences_per_view);
   if (auto samples = gradients_.inherit(x.number, x.live_nodes))
-    report_event(
-      event_severity::info,
-      fmt::format("node {} trains on {} samples of absent nodes, starting with its next pass",
-                  id(), *samples));
+    report_event(event_severity::info,
+                 fmt::format("node {} trains on {} samples of absent nodes, "
+                             "starting with its next pass",
+                             id(), *samples));
   return views_.enter(x, own_);
 }
 

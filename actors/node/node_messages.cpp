@@ -20,9 +20,10 @@ message_stamp node::next_stamp() {
 void node::route(node_id to, outgoing x) {
   auto way = outbox_.find(to);
   if (way == nullptr) {
-    fail(error_code::unknown_sender,
-         fmt::format("node {} cannot send to node {}, which is not its neighbor",
-                     id(), to));
+    fail(
+      error_code::unknown_sender,
+      fmt::format("node {} cannot send to node {}, which is not its neighbor",
+                  id(), to));
     return;
   }
   outbox_.count(*way, x.bytes);

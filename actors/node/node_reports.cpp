@@ -3,7 +3,7 @@
 #include "actors/node/node.hpp"
 
 #include "actors/node/payload_tensor.hpp"
-#include "models/checkpoint/state_archive.hpp"
+#include "models/io/state_archive.hpp"
 
 #include <caf/send.hpp>
 
@@ -47,7 +47,8 @@ void node::send_snapshot(moment when) {
 void node::report_round() {
   if (environment_->report_every == 0 || role() != node_role::peer)
     return;
-  if (step() % (environment_->report_every * communication().schedule->round()) == 0)
+  if (step() % (environment_->report_every * communication().schedule->round())
+      == 0)
     caf::anon_send(evaluator_,
                    node_report{next_stamp(), now().count(), weights_payload()});
 }
@@ -68,8 +69,7 @@ void node::send_metrics() {
 
 void node::record_weights(snapshot_reason reason, int64_t round) {
   // A worker holds only a stale copy of the servers' parameters.
-  if (events_.is_traced() && events_.snapshots()
-      && role() != node_role::worker)
+  if (events_.is_traced() && events_.snapshots() && role() != node_role::worker)
     events_.keep({reason, trained_.epoch(), round, {}, {}},
                  parameters().buffers());
 }
@@ -104,7 +104,8 @@ void node::save_after_finish(int64_t number) {
 
 void node::announce_end() {
   if (environment_->events != nullptr && environment_->events->end_node(id()))
-    outbox_.broadcast_control(caf::make_message(node_finished{{id(), step(), 0, 0}}));
+    outbox_.broadcast_control(
+      caf::make_message(node_finished{{id(), step(), 0, 0}}));
 }
 
 void node::note(const std::string& text) {

@@ -2,7 +2,7 @@
 
 #include "actors/links/delay_injector.hpp"
 #include "actors/node/actor_object.hpp"
-#include "models/state_values.hpp"
+#include "models/tensor/state_values.hpp"
 
 #include <caf/event_based_actor.hpp>
 

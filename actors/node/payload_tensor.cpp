@@ -54,7 +54,7 @@ at::ScalarType to_scalar_type(element_type x) {
 
 /// Returns a view of the same memory with a different dtype.
 at::Tensor reinterpret_tensor(const at::Tensor& x, at::ScalarType type,
-                   at::IntArrayRef extents) {
+                              at::IntArrayRef extents) {
   return at::for_blob(x.data_ptr(), extents)
     .deleter([x](void*) {})
     .options(x.options().dtype(type))

@@ -1,7 +1,7 @@
 #include "actors/node/running_protocol.hpp"
 
-#include "models/checkpoint/state_archive.hpp"
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
+#include "models/io/state_archive.hpp"
 
 #include <caf/make_type_erased_tuple_view.hpp>
 #include <caf/type_erased_tuple.hpp>
@@ -40,7 +40,8 @@ void running_protocol::change(const factory_ptr& factory, node_context& node,
   factory_ = factory;
   state_writer memory;
   if (!protocol_->visit_state(memory))
-    throw error("cannot change the protocol's options mid-run: it does not implement visit_state");
+    throw error("cannot change the protocol's options mid-run: it does not "
+                "implement visit_state");
   auto before = node.stream(); // constructors may draw from it
   auto next = factory_->make(node);
   node.stream() = before;

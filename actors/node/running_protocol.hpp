@@ -34,7 +34,8 @@ public:
   /// If the factory differs from the current one, creates a new instance and
   /// transfers the state to it.
   /// @throws error if the state cannot be saved or is incompatible
-  void change(const factory_ptr& factory, node_context& node, c10::Device device);
+  void change(const factory_ptr& factory, node_context& node,
+              c10::Device device);
 
   /// These functions forward to `protocol`.
   void stop_waiting_for(node_id gone) { protocol_->stop_waiting_for(gone); }

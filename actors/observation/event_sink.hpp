@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/observation/run_state.hpp"
+#include "actors/observation/run_snapshot.hpp"
 #include "messages/types.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>
@@ -169,7 +169,8 @@ public:
   /// has no further events whose ticket could request it.
   /// @param state as for `save_node`
   /// NOLINTNEXTLINE(performance-unnecessary-value-param): sink argument.
-  virtual void save_finished_node(node_id, int64_t /*number*/, std::string /*state*/) {}
+  virtual void save_finished_node(node_id, int64_t /*number*/,
+                                  std::string /*state*/) {}
 
   /// Intercepts a message or timer for `to`. Returns true to take over its
   /// delivery from the links and the clock.

@@ -1,6 +1,6 @@
 #include "actors/observation/row_state.hpp"
 
-#include "models/state_values.hpp"
+#include "models/tensor/state_values.hpp"
 
 #include <fmt/format.h>
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/observation/run_observer.hpp"
-#include "models/state.hpp"
+#include "models/tensor/state.hpp"
 
 #include <string_view>
 

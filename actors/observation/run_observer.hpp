@@ -2,7 +2,7 @@
 
 #include "messages/run_control.hpp"
 #include "messages/types.hpp"
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -1,23 +1,23 @@
 #include "actors/node/protocol.hpp"
-#include "actors/protocols/ad_psgd.hpp"
-#include "actors/protocols/async_diloco.hpp"
-#include "actors/protocols/async_sgd.hpp"
-#include "actors/protocols/c_admm.hpp"
-#include "actors/protocols/choco.hpp"
-#include "actors/protocols/d_squared.hpp"
-#include "actors/protocols/diloco.hpp"
-#include "actors/protocols/dsgd.hpp"
-#include "actors/protocols/easgd.hpp"
-#include "actors/protocols/gossip.hpp"
-#include "actors/protocols/gradient_tracking.hpp"
-#include "actors/protocols/isvr.hpp"
-#include "actors/protocols/local_sgd.hpp"
-#include "actors/protocols/pdmm_sgd.hpp"
-#include "actors/protocols/push_sum.hpp"
-#include "actors/protocols/slowmo.hpp"
-#include "actors/protocols/sparta.hpp"
-#include "actors/protocols/streaming_diloco.hpp"
-#include "actors/protocols/sync_sgd.hpp"
+#include "actors/protocols/gossip/ad_psgd.hpp"
+#include "actors/protocols/gossip/choco.hpp"
+#include "actors/protocols/gossip/d_squared.hpp"
+#include "actors/protocols/gossip/dsgd.hpp"
+#include "actors/protocols/gossip/gossip.hpp"
+#include "actors/protocols/gossip/gradient_tracking.hpp"
+#include "actors/protocols/gossip/push_sum.hpp"
+#include "actors/protocols/gossip/sparta.hpp"
+#include "actors/protocols/local_update/async_diloco.hpp"
+#include "actors/protocols/local_update/diloco.hpp"
+#include "actors/protocols/local_update/easgd.hpp"
+#include "actors/protocols/local_update/local_sgd.hpp"
+#include "actors/protocols/local_update/slowmo.hpp"
+#include "actors/protocols/local_update/streaming_diloco.hpp"
+#include "actors/protocols/primal_dual/c_admm.hpp"
+#include "actors/protocols/primal_dual/isvr.hpp"
+#include "actors/protocols/primal_dual/pdmm_sgd.hpp"
+#include "actors/protocols/server/async_sgd.hpp"
+#include "actors/protocols/server/sync_sgd.hpp"
 
 namespace caps {
 
@@ -28,10 +28,12 @@ registry<protocol_factory> built_in_protocols() {
               "neighbors (Lian et al. 2017)",
               dsgd});
   result.add({"gossip_sgd",
-              "gossip SGD: local update, then pairwise averaging with each neighbor in turn (Niwa et al. 2020)",
+              "gossip SGD: local update, then pairwise averaging with each "
+              "neighbor in turn (Niwa et al. 2020)",
               gossip_sgd});
   result.add({"pdmm_sgd",
-              "primal-dual method of multipliers; exchanges dual variables (Niwa et al. 2020)",
+              "primal-dual method of multipliers; exchanges dual variables "
+              "(Niwa et al. 2020)",
               pdmm_sgd});
   result.add({"admm_sgd",
               "pdmm_sgd with averaged dual variables (Niwa et al. 2020)",
@@ -52,46 +54,59 @@ registry<protocol_factory> built_in_protocols() {
               "2019)",
               push_sum});
   result.add({"choco_sgd",
-              "CHOCO-SGD: gossip with compressed parameter deltas (Koloskova et al. 2019)",
+              "CHOCO-SGD: gossip with compressed parameter deltas (Koloskova "
+              "et al. 2019)",
               choco_sgd});
   result.add({"d_squared",
-              "D^2: decentralized SGD with a correction for non-IID data (Tang et al. 2018)",
+              "D^2: decentralized SGD with a correction for non-IID data (Tang "
+              "et al. 2018)",
               d_squared});
   result.add({"exact_diffusion",
-              "exact diffusion: a variant of D^2 for any undirected graph (Yuan et al. 2019)",
+              "exact diffusion: a variant of D^2 for any undirected graph "
+              "(Yuan et al. 2019)",
               exact_diffusion});
   result.add({"gradient_tracking",
-              "gradient tracking: steps along an estimate of the global mean gradient (Nedic et al. 2017)",
+              "gradient tracking: steps along an estimate of the global mean "
+              "gradient (Nedic et al. 2017)",
               gradient_tracking});
   result.add({"local_sgd",
-              "local SGD: local steps with periodic averaging (Stich 2019); FedAvg when run with a server (McMahan et al. 2017)",
+              "local SGD: local steps with periodic averaging (Stich 2019); "
+              "FedAvg when run with a server (McMahan et al. 2017)",
               local_sgd});
   result.add({"diloco",
-              "DiLoCo: local steps, then an outer optimizer step on the mean pseudo-gradient (Douillard et al. 2023)",
+              "DiLoCo: local steps, then an outer optimizer step on the mean "
+              "pseudo-gradient (Douillard et al. 2023)",
               diloco});
   result.add({"slowmo",
               "SlowMo: local SGD with slow outer momentum (Wang et al. 2020)",
               slowmo});
   result.add({"sparta",
-              "SPARTA: averages a random subset of the parameters in each step (Beton et al. 2025)",
+              "SPARTA: averages a random subset of the parameters in each step "
+              "(Beton et al. 2025)",
               sparta});
   result.add({"ad_psgd",
-              "AD-PSGD: asynchronous averaging with a random neighbor, overlapped with computation (Lian et al. 2018)",
+              "AD-PSGD: asynchronous averaging with a random neighbor, "
+              "overlapped with computation (Lian et al. 2018)",
               ad_psgd});
-  result.add({"sync_sgd",
-              "parameter server: synchronous SGD on the mean gradient of all workers",
-              sync_sgd});
-  result.add({"async_sgd",
-              "parameter server: asynchronous SGD, applies each gradient on arrival",
-              async_sgd});
+  result.add(
+    {"sync_sgd",
+     "parameter server: synchronous SGD on the mean gradient of all workers",
+     sync_sgd});
+  result.add(
+    {"async_sgd",
+     "parameter server: asynchronous SGD, applies each gradient on arrival",
+     async_sgd});
   result.add({"async_diloco",
-              "parameter server: asynchronous DiLoCo, applies each pseudo-gradient on arrival (Liu et al. 2024)",
+              "parameter server: asynchronous DiLoCo, applies each "
+              "pseudo-gradient on arrival (Liu et al. 2024)",
               async_diloco});
   result.add({"streaming_diloco",
-              "parameter servers: DiLoCo that synchronizes one fragment at a time, overlapped with training (Douillard et al. 2025)",
+              "parameter servers: DiLoCo that synchronizes one fragment at a "
+              "time, overlapped with training (Douillard et al. 2025)",
               streaming_diloco});
   result.add({"easgd",
-              "parameter server: elastic averaging between workers and a center variable (Zhang et al. 2015)",
+              "parameter server: elastic averaging between workers and a "
+              "center variable (Zhang et al. 2015)",
               easgd});
   return result;
 }

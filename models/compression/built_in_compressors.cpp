@@ -1,4 +1,4 @@
-#include "models/compression/few_bits.hpp"
+#include "models/compression/low_bit.hpp"
 #include "models/compression/quantize8.hpp"
 #include "models/compression/sparsifiers.hpp"
 #include "models/compression/value_format.hpp"
@@ -56,17 +56,20 @@ registry<compressor_factory> built_in_compressors() {
               "top-k sparsification by magnitude (Aji and Heafield 2017)",
               top_k});
   result.add({"random_k",
-              "random-k sparsification (Stich et al. 2018); sends a seed instead of indices",
+              "random-k sparsification (Stich et al. 2018); sends a seed "
+              "instead of indices",
               random_k});
   result.add({"half", "16 bits per element (IEEE 754 half precision)",
               [] { return std::make_unique<half_factory>(); }});
-  result.add({"quantize8",
-              "8-bit quantization with one scale per block (QSGD: Alistarh et al. 2017)",
-              quantize8});
+  result.add(
+    {"quantize8",
+     "8-bit quantization with one scale per block (QSGD: Alistarh et al. 2017)",
+     quantize8});
   result.add(
     {"quantize4", "4-bit quantization with one scale per block", quantize4});
   result.add({"sign",
-              "1 bit per element and the mean magnitude of each block (EF-signSGD: Karimireddy et al. 2019)",
+              "1 bit per element and the mean magnitude of each block "
+              "(EF-signSGD: Karimireddy et al. 2019)",
               signs});
   return result;
 }

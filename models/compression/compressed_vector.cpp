@@ -1,13 +1,13 @@
 #include "models/compression/compressed_vector.hpp"
 
 #include "models/compression/device_codec.hpp"
-#include "models/compression/few_bits.hpp"
+#include "models/compression/low_bit.hpp"
 #include "models/compression/low_rank.hpp"
 #include "models/compression/packed_indices.hpp"
 #include "models/compression/packed_ranges.hpp"
 #include "models/compression/selection.hpp"
-#include "models/fused_pass.hpp"
-#include "models/state_values.hpp"
+#include "models/kernels/fused_pass.hpp"
+#include "models/tensor/state_values.hpp"
 
 #include <ATen/ops/empty.h>
 
@@ -41,8 +41,9 @@ namespace {
 
 void check_type(at::ScalarType type) {
   if (type != at::kFloat && type != at::kDouble)
-    throw error(fmt::format("cannot compress a vector of {}: expected float or double",
-                            c10::toString(type)));
+    throw error(
+      fmt::format("cannot compress a vector of {}: expected float or double",
+                  c10::toString(type)));
 }
 
 } // namespace
@@ -81,8 +82,9 @@ size_t size_bytes(const compressed_vector& x) {
 namespace {
 
 [[noreturn]] void refuse(const compressed_vector& x, std::string_view text) {
-  throw error(fmt::format("invalid vector of {} elements compressed with {}: {}",
-                          x.numel, to_text(x.kind), text));
+  throw error(
+    fmt::format("invalid vector of {} elements compressed with {}: {}", x.numel,
+                to_text(x.kind), text));
 }
 
 /// Throws unless `part` is a contiguous 1-D host tensor of `type`.
@@ -92,7 +94,8 @@ void check_part(const compressed_vector& x, const char* name,
     refuse(x, fmt::format("its {} are missing", name));
   if (part.dim() != 1 || !part.is_contiguous() || !part.device().is_cpu()
       || part.scalar_type() != type)
-    refuse(x, fmt::format("its {} are {} with {} dimensions on {}, expected a flat vector of {} in host memory",
+    refuse(x, fmt::format("its {} are {} with {} dimensions on {}, expected a "
+                          "flat vector of {} in host memory",
                           name, c10::toString(part.scalar_type()), part.dim(),
                           part.device().str(), c10::toString(type)));
 }
@@ -100,7 +103,8 @@ void check_part(const compressed_vector& x, const char* name,
 void check_length(const compressed_vector& x, const char* name,
                   const at::Tensor& part, int64_t numel) {
   if (part.numel() != numel)
-    refuse(x, fmt::format("it has {} {}, expected {}", part.numel(), name, numel));
+    refuse(x,
+           fmt::format("it has {} {}, expected {}", part.numel(), name, numel));
 }
 
 /// Throws unless the values have dtype `type` or Half.
@@ -128,7 +132,8 @@ void check_scales(const compressed_vector& x) {
   for (int64_t b = 0; b < x.scales.numel(); ++b)
     if (!(scale[b] >= 0) || std::isinf(scale[b]))
       refuse(
-        x, fmt::format("scale {} is {}, expected a finite non-negative number", b, scale[b]));
+        x, fmt::format("scale {} is {}, expected a finite non-negative number",
+                       b, scale[b]));
 }
 
 /// Validates levels of `bits` bits each. Blocks must be byte-aligned.
@@ -333,8 +338,8 @@ void check(const compressed_vector& x, int64_t numel, at::ScalarType type) {
       check_parts(x, type);
       return;
   }
-  refuse(x,
-         fmt::format("unknown compression kind ({})", static_cast<int>(x.kind)));
+  refuse(
+    x, fmt::format("unknown compression kind ({})", static_cast<int>(x.kind)));
 }
 
 std::vector<int32_t> indices_of(const compressed_vector& x) {

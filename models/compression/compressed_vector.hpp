@@ -1,6 +1,6 @@
 #pragma once
 
-#include "models/state.hpp"
+#include "models/tensor/state.hpp"
 
 #include <ATen/core/Tensor.h>
 

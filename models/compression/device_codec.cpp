@@ -1,7 +1,7 @@
 #include "models/compression/device_codec.hpp"
 
-#include "models/device/kernels.hpp"
-#include "models/vector_loop.hpp"
+#include "models/kernels/device/kernels.hpp"
+#include "models/kernels/vector_loop.hpp"
 
 #include <ATen/TensorOperators.h>
 #include <ATen/ops/empty.h>
@@ -94,7 +94,7 @@ void decode_selection(const compressed_vector& x, bool add, double weight,
 
 std::optional<compressed_vector>
 quantize8_on_device(const at::Tensor& x, int64_t block, double top,
-                const std::optional<stochastic_rounding::seeds>& seeds) {
+                    const std::optional<stochastic_rounding::seeds>& seeds) {
   if (seeds && kernel_compiler_for(x.device().type()) == nullptr)
     return std::nullopt;
   auto numel = x.numel();
@@ -128,7 +128,7 @@ quantize8_on_device(const at::Tensor& x, int64_t block, double top,
 }
 
 bool decode_on_device(const compressed_vector& x, bool add, double weight,
-                  const at::Tensor& target) {
+                      const at::Tensor& target) {
   if (x.kind == compression_kind::quantize8)
     decode_levels(x, add, weight, target);
   else if (x.kind == compression_kind::top_k

@@ -20,12 +20,12 @@ namespace caps {
 /// @param seeds seeds for stochastic rounding; `nullopt` rounds to nearest
 std::optional<compressed_vector>
 quantize8_on_device(const at::Tensor& x, int64_t block, double top,
-                const std::optional<stochastic_rounding::seeds>& seeds);
+                    const std::optional<stochastic_rounding::seeds>& seeds);
 
 /// Sets target = weight * decompressed x, plus target if `add`. Returns false
 /// without effect unless the kind is `quantize8`, `top_k` or `random_k`.
 /// @pre `x` is valid
 bool decode_on_device(const compressed_vector& x, bool add, double weight,
-                  const at::Tensor& target);
+                      const at::Tensor& target);
 
 } // namespace caps

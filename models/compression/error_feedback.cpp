@@ -1,6 +1,6 @@
 #include "models/compression/error_feedback.hpp"
 
-#include "models/fused_pass.hpp"
+#include "models/kernels/fused_pass.hpp"
 
 #include <ATen/ops/clone.h>
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "models/compression/compressor.hpp"
-#include "models/state.hpp"
+#include "models/tensor/state.hpp"
 
 namespace caps {
 

@@ -1,8 +1,8 @@
 #include "models/compression/low_rank.hpp"
 
-#include "models/compression/bit_groups.hpp"
-#include "models/errors.hpp"
-#include "models/vector_loop.hpp"
+#include "models/base/errors.hpp"
+#include "models/compression/varint.hpp"
+#include "models/kernels/vector_loop.hpp"
 
 #include <ATen/ops/empty.h>
 
@@ -32,7 +32,8 @@ std::vector<matrix_factors> unpack_shapes(const at::Tensor& bytes,
     auto left = numel - end;
     if (rows == 0 || columns == 0 || rows > left || columns > left / rows
         || rank > std::min(rows, columns))
-      throw error(fmt::format("invalid packed matrix {}: {} rows, {} columns and rank {}, with {} of {} elements remaining",
+      throw error(fmt::format("invalid packed matrix {}: {} rows, {} columns "
+                              "and rank {}, with {} of {} elements remaining",
                               result.size(), rows, columns, rank, left, numel));
     result.push_back({rows, columns, rank});
     end += rows * columns;

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "models/vector_loop.hpp"
+#include "models/kernels/vector_loop.hpp"
 
 #include <algorithm>
 #include <bit>

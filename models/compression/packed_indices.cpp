@@ -1,8 +1,8 @@
 #include "models/compression/packed_indices.hpp"
 
-#include "models/compression/bit_groups.hpp"
-#include "models/errors.hpp"
-#include "models/vector_loop.hpp"
+#include "models/base/errors.hpp"
+#include "models/compression/varint.hpp"
+#include "models/kernels/vector_loop.hpp"
 
 #include <ATen/ops/empty.h>
 
@@ -152,12 +152,13 @@ void for_each_index(const at::Tensor& bytes, int64_t count, int64_t numel,
   for (int64_t k = 0; k < count; ++k) {
     auto gap = read_leb128(byte, end, index_groups_max);
     if (!gap)
-      throw error(fmt::format("truncated or overlong varint at packed index {} of {}",
-                              k, count));
+      throw error(fmt::format(
+        "truncated or overlong varint at packed index {} of {}", k, count));
     next += static_cast<int64_t>(*gap);
     if (next >= numel)
-      throw error(fmt::format("packed index {} of {} is {}, out of range for a vector of {} elements",
-                              k, count, next, numel));
+      throw error(fmt::format(
+        "packed index {} of {} is {}, out of range for a vector of {} elements",
+        k, count, next, numel));
     f(static_cast<int32_t>(next));
     ++next;
   }
@@ -169,7 +170,8 @@ void for_each_index(const at::Tensor& bytes, int64_t count, int64_t numel,
 } // namespace
 
 index_packer::index_packer(int64_t count, int64_t numel)
-  : bytes_(at::empty({packed_size_max(count, numel) + simd_overrun_bytes}, at::kByte)),
+  : bytes_(at::empty({packed_size_max(count, numel) + simd_overrun_bytes},
+                     at::kByte)),
     end_(bytes_.data_ptr<uint8_t>()) {}
 
 void index_packer::add(std::span<const int32_t> indices) {

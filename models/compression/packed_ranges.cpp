@@ -1,7 +1,7 @@
 #include "models/compression/packed_ranges.hpp"
 
-#include "models/compression/bit_groups.hpp"
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
+#include "models/compression/varint.hpp"
 
 #include <fmt/format.h>
 
@@ -38,7 +38,8 @@ std::vector<element_range> unpack_ranges(const at::Tensor& bytes,
     auto gap = reader.next();
     auto length = reader.next();
     if (length == 0 || gap > numel - end || length > numel - end - gap)
-      throw error(fmt::format("invalid packed range {}: gap {} after element {}, length {}, in a vector of {} elements",
+      throw error(fmt::format("invalid packed range {}: gap {} after element "
+                              "{}, length {}, in a vector of {} elements",
                               result.size(), gap, end, length, numel));
     result.push_back({end + gap, length});
     end += gap + length;

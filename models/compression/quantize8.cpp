@@ -3,8 +3,8 @@
 #include "models/compression/device_codec.hpp"
 #include "models/compression/magnitude.hpp"
 #include "models/compression/stochastic_rounding.hpp"
-#include "models/fused_pass.hpp"
-#include "models/read_ahead.hpp"
+#include "models/kernels/fused_pass.hpp"
+#include "models/kernels/read_ahead.hpp"
 
 #include <ATen/ops/empty.h>
 

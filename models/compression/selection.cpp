@@ -1,9 +1,9 @@
 #include "models/compression/selection.hpp"
 
+#include "models/base/random_stream.hpp"
+#include "models/compression/magnitude_filter.hpp"
 #include "models/compression/packed_indices.hpp"
-#include "models/compression/picking.hpp"
-#include "models/fused_pass.hpp"
-#include "models/random_stream.hpp"
+#include "models/kernels/fused_pass.hpp"
 
 #include <ATen/ops/empty.h>
 
@@ -87,8 +87,9 @@ public:
   /// Selects the elements with a magnitude within `keys`. Returns false if they
   /// exceed the capacity.
   bool take(std::span<const T> x, key_range<key> keys) {
-    count_ = filter_by_magnitude(nullptr, x.data(), std::ssize(x), keys, room_, indices_.get(),
-                  values_.template data_ptr<T>());
+    count_
+      = filter_by_magnitude(nullptr, x.data(), std::ssize(x), keys, room_,
+                            indices_.get(), values_.template data_ptr<T>());
     return count_ <= room_;
   }
 
@@ -238,7 +239,7 @@ candidates<T> candidates_of(const Vector& x, size_t count) {
 /// equals `key`.
 template <class T>
 size_t tie_cutoff(std::span<const T> values, magnitude_key_of<T> key,
-                    size_t surplus) {
+                  size_t surplus) {
   auto place = values.size();
   while (surplus > 0)
     surplus -= magnitude_key(values[--place]) == key ? 1 : 0;
@@ -262,9 +263,9 @@ selection largest_of(const Vector& x, int64_t count) {
   auto choose = [&](size_t first, size_t end, magnitude_key_of<T> least) {
     for (; first < end; first += batch_size) {
       auto n = std::min(batch_size, end - first);
-      auto size = filter_by_magnitude(&indices[first], &values[first], static_cast<int64_t>(n),
-                       {least, magnitude_key_max<magnitude_key_of<T>>}, n,
-                       chosen.data(), to);
+      auto size = filter_by_magnitude(
+        &indices[first], &values[first], static_cast<int64_t>(n),
+        {least, magnitude_key_max<magnitude_key_of<T>>}, n, chosen.data(), to);
       packed.add(std::span{chosen}.first(size));
       to += size;
     }
@@ -298,8 +299,9 @@ selection largest_elements(const at::Tensor& x, int64_t count) {
     return choose(float{});
   if (x.scalar_type() == at::kDouble)
     return choose(double{});
-  throw error(fmt::format("selection requires a vector of float or double, got {}",
-                          c10::toString(x.scalar_type())));
+  throw error(
+    fmt::format("selection requires a vector of float or double, got {}",
+                c10::toString(x.scalar_type())));
 }
 
 std::vector<int32_t> random_elements(uint64_t seed, int64_t count,

@@ -2,7 +2,7 @@
 
 #include "models/compression/selection.hpp"
 #include "models/compression/value_format.hpp"
-#include "models/fused_pass.hpp"
+#include "models/kernels/fused_pass.hpp"
 
 #include <ATen/ops/empty.h>
 #include <ATen/ops/tensor.h>
@@ -105,7 +105,8 @@ public:
     visitor.real("share", ratio_, ratio_range(),
                  "fraction of elements to send, chosen at random");
     visitor.boolean("unbiased", unbiased_,
-                    "rescale values to give an unbiased estimate; incompatible with error feedback");
+                    "rescale values to give an unbiased estimate; incompatible "
+                    "with error feedback");
     format_.describe(visitor);
   }
 

@@ -1,7 +1,7 @@
 #include "models/compression/stochastic_rounding.hpp"
 
-#include "models/device/kernel_source.hpp"
-#include "models/device/kernels.hpp"
+#include "models/kernels/device/kernel_source.hpp"
+#include "models/kernels/device/kernels.hpp"
 
 #include <ATen/ops/tensor.h>
 
@@ -92,9 +92,10 @@ extern "C" __global__ void compute(int64 numel, int64 block, const int64* leaps,
 
 } // namespace
 
-void round_on_device(const at::Tensor& x, int64_t block, const at::Tensor& steps,
-                 const stochastic_rounding::seeds& first,
-                 const at::Tensor& levels) {
+void round_on_device(const at::Tensor& x, int64_t block,
+                     const at::Tensor& steps,
+                     const stochastic_rounding::seeds& first,
+                     const at::Tensor& levels) {
   static auto& kernel = *new jit_kernel{rounding_kernel_source()};
   auto numel = x.numel();
   auto there = [&](const std::vector<int64_t>& numbers) {

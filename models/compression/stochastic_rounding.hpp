@@ -1,7 +1,7 @@
 #pragma once
 
-#include "models/random_stream.hpp"
-#include "models/vector_loop.hpp"
+#include "models/base/random_stream.hpp"
+#include "models/kernels/vector_loop.hpp"
 
 #include <ATen/core/Tensor.h>
 
@@ -40,7 +40,8 @@ public:
   /// Sets `level[i]` to x[i] * steps + 128, rounded.
   template <class T>
   void operator()(const T* x, int64_t n, T steps, uint8_t* level) {
-    for (; n >= batch_size; n -= batch_size, x += batch_size, level += batch_size)
+    for (; n >= batch_size;
+         n -= batch_size, x += batch_size, level += batch_size)
       round_batch(x, steps, level);
     if (n == 0)
       return;
@@ -96,8 +97,9 @@ private:
 /// ahead to the start of its block.
 /// @param steps scaling factor of each block
 /// @param levels output: a Byte tensor shaped like `x`
-void round_on_device(const at::Tensor& x, int64_t block, const at::Tensor& steps,
-                 const stochastic_rounding::seeds& first,
-                 const at::Tensor& levels);
+void round_on_device(const at::Tensor& x, int64_t block,
+                     const at::Tensor& steps,
+                     const stochastic_rounding::seeds& first,
+                     const at::Tensor& levels);
 
 } // namespace caps

@@ -1,6 +1,6 @@
 #include "models/compression/value_format.hpp"
 
-#include "models/vector_loop.hpp"
+#include "models/kernels/vector_loop.hpp"
 
 namespace caps {
 

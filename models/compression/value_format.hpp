@@ -1,6 +1,6 @@
 #pragma once
 
-#include "models/options.hpp"
+#include "models/base/options.hpp"
 
 #include <ATen/core/Tensor.h>
 

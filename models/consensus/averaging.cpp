@@ -1,6 +1,6 @@
 #include "models/consensus/averaging.hpp"
 
-#include "models/consensus/linear_sum.hpp"
+#include "models/kernels/linear_sum.hpp"
 
 #include <c10/util/SmallVector.h>
 
@@ -48,8 +48,7 @@ double snap_self_weight(double self_weight, std::span<const double> shares) {
 
 void average(const at::Tensor& weights, double self_weight,
              std::span<const at::Tensor> received,
-             std::span<const double> neighbor_weights,
-             const at::Tensor& next) {
+             std::span<const double> neighbor_weights, const at::Tensor& next) {
   linear_sum(next,
              terms_of({self_weight, weights}, 0, received, neighbor_weights));
 }
@@ -93,7 +92,7 @@ void average_masses(const at::Tensor& weights, double mass,
 }
 
 void average_defined(std::span<const at::Tensor> vectors,
-                   std::span<const int64_t> weights, flat_buffer& mean) {
+                     std::span<const int64_t> weights, flat_buffer& mean) {
   std::vector<linear_term> terms;
   double total = 0;
   for (size_t i = 0; i < vectors.size(); ++i)

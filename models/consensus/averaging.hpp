@@ -1,6 +1,6 @@
 #pragma once
 
-#include "models/flat_buffer.hpp"
+#include "models/tensor/flat_buffer.hpp"
 
 #include <ATen/core/Tensor.h>
 
@@ -42,7 +42,7 @@ void average_uniformly(const at::Tensor& weights,
 /// Returns the entries of `all` whose `fresh` flag is set, in order.
 template <class T>
 std::vector<T> select_fresh(std::span<const T> all,
-                        const std::vector<bool>& fresh) {
+                            const std::vector<bool>& fresh) {
   std::vector<T> result;
   for (size_t j = 0; j < all.size(); ++j)
     if (fresh[j])
@@ -75,6 +75,6 @@ void average_masses(const at::Tensor& weights, double mass,
 /// @param vectors each undefined, or of the shape and dtype of `mean`
 /// @param weights one positive count per vector; normalized here
 void average_defined(std::span<const at::Tensor> vectors,
-                   std::span<const int64_t> weights, flat_buffer& mean);
+                     std::span<const int64_t> weights, flat_buffer& mean);
 
 } // namespace caps

@@ -1,7 +1,7 @@
 #include "models/consensus/c_admm.hpp"
 
-#include "models/consensus/few_neighbours.hpp"
-#include "models/consensus/linear_sum.hpp"
+#include "models/consensus/degree_dispatch.hpp"
+#include "models/kernels/linear_sum.hpp"
 
 #include <fmt/format.h>
 
@@ -39,18 +39,19 @@ void c_admm(const c_admm_options& options, const at::Tensor& weights,
   auto gradient_factor = -1 / denominator;
   auto neighbor_factor = rho / denominator;
   auto in_one_pass = [&](auto count) {
-    fused_pass(
-      joined(into(alpha), into(target)),
-      joined(from(own, gradient, alpha),
-             for_each_neighbor<count()>(
-               [&](size_t j) { return flat_view{received[j]}; })),
-      [add, a = coefficient{own_factor}, b = coefficient{gradient_factor},
-       d = coefficient{neighbor_factor}](auto w, auto g, auto sum, auto... others) {
-        ((sum = add(sum, w, others)), ...);
-        auto result = a * w + b * g + b * sum;
-        ((result = result + d * others), ...);
-        return std::tuple{sum, result};
-      });
+    fused_pass(joined(into(alpha), into(target)),
+               joined(from(own, gradient, alpha),
+                      for_each_neighbor<count()>(
+                        [&](size_t j) { return flat_view{received[j]}; })),
+               [add, a = coefficient{own_factor},
+                b = coefficient{gradient_factor},
+                d = coefficient{neighbor_factor}](auto w, auto g, auto sum,
+                                                  auto... others) {
+                 ((sum = add(sum, w, others)), ...);
+                 auto result = a * w + b * g + b * sum;
+                 ((result = result + d * others), ...);
+                 return std::tuple{sum, result};
+               });
   };
   if (dispatch_degree(received.size(), in_one_pass))
     return;

@@ -10,9 +10,9 @@
 // needs no other reorthogonalization (Paige 1980). For symmetric S, the
 // smallest eigenvalue follows from the largest of (I - S)/2.
 
+#include "models/base/errors.hpp"
+#include "models/base/random_stream.hpp"
 #include "models/consensus/mixing.hpp"
-#include "models/errors.hpp"
-#include "models/random_stream.hpp"
 
 #include <fmt/format.h>
 
@@ -77,7 +77,8 @@ numbers sqrt_stationary_distribution(const mixing_matrix& w) {
       auto there = p[i] * x;
       auto back = p[j] * weight_between(w, j, i);
       if (!(std::abs(there - back) <= 1e-9 * there))
-        throw input_error("cannot compute the contraction factor: the mixing matrix is neither doubly stochastic nor reversible");
+        throw input_error("cannot compute the contraction factor: the mixing "
+                          "matrix is neither doubly stochastic nor reversible");
     });
   }
   for (auto& x : p)
@@ -138,7 +139,7 @@ void project_out(const numbers& root, numbers& x, double& norm) {
 /// when `settled(last, now)` holds for two approximations some steps apart.
 template <class Apply, class Settled>
 double largest_deflated_eigenvalue(const numbers& root, Apply apply,
-                                 Settled settled) {
+                                   Settled settled) {
   auto n = root.size();
   // A random start has a component along every eigenvector; the fixed seed
   // makes the result reproducible.
@@ -195,7 +196,8 @@ double contraction_factor(const mixing_matrix& w, int64_t work_max) {
     [&](const numbers& x, numbers& y) {
       work += pass;
       if (work > work_max)
-        throw input_error(fmt::format("cannot compute the spectral gap: this graph of {} nodes mixes too slowly",
+        throw input_error(fmt::format("cannot compute the spectral gap: this "
+                                      "graph of {} nodes mixes too slowly",
                                       w.graph.size()));
       apply(w, root, x, between);
       apply_transposed(w, root, between, y);

@@ -1,6 +1,6 @@
 #include "models/consensus/d_squared.hpp"
 
-#include "models/fused_pass.hpp"
+#include "models/kernels/fused_pass.hpp"
 
 #include <fmt/format.h>
 
@@ -20,8 +20,10 @@ void check_d_squared(const mixing_matrix& weights) {
   auto smallest = smallest_eigenvalue(weights);
   // An even ring with weights 1/3 has an eigenvalue of exactly -1/3.
   if (!(smallest > -1.0 / 3 + 1e-9))
-    throw input_error(fmt::format("the mixing matrix has the eigenvalue {:.6g}, but D^2 requires all eigenvalues above -1/3; set topology.lazy = true to use (I + W)/2",
-                                  smallest));
+    throw input_error(fmt::format(
+      "the mixing matrix has the eigenvalue {:.6g}, but D^2 requires all "
+      "eigenvalues above -1/3; set topology.lazy = true to use (I + W)/2",
+      smallest));
 }
 
 } // namespace caps

@@ -1,7 +1,7 @@
 #include "models/consensus/dual_edge.hpp"
 
-#include "models/consensus/few_neighbours.hpp"
-#include "models/consensus/linear_sum.hpp"
+#include "models/consensus/degree_dispatch.hpp"
+#include "models/kernels/linear_sum.hpp"
 
 #include <algorithm>
 #include <tuple>
@@ -66,7 +66,7 @@ template <size_t Edges, bool averaging, bool reads_parameters, bool prepares>
 void run_in_one_pass(const dual_step& step, element_range range,
                      const dual_factors& f) {
   auto vectors = [&]<bool wanted>(std::bool_constant<wanted>,
-                                  at::Tensor dual_edge::*which) {
+                                  at::Tensor dual_edge::* which) {
     constexpr size_t count = wanted ? Edges : 0;
     return for_each_neighbor<count>(
       [&](size_t j) { return flat_view{step.edges[j].*which}; });

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "models/fused_pass.hpp"
+#include "models/kernels/fused_pass.hpp"
 
 #include <ATen/core/Tensor.h>
 

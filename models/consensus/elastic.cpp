@@ -1,6 +1,6 @@
 #include "models/consensus/elastic.hpp"
 
-#include "models/fused_pass.hpp"
+#include "models/kernels/fused_pass.hpp"
 
 #include <fmt/format.h>
 

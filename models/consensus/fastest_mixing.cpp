@@ -1,7 +1,7 @@
 #include "models/consensus/fastest_mixing.hpp"
 
-#include "models/errors.hpp"
-#include "models/random_stream.hpp"
+#include "models/base/errors.hpp"
+#include "models/base/random_stream.hpp"
 
 #include <fmt/format.h>
 
@@ -60,13 +60,13 @@ public:
     numbers subgradient;
     for (const auto& e : edges_)
       subgradient.push_back(sign * (x[e.a] - x[e.b]) * (x[e.a] - x[e.b]));
-    auto subgradient_norm = std::sqrt(
-      std::inner_product(subgradient.begin(), subgradient.end(), subgradient.begin(), 0.0));
+    auto subgradient_norm = std::sqrt(std::inner_product(
+      subgradient.begin(), subgradient.end(), subgradient.begin(), 0.0));
     if (subgradient_norm == 0)
       return;
     for (size_t i = 0; i < edges_.size(); ++i)
-      edges_[i].weight
-        = std::max(0.0, edges_[i].weight + length * subgradient[i] / subgradient_norm);
+      edges_[i].weight = std::max(
+        0.0, edges_[i].weight + length * subgradient[i] / subgradient_norm);
     for (const auto& at : edges_at_)
       project_row(at);
     for (auto& e : edges_)
@@ -157,8 +157,9 @@ mixing_matrix fastest_mixing(adjacency graph) {
   for (const auto& x : graph)
     ends += static_cast<int64_t>(x.size());
   if (ends / 2 > fastest_mixing_edges_max)
-    throw input_error(fmt::format("fastest mixing supports graphs of up to {} edges, but this one has {}",
-                                  fastest_mixing_edges_max, ends / 2));
+    throw input_error(fmt::format(
+      "fastest mixing supports graphs of up to {} edges, but this one has {}",
+      fastest_mixing_edges_max, ends / 2));
   auto best = metropolis_hastings_mixing(std::move(graph));
   if (best.graph.size() < 3)
     return best;

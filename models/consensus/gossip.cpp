@@ -1,6 +1,6 @@
 #include "models/consensus/gossip.hpp"
 
-#include "models/consensus/few_neighbours.hpp"
+#include "models/consensus/degree_dispatch.hpp"
 
 #include <fmt/format.h>
 

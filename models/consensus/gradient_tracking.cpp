@@ -1,6 +1,6 @@
 #include "models/consensus/gradient_tracking.hpp"
 
-#include "models/fused_pass.hpp"
+#include "models/kernels/fused_pass.hpp"
 
 namespace caps {
 

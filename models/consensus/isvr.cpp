@@ -41,10 +41,11 @@ double isvr_eta(const isvr_options& options, double learning_rate,
   auto edges = static_cast<double>(neighbors);
   auto eta = p / (learning_rate * (steps * edges + steps - p * edges));
   if (!(p > 0) || !(eta > 0) || !std::isfinite(eta))
-    throw input_error(
-      fmt::format("isvr: piw {} with {} steps per round and {} neighbors gives eta {}, which must be positive; choose piw above 0 and below {}",
-                  p, options.steps_per_round, neighbors, eta,
-                  neighbors == 0 ? INFINITY : steps * (edges + 1) / edges));
+    throw input_error(fmt::format(
+      "isvr: piw {} with {} steps per round and {} neighbors gives eta {}, "
+      "which must be positive; choose piw above 0 and below {}",
+      p, options.steps_per_round, neighbors, eta,
+      neighbors == 0 ? INFINITY : steps * (edges + 1) / edges));
   return eta;
 }
 

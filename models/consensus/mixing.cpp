@@ -1,6 +1,6 @@
 #include "models/consensus/mixing.hpp"
 
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 
 #include <fmt/format.h>
 
@@ -124,8 +124,10 @@ mixing_matrix metropolis_hastings_mixing(adjacency graph) {
     for (auto j : graph[i]) {
       const auto& other = graph[index(j)];
       if (!names(other, static_cast<int64_t>(i), ordered))
-        throw input_error(fmt::format("Metropolis-Hastings weights require an undirected graph: node {} has neighbor {}, but not vice versa",
-                                      i, j));
+        throw input_error(
+          fmt::format("Metropolis-Hastings weights require an undirected "
+                      "graph: node {} has neighbor {}, but not vice versa",
+                      i, j));
       auto degree = std::max(graph[i].size(), other.size());
       row.push_back(1.0 / static_cast<double>(degree + 1));
       rest -= row.back();
@@ -150,8 +152,9 @@ void set_weight(mixing_matrix& weights, size_t i, size_t j, double weight) {
 void check_weights(const mixing_matrix& weights, double tolerance) {
   for (size_t i = 0; i < weights.self.size(); ++i)
     if (!(weights.self[i] >= -tolerance))
-      throw input_error(fmt::format("the neighbor weights of node {} sum to {}, more than 1",
-                                    i, 1 - weights.self[i]));
+      throw input_error(
+        fmt::format("the neighbor weights of node {} sum to {}, more than 1", i,
+                    1 - weights.self[i]));
 }
 
 mixing_matrix lazy_mixing(mixing_matrix weights) {
@@ -177,8 +180,9 @@ void check_doubly_stochastic(const mixing_matrix& weights, double tolerance) {
       = [](double x, double y) { return std::abs(x - 1) < std::abs(y - 1); };
     auto worst = std::max_element(sums.begin(), sums.end(), worse);
     if (worst != sums.end() && !(std::abs(*worst - 1) <= tolerance))
-      throw input_error(fmt::format("the mixing matrix is not doubly stochastic: {} {} sums to {}, not 1",
-                                    what, worst - sums.begin(), *worst));
+      throw input_error(fmt::format(
+        "the mixing matrix is not doubly stochastic: {} {} sums to {}, not 1",
+        what, worst - sums.begin(), *worst));
   };
   check(rows, "row");
   check(columns, "column");
@@ -191,8 +195,10 @@ void check_symmetric(const mixing_matrix& weights, double tolerance) {
       auto there = weights.neighbors[i][k];
       auto back = weight_between(weights, index(j), i);
       if (!(std::abs(there - back) <= tolerance))
-        throw input_error(fmt::format("the mixing matrix is not symmetric: node {} gives weight {} to node {}, but the reverse weight is {}",
-                                      i, there, j, back));
+        throw input_error(
+          fmt::format("the mixing matrix is not symmetric: node {} gives "
+                      "weight {} to node {}, but the reverse weight is {}",
+                      i, there, j, back));
     }
   }
 }

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "models/consensus/dual_edge.hpp"
-#include "models/parameter_layout.hpp"
+#include "models/tensor/parameter_layout.hpp"
 
 namespace caps {
 

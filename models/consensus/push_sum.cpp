@@ -1,6 +1,6 @@
 #include "models/consensus/push_sum.hpp"
 
-#include "models/consensus/linear_sum.hpp"
+#include "models/kernels/linear_sum.hpp"
 
 #include <fmt/format.h>
 

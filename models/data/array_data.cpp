@@ -1,9 +1,9 @@
 // Datasets from .npz files, directories of .npy files, and safetensors files.
 
+#include "models/base/errors.hpp"
+#include "models/base/name_list.hpp"
+#include "models/data/factories.hpp"
 #include "models/data/file_data.hpp"
-#include "models/data/recipes.hpp"
-#include "models/errors.hpp"
-#include "models/name_list.hpp"
 
 #include <fmt/format.h>
 
@@ -59,13 +59,15 @@ public:
       visitor.contradicts("classes", "regression has no classes");
     visitor.choice(
       "channels", channels_, {"auto", "first", "last"},
-      "image layout: first (NCHW) or last (NHWC); auto: last if dimension 3 has size 4 or less and dimension 1 is larger than 4");
+      "image layout: first (NCHW) or last (NHWC); auto: last if dimension 3 "
+      "has size 4 or less and dimension 1 is larger than 4");
   }
 
   dataset_pair make(const data_source& source) const override {
     if (source.path.empty())
       throw input_error(
-        "data.path: is not set, expected a file with the arrays x_train and y_train, and optionally x_test and y_test");
+        "data.path: is not set, expected a file with the arrays x_train and "
+        "y_train, and optionally x_test and y_test");
     auto arrays = read_(source.path);
     raw_data data;
     data.integer_labels = true;

@@ -1,11 +1,12 @@
-#include "models/data/recipes.hpp"
+#include "models/data/factories.hpp"
 
 namespace caps {
 
 registry<dataset_factory> built_in_datasets() {
   registry<dataset_factory> result{"dataset"};
   result.add({"fashion_mnist",
-              "Fashion-MNIST, 70,000 images of clothing, 1 x 28 x 28, 10 classes (Xiao, Rasul and Vollgraf 2017)",
+              "Fashion-MNIST, 70,000 images of clothing, 1 x 28 x 28, 10 "
+              "classes (Xiao, Rasul and Vollgraf 2017)",
               make_fashion_mnist_factory});
   result.add({"mnist",
               "MNIST, 70,000 handwritten digits, 1 x 28 x 28 (LeCun, Cortes "
@@ -16,19 +17,24 @@ registry<dataset_factory> built_in_datasets() {
               "(Krizhevsky 2009)",
               make_cifar10_factory});
   result.add({"cifar100",
-              "CIFAR-100, 60,000 photographs, 3 x 32 x 32, 100 classes in 20 superclasses (Krizhevsky 2009)",
+              "CIFAR-100, 60,000 photographs, 3 x 32 x 32, 100 classes in 20 "
+              "superclasses (Krizhevsky 2009)",
               make_cifar100_factory});
   result.add({"synthetic",
               "synthetic images, one Gaussian per class; needs no files",
               make_synthetic_factory});
-  result.add({"least_squares",
-              "synthetic linear regression Ax = b, one row per sample; needs no files",
-              make_least_squares_factory});
+  result.add(
+    {"least_squares",
+     "synthetic linear regression Ax = b, one row per sample; needs no files",
+     make_least_squares_factory});
   result.add({"npz",
-              "arrays x_train, y_train, x_test and y_test from numpy.savez or a directory of .npy files",
+              "arrays x_train, y_train, x_test and y_test from numpy.savez or "
+              "a directory of .npy files",
               make_npz_factory});
-  result.add({"safetensors", "arrays x_train, y_train, x_test and y_test from a safetensors file",
-              make_safetensors_factory});
+  result.add(
+    {"safetensors",
+     "arrays x_train, y_train, x_test and y_test from a safetensors file",
+     make_safetensors_factory});
   result.add({"csv",
               "your own table of labels and numeric or categorical features, "
               "or a folder with train.csv and test.csv",

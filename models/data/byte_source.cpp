@@ -1,6 +1,6 @@
 #include "models/data/byte_source.hpp"
 
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 
 #include <fmt/format.h>
 
@@ -62,12 +62,13 @@ byte_source::~byte_source() = default;
 void byte_source::expect(int64_t count, std::string_view what) const {
   auto left = file_size_ - file_offset_ + static_cast<int64_t>(input_.size());
   if (inflater_ == nullptr && count > left)
-    throw data_error(
-      fmt::format("'{}' is truncated: {} of {} bytes should follow byte {}, but the file ends at byte {}",
-                  path_, what, count, position_, file_size_));
+    throw data_error(fmt::format("'{}' is truncated: {} of {} bytes should "
+                                 "follow byte {}, but the file ends at byte {}",
+                                 path_, what, count, position_, file_size_));
   if (inflater_ != nullptr && count / inflate_ratio_max > file_size_)
     throw data_error(
-      fmt::format("'{}' is truncated or its header is corrupt: {} of {} bytes cannot come from {} compressed bytes",
+      fmt::format("'{}' is truncated or its header is corrupt: {} of {} bytes "
+                  "cannot come from {} compressed bytes",
                   path_, what, count, file_size_));
 }
 
@@ -76,10 +77,10 @@ void byte_source::read(std::span<uint8_t> out, std::string_view what) {
   while (done < out.size()) {
     auto count = read_some(out.subspan(done));
     if (count == 0)
-      throw data_error(fmt::format(
-        "'{}' is truncated: {} needs {} bytes at offset {}, but the data ends at byte {}",
-        path_, what, out.size(), position_,
-        position_ + static_cast<int64_t>(done)));
+      throw data_error(fmt::format("'{}' is truncated: {} needs {} bytes at "
+                                   "offset {}, but the data ends at byte {}",
+                                   path_, what, out.size(), position_,
+                                   position_ + static_cast<int64_t>(done)));
     done += count;
   }
   position_ += static_cast<int64_t>(out.size());
@@ -117,16 +118,16 @@ size_t byte_source::inflate_some(std::span<uint8_t> out) {
       if (!has_input)
         return 0;
       if (input_[0] != 0x1f)
-        throw data_error(
-          fmt::format("'{}' has trailing data after the gzip stream, at byte {}",
-                      path_, offset()));
+        throw data_error(fmt::format(
+          "'{}' has trailing data after the gzip stream, at byte {}", path_,
+          offset()));
       inflateReset(&stream); // gzip members may be concatenated
       inflater_->ended = false;
     }
     if (!has_input)
-      throw data_error(
-        fmt::format("'{}' is truncated: the gzip stream ends unexpectedly at byte {}",
-                    path_, offset()));
+      throw data_error(fmt::format(
+        "'{}' is truncated: the gzip stream ends unexpectedly at byte {}",
+        path_, offset()));
     stream.next_in = const_cast<Bytef*>(input_.data()); // zlib only reads
     stream.avail_in = static_cast<uInt>(input_.size());
     stream.next_out = out.data();

@@ -1,11 +1,11 @@
 // CIFAR-10 and CIFAR-100 in the binary layout (Krizhevsky 2009): records of
 // one or two label bytes and the red, green and blue planes, row by row.
 
+#include "models/base/errors.hpp"
 #include "models/data/byte_source.hpp"
 #include "models/data/data_search.hpp"
-#include "models/data/picture_dataset.hpp"
-#include "models/data/recipes.hpp"
-#include "models/errors.hpp"
+#include "models/data/factories.hpp"
+#include "models/data/image_dataset.hpp"
 
 #include <fmt/format.h>
 
@@ -48,7 +48,8 @@ int64_t count_records(const byte_source& source, const cifar_layout& layout) {
   auto record = layout.record_bytes();
   if (size == 0 || size % record != 0)
     throw data_error(fmt::format(
-      "'{}' is truncated or not a {} file: its size, {} bytes, is not a positive multiple of {}; record {} ends early at byte {}",
+      "'{}' is truncated or not a {} file: its size, {} bytes, is not a "
+      "positive multiple of {}; record {} ends early at byte {}",
       source.path(), layout.wanted.dataset, size, record, size / record, size));
   return size / record;
 }
@@ -62,29 +63,29 @@ void append(image_set& images, byte_source& source, int64_t count,
     for (size_t k = 0; k < layout.labels.size(); ++k)
       if (record[k] >= layout.labels[k].classes)
         throw data_error(fmt::format(
-          "'{}' has {} label {} at byte {}, expected 0 to {}",
-          source.path(), layout.labels[k].name, record[k],
+          "'{}' has {} label {} at byte {}, expected 0 to {}", source.path(),
+          layout.labels[k].name, record[k],
           source.position() - layout.record_bytes() + static_cast<int64_t>(k),
           layout.labels[k].classes - 1));
     images.labels.push_back(record[label]);
     images.pixels.insert(images.pixels.end(), record.end() - pixel_bytes,
-                           record.end());
+                         record.end());
   }
   source.expect_end();
 }
 
 image_set load(const data_directory& folder, const cifar_layout& layout,
-                 const std::vector<std::string>& files,
-                 int64_t published_records, size_t label) {
-  image_set result{channels, side, side, layout.labels[label].classes,
-                     {},       {}};
+               const std::vector<std::string>& files, int64_t published_records,
+               size_t label) {
+  image_set result{channels, side, side, layout.labels[label].classes, {}, {}};
   auto files_left = static_cast<int64_t>(files.size());
   for (const auto& name : files) {
     byte_source source{require_file(folder.path, {name})};
     auto count = count_records(source, layout);
     if (!folder.chosen && count != published_records)
       throw data_error(fmt::format(
-        "'{}' has {} images, but the official {} file has {}; set data.path to its directory to use it anyway",
+        "'{}' has {} images, but the official {} file has {}; set data.path to "
+        "its directory to use it anyway",
         source.path(), count, layout.wanted.dataset, published_records));
     // The other files are most likely of the same size.
     auto expected = static_cast<size_t>(result.size() + files_left * count);
@@ -104,18 +105,20 @@ dataset_pair load(const data_source& source, const cifar_layout& layout,
   auto test
     = load(folder, layout, {layout.test_file}, layout.test_records, label);
   return make_image_datasets(std::move(train), std::move(test),
-                               source.saved.get(), layout.class_names);
+                             source.saved.get(), layout.class_names);
 }
 
 dataset_search wanted(const std::string& dataset, const std::string& archive,
-                   std::vector<std::string> subdirectories,
-                   const std::string& probe) {
+                      std::vector<std::string> subdirectories,
+                      const std::string& probe) {
   dataset_search result;
   result.dataset = dataset;
   result.subdirectories = std::move(subdirectories);
   result.probe = {probe};
-  result.hint = fmt::format("unpack {} (https://www.cs.toronto.edu/~kriz/cifar.html) and set data.path or CAPS_DATA_DIR to its directory",
-                            archive);
+  result.hint
+    = fmt::format("unpack {} (https://www.cs.toronto.edu/~kriz/cifar.html) and "
+                  "set data.path or CAPS_DATA_DIR to its directory",
+                  archive);
   return result;
 }
 

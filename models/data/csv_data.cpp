@@ -1,10 +1,10 @@
 // Tabular datasets: one label column, and numeric or categorical features.
 
-#include "models/data/recipes.hpp"
+#include "models/base/errors.hpp"
+#include "models/base/name_list.hpp"
+#include "models/data/factories.hpp"
 #include "models/data/table_split.hpp"
-#include "models/errors.hpp"
-#include "models/files/folder_entries.hpp"
-#include "models/name_list.hpp"
+#include "models/io/folder_entries.hpp"
 
 #include <fmt/format.h>
 

@@ -1,6 +1,6 @@
 #include "models/data/data_search.hpp"
 
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 
 #include <fmt/format.h>
 
@@ -12,7 +12,7 @@ namespace caps {
 namespace {
 
 std::vector<data_directory> places(const data_source& source,
-                                const dataset_search& wanted) {
+                                   const dataset_search& wanted) {
   std::vector<data_directory> result;
   auto add = [&](const std::filesystem::path& base, bool chosen) {
     for (const auto& subfolder : wanted.subdirectories)
@@ -32,7 +32,8 @@ std::vector<data_directory> places(const data_source& source,
 
 } // namespace
 
-data_directory find_data(const data_source& source, const dataset_search& wanted) {
+data_directory find_data(const data_source& source,
+                         const dataset_search& wanted) {
   auto candidates = places(source, wanted);
   for (const auto& place : candidates)
     if (find_file(place.path, wanted.probe))
@@ -62,7 +63,8 @@ std::string require_file(const std::string& folder,
                          const std::vector<std::string>& names) {
   if (auto path = find_file(folder, names))
     return *path;
-  throw data_error(fmt::format("'{}' does not contain {}", folder, names.front()));
+  throw data_error(
+    fmt::format("'{}' does not contain {}", folder, names.front()));
 }
 
 } // namespace caps

@@ -33,7 +33,8 @@ struct data_directory {
 /// Locates a dataset in `source.path` if set, and otherwise in
 /// `$CAPS_DATA_DIR`, then in the system directory.
 /// @throws data_error listing the searched directories
-data_directory find_data(const data_source& source, const dataset_search& wanted);
+data_directory find_data(const data_source& source,
+                         const dataset_search& wanted);
 
 /// The first of `names` that is a file in `folder`.
 std::optional<std::string> find_file(const std::string& folder,

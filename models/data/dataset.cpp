@@ -1,8 +1,8 @@
 #include "models/data/dataset.hpp"
 
+#include "models/base/errors.hpp"
 #include "models/data/device_samples.hpp"
 #include "models/data/digest.hpp"
-#include "models/errors.hpp"
 
 #include <fmt/format.h>
 
@@ -49,7 +49,8 @@ uint64_t dataset::digest() const {
 
 void dataset::check_sample(int64_t i) const {
   if (i < 0 || i >= size())
-    throw error(fmt::format("sample index {} is out of range for a dataset of size {}", i, size()));
+    throw error(fmt::format(
+      "sample index {} is out of range for a dataset of size {}", i, size()));
 }
 
 } // namespace caps

@@ -1,9 +1,9 @@
 #pragma once
 
+#include "models/base/options.hpp"
+#include "models/base/random_stream.hpp"
+#include "models/base/registry.hpp"
 #include "models/nets/net.hpp"
-#include "models/options.hpp"
-#include "models/random_stream.hpp"
-#include "models/registry.hpp"
 
 #include <ATen/core/Tensor.h>
 #include <c10/core/Device.h>

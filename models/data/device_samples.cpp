@@ -1,6 +1,6 @@
 #include "models/data/device_samples.hpp"
 
-#include "models/data/placement.hpp"
+#include "models/data/crop_flip.hpp"
 
 #include <ATen/TensorOperators.h>
 #include <ATen/ops/arange.h>
@@ -52,7 +52,7 @@ batch device_samples::gather(std::span<const int64_t> indices,
 }
 
 at::Tensor device_samples::crop_and_flip(const at::Tensor& images,
-                                  const at::Tensor& places) const {
+                                         const at::Tensor& places) const {
   auto count = images.size(0);
   auto channels = images.size(1);
   auto height = images.size(2);

@@ -37,7 +37,8 @@ public:
 private:
   /// Shifts and flips each image.
   /// @param places shape [n, 3]: row offset, column offset, flip
-  at::Tensor crop_and_flip(const at::Tensor& images, const at::Tensor& places) const;
+  at::Tensor crop_and_flip(const at::Tensor& images,
+                           const at::Tensor& places) const;
 
   batch all_;
   /// Padding value of shape [channels, 1]; undefined for non-image data.

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "models/checkpoint/checksums.hpp"
+#include "models/base/checksums.hpp"
 
 #include <array>
 #include <cstdint>

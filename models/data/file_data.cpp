@@ -1,9 +1,9 @@
 #include "models/data/file_data.hpp"
 
+#include "models/base/errors.hpp"
+#include "models/base/name_list.hpp"
 #include "models/data/class_labels.hpp"
 #include "models/data/partition.hpp"
-#include "models/errors.hpp"
-#include "models/name_list.hpp"
 
 #include <fmt/format.h>
 
@@ -155,11 +155,15 @@ void compare_distributions(raw_data& data, const preprocessing& transform,
 
 void file_data_options::describe(option_visitor& visitor) {
   visitor.integer("classes", classes, at_least(0),
-                  "number of classes, for labels 0 to classes - 1; 0: infer it, and renumber labels that do not start at 0");
-  visitor.real("test_share", test_fraction, {0, 1, true, true},
-               "fraction of samples held out for testing if the data has no test split");
-  visitor.reals("mean", mean, {},
-                "normalization mean: one value, or one per channel or feature (uint8 is first scaled to [0, 1]); empty: computed from the training set");
+                  "number of classes, for labels 0 to classes - 1; 0: infer "
+                  "it, and renumber labels that do not start at 0");
+  visitor.real(
+    "test_share", test_fraction, {0, 1, true, true},
+    "fraction of samples held out for testing if the data has no test split");
+  visitor.reals(
+    "mean", mean, {},
+    "normalization mean: one value, or one per channel or feature (uint8 is "
+    "first scaled to [0, 1]); empty: computed from the training set");
   visitor.reals(
     "deviation", deviation, positive(),
     "normalization standard deviation; empty: computed from the training set");

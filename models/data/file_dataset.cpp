@@ -1,8 +1,8 @@
 #include "models/data/file_dataset.hpp"
 
+#include "models/base/errors.hpp"
+#include "models/data/crop_flip.hpp"
 #include "models/data/digest.hpp"
-#include "models/data/placement.hpp"
-#include "models/errors.hpp"
 
 #include <ATen/ops/empty.h>
 
@@ -236,21 +236,22 @@ void file_dataset::gather_into(Real* out, std::span<const int64_t> indices,
   auto height = shape_.sample.size() == 3 ? shape_.sample[1] : 1;
   auto width = shape_.sample.size() == 3 ? shape_.sample[2] : walk.plane;
   std::vector<std::byte> room;
-  auto fill = [&](int64_t c, Real black, const crop_flip& where,
-                  const auto& value) {
-    auto first = walk.first(c);
-    auto step = walk.step();
-    if (change.enabled())
-      apply_crop_flip(out, height, width, black, where,
-                   [&](int64_t pixel) { return value(first + pixel * step); });
-    else if (step == 1)
-      for (int64_t k = 0; k < walk.plane; ++k)
-        out[k] = value(first + k);
-    else
-      for (int64_t k = 0; k < walk.plane; ++k)
-        out[k] = value(first + k * step);
-    out += walk.plane;
-  };
+  auto fill
+    = [&](int64_t c, Real black, const crop_flip& where, const auto& value) {
+        auto first = walk.first(c);
+        auto step = walk.step();
+        if (change.enabled())
+          apply_crop_flip(out, height, width, black, where, [&](int64_t pixel) {
+            return value(first + pixel * step);
+          });
+        else if (step == 1)
+          for (int64_t k = 0; k < walk.plane; ++k)
+            out[k] = value(first + k);
+        else
+          for (int64_t k = 0; k < walk.plane; ++k)
+            out[k] = value(first + k * step);
+        out += walk.plane;
+      };
   for (auto i : indices) {
     auto begin = source_->read(rows_[static_cast<size_t>(i)], room);
     auto where = change.enabled() ? draw(change, *stream) : crop_flip{};

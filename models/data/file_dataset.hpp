@@ -1,6 +1,6 @@
 #pragma once
 
-#include "models/data/picture_dataset.hpp"
+#include "models/data/image_dataset.hpp"
 #include "models/data/sample_source.hpp"
 
 #include <limits>

@@ -1,7 +1,7 @@
 #include "models/data/idx.hpp"
 
+#include "models/base/errors.hpp"
 #include "models/data/byte_source.hpp"
-#include "models/errors.hpp"
 
 #include <fmt/format.h>
 
@@ -36,16 +36,17 @@ idx_content read_idx(const std::string& path, size_t dimensions) {
   if (magic[0] != 0 || magic[1] != 0 || magic[2] != type_byte
       || magic[3] != dimensions)
     throw data_error(fmt::format(
-      "'{}' is not a uint8 IDX file with {} dimensions: expected 00 00 08 {:02x} at byte 0, found {:02x} {:02x} {:02x} {:02x}",
+      "'{}' is not a uint8 IDX file with {} dimensions: expected 00 00 08 "
+      "{:02x} at byte 0, found {:02x} {:02x} {:02x} {:02x}",
       path, dimensions, dimensions, magic[0], magic[1], magic[2], magic[3]));
   idx_content result;
   int64_t size = 1;
   for (size_t i = 0; i < dimensions; ++i) {
     auto extent = read_extent(source);
     if (size > std::numeric_limits<int64_t>::max() / extent)
-      throw data_error(
-        fmt::format("'{}' has an invalid header: the size overflows at dimension {}",
-                    path, i));
+      throw data_error(fmt::format(
+        "'{}' has an invalid header: the size overflows at dimension {}", path,
+        i));
     size *= extent;
     result.extents.push_back(extent);
   }
@@ -58,11 +59,11 @@ idx_content read_idx(const std::string& path, size_t dimensions) {
 }
 
 image_set join_idx(idx_content images, const idx_content& labels,
-                     const std::string& labels_path, int64_t classes) {
+                   const std::string& labels_path, int64_t classes) {
   if (images.extents[0] != labels.extents[0])
-    throw data_error(
-      fmt::format("'{}' has {} labels, but there are {} images",
-                  labels_path, labels.extents[0], images.extents[0]));
+    throw data_error(fmt::format("'{}' has {} labels, but there are {} images",
+                                 labels_path, labels.extents[0],
+                                 images.extents[0]));
   image_set result;
   result.channels = 1;
   result.height = images.extents[1];

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "models/data/picture_dataset.hpp"
+#include "models/data/image_dataset.hpp"
 
 #include <cstdint>
 #include <string>
@@ -27,6 +27,6 @@ idx_content read_idx(const std::string& path, size_t dimensions);
 /// @throws data_error naming `labels_path` if the counts differ or a label is
 ///   not below `classes`
 image_set join_idx(idx_content images, const idx_content& labels,
-                     const std::string& labels_path, int64_t classes);
+                   const std::string& labels_path, int64_t classes);
 
 } // namespace caps

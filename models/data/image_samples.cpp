@@ -1,10 +1,10 @@
 #include "models/data/image_samples.hpp"
 
+#include "models/base/errors.hpp"
+#include "models/base/name_list.hpp"
 #include "models/data/digest.hpp"
-#include "models/errors.hpp"
-#include "models/files/mapped_file.hpp"
-#include "models/name_list.hpp"
-#include "models/threads.hpp"
+#include "models/io/mapped_file.hpp"
+#include "models/tensor/threads.hpp"
 
 #include <fmt/format.h>
 

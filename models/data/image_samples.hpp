@@ -1,8 +1,8 @@
 #pragma once
 
 #include "models/data/sample_source.hpp"
-#include "models/files/image_cache.hpp"
-#include "models/files/image_file.hpp"
+#include "models/io/image_cache.hpp"
+#include "models/io/image_file.hpp"
 
 #include <string>
 #include <vector>

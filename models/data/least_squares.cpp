@@ -1,4 +1,4 @@
-#include "models/data/recipes.hpp"
+#include "models/data/factories.hpp"
 #include "models/data/row_dataset.hpp"
 
 #include <ATen/ops/empty.h>
@@ -13,12 +13,13 @@ namespace {
 class least_squares_factory : public dataset_factory {
 public:
   void describe(option_visitor& visitor) override {
-    visitor.integer("rows", rows_, at_least(1),
-                    "training samples per group");
+    visitor.integer("rows", rows_, at_least(1), "training samples per group");
     visitor.integer("test_rows", test_rows_, at_least(1),
                     "test samples per group");
-    visitor.integer("groups", groups_, at_least(1),
-                    "consecutive groups of rows, each with its own solution; with as many nodes, partition \"contiguous\" assigns one group to each");
+    visitor.integer(
+      "groups", groups_, at_least(1),
+      "consecutive groups of rows, each with its own solution; with as many "
+      "nodes, partition \"contiguous\" assigns one group to each");
     visitor.integer("features", features_, at_least(1), "features per sample");
     visitor.real("spread", spread_, non_negative(),
                  "standard deviation of the groups' solutions around the "

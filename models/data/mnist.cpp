@@ -1,9 +1,9 @@
 // MNIST and the datasets that share its layout: four IDX files.
 
+#include "models/base/errors.hpp"
 #include "models/data/data_search.hpp"
+#include "models/data/factories.hpp"
 #include "models/data/idx.hpp"
-#include "models/data/recipes.hpp"
-#include "models/errors.hpp"
 
 #include <fmt/format.h>
 
@@ -51,12 +51,12 @@ public:
       class_names = {"T-shirt", "Trouser", "Pullover", "Dress", "Coat",
                      "Sandal",  "Shirt",   "Sneaker",  "Bag",   "Ankle boot"};
     return make_image_datasets(std::move(train), std::move(test),
-                                 source.saved.get(), std::move(class_names));
+                               source.saved.get(), std::move(class_names));
   }
 
 private:
   image_set load(const data_directory& folder, const part& images,
-                   const part& labels) const {
+                 const part& labels) const {
     auto labels_path = require_file(folder.path, names_of(labels));
     auto content = read(folder, images);
     return join_idx(std::move(content), read(folder, labels), labels_path,
@@ -79,13 +79,15 @@ private:
   void check_published(const std::string& path, const part& x,
                        const idx_content& content) const {
     if (content.extents != x.extents)
-      throw data_error(fmt::format(
-        "'{}' has shape {}, but {} has {}; set data.path to its directory to use it anyway",
-        path, shape_text(content.extents), wanted_.dataset,
-        shape_text(x.extents)));
+      throw data_error(
+        fmt::format("'{}' has shape {}, but {} has {}; set data.path to its "
+                    "directory to use it anyway",
+                    path, shape_text(content.extents), wanted_.dataset,
+                    shape_text(x.extents)));
     if (fashion_ && content.checksum != x.fashion_checksum)
       throw data_error(fmt::format(
-        "'{}' is not the official file: its checksum is {:08x}, {}'s is {:08x}; set data.path to its directory to use it anyway",
+        "'{}' is not the official file: its checksum is {:08x}, {}'s is "
+        "{:08x}; set data.path to its directory to use it anyway",
         path, content.checksum, wanted_.dataset, x.fashion_checksum));
   }
 
@@ -99,7 +101,8 @@ std::unique_ptr<dataset_factory> make_mnist_factory() {
   dataset_search wanted;
   wanted.dataset = "MNIST";
   wanted.subdirectories = {"mnist", "MNIST"};
-  wanted.hint = "set data.path or CAPS_DATA_DIR to a directory with its four IDX files";
+  wanted.hint
+    = "set data.path or CAPS_DATA_DIR to a directory with its four IDX files";
   return std::make_unique<mnist_factory>(std::move(wanted), false);
 }
 

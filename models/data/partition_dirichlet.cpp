@@ -3,7 +3,7 @@
 
 #include "models/data/partition_schemes.hpp"
 
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 
 #include <fmt/format.h>
 
@@ -42,10 +42,12 @@ public:
     : scheme_(scheme), alpha_(alpha) {}
 
   void describe(option_visitor& visitor) override {
-    visitor.real("alpha", alpha_, positive(),
-                 "Dirichlet concentration: 0.1 is highly skewed, 100 nearly uniform");
-    visitor.integer("min_samples", min_samples_, at_least(1),
-                    "minimum samples per node; the partition is redrawn until this holds");
+    visitor.real(
+      "alpha", alpha_, positive(),
+      "Dirichlet concentration: 0.1 is highly skewed, 100 nearly uniform");
+    visitor.integer(
+      "min_samples", min_samples_, at_least(1),
+      "minimum samples per node; the partition is redrawn until this holds");
   }
 
   shards make(const partition_request& request,
@@ -59,15 +61,18 @@ public:
       if (std::cmp_greater_equal(smallest(result), min_samples_))
         return result;
     }
-    throw input_error(fmt::format(
-      "partition '{}' with alpha {} leaves one of {} nodes with fewer than {} of {} samples in all {} attempts (at best {}); increase alpha or decrease min_samples",
-      scheme_, to_text(alpha_), request.nodes, min_samples_,
-      request.samples.size(), attempts_max, best));
+    throw input_error(
+      fmt::format("partition '{}' with alpha {} leaves one of {} nodes with "
+                  "fewer than {} of {} samples in all {} attempts (at best "
+                  "{}); increase alpha or decrease min_samples",
+                  scheme_, to_text(alpha_), request.nodes, min_samples_,
+                  request.samples.size(), attempts_max, best));
   }
 
 protected:
   virtual shards draw_shards(const partition_request& request,
-                      random_stream& stream) const = 0;
+                             random_stream& stream) const
+    = 0;
 
   double alpha() const noexcept { return alpha_; }
 
@@ -95,7 +100,7 @@ public:
 
 protected:
   shards draw_shards(const partition_request& request,
-              random_stream& stream) const override {
+                     random_stream& stream) const override {
     require_classes(request, scheme());
     shards result(static_cast<size_t>(request.nodes));
     for (auto& members : samples_by_class(request)) {
@@ -117,7 +122,7 @@ public:
 
 protected:
   shards draw_shards(const partition_request& request,
-              random_stream& stream) const override {
+                     random_stream& stream) const override {
     std::vector<int64_t> order{request.samples.begin(), request.samples.end()};
     stream.shuffle(std::span{order});
     auto nodes = static_cast<size_t>(request.nodes);

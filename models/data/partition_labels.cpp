@@ -1,6 +1,6 @@
 #include "models/data/partition_schemes.hpp"
 
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 
 #include <fmt/format.h>
 
@@ -26,9 +26,9 @@ public:
     auto members = samples_by_class(request);
     auto nodes = static_cast<size_t>(request.nodes);
     if (members.size() % nodes != 0)
-      throw input_error(
-        fmt::format("partition '{}' cannot divide {} classes evenly among {} nodes",
-                    scheme, members.size(), nodes));
+      throw input_error(fmt::format(
+        "partition '{}' cannot divide {} classes evenly among {} nodes", scheme,
+        members.size(), nodes));
     stream.shuffle(std::span{members});
     shards result(nodes);
     for (size_t i = 0; i < members.size(); ++i) {
@@ -62,10 +62,12 @@ private:
 class class_windows_partition : public partition_factory {
 public:
   void describe(option_visitor& visitor) override {
-    visitor.integer("classes_per_node", classes_per_node_, at_least(1),
-                    "classes per node (node_per_classes in the reference code)");
+    visitor.integer(
+      "classes_per_node", classes_per_node_, at_least(1),
+      "classes per node (node_per_classes in the reference code)");
     visitor.integer("shift", shift_, at_least(0),
-                    "offset between the class windows of consecutive nodes (nshift_of_nodes in the reference code)");
+                    "offset between the class windows of consecutive nodes "
+                    "(nshift_of_nodes in the reference code)");
     visitor.real("lambda", lambda_, between_open(0, 1),
                  "imbalance when a class is split among nodes; 0: equal parts");
   }

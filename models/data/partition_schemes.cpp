@@ -1,6 +1,6 @@
 #include "models/data/partition_schemes.hpp"
 
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 
 #include <fmt/format.h>
 
@@ -25,7 +25,7 @@ shards split_evenly(std::span<const int64_t> samples, int64_t parts) {
 }
 
 shards split_by_weights(std::span<const int64_t> samples,
-                      const std::vector<double>& weights) {
+                        const std::vector<double>& weights) {
   auto total = std::accumulate(weights.begin(), weights.end(), 0.0);
   auto size = static_cast<double>(samples.size());
   shards result;
@@ -61,15 +61,16 @@ void require_samples(const partition_request& request, int64_t parts,
                                   scheme, request.nodes));
   if (std::cmp_less(request.samples.size(), parts))
     throw input_error(
-      fmt::format("partition '{}' cannot make {} shards from {} samples", scheme,
-                  parts, request.samples.size()));
+      fmt::format("partition '{}' cannot make {} shards from {} samples",
+                  scheme, parts, request.samples.size()));
 }
 
 void require_classes(const partition_request& request,
                      std::string_view scheme) {
   if (request.data.labels().empty())
-    throw input_error(fmt::format("partition '{}' requires class labels, but the dataset has none",
-                                  scheme));
+    throw input_error(fmt::format(
+      "partition '{}' requires class labels, but the dataset has none",
+      scheme));
 }
 
 void require_nonempty_shards(const shards& xs, std::string_view scheme) {

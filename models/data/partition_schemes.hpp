@@ -28,7 +28,7 @@ shards split_evenly(std::span<const int64_t> samples, int64_t parts);
 /// the boundaries.
 /// @pre the weights are non-negative with a positive sum
 shards split_by_weights(std::span<const int64_t> samples,
-                      const std::vector<double>& weights);
+                        const std::vector<double>& weights);
 
 /// The samples of each class, in the order of the request.
 std::vector<std::vector<int64_t>>

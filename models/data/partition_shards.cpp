@@ -1,6 +1,6 @@
 #include "models/data/partition_schemes.hpp"
 
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 
 #include <fmt/format.h>
 
@@ -14,7 +14,8 @@ class shards_partition : public partition_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.integer("shards_per_node", shards_per_node_, at_least(1),
-                    "label-sorted shards per node; fewer shards give each node fewer classes");
+                    "label-sorted shards per node; fewer shards give each node "
+                    "fewer classes");
   }
 
   shards make(const partition_request& request,

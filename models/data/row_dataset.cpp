@@ -1,6 +1,6 @@
 #include "models/data/row_dataset.hpp"
 
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 
 #include <ATen/ops/empty.h>
 
@@ -24,7 +24,8 @@ row_dataset::row_dataset(const at::Tensor& rows, const at::Tensor& targets) {
   if (rows.dim() != 2 || targets.dim() != 1 || rows.size(0) != targets.size(0)
       || rows.size(1) == 0)
     throw input_error(fmt::format(
-      "invalid regression data: rows have shape {} and targets {}, expected [n, features] and [n]",
+      "invalid regression data: rows have shape {} and targets {}, expected "
+      "[n, features] and [n]",
       shape_text(rows.sizes().vec()), shape_text(targets.sizes().vec())));
   features_ = rows.size(1);
   rows_ = values_of(rows);
@@ -35,7 +36,8 @@ batch row_dataset::gather(std::span<const int64_t> indices,
                           at::ScalarType dtype, const augmentation& change,
                           random_stream*) const {
   if (change.enabled())
-    throw input_error("crop and flip require images, but the samples are rows of features");
+    throw input_error(
+      "crop and flip require images, but the samples are rows of features");
   auto count = static_cast<int64_t>(indices.size());
   batch result{at::empty({count, features_}, at::kDouble),
                at::empty({count}, at::kDouble)};

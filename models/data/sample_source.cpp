@@ -1,7 +1,7 @@
 #include "models/data/sample_source.hpp"
 
-#include "models/checkpoint/checksums.hpp"
-#include "models/errors.hpp"
+#include "models/base/checksums.hpp"
+#include "models/base/errors.hpp"
 
 #include <fmt/format.h>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "models/files/array.hpp"
+#include "models/io/array.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,6 +1,6 @@
 #include "models/data/sampler.hpp"
 
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 
 #include <fmt/format.h>
 
@@ -64,8 +64,9 @@ void sampler::visit_state(state_visitor& visitor) {
   visitor.integers("stream", words);
   random_stream::state restored{};
   if (steps_ < 0 || words.size() != restored.size())
-    throw input_error(fmt::format("invalid sampler state: step {}, {} words of random state",
-                                  steps_, words.size()));
+    throw input_error(
+      fmt::format("invalid sampler state: step {}, {} words of random state",
+                  steps_, words.size()));
   std::transform(words.begin(), words.end(), restored.begin(),
                  [](int64_t word) { return static_cast<uint64_t>(word); });
   if (restored == epoch_stream_)

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "models/random_stream.hpp"
-#include "models/state.hpp"
+#include "models/base/random_stream.hpp"
+#include "models/tensor/state.hpp"
 
 #include <cstdint>
 #include <span>
@@ -56,7 +56,9 @@ public:
   int64_t steps() const noexcept { return steps_; }
 
   /// Whether the next step is the first one of an epoch.
-  bool at_epoch_start() const noexcept { return steps_ % steps_per_epoch() == 0; }
+  bool at_epoch_start() const noexcept {
+    return steps_ % steps_per_epoch() == 0;
+  }
 
   /// Epochs completed.
   int64_t epochs() const noexcept { return steps_ / steps_per_epoch(); }

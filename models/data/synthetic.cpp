@@ -1,5 +1,5 @@
-#include "models/data/picture_dataset.hpp"
-#include "models/data/recipes.hpp"
+#include "models/data/factories.hpp"
+#include "models/data/image_dataset.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -52,7 +52,8 @@ public:
     visitor.integer("height", height_, at_least(1), "image height in pixels");
     visitor.integer("width", width_, at_least(1), "image width in pixels");
     visitor.real("noise", noise_, non_negative(),
-                 "noise standard deviation, relative to half the distance between class means; 0.3 is easy, 1 is hard");
+                 "noise standard deviation, relative to half the distance "
+                 "between class means; 0.3 is easy, 1 is hard");
   }
 
   bool reads_files() const override { return false; }
@@ -94,7 +95,7 @@ private:
   }
 
   image_set draw_images(int64_t count, const std::vector<double>& means,
-                            random_stream stream) const {
+                        random_stream stream) const {
     image_set result{channels_, height_, width_, classes_, {}, {}};
     for (int64_t i = 0; i < count; ++i)
       result.labels.push_back(i % classes_);

@@ -1,7 +1,7 @@
 #include "models/data/table_split.hpp"
 
-#include "models/errors.hpp"
-#include "models/name_list.hpp"
+#include "models/base/errors.hpp"
+#include "models/base/name_list.hpp"
 
 #include <fmt/format.h>
 

@@ -93,17 +93,17 @@ make_factory least_squares() {
 
 registry<net_factory> built_in_nets() {
   registry<net_factory> nets{"model"};
-  auto add = [&](const char* name, const char* doc, const make_factory& factory) {
-    nets.add({name, doc, factory});
-  };
+  auto add
+    = [&](const char* name, const char* doc, const make_factory& factory) {
+        nets.add({name, doc, factory});
+      };
   add("logistic", "multinomial logistic regression", plain(make_logistic));
   add("mlp", "multi-layer perceptron with ReLU",
       with_options<mlp_options>(make_mlp));
   add("lenet5", "LeNet-5 with ReLU and max pooling (LeCun et al. 1998)",
       plain(make_lenet5));
   add("cnn1", "CNN of PyTorch's MNIST example", plain(make_cnn1));
-  add("cnn2", "cnn1 adapted to CIFAR (EPFL OptML project)",
-      plain(make_cnn2));
+  add("cnn2", "cnn1 adapted to CIFAR (EPFL OptML project)", plain(make_cnn2));
   add("resnet18", "ResNet-18 for CIFAR, batch norm (He et al. 2016)",
       resnet("resnet18", resnet18_depth));
   add("resnet50", "ResNet-50 for CIFAR, batch norm (He et al. 2016)",
@@ -126,7 +126,8 @@ registry<net_factory> built_in_nets() {
       vgg("vgg13", vgg13_depth));
   add("vgg16", "VGG-16 for 32 x 32 pixels (Simonyan and Zisserman 2015)",
       vgg("vgg16", vgg16_depth));
-  add("least_squares", "linear least squares, a convex problem with a known minimizer",
+  add("least_squares",
+      "linear least squares, a convex problem with a known minimizer",
       least_squares());
   nets.add({"torchscript", "a custom model from a TorchScript file",
             make_script_factory});

@@ -1,6 +1,6 @@
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 #include "models/nets/net.hpp"
-#include "models/parameter_vector.hpp"
+#include "models/tensor/parameter_vector.hpp"
 
 #include <ATen/core/grad_mode.h>
 #include <ATen/ops/empty.h>

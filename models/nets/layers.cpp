@@ -1,6 +1,6 @@
 #include "models/nets/layers.hpp"
 
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 
 #include <ATen/ops/batch_norm.h>
 #include <ATen/ops/conv2d.h>
@@ -39,7 +39,7 @@ int64_t window::positions(int64_t extent) const noexcept {
 linear::linear(parameter_layout& layout, const std::string& name,
                int64_t inputs, int64_t outputs)
   : weight_(
-    layout.add(name + ".weight", {outputs, inputs}, parameter_kind::weight)),
+      layout.add(name + ".weight", {outputs, inputs}, parameter_kind::weight)),
     bias_(layout.add(name + ".bias", {outputs}, parameter_kind::bias)),
     multiply_adds_(inputs * outputs) {}
 
@@ -72,7 +72,7 @@ at::Tensor conv2d::operator()(const forward_pass& pass,
 batch_norm::batch_norm(parameter_layout& layout, const std::string& name,
                        int64_t channels)
   : weight_(
-    layout.add(name + ".weight", {channels}, parameter_kind::norm_weight)),
+      layout.add(name + ".weight", {channels}, parameter_kind::norm_weight)),
     bias_(layout.add(name + ".bias", {channels}, parameter_kind::norm_bias)),
     running_mean_(layout.add_buffer(name + ".running_mean", {channels}, 0)),
     running_var_(layout.add_buffer(name + ".running_var", {channels}, 1)) {}
@@ -80,9 +80,10 @@ batch_norm::batch_norm(parameter_layout& layout, const std::string& name,
 at::Tensor batch_norm::operator()(const forward_pass& pass,
                                   const at::Tensor& x) const {
   if (pass.training && x.numel() == x.size(1))
-    throw input_error(fmt::format(
-      "batch normalization cannot train on one value per channel: the input has shape {}; use a larger batch or larger images",
-      shape_text(x.sizes().vec())));
+    throw input_error(
+      fmt::format("batch normalization cannot train on one value per channel: "
+                  "the input has shape {}; use a larger batch or larger images",
+                  shape_text(x.sizes().vec())));
   return at::batch_norm(x, pass.parameters[weight_], pass.parameters[bias_],
                         pass.buffers[running_mean_], pass.buffers[running_var_],
                         pass.training, norm_momentum, norm_epsilon, with_cudnn);
@@ -91,7 +92,7 @@ at::Tensor batch_norm::operator()(const forward_pass& pass,
 group_norm::group_norm(parameter_layout& layout, const std::string& name,
                        int64_t channels, int64_t groups)
   : weight_(
-    layout.add(name + ".weight", {channels}, parameter_kind::norm_weight)),
+      layout.add(name + ".weight", {channels}, parameter_kind::norm_weight)),
     bias_(layout.add(name + ".bias", {channels}, parameter_kind::norm_bias)),
     groups_(groups) {}
 

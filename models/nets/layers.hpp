@@ -75,8 +75,8 @@ public:
   };
 
   /// @pre the kernel fits into `in`
-  conv2d(parameter_layout& layout, const std::string& name, const image_shape& in,
-         const options& how);
+  conv2d(parameter_layout& layout, const std::string& name,
+         const image_shape& in, const options& how);
 
   at::Tensor operator()(const forward_pass& pass, const at::Tensor& x) const;
 

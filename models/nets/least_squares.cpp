@@ -1,6 +1,6 @@
 #include "models/nets/least_squares.hpp"
 
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 
 #include <ATen/ops/cat.h>
 #include <ATen/ops/mv.h>
@@ -47,12 +47,13 @@ private:
 
 void expect_regression_rows(const data_shape& data, int64_t features) {
   if (data.classes != 0)
-    throw input_error(fmt::format("model 'least_squares' requires regression targets, but the data has {} classes",
+    throw input_error(fmt::format("model 'least_squares' requires regression "
+                                  "targets, but the data has {} classes",
                                   data.classes));
   if (data.sample.size() != 1 || data.sample[0] != features)
-    throw input_error(fmt::format(
-      "model 'least_squares' has {} parameters and requires samples of shape [{}], got {}",
-      features, features, shape_text(data.sample)));
+    throw input_error(fmt::format("model 'least_squares' has {} parameters and "
+                                  "requires samples of shape [{}], got {}",
+                                  features, features, shape_text(data.sample)));
 }
 
 } // namespace

@@ -101,8 +101,8 @@ public:
 
   std::optional<gradient_summary>
   analytic_gradient(const at::Tensor& weights, const at::Tensor& input,
-                      const at::Tensor& target,
-                      const at::Tensor& gradient) const override {
+                    const at::Tensor& target,
+                    const at::Tensor& gradient) const override {
     if (!weights.is_cpu() || !input.is_contiguous() || target.size(0) == 0)
       return std::nullopt;
     if (weights.scalar_type() == at::kFloat)

@@ -1,6 +1,6 @@
 #include "models/nets/loss.hpp"
 
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 
 #include <ATen/Functions.h>
 
@@ -56,7 +56,9 @@ private:
 void loss_options::describe(option_visitor& visitor) {
   visitor.choice("loss", kind,
                  {"default", "cross_entropy", "binary_cross_entropy", "mse"},
-                 "loss function; default: the model's (cross entropy for classification); binary_cross_entropy: one-vs-rest; mse: mean squared error, with one-hot targets for classes");
+                 "loss function; default: the model's (cross entropy for "
+                 "classification); binary_cross_entropy: one-vs-rest; mse: "
+                 "mean squared error, with one-hot targets for classes");
   visitor.real("label_smoothing", label_smoothing, between_open(0, 1),
                "label smoothing factor (Szegedy et al. 2016)");
   if (kind == "mse" || kind == "binary_cross_entropy")
@@ -69,7 +71,9 @@ std::shared_ptr<const net> with_loss(std::shared_ptr<const net> model,
   if (options.kind == "default" && options.label_smoothing == 0)
     return model;
   if (data.classes == 0 && options.kind != "mse")
-    throw input_error(fmt::format("training.loss: cross entropy requires class labels, but the data has none; use \"mse\""));
+    throw input_error(
+      fmt::format("training.loss: cross entropy requires class labels, but the "
+                  "data has none; use \"mse\""));
   return std::make_shared<net_with_loss>(std::move(model), options,
                                          data.classes);
 }

@@ -1,6 +1,6 @@
 #include "models/nets/max_pool.hpp"
 
-#include "models/vector_loop.hpp"
+#include "models/kernels/vector_loop.hpp"
 
 #include <ATen/ops/empty.h>
 #include <ATen/ops/max_pool2d.h>
@@ -78,7 +78,8 @@ void for_each_row(const pool_2x2_sizes& x, Body body) {
 /// Writes each window's maximum to `out` and its row-major position (0 to 3) to
 /// `choice`. The first of equal values wins, but the last NaN wins over all.
 template <class Real>
-void pool(const pool_2x2_sizes& x, const Real* in, Real* out, place<Real>* choice) {
+void pool(const pool_2x2_sizes& x, const Real* in, Real* out,
+          place<Real>* choice) {
   for_each_row(x, [=](int64_t first, int64_t top) {
     auto upper = in + top;
     auto lower = upper + x.width;

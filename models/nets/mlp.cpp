@@ -37,8 +37,7 @@ private:
 } // namespace
 
 void mlp_options::describe(option_visitor& visitor) {
-  visitor.integers("hidden", hidden, at_least(1),
-                   "hidden layer sizes");
+  visitor.integers("hidden", hidden, at_least(1), "hidden layer sizes");
   visitor.real("dropout", dropout, between_open(0, 1),
                "dropout probability after each hidden layer");
   visitor.boolean("batch_norm", batch_norm,

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "models/options.hpp"
-#include "models/parameter_layout.hpp"
-#include "models/registry.hpp"
+#include "models/base/options.hpp"
+#include "models/base/registry.hpp"
+#include "models/tensor/parameter_layout.hpp"
 
 #include <ATen/core/Generator.h>
 #include <ATen/core/Tensor.h>
@@ -86,9 +86,9 @@ public:
   /// faster than autograd; otherwise returns `nullopt`. `weights` and
   /// `gradient` have shape [P].
   virtual std::optional<gradient_summary>
-  analytic_gradient(const at::Tensor& /*weights*/,
-                      const at::Tensor& /*input*/, const at::Tensor& /*target*/,
-                      const at::Tensor& /*gradient*/) const {
+  analytic_gradient(const at::Tensor& /*weights*/, const at::Tensor& /*input*/,
+                    const at::Tensor& /*target*/,
+                    const at::Tensor& /*gradient*/) const {
     return std::nullopt;
   }
 

@@ -1,6 +1,6 @@
 #include "models/nets/net_builder.hpp"
 
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 #include "models/nets/max_pool.hpp"
 
 #include <ATen/ops/add.h>
@@ -48,20 +48,22 @@ net_builder::net_builder(std::string model, const data_shape& data,
                   "targets; use 'mlp' or 'least_squares'",
                   model_));
   if (classes_ == 1)
-    throw input_error(fmt::format(
-      "model '{}' is a classifier and requires at least 2 classes, but the data has {}",
-      model_, classes_));
+    throw input_error(fmt::format("model '{}' is a classifier and requires at "
+                                  "least 2 classes, but the data has {}",
+                                  model_, classes_));
   for (auto extent : shape_)
     if (extent < 1)
-      throw input_error(fmt::format("model '{}' requires non-empty samples, got shape {}",
-                                    model_, shape_text(shape_)));
+      throw input_error(
+        fmt::format("model '{}' requires non-empty samples, got shape {}",
+                    model_, shape_text(shape_)));
 }
 
 net_builder& net_builder::expect_images(int64_t side_min) {
   if (shape_.size() != 3 || shape_[1] < side_min || shape_[2] < side_min)
-    throw input_error(fmt::format(
-      "model '{0}' requires images [channels, height, width] of at least {1} x {1} pixels, got shape {2}",
-      model_, side_min, shape_text(shape_)));
+    throw input_error(
+      fmt::format("model '{0}' requires images [channels, height, width] of at "
+                  "least {1} x {1} pixels, got shape {2}",
+                  model_, side_min, shape_text(shape_)));
   return *this;
 }
 
@@ -84,9 +86,10 @@ net_builder& net_builder::group_norm(std::string_view name,
                                      int64_t group_channels) {
   auto size = std::min(group_channels, channels());
   if (channels() % size != 0)
-    throw input_error(fmt::format(
-      "model '{}' cannot normalize {} in groups of {}: {} channels are not a multiple of the group size",
-      model_, name, group_channels, channels()));
+    throw input_error(
+      fmt::format("model '{}' cannot normalize {} in groups of {}: {} channels "
+                  "are not a multiple of the group size",
+                  model_, name, group_channels, channels()));
   return append(caps::group_norm{*layout_, std::string{name}, channels(),
                                  channels() / size},
                 true, other_step{});

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "models/base/options.hpp"
 #include "models/nets/net.hpp"
-#include "models/options.hpp"
 
 #include <array>
 #include <memory>

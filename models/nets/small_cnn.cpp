@@ -10,7 +10,6 @@ namespace {
 constexpr double features_drop_rate = 0.25;
 constexpr double hidden_drop_rate = 0.5;
 
-
 } // namespace
 
 std::shared_ptr<const net> make_cnn1(const data_shape& data) {

@@ -75,8 +75,7 @@ adam_factory::adam_factory(bool decoupled_decay) {
 }
 
 void adam_factory::describe(option_visitor& visitor) {
-  visitor.real("lr", options_.learning_rate, non_negative(),
-               "learning rate");
+  visitor.real("lr", options_.learning_rate, non_negative(), "learning rate");
   visitor.real("beta1", options_.beta1, between_open(0, 1),
                "decay rate of the first moment estimate");
   visitor.real("beta2", options_.beta2, between_open(0, 1),
@@ -84,20 +83,18 @@ void adam_factory::describe(option_visitor& visitor) {
   visitor.real("eps", options_.eps, positive(),
                "term added to the denominator for numerical stability");
   visitor.real("weight_decay", options_.weight_decay, non_negative(),
-               options_.decoupled_decay
-                 ? "decoupled weight decay coefficient"
-                 : "weight decay (L2 penalty)");
+               options_.decoupled_decay ? "decoupled weight decay coefficient"
+                                        : "weight decay (L2 penalty)");
   visitor.boolean("decay_weights_only", options_.decay_weights_only,
                   "exclude biases and normalization layers from weight decay");
-  visitor.boolean("amsgrad", options_.amsgrad,
-                  "use the AMSGrad variant");
+  visitor.boolean("amsgrad", options_.amsgrad, "use the AMSGrad variant");
   if (options_.weight_decay == 0)
     visitor.contradicts("decay_weights_only", "weight_decay is 0");
 }
 
 std::unique_ptr<optimizer>
 adam_factory::make(std::shared_ptr<const parameter_layout> layout,
-                  at::TensorOptions) const {
+                   at::TensorOptions) const {
   return std::make_unique<adam>(options_, *layout);
 }
 

@@ -20,7 +20,8 @@ registry<optimizer_factory> built_in_optimizers() {
               "2017)",
               [] { return std::make_unique<lars_factory>(); }});
   result.add({"delayed_nesterov",
-              "Nesterov momentum updated every N gradients, for asynchronous workers (Liu et al. 2024)",
+              "Nesterov momentum updated every N gradients, for asynchronous "
+              "workers (Liu et al. 2024)",
               [] { return std::make_unique<delayed_nesterov_factory>(); }});
   return result;
 }

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "models/fused_pass.hpp"
-#include "models/parameter_layout.hpp"
+#include "models/kernels/fused_pass.hpp"
+#include "models/tensor/parameter_layout.hpp"
 
 #include <vector>
 

@@ -1,8 +1,8 @@
 #include "models/optim/delayed_nesterov.hpp"
 
-#include "models/errors.hpp"
-#include "models/fused_pass.hpp"
-#include "models/state_values.hpp"
+#include "models/base/errors.hpp"
+#include "models/kernels/fused_pass.hpp"
+#include "models/tensor/state_values.hpp"
 
 #include <ATen/ops/zeros_like.h>
 
@@ -16,7 +16,8 @@ delayed_nesterov::delayed_nesterov(const delayed_nesterov_options& options,
                                    int64_t numel)
   : optimizer(options.learning_rate), options_(options), numel_(numel) {
   if (options.activation * static_cast<double>(options.delay) > 1)
-    throw input_error(fmt::format("delayed_nesterov: activation is {}, but with delay {} it must be at most 1/{}",
+    throw input_error(fmt::format("delayed_nesterov: activation is {}, but "
+                                  "with delay {} it must be at most 1/{}",
                                   options.activation, options.delay,
                                   options.delay));
 }
@@ -64,21 +65,20 @@ void delayed_nesterov::visit_state(state_visitor& visitor) {
 }
 
 void delayed_nesterov_factory::describe(option_visitor& visitor) {
-  visitor.real("lr", options_.learning_rate, non_negative(),
-               "learning rate");
-  visitor.real(
-    "momentum", options_.momentum, between_open(0, 1),
-    "momentum factor beta");
+  visitor.real("lr", options_.learning_rate, non_negative(), "learning rate");
+  visitor.real("momentum", options_.momentum, between_open(0, 1),
+               "momentum factor beta");
   visitor.integer(
     "delay", options_.delay, {.min = 1, .max = 1'000'000},
     "gradients N per momentum update; usually the number of workers");
   visitor.real("activation", options_.activation, between(0, 1),
-               "fraction c of the momentum applied by each intermediate step, at most 1/N; 0: apply it only every N-th step");
+               "fraction c of the momentum applied by each intermediate step, "
+               "at most 1/N; 0: apply it only every N-th step");
 }
 
 std::unique_ptr<optimizer>
 delayed_nesterov_factory::make(std::shared_ptr<const parameter_layout> layout,
-                              at::TensorOptions) const {
+                               at::TensorOptions) const {
   return std::make_unique<delayed_nesterov>(options_, layout->numel());
 }
 

@@ -55,7 +55,8 @@ private:
 class delayed_nesterov_factory final : public optimizer_factory {
 public:
   /// @param initial defaults that a scenario can override
-  explicit delayed_nesterov_factory(const delayed_nesterov_options& initial = {})
+  explicit delayed_nesterov_factory(const delayed_nesterov_options& initial
+                                    = {})
     : options_(initial) {}
 
   void describe(option_visitor& visitor) override;

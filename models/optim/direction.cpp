@@ -1,6 +1,6 @@
 #include "models/optim/direction.hpp"
 
-#include "models/consensus/linear_sum.hpp"
+#include "models/kernels/linear_sum.hpp"
 
 #include <array>
 

@@ -1,6 +1,6 @@
 #include "models/optim/lars.hpp"
 
-#include "models/norms.hpp"
+#include "models/kernels/norms.hpp"
 
 #include <ATen/ops/zeros_like.h>
 
@@ -30,8 +30,8 @@ double lars::local_rate(double weights_norm, double gradient_norm) const {
 }
 
 double lars::step_parameter(const parameter_entry& entry, double local,
-                       const flat_view& weights, const flat_view& gradient,
-                       const flat_view& next) {
+                            const flat_view& weights, const flat_view& gradient,
+                            const flat_view& next) {
   coefficient momentum = options_.momentum;
   coefficient rate = learning_rate() * local;
   coefficient decay = is_excluded(entry) ? 0 : options_.weight_decay;
@@ -64,8 +64,8 @@ void lars::step(const at::Tensor& weights, const at::Tensor& gradient,
   flat_view g{gradient};
   flat_view target{next};
   if (w.numel() != layout_->numel())
-    throw error(fmt::format("lars got {} parameters, but the model has {}", w.numel(),
-                            layout_->numel()));
+    throw error(fmt::format("lars got {} parameters, but the model has {}",
+                            w.numel(), layout_->numel()));
   if (options_.momentum != 0 && !velocity_.defined())
     velocity_ = at::zeros_like(weights);
   auto known = norms_cached_for(weights);
@@ -104,21 +104,22 @@ void lars::visit_state(state_visitor& visitor) {
 }
 
 void lars_factory::describe(option_visitor& visitor) {
-  visitor.real("lr", options_.learning_rate, non_negative(),
-               "learning rate");
+  visitor.real("lr", options_.learning_rate, non_negative(), "learning rate");
   visitor.real("momentum", options_.momentum, between_open(0, 1),
                "momentum factor");
   visitor.real("weight_decay", options_.weight_decay, non_negative(),
                "weight decay (L2 penalty)");
-  visitor.real("trust", options_.trust, positive(),
-               "trust coefficient: scales a layer's update relative to its weight norm");
-  visitor.boolean("weights_only", options_.weights_only,
-                  "exclude biases and normalization layers from adaptation and weight decay");
+  visitor.real(
+    "trust", options_.trust, positive(),
+    "trust coefficient: scales a layer's update relative to its weight norm");
+  visitor.boolean(
+    "weights_only", options_.weights_only,
+    "exclude biases and normalization layers from adaptation and weight decay");
 }
 
 std::unique_ptr<optimizer>
 lars_factory::make(std::shared_ptr<const parameter_layout> layout,
-                  at::TensorOptions) const {
+                   at::TensorOptions) const {
   return std::make_unique<lars>(options_, std::move(layout));
 }
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "models/fused_pass.hpp"
+#include "models/kernels/fused_pass.hpp"
 #include "models/optim/optimizer.hpp"
 
 #include <c10/core/UndefinedTensorImpl.h>
@@ -57,8 +57,8 @@ private:
 
   /// Updates one parameter tensor and returns its new norm.
   double step_parameter(const parameter_entry& entry, double local,
-                   const flat_view& weights, const flat_view& gradient,
-                   const flat_view& next);
+                        const flat_view& weights, const flat_view& gradient,
+                        const flat_view& next);
 
   /// Whether the parameter is excluded from adaptation and decay.
   bool is_excluded(const parameter_entry& entry) const {

@@ -1,9 +1,9 @@
 #pragma once
 
-#include "models/options.hpp"
-#include "models/parameter_layout.hpp"
-#include "models/registry.hpp"
-#include "models/state.hpp"
+#include "models/base/options.hpp"
+#include "models/base/registry.hpp"
+#include "models/tensor/parameter_layout.hpp"
+#include "models/tensor/state.hpp"
 
 #include <ATen/core/Tensor.h>
 
@@ -42,7 +42,7 @@ private:
 
 using optimizer_factory
   = factory<std::unique_ptr<optimizer>, std::shared_ptr<const parameter_layout>,
-           at::TensorOptions /* of the parameters */>;
+            at::TensorOptions /* of the parameters */>;
 
 /// The built-in optimizers: sgd, adam, adamw, lars,
 /// delayed_nesterov.

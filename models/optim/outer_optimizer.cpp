@@ -1,7 +1,7 @@
 #include "models/optim/outer_optimizer.hpp"
 
+#include "models/base/prefixed_options.hpp"
 #include "models/optim/delayed_nesterov.hpp"
-#include "models/prefixed_options.hpp"
 
 #include <utility>
 
@@ -37,7 +37,8 @@ void outer_optimizer_choice::describe(option_visitor& visitor) {
   auto names = known_.names();
   auto before = name_;
   visitor.choice("outer", name_, {names.begin(), names.end()},
-                 "outer optimizer, applied to the pseudo-gradient; see `caps_runtime list optimizers`");
+                 "outer optimizer, applied to the pseudo-gradient; see "
+                 "`caps_runtime list optimizers`");
   if (name_ != before)
     factory_ = known_.at(name_).factory();
   prefixed_options own{"outer_", visitor};

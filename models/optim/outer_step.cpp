@@ -1,6 +1,6 @@
 #include "models/optim/outer_step.hpp"
 
-#include "models/fused_pass.hpp"
+#include "models/kernels/fused_pass.hpp"
 #include "models/optim/outer_optimizer.hpp"
 
 namespace caps {

@@ -36,14 +36,17 @@ public:
     visitor.integer("warmup", start_.length, at_least(0),
                     "length of the linear warm-up, in schedule units");
     visitor.real("warmup_start", start_.start, between(-1, 1),
-                 "initial learning rate factor; negative: 1/warmup, or 1 if warmup_multiplier is above 1");
+                 "initial learning rate factor; negative: 1/warmup, or 1 if "
+                 "warmup_multiplier is above 1");
     visitor.real("warmup_multiplier", start_.multiplier, {.min = 1},
                  "learning rate factor at the end of the warm-up");
     if (start_.length == 0) {
       visitor.idle("warmup_start", "warmup is 0");
       visitor.idle("warmup_multiplier", "warmup is 0");
     } else if (auto start = resolved(); start.start == start.multiplier) {
-      visitor.idle("warmup", "the warm-up starts and ends at the same rate; set warmup_start below 1 or warmup_multiplier above 1");
+      visitor.idle("warmup",
+                   "the warm-up starts and ends at the same rate; set "
+                   "warmup_start below 1 or warmup_multiplier above 1");
     }
     if (start_.length == 0 && is_constant())
       visitor.idle("unit", "the learning rate is constant");
@@ -65,9 +68,8 @@ private:
       return {}; // the multiplier applies only with a warm-up
     auto result = start_;
     if (result.start < 0)
-      result.start = result.multiplier > 1
-                       ? 1
-                       : 1 / static_cast<double>(result.length);
+      result.start
+        = result.multiplier > 1 ? 1 : 1 / static_cast<double>(result.length);
     return result;
   }
 
@@ -92,7 +94,8 @@ class constant_factory : public schedule_factory_base {
 
 class step_factory : public schedule_factory_base {
   void describe_curve(option_visitor& visitor) override {
-    visitor.integer("every", every_, at_least(1), "decay period, in schedule units");
+    visitor.integer("every", every_, at_least(1),
+                    "decay period, in schedule units");
     visitor.real("gamma", gamma_, positive(), "multiplicative decay factor");
   }
 
@@ -112,7 +115,8 @@ class step_factory : public schedule_factory_base {
 
 class exponential_factory : public schedule_factory_base {
   void describe_curve(option_visitor& visitor) override {
-    visitor.real("gamma", gamma_, positive(), "multiplicative decay factor per unit");
+    visitor.real("gamma", gamma_, positive(),
+                 "multiplicative decay factor per unit");
   }
 
   schedule::curve make_curve() const override {
@@ -146,7 +150,9 @@ protected:
   }
 
 private:
-  schedule_milestone curve_milestone() const override { return {"length", length_}; }
+  schedule_milestone curve_milestone() const override {
+    return {"length", length_};
+  }
 
   int64_t length_ = 200;
   double end_ = 0;
@@ -166,7 +172,8 @@ class polynomial_factory : public annealing_factory {
   }
 
   schedule::curve make_curve() const override {
-    return anneal([power = power_](double x) { return std::pow(1 - x, power); });
+    return anneal(
+      [power = power_](double x) { return std::pow(1 - x, power); });
   }
 
   double power_ = 2;
@@ -187,11 +194,9 @@ registry<schedule_factory> built_in_schedules() {
               make_factory<step_factory>});
   result.add({"exponential", "decays by gamma every unit, as ExponentialLR",
               make_factory<exponential_factory>});
-  result.add({"cosine",
-              "cosine annealing (Loshchilov and Hutter 2017)",
+  result.add({"cosine", "cosine annealing (Loshchilov and Hutter 2017)",
               make_factory<cosine_factory>});
-  result.add({"polynomial",
-              "polynomial decay, as used with LARS",
+  result.add({"polynomial", "polynomial decay, as used with LARS",
               make_factory<polynomial_factory>});
   return result;
 }

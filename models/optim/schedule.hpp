@@ -1,7 +1,7 @@
 #pragma once
 
-#include "models/options.hpp"
-#include "models/registry.hpp"
+#include "models/base/options.hpp"
+#include "models/base/registry.hpp"
 
 #include <functional>
 #include <memory>
@@ -47,14 +47,14 @@ public:
 
   schedule(schedule_unit unit, warm_up start, curve rest,
            std::vector<schedule_milestone> goals = {})
-    : unit_(unit),
-      start_(start),
-      rest_(std::move(rest)),
+    : unit_(unit), start_(start), rest_(std::move(rest)),
       goals_(std::move(goals)) {}
 
   schedule_unit unit() const noexcept { return unit_; }
 
-  const std::vector<schedule_milestone>& goals() const noexcept { return goals_; }
+  const std::vector<schedule_milestone>& goals() const noexcept {
+    return goals_;
+  }
 
   /// Returns the learning rate after `position` completed units: 0 during the
   /// first epoch, round or step.

@@ -70,8 +70,7 @@ void sgd::visit_state(state_visitor& visitor) {
 }
 
 void sgd_factory::describe(option_visitor& visitor) {
-  visitor.real("lr", options_.learning_rate, non_negative(),
-               "learning rate");
+  visitor.real("lr", options_.learning_rate, non_negative(), "learning rate");
   visitor.real("momentum", options_.momentum, between_open(0, 1),
                "momentum factor");
   visitor.real("dampening", options_.dampening, between(0, 1),
@@ -80,8 +79,7 @@ void sgd_factory::describe(option_visitor& visitor) {
                "weight decay (L2 penalty)");
   visitor.boolean("decay_weights_only", options_.decay_weights_only,
                   "exclude biases and normalization layers from weight decay");
-  visitor.boolean("nesterov", options_.nesterov,
-                  "use Nesterov momentum");
+  visitor.boolean("nesterov", options_.nesterov, "use Nesterov momentum");
   if (options_.momentum == 0)
     visitor.idle("dampening", "momentum is 0");
   if (options_.weight_decay == 0)
@@ -90,7 +88,7 @@ void sgd_factory::describe(option_visitor& visitor) {
 
 std::unique_ptr<optimizer>
 sgd_factory::make(std::shared_ptr<const parameter_layout> layout,
-                 at::TensorOptions) const {
+                  at::TensorOptions) const {
   return std::make_unique<sgd>(options_, *layout);
 }
 

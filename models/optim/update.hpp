@@ -1,7 +1,7 @@
 #pragma once
 
-#include "models/flat_buffer.hpp"
 #include "models/optim/optimizer.hpp"
+#include "models/tensor/flat_buffer.hpp"
 
 namespace caps {
 

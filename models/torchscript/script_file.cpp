@@ -1,6 +1,6 @@
 #include "models/torchscript/script_file.hpp"
 
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 
 #include <fmt/format.h>
 #include <torch/csrc/jit/serialization/import.h>

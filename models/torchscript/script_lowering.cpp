@@ -1,6 +1,6 @@
 #include "models/torchscript/script_lowering.hpp"
 
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 
 #include <fmt/format.h>
 #include <torch/csrc/jit/api/function_impl.h>

@@ -1,9 +1,9 @@
 #include "models/torchscript/script_net.hpp"
 
-#include "models/errors.hpp"
-#include "models/file_digest.hpp"
-#include "models/file_text.hpp"
-#include "models/parameter_vector.hpp"
+#include "models/base/errors.hpp"
+#include "models/base/file_digest.hpp"
+#include "models/base/file_text.hpp"
+#include "models/tensor/parameter_vector.hpp"
 #include "models/torchscript/script_graph.hpp"
 #include "models/torchscript/script_trial.hpp"
 

@@ -1,9 +1,9 @@
 #include "models/torchscript/script_trial.hpp"
 
-#include "models/errors.hpp"
-#include "models/gradient.hpp"
+#include "models/base/errors.hpp"
 #include "models/torchscript/multiply_adds.hpp"
 #include "models/torchscript/script_file.hpp"
+#include "models/training/gradient.hpp"
 
 #include <ATen/CPUGeneratorImpl.h>
 #include <ATen/core/grad_mode.h>

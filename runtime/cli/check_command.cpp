@@ -1,18 +1,18 @@
 #include "runtime/cli/commands.hpp"
 
 #include "models/data/partition.hpp"
-#include "models/memory.hpp"
+#include "models/tensor/memory.hpp"
 #include "runtime/cli/job_command.hpp"
 #include "runtime/cli/json_output.hpp"
 #include "runtime/cli/run_scenario.hpp"
-#include "runtime/cluster/head_of_hosts.hpp"
-#include "runtime/process/setup_phase.hpp"
-#include "runtime/process/standard_streams.hpp"
-#include "runtime/report/console.hpp"
-#include "runtime/report/summary.hpp"
-#include "runtime/run/run_estimate.hpp"
+#include "runtime/cluster/hosts/cluster_head.hpp"
+#include "runtime/engine/run_estimate.hpp"
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/reporting/outputs/console.hpp"
+#include "runtime/reporting/outputs/summary.hpp"
+#include "runtime/scenario/topology/degrees.hpp"
 #include "runtime/scenario/writer.hpp"
-#include "runtime/topology/degrees.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -79,14 +79,16 @@ void print_estimate(const run_plan& plan, const cli_options& options) {
 void print_cost(const run_plan& plan) {
   const auto& x = plan.content;
   const auto& layout = plan.model->layout();
-  print("# model: {}, {} parameters ({}), {} buffers, {} multiply-adds per sample\n",
+  print("# model: {}, {} parameters ({}), {} buffers, {} multiply-adds per "
+        "sample\n",
         x.model.name(), layout.numel(), human_bytes(vector_bytes(plan)),
         layout.buffer_numel(), plan.model->multiply_adds());
   auto shared = plan.environment->protocol->servers().shared_steps;
-  print("# steps: {} per {}{} ({} epochs of {}), batch size {}\n", steps_per_node(plan),
+  print("# steps: {} per {}{} ({} epochs of {}), batch size {}\n",
+        steps_per_node(plan),
         plan.environment->servers.empty() ? "node" : "worker",
-        shared ? " on average, more on faster workers" : "", plan.environment->epochs,
-        plan.environment->steps_per_epoch, x.batch);
+        shared ? " on average, more on faster workers" : "",
+        plan.environment->epochs, plan.environment->steps_per_epoch, x.batch);
   auto sent = traffic_of(plan);
   print("# traffic: {} messages and {} per round of {} step{}, {} in total\n",
         to_text(sent.messages_per_round), human_bytes(sent.bytes_per_round),

@@ -1,14 +1,14 @@
 #include "runtime/cli/cluster_command.hpp"
 
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 #include "runtime/cli/job_command.hpp"
-#include "runtime/cluster/host_service.hpp"
-#include "runtime/cluster/hosts_file.hpp"
-#include "runtime/identity/identity.hpp"
-#include "runtime/monitor/status_board.hpp"
-#include "runtime/process/interrupt.hpp"
-#include "runtime/process/standard_streams.hpp"
-#include "runtime/wire/dial.hpp"
+#include "runtime/cluster/hosts/host_service.hpp"
+#include "runtime/cluster/hosts/hosts_file.hpp"
+#include "runtime/cluster/pki/identity.hpp"
+#include "runtime/cluster/transport/dial.hpp"
+#include "runtime/os/interrupt.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/reporting/metrics/live_status_tracker.hpp"
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
@@ -35,7 +35,8 @@ fs::path default_identity() {
     return fs::path{x} / "caps" / "identity";
   if (auto x = std::getenv("HOME"); x != nullptr && *x != '\0')
     return fs::path{x} / ".config" / "caps" / "identity";
-  throw input_error("--identity is required: neither XDG_CONFIG_HOME nor HOME is set");
+  throw input_error(
+    "--identity is required: neither XDG_CONFIG_HOME nor HOME is set");
 }
 
 fs::path identity_of(const cli_options& options) {
@@ -45,7 +46,8 @@ fs::path identity_of(const cli_options& options) {
 exit_code init_cluster(const cli_options& options) {
   auto name = options.host_name.empty() ? system_name() : options.host_name;
   make_cluster(options.subject, name);
-  print_text(fmt::format("{}: created a cluster with head {}; this directory contains private keys, keep it secret\n",
+  print_text(fmt::format("{}: created a cluster with head {}; this directory "
+                         "contains private keys, keep it secret\n",
                          options.subject, name));
   flush_standard_output();
   return exit_code::success;
@@ -53,9 +55,10 @@ exit_code init_cluster(const cli_options& options) {
 
 exit_code add_host(const cli_options& options) {
   auto token = create_host_token(identity_of(options), options.subject);
-  print_text(fmt::format("Start a run on the head, then run this on {} within ten minutes:\n\n"
-"    caps_runtime join HEAD:{} --token {}\n",
-                         options.subject, head_port, token.text()));
+  print_text(fmt::format(
+    "Start a run on the head, then run this on {} within ten minutes:\n\n"
+    "    caps_runtime join HEAD:{} --token {}\n",
+    options.subject, head_port, token.text()));
   flush_standard_output();
   return exit_code::success;
 }
@@ -91,7 +94,8 @@ namespace {
 
 void add_identity_option(CLI::App& to, cli_options& result) {
   to.add_option("--identity", result.identity,
-                "Directory with this host's certificate and key [~/.config/caps/identity]")
+                "Directory with this host's certificate and key "
+                "[~/.config/caps/identity]")
     ->type_name("PATH");
 }
 
@@ -99,16 +103,20 @@ void add_identity_option(CLI::App& to, cli_options& result) {
 
 void add_cluster_commands(CLI::App& app, cli_options& result) {
   auto cluster = app.add_subcommand(
-    "cluster", "Create a cluster's certificate authority (init DIR) or an enrollment token for a host (add HOST).");
+    "cluster", "Create a cluster's certificate authority (init DIR) or an "
+               "enrollment token for a host (add HOST).");
   cluster->add_option("action", result.action, "Action to perform")
     ->required()
     ->check(CLI::IsMember({"init", "add"}));
-  cluster->add_option("subject", result.subject, "New directory (init) or host name (add)")
+  cluster
+    ->add_option("subject", result.subject,
+                 "New directory (init) or host name (add)")
     ->required()
     ->type_name("PATH");
   cluster
-    ->add_option("--identity", result.identity,
-                 "For add: the directory created by init [~/.config/caps/identity]")
+    ->add_option(
+      "--identity", result.identity,
+      "For add: the directory created by init [~/.config/caps/identity]")
     ->type_name("PATH");
   cluster->add_option("--name", result.host_name,
                       "For init: name of this host [system host name]");
@@ -116,15 +124,18 @@ void add_cluster_commands(CLI::App& app, cli_options& result) {
   auto join = app.add_subcommand(
     "join", "Join a cluster as a worker host and serve its runs.");
   join->add_option("head", result.head, "Address of the head: HOST[:PORT]");
-  join->add_option("--token", result.token,
-                   "Enrollment token from `cluster add`; needed only the first time");
+  join->add_option(
+    "--token", result.token,
+    "Enrollment token from `cluster add`; needed only the first time");
   add_identity_option(*join, result);
   join->add_option("--listen", result.listen,
-                   "ADDRESS:PORT to listen on for other hosts; port 0 selects a free port [all addresses, a free port]");
+                   "ADDRESS:PORT to listen on for other hosts; port 0 selects "
+                   "a free port [all addresses, a free port]");
   join->add_flag("--once", result.once, "Exit after one run");
   join
     ->add_option("--recordings", result.recordings,
-                 "Directory for recording shards until the head collects them [current directory]")
+                 "Directory for recording shards until the head collects them "
+                 "[current directory]")
     ->check(CLI::ExistingDirectory)
     ->type_name("PATH");
   join
@@ -140,7 +151,8 @@ void add_cluster_commands(CLI::App& app, cli_options& result) {
   add_identity_option(*leave, result);
 
   auto status = app.add_subcommand(
-    "status", "Show the status of a cluster run: hosts, progress and stragglers.");
+    "status",
+    "Show the status of a cluster run: hosts, progress and stragglers.");
   status->add_option("head", result.head, "Address of the head: HOST[:PORT]")
     ->required();
   add_identity_option(*status, result);
@@ -151,8 +163,8 @@ namespace {
 
 /// Sends one authenticated request to the head and returns the reply.
 nlohmann::json request_from_head(const std::string& head,
-                        const std::filesystem::path& identity,
-                        const nlohmann::json& question) {
+                                 const std::filesystem::path& identity,
+                                 const nlohmann::json& question) {
   constexpr auto patience = std::chrono::seconds{10};
   tls_context tls{
     load_identity(identity.empty() ? default_identity() : identity)};
@@ -165,14 +177,15 @@ nlohmann::json request_from_head(const std::string& head,
 } // namespace
 
 nlohmann::json query_cluster_status(const std::string& head,
-                              const std::filesystem::path& identity) {
+                                    const std::filesystem::path& identity) {
   return request_from_head(head, identity, {{"status", true}});
 }
 
 exit_code leave_command(const cli_options& options) {
   ignore_sigpipe();
   request_from_head(options.head, options.identity, {{"leave", true}});
-  print("this host's nodes leave the run at the next membership view; `join` then exits\n");
+  print("this host's nodes leave the run at the next membership view; `join` "
+        "then exits\n");
   flush_standard_output();
   return exit_code::success;
 }
@@ -188,7 +201,8 @@ exit_code status_command(const cli_options& options) {
 exit_code cluster_command(const cli_options& options) {
   auto is_init = options.action == "init";
   if (is_init && !options.identity.empty())
-    throw input_error("--identity applies only to `cluster add`; pass the directory to `cluster init` as an argument");
+    throw input_error("--identity applies only to `cluster add`; pass the "
+                      "directory to `cluster init` as an argument");
   if (!is_init && !options.host_name.empty())
     throw input_error("--name applies only to `cluster init`");
   return is_init ? init_cluster(options) : add_host(options);
@@ -204,7 +218,9 @@ exit_code join_command(const cli_options& options) {
   ignore_sigpipe();
   if (auto where = job_of(options)) {
     if (!options.token.empty() || !options.identity.empty())
-      throw input_error("--token and --identity cannot be used in a scheduler job, where hosts create their identity from --cluster");
+      throw input_error(
+        "--token and --identity cannot be used in a scheduler job, where hosts "
+        "create their identity from --cluster");
     serve_job(*where, options, settings);
   } else {
     if (options.head.empty())

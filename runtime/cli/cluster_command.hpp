@@ -1,6 +1,6 @@
 #pragma once
 
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 #include "runtime/cli/options.hpp"
 
 #include <nlohmann/json.hpp>
@@ -27,7 +27,7 @@ exit_code join_command(const cli_options& options);
 /// @param identity this host's identity directory; empty for the default
 /// @throws error if the head does not reply
 nlohmann::json query_cluster_status(const std::string& head,
-                              const std::filesystem::path& identity);
+                                    const std::filesystem::path& identity);
 
 /// Prints the status of a cluster run.
 exit_code status_command(const cli_options& options);

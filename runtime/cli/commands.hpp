@@ -1,8 +1,8 @@
 #pragma once
 
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 #include "runtime/cli/options.hpp"
-#include "runtime/components/components.hpp"
+#include "runtime/scenario/plugin/components.hpp"
 
 namespace caps {
 
@@ -36,7 +36,8 @@ exit_code merge_command(const cli_options& options);
 
 /// Measures the step times and latencies of a recorded run and writes a
 /// scenario that reproduces them on the virtual clock.
-exit_code calibrate_command(const cli_options& options, const components& known);
+exit_code calibrate_command(const cli_options& options,
+                            const components& known);
 
 /// Re-executes a recorded run and compares every event with the recording.
 exit_code replay_check_command(const cli_options& options,
@@ -56,7 +57,8 @@ exit_code diff_command(const cli_options& options);
 /// Runs the conformance suite on a protocol and prints a command that
 /// reproduces each failure.
 /// @returns `exit_code::failure` if a check failed
-exit_code test_protocol_command(const cli_options& options, const components& known);
+exit_code test_protocol_command(const cli_options& options,
+                                const components& known);
 
 /// Runs a protocol under random fault injection and prints invariant
 /// violations.

@@ -1,16 +1,16 @@
 #include "runtime/cli/commands.hpp"
 
-#include "runtime/cli/arithmetic_choice.hpp"
 #include "runtime/cli/json_output.hpp"
-#include "runtime/process/interrupt.hpp"
-#include "runtime/process/setup_phase.hpp"
-#include "runtime/process/standard_streams.hpp"
-#include "runtime/report/console.hpp"
-#include "runtime/report/output_folder.hpp"
-#include "runtime/report/sample.hpp"
-#include "runtime/report/stopwatch.hpp"
-#include "runtime/run/key_checks.hpp"
-#include "runtime/run/plan.hpp"
+#include "runtime/cli/kernel_selection.hpp"
+#include "runtime/engine/key_checks.hpp"
+#include "runtime/engine/plan.hpp"
+#include "runtime/os/interrupt.hpp"
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/reporting/outputs/console.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
+#include "runtime/reporting/outputs/sample.hpp"
+#include "runtime/reporting/outputs/stopwatch.hpp"
 #include "runtime/scenario/reader.hpp"
 
 #include <fmt/format.h>
@@ -109,9 +109,10 @@ exit_code compare_command(const cli_options& options, const components& known) {
     // CPU kernels are selected once per process.
     if (arithmetic.value_or(loaded.content.arithmetic)
         != loaded.content.arithmetic)
-      throw input_error(fmt::format("{}: arithmetic is \"{}\", but \"{}\" in the preceding scenarios; choose one value with --set arithmetic=...",
-                                    file.string(), loaded.content.arithmetic,
-                                    *arithmetic));
+      throw input_error(
+        fmt::format("{}: arithmetic is \"{}\", but \"{}\" in the preceding "
+                    "scenarios; choose one value with --set arithmetic=...",
+                    file.string(), loaded.content.arithmetic, *arithmetic));
     arithmetic = loaded.content.arithmetic;
     select_kernels_for(loaded.content);
     reject_overridden_keys(loaded);
@@ -149,7 +150,8 @@ exit_code compare_command(const cli_options& options, const components& known) {
       auto run = options;
       run.scenario = file;
       run.seed = loaded.content.seed + i;
-      run.out = checked_subdirectory(out, fmt::format("{}-seed{}", x.name, *run.seed));
+      run.out = checked_subdirectory(
+        out, fmt::format("{}-seed{}", x.name, *run.seed));
       run.quiet = true;
       run.json = false;
       results.claim({run.out.filename().string()});

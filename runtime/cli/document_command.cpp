@@ -1,7 +1,7 @@
 #include "runtime/cli/command_reference.hpp"
 #include "runtime/cli/commands.hpp"
-#include "runtime/process/standard_streams.hpp"
-#include "runtime/process/version.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/os/version.hpp"
 #include "runtime/scenario/documentation.hpp"
 
 #include <CLI/CLI.hpp>

@@ -1,18 +1,18 @@
 #include "runtime/cli/evaluate_command.hpp"
 
-#include "models/checkpoint/weights.hpp"
-#include "models/evaluation.hpp"
-#include "models/file_text.hpp"
-#include "models/finite.hpp"
+#include "models/base/file_text.hpp"
+#include "models/io/weights.hpp"
+#include "models/training/evaluation.hpp"
+#include "models/training/finite.hpp"
 #include "runtime/cli/common_options.hpp"
 #include "runtime/cli/json_output.hpp"
 #include "runtime/cli/plugin_options.hpp"
-#include "runtime/process/interrupt.hpp"
-#include "runtime/process/jobs.hpp"
-#include "runtime/process/setup_phase.hpp"
-#include "runtime/process/standard_streams.hpp"
-#include "runtime/run/cluster.hpp"
-#include "runtime/run/data_metadata.hpp"
+#include "runtime/engine/cluster.hpp"
+#include "runtime/engine/data_metadata.hpp"
+#include "runtime/os/interrupt.hpp"
+#include "runtime/os/jobs.hpp"
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/os/standard_streams.hpp"
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
@@ -69,8 +69,8 @@ std::vector<fs::path> files_of(const std::vector<fs::path>& given) {
       if (y.path().extension() == ".safetensors")
         within.push_back(y.path());
     if (within.empty())
-      throw input_error(
-        fmt::format("{}: directory contains no .safetensors files", x.string()));
+      throw input_error(fmt::format(
+        "{}: directory contains no .safetensors files", x.string()));
     std::ranges::sort(within);
     result.insert(result.end(), within.begin(), within.end());
   }
@@ -85,15 +85,17 @@ fs::path scenario_of(const fs::path& file, const cli_options& options) {
   for (; folder != folder.root_path(); folder = folder.parent_path())
     if (auto x = folder / "scenario.toml"; fs::exists(x))
       return x;
-  throw input_error(
-    fmt::format("{}: no scenario.toml found in its directory or any parent; specify one with --scenario",
-                file.string()));
+  throw input_error(fmt::format("{}: no scenario.toml found in its directory "
+                                "or any parent; specify one with --scenario",
+                                file.string()));
 }
 
 /// Loads the data of `scenario` with the preprocessing saved in `weights`.
-checkpoint_eval_context make_checkpoint_eval_context(const fs::path& scenario, const fs::path& weights,
-                         const cli_options& options, const components& known,
-                         setup_phase& setup) {
+checkpoint_eval_context make_checkpoint_eval_context(const fs::path& scenario,
+                                                     const fs::path& weights,
+                                                     const cli_options& options,
+                                                     const components& known,
+                                                     setup_phase& setup) {
   setup.begin(""); // loading plugins may prompt the user
   auto loaded = options.scenario.empty()
                   ? load_recorded(text_of_file(scenario), scenario.string(),
@@ -126,8 +128,9 @@ checkpoint_eval_context make_checkpoint_eval_context(const fs::path& scenario, c
     }
   }
   if (result.samples.data == nullptr || result.samples.indices.empty())
-    throw input_error(fmt::format("{}: the split selected by --samples-of {} is empty",
-                                  scenario.string(), options.evaluated));
+    throw input_error(
+      fmt::format("{}: the split selected by --samples-of {} is empty",
+                  scenario.string(), options.evaluated));
   return result;
 }
 
@@ -140,8 +143,9 @@ void print_data_warnings(const run_plan& plan,
     std::fputs(fmt::format("warning: {}\n", x).c_str(), stderr);
 }
 
-evaluated_checkpoint measure(const fs::path& file, const checkpoint_eval_context& by,
-                      const cli_options& options) {
+evaluated_checkpoint measure(const fs::path& file,
+                             const checkpoint_eval_context& by,
+                             const cli_options& options) {
   const auto& plan = by.plan;
   const auto& net = *plan.model;
   auto like = plan.environment->options.device(at::kCPU);
@@ -233,17 +237,14 @@ void add_evaluate_command(CLI::App& app, cli_options& to) {
     ->type_name("PATH");
   evaluate
     ->add_option("--scenario", to.scenario,
-                 "Scenario that defines the model and data [nearest scenario.toml above each file]")
+                 "Scenario that defines the model and data [nearest "
+                 "scenario.toml above each file]")
     ->type_name("PATH");
-  evaluate
-    ->add_option("--samples-of", to.evaluated,
-                 "Dataset split [test]")
+  evaluate->add_option("--samples-of", to.evaluated, "Dataset split [test]")
     ->check(CLI::IsMember({"test", "validation", "train"}));
   evaluate->add_option("--batch", to.batch, "Batch size [100]")
     ->check(CLI::Range(1, 1'000'000));
-  evaluate
-    ->add_option("--top", to.top,
-                 "Also report top-k accuracy for this k")
+  evaluate->add_option("--top", to.top, "Also report top-k accuracy for this k")
     ->check(CLI::Range(2, 1'000'000));
   add_consent_options(*evaluate, to);
   add_threads_option(*evaluate, to);
@@ -255,7 +256,8 @@ exit_code evaluate_command(const cli_options& options,
   ignore_sigpipe();
   setup_phase setup{{&watch_interrupts(), !options.json}};
   // By scenario and saved preprocessing.
-  std::map<std::pair<fs::path, std::string>, checkpoint_eval_context> known_scenarios;
+  std::map<std::pair<fs::path, std::string>, checkpoint_eval_context>
+    known_scenarios;
   auto files = files_of(options.checkpoints);
   size_t width = 4;
   for (const auto& x : files)
@@ -270,10 +272,10 @@ exit_code evaluate_command(const cli_options& options,
     std::pair key{scenario, metadata[preprocessing_key]};
     auto by = known_scenarios.find(key);
     if (by == known_scenarios.end()) {
-      by
-        = known_scenarios
-            .emplace(key, make_checkpoint_eval_context(scenario, file, options, known, setup))
-            .first;
+      by = known_scenarios
+             .emplace(key, make_checkpoint_eval_context(scenario, file, options,
+                                                        known, setup))
+             .first;
       setup.end();
       // With --scenario, different data is intended.
       print_data_warnings(by->second.plan, options.scenario.empty()

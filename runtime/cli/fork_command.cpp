@@ -1,17 +1,17 @@
 #include "runtime/cli/commands.hpp"
 
-#include "runtime/cli/arithmetic_choice.hpp"
+#include "runtime/cli/calibrated_plan.hpp"
+#include "runtime/cli/kernel_selection.hpp"
 #include "runtime/cli/plugin_options.hpp"
 #include "runtime/cli/reported_run.hpp"
-#include "runtime/cli/twin_plan.hpp"
-#include "runtime/process/interrupt.hpp"
-#include "runtime/process/setup_phase.hpp"
-#include "runtime/process/standard_streams.hpp"
-#include "runtime/recording/fork.hpp"
-#include "runtime/recording/recorded_plan.hpp"
-#include "runtime/recording/stored_state.hpp"
-#include "runtime/recording/verify.hpp"
-#include "runtime/report/output_folder.hpp"
+#include "runtime/os/interrupt.hpp"
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/recording/replay/fork.hpp"
+#include "runtime/recording/replay/recorded_plan.hpp"
+#include "runtime/recording/store/run_snapshot_io.hpp"
+#include "runtime/recording/store/verify.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
 
 #include <fmt/format.h>
 
@@ -31,8 +31,9 @@ fs::path fork_trace_directory(const fs::path& out, bool force) {
   auto result = out;
   result += "-times";
   if (!force && fs::exists(result))
-    throw input_error(fmt::format("{}: already exists; choose another --out, or overwrite it with --force",
-                                  result.string()));
+    throw input_error(fmt::format(
+      "{}: already exists; choose another --out, or overwrite it with --force",
+      result.string()));
   return result;
 }
 
@@ -65,10 +66,10 @@ exit_code fork_command(const cli_options& options, const components& known) {
   if (plan.content.clock == "real") {
     auto times = fork_trace_directory(reports.out, options.force);
     plan = make_calibrated_plan(std::move(plan), file, times, known,
-                        consent_of(options), &setup);
-    reports.origin += fmt::format(
-      "; real clock up to the fork, then virtual clock with the timing traces in {}",
-      times.string());
+                                consent_of(options), &setup);
+    reports.origin += fmt::format("; real clock up to the fork, then virtual "
+                                  "clock with the timing traces in {}",
+                                  times.string());
   }
   if (differs)
     plan.warnings.push_back(*differs);
@@ -92,11 +93,11 @@ exit_code fork_command(const cli_options& options, const components& known) {
   reports.json = options.json;
   return run_and_report(plan, settings, reports, [&](run_observer& observer) {
     fork_driver watch{file,
-                     plan,
-                     options.at,
-                     plan.environment->events,
-                     settings.interrupted,
-                     from ? from->position : 0};
+                      plan,
+                      options.at,
+                      plan.environment->events,
+                      settings.interrupted,
+                      from ? from->position : 0};
     return watch.run(settings, observer);
   });
 }

@@ -1,8 +1,8 @@
 #include "runtime/cli/job_command.hpp"
 
-#include "models/errors.hpp"
-#include "runtime/identity/identity.hpp"
-#include "runtime/process/scratch_folder.hpp"
+#include "models/base/errors.hpp"
+#include "runtime/cluster/pki/identity.hpp"
+#include "runtime/os/scratch_directory.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -15,16 +15,19 @@ namespace {
 constexpr size_t pods_max = 10'000;
 
 void add_common_options(CLI::App& to, cli_options& result) {
-  to.add_flag("--slurm", result.slurm,
-              "Run on the hosts of the current Slurm job; the first is the head");
+  to.add_flag(
+    "--slurm", result.slurm,
+    "Run on the hosts of the current Slurm job; the first is the head");
   to.add_option("--mpi", result.mpi,
                 "Run on the hosts in this MPI hostfile; the first is the head")
     ->type_name("PATH");
   to.add_option("--cluster", result.cluster_folder,
-                "With a scheduler: directory created by `cluster init`, readable by all hosts [cluster]")
+                "With a scheduler: directory created by `cluster init`, "
+                "readable by all hosts [cluster]")
     ->type_name("PATH");
   to.add_option("--port", result.head_port,
-                "With a scheduler: port of the head [7470; under Slurm, offset by the job ID]")
+                "With a scheduler: port of the head [7470; under Slurm, offset "
+                "by the job ID]")
     ->check(CLI::Range(1, 65535));
 }
 
@@ -55,11 +58,13 @@ std::optional<job> job_of(const cli_options& options) {
                + int{options.kubernetes.has_value()};
   if (count == 0) {
     if (options.head_port != 0 || options.cluster_folder != "cluster")
-      throw input_error("--cluster and --port require --slurm, --mpi or --kubernetes");
+      throw input_error(
+        "--cluster and --port require --slurm, --mpi or --kubernetes");
     return std::nullopt;
   }
   if (count > 1 || !options.hosts.empty() || !options.head.empty())
-    throw input_error("--slurm, --mpi, --kubernetes, --hosts and a head address are mutually exclusive; specify only one");
+    throw input_error("--slurm, --mpi, --kubernetes, --hosts and a head "
+                      "address are mutually exclusive; specify only one");
   auto result
     = options.slurm ? slurm_job(environment_variable)
       : options.kubernetes

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "runtime/cli/options.hpp"
-#include "runtime/cluster/host_service.hpp"
-#include "runtime/cluster/job.hpp"
+#include "runtime/cluster/hosts/host_service.hpp"
+#include "runtime/cluster/hosts/scheduler_job.hpp"
 
 #include <optional>
 

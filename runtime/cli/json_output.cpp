@@ -1,6 +1,6 @@
 #include "runtime/cli/json_output.hpp"
 
-#include "runtime/process/standard_streams.hpp"
+#include "runtime/os/standard_streams.hpp"
 
 namespace caps {
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/report/sample.hpp"
+#include "runtime/reporting/outputs/sample.hpp"
 
 #include <nlohmann/json.hpp>
 

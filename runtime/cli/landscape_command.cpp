@@ -1,17 +1,17 @@
 #include "runtime/cli/landscape_command.hpp"
 
-#include "runtime/analysis/png.hpp"
-#include "runtime/cli/arithmetic_choice.hpp"
 #include "runtime/cli/json_output.hpp"
+#include "runtime/cli/kernel_selection.hpp"
 #include "runtime/cli/plugin_options.hpp"
-#include "runtime/landscape/landscape.hpp"
-#include "runtime/landscape/landscape_pictures.hpp"
-#include "runtime/process/interrupt.hpp"
-#include "runtime/process/setup_phase.hpp"
-#include "runtime/process/standard_streams.hpp"
-#include "runtime/report/console.hpp"
-#include "runtime/report/output_folder.hpp"
-#include "runtime/report/stopwatch.hpp"
+#include "runtime/os/interrupt.hpp"
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/reporting/landscape/landscape.hpp"
+#include "runtime/reporting/landscape/landscape_figures.hpp"
+#include "runtime/reporting/outputs/console.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
+#include "runtime/reporting/outputs/stopwatch.hpp"
+#include "runtime/reporting/report/png.hpp"
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
@@ -51,7 +51,7 @@ fs::path landscape_folder(const cli_options& options) {
 }
 
 std::array<double, 2> parse_axis_range(const std::string& side,
-                              const std::string& text) {
+                                       const std::string& text) {
   std::array<double, 2> result{};
   auto end = side.data() + side.size();
   auto first = std::from_chars(side.data(), end, result[0]);
@@ -70,7 +70,8 @@ std::optional<landscape_range> range_of(const std::string& text) {
     return std::nullopt;
   auto comma = text.find(',');
   if (comma == std::string::npos)
-    return landscape_range{parse_axis_range(text, text), parse_axis_range(text, text)};
+    return landscape_range{parse_axis_range(text, text),
+                           parse_axis_range(text, text)};
   return landscape_range{parse_axis_range(text.substr(0, comma), text),
                          parse_axis_range(text.substr(comma + 1), text)};
 }
@@ -81,8 +82,8 @@ trajectory_choice parse_trajectory_choice(const std::string& text) {
   node_id node = no_node;
   auto end = text.data() + text.size();
   if (std::from_chars(text.data(), end, node).ptr != end || node < 0)
-    throw input_error(fmt::format("--of {}: expected mean, nodes or a node ID",
-                                  text));
+    throw input_error(
+      fmt::format("--of {}: expected mean, nodes or a node ID", text));
   return {false, node};
 }
 
@@ -163,8 +164,9 @@ std::pair<double, double> extremes_of(const loss_grid& grid) {
   return result;
 }
 
-void print_landscape_json(const cli_options& options, const landscape_summary& x,
-               const fs::path& folder, const std::vector<std::string>& files) {
+void print_landscape_json(const cli_options& options,
+                          const landscape_summary& x, const fs::path& folder,
+                          const std::vector<std::string>& files) {
   auto [lowest, highest] = extremes_of(*x.outcome.grid);
   auto finite = [](double y) {
     return std::isfinite(y) ? json_object(y) : json_object(nullptr);
@@ -226,36 +228,42 @@ void tell(const cli_options& options, const landscape_summary& x,
 
 void add_landscape_command(CLI::App& app, cli_options& to) {
   auto landscape = app.add_subcommand(
-    "landscape", "Plot the loss landscape and the trajectories of one or more runs.");
+    "landscape",
+    "Plot the loss landscape and the trajectories of one or more runs.");
   landscape
     ->add_option("runs", to.input_runs,
-                 "Run directories or recordings (run.caps); the plot is centered on the first run's final weights")
+                 "Run directories or recordings (run.caps); the plot is "
+                 "centered on the first run's final weights")
     ->required()
     ->type_name("PATH");
   landscape
-    ->add_option("--out", to.out,
-                 "Output directory; rows already computed there are reused [landscape/ in the run directory, or in the current one for several runs]")
+    ->add_option(
+      "--out", to.out,
+      "Output directory; rows already computed there are reused [landscape/ in "
+      "the run directory, or in the current one for several runs]")
     ->type_name("PATH");
-  landscape->add_flag("--force", to.force,
-                      "Start over if the output directory holds different results");
+  landscape->add_flag(
+    "--force", to.force,
+    "Start over if the output directory holds different results");
   landscape
     ->add_option("--directions", to.directions,
-                 "principal: principal components of the trajectories; random: filter-normalized random directions [principal]")
+                 "principal: principal components of the trajectories; random: "
+                 "filter-normalized random directions [principal]")
     ->check(CLI::IsMember({"principal", "random"}));
-  landscape->add_option(
-    "--of", to.whose,
-    "Trajectories to plot: mean (averaged model), nodes (every node) or a node ID [mean]");
+  landscape->add_option("--of", to.whose,
+                        "Trajectories to plot: mean (averaged model), nodes "
+                        "(every node) or a node ID [mean]");
   landscape->add_option("--grid", to.grid, "Grid points per axis [51]")
     ->check(CLI::Range(3, 2001));
   landscape
-    ->add_option("--samples", to.samples, "Number of randomly chosen samples; 0 for all [2000]")
+    ->add_option("--samples", to.samples,
+                 "Number of randomly chosen samples; 0 for all [2000]")
     ->check(CLI::Range(int64_t{0}, int64_t{1'000'000'000}));
-  landscape
-    ->add_option("--samples-of", to.samples_of,
-                 "Dataset split [train]")
+  landscape->add_option("--samples-of", to.samples_of, "Dataset split [train]")
     ->check(CLI::IsMember({"train", "test"}));
   landscape->add_option("--range", to.range,
-                        "Range of both axes (-1:1) or of each (-1:1,-2:0.5) [fit the trajectories]");
+                        "Range of both axes (-1:1) or of each (-1:1,-2:0.5) "
+                        "[fit the trajectories]");
   landscape->add_option("--seed", to.seed,
                         "Seed for random directions and sample selection [1]");
   landscape->add_flag("--png", to.png, "Also write the figures as PNG");
@@ -306,9 +314,10 @@ exit_code landscape_command(const cli_options& options,
   }
   if (!outcome.grid)
     throw error(
-      fmt::format("interrupted: {} of {} rows saved in {}; repeat the command to resume",
-                  outcome.rows_before + outcome.rows_computed, plan.beta.points,
-                  (folder / "grid.csv").string()),
+      fmt::format(
+        "interrupted: {} of {} rows saved in {}; repeat the command to resume",
+        outcome.rows_before + outcome.rows_computed, plan.beta.points,
+        (folder / "grid.csv").string()),
       exit_code::interrupted);
   auto seconds = time.seconds();
   auto files = write_results(plan, *outcome.grid, folder, options.png);

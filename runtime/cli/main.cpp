@@ -1,6 +1,6 @@
-#include "models/errors.hpp"
-#include "models/memory.hpp"
-#include "models/threads.hpp"
+#include "models/base/errors.hpp"
+#include "models/tensor/memory.hpp"
+#include "models/tensor/threads.hpp"
 #include "runtime/cli/cluster_command.hpp"
 #include "runtime/cli/commands.hpp"
 #include "runtime/cli/evaluate_command.hpp"
@@ -11,11 +11,11 @@
 #include "runtime/cli/report_command.hpp"
 #include "runtime/cli/topology_command.hpp"
 #include "runtime/cli/view_command.hpp"
-#include "runtime/plugin/loader.hpp"
-#include "runtime/process/limits.hpp"
-#include "runtime/process/program_end.hpp"
-#include "runtime/process/standard_streams.hpp"
+#include "runtime/os/limits.hpp"
+#include "runtime/os/program_exit.hpp"
+#include "runtime/os/standard_streams.hpp"
 #include "runtime/scenario/documentation.hpp"
+#include "runtime/scenario/plugin/loader.hpp"
 
 #include <csignal>
 #include <thread>

@@ -1,6 +1,6 @@
 #include "runtime/cli/options.hpp"
 
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 #include "runtime/cli/cluster_command.hpp"
 #include "runtime/cli/common_options.hpp"
 #include "runtime/cli/evaluate_command.hpp"
@@ -12,7 +12,7 @@
 #include "runtime/cli/report_command.hpp"
 #include "runtime/cli/topology_command.hpp"
 #include "runtime/cli/view_command.hpp"
-#include "runtime/process/version.hpp"
+#include "runtime/os/version.hpp"
 #include "runtime/scenario/overrides.hpp"
 
 #include <CLI/CLI.hpp>
@@ -27,8 +27,8 @@ namespace caps {
 
 namespace {
 
-constexpr auto description
-  = "Simulate or run distributed neural network training, as described by a scenario file.";
+constexpr auto description = "Simulate or run distributed neural network "
+                             "training, as described by a scenario file.";
 
 constexpr auto footer = R"(
 Exit codes: 0 success, 1 system error, 2 invalid scenario or command line,
@@ -41,8 +41,8 @@ Examples:
   caps_runtime --scenario scenarios/ring3.toml --processes 3
   caps_runtime --scenario scenarios/ring3.toml --hosts hosts.toml
   caps_runtime check scenarios/ring3.toml
-  caps_runtime compare scenarios/seeds/p2p/ring8-small/*.toml
-  caps_runtime study scenarios/seeds/ps/delays.study.toml --jobs 2
+  caps_runtime compare scenarios/reproductions/p2p/ring8-small/*.toml
+  caps_runtime study scenarios/reproductions/ps/delays.study.toml --jobs 2
   caps_runtime list protocols
   caps_runtime topology --nodes 32
   caps_runtime conform my_protocol.so --protocol my_protocol
@@ -76,13 +76,15 @@ void add_override_options(CLI::App& to, cli_options& result) {
   to.add_option("--seed", result.seed, "Shorthand for --set seed=N");
   to.add_option("--clock", result.clock, "Shorthand for --set clock.kind=...")
     ->check(CLI::IsMember({"virtual", "real"}));
-  to.add_option("--record", result.record, "Shorthand for --set recording.level=...")
+  to.add_option("--record", result.record,
+                "Shorthand for --set recording.level=...")
     ->check(CLI::IsMember({"off", "metrics", "events", "payloads"}));
   add_settings_option(to, result,
                       "Override a scenario key (key=value); repeatable");
   add_plugin_option(to, result);
   to.add_option("--processes", result.processes,
-                "Number of local processes to distribute the nodes over; more than one uses the real clock")
+                "Number of local processes to distribute the nodes over; more "
+                "than one uses the real clock")
     ->check(CLI::Range(1, 1024));
   add_hosts_options(to, result);
   add_job_options(to, result);
@@ -144,21 +146,24 @@ void describe_command_line(CLI::App& app, cli_options& result) {
     ->type_name("PATH");
   add_force_option(app, result);
   add_override_options(app, result);
-  app.add_option("--metrics", result.metrics_port,
-                 "Serve Prometheus metrics at /metrics on this local port during the run");
-  app.add_flag("--view", result.view,
-               "Serve the browser viewer during and after the run, until Ctrl-C");
+  app.add_option(
+    "--metrics", result.metrics_port,
+    "Serve Prometheus metrics at /metrics on this local port during the run");
+  app.add_flag(
+    "--view", result.view,
+    "Serve the browser viewer during and after the run, until Ctrl-C");
   app.add_flag("--quiet", result.quiet, "Print only errors");
-  app.add_flag("--json", result.json,
-               "Print only the final summary, as JSON");
-  app.add_option("--log-level", result.log_level, "Verbosity of log.txt [info]")
+  app.add_flag("--json", result.json, "Print only the final summary, as JSON");
+  app
+    .add_option("--log-level", result.log_level, "Verbosity of log.txt [info]")
     ->check(CLI::IsMember(
       {"trace", "debug", "info", "warn", "error", "critical", "off"}));
   // Hidden option, used to launch worker processes.
   app.add_option("--join", result.launch_spec_fd)->group("");
 
   auto check = app.add_subcommand(
-    "check", "Validate a scenario and print its resolved settings and estimated cost.");
+    "check",
+    "Validate a scenario and print its resolved settings and estimated cost.");
   check->add_option("scenario", result.scenario, "Scenario file (TOML)")
     ->required()
     ->type_name("PATH");
@@ -170,35 +175,39 @@ void describe_command_line(CLI::App& app, cli_options& result) {
   compare->add_option("scenarios", result.scenarios, "Scenario files (TOML)")
     ->required()
     ->type_name("PATH");
-  add_settings_option(*compare, result,
-                      "Override a key in every scenario (key=value); repeatable");
+  add_settings_option(
+    *compare, result,
+    "Override a key in every scenario (key=value); repeatable");
   compare
-    ->add_option("--out", result.out,
-                 "Output directory [runs/compare-<time>]")
+    ->add_option("--out", result.out, "Output directory [runs/compare-<time>]")
     ->type_name("PATH");
   add_force_option(*compare, result);
   compare
     ->add_option("--seeds", result.seeds,
-                 "Runs per scenario, with consecutive seeds starting at the scenario's [1]")
+                 "Runs per scenario, with consecutive seeds starting at the "
+                 "scenario's [1]")
     ->check(CLI::Range(1, 1000));
   add_threads_option(*compare, result);
   add_plugin_option(*compare, result);
   add_json_option(*compare, result);
 
   auto study = app.add_subcommand(
-    "study", "Run or resume a parameter sweep and tabulate its results next to published values.");
+    "study", "Run or resume a parameter sweep and tabulate its results next to "
+             "published values.");
   study->add_option("study", result.scenario, "Study file (TOML)")
     ->required()
     ->type_name("PATH");
-  add_settings_option(*study, result,
-                      "Override a key in every scenario (key=value); repeatable");
+  add_settings_option(
+    *study, result, "Override a key in every scenario (key=value); repeatable");
   study
-    ->add_option("--out", result.out,
-                 "Output directory; completed runs in it are reused [runs/<study>]")
+    ->add_option(
+      "--out", result.out,
+      "Output directory; completed runs in it are reused [runs/<study>]")
     ->type_name("PATH");
   study
     ->add_option("--only", result.only,
-                 "Run only cells whose name (table/row/column) contains this text; /row/ matches a row exactly; repeatable")
+                 "Run only cells whose name (table/row/column) contains this "
+                 "text; /row/ matches a row exactly; repeatable")
     ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
     ->allow_extra_args(false);
   study
@@ -214,7 +223,9 @@ void describe_command_line(CLI::App& app, cli_options& result) {
   add_plugin_option(*study, result);
   add_json_option(*study, result);
 
-  auto list = app.add_subcommand("list", "List the available protocols, models, datasets or other components.");
+  auto list = app.add_subcommand(
+    "list",
+    "List the available protocols, models, datasets or other components.");
   list->add_option("kind", result.kind, "Component type")
     ->required()
     ->type_name("{protocols,models,datasets,partitions,optimizers,schedules,"
@@ -223,19 +234,23 @@ void describe_command_line(CLI::App& app, cli_options& result) {
   add_json_option(*list, result);
 
   auto conform = app.add_subcommand(
-    "conform", "Run the conformance suite on a protocol: unreliable links, crashes, determinism, convergence.");
+    "conform", "Run the conformance suite on a protocol: unreliable links, "
+               "crashes, determinism, convergence.");
   conform
     ->add_option("plugin", result.plugins,
-                 "Plugin (shared library) that provides the protocol; omit for built-in protocols")
+                 "Plugin (shared library) that provides the protocol; omit for "
+                 "built-in protocols")
     ->type_name("PATH");
-  conform->add_option("--protocol", result.protocol, "Name of the protocol to test")
+  conform
+    ->add_option("--protocol", result.protocol, "Name of the protocol to test")
     ->required();
   add_settings_option(*conform, result,
                       "key=value for all checks, except those that set the key "
                       "themselves; repeatable");
   conform
     ->add_option("--out", result.out,
-                 "Output directory for scenarios and results [runs/conform-<protocol>-<time>]")
+                 "Output directory for scenarios and results "
+                 "[runs/conform-<protocol>-<time>]")
     ->type_name("PATH");
   add_force_option(*conform, result);
   conform
@@ -244,23 +259,26 @@ void describe_command_line(CLI::App& app, cli_options& result) {
     ->check(CLI::Range(1, 3600));
   add_json_option(*conform, result);
 
-  auto chaos = app.add_subcommand(
-    "storm", "Run a scenario's protocol repeatedly under random faults and check invariants.");
+  auto chaos
+    = app.add_subcommand("storm", "Run a scenario's protocol repeatedly under "
+                                  "random faults and check invariants.");
   chaos->add_option("scenario", result.scenario, "Scenario file (TOML)")
     ->required()
     ->type_name("PATH");
   add_settings_option(*chaos, result,
                       "Override a scenario key (key=value); repeatable");
   chaos
-    ->add_option("--runs", result.runs, "Number of runs, each with different faults [1000]")
+    ->add_option("--runs", result.runs,
+                 "Number of runs, each with different faults [1000]")
     ->check(CLI::Range(int64_t{1}, int64_t{1'000'000'000}));
   chaos
     ->add_option("--first-seed", result.first_seed,
                  "Seed of the first run; later runs use consecutive seeds [1]")
     ->check(CLI::Range(int64_t{0}, int64_t{1'000'000'000'000}));
   chaos
-    ->add_option("--faults", result.faults,
-                 "Inject only these of a seed's faults, numbered from 1, e.g. 2,5 [all]")
+    ->add_option(
+      "--faults", result.faults,
+      "Inject only these of a seed's faults, numbered from 1, e.g. 2,5 [all]")
     ->delimiter(',')
     ->check(CLI::Range(1, 100));
   chaos->add_option("--jobs", result.jobs, "Number of concurrent runs [1]")
@@ -269,10 +287,12 @@ void describe_command_line(CLI::App& app, cli_options& result) {
   add_json_option(*chaos, result);
 
   auto document = app.add_subcommand(
-    "document", "Print the scenario reference, the man page or a shell completion script.");
+    "document",
+    "Print the scenario reference, the man page or a shell completion script.");
   document
     ->add_option("what", result.document,
-                 "scenario: reference of all keys; man: man page; bash, zsh: completion script")
+                 "scenario: reference of all keys; man: man page; bash, zsh: "
+                 "completion script")
     ->check(CLI::IsMember({"scenario", "man", "bash", "zsh"}));
 
   add_recording_commands(app, result);

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "runtime/cli/options.hpp"
-#include "runtime/recording/recorded_plan.hpp"
+#include "runtime/recording/replay/recorded_plan.hpp"
 
 namespace CLI {
 class App;

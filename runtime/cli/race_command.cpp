@@ -1,16 +1,16 @@
 #include "runtime/cli/race_command.hpp"
 
-#include "runtime/cli/arithmetic_choice.hpp"
+#include "runtime/cli/calibrated_plan.hpp"
 #include "runtime/cli/common_options.hpp"
 #include "runtime/cli/json_output.hpp"
+#include "runtime/cli/kernel_selection.hpp"
 #include "runtime/cli/plugin_options.hpp"
-#include "runtime/cli/twin_plan.hpp"
-#include "runtime/process/interrupt.hpp"
-#include "runtime/process/scratch_folder.hpp"
-#include "runtime/process/setup_phase.hpp"
-#include "runtime/process/standard_streams.hpp"
-#include "runtime/recording/race.hpp"
-#include "runtime/report/console.hpp"
+#include "runtime/os/interrupt.hpp"
+#include "runtime/os/scratch_directory.hpp"
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/recording/replay/race.hpp"
+#include "runtime/reporting/outputs/console.hpp"
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
@@ -76,9 +76,10 @@ std::string text_of(const analyzed_race& x) {
                      mean(recorded, both), mean(swapped, both));
 }
 
-void print_races(const race_window& window, const std::vector<analyzed_race>& all,
-                 size_t state_changes) {
-  print("node {}, last {} events up to event {}: {} pairs could have been reordered, {} of them change the node's state\n",
+void print_races(const race_window& window,
+                 const std::vector<analyzed_race>& all, size_t state_changes) {
+  print("node {}, last {} events up to event {}: {} pairs could have been "
+        "reordered, {} of them change the node's state\n",
         window.node, window.events, window.until, all.size(), state_changes);
   if (state_changes == 0)
     return;
@@ -97,26 +98,28 @@ void print_races(const race_window& window, const std::vector<analyzed_race>& al
 
 void add_race_command(CLI::App& app, cli_options& to) {
   auto race = app.add_subcommand(
-    "race", "Find message races at a node and show the effect of reordering them.");
+    "race",
+    "Find message races at a node and show the effect of reordering them.");
   add_recording_argument(*race, "recording", to.recording);
   race->add_option("--node", to.node, "Node ID")
     ->required()
     ->check(CLI::NonNegativeNumber);
   race
-    ->add_option("--at", to.at,
-                 "Last event to examine [end of the recording]")
+    ->add_option("--at", to.at, "Last event to examine [end of the recording]")
     ->check(CLI::PositiveNumber);
   race
     ->add_option("--events", to.window,
                  "Number of the node's events to examine, ending at --at [50]")
     ->check(CLI::Range(2, 1'000'000));
   race
-    ->add_option("--play", to.plays,
-                 "Simulate the last N state-changing races on the virtual clock [3]")
+    ->add_option(
+      "--play", to.plays,
+      "Simulate the last N state-changing races on the virtual clock [3]")
     ->check(CLI::Range(0, 1'000'000));
   race
-    ->add_option("--gradients", to.gradients,
-                 "Number of the node's gradient steps to simulate per race [20]")
+    ->add_option(
+      "--gradients", to.gradients,
+      "Number of the node's gradient steps to simulate per race [20]")
     ->check(CLI::Range(1, 1'000'000));
   add_consent_options(*race, to);
   race->add_option("--threads", to.threads, "Compute threads [one per core]")
@@ -145,8 +148,10 @@ exit_code race_command(const cli_options& options, const components& known) {
     throw input_error(fmt::format("--at {}: {} has events 1 to {}", options.at,
                                   file.path().string(), file.last()));
   if (plan.membership != nullptr)
-    throw input_error(fmt::format("{}: cannot analyze races in a run with membership.views, because its nodes do not expose their state",
-                                  file.path().string()));
+    throw input_error(
+      fmt::format("{}: cannot analyze races in a run with membership.views, "
+                  "because its nodes do not expose their state",
+                  file.path().string()));
   race_window window{static_cast<node_id>(options.node),
                      options.at > 0 ? options.at : file.last(), options.window};
   setup.begin("re-executing the run");
@@ -159,12 +164,13 @@ exit_code race_command(const cli_options& options, const components& known) {
   if (left > 0 && plan.content.clock == "real") {
     scratch_directory times;
     plan = make_calibrated_plan(std::move(plan), file, times.path(), known,
-                        consent_of(options), &setup);
+                                consent_of(options), &setup);
   }
   setup.begin("simulating reordered events");
   for (auto i = all.rbegin(); i != all.rend() && left > 0; ++i)
     if (i->pair.changes_state) {
-      i->outcome = simulate_race(file, plan, i->pair, options.gradients, settings);
+      i->outcome
+        = simulate_race(file, plan, i->pair, options.gradients, settings);
       --left;
     }
   setup.end();

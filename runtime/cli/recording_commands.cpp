@@ -1,21 +1,21 @@
 #include "runtime/cli/commands.hpp"
 
-#include "runtime/cli/arithmetic_choice.hpp"
 #include "runtime/cli/json_output.hpp"
+#include "runtime/cli/kernel_selection.hpp"
 #include "runtime/cli/plugin_options.hpp"
 #include "runtime/cli/reported_run.hpp"
-#include "runtime/process/interrupt.hpp"
-#include "runtime/process/setup_phase.hpp"
-#include "runtime/process/standard_streams.hpp"
-#include "runtime/recording/merge.hpp"
-#include "runtime/recording/recorded_plan.hpp"
-#include "runtime/recording/recording_diff.hpp"
-#include "runtime/recording/replay_check.hpp"
-#include "runtime/recording/stored_state.hpp"
-#include "runtime/recording/verify.hpp"
-#include "runtime/report/console.hpp"
-#include "runtime/report/output_folder.hpp"
-#include "runtime/report/stopwatch.hpp"
+#include "runtime/os/interrupt.hpp"
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/recording/merge/merge.hpp"
+#include "runtime/recording/replay/recorded_plan.hpp"
+#include "runtime/recording/replay/recording_diff.hpp"
+#include "runtime/recording/replay/replay_check.hpp"
+#include "runtime/recording/store/run_snapshot_io.hpp"
+#include "runtime/recording/store/verify.hpp"
+#include "runtime/reporting/outputs/console.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
+#include "runtime/reporting/outputs/stopwatch.hpp"
 
 #include <fmt/format.h>
 
@@ -37,7 +37,8 @@ exit_code verify_command(const cli_options& options) {
                 {"ended", x.ended}});
     return exit_code::success;
   }
-  print("{}: intact: {} events, {} metrics, {} notes, {} snapshots, {} payloads in {} transactions; {}\n",
+  print("{}: intact: {} events, {} metrics, {} notes, {} snapshots, {} "
+        "payloads in {} transactions; {}\n",
         options.recording.string(), x.events, x.metrics, x.notes, x.snapshots,
         x.payloads, x.transactions,
         x.ended ? "the run has finished"
@@ -49,7 +50,8 @@ exit_code verify_command(const cli_options& options) {
 exit_code merge_command(const cli_options& options) {
   auto to = options.out.empty() ? "run.caps" : options.out;
   if (!options.force && std::filesystem::exists(to))
-    throw input_error(fmt::format("--out {}: already exists; choose another file, or overwrite it with --force",
+    throw input_error(fmt::format("--out {}: already exists; choose another "
+                                  "file, or overwrite it with --force",
                                   to.string()));
   auto x = merge_recordings(options.parts, to);
   if (options.json) {

@@ -1,17 +1,17 @@
 #include "runtime/cli/replay_command.hpp"
 
-#include "models/options.hpp"
-#include "runtime/cli/arithmetic_choice.hpp"
+#include "models/base/options.hpp"
 #include "runtime/cli/commands.hpp"
 #include "runtime/cli/common_options.hpp"
+#include "runtime/cli/kernel_selection.hpp"
 #include "runtime/cli/plugin_options.hpp"
-#include "runtime/process/standard_streams.hpp"
-#include "runtime/recording/recorded_plan.hpp"
-#include "runtime/recording/states_on_demand.hpp"
-#include "runtime/replay/prompt.hpp"
-#include "runtime/replay/session.hpp"
-#include "runtime/replay/snapshot_states.hpp"
-#include "runtime/run_file/recording_file.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/recording/debugger/prompt.hpp"
+#include "runtime/recording/debugger/session.hpp"
+#include "runtime/recording/debugger/snapshot_states.hpp"
+#include "runtime/recording/format/recording_file.hpp"
+#include "runtime/recording/replay/recorded_plan.hpp"
+#include "runtime/recording/replay/states_on_demand.hpp"
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
@@ -24,13 +24,15 @@
 namespace caps {
 
 void add_replay_command(CLI::App& app, cli_options& to) {
-  auto replay = app.add_subcommand(
-    "replay", "Step through a recorded run in the debugger, interactively or from a script.");
+  auto replay
+    = app.add_subcommand("replay", "Step through a recorded run in the "
+                                   "debugger, interactively or from a script.");
   add_recording_argument(*replay, "recording", to.recording);
   auto commands
     = replay
         ->add_option("--command", to.commands,
-                     "Debugger command, such as \"until staleness > 4\"; repeatable [read commands from standard input]")
+                     "Debugger command, such as \"until staleness > 4\"; "
+                     "repeatable [read commands from standard input]")
         ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
         ->allow_extra_args(false);
   replay->add_flag("--json", to.json, "Print each result as a JSON object");
@@ -38,14 +40,16 @@ void add_replay_command(CLI::App& app, cli_options& to) {
                      "Time limit per command [10min]");
   auto verify
     = replay
-        ->add_flag("--verify", to.verify,
-                   "Re-execute the run and compare every event with the recording")
+        ->add_flag(
+          "--verify", to.verify,
+          "Re-execute the run and compare every event with the recording")
         ->excludes(commands)
         ->excludes("--json")
         ->excludes("--time-limit");
   replay
-    ->add_option("--resume-at", to.resume_at,
-                 "After this event, snapshot all nodes and continue with restored copies")
+    ->add_option(
+      "--resume-at", to.resume_at,
+      "After this event, snapshot all nodes and continue with restored copies")
     ->needs(verify)
     ->check(CLI::PositiveNumber);
   add_consent_options(*replay, to);
@@ -71,7 +75,8 @@ exit_code replay_command(const cli_options& options, const components& known) {
   });
   if (!options.time_limit.empty())
     walk.limit(parse_duration(options.time_limit));
-  auto format = options.json ? replay_output_format::json : replay_output_format::text;
+  auto format
+    = options.json ? replay_output_format::json : replay_output_format::text;
   if (!options.commands.empty())
     run_lines(walk, options.commands, format, stdout);
   else if (isatty(STDIN_FILENO) != 0)

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 #include "runtime/cli/options.hpp"
-#include "runtime/components/components.hpp"
+#include "runtime/scenario/plugin/components.hpp"
 
 namespace CLI {
 class App;

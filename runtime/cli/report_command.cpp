@@ -1,19 +1,19 @@
 #include "runtime/cli/report_command.hpp"
 
-#include "runtime/analysis/event_export.hpp"
-#include "runtime/analysis/final_figures.hpp"
-#include "runtime/analysis/png.hpp"
-#include "runtime/analysis/report_maker.hpp"
-#include "runtime/analysis/report_page.hpp"
-#include "runtime/cli/arithmetic_choice.hpp"
 #include "runtime/cli/json_output.hpp"
+#include "runtime/cli/kernel_selection.hpp"
 #include "runtime/cli/plugin_options.hpp"
-#include "runtime/process/interrupt.hpp"
-#include "runtime/process/setup_phase.hpp"
-#include "runtime/process/standard_streams.hpp"
-#include "runtime/process/version.hpp"
-#include "runtime/report/console.hpp"
-#include "runtime/report/output_folder.hpp"
+#include "runtime/os/interrupt.hpp"
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/os/version.hpp"
+#include "runtime/reporting/outputs/console.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
+#include "runtime/reporting/report/final_metrics.hpp"
+#include "runtime/reporting/report/png.hpp"
+#include "runtime/reporting/report/report_builder.hpp"
+#include "runtime/reporting/report/report_page.hpp"
+#include "runtime/reporting/report/tensorboard_export.hpp"
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
@@ -45,10 +45,11 @@ fs::path report_output_path(const cli_options& options) {
 
 void check_can_overwrite(const fs::path& file, const char* option, bool force) {
   if (fs::is_directory(file))
-    throw input_error(fmt::format("{} {}: is a directory, expected a file", option,
-                                  file.string()));
+    throw input_error(fmt::format("{} {}: is a directory, expected a file",
+                                  option, file.string()));
   if (!force && fs::exists(file))
-    throw input_error(fmt::format("{} {}: already exists; choose another path, or overwrite it with --force",
+    throw input_error(fmt::format("{} {}: already exists; choose another path, "
+                                  "or overwrite it with --force",
                                   option, file.string()));
 }
 
@@ -176,7 +177,8 @@ void tell(const std::vector<run_report>& all, const fs::path& page,
 
 void add_report_command(CLI::App& app, cli_options& to) {
   auto report = app.add_subcommand(
-    "report", "Write an HTML report on one or more runs: learning curves, topology, classification metrics, tables.");
+    "report", "Write an HTML report on one or more runs: learning curves, "
+              "topology, classification metrics, tables.");
   report
     ->add_option("runs", to.input_runs,
                  "Run directories or recordings (run.caps)")
@@ -184,17 +186,20 @@ void add_report_command(CLI::App& app, cli_options& to) {
     ->type_name("PATH");
   report
     ->add_option("--out", to.out,
-                 "Output file [report.html in the run directory, or in the current one for several runs]")
+                 "Output file [report.html in the run directory, or in the "
+                 "current one for several runs]")
     ->type_name("PATH");
   report->add_flag("--force", to.force, "Overwrite existing files");
   auto charts = report
                   ->add_option("--charts", to.charts,
                                "Export all figures to this directory as SVG")
                   ->type_name("PATH");
-  report->add_flag("--png", to.png, "Also export the figures as PNG")->needs(charts);
+  report->add_flag("--png", to.png, "Also export the figures as PNG")
+    ->needs(charts);
   report
-    ->add_option("--tables", to.tables,
-                 "Export all tables to this directory as CSV, Markdown and LaTeX")
+    ->add_option(
+      "--tables", to.tables,
+      "Export all tables to this directory as CSV, Markdown and LaTeX")
     ->type_name("PATH");
   report
     ->add_option("--tensorboard", to.tensorboard,
@@ -202,7 +207,9 @@ void add_report_command(CLI::App& app, cli_options& to) {
     ->type_name("PATH");
   report
     ->add_option("--classify", to.classify,
-                 "Models to compute test classification metrics for: all (each node and the averaged model), mean (averaged model only) or none [all; mean above 16 nodes]")
+                 "Models to compute test classification metrics for: all (each "
+                 "node and the averaged model), mean (averaged model only) or "
+                 "none [all; mean above 16 nodes]")
     ->check(CLI::IsMember({"all", "mean", "none"}));
   add_consent_options(*report, to);
   report->add_option("--threads", to.threads, "Compute threads [one per core]")

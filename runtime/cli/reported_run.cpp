@@ -1,30 +1,30 @@
 #include "runtime/cli/reported_run.hpp"
 
-#include "actors/node/first_values.hpp"
-#include "models/norms.hpp"
-#include "runtime/cli/made_reports.hpp"
-#include "runtime/cli/merged_parts.hpp"
-#include "runtime/cli/onlooker.hpp"
-#include "runtime/identity/certificate.hpp"
-#include "runtime/process/setup_phase.hpp"
-#include "runtime/process/standard_streams.hpp"
-#include "runtime/process/version.hpp"
-#include "runtime/recording/recorder.hpp"
-#include "runtime/recording/recording_facts.hpp"
-#include "runtime/recording/recording_part.hpp"
-#include "runtime/report/checkpoint_files.hpp"
-#include "runtime/report/console.hpp"
-#include "runtime/report/metrics_csv.hpp"
-#include "runtime/report/output_folder.hpp"
-#include "runtime/report/protocol_csv.hpp"
-#include "runtime/report/rounds_csv.hpp"
-#include "runtime/report/run_log.hpp"
-#include "runtime/report/status_tracker.hpp"
-#include "runtime/report/summary.hpp"
-#include "runtime/report/views_csv.hpp"
-#include "runtime/report/weights_files.hpp"
-#include "runtime/run/data_metadata.hpp"
-#include "runtime/run/run_estimate.hpp"
+#include "actors/node/initial_weights.hpp"
+#include "models/kernels/norms.hpp"
+#include "runtime/cli/external_observer.hpp"
+#include "runtime/cli/optional_outputs.hpp"
+#include "runtime/cli/shard_merging.hpp"
+#include "runtime/cluster/pki/certificate.hpp"
+#include "runtime/engine/data_metadata.hpp"
+#include "runtime/engine/run_estimate.hpp"
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/os/version.hpp"
+#include "runtime/recording/store/recorder.hpp"
+#include "runtime/recording/store/recording_metadata.hpp"
+#include "runtime/recording/store/recording_shard.hpp"
+#include "runtime/reporting/outputs/checkpoint_files.hpp"
+#include "runtime/reporting/outputs/console.hpp"
+#include "runtime/reporting/outputs/metrics_csv.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
+#include "runtime/reporting/outputs/protocol_csv.hpp"
+#include "runtime/reporting/outputs/rounds_csv.hpp"
+#include "runtime/reporting/outputs/run_log.hpp"
+#include "runtime/reporting/outputs/status_tracker.hpp"
+#include "runtime/reporting/outputs/summary.hpp"
+#include "runtime/reporting/outputs/views_csv.hpp"
+#include "runtime/reporting/outputs/weights_files.hpp"
 #include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
@@ -39,7 +39,8 @@ namespace caps {
 
 namespace {
 
-summary_metadata summary_facts(const run_plan& plan, const run_settings& settings) {
+summary_metadata summary_facts(const run_plan& plan,
+                               const run_settings& settings) {
   const auto& x = plan.content;
   return {x.name,
           static_cast<uint64_t>(x.seed),
@@ -103,11 +104,12 @@ std::string header(const run_plan& plan, const run_settings& settings,
 /// Fails early if the final weights would not fit on disk. They are written
 /// last, so hours of training could otherwise be lost.
 void check_space_for_weights(const run_plan& plan,
-                        const std::filesystem::path& folder) {
+                             const std::filesystem::path& folder) {
   auto needed = weights_bytes(plan);
   auto free = static_cast<double>(std::filesystem::space(folder).available);
   if (needed > free)
-    throw error(fmt::format("{}: not enough disk space: the weights of {} nodes need {}, but only {} are free",
+    throw error(fmt::format("{}: not enough disk space: the weights of {} "
+                            "nodes need {}, but only {} are free",
                             folder.string(), plan.nodes.size(),
                             human_bytes(needed), human_bytes(free)));
 }
@@ -117,7 +119,7 @@ void check_space_for_weights(const run_plan& plan,
 class output_committer final : public run_observer {
 public:
   output_committer(output_directory& folder, const report_options& options,
-                size_t nodes)
+                   size_t nodes)
     : folder_(folder), resumes_(options.original != nullptr),
       caught_up_(options.caught_up) {
     if (!caught_up_)
@@ -150,9 +152,11 @@ public:
     if (!caught_up_)
       return;
     if (x.code == exit_code::interrupted && !has_caught_up())
-      throw error(fmt::format("interrupted before the resumed run caught up; {} is unchanged",
-                              folder_.path().string()),
-                  x.code);
+      throw error(
+        fmt::format(
+          "interrupted before the resumed run caught up; {} is unchanged",
+          folder_.path().string()),
+        x.code);
     folder_.keep();
     folder_.drop_carried();
   }
@@ -173,8 +177,9 @@ private:
 
 /// Returns the output directory of the run being resumed or forked; empty if
 /// there is none.
-std::filesystem::path previous_results_directory(const output_directory& results,
-                                     const report_options& options) {
+std::filesystem::path
+previous_results_directory(const output_directory& results,
+                           const report_options& options) {
   if (options.caught_up)
     return results.earlier();
   return options.original != nullptr
@@ -196,8 +201,7 @@ public:
 
   void on_taken_over(std::chrono::nanoseconds) override {
     log_->set_level(level_);
-    log_->warn("process {} has taken over as head of the run",
-               ::getpid());
+    log_->warn("process {} has taken over as head of the run", ::getpid());
     if (terminal_ != nullptr)
       terminal_->mute(false);
   }
@@ -243,7 +247,7 @@ recorder* record(run_plan& plan, const run_settings& settings,
     keep.level = recording_level::metrics;
     keep.file = settings.parts.file(settings.processes);
     keep.part = shard_descriptor(settings.parts.run, settings.processes,
-                          settings.processes, {});
+                                 settings.processes, {});
   }
   auto facts = recording_metadata_of(plan);
   if (!options.changes.empty())
@@ -264,8 +268,9 @@ recorder* record(run_plan& plan, const run_settings& settings,
 
 } // namespace
 
-recording_shard_paths plan_recording_shards(const run_plan& plan, size_t processes,
-                         const std::filesystem::path& out) {
+recording_shard_paths plan_recording_shards(const run_plan& plan,
+                                            size_t processes,
+                                            const std::filesystem::path& out) {
   auto has_events
     = parse_recording_level(plan.content.recording) >= recording_level::events;
   if (processes == 1 || !has_events)
@@ -273,24 +278,27 @@ recording_shard_paths plan_recording_shards(const run_plan& plan, size_t process
   return {out, random_secret(8)};
 }
 
-std::unique_ptr<recorder> make_shard_recorder(run_plan& plan, const launch_spec& order) {
+std::unique_ptr<recorder> make_shard_recorder(run_plan& plan,
+                                              const launch_spec& order) {
   if (order.part.empty())
     return nullptr;
   auto keep = recording_options(plan);
   auto processes = order.where.processes();
   keep.file = order.part;
   keep.part = shard_descriptor(order.run, order.process, processes,
-                        order.where.nodes_of(order.process));
+                               order.where.nodes_of(order.process));
   keep.nodes = order.where.nodes_of(order.process);
   keep.resumes = order.incarnation > 0;
   keep.budget /= static_cast<int64_t>(processes);
   keep.on_failure = [i = order.process](const std::string& why) {
-    std::fputs(fmt::format("process {}: error: recording stopped: {}; the run continues\n",
-                           i, why)
-                 .c_str(),
-               stderr);
+    std::fputs(
+      fmt::format(
+        "process {}: error: recording stopped: {}; the run continues\n", i, why)
+        .c_str(),
+      stderr);
   };
-  auto result = std::make_unique<recorder>(std::move(keep), recording_metadata_of(plan));
+  auto result
+    = std::make_unique<recorder>(std::move(keep), recording_metadata_of(plan));
   plan.environment->events = result.get();
   return result;
 }
@@ -303,7 +311,7 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
   // After failover to another host, the earlier results are not available.
   auto resumes = options.takes_over && is_in_manifest(out, "log.txt");
   output_directory results = resumes ? output_directory::taken_over(out)
-                                  : output_directory{out, options.force};
+                                     : output_directory{out, options.force};
   check_space_for_weights(plan, out);
   results.claim(result_file_names(plan.nodes.size()));
   if (settings.parts)
@@ -329,9 +337,11 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
     all.warn(text);
   }
   if (const auto& why = plan.mixing_properties.not_doubly_stochastic;
-      !why.empty() && x.protocol.factory()->uses(plan.environment->communication).mixing)
+      !why.empty()
+      && x.protocol.factory()->uses(plan.environment->communication).mixing)
     all.warn("the mixing weights are not doubly stochastic: " + why);
-  auto& earlier = all.add<output_committer>(results, options, plan.nodes.size());
+  auto& earlier
+    = all.add<output_committer>(results, options, plan.nodes.size());
   auto recording = record(plan, settings, options, log, all);
   earlier.watch(recording);
   all.add<metrics_csv>(out / "metrics.csv");
@@ -341,11 +351,12 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
   const availability* availability_stats = nullptr;
   if (plan.membership != nullptr) {
     all.add<views_csv>(out / "views.csv");
-    availability_stats = &all.add<availability>(x.nodes, plan.membership->absent,
-                                   !plan.environment->servers.empty());
+    availability_stats = &all.add<availability>(
+      x.nodes, plan.membership->absent, !plan.environment->servers.empty());
   }
   all.add<protocol_csv>(out / "protocol.csv");
-  auto events = x.report_tensorboard ? &add_tensorboard_observer(plan, out, all) : nullptr;
+  auto events = x.report_tensorboard ? &add_tensorboard_observer(plan, out, all)
+                                     : nullptr;
   auto run_metadata = data_metadata(plan);
   run_metadata["scenario"] = x.name;
   all.add<weights_files>(out, plan.model->layout_ptr(), run_metadata);
@@ -353,8 +364,8 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
                               x.checkpoint_keep, x.checkpoint_best,
                               plan.nodes.size()};
       keep.wanted())
-    all.add<checkpoint_files>(out, previous_results_directory(results, options), keep,
-                              plan.model->layout_ptr(), run_metadata);
+    all.add<checkpoint_files>(out, previous_results_directory(results, options),
+                              keep, plan.model->layout_ptr(), run_metadata);
   auto& outcome
     = all.add<summary>(out / "summary.json", summary_facts(plan, settings));
   if (recording != nullptr)
@@ -376,16 +387,17 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
     all.add<failover_log_muter>(log, terminal);
   auto end = all.assess(execute(all));
   if (settings.parts && recording != nullptr)
-    outcome.set_merged_recording(
-      merge_run_shards(settings.parts, settings.processes, out / "run.caps",
-                  parse_recording_level(x.recording), *log, options.quiet));
+    outcome.set_merged_recording(merge_run_shards(
+      settings.parts, settings.processes, out / "run.caps",
+      parse_recording_level(x.recording), *log, options.quiet));
   earlier.end(end);
   if (events != nullptr)
     add_staleness(*events, out, *log);
   if (x.report_html)
     write_report(plan, settings, options, *log);
   auto was_canceled = end.code == exit_code::interrupted
-                    && options.extra_observer != nullptr && options.extra_observer->cancel_requested;
+                      && options.extra_observer != nullptr
+                      && options.extra_observer->cancel_requested;
   if (!end.text.empty() && !was_canceled)
     std::fputs(fmt::format("error: {}\n", end.text).c_str(), stderr);
   if (options.json) {

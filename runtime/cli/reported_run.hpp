@@ -1,11 +1,11 @@
 #pragma once
 
-#include "models/errors.hpp"
-#include "runtime/launch/join_order.hpp"
-#include "runtime/recording/recorder.hpp"
-#include "runtime/run/run.hpp"
-#include "runtime/run/scenario_change.hpp"
-#include "runtime/run_file/recording_file.hpp"
+#include "models/base/errors.hpp"
+#include "runtime/cluster/control/launch_spec.hpp"
+#include "runtime/engine/run.hpp"
+#include "runtime/engine/scenario_change.hpp"
+#include "runtime/recording/format/recording_file.hpp"
+#include "runtime/recording/store/recorder.hpp"
 
 #include <filesystem>
 #include <functional>
@@ -49,12 +49,14 @@ struct report_options {
 
 /// Returns where the local processes of a run write their recording shards.
 /// Empty for a single process, or if events are not recorded.
-recording_shard_paths plan_recording_shards(const run_plan& plan, size_t processes,
-                         const std::filesystem::path& out);
+recording_shard_paths plan_recording_shards(const run_plan& plan,
+                                            size_t processes,
+                                            const std::filesystem::path& out);
 
 /// Creates a worker process's shard recorder and installs it as the plan's
 /// event sink. Returns null if the process does not record.
-std::unique_ptr<recorder> make_shard_recorder(run_plan& plan, const launch_spec& order);
+std::unique_ptr<recorder> make_shard_recorder(run_plan& plan,
+                                              const launch_spec& order);
 
 /// Executes a plan and returns the outcome. Events go to the sink in the plan's
 /// environment.

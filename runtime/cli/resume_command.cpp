@@ -1,20 +1,20 @@
 #include "runtime/cli/commands.hpp"
 
-#include "runtime/cli/arithmetic_choice.hpp"
+#include "runtime/cli/external_observer.hpp"
 #include "runtime/cli/json_output.hpp"
-#include "runtime/cli/onlooker.hpp"
+#include "runtime/cli/kernel_selection.hpp"
 #include "runtime/cli/plugin_options.hpp"
 #include "runtime/cli/reported_run.hpp"
-#include "runtime/process/interrupt.hpp"
-#include "runtime/process/setup_phase.hpp"
-#include "runtime/process/standard_streams.hpp"
-#include "runtime/recording/fork.hpp"
-#include "runtime/recording/merge.hpp"
-#include "runtime/recording/recorded_plan.hpp"
-#include "runtime/recording/stored_state.hpp"
-#include "runtime/recording/verify.hpp"
-#include "runtime/report/output_folder.hpp"
-#include "runtime/run_file/file_user.hpp"
+#include "runtime/os/interrupt.hpp"
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/recording/format/lock_probe.hpp"
+#include "runtime/recording/merge/merge.hpp"
+#include "runtime/recording/replay/fork.hpp"
+#include "runtime/recording/replay/recorded_plan.hpp"
+#include "runtime/recording/store/run_snapshot_io.hpp"
+#include "runtime/recording/store/verify.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -61,8 +61,9 @@ fs::path results_of(const fs::path& given, bool quiet) {
   auto folder = given;
   if (!fs::is_directory(given)) {
     if (given.filename() != recording_name)
-      throw input_error(fmt::format("{}: expected a run directory or the {} in it",
-                                    given.string(), recording_name));
+      throw input_error(
+        fmt::format("{}: expected a run directory or the {} in it",
+                    given.string(), recording_name));
     folder = given.has_parent_path() ? given.parent_path() : fs::path{"."};
   }
   auto file = folder / recording_name;
@@ -75,8 +76,10 @@ fs::path results_of(const fs::path& given, bool quiet) {
                   folder.string(), recording_name));
   auto listed = has_shards ? first_shard_name : recording_name;
   if (!is_in_manifest(folder, listed))
-    throw input_error(fmt::format("{}: not a run directory ({} does not list {}); use 'fork' to continue in a new directory",
-                                  folder.string(), "files.txt", listed));
+    throw input_error(
+      fmt::format("{}: not a run directory ({} does not list {}); use 'fork' "
+                  "to continue in a new directory",
+                  folder.string(), "files.txt", listed));
   if (has_shards) {
     add_to_manifest(folder, recording_name);
     merge_shards_in(folder, file, quiet);
@@ -86,7 +89,8 @@ fs::path results_of(const fs::path& given, bool quiet) {
 
 /// Returns the outcome of the recorded run, or `nullopt` if it was interrupted
 /// or killed.
-std::optional<run_end> end_of(recording_file& file, const intact_prefix& sound) {
+std::optional<run_end> end_of(recording_file& file,
+                              const intact_prefix& sound) {
   if (!sound.ended)
     return std::nullopt;
   auto x
@@ -102,8 +106,8 @@ std::optional<run_end> end_of(recording_file& file, const intact_prefix& sound) 
   return result;
 }
 
-exit_code report_already_finished(const recording_file& file, const run_end& end,
-                            bool json) {
+exit_code report_already_finished(const recording_file& file,
+                                  const run_end& end, bool json) {
   if (json) {
     print_json({{"recording", file.path().string()},
                 {"ended", true},
@@ -113,22 +117,23 @@ exit_code report_already_finished(const recording_file& file, const run_end& end
     return end.code;
   }
   auto how = end.text.empty() ? std::string{} : fmt::format(": {}", end.text);
-  print("{}: the run has already finished{}\n", file.path().string(),
-        how);
+  print("{}: the run has already finished{}\n", file.path().string(), how);
   flush_standard_output();
   return end.code;
 }
 
 /// Describes the resume point in one line, for the console and the log.
-std::string describe_resume_point(recording_file& file, const run_snapshot* from, int64_t last) {
+std::string describe_resume_point(recording_file& file,
+                                  const run_snapshot* from, int64_t last) {
   auto level = file.meta("level").value_or("?");
   if (from != nullptr)
     return fmt::format("resuming from the run snapshot after event {} of {}",
                        from->position, last);
   if (level == "metrics")
-    return "the recording has no events (level \"metrics\"): restarting from the beginning";
-  return fmt::format("no run snapshot before event {}: restarting from the beginning",
-                     last);
+    return "the recording has no events (level \"metrics\"): restarting from "
+           "the beginning";
+  return fmt::format(
+    "no run snapshot before event {}: restarting from the beginning", last);
 }
 
 } // namespace
@@ -136,11 +141,13 @@ std::string describe_resume_point(recording_file& file, const run_snapshot* from
 exit_code resume_command(const cli_options& options, const components& known,
                          external_observer* extra_observer) {
   if (!options.settings.empty())
-    throw input_error("--set: 'resume' cannot change settings; use 'fork' instead");
+    throw input_error(
+      "--set: 'resume' cannot change settings; use 'fork' instead");
   run_settings settings;
   settings.threads = options.thread_count();
   settings.interrupted = &watch_interrupts();
-  settings.cancel_requested = extra_observer != nullptr ? &extra_observer->cancel_requested : nullptr;
+  settings.cancel_requested
+    = extra_observer != nullptr ? &extra_observer->cancel_requested : nullptr;
   ignore_sigpipe();
   setup_phase setup{{settings.interrupted, !options.quiet}};
   settings.setup = &setup;
@@ -159,11 +166,12 @@ exit_code resume_command(const cli_options& options, const components& known,
   if (differs && !options.quiet)
     std::fputs(fmt::format("warning: {}\n", *differs).c_str(), stderr);
   if (!sound.damage.empty() && !options.quiet)
-    std::fputs(fmt::format("warning: {}; treating the recording as truncated after event {}\n",
-                           sound.damage,
-                           std::min(sound.rows.events, file.last()))
-                 .c_str(),
-               stderr);
+    std::fputs(
+      fmt::format(
+        "warning: {}; treating the recording as truncated after event {}\n",
+        sound.damage, std::min(sound.rows.events, file.last()))
+        .c_str(),
+      stderr);
   file.end_at(sound.rows);
   setup.begin(""); // loading plugins may prompt the user
   auto plan = plan_without_events_of(file, known, consent_of(options), &setup);
@@ -184,8 +192,8 @@ exit_code resume_command(const cli_options& options, const components& known,
   auto way = describe_resume_point(file, settings.from, last);
   reports.changes = changes_of(file);
   reports.force = true;
-  reports.origin
-    = fmt::format("from the incomplete recording {}; {};", file.path().string(), way);
+  reports.origin = fmt::format("from the incomplete recording {}; {};",
+                               file.path().string(), way);
   reports.quiet = options.quiet;
   reports.json = options.json;
   reports.extra_observer = extra_observer;

@@ -1,24 +1,24 @@
 #include "runtime/cli/commands.hpp"
 
-#include "models/device/device.hpp"
-#include "models/threads.hpp"
+#include "models/kernels/device/device.hpp"
+#include "models/tensor/threads.hpp"
+#include "runtime/cli/external_observer.hpp"
 #include "runtime/cli/job_command.hpp"
-#include "runtime/cli/onlooker.hpp"
 #include "runtime/cli/reported_run.hpp"
 #include "runtime/cli/run_scenario.hpp"
 #include "runtime/cli/standby.hpp"
 #include "runtime/cli/view_command.hpp"
-#include "runtime/cluster/head_of_hosts.hpp"
-#include "runtime/launch/launch.hpp"
-#include "runtime/monitor/metrics_server.hpp"
-#include "runtime/monitor/status_board.hpp"
-#include "runtime/process/heartbeat.hpp"
-#include "runtime/process/interrupt.hpp"
-#include "runtime/process/setup_phase.hpp"
-#include "runtime/process/standard_streams.hpp"
-#include "runtime/recording/recording_level.hpp"
-#include "runtime/report/output_folder.hpp"
-#include "runtime/run/run.hpp"
+#include "runtime/cluster/control/launch.hpp"
+#include "runtime/cluster/hosts/cluster_head.hpp"
+#include "runtime/engine/run.hpp"
+#include "runtime/os/heartbeat.hpp"
+#include "runtime/os/interrupt.hpp"
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/recording/store/recording_level.hpp"
+#include "runtime/reporting/metrics/live_status_tracker.hpp"
+#include "runtime/reporting/metrics/metrics_server.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
 
 #include <fmt/format.h>
 
@@ -37,7 +37,8 @@ namespace {
 run_end execute(run_plan& plan, const run_settings& settings,
                 const std::optional<hosts_file>& hosts,
                 const std::filesystem::path& scenario_file,
-                std::shared_ptr<fork_server> copies, live_status_tracker& observer) {
+                std::shared_ptr<fork_server> copies,
+                live_status_tracker& observer) {
   if (hosts)
     return run_on_hosts(plan, settings, *hosts, scenario_file, observer,
                         [&] { return to_json(observer.current_status()); });
@@ -55,30 +56,32 @@ std::unique_ptr<heartbeat> start_parent_heartbeat(const launch_spec& order) {
   // Keep sending heartbeats, however long a new head takes to start.
   constexpr std::chrono::hours failover_heartbeat_timeout{24};
   if (order.outlives_parent())
-    return std::make_unique<heartbeat>(::dup(STDIN_FILENO),
-                                       std::function<void()>{},
-                                       failure_detector{failover_heartbeat_timeout});
+    return std::make_unique<heartbeat>(
+      ::dup(STDIN_FILENO), std::function<void()>{},
+      failure_detector{failover_heartbeat_timeout});
   return std::make_unique<heartbeat>(STDIN_FILENO, [i = order.process] {
-    std::fputs(fmt::format("process {}: error: no heartbeat from the launching process for {} s\n",
-                           i, heartbeat::limit.count())
-                 .c_str(),
-               stderr);
+    std::fputs(
+      fmt::format(
+        "process {}: error: no heartbeat from the launching process for {} s\n",
+        i, heartbeat::limit.count())
+        .c_str(),
+      stderr);
     ::_exit(static_cast<int>(exit_code::lost));
   });
 }
 
 /// Writes the error to a file that the host service forwards to the head.
 void write_exit_reason(const launch_spec& order,
-                      const std::filesystem::path& scenario_file,
-                      const std::string& text) {
+                       const std::filesystem::path& scenario_file,
+                       const std::string& text) {
   if (order.network)
     std::ofstream{scenario_file.parent_path() / exit_reason_file} << text;
 }
 
 /// Runs this process as a worker of the process that launched it.
 exit_code run_launched_worker(run_plan& plan, const run_settings& settings,
-                        const launch_spec& order,
-                        const std::filesystem::path& scenario_file) {
+                              const launch_spec& order,
+                              const std::filesystem::path& scenario_file) {
   auto recording = make_shard_recorder(plan, order);
   auto end = run_worker_process(plan, settings, order);
   plan.environment->states.reset(); // the saved states are no longer needed
@@ -93,12 +96,14 @@ exit_code run_launched_worker(run_plan& plan, const run_settings& settings,
   return end.code;
 }
 
-std::shared_ptr<fork_server> make_fork_server(run_plan& plan, const launch_spec& own);
+std::shared_ptr<fork_server> make_fork_server(run_plan& plan,
+                                              const launch_spec& own);
 
 /// Entry point of a process created by the fork server, which inherits the
 /// plan.
-exit_code run_forked_worker(run_plan& plan, const launch_spec& order, size_t threads,
-                       const std::filesystem::path& scenario_file) {
+exit_code run_forked_worker(run_plan& plan, const launch_spec& order,
+                            size_t threads,
+                            const std::filesystem::path& scenario_file) {
   // LibTorch recreates its thread pool after `fork`, which must not happen in
   // two threads at once.
   pin_math_to_one_thread();
@@ -121,7 +126,7 @@ exit_code run_forked_worker(run_plan& plan, const launch_spec& order, size_t thr
 /// null if forking is not possible. Workers do not inherit the descriptors in
 /// `own`.
 std::shared_ptr<fork_server> make_fork_server(run_plan& plan,
-                                         const launch_spec& own) {
+                                              const launch_spec& own) {
   if (!autograd_is_fork_safe())
     return nullptr;
   try {
@@ -149,9 +154,11 @@ exit_code join_head(const job& where, const cli_options& options) {
 
 /// @param order the launch specification from the parent; empty if the user
 ///   started this process
-exit_code run_with_launch_spec(const cli_options& options, const components& known,
-                      external_observer* extra_observer, const std::optional<job>& where,
-                      const launch_spec& order) {
+exit_code run_with_launch_spec(const cli_options& options,
+                               const components& known,
+                               external_observer* extra_observer,
+                               const std::optional<job>& where,
+                               const launch_spec& order) {
   run_settings settings;
   settings.threads = options.thread_count();
   settings.processes = options.processes;
@@ -163,7 +170,8 @@ exit_code run_with_launch_spec(const cli_options& options, const components& kno
   auto post = order.standby
                 ? std::make_unique<standby_post>(order, *settings.interrupted)
                 : nullptr;
-  auto pulse = joins && (!post || order.network) ? start_parent_heartbeat(order) : nullptr;
+  auto pulse = joins && (!post || order.network) ? start_parent_heartbeat(order)
+                                                 : nullptr;
   setup_phase setup{
     {joins ? nullptr : settings.interrupted, !joins && !options.quiet}};
   settings.setup = &setup;
@@ -193,7 +201,8 @@ exit_code run_with_launch_spec(const cli_options& options, const components& kno
       std::fputs(fmt::format("warning: {}\n", x).c_str(), stderr);
   if (options.view
       && parse_recording_level(plan.content.recording) == recording_level::off)
-    throw input_error("--view requires a recording, but recording.level is \"off\"");
+    throw input_error(
+      "--view requires a recording, but recording.level is \"off\"");
   std::shared_ptr<fork_server> copies;
   if (!hosts && settings.processes > 1)
     setup.without_thread([&] { copies = make_fork_server(plan, order); });
@@ -210,21 +219,24 @@ exit_code run_with_launch_spec(const cli_options& options, const components& kno
   reports.json = options.json;
   reports.extra_observer = extra_observer;
   settings.reports = text_of(reports);
-  settings.cancel_requested = extra_observer != nullptr ? &extra_observer->cancel_requested : nullptr;
+  settings.cancel_requested
+    = extra_observer != nullptr ? &extra_observer->cancel_requested : nullptr;
   std::optional<viewer_process> page;
-  auto code = run_and_report(
-    plan, settings, reports, [&](run_observer& observer) {
-      // Earlier results have been moved aside by now.
-      if (options.view)
-        page.emplace(out, options.json);
-      live_status_tracker board{observer, plan.content.name, plan.environment->nodes};
-      std::optional<metrics_server> metrics;
-      if (options.metrics_port)
-        metrics.emplace(*options.metrics_port,
-                        [&] { return prometheus_text(board.current_status()); });
-      return execute(plan, settings, hosts, out / "scenario.toml",
-                     std::move(copies), board);
-    });
+  auto code
+    = run_and_report(plan, settings, reports, [&](run_observer& observer) {
+        // Earlier results have been moved aside by now.
+        if (options.view)
+          page.emplace(out, options.json);
+        live_status_tracker board{observer, plan.content.name,
+                                  plan.environment->nodes};
+        std::optional<metrics_server> metrics;
+        if (options.metrics_port)
+          metrics.emplace(*options.metrics_port, [&] {
+            return prometheus_text(board.current_status());
+          });
+        return execute(plan, settings, hosts, out / "scenario.toml",
+                       std::move(copies), board);
+      });
   if (page)
     page->wait_for_interrupt();
   return code;
@@ -237,8 +249,9 @@ exit_code run_command(const cli_options& options, const components& known,
   auto where = job_of(options);
   if (where && !where->is_head())
     return join_head(*where, options);
-  auto order
-    = options.launch_spec_fd >= 0 ? read_launch_spec(options.launch_spec_fd) : launch_spec{};
+  auto order = options.launch_spec_fd >= 0
+                 ? read_launch_spec(options.launch_spec_fd)
+                 : launch_spec{};
   try {
     return run_with_launch_spec(options, known, extra_observer, where, order);
   } catch (const error& e) {

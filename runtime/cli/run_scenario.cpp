@@ -1,8 +1,8 @@
 #include "runtime/cli/run_scenario.hpp"
 
-#include "models/errors.hpp"
-#include "runtime/cli/arithmetic_choice.hpp"
-#include "runtime/run/key_checks.hpp"
+#include "models/base/errors.hpp"
+#include "runtime/cli/kernel_selection.hpp"
+#include "runtime/engine/key_checks.hpp"
 
 #include <fmt/format.h>
 
@@ -40,11 +40,13 @@ std::optional<hosts_file> hosts_of(const cli_options& options,
                                    const std::optional<job>& where) {
   if (!options.on_hosts()) {
     if (options.head_only)
-      throw input_error("--head-only applies only to cluster runs; add --hosts");
+      throw input_error(
+        "--head-only applies only to cluster runs; add --hosts");
     return std::nullopt;
   }
   if (options.processes > 1)
-    throw input_error("--processes: a cluster run has one process per host; remove --processes or --hosts");
+    throw input_error("--processes: a cluster run has one process per host; "
+                      "remove --processes or --hosts");
   auto result = where ? hosts_of(*where, options.cluster_folder)
                       : read_hosts_file(options.hosts);
   if (options.head_only)

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "runtime/cli/options.hpp"
-#include "runtime/cluster/job.hpp"
-#include "runtime/components/components.hpp"
+#include "runtime/cluster/hosts/scheduler_job.hpp"
+#include "runtime/scenario/plugin/components.hpp"
 #include "runtime/scenario/reader.hpp"
 
 #include <optional>

@@ -1,8 +1,8 @@
 #include "runtime/cli/standby.hpp"
 
-#include "runtime/launch/launch.hpp"
-#include "runtime/launch/run_links.hpp"
-#include "runtime/monitor/status_board.hpp"
+#include "runtime/cluster/control/launch.hpp"
+#include "runtime/cluster/control/link_config.hpp"
+#include "runtime/reporting/metrics/live_status_tracker.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -59,7 +59,8 @@ exit_code stand_by_head(run_plan& plan, run_settings settings,
   if (const auto& out = order.standby->out; !out.empty())
     reports.out = out;
   return run_and_report(plan, settings, reports, [&](run_observer& observer) {
-    live_status_tracker board{observer, plan.content.name, plan.environment->nodes};
+    live_status_tracker board{observer, plan.content.name,
+                              plan.environment->nodes};
     return take_over(plan, settings, order, scenario_file, std::move(*left),
                      std::move(copies), board);
   });

@@ -1,27 +1,27 @@
-#include "models/options.hpp"
-#include "runtime/cli/arithmetic_choice.hpp"
+#include "models/base/options.hpp"
 #include "runtime/cli/commands.hpp"
 #include "runtime/cli/deprecation_printer.hpp"
-#include "runtime/cli/halving.hpp"
 #include "runtime/cli/json_output.hpp"
-#include "runtime/cli/study_maker.hpp"
+#include "runtime/cli/kernel_selection.hpp"
+#include "runtime/cli/study_charts.hpp"
+#include "runtime/cli/study_executor.hpp"
 #include "runtime/cli/study_page.hpp"
-#include "runtime/cli/study_pictures.hpp"
 #include "runtime/cli/study_tables.hpp"
-#include "runtime/process/interrupt.hpp"
-#include "runtime/process/jobs.hpp"
-#include "runtime/process/setup_phase.hpp"
-#include "runtime/process/standard_streams.hpp"
-#include "runtime/recording/recording_level.hpp"
-#include "runtime/report/console.hpp"
-#include "runtime/report/output_folder.hpp"
-#include "runtime/report/stopwatch.hpp"
-#include "runtime/run/key_checks.hpp"
-#include "runtime/run/settled_graph.hpp"
+#include "runtime/cli/successive_halving.hpp"
+#include "runtime/engine/communication_setup.hpp"
+#include "runtime/engine/key_checks.hpp"
+#include "runtime/experiments/study/study.hpp"
+#include "runtime/os/interrupt.hpp"
+#include "runtime/os/jobs.hpp"
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/recording/store/recording_level.hpp"
+#include "runtime/reporting/outputs/console.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
+#include "runtime/reporting/outputs/stopwatch.hpp"
 #include "runtime/scenario/overrides.hpp"
 #include "runtime/scenario/reader.hpp"
 #include "runtime/scenario/writer.hpp"
-#include "runtime/study/study.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -58,8 +58,9 @@ public:
     if (handle_ >= 0 && ::flock(handle_, LOCK_EX | LOCK_NB) != 0
         && errno == EWOULDBLOCK) {
       ::close(handle_);
-      throw input_error(fmt::format("{}: in use by another study; choose another directory with --out",
-                                    folder.string()));
+      throw input_error(fmt::format(
+        "{}: in use by another study; choose another directory with --out",
+        folder.string()));
     }
   }
 
@@ -101,8 +102,9 @@ public:
       if (wanted(*x.cell))
         ++(x.is_over() ? done_ : to_go);
     if (!options_.json)
-      print("{}: {} of {} runs done, {} remaining, {} at a time; output in {}\n",
-            study_.name, done_, done_ + to_go, to_go, jobs_, out_.string());
+      print(
+        "{}: {} of {} runs done, {} remaining, {} at a time; output in {}\n",
+        study_.name, done_, done_ + to_go, to_go, jobs_, out_.string());
     std::fflush(stdout);
     for (; !due.empty() && !interrupted_; due = next_runs()) {
       due_ += due.size();
@@ -156,9 +158,9 @@ private:
                       [&](const auto& x) { return cell.name_matches(x); });
     }
     if (!unmatched.empty())
-      throw input_error(
-        fmt::format("--only {}: matches no cell name in {}",
-                    join(unmatched, ", "), options_.scenario.string()));
+      throw input_error(fmt::format("--only {}: matches no cell name in {}",
+                                    join(unmatched, ", "),
+                                    options_.scenario.string()));
   }
 
   void check_overrides(const study_table& table) const {
@@ -244,8 +246,9 @@ private:
     auto& content = loaded.content;
     // CPU kernels are selected once per process.
     if (arithmetic_.value_or(content.arithmetic) != content.arithmetic)
-      throw input_error(fmt::format("{}: arithmetic must be the same for all runs of a study; set it in {}",
-                                    cell.name, study_.base.string()));
+      throw input_error(fmt::format(
+        "{}: arithmetic must be the same for all runs of a study; set it in {}",
+        cell.name, study_.base.string()));
     arithmetic_ = content.arithmetic;
     select_kernels_for(content);
     run.scenario = to_toml(content);
@@ -350,9 +353,12 @@ private:
   std::string tables() const {
     auto result = results_.markdown();
     auto to = std::back_inserter(result);
-    fmt::format_to(to,
-                   "Mean ± standard deviation over seeds {} (published values in parentheses); NC: did not converge; *: differs from the published value by at least {} and by more than two standard errors.\n",
-                   fmt::join(study_.seeds, ", "), to_text(study_.tolerance));
+    fmt::format_to(
+      to,
+      "Mean ± standard deviation over seeds {} (published values in "
+      "parentheses); NC: did not converge; *: differs from the published value "
+      "by at least {} and by more than two standard errors.\n",
+      fmt::join(study_.seeds, ", "), to_text(study_.tolerance));
     if (!wall_.empty())
       fmt::format_to(
         to, "{} runs: {} on average, {} at most, {} in total.\n", wall_.size(),
@@ -376,8 +382,8 @@ private:
       settle(loaded);
       auto file = out_ / table.folder() / "best.toml";
       write_file(file, to_toml(loaded.content));
-      result
-        += fmt::format("Best configuration of {}: {}.\n", table.title, file.string());
+      result += fmt::format("Best configuration of {}: {}.\n", table.title,
+                            file.string());
     }
     return result;
   }

@@ -1,13 +1,13 @@
 #include "runtime/cli/study_page.hpp"
 
-#include "runtime/analysis/figure_table.hpp"
-#include "runtime/analysis/finished_run.hpp"
-#include "runtime/analysis/markup.hpp"
-#include "runtime/analysis/page_frame.hpp"
-#include "runtime/analysis/page_sections.hpp"
-#include "runtime/analysis/run_curves.hpp"
-#include "runtime/cli/study_pictures.hpp"
-#include "runtime/process/version.hpp"
+#include "runtime/cli/study_charts.hpp"
+#include "runtime/os/version.hpp"
+#include "runtime/reporting/report/finished_run.hpp"
+#include "runtime/reporting/report/markup.hpp"
+#include "runtime/reporting/report/page_sections.hpp"
+#include "runtime/reporting/report/page_template.hpp"
+#include "runtime/reporting/report/report_table.hpp"
+#include "runtime/reporting/report/run_curves.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -2,7 +2,7 @@
 
 #include "runtime/cli/study_run.hpp"
 #include "runtime/cli/study_tables.hpp"
-#include "runtime/study/study.hpp"
+#include "runtime/experiments/study/study.hpp"
 
 #include <deque>
 #include <string>

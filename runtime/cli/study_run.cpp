@@ -1,9 +1,9 @@
 #include "runtime/cli/study_run.hpp"
 
-#include "models/file_text.hpp"
-#include "runtime/analysis/csv_reader.hpp"
-#include "runtime/analysis/finished_run.hpp"
-#include "runtime/analysis/target_cost.hpp"
+#include "models/base/file_text.hpp"
+#include "runtime/reporting/report/csv_reader.hpp"
+#include "runtime/reporting/report/finished_run.hpp"
+#include "runtime/reporting/report/target_cost.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -32,7 +32,7 @@ learning_curve read_values(const std::filesystem::path& file,
 /// Returns a run's secondary metrics.
 std::vector<std::optional<double>>
 read_secondary_metrics(const study& of, const std::filesystem::path& folder,
-             const nlohmann::json& summary) {
+                       const nlohmann::json& summary) {
   std::optional<target_cost> cost;
   if (of.target > 0)
     cost = cost_of_target(read_run_folder(folder).rows, of.target);
@@ -70,9 +70,9 @@ std::optional<study_outcome> read_outcome(const study& of,
   }
   auto value = summary.find(of.value);
   if (value == summary.end() || !value->is_number())
-    throw input_error(fmt::format("{}: the run summary has no numeric field '{}'; see {}",
-                                  of.name, of.value,
-                                  (folder / "summary.json").string()));
+    throw input_error(
+      fmt::format("{}: the run summary has no numeric field '{}'; see {}",
+                  of.name, of.value, (folder / "summary.json").string()));
   result.value = value->get<double>();
   result.secondary_metrics = read_secondary_metrics(of, folder, summary);
   return result;
@@ -92,8 +92,9 @@ void read_results(const study& of, study_run& run) {
       run.outcome = found;
     return;
   }
-  auto is_incomplete = found ? found->code == exit_code::interrupted
-                           : !std::filesystem::exists(run.out / "summary.json");
+  auto is_incomplete = found
+                         ? found->code == exit_code::interrupted
+                         : !std::filesystem::exists(run.out / "summary.json");
   run.begun = is_incomplete && run.has_events
               && std::filesystem::exists(run.out / "run.caps");
 }

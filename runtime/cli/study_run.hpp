@@ -1,8 +1,8 @@
 #pragma once
 
-#include "models/errors.hpp"
-#include "runtime/study/rivals.hpp"
-#include "runtime/study/study.hpp"
+#include "models/base/errors.hpp"
+#include "runtime/experiments/study/study.hpp"
+#include "runtime/experiments/study/trials.hpp"
 
 #include <cstdint>
 #include <filesystem>

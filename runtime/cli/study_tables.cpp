@@ -1,6 +1,6 @@
 #include "runtime/cli/study_tables.hpp"
 
-#include "models/options.hpp"
+#include "models/base/options.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -113,11 +113,13 @@ const study_cell* study_tables::best_of(const study_table& x) const {
   return mean_of(cell) ? &cell : nullptr;
 }
 
-std::vector<formatted_study_table> study_tables::shown(const study_table& x) const {
+std::vector<formatted_study_table>
+study_tables::shown(const study_table& x) const {
   formatted_study_table empty;
   for (const auto& column : x.columns)
     empty.columns.push_back(column.name);
-  std::vector<formatted_study_table> result(1 + study_->secondary_metrics.size(), empty);
+  std::vector<formatted_study_table> result(
+    1 + study_->secondary_metrics.size(), empty);
   result[0].title = x.title;
   for (size_t i = 0; i < study_->secondary_metrics.size(); ++i)
     result[i + 1].title = study_->secondary_metrics[i].title;
@@ -188,7 +190,8 @@ json_object study_tables::json(const study_cell& cell) const {
   auto secondary_metrics = json_object::object();
   for (size_t i = 0; i < x.secondary_metrics.size(); ++i) {
     const auto& what = study_->secondary_metrics[i];
-    secondary_metrics[what.value] = json_sample(scaled(x.secondary_metrics[i].values(), what.scale));
+    secondary_metrics[what.value]
+      = json_sample(scaled(x.secondary_metrics[i].values(), what.scale));
   }
   return {{"name", cell.name},
           {"value", json_sample(scaled(x.values.values(), study_->scale))},

@@ -2,8 +2,8 @@
 
 #include "runtime/cli/json_output.hpp"
 #include "runtime/cli/study_run.hpp"
-#include "runtime/report/sample.hpp"
-#include "runtime/study/study.hpp"
+#include "runtime/experiments/study/study.hpp"
+#include "runtime/reporting/outputs/sample.hpp"
 
 #include <cstddef>
 #include <map>

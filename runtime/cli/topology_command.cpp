@@ -1,14 +1,14 @@
 #include "runtime/cli/topology_command.hpp"
 
 #include "models/consensus/fastest_mixing.hpp"
-#include "runtime/analysis/graph_picture.hpp"
 #include "runtime/cli/common_options.hpp"
 #include "runtime/cli/json_output.hpp"
-#include "runtime/process/standard_streams.hpp"
-#include "runtime/report/output_folder.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
+#include "runtime/reporting/report/graph_figure.hpp"
 #include "runtime/scenario/overrides.hpp"
 #include "runtime/scenario/reader.hpp"
-#include "runtime/topology/degrees.hpp"
+#include "runtime/scenario/topology/degrees.hpp"
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
@@ -161,8 +161,8 @@ std::vector<std::string> kinds_of(const cli_options& options,
   auto all = known.topologies->names();
   for (const auto& x : options.graph_kinds)
     if (std::ranges::find(all, x) == all.end())
-      throw input_error(fmt::format("unknown topology '{}'; see caps_runtime list topologies",
-                                    x));
+      throw input_error(fmt::format(
+        "unknown topology '{}'; see caps_runtime list topologies", x));
   if (!options.graph_kinds.empty())
     return options.graph_kinds;
   std::erase(all, "edges");
@@ -173,7 +173,8 @@ std::vector<std::string> kinds_of(const cli_options& options,
 
 void add_topology_command(CLI::App& app, cli_options& to) {
   auto topology = app.add_subcommand(
-    "topology", "Compare topologies by edge count, spectral gap and mixing time.");
+    "topology",
+    "Compare topologies by edge count, spectral gap and mixing time.");
   topology
     ->add_option(
       "kind", to.graph_kinds,
@@ -181,11 +182,12 @@ void add_topology_command(CLI::App& app, cli_options& to) {
     ->type_name("KIND");
   topology->add_option("--nodes", to.graph_nodes, "Number of nodes [16]")
     ->check(CLI::Range(1, 1'000'000));
-  add_settings_option(*topology, to,
-                      "Set a topology option, e.g. topology.degree=4; repeatable");
+  add_settings_option(
+    *topology, to, "Set a topology option, e.g. topology.degree=4; repeatable");
   topology->add_option("--seed", to.seed, "Seed for random graphs [1]");
   topology
-    ->add_option("--charts", to.charts, "Write an SVG figure of each graph to this directory")
+    ->add_option("--charts", to.charts,
+                 "Write an SVG figure of each graph to this directory")
     ->type_name("PATH");
   add_json_option(*topology, to);
 }

@@ -1,19 +1,19 @@
 #include "runtime/cli/view_command.hpp"
 
-#include "models/options.hpp"
-#include "runtime/cli/arithmetic_choice.hpp"
+#include "models/base/options.hpp"
 #include "runtime/cli/cluster_command.hpp"
+#include "runtime/cli/kernel_selection.hpp"
 #include "runtime/cli/plugin_options.hpp"
-#include "runtime/page/background_runs.hpp"
-#include "runtime/page/followed_head.hpp"
-#include "runtime/page/forked_run.hpp"
-#include "runtime/page/predictions.hpp"
-#include "runtime/page/tour.hpp"
-#include "runtime/process/scratch_folder.hpp"
-#include "runtime/process/standard_streams.hpp"
-#include "runtime/recording/states_on_demand.hpp"
-#include "runtime/report/output_folder.hpp"
-#include "runtime/web/web_server.hpp"
+#include "runtime/os/scratch_directory.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/recording/replay/states_on_demand.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
+#include "runtime/reporting/viewer/background_runs.hpp"
+#include "runtime/reporting/viewer/cluster_status_recorder.hpp"
+#include "runtime/reporting/viewer/forked_run.hpp"
+#include "runtime/reporting/viewer/predictions.hpp"
+#include "runtime/reporting/viewer/tour.hpp"
+#include "runtime/reporting/viewer/web_server.hpp"
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
@@ -51,7 +51,8 @@ public:
     if (posix_spawnp(&child, program.c_str(), nullptr, nullptr, arguments,
                      environ)
         != 0)
-      std::fputs("warning: --open: xdg-open not found (Debian package xdg-utils); open the URL manually\n",
+      std::fputs("warning: --open: xdg-open not found (Debian package "
+                 "xdg-utils); open the URL manually\n",
                  stderr);
   }
 
@@ -75,8 +76,10 @@ std::vector<std::string> plugin_arguments(const cli_options& options) {
 plugin_consent viewer_plugin_consent(const cli_options& options) {
   return [trusts = options.trust](const std::string& plugin) {
     if (!trusts)
-      throw input_error(fmt::format("the recording requires the plugin {}; start `view` with --plugin or --trust to load it",
-                                    plugin));
+      throw input_error(
+        fmt::format("the recording requires the plugin {}; start `view` with "
+                    "--plugin or --trust to load it",
+                    plugin));
     return true;
   };
 }
@@ -145,18 +148,20 @@ volatile std::sig_atomic_t leaves = 0;
 
 void add_view_command(CLI::App& app, cli_options& to) {
   auto view = app.add_subcommand(
-    "view", "Explore runs in a browser: node activity, stalls, messages in flight and learning curves.");
+    "view", "Explore runs in a browser: node activity, stalls, messages in "
+            "flight and learning curves.");
   view
-    ->add_option(
-      "runs", to.input_runs,
-      "Recordings (run.caps) or run directories, finished or in progress [a small demo run]")
+    ->add_option("runs", to.input_runs,
+                 "Recordings (run.caps) or run directories, finished or in "
+                 "progress [a small demo run]")
     ->type_name("PATH");
-  view->add_flag(
-    "--live", to.live,
-    "Wait for runs that have not started; HOST:PORT follows the head of a cluster run");
+  view->add_flag("--live", to.live,
+                 "Wait for runs that have not started; HOST:PORT follows the "
+                 "head of a cluster run");
   view
     ->add_option("--identity", to.identity,
-                 "When following a head: directory with this host's certificate and key [~/.config/caps/identity]")
+                 "When following a head: directory with this host's "
+                 "certificate and key [~/.config/caps/identity]")
     ->type_name("PATH");
   view->add_option("--port", to.port,
                    "Port to listen on (loopback only) [a free port]");
@@ -165,8 +170,9 @@ void add_view_command(CLI::App& app, cli_options& to) {
                    "Time limit per command [1min]");
   add_consent_options(*view, to);
   view
-    ->add_option("--threads", to.threads,
-                 "Compute threads for re-execution in the viewer [one per core]")
+    ->add_option(
+      "--threads", to.threads,
+      "Compute threads for re-execution in the viewer [one per core]")
     ->check(CLI::Range(1, 1024));
 }
 

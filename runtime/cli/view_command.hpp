@@ -1,9 +1,9 @@
 #pragma once
 
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 #include "runtime/cli/options.hpp"
-#include "runtime/components/components.hpp"
-#include "runtime/launch/child_process.hpp"
+#include "runtime/cluster/control/child_process.hpp"
+#include "runtime/scenario/plugin/components.hpp"
 
 #include <filesystem>
 

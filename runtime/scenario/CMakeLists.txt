@@ -1,7 +1,20 @@
-# Scenarios as plain TOML, for the readers of recordings that link no actors.
-add_library(caps_scenario_toml STATIC
+# Scenario parsing, component registries, plugins and topologies.
+caps_library(scenario OPTIMIZE -Og
+  LINK caps::actors tomlplusplus::tomlplusplus)
+
+caps_sources(scenario GROUP scenario
   aliases.cpp
-  toml_place.cpp)
-add_library(caps::scenario_toml ALIAS caps_scenario_toml)
-target_link_libraries(caps_scenario_toml PUBLIC caps_options caps::models
-  tomlplusplus::tomlplusplus fmt::fmt)
+  documentation.cpp
+  overrides.cpp
+  plugin/components.cpp
+  plugin/loader.cpp
+  reader.cpp
+  scenario.cpp
+  toml_file.cpp
+  toml_location.cpp
+  topology/built_in_topologies.cpp
+  topology/graph.cpp
+  topology/random_topologies.cpp
+  writer.cpp)
+
+target_compile_definitions(caps_scenario PRIVATE CAPS_VERSION="${PROJECT_VERSION}")

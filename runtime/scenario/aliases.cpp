@@ -1,7 +1,7 @@
 #include "runtime/scenario/aliases.hpp"
 
-#include "models/errors.hpp"
-#include "runtime/scenario/toml_place.hpp"
+#include "models/base/errors.hpp"
+#include "runtime/scenario/toml_location.hpp"
 
 #include <fmt/format.h>
 
@@ -63,7 +63,8 @@ toml::table& destination_table(toml::table& root, std::string_view name,
     = root.insert(toml::key{name, source}, std::move(empty)).first->second;
   if (!node.is_table())
     throw input_error(fmt::format("{0}: {1}: expected a table [{1}], found {2}",
-                                  location_of(node.source()), name, found(node)));
+                                  location_of(node.source()), name,
+                                  found(node)));
   return *node.as_table();
 }
 
@@ -84,7 +85,8 @@ std::vector<std::string> apply_key_alias(toml::table& root,
       throw input_error(fmt::format(
         "{0}: '{1}' is the deprecated name of '{2}', which is also given at "
         "{3}; use only '{2}'",
-        location_of(source), alias.from, alias.to, location_of(other->source())));
+        location_of(source), alias.from, alias.to,
+        location_of(other->source())));
     target.insert(toml::key{new_key, source}, std::move(old->second));
     table->erase(old_key);
     warnings.push_back(fmt::format("{}: '{}' is deprecated; use '{}'",

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "models/options.hpp"
-#include "models/registry.hpp"
+#include "models/base/options.hpp"
+#include "models/base/registry.hpp"
 
 #include <memory>
 #include <string>
@@ -14,10 +14,8 @@ template <class Factory>
 class component {
 public:
   component(std::shared_ptr<const registry<Factory>> known, std::string name)
-    : known_(std::move(known)),
-      initial_(name), name_(std::move(name)),
-      factory_(known_->at(name_).factory()) {
-  }
+    : known_(std::move(known)), initial_(name), name_(std::move(name)),
+      factory_(known_->at(name_).factory()) {}
 
   const std::string& name() const noexcept { return name_; }
 

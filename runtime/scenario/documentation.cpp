@@ -1,6 +1,6 @@
 #include "runtime/scenario/documentation.hpp"
 
-#include "models/compression/reducer.hpp"
+#include "models/compression/stream_compressor.hpp"
 #include "models/nets/net_summary.hpp"
 #include "runtime/scenario/scenario.hpp"
 #include "runtime/scenario/writer.hpp"
@@ -250,8 +250,8 @@ std::vector<listed_component> components_of(const components& known,
         {entry.name, entry.doc, costs_of(entry), options_of(entry)});
   });
   if (result.empty())
-    throw input_error(fmt::format("unknown component kind '{}'; known: {}",
-                                  kind, join(kinds)));
+    throw input_error(
+      fmt::format("unknown component kind '{}'; known: {}", kind, join(kinds)));
   return result;
 }
 
@@ -264,7 +264,8 @@ std::string list_components(const components& known, std::string_view kind) {
     fmt::format_to(to, "{}\n    {}\n", x.name, x.doc);
     for (const auto& [data, cost] : x.costs)
       fmt::format_to(to,
-                     "    on {}: {} parameters, {} buffers, {} bytes, {} multiply-adds per sample\n",
+                     "    on {}: {} parameters, {} buffers, {} bytes, {} "
+                     "multiply-adds per sample\n",
                      fmt::join(data, "x"), cost.parameters, cost.buffers,
                      cost.bytes, cost.multiply_adds);
     for (const auto& option : x.options)

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/components/components.hpp"
+#include "runtime/scenario/plugin/components.hpp"
 
 #include <string>
 

@@ -1,8 +1,8 @@
 #include "runtime/scenario/overrides.hpp"
 
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 #include "runtime/scenario/aliases.hpp"
-#include "runtime/scenario/toml_place.hpp"
+#include "runtime/scenario/toml_location.hpp"
 
 #include <fmt/format.h>
 

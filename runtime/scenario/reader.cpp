@@ -1,8 +1,8 @@
 #include "runtime/scenario/reader.hpp"
 
-#include "runtime/plugin/loader.hpp"
 #include "runtime/scenario/aliases.hpp"
 #include "runtime/scenario/overrides.hpp"
+#include "runtime/scenario/plugin/loader.hpp"
 #include "runtime/scenario/table_reader.hpp"
 #include "runtime/scenario/toml_file.hpp"
 
@@ -122,8 +122,9 @@ std::vector<toml::table> with_includes(toml::table content,
     throw input_error(fmt::format("{}: include: expected a string, found {}",
                                   place, found(*key)));
   if (places.files() > files_max)
-    throw input_error(fmt::format("{}: include: more than {} nested files; check for an include cycle",
-                                  place, files_max));
+    throw input_error(fmt::format(
+      "{}: include: more than {} nested files; check for an include cycle",
+      place, files_max));
   auto base = file.parent_path() / *name;
   auto result = with_includes(
     parse_toml(read_toml_text(base, "scenario", place + ": include: "),
@@ -147,8 +148,8 @@ components load_plugins(const toml::table& source, components known) {
     try {
       known = with_plugin(known, resolve_toml_path(file, *name));
     } catch (const input_error& e) {
-      throw input_error(
-        fmt::format("{}: plugins.load: {}", location_of(file.source()), e.what()));
+      throw input_error(fmt::format("{}: plugins.load: {}",
+                                    location_of(file.source()), e.what()));
     }
   }
   return known;
@@ -179,7 +180,8 @@ loaded_scenario read_layers(std::string_view text, const std::string& origin,
 
 } // namespace
 
-bool source_map::takes_precedence(const std::string& a, const std::string& b) const {
+bool source_map::takes_precedence(const std::string& a,
+                                  const std::string& b) const {
   auto rank = [this](const std::string& x) {
     return x.starts_with("--set")
              ? -1
@@ -196,7 +198,8 @@ std::vector<std::string> source_map::changed_in(const std::string& key) const {
   return result;
 }
 
-bool source_map::overrides_key(const std::string& a, const std::string& b) const {
+bool source_map::overrides_key(const std::string& a,
+                               const std::string& b) const {
   auto first = changes_.find(a);
   auto second = changes_.find(b);
   return first != changes_.end() && second != changes_.end()

@@ -29,10 +29,10 @@ void scenario::compute_on_cpu() {
 void scenario::visit(scenario_visitor& visitor) {
   visitor.table("", "General settings.", [this](option_visitor& v) {
     v.text("name", name, "name of the run; defaults to the file name");
-    v.integer("seed", seed, at_least(0),
-              "seed for all randomness in the run");
+    v.integer("seed", seed, at_least(0), "seed for all randomness in the run");
     v.choice("arithmetic", arithmetic, {"native", "portable"},
-             "native: the fastest kernels for this CPU, with machine-dependent rounding; portable: AVX2 kernels, bit-identical across machines");
+             "native: the fastest kernels for this CPU, with machine-dependent "
+             "rounding; portable: AVX2 kernels, bit-identical across machines");
   });
   visitor.table("plugins", "Plugins that provide additional components.",
                 [this](option_visitor& v) {
@@ -42,13 +42,18 @@ void scenario::visit(scenario_visitor& visitor) {
   visitor.table("nodes", "The training nodes.", [this](option_visitor& v) {
     v.integer("count", nodes, {.min = 1, .max = 1'000'000}, "number of nodes");
   });
-  visitor.table("topology", "The communication graph.", [this](option_visitor& v) {
-    topology.describe(v, "kind");
-    v.choice("mixing", mixing, {"metropolis_hastings", "uniform", "fastest"},
-             "mixing matrix; metropolis_hastings: 1/(1 + the larger degree of both ends), doubly stochastic on any undirected graph; uniform: 1/(degree + 1), as in the published D-SGD; fastest: maximizes the spectral gap");
-    v.boolean("lazy", lazy,
-              "use the lazy mixing matrix (I + W)/2, which has no negative eigenvalues; d_squared requires it on most graphs");
-  });
+  visitor.table(
+    "topology", "The communication graph.", [this](option_visitor& v) {
+      topology.describe(v, "kind");
+      v.choice(
+        "mixing", mixing, {"metropolis_hastings", "uniform", "fastest"},
+        "mixing matrix; metropolis_hastings: 1/(1 + the larger degree of both "
+        "ends), doubly stochastic on any undirected graph; uniform: 1/(degree "
+        "+ 1), as in the published D-SGD; fastest: maximizes the spectral gap");
+      v.boolean("lazy", lazy,
+                "use the lazy mixing matrix (I + W)/2, which has no negative "
+                "eigenvalues; d_squared requires it on most graphs");
+    });
   visitor.table(
     "communication", "When nodes exchange messages and how long they wait.",
     [this](option_visitor& v) {
@@ -65,48 +70,62 @@ void scenario::visit(scenario_visitor& visitor) {
         "theta of ADMM and PDMM in overlap mode: an arriving dual is applied "
         "as z = (1 - theta) z + theta z_received; 1 is unstable under latency");
       v.text("timeout", exchange_timeout,
-             "maximum wait per exchange, after which a node continues without the missing messages; \"adaptive\": per neighbor, the median wait plus 4 median absolute deviations plus one gradient time");
+             "maximum wait per exchange, after which a node continues without "
+             "the missing messages; \"adaptive\": per neighbor, the median "
+             "wait plus 4 median absolute deviations plus one gradient time");
       v.time("timeout_max", exchange_timeout_max,
              "initial value and upper limit of adaptive timeouts");
       if (exchange_timeout != "adaptive")
         v.contradicts("timeout_max", "timeout is not \"adaptive\"");
       v.integer("max_missed", max_missed, at_least(0),
-                "consecutive timeouts after which a neighbor is skipped until it responds again; 0: the first timeout fails the run");
+                "consecutive timeouts after which a neighbor is skipped until "
+                "it responds again; 0: the first timeout fails the run");
     });
-  visitor.table("data", "Dataset, validation split and augmentation.", [this](option_visitor& v) {
-    data.describe(v, "name");
-    v.file(
-      "path", data_path,
-      "dataset file or directory, relative to this file; empty: search CAPS_DATA_DIR and the system dataset directory");
-    v.integer("train_length", train_length, at_least(0),
-              "training samples per node; 0: the whole shard");
-    v.integer("validation", validation, at_least(0),
-              "number of training samples held out for validation");
-    v.integer("folds", folds, {.min = 0, .max = 1'000'000},
-              "number of folds for k-fold cross-validation; 0 disables it");
-    v.integer("fold", fold, at_least(0), "zero-based index of the validation fold");
-    if (folds > 0)
-      v.contradicts("validation", "folds already determines the validation split");
-    else
-      v.contradicts("fold", "folds is 0");
-    v.integer("crop_padding", crop_padding, {.min = 0, .max = 64},
-              "augmentation: zero padding on each side before a random crop to the original size");
-    v.boolean("flip", flip,
-              "augmentation: random horizontal flip");
-  });
-  visitor.table("partition", "How the training data is sharded across nodes (IID or non-IID).",
-                [this](option_visitor& v) { partition.describe(v, "kind"); });
-  visitor.table("model", "Model architecture, initialization and device.", [this](option_visitor& v) {
-    model.describe(v, "name");
-    v.choice("initialization", initialization, {"uniform_fan_in", "he"},
-             "weight initialization: uniform_fan_in (PyTorch's default) or he (He et al. 2015)");
-    v.choice("dtype", dtype, {"float32", "float64"},
-             "data type of parameters and gradients");
-    v.text("device", device,
-           "compute device: cpu, cuda, cuda:N, auto (the first GPU if available), or another LibTorch device");
-  });
   visitor.table(
-    "training", "Training length, batch size and loss.", [this](option_visitor& v) {
+    "data", "Dataset, validation split and augmentation.",
+    [this](option_visitor& v) {
+      data.describe(v, "name");
+      v.file("path", data_path,
+             "dataset file or directory, relative to this file; empty: search "
+             "CAPS_DATA_DIR and the system dataset directory");
+      v.integer("train_length", train_length, at_least(0),
+                "training samples per node; 0: the whole shard");
+      v.integer("validation", validation, at_least(0),
+                "number of training samples held out for validation");
+      v.integer("folds", folds, {.min = 0, .max = 1'000'000},
+                "number of folds for k-fold cross-validation; 0 disables it");
+      v.integer("fold", fold, at_least(0),
+                "zero-based index of the validation fold");
+      if (folds > 0)
+        v.contradicts("validation",
+                      "folds already determines the validation split");
+      else
+        v.contradicts("fold", "folds is 0");
+      v.integer("crop_padding", crop_padding, {.min = 0, .max = 64},
+                "augmentation: zero padding on each side before a random crop "
+                "to the original size");
+      v.boolean("flip", flip, "augmentation: random horizontal flip");
+    });
+  visitor.table(
+    "partition",
+    "How the training data is sharded across nodes (IID or non-IID).",
+    [this](option_visitor& v) { partition.describe(v, "kind"); });
+  visitor.table("model", "Model architecture, initialization and device.",
+                [this](option_visitor& v) {
+                  model.describe(v, "name");
+                  v.choice("initialization", initialization,
+                           {"uniform_fan_in", "he"},
+                           "weight initialization: uniform_fan_in (PyTorch's "
+                           "default) or he (He et al. 2015)");
+                  v.choice("dtype", dtype, {"float32", "float64"},
+                           "data type of parameters and gradients");
+                  v.text("device", device,
+                         "compute device: cpu, cuda, cuda:N, auto (the first "
+                         "GPU if available), or another LibTorch device");
+                });
+  visitor.table(
+    "training", "Training length, batch size and loss.",
+    [this](option_visitor& v) {
       v.integer("epochs", epochs, at_least(1), "passes over the largest shard");
       v.integer("batch", batch, at_least(0),
                 "mini-batch size per node; 0: full batch");
@@ -115,13 +134,15 @@ void scenario::visit(scenario_visitor& visitor) {
                 "shard smaller than a batch still forms one batch");
       v.boolean("same_start", same_start,
                 "initialize all nodes with the same weights");
-      v.file(
-        "start", start_file,
-        "initial checkpoint for all nodes: a safetensors state_dict from a run or from PyTorch; empty: random initialization, or the weights in model.file");
+      v.file("start", start_file,
+             "initial checkpoint for all nodes: a safetensors state_dict from "
+             "a run or from PyTorch; empty: random initialization, or the "
+             "weights in model.file");
       start_digest.describe(v, "start_digest", "training.start", start_file);
       loss.describe(v);
       v.choice("buffers", buffers, {"local", "averaged"},
-               "BatchNorm statistics of peers: averaged together with the parameters, or local to each node");
+               "BatchNorm statistics of peers: averaged together with the "
+               "parameters, or local to each node");
     });
   visitor.table("optimizer", "The optimizer.",
                 [this](option_visitor& v) { optimizer.describe(v, "name"); });
@@ -129,11 +150,11 @@ void scenario::visit(scenario_visitor& visitor) {
                 [this](option_visitor& v) { schedule.describe(v, "kind"); });
   visitor.table("protocol", "The distributed training algorithm.",
                 [this](option_visitor& v) { protocol.describe(v, "name"); });
-  visitor.table("clock", "Simulated or real time.",
-                [this](option_visitor& v) {
-                  v.choice("kind", clock, {"virtual", "real"},
-                           "virtual: deterministic simulation in which waiting takes no real time; real: wall-clock time");
-                });
+  visitor.table("clock", "Simulated or real time.", [this](option_visitor& v) {
+    v.choice("kind", clock, {"virtual", "real"},
+             "virtual: deterministic simulation in which waiting takes no real "
+             "time; real: wall-clock time");
+  });
   visitor.table("compute", "Gradient computation time of all nodes.",
                 [this](option_visitor& v) { compute.describe(v); });
   visitor.tables(
@@ -155,9 +176,11 @@ void scenario::visit(scenario_visitor& visitor) {
       auto& x = link_overrides[i];
       v.integer("from", x.from, at_least(0), "the sending node");
       v.integer("to", x.to, at_least(0), "the receiving node");
-      v.boolean("both_ways", x.both_ways, "also apply to the reverse direction");
+      v.boolean("both_ways", x.both_ways,
+                "also apply to the reverse direction");
       v.real("weight", x.weight, between(-1, 1),
-             "mixing weight of the sender at the receiver, whose self weight is adjusted to match; negative: use topology.mixing");
+             "mixing weight of the sender at the receiver, whose self weight "
+             "is adjusted to match; negative: use topology.mixing");
       x.link.describe(v);
     });
   visitor.tables(
@@ -168,18 +191,28 @@ void scenario::visit(scenario_visitor& visitor) {
       v.integer("node", x.node, at_least(0),
                 "node id; parameter server ids follow the workers'");
       v.integers("nodes", x.nodes, at_least(0),
-                 "several nodes, instead of node; for a partition, the nodes on one side; with rate, the candidates for each fault");
+                 "several nodes, instead of node; for a partition, the nodes "
+                 "on one side; with rate, the candidates for each fault");
       v.integers("link", x.link, at_least(0),
-                 "for a partition, the two endpoints of a single edge to cut, instead of nodes");
+                 "for a partition, the two endpoints of a single edge to cut, "
+                 "instead of nodes");
       v.choice(
         "kind", x.kind,
         {"crash", "restart", "pause", "leave", "join", "partition", "heal"},
-        "crash: stops permanently; restart: crashes and returns without state; pause: is suspended temporarily; leave: exits gracefully; join: joins late; partition: cuts nodes off from the rest; heal: ends all partitions; all but crash enable elastic membership");
-      v.time("at", x.at, "time since training started (simulated time on the virtual clock)");
+        "crash: stops permanently; restart: crashes and returns without state; "
+        "pause: is suspended temporarily; leave: exits gracefully; join: joins "
+        "late; partition: cuts nodes off from the rest; heal: ends all "
+        "partitions; all but crash enable elastic membership");
+      v.time(
+        "at", x.at,
+        "time since training started (simulated time on the virtual clock)");
       v.time("for", x.lasts,
-             "duration of a restart, pause or partition; 0: a partition lasts until heal");
-      v.text("rate", x.rate,
-             "repeat the fault as a seeded Poisson process, such as \"1 per 30s\"; each occurrence hits one of nodes (default: any training node)");
+             "duration of a restart, pause or partition; 0: a partition lasts "
+             "until heal");
+      v.text(
+        "rate", x.rate,
+        "repeat the fault as a seeded Poisson process, such as \"1 per 30s\"; "
+        "each occurrence hits one of nodes (default: any training node)");
       auto is = [&](std::string_view kind) { return x.kind == kind; };
       if (!is("partition"))
         v.contradicts("link", "it applies only to a partition");
@@ -193,78 +226,102 @@ void scenario::visit(scenario_visitor& visitor) {
   visitor.table(
     "membership", "Elastic membership and failure handling.",
     [this](option_visitor& v) {
-      v.boolean("views", views,
-                "enable elastic membership: nodes agree on membership views, stop waiting for departed nodes, recompute mixing weights, and can rejoin; enabled automatically if a fault or standby requires it");
-      v.text("deadline", failure_timeout,
-             "failure detection timeout for unresponsive nodes; crashes are detected immediately; \"adaptive\": 1 s on the virtual clock, and 1.5 s to 10 s between processes, based on heartbeats");
       v.boolean(
-        "heal", heals,
-        "add edges if the live nodes become disconnected; requires communication.kind = \"every_step\"");
+        "views", views,
+        "enable elastic membership: nodes agree on membership views, stop "
+        "waiting for departed nodes, recompute mixing weights, and can rejoin; "
+        "enabled automatically if a fault or standby requires it");
+      v.text("deadline", failure_timeout,
+             "failure detection timeout for unresponsive nodes; crashes are "
+             "detected immediately; \"adaptive\": 1 s on the virtual clock, "
+             "and 1.5 s to 10 s between processes, based on heartbeats");
+      v.boolean("heal", heals,
+                "add edges if the live nodes become disconnected; requires "
+                "communication.kind = \"every_step\"");
       v.choice("data", departed_data, {"keep", "share"},
-               "samples of departed nodes; keep: unused; share: redistributed to the live nodes from their next pass, without changing the steps per epoch");
+               "samples of departed nodes; keep: unused; share: redistributed "
+               "to the live nodes from their next pass, without changing the "
+               "steps per epoch");
       v.choice("state_from", state_from, {"neighbour", "file"},
-               "source of a rejoining peer's state: a live neighbor, or (file) its own local checkpoint from the last epoch, with a neighbor as fallback");
+               "source of a rejoining peer's state: a live neighbor, or (file) "
+               "its own local checkpoint from the last epoch, with a neighbor "
+               "as fallback");
       v.integer("min_nodes", min_nodes, at_least(1),
-                "minimum number of live training nodes; with fewer, the run fails with exit code 5");
+                "minimum number of live training nodes; with fewer, the run "
+                "fails with exit code 5");
       v.boolean("standby", standby,
-                "in a multi-process run, keep a standby process that takes over if the head fails");
+                "in a multi-process run, keep a standby process that takes "
+                "over if the head fails");
       if (!has_views())
         for (auto key : {"data", "deadline", "heal", "min_nodes", "state_from"})
-          v.contradicts(key, "it requires elastic membership (membership.views)");
+          v.contradicts(key,
+                        "it requires elastic membership (membership.views)");
     });
-  visitor.table("evaluation", "Evaluation frequency and data.",
-                [this](option_visitor& v) {
-                  v.integer("every", evaluation_every, at_least(1),
-                            "epochs between evaluations");
-                  v.integer("rounds", rounds_every, at_least(0),
-                            "rounds between consensus distance measurements in rounds.csv; 0 disables them");
-                  v.integer("test_length", test_length, at_least(0),
-                            "size of a fixed random subset of the test set to evaluate on; 0: all");
-                  v.integer("chunk", evaluation_chunk, at_least(1),
-                            "evaluation batch size; affects only speed and memory");
-                  v.integer("top", evaluation_top, at_least(1),
-                            "k of the top-k accuracy");
-                  v.boolean("mean_model", evaluation_mean_model,
-                            "also evaluate the average of all peers' parameters (mean_model_test_acc)");
-                });
+  visitor.table(
+    "evaluation", "Evaluation frequency and data.", [this](option_visitor& v) {
+      v.integer("every", evaluation_every, at_least(1),
+                "epochs between evaluations");
+      v.integer("rounds", rounds_every, at_least(0),
+                "rounds between consensus distance measurements in rounds.csv; "
+                "0 disables them");
+      v.integer(
+        "test_length", test_length, at_least(0),
+        "size of a fixed random subset of the test set to evaluate on; 0: all");
+      v.integer("chunk", evaluation_chunk, at_least(1),
+                "evaluation batch size; affects only speed and memory");
+      v.integer("top", evaluation_top, at_least(1), "k of the top-k accuracy");
+      v.boolean("mean_model", evaluation_mean_model,
+                "also evaluate the average of all peers' parameters "
+                "(mean_model_test_acc)");
+    });
   visitor.table(
     "recording", "Contents of the recording, run.caps.",
     [this](option_visitor& v) {
       v.choice("level", recording, {"off", "metrics", "events", "payloads"},
-               "metrics: only metrics; events: also every event and its effect, and snapshots; payloads: also message contents");
-      v.integer("snapshot_every", recording_snapshots, at_least(0),
-                "epochs between parameter snapshots and between run snapshots, from which forks resume; 0: only the initial and final parameters");
+               "metrics: only metrics; events: also every event and its "
+               "effect, and snapshots; payloads: also message contents");
+      v.integer(
+        "snapshot_every", recording_snapshots, at_least(0),
+        "epochs between parameter snapshots and between run snapshots, from "
+        "which forks resume; 0: only the initial and final parameters");
       v.integer("snapshot_steps", recording_steps, at_least(0),
-                "minimum steps between two snapshots of a node; shorter spans are cheap to replay");
+                "minimum steps between two snapshots of a node; shorter spans "
+                "are cheap to replay");
       v.integer("snapshots_per_epoch", recording_snapshots_per_epoch,
                 {.min = 0, .max = 1'000'000},
-                "evenly spaced parameter snapshots per epoch; 0: use snapshot_every and snapshot_steps");
+                "evenly spaced parameter snapshots per epoch; 0: use "
+                "snapshot_every and snapshot_steps");
       if (recording_snapshots_per_epoch > 0)
         for (auto key : {"snapshot_every", "snapshot_steps"})
           v.contradicts(key, "it conflicts with snapshots_per_epoch");
       v.integer("budget", recording_budget, at_least(0),
-                "target maximum file size in bytes; snapshots are thinned and then stopped to meet it, but events are always recorded");
+                "target maximum file size in bytes; snapshots are thinned and "
+                "then stopped to meet it, but events are always recorded");
     });
   visitor.table(
     "checkpoint", "Model checkpoints written during the run.",
     [this](option_visitor& v) {
-      v.integer(
-        "every", checkpoint_every, at_least(0),
-        "epochs between checkpoints of all nodes in checkpoints/, written at evaluations (evaluation.every); 0 disables them");
+      v.integer("every", checkpoint_every, at_least(0),
+                "epochs between checkpoints of all nodes in checkpoints/, "
+                "written at evaluations (evaluation.every); 0 disables them");
       v.integer("keep", checkpoint_keep, at_least(0),
                 "number of recent checkpoints to keep; 0: all");
       v.boolean("best", checkpoint_best,
-                "save each node's best parameters on the validation set (or else the test set) in checkpoints/best");
+                "save each node's best parameters on the validation set (or "
+                "else the test set) in checkpoints/best");
       if (checkpoint_every == 0)
         v.contradicts("keep", "it requires checkpoint.every");
     });
-  visitor.table("report", "Reports generated from the results.",
-                [this](option_visitor& v) {
-                  v.boolean("html", report_html,
-                            "write report.html with learning curves, topology and confusion matrix (confusion.csv), as `caps_runtime report` does");
-                  v.boolean("tensorboard", report_tensorboard,
-                            "write live TensorBoard event files to tensorboard/: per-node and mean metrics, staleness histograms and hyperparameters");
-                });
+  visitor.table(
+    "report", "Reports generated from the results.", [this](option_visitor& v) {
+      v.boolean(
+        "html", report_html,
+        "write report.html with learning curves, topology and confusion matrix "
+        "(confusion.csv), as `caps_runtime report` does");
+      v.boolean("tensorboard", report_tensorboard,
+                "write live TensorBoard event files to tensorboard/: per-node "
+                "and mean metrics, staleness histograms and hyperparameters");
+    });
 }
 
 } // namespace caps

@@ -2,11 +2,11 @@
 
 #include "actors/compute/compute_model.hpp"
 #include "actors/links/link_model.hpp"
-#include "models/evaluation.hpp"
-#include "models/file_digest.hpp"
+#include "models/base/file_digest.hpp"
 #include "models/nets/loss.hpp"
-#include "runtime/components/components.hpp"
+#include "models/training/evaluation.hpp"
 #include "runtime/scenario/component.hpp"
+#include "runtime/scenario/plugin/components.hpp"
 
 #include <functional>
 #include <string>

@@ -1,10 +1,10 @@
 #pragma once
 
-#include "models/errors.hpp"
-#include "models/options.hpp"
-#include "models/registry.hpp"
+#include "models/base/errors.hpp"
+#include "models/base/options.hpp"
+#include "models/base/registry.hpp"
 #include "runtime/scenario/reader.hpp"
-#include "runtime/scenario/toml_place.hpp"
+#include "runtime/scenario/toml_location.hpp"
 
 #include <fmt/format.h>
 #include <toml++/toml.h>
@@ -102,8 +102,8 @@ public:
     auto x = find(name);
     if (x == nullptr)
       return;
-    auto words = expect<std::string>(
-      *x, name, "a quoted duration such as \"30ms\"");
+    auto words
+      = expect<std::string>(*x, name, "a quoted duration such as \"30ms\"");
     try {
       put(name, value, parse_duration(words));
     } catch (const input_error& e) {
@@ -171,7 +171,8 @@ private:
     for (auto name : {"kind", "name", "compressor", "outer"})
       if (auto chosen = source_.get(name);
           chosen != nullptr && chosen->source().path != nullptr
-          && places_.takes_precedence(*chosen->source().path, *key.source().path))
+          && places_.takes_precedence(*chosen->source().path,
+                                      *key.source().path))
         return true;
     return false;
   }

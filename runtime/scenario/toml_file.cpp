@@ -1,6 +1,6 @@
 #include "runtime/scenario/toml_file.hpp"
 
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 
 #include <fmt/format.h>
 
@@ -11,13 +11,13 @@
 namespace caps {
 
 std::string read_config_file(const std::filesystem::path& file,
-                               const std::string& kind,
-                               const std::string& expected,
-                               const std::string& wanted_by) {
+                             const std::string& kind,
+                             const std::string& expected,
+                             const std::string& wanted_by) {
   std::error_code problem;
   if (std::filesystem::is_directory(file, problem))
-    throw input_error(fmt::format("{}{}: is a directory, expected {}", wanted_by,
-                                  file.string(), expected));
+    throw input_error(fmt::format("{}{}: is a directory, expected {}",
+                                  wanted_by, file.string(), expected));
   std::ifstream in{file, std::ios::binary};
   if (!in)
     throw input_error(fmt::format("{}{}: cannot read the {}: {}", wanted_by,
@@ -37,10 +37,10 @@ std::string read_config_file(const std::filesystem::path& file,
 }
 
 std::string read_toml_text(const std::filesystem::path& file,
-                              const std::string& kind,
-                              const std::string& wanted_by) {
-  return read_config_file(file, kind,
-                            fmt::format("a {} file (TOML)", kind), wanted_by);
+                           const std::string& kind,
+                           const std::string& wanted_by) {
+  return read_config_file(file, kind, fmt::format("a {} file (TOML)", kind),
+                          wanted_by);
 }
 
 } // namespace caps

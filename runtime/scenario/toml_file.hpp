@@ -13,13 +13,13 @@ namespace caps {
 /// @throws input_error if the file is a directory, unreadable or larger than 64
 ///   MiB
 std::string read_config_file(const std::filesystem::path& file,
-                               const std::string& kind,
-                               const std::string& expected,
-                               const std::string& wanted_by = "");
+                             const std::string& kind,
+                             const std::string& expected,
+                             const std::string& wanted_by = "");
 
 /// Like `read_config_file`, for a TOML file.
 std::string read_toml_text(const std::filesystem::path& file,
-                              const std::string& kind,
-                              const std::string& wanted_by = "");
+                           const std::string& kind,
+                           const std::string& wanted_by = "");
 
 } // namespace caps

@@ -1,6 +1,6 @@
 #include "tests/bench/bench_device.hpp"
 
-#include "models/device/device.hpp"
+#include "models/kernels/device/device.hpp"
 
 #include <ATen/ops/zeros.h>
 

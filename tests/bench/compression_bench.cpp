@@ -112,10 +112,11 @@ std::vector<ratio> compression_ratios() {
        .baseline_bytes = 2 * bytes,
        .prepare = against_copy(x, &compression_fixture::compress)});
     // The memory traffic depends on the compressed data.
-    result.push_back({.name = x.name + ", adding, resnet18",
-                      .baseline = "memcpy",
-                      .how = ratio_kind::relative_cost,
-                      .prepare = against_copy(x, &compression_fixture::decompress)});
+    result.push_back(
+      {.name = x.name + ", adding, resnet18",
+       .baseline = "memcpy",
+       .how = ratio_kind::relative_cost,
+       .prepare = against_copy(x, &compression_fixture::decompress)});
   }
   return result;
 }

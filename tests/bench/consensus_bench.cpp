@@ -6,9 +6,9 @@
 #include "tests/bench/benchmarks.hpp"
 #include "tests/bench/layouts.hpp"
 
+#include "models/compression/change_detection.hpp"
 #include "models/consensus/averaging.hpp"
 #include "models/consensus/c_admm.hpp"
-#include "models/consensus/change_detection.hpp"
 #include "models/consensus/delay_compensation.hpp"
 #include "models/consensus/gossip.hpp"
 #include "models/consensus/isvr.hpp"

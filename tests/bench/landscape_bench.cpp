@@ -4,9 +4,9 @@
 #include "tests/bench/benchmarks.hpp"
 #include "tests/support/set_options.hpp"
 
-#include "models/landscape/plane_losses.hpp"
-#include "models/parameter_vector.hpp"
-#include "models/random_stream.hpp"
+#include "models/base/random_stream.hpp"
+#include "models/tensor/parameter_vector.hpp"
+#include "models/training/landscape/plane_losses.hpp"
 
 #include <ATen/CPUGeneratorImpl.h>
 #include <ATen/TensorOperators.h>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "models/parameter_layout.hpp"
+#include "models/tensor/parameter_layout.hpp"
 
 #include <memory>
 #include <string>

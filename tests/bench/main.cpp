@@ -5,8 +5,8 @@
 
 #include "tests/bench/benchmarks.hpp"
 
-#include "models/memory.hpp"
-#include "models/threads.hpp"
+#include "models/tensor/memory.hpp"
+#include "models/tensor/threads.hpp"
 
 #include <benchmark/benchmark.h>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/run/plan.hpp"
+#include "runtime/engine/plan.hpp"
 
 #include <cstdint>
 

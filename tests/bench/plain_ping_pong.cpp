@@ -1,7 +1,7 @@
 #include "tests/bench/plain_ping_pong.hpp"
 
-#include "models/errors.hpp"
-#include "runtime/wire/internet.hpp"
+#include "models/base/errors.hpp"
+#include "runtime/cluster/transport/socket.hpp"
 
 #include <chrono>
 #include <functional>

@@ -5,11 +5,11 @@
 #include "tests/bench/null_compute.hpp"
 #include "tests/bench/torch_ring.hpp"
 
-#include "runtime/process/scratch_folder.hpp"
-#include "runtime/recording/recorder.hpp"
-#include "runtime/recording/recording_facts.hpp"
-#include "runtime/run/plan.hpp"
-#include "runtime/run/run.hpp"
+#include "runtime/engine/plan.hpp"
+#include "runtime/engine/run.hpp"
+#include "runtime/os/scratch_directory.hpp"
+#include "runtime/recording/store/recorder.hpp"
+#include "runtime/recording/store/recording_metadata.hpp"
 #include "runtime/scenario/reader.hpp"
 
 #include <benchmark/benchmark.h>
@@ -170,11 +170,12 @@ std::vector<ratio> run_ratios() {
                         return {ring3_run(static_cast<size_t>(threads)),
                                 torch_ring(batches_per_run, threads)};
                       }});
-  result.push_back(
-    {.name = "ring3, 2 threads",
-     .baseline = "1 thread",
-     .how = ratio_kind::speedup,
-     .prepare = []() -> workload_pair { return {ring3_run(2), ring3_run(1)}; }});
+  result.push_back({.name = "ring3, 2 threads",
+                    .baseline = "1 thread",
+                    .how = ratio_kind::speedup,
+                    .prepare = []() -> workload_pair {
+                      return {ring3_run(2), ring3_run(1)};
+                    }});
   result.push_back({.name = "ring3, recorded",
                     .baseline = "not recorded",
                     .how = ratio_kind::relative_cost,

@@ -4,8 +4,8 @@
 #include "tests/bench/benchmarks.hpp"
 #include "tests/support/set_options.hpp"
 
-#include "models/compression/reducer.hpp"
-#include "models/gradient.hpp"
+#include "models/compression/stream_compressor.hpp"
+#include "models/training/gradient.hpp"
 
 #include <ATen/CPUGeneratorImpl.h>
 #include <ATen/ops/empty_like.h>
@@ -42,7 +42,8 @@ struct skipping_fixture {
     buffers = at::zeros({layout.buffer_numel()}, at::kFloat);
     data.input = at::full({batch_size, 1, 28, 28}, 0.5, at::kFloat);
     data.target = at::zeros({batch_size}, at::kLong);
-    sender = test::configured(built_in_stream_compressors(), "caps", std::move(options))
+    sender = test::configured(built_in_stream_compressors(), "caps",
+                              std::move(options))
                ->make(layout, stream);
     sender->start(weights);
   }
@@ -79,18 +80,18 @@ ratio detection(const std::string& net, const std::string& elements,
 }
 
 ratio skipped_gradient(const std::string& net, int64_t block) {
-  return {
-    .name = block > 0
-              ? fmt::format("CaPS, blocks of {} left out, {}", block, net)
-              : "CaPS, gradient left out, " + net,
-    .baseline = "gradient",
-    .how = ratio_kind::relative_cost,
-    .goal = goal,
-    .prepare = [=]() -> workload_pair {
-      auto memory = std::make_shared<skipping_fixture>(
-        net, test::option_values{{"block", block}});
-      return {[=] { memory->skip_gradient(); }, [=] { memory->compute(); }};
-    }};
+  return {.name = block > 0
+                    ? fmt::format("CaPS, blocks of {} left out, {}", block, net)
+                    : "CaPS, gradient left out, " + net,
+          .baseline = "gradient",
+          .how = ratio_kind::relative_cost,
+          .goal = goal,
+          .prepare = [=]() -> workload_pair {
+            auto memory = std::make_shared<skipping_fixture>(
+              net, test::option_values{{"block", block}});
+            return {[=] { memory->skip_gradient(); },
+                    [=] { memory->compute(); }};
+          }};
 }
 
 } // namespace

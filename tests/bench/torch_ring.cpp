@@ -3,7 +3,7 @@
 
 #include "tests/bench/torch_ring.hpp"
 
-#include "models/threads.hpp"
+#include "models/tensor/threads.hpp"
 
 #include <barrier>
 #include <thread>
@@ -20,8 +20,8 @@ constexpr size_t nodes = 3;
 struct lenet5_module : torch::nn::Module {
   lenet5_module()
     : conv1(register_module(
-      "conv1",
-      torch::nn::Conv2d(torch::nn::Conv2dOptions(1, 6, 5).padding(2)))),
+        "conv1",
+        torch::nn::Conv2d(torch::nn::Conv2dOptions(1, 6, 5).padding(2)))),
       conv2(register_module("conv2", torch::nn::Conv2d(6, 16, 5))),
       fc1(register_module("fc1", torch::nn::Linear(400, 120))),
       fc2(register_module("fc2", torch::nn::Linear(120, 84))),

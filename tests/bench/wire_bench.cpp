@@ -3,17 +3,17 @@
 // Both endpoints run in this process, each with its own thread, socket and
 // memory mapping.
 
-#include "runtime/process/scratch_folder.hpp"
+#include "runtime/os/scratch_directory.hpp"
 #include "tests/bench/benchmarks.hpp"
 #include "tests/bench/gloo_ping_pong.hpp"
 #include "tests/bench/plain_ping_pong.hpp"
 
 #include "messages/actors.hpp"
-#include "models/errors.hpp"
-#include "runtime/wire/internet.hpp"
-#include "runtime/wire/tls_context.hpp"
-#include "runtime/wire/tls_stream.hpp"
-#include "runtime/wire/wire_link.hpp"
+#include "models/base/errors.hpp"
+#include "runtime/cluster/transport/socket.hpp"
+#include "runtime/cluster/transport/tls_context.hpp"
+#include "runtime/cluster/transport/tls_stream.hpp"
+#include "runtime/cluster/transport/wire_link.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
 

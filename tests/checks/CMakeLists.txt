@@ -1,17 +1,17 @@
 # Checks of the sources themselves.
 
-set(check_floors ${CMAKE_COMMAND} -D ROOT=${PROJECT_SOURCE_DIR}
-    -P ${CMAKE_CURRENT_SOURCE_DIR}/check_floors.cmake)
-add_test(NAME checks.floors COMMAND ${check_floors})
+set(check_layers ${CMAKE_COMMAND} -D ROOT=${PROJECT_SOURCE_DIR}
+    -P ${CMAKE_CURRENT_SOURCE_DIR}/check_layers.cmake)
+add_test(NAME checks.layers COMMAND ${check_layers})
 
-# A check that finds nothing in a tree full of sins would be worthless.
-add_test(NAME checks.floors_finds_sins COMMAND
-  ${CMAKE_COMMAND} -D CHECK=${CMAKE_CURRENT_SOURCE_DIR}/check_floors.cmake
-  -D SCRATCH=${CMAKE_CURRENT_BINARY_DIR}/sins
-  -P ${CMAKE_CURRENT_SOURCE_DIR}/check_floors_test.cmake)
+# The check must detect each kind of violation.
+add_test(NAME checks.layer_violations COMMAND
+  ${CMAKE_COMMAND} -D CHECK=${CMAKE_CURRENT_SOURCE_DIR}/check_layers.cmake
+  -D SCRATCH=${CMAKE_CURRENT_BINARY_DIR}/violations
+  -P ${CMAKE_CURRENT_SOURCE_DIR}/check_layers_test.cmake)
 
 # Headers that no source file of the same name proves to compile alone (see
-# check_floors.cmake) get a source file of their own. They are compiled when
+# check_layers.cmake) get a source file of their own. They are compiled when
 # the test runs, and again only when they change.
 set(lone_headers_list ${CMAKE_CURRENT_BINARY_DIR}/lone_headers.txt)
 include(lone_headers.cmake)
@@ -32,7 +32,7 @@ add_test(NAME checks.lone_headers COMMAND
   -D LIST=${lone_headers_list}
   -P ${CMAKE_CURRENT_SOURCE_DIR}/check_lone_headers.cmake)
 
-set_tests_properties(checks.floors checks.floors_finds_sins
+set_tests_properties(checks.layers checks.layer_violations
   PROPERTIES TIMEOUT 30 LABELS checks)
 # It uses two cores.
 set_tests_properties(checks.lone_headers PROPERTIES

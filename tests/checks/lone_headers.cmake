@@ -1,4 +1,4 @@
-# find_lone_headers(root out): the headers of the four floors that have no
+# find_lone_headers(root out): the headers of the four layers that have no
 # source file of the same name beside them, relative to the root.
 function(find_lone_headers root out)
   set(result)

@@ -1,7 +1,7 @@
 #include "tests/support/catch.hpp"
 
-#include "models/errors.hpp"
-#include "runtime/cluster/hosts_file.hpp"
+#include "models/base/errors.hpp"
+#include "runtime/cluster/hosts/hosts_file.hpp"
 #include "tests/support/files.hpp"
 
 namespace hosts_file_test {
@@ -82,8 +82,7 @@ gpus = 4
   CHECK(placed(all, 4, {1}) == list{0, 1, 0, 1});
 }
 
-TEST_CASE("errors in a hosts file include their location",
-          "[hosts_file]") {
+TEST_CASE("errors in a hosts file include their location", "[hosts_file]") {
   auto check = [](const std::string& text, const std::string& what) {
     INFO(text);
     CHECK_THROWS_WITH(read(text), contains(what));

@@ -2,7 +2,7 @@
 
 #include "tests/support/catch.hpp"
 
-#include "runtime/wire/internet.hpp"
+#include "runtime/cluster/transport/socket.hpp"
 #include "tests/cluster/support/hosts.hpp"
 
 #include <nlohmann/json.hpp>
@@ -25,7 +25,7 @@ nlohmann::json summary_of(const host_cluster& x) {
 }
 
 bool wait_for_host_log(host_cluster& x, const std::string& host,
-              const std::string& text) {
+                       const std::string& text) {
   return wait_until(
     [&] { return x.said(host).find(text) != std::string::npos; }, 20s);
 }
@@ -36,8 +36,7 @@ bool wait_for_start(host_cluster& x) {
 
 } // namespace
 
-TEST_CASE("three hosts produce the same weights as the simulator",
-          "[hosts]") {
+TEST_CASE("three hosts produce the same weights as the simulator", "[hosts]") {
   auto protocol = GENERATE("dsgd", "pdmm_sgd", "sync_sgd");
   INFO(protocol);
   std::vector<std::string> setting{"--set",
@@ -91,7 +90,7 @@ namespace {
 /// Returns a command prefix that first runs `mount` in a private mount
 /// namespace, in the cluster's directory; empty if that is not permitted.
 std::vector<std::string> with_private_mount(const host_cluster& hosts,
-                                        const std::string& mount) {
+                                            const std::string& mount) {
   std::vector<std::string> result{
     "/usr/bin/unshare", "--mount", "sh", "-c", mount + " && exec \"$@\"", "sh"};
   auto trial = result;
@@ -217,7 +216,8 @@ TEST_CASE("a lost host rejoins", "[hosts]") {
   };
   SECTION("only the worker process is killed") {
     kill(children_of(hosts.pid_of("b")).front(), SIGKILL);
-    CHECK(wait_for_host_log(hosts, "b", "worker process was killed by signal 9"));
+    CHECK(
+      wait_for_host_log(hosts, "b", "worker process was killed by signal 9"));
     REQUIRE(logged("node 1 begins in view"));
   }
   SECTION("the worker process on the head is killed") {
@@ -348,7 +348,8 @@ TEST_CASE("the head reports connection and identity errors", "[hosts]") {
   };
   auto got = hosts_with("no.such.host.invalid:7470");
   CHECK(got.code == 1);
-  CHECK_THAT(got.err, contains("no.such.host.invalid:7470: cannot resolve host"));
+  CHECK_THAT(got.err,
+             contains("no.such.host.invalid:7470: cannot resolve host"));
   got = hosts_with("127.0.0.1:1x");
   CHECK(got.code == 2);
   CHECK_THAT(got.err, contains("hosts.toml:1:10: listen: '127.0.0.1:1x'"));
@@ -359,8 +360,9 @@ TEST_CASE("the head reports connection and identity errors", "[hosts]") {
   std::filesystem::remove_all(hosts / "cluster");
   got = hosts_with("127.0.0.1:7470");
   CHECK(got.code == 2);
-  CHECK_THAT(got.err,
-             contains("create a head identity with `caps_runtime cluster init`"));
+  CHECK_THAT(
+    got.err,
+    contains("create a head identity with `caps_runtime cluster init`"));
 }
 
 TEST_CASE("the head reports a port that is in use", "[hosts]") {

@@ -1,7 +1,7 @@
 #include "tests/support/catch.hpp"
 
-#include "models/errors.hpp"
-#include "runtime/identity/identity.hpp"
+#include "models/base/errors.hpp"
+#include "runtime/cluster/pki/identity.hpp"
 #include "tests/support/files.hpp"
 
 #include <nlohmann/json.hpp>
@@ -51,7 +51,8 @@ TEST_CASE("a token enrolls one host, once", "[identity]") {
   auto own = load_identity(head);
   CHECK(token.authority_fingerprint == fingerprint_of(own.authority.get()));
   auto key = make_key();
-  auto certificate = redeem_host_token(head, token.secret, public_to_pem(key.get()));
+  auto certificate
+    = redeem_host_token(head, token.secret, public_to_pem(key.get()));
   store_identity(folder / "b", read_text(head / "authority.pem"), certificate,
                  key.get());
   auto host = load_identity(folder / "b");
@@ -71,9 +72,7 @@ TEST_CASE("a token expires after ten minutes", "[identity]") {
   auto head = folder / "cluster";
   make_cluster(head, "head");
   auto token = create_host_token(head, "b");
-  auto file = fs::directory_iterator {
-    head / "tokens"
-    } -> path();
+  auto file = fs::directory_iterator{head / "tokens"} -> path();
   auto content = nlohmann::json::parse(read_text(file));
   content["expires"] = content["expires"].get<int64_t>() - 601;
   write_text(file, content.dump());
@@ -88,7 +87,8 @@ TEST_CASE("an invalid identity is rejected with the reason", "[identity]") {
   make_cluster(head, "head");
   SECTION("key readable by other users") {
     fs::permissions(head / "host.key", fs::perms{0644});
-    CHECK_THROWS_WITH(load_identity(head), contains("accessible to other users"));
+    CHECK_THROWS_WITH(load_identity(head),
+                      contains("accessible to other users"));
   }
   SECTION("malformed certificate") {
     write_text(head / "host.pem", "nonsense");

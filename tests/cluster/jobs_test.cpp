@@ -3,7 +3,7 @@
 
 #include "tests/support/catch.hpp"
 
-#include "runtime/identity/identity.hpp"
+#include "runtime/cluster/pki/identity.hpp"
 #include "tests/cluster/support/hosts.hpp"
 
 #include <csignal>
@@ -123,9 +123,9 @@ TEST_CASE("pods of a StatefulSet wait for runs", "[jobs]") {
   // Emulate the DNS names of a headless service, for these processes only.
   job_hosts all;
   write_text(all.sandbox / "hosts", "127.0.0.1 localhost\n"
-                                 "127.0.0.1 t-0.ts.lab t-0\n"
-                                 "127.0.0.1 t-1.ts.lab t-1\n"
-                                 "127.0.0.1 t-2.ts.lab t-2\n");
+                                    "127.0.0.1 t-0.ts.lab t-0\n"
+                                    "127.0.0.1 t-1.ts.lab t-1\n"
+                                    "127.0.0.1 t-2.ts.lab t-2\n");
   const std::vector<std::string> in_pod{
     "/usr/bin/unshare",
     "--mount",

@@ -100,8 +100,7 @@ TEST_CASE("four hosts reproduce a single-process run", "[network]") {
   }
 }
 
-TEST_CASE("a run survives a five-second network outage",
-          "[network]") {
+TEST_CASE("a run survives a five-second network outage", "[network]") {
   if (skipped())
     return;
   four_hosts hosts;
@@ -178,7 +177,8 @@ TEST_CASE("hosts are started over ssh", "[network]") {
   sshd.wait();
   auto got = cluster.train();
   CHECK(got.code == 5);
-  CHECK_THAT(got.err, contains("host b did not join: its launch command exited"));
+  CHECK_THAT(got.err,
+             contains("host b did not join: its launch command exited"));
 }
 
 TEST_CASE("overlapped communication saturates a slow network", "[network]") {
@@ -187,8 +187,7 @@ TEST_CASE("overlapped communication saturates a slow network", "[network]") {
   // 0.8 MB per neighbor and step, with negligible computation.
   auto scenario = four_nodes;
   scenario.replace(scenario.find("[8]"), 3, "[4000]");
-  scenario
-    += "[communication]\nmode = \"overlap\"\n"; // nodes never wait
+  scenario += "[communication]\nmode = \"overlap\"\n"; // nodes never wait
   four_hosts hosts{scenario};
   for (size_t i = 0; i < 4; ++i)
     hosts.net.limit(i, "100mbit");
@@ -217,7 +216,8 @@ TEST_CASE("overlapped communication saturates a slow network", "[network]") {
   CHECK(got.code == 130);
 }
 
-TEST_CASE("synchronous communication uses most of a slow network's bandwidth", "[network]") {
+TEST_CASE("synchronous communication uses most of a slow network's bandwidth",
+          "[network]") {
   if (skipped())
     return;
   // 0.8 MB per neighbor and step, with negligible computation.

@@ -95,8 +95,7 @@ TEST_CASE("clock offsets between hosts are corrected", "[recorded_hosts]") {
   CHECK(nlohmann::json::parse(times.out)["seconds"] < 600);
 }
 
-TEST_CASE("shards can be merged after the head is killed",
-          "[recorded_hosts]") {
+TEST_CASE("shards can be merged after the head is killed", "[recorded_hosts]") {
   host_cluster hosts;
   hosts.add("b");
   hosts.add("c");
@@ -129,8 +128,7 @@ TEST_CASE("shards can be merged after the head is killed",
   CHECK(sound.code == 0);
 }
 
-TEST_CASE("a killed cluster run can be resumed",
-          "[recorded_hosts]") {
+TEST_CASE("a killed cluster run can be resumed", "[recorded_hosts]") {
   host_cluster hosts;
   hosts.add("b");
   hosts.add("c");
@@ -144,7 +142,10 @@ TEST_CASE("a killed cluster run can be resumed",
     kill(pid, SIGKILL);
   for (auto host : {"b", "c"}) {
     REQUIRE(wait_until(
-      [&] { return hosts.said(host).find("recording shard kept in") != std::string::npos; },
+      [&] {
+        return hosts.said(host).find("recording shard kept in")
+               != std::string::npos;
+      },
       30s));
   }
   for (const auto& part : shards_in(hosts / ""))
@@ -192,8 +193,7 @@ TEST_CASE("a host uploads its shard before it leaves", "[recorded_hosts]") {
   CHECK_THAT(again.out, contains("all as recorded"));
 }
 
-TEST_CASE("the shard of a lost host can be merged later",
-          "[recorded_hosts]") {
+TEST_CASE("the shard of a lost host can be merged later", "[recorded_hosts]") {
   host_cluster hosts;
   hosts.add("b");
   hosts.add("c");

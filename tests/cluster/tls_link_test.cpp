@@ -3,10 +3,10 @@
 #include "tests/support/catch.hpp"
 
 #include "messages/actors.hpp"
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 #include "tests/cluster/support/tls_pair.hpp"
 #include "tests/messages/support.hpp"
-#include "tests/runtime/wire/link_end.hpp"
+#include "tests/runtime/cluster/transport/link_end.hpp"
 
 #include <array>
 #include <thread>
@@ -105,8 +105,7 @@ TEST_CASE_METHOD(system_fixture,
   CHECK(late.broken == "");
 }
 
-TEST_CASE_METHOD(system_fixture, "a closed peer is detected",
-                 "[tls_link]") {
+TEST_CASE_METHOD(system_fixture, "a closed peer is detected", "[tls_link]") {
   auto streams = connected_streams();
   link_end a{system, std::move(streams[0]), limits};
   { link_end b{system, std::move(streams[1]), limits}; }

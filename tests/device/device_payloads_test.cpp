@@ -6,7 +6,7 @@
 #include "actors/node/payload_tensor.hpp"
 #include "messages/actors.hpp"
 #include "tests/messages/support.hpp"
-#include "tests/runtime/wire/link_end.hpp"
+#include "tests/runtime/cluster/transport/link_end.hpp"
 #include "tests/support/far_device.hpp"
 #include "tests/support/far_sharing.hpp"
 

@@ -1,10 +1,10 @@
 // Fuzzes the dataset readers: IDX with 1 or 3 dimensions (plain or gzip),
 // joining images with labels, CIFAR-10 and CIFAR-100.
 
+#include "models/base/errors.hpp"
 #include "models/data/dataset.hpp"
+#include "models/data/factories.hpp"
 #include "models/data/idx.hpp"
-#include "models/data/recipes.hpp"
-#include "models/errors.hpp"
 #include "tests/fuzz/fuzzer.hpp"
 #include "tests/support/files.hpp"
 
@@ -49,6 +49,5 @@ void caps::test::fuzz(std::string_view input) {
       write("test.bin");
       read_cifar(folder, *make_cifar100_factory());
     }
-  } catch (const error&) {
-  }
+  } catch (const error&) {}
 }

@@ -2,9 +2,9 @@
 // of varying size.
 
 #include "messages/actors.hpp"
-#include "models/errors.hpp"
-#include "runtime/wire/letterbox.hpp"
-#include "runtime/wire/wire_link.hpp"
+#include "models/base/errors.hpp"
+#include "runtime/cluster/transport/letterbox.hpp"
+#include "runtime/cluster/transport/wire_link.hpp"
 #include "tests/fuzz/fuzzer.hpp"
 #include "tests/messages/support.hpp"
 
@@ -67,7 +67,8 @@ void read_frames(std::unique_ptr<input_stream> stream) {
   };
   events.broken = [&](const std::string& why) {
     caps::test::require(!over, "no error is reported after close");
-    caps::test::require(why.find('\n') == why.npos, "the error is a single line");
+    caps::test::require(why.find('\n') == why.npos,
+                        "the error is a single line");
   };
   events.closed = [&] { over = true; };
   caps::wire_limits limits{payload_bytes, {}, 4 * payload_bytes};
@@ -84,9 +85,9 @@ void read_control_messages(std::unique_ptr<input_stream> stream) {
   caps::letterbox box{std::move(stream), payload_bytes};
   try {
     while (auto letter = box.take())
-      caps::test::require(letter->is_object(), "a control message is a JSON object");
-  } catch (const caps::error&) {
-  }
+      caps::test::require(letter->is_object(),
+                          "a control message is a JSON object");
+  } catch (const caps::error&) {}
 }
 
 } // namespace

@@ -9,8 +9,8 @@ namespace caps::test {
 void require(bool holds, std::string_view what) {
   if (holds)
     return;
-  std::fprintf(stderr, "invariant violated: %.*s\n", static_cast<int>(what.size()),
-               what.data());
+  std::fprintf(stderr, "invariant violated: %.*s\n",
+               static_cast<int>(what.size()), what.data());
   std::abort();
 }
 

@@ -2,8 +2,8 @@
 // two bytes select the word size and base. The rest is round-tripped, and also
 // decoded directly.
 
-#include "models/errors.hpp"
-#include "runtime/run_file/stored_snapshot.hpp"
+#include "models/base/errors.hpp"
+#include "runtime/recording/format/stored_snapshot.hpp"
 #include "tests/fuzz/fuzzer.hpp"
 
 #include <string>
@@ -18,18 +18,17 @@ void caps::test::fuzz(std::string_view input) {
   if (based)
     base.assign(bytes.rbegin(), bytes.rend());
   auto packed = delta_encode(bytes, base, word);
-  auto again = delta_decode(std::as_bytes(std::span{packed}), base, word, bytes_max);
+  auto again
+    = delta_decode(std::as_bytes(std::span{packed}), base, word, bytes_max);
   require(again == input, "the delta codec round-trips");
   auto how_far = distance(bytes, base, word);
   require(how_far >= 0 && how_far <= 1, "the distance is in [0, 1]");
   try {
     delta_decode(bytes, base, word, bytes_max);
-  } catch (const error&) {
-  }
+  } catch (const error&) {}
   try {
     auto x = parse_snapshot_encoding(input);
     require(parse_snapshot_encoding(x.text()).text() == x.text(),
             "an encoding name round-trips");
-  } catch (const error&) {
-  }
+  } catch (const error&) {}
 }

@@ -1,13 +1,13 @@
 // Fuzzes the recording reader. The input describes mutations of a valid
 // recording, which is then opened, inspected with the debugger and verified.
 
-#include "models/errors.hpp"
-#include "runtime/recording/verify.hpp"
-#include "runtime/replay/session.hpp"
-#include "runtime/replay/snapshot_states.hpp"
-#include "runtime/run_file/recording_file.hpp"
+#include "models/base/errors.hpp"
+#include "runtime/recording/debugger/session.hpp"
+#include "runtime/recording/debugger/snapshot_states.hpp"
+#include "runtime/recording/format/recording_file.hpp"
+#include "runtime/recording/store/verify.hpp"
 #include "tests/fuzz/fuzzer.hpp"
-#include "tests/runtime/replay/made_recording.hpp"
+#include "tests/runtime/recording/debugger/synthetic_recording.hpp"
 
 namespace {
 
@@ -36,17 +36,16 @@ std::string damaged(std::string recording, std::string_view input) {
   while (!input.empty() && !recording.empty()) {
     auto at = take_number(input, 3) % recording.size();
     auto by = caps::test::choose(input, 256);
-    recording[at] = static_cast<char>(
-      static_cast<unsigned char>(recording[at]) + by);
+    recording[at]
+      = static_cast<char>(static_cast<unsigned char>(recording[at]) + by);
   }
   return recording;
 }
 
 constexpr const char* lines[]
-  = {"where",         "nodes",          "show 0",     "step 5",
-     "back",          "why",            "messages",   "goto end",
-     "show 1 a",      "when 0",         "diff 0 1",   "print count(*)",
-     "until loss > 0", "print test_loss"};
+  = {"where",    "nodes",          "show 0",         "step 5",         "back",
+     "why",      "messages",       "goto end",       "show 1 a",       "when 0",
+     "diff 0 1", "print count(*)", "until loss > 0", "print test_loss"};
 
 } // namespace
 
@@ -63,10 +62,8 @@ void caps::test::fuzz(std::string_view input) {
     for (auto line : lines) {
       try {
         walk.execute(line);
-      } catch (const error&) {
-      }
+      } catch (const error&) {}
     }
     verify(recording);
-  } catch (const error&) {
-  }
+  } catch (const error&) {}
 }

@@ -1,11 +1,11 @@
 // Fuzzes debugger commands and event conditions on a valid recording.
 
-#include "models/errors.hpp"
-#include "runtime/replay/session.hpp"
-#include "runtime/replay/snapshot_states.hpp"
-#include "runtime/run_file/recording_file.hpp"
+#include "models/base/errors.hpp"
+#include "runtime/recording/debugger/session.hpp"
+#include "runtime/recording/debugger/snapshot_states.hpp"
+#include "runtime/recording/format/recording_file.hpp"
 #include "tests/fuzz/fuzzer.hpp"
-#include "tests/runtime/replay/made_recording.hpp"
+#include "tests/runtime/recording/debugger/synthetic_recording.hpp"
 
 namespace {
 
@@ -44,7 +44,6 @@ void caps::test::fuzz(std::string_view input) {
     try {
       walk.completions(line);
       walk.execute(line);
-    } catch (const error&) {
-    }
+    } catch (const error&) {}
   }
 }

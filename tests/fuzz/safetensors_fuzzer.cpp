@@ -1,7 +1,7 @@
 // Fuzzes the safetensors reader. Accepted files must round-trip.
 
-#include "models/checkpoint/safetensors.hpp"
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
+#include "models/io/safetensors.hpp"
 #include "tests/fuzz/fuzzer.hpp"
 #include "tests/support/files.hpp"
 

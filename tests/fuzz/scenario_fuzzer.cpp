@@ -1,8 +1,8 @@
 // Fuzzes the scenario parser. Accepted scenarios must round-trip through
 // `to_toml`.
 
-#include "models/errors.hpp"
-#include "runtime/components/components.hpp"
+#include "models/base/errors.hpp"
+#include "runtime/scenario/plugin/components.hpp"
 #include "runtime/scenario/reader.hpp"
 #include "runtime/scenario/writer.hpp"
 #include "tests/fuzz/fuzzer.hpp"

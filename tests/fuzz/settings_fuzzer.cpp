@@ -1,7 +1,7 @@
 // Fuzzes --set overrides, one per input line.
 
-#include "models/errors.hpp"
-#include "runtime/components/components.hpp"
+#include "models/base/errors.hpp"
+#include "runtime/scenario/plugin/components.hpp"
 #include "runtime/scenario/reader.hpp"
 #include "tests/fuzz/fuzzer.hpp"
 
@@ -22,6 +22,5 @@ void caps::test::fuzz(std::string_view input) {
   try {
     parse_scenario("name = \"small\"\nnodes.count = 3\n", "input", settings,
                    known);
-  } catch (const error&) {
-  }
+  } catch (const error&) {}
 }

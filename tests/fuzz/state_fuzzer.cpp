@@ -1,11 +1,11 @@
 // Fuzzes the restoring of component state from a snapshot archive.
 
-#include "models/checkpoint/state_archive.hpp"
+#include "models/base/errors.hpp"
+#include "models/base/random_stream.hpp"
 #include "models/data/sampler.hpp"
-#include "models/errors.hpp"
-#include "models/random_state.hpp"
-#include "models/random_stream.hpp"
-#include "models/state_values.hpp"
+#include "models/io/state_archive.hpp"
+#include "models/tensor/random_state.hpp"
+#include "models/tensor/state_values.hpp"
 #include "tests/fuzz/fuzzer.hpp"
 #include "tests/support/files.hpp"
 
@@ -61,6 +61,5 @@ void caps::test::fuzz(std::string_view input) {
       x.visit_state(reader);
     }
     reader.finish();
-  } catch (const error&) {
-  }
+  } catch (const error&) {}
 }

@@ -3,7 +3,7 @@
 // format changes.
 
 #include "messages/types.hpp"
-#include "runtime/wire/wire_frame.hpp"
+#include "runtime/cluster/transport/wire_frame.hpp"
 #include "tests/messages/samples.hpp"
 #include "tests/support/files.hpp"
 
@@ -37,7 +37,9 @@ void write_sample(caps::test::system_fixture& in,
                   const std::filesystem::path& frames) {
   using type = typename caf::type_by_id<ids::begin + I>::type;
   const caps::test::sample_actors none;
-  if constexpr (requires { caps::test::sample(caps::test::of<type>{}, none); }) {
+  if constexpr (requires {
+                  caps::test::sample(caps::test::of<type>{}, none);
+                }) {
     auto message = in.write(caps::test::sample(caps::test::of<type>{}, none));
     // The fuzzer's first byte chooses the type.
     std::string input(1, static_cast<char>(I));
@@ -52,10 +54,9 @@ void write_sample(caps::test::system_fixture& in,
       rest.remove_prefix(end == rest.npos ? rest.size() : end + 1);
     }
     caps::test::write_text(folder / name, input);
-    caps::test::write_text(
-      frames / name,
-      framed(in, caf::make_message(
-                   caps::test::sample(caps::test::of<type>{}, none))));
+    caps::test::write_text(frames / name,
+                           framed(in, caf::make_message(caps::test::sample(
+                                        caps::test::of<type>{}, none))));
   }
 }
 

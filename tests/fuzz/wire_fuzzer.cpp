@@ -3,13 +3,13 @@
 // would.
 
 #include "actors/node/payload_tensor.hpp"
-#include "actors/protocols/compressed_payload.hpp"
+#include "actors/protocols/base/compressed_payload.hpp"
 #include "messages/actors.hpp"
 #include "messages/compressed.hpp"
 #include "messages/tensor_payload.hpp"
 #include "messages/types.hpp"
 #include "messages/with_buffers.hpp"
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 #include "tests/fuzz/fuzzer.hpp"
 #include "tests/messages/support.hpp"
 
@@ -27,8 +27,7 @@ void unpack(const caps::compressed_payload& x) {
   auto target = at::zeros({10});
   try {
     caps::decompress(caps::to_compressed(x, 10, at::kFloat), target);
-  } catch (const caps::error&) {
-  }
+  } catch (const caps::error&) {}
 }
 
 template <class T>
@@ -38,9 +37,9 @@ void take(caps::test::system_fixture& in, const wire_bytes& input) {
     return;
   auto written = in.write(x);
   T again;
-  caps::test::require(!in.read(written, again), "a serialized message can be deserialized");
-  caps::test::require(in.write(again) == written,
-                      "the message round-trips");
+  caps::test::require(!in.read(written, again),
+                      "a serialized message can be deserialized");
+  caps::test::require(in.write(again) == written, "the message round-trips");
   if constexpr (requires { x.weights.storage(); })
     caps::to_tensor(x.weights);
   if constexpr (requires { unpack(x.content); })

@@ -1,7 +1,7 @@
 # Knows no LibTorch: starts in milliseconds.
 caps_test_program(tests_messages LINK caps::messages)
 
-caps_test(PROGRAM tests_messages FILE byte_pieces_test.cpp)
+caps_test(PROGRAM tests_messages FILE payload_chunks_test.cpp)
 caps_test(PROGRAM tests_messages FILE error_code_test.cpp)
 caps_test(PROGRAM tests_messages FILE tensor_payload_test.cpp)
 caps_test(PROGRAM tests_messages FILE types_test.cpp)

@@ -494,11 +494,11 @@ inline node_view sample(of<node_view>, const sample_actors& actors) {
 }
 
 inline auto fields(const node_view& x) {
-  const auto& [number, from_step, live_nodes, in, out, self_weight, reset_peers, begins,
-               ends, donor, receivers]
+  const auto& [number, from_step, live_nodes, in, out, self_weight, reset_peers,
+               begins, ends, donor, receivers]
     = x;
-  return std::tuple{number, from_step,   live_nodes,   fields(in),
-                    out,    self_weight, reset_peers,  begins,
+  return std::tuple{number, from_step,   live_nodes,  fields(in),
+                    out,    self_weight, reset_peers, begins,
                     ends,   donor,       receivers};
 }
 

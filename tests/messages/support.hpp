@@ -31,7 +31,8 @@ struct system_fixture {
     wire_bytes result;
     caf::binary_serializer sink{system, result};
     if (auto problem = sink(x))
-      throw std::runtime_error("cannot serialize: " + describe(system, problem));
+      throw std::runtime_error("cannot serialize: "
+                               + describe(system, problem));
     return result;
   }
 

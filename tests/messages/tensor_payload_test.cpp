@@ -88,7 +88,7 @@ struct payload_fixture : caps::test::system_fixture {
   }
 
   void check_rejected(const wire_bytes& bytes, error_code code,
-                     const std::string& text) {
+                      const std::string& text) {
     auto problem = read_error(bytes);
     CHECK(to_string(code_of(problem)) == to_string(code));
     CHECK(caps::describe(system, problem) == text);
@@ -189,12 +189,13 @@ TEST_CASE_METHOD(payload_fixture, "a truncated payload is rejected",
   }
 }
 
-TEST_CASE_METHOD(payload_fixture, "a payload's size is checked before allocation",
+TEST_CASE_METHOD(payload_fixture,
+                 "a payload's size is checked before allocation",
                  "[tensor_payload]") {
   // The header declares 512 MiB, but only 16 bytes follow.
   check_rejected(header(float32, {1 << 27}, 1 << 29).zeros(16).out,
-                error_code::truncated_payload,
-                "payload of 536870912 bytes, only 16 have arrived");
+                 error_code::truncated_payload,
+                 "payload of 536870912 bytes, only 16 have arrived");
 }
 
 TEST_CASE_METHOD(payload_fixture, "a payload above the limit is refused",
@@ -203,52 +204,55 @@ TEST_CASE_METHOD(payload_fixture, "a payload above the limit is refused",
   tensor_payload x;
   CHECK_FALSE(read(header(float32, {4}, 16).zeros(16).out, x));
   check_rejected(header(float32, {5}, 20).zeros(20).out,
-                error_code::oversized_payload,
-                "payload of 20 bytes exceeds the limit of 16");
+                 error_code::oversized_payload,
+                 "payload of 20 bytes exceeds the limit of 16");
 }
 
 TEST_CASE_METHOD(payload_fixture, "an unknown element type is refused",
                  "[tensor_payload]") {
   auto type = GENERATE(6, 17, 255);
   check_rejected(header(type, {2}, 8).zeros(8).out,
-                error_code::malformed_payload,
-                fmt::format("payload of unknown element type {}", type));
+                 error_code::malformed_payload,
+                 fmt::format("payload of unknown element type {}", type));
 }
 
 TEST_CASE_METHOD(payload_fixture, "too many dimensions are refused",
                  "[tensor_payload]") {
   std::vector<int64_t> extents(caps::payload_rank_max + 1, 1);
   check_rejected(header(float32, extents, 4).zeros(4).out,
-                error_code::malformed_payload,
-                "payload of 9 dimensions, at most 8 are allowed");
+                 error_code::malformed_payload,
+                 "payload of 9 dimensions, at most 8 are allowed");
 }
 
-TEST_CASE_METHOD(payload_fixture, "negative and overflowing extents are rejected",
+TEST_CASE_METHOD(payload_fixture,
+                 "negative and overflowing extents are rejected",
                  "[tensor_payload]") {
   check_rejected(header(float32, {3, -1}, 12).zeros(12).out,
-                error_code::malformed_payload, "payload with negative extent -1");
+                 error_code::malformed_payload,
+                 "payload with negative extent -1");
   auto overflow = "payload whose shape has more than 2^64 bytes";
   auto most = std::numeric_limits<int64_t>::max();
   check_rejected(header(float64, {most, 2}, 16).zeros(16).out,
-                error_code::malformed_payload, overflow);
+                 error_code::malformed_payload, overflow);
   // 2^32 * 2^32 elements are 0 modulo 2^64.
   auto root = int64_t{1} << 32;
   check_rejected(header(4, {root, root}, 0).out, error_code::malformed_payload,
-                overflow);
+                 overflow);
 }
 
 TEST_CASE_METHOD(payload_fixture,
                  "bytes that do not match the shape are refused",
                  "[tensor_payload]") {
   check_rejected(header(float32, {2, 2}, 12).zeros(12).out,
-                error_code::malformed_payload,
-                "payload of shape [2, 2] declares 12 bytes, expected 16");
+                 error_code::malformed_payload,
+                 "payload of shape [2, 2] declares 12 bytes, expected 16");
   check_rejected(header(float32, {2, 2}, 17).zeros(17).out,
-                error_code::malformed_payload,
-                "payload of shape [2, 2] declares 17 bytes, expected 16");
+                 error_code::malformed_payload,
+                 "payload of shape [2, 2] declares 17 bytes, expected 16");
 }
 
-TEST_CASE_METHOD(payload_fixture, "random corruption never crashes the payload reader",
+TEST_CASE_METHOD(payload_fixture,
+                 "random corruption never crashes the payload reader",
                  "[tensor_payload]") {
   payload_limit limit{1 << 16};
   auto whole = write(floats({2, 3}, {1, 2, 3, 4, 5, 6}));

@@ -85,7 +85,8 @@ struct types_fixture : caps::test::system_fixture {
 
 } // namespace
 
-TEST_CASE_METHOD(types_fixture, "every message type round-trips through serialization",
+TEST_CASE_METHOD(types_fixture,
+                 "every message type round-trips through serialization",
                  "[types]") {
   caps::test::for_each_message_type(
     [this]<class T>(of<T>) { check_type<T>(); });

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Trains LeNet-5 on Fashion-MNIST with the layer freezing rule of CaPS-Learn.
 
-The defaults are those of scenarios/seeds/caps/lenet5/caps_published.toml. The
+The defaults are those of scenarios/reproductions/caps/lenet5/caps_published.toml. The
 threshold is constant, because its first adjustment is due after five epochs.
 """
 

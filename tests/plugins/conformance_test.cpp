@@ -8,9 +8,9 @@
 #include <cstdlib>
 #include <sstream>
 
+using caps::test::cli_sandbox;
 using caps::test::process_options;
 using caps::test::process_result;
-using caps::test::cli_sandbox;
 
 namespace {
 
@@ -101,7 +101,8 @@ TEST_CASE("a protocol that requires ideal links fails conformance",
   CHECK_THAT(again.err, contains("message from the wrong step"));
 }
 
-TEST_CASE("a nondeterministic, undocumented protocol fails conformance", "[conformance]") {
+TEST_CASE("a nondeterministic, undocumented protocol fails conformance",
+          "[conformance]") {
   cli_sandbox sandbox;
   auto got = conform(sandbox, "careless");
   CHECK(got.code == 1);
@@ -127,7 +128,8 @@ TEST_CASE("a nondeterministic, undocumented protocol fails conformance", "[confo
              starts_with("caps_runtime list protocols --plugin /"));
 }
 
-TEST_CASE("a protocol with incomplete snapshots fails conformance", "[conformance]") {
+TEST_CASE("a protocol with incomplete snapshots fails conformance",
+          "[conformance]") {
   cli_sandbox sandbox;
   auto got = conform(sandbox, "forgetful");
   CHECK(got.code == 1);
@@ -152,27 +154,31 @@ TEST_CASE("a protocol with incomplete snapshots fails conformance", "[conformanc
   CHECK(again.code == 1);
   CHECK_THAT(again.out, contains("differs"));
   // The check is skipped if the protocol declares no snapshot support.
-  got
-    = conform(sandbox, "forgetful", {"--force", "--set", "protocol.admits=true"});
+  got = conform(sandbox, "forgetful",
+                {"--force", "--set", "protocol.admits=true"});
   CHECK(got.code == 0);
   CHECK(results(got.out)["resume from a snapshot"] == "-");
   CHECK_THAT(got.out, contains("cannot snapshot protocol 'forgetful'"));
 }
 
-TEST_CASE("the suite survives protocols that crash, throw or hang", "[conformance]") {
+TEST_CASE("the suite survives protocols that crash, throw or hang",
+          "[conformance]") {
   cli_sandbox sandbox;
   auto got = conform(sandbox, "naive", {"--set", "protocol.fault=segfault"},
                      with_plain_signals());
   CHECK(got.code == 1);
   CHECK(results(got.out).size() == 16);
   CHECK_THAT(got.out, contains("killed by signal 11"));
-  got = conform(sandbox, "naive", {"--force", "--set", "protocol.fault=throws"});
+  got
+    = conform(sandbox, "naive", {"--force", "--set", "protocol.fault=throws"});
   CHECK(results(got.out)["ideal links"] == "FAIL");
   CHECK_THAT(got.out, contains("injected failure"));
-  got = conform(sandbox, "naive", {"--force", "--set", "protocol.fault=silent"});
+  got
+    = conform(sandbox, "naive", {"--force", "--set", "protocol.fault=silent"});
   CHECK(results(got.out)["ideal links"] == "FAIL");
   CHECK(results(got.out)["lossy links"] == "FAIL");
-  CHECK_THAT(got.out, contains("the run is deadlocked: no node reports a pending wait"));
+  CHECK_THAT(got.out,
+             contains("the run is deadlocked: no node reports a pending wait"));
   got = conform(sandbox, "naive",
                 {"--force", "--limit", "1", "--set", "protocol.fault=endless"});
   CHECK(results(got.out)["ideal links"] == "FAIL");

@@ -8,10 +8,10 @@
 
 #include <algorithm>
 
+using caps::test::cli_sandbox;
 using caps::test::csv_without;
 using caps::test::process_result;
 using caps::test::read_text;
-using caps::test::cli_sandbox;
 
 namespace {
 
@@ -35,7 +35,8 @@ const std::string far = "model.device=privateuseone";
 
 } // namespace
 
-TEST_CASE("a device run produces the same output as a CPU run", "[far_device]") {
+TEST_CASE("a device run produces the same output as a CPU run",
+          "[far_device]") {
   using settings = std::vector<std::string>;
   auto more = GENERATE(
     settings{"optimizer.name=adam"},
@@ -62,14 +63,16 @@ TEST_CASE("a device run produces the same output as a CPU run", "[far_device]") 
     INFO(other);
     for (auto node : {"0", "1", "2"}) {
       auto name = std::string{node} + ".safetensors";
-      CHECK(read_text(sandbox / "here" / name) == read_text(sandbox / other / name));
+      CHECK(read_text(sandbox / "here" / name)
+            == read_text(sandbox / other / name));
     }
     CHECK(csv_without(sandbox / "here" / "metrics.csv", "wall_time")
           == csv_without(sandbox / other / "metrics.csv", "wall_time"));
   }
 }
 
-TEST_CASE("multiple processes on one device produce the same weights", "[far_device]") {
+TEST_CASE("multiple processes on one device produce the same weights",
+          "[far_device]") {
   cli_sandbox sandbox;
   auto one = train(sandbox, "one", {far});
   REQUIRE(one.code == 0);
@@ -77,15 +80,16 @@ TEST_CASE("multiple processes on one device produce the same weights", "[far_dev
   CHECK(three.err == "");
   REQUIRE(three.code == 0);
   for (auto node : {"0.safetensors", "1.safetensors", "2.safetensors"})
-    CHECK(read_text(sandbox / "one" / node) == read_text(sandbox / "three" / node));
+    CHECK(read_text(sandbox / "one" / node)
+          == read_text(sandbox / "three" / node));
 }
 
 TEST_CASE("the recording of a device run replays", "[far_device]") {
   cli_sandbox sandbox;
   auto run = train(sandbox, "out", {far, "recording.level=payloads"});
   REQUIRE(run.code == 0);
-  auto asked
-    = sandbox.caps({"replay", "--verify", "out/run.caps", "--plugin", far_plugin});
+  auto asked = sandbox.caps(
+    {"replay", "--verify", "out/run.caps", "--plugin", far_plugin});
   CHECK(asked.err == "");
   CHECK(asked.code == 0);
 }

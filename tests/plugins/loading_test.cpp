@@ -8,11 +8,11 @@
 
 #include <filesystem>
 
+using caps::test::cli_sandbox;
 using caps::test::process_options;
 using caps::test::process_result;
 using caps::test::read_text;
 using caps::test::tiny_scenario;
-using caps::test::cli_sandbox;
 using caps::test::write_text;
 
 namespace {
@@ -42,17 +42,19 @@ TEST_CASE("files that are not plugins are rejected", "[loading]") {
     return sandbox.caps({"list", "models", "--plugin", file});
   };
   check_rejected(load("none.so"), "plugin none.so cannot be read: No such file "
-                                 "or directory");
-  check_rejected(load("."), "plugin . is not a regular file, expected a shared library");
+                                  "or directory");
+  check_rejected(load("."),
+                 "plugin . is not a regular file, expected a shared library");
   mkfifo((sandbox / "pipe.so").c_str(), 0600);
-  check_rejected(load("pipe.so"),
-                "plugin pipe.so is not a regular file, expected a shared library");
+  check_rejected(
+    load("pipe.so"),
+    "plugin pipe.so is not a regular file, expected a shared library");
   check_rejected(load("scenario.toml"),
-                "plugin scenario.toml is not a shared library");
+                 "plugin scenario.toml is not a shared library");
   write_text(sandbox / "empty.so", "");
   check_rejected(load("empty.so"), "plugin empty.so is not a shared library");
   write_text(sandbox / "short.so", "\x7f"
-                                "ELF and nothing else");
+                                   "ELF and nothing else");
   check_rejected(load("short.so"), "plugin short.so is truncated");
   auto whole = read_text(plugin("fails_to_register"));
   // Truncate the loadable segments; the trailing debug symbols are optional.
@@ -64,49 +66,53 @@ TEST_CASE("files that are not plugins are rejected", "[loading]") {
   auto other = whole;
   other[16] = 1; // an object file
   write_text(sandbox / "other.so", other);
-  check_rejected(load("other.so"),
-                "plugin other.so is not a shared library for this architecture");
+  check_rejected(
+    load("other.so"),
+    "plugin other.so is not a shared library for this architecture");
   // A valid shared library without the ABI marker.
   other = whole;
   for (size_t i; (i = other.find("caps plugin abi")) != std::string::npos;)
     other[i] = 'C';
   write_text(sandbox / "other.so", other);
-  check_rejected(load("other.so"), "plugin other.so has no entry point caps_plugin(); define it with CAPS_PLUGIN");
+  check_rejected(load("other.so"), "plugin other.so has no entry point "
+                                   "caps_plugin(); define it with CAPS_PLUGIN");
 }
 
-TEST_CASE("a plugin for another version is rejected before loading", "[loading]") {
+TEST_CASE("a plugin for another version is rejected before loading",
+          "[loading]") {
   auto file = plugin("other_version");
   check_rejected(list_with(file),
-                "plugin " + file
-                  + " has an incompatible ABI (caps is 0.0.1 in the plugin and 0.1.0 in the runtime); rebuild it for this runtime");
+                 "plugin " + file
+                   + " has an incompatible ABI (caps is 0.0.1 in the plugin "
+                     "and 0.1.0 in the runtime); rebuild it for this runtime");
 }
 
 TEST_CASE("a plugin with missing symbols is rejected", "[loading]") {
   auto file = plugin("missing_function");
   check_rejected(list_with(file),
-                "plugin " + file
-                  + " cannot be loaded: undefined symbol: caps::removed(char "
-                    "const*, double)");
+                 "plugin " + file
+                   + " cannot be loaded: undefined symbol: caps::removed(char "
+                     "const*, double)");
   file = plugin("no_entry");
   check_rejected(list_with(file), "plugin " + file
-                                   + " cannot be loaded: undefined symbol: "
-                                     "caps_plugin");
+                                    + " cannot be loaded: undefined symbol: "
+                                      "caps_plugin");
 }
 
 TEST_CASE("a plugin that fails to register is rejected", "[loading]") {
   auto file = plugin("fails_to_register");
   auto fails = "plugin " + file + " failed to register its components";
   check_rejected(list_with(file, "twice"),
-                fails + ": optimizer 'twin' is registered twice");
+                 fails + ": optimizer 'twin' is registered twice");
   check_rejected(list_with(file, "taken"),
-                fails + ": protocol 'dsgd' is registered twice");
+                 fails + ": protocol 'dsgd' is registered twice");
   check_rejected(list_with(file, "message"),
-                fails
-                  + ": message type 'caps::tensor_payload' is registered "
-                    "twice");
+                 fails
+                   + ": message type 'caps::tensor_payload' is registered "
+                     "twice");
   check_rejected(list_with(file, "throws"), fails + ": injected failure");
   check_rejected(list_with(file, "throws a number"),
-                fails + ": unknown exception");
+                 fails + ": unknown exception");
 }
 
 TEST_CASE("list includes the components of a plugin", "[loading]") {
@@ -148,11 +154,11 @@ TEST_CASE("plugin paths are relative to the scenario file", "[loading]") {
   }
   // A plugin named in both places is loaded once.
   write_text(sandbox / "scenario.toml", tiny_scenario + use
-                                       + "[plugins]\nload = "
-                                         "[\"base/lib/twin.so\"]\n");
-  CHECK(
-    sandbox.caps({"check", "scenario.toml", "--plugin", "base/lib/twin.so"}).code
-    == 0);
+                                          + "[plugins]\nload = "
+                                            "[\"base/lib/twin.so\"]\n");
+  CHECK(sandbox.caps({"check", "scenario.toml", "--plugin", "base/lib/twin.so"})
+          .code
+        == 0);
   CHECK(sandbox.train({"--force", "--processes", "2"}).code == 0);
 }
 
@@ -170,7 +176,8 @@ TEST_CASE("errors in [plugins] include their location", "[loading]") {
 }
 
 TEST_CASE("a recording never loads a plugin without consent", "[loading]") {
-  cli_sandbox sandbox{tiny_scenario + "[optimizer]\nname = \"twin\"\nlr = 0.01\n"};
+  cli_sandbox sandbox{tiny_scenario
+                      + "[optimizer]\nname = \"twin\"\nlr = 0.01\n"};
   auto file = plugin("fails_to_register");
   REQUIRE(sandbox.train({"--plugin", file, "--record", "events"}).code == 0);
   const std::string recording = "out/run.caps";
@@ -178,10 +185,11 @@ TEST_CASE("a recording never loads a plugin without consent", "[loading]") {
     {"replay", recording, "--verify"},
     {"fork", recording, "--at", "5", "--out", "fork", "--force", "--quiet"}};
   for (auto command : commands) {
-    check_rejected(sandbox.caps(command),
-                  recording + ": loading the required plugin " + file
-                    + " would execute its code; if you trust its source, pass --plugin "
-                    + file + ", or --trust to load everything the recording names");
+    check_rejected(
+      sandbox.caps(command),
+      recording + ": loading the required plugin " + file
+        + " would execute its code; if you trust its source, pass --plugin "
+        + file + ", or --trust to load everything the recording names");
     command.insert(command.end(), {"--plugin", file});
     CHECK(sandbox.caps(command).code == 0);
     command.resize(command.size() - 2);

@@ -4,7 +4,7 @@
 #include "tests/support/far_memory.hpp"
 #include "tests/support/far_sharing.hpp"
 
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 
 #include <ATen/EmptyTensor.h>
 #if __has_include(<ATen/detail/PrivateUse1HooksInterface.h>)
@@ -174,7 +174,8 @@ at::Tensor copy_from(const at::Tensor& from, const at::Tensor& to, bool) {
 
 at::Tensor copy_from_and_resize(const at::Tensor& from, const at::Tensor& to) {
   if (to.sizes() != from.sizes()) {
-    TORCH_CHECK(to.numel() == 0, "the far device can resize only empty tensors");
+    TORCH_CHECK(to.numel() == 0,
+                "the far device can resize only empty tensors");
     auto fresh = at::empty_like(from, from.options().device(far_device));
     to.unsafeGetTensorImpl()->set_storage_keep_dtype(fresh.storage());
     to.unsafeGetTensorImpl()->set_sizes_contiguous(from.sizes());
@@ -208,8 +209,8 @@ at::Tensor convolution(const at::Tensor& input, const at::Tensor& weight,
   c10::optional<at::Tensor> here;
   if (bias && bias->defined())
     here = host_read(*bias);
-  return at::convolution(host_read(input), host_read(weight), here, stride, padding,
-                         dilation, transposed, output_padding, groups)
+  return at::convolution(host_read(input), host_read(weight), here, stride,
+                         padding, dilation, transposed, output_padding, groups)
     .to(far_device);
 }
 
@@ -223,8 +224,9 @@ convolution_backward(const at::Tensor& gradient, const at::Tensor& input,
   std::array biases{weight.size(transposed ? 1 : 0)
                     * (transposed ? groups : 1)};
   auto [x, y, z] = at::convolution_backward(
-    host_read(gradient), host_read(input), host_read(weight), at::IntArrayRef{biases}, stride,
-    padding, dilation, transposed, output_padding, groups, wanted);
+    host_read(gradient), host_read(input), host_read(weight),
+    at::IntArrayRef{biases}, stride, padding, dilation, transposed,
+    output_padding, groups, wanted);
   auto there
     = [](const at::Tensor& t) { return t.defined() ? t.to(far_device) : t; };
   return {there(x), there(y), there(z)};
@@ -246,9 +248,9 @@ batch_norm(const at::Tensor& input, const c10::optional<at::Tensor>& weight,
     return x && x->defined() && training ? c10::make_optional(host_write(*x))
                                          : here(x);
   };
-  auto [x, y, z]
-    = at::native_batch_norm(host_read(input), here(weight), here(bias), kept(mean),
-                            kept(variance), training, momentum, eps);
+  auto [x, y, z] = at::native_batch_norm(host_read(input), here(weight),
+                                         here(bias), kept(mean), kept(variance),
+                                         training, momentum, eps);
   return {x.to(far_device), y.to(far_device), z.to(far_device)};
 }
 

@@ -3,8 +3,8 @@
 #include "tests/support/far_device.hpp"
 #include "tests/support/far_memory.hpp"
 
-#include "models/device/kernel_source.hpp"
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
+#include "models/kernels/device/kernel_source.hpp"
 
 #include <dlfcn.h>
 #include <unistd.h>

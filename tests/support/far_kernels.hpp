@@ -1,6 +1,6 @@
 #pragma once
 
-#include "models/device/kernels.hpp"
+#include "models/kernels/device/kernels.hpp"
 
 #include <memory>
 

@@ -33,7 +33,9 @@ public:
 
   /// Records an access to this address by the current stream.
   void read(const void* x) { order_.read(current_stream(), allocation_at(x)); }
-  void write(const void* x) { order_.write(current_stream(), allocation_at(x)); }
+  void write(const void* x) {
+    order_.write(current_stream(), allocation_at(x));
+  }
 
   /// Returns the race detector. Operations run immediately, so missing
   /// synchronization would otherwise go unnoticed.

@@ -3,7 +3,7 @@
 #include "tests/support/far_device.hpp"
 #include "tests/support/far_memory.hpp"
 
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 
 #include <ATen/ops/empty.h>
 
@@ -68,7 +68,7 @@ public:
       at::empty({bytes}, at::device(device).dtype(at::kByte))};
     const auto& memory = far_memory::instance();
     far_ipc_handle place{::getpid(), memory.file(),
-                    memory.offset_of(result.memory.data_ptr())};
+                         memory.offset_of(result.memory.data_ptr())};
     static_assert(sizeof place <= sizeof result.name);
     std::memcpy(result.name.data(), &place, sizeof place);
     return result;

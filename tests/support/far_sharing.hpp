@@ -1,6 +1,6 @@
 #pragma once
 
-#include "models/device/shared_memory.hpp"
+#include "models/kernels/device/shared_memory.hpp"
 
 #include <cstdint>
 #include <memory>

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "models/errors.hpp"
-#include "models/options.hpp"
+#include "models/base/errors.hpp"
+#include "models/base/options.hpp"
 
 #include <map>
 #include <set>
@@ -11,9 +11,9 @@
 
 namespace caps::test {
 
-using option_value = std::variant<bool, int64_t, double, std::string,
-                                  std::vector<int64_t>, std::vector<double>,
-                                  std::vector<std::string>>;
+using option_value
+  = std::variant<bool, int64_t, double, std::string, std::vector<int64_t>,
+                 std::vector<double>, std::vector<std::string>>;
 
 using option_values = std::map<std::string, option_value, std::less<>>;
 

@@ -146,7 +146,8 @@ TEST_CASE(
   CHECK_FALSE(x.scheduler().run_one());
 }
 
-TEST_CASE("the clock advances to the next scheduled message", "[virtual_scheduler]") {
+TEST_CASE("the clock advances to the next scheduled message",
+          "[virtual_scheduler]") {
   numbers seen;
   std::vector<std::chrono::nanoseconds> times;
   scheduler_fixture x;
@@ -177,8 +178,7 @@ TEST_CASE("the clock advances to the next scheduled message", "[virtual_schedule
                   std::logic_error);
 }
 
-TEST_CASE("an idle timeout fires once",
-          "[virtual_scheduler]") {
+TEST_CASE("an idle timeout fires once", "[virtual_scheduler]") {
   numbers seen;
   scheduler_fixture x;
   auto one = x.spawn([&](caf::event_based_actor* self) -> caf::behavior {
@@ -201,10 +201,11 @@ TEST_CASE("every request ends in a reply, an error or a timeout",
           "[virtual_scheduler]") {
   numbers read, seen;
   scheduler_fixture x;
-  auto unresponsive = x.spawn([](caf::event_based_actor* self) -> caf::behavior {
-    self->set_default_handler(caf::skip);
-    return {[](caf::ok_atom) {}};
-  });
+  auto unresponsive
+    = x.spawn([](caf::event_based_actor* self) -> caf::behavior {
+        self->set_default_handler(caf::skip);
+        return {[](caf::ok_atom) {}};
+      });
   auto leaving = x.spawn_reader(read);
   caf::anon_send(leaving, caf::ok_atom::value);
   x.spawn([&](caf::event_based_actor* self) -> caf::behavior {

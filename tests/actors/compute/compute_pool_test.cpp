@@ -25,7 +25,8 @@ TEST_CASE("a pool runs each job exactly once", "[compute_pool]") {
     REQUIRE(x == 1);
 }
 
-TEST_CASE("without pool threads, the waiting thread runs the jobs", "[compute_pool]") {
+TEST_CASE("without pool threads, the waiting thread runs the jobs",
+          "[compute_pool]") {
   compute_pool pool{0};
   std::set<std::thread::id> threads;
   auto work = [&] { threads.insert(std::this_thread::get_id()); };
@@ -67,7 +68,8 @@ TEST_CASE("jobs start in submission order", "[compute_pool]") {
   CHECK(order.size() == 20);
 }
 
-TEST_CASE("a pool rethrows a job's exception and keeps running", "[compute_pool]") {
+TEST_CASE("a pool rethrows a job's exception and keeps running",
+          "[compute_pool]") {
   auto threads = GENERATE(size_t{0}, size_t{2});
   compute_pool pool{threads};
   auto bad = pool.submit([] { throw std::runtime_error("no"); });
@@ -104,8 +106,7 @@ TEST_CASE("a shared object can be submitted as a job", "[compute_pool]") {
   }
 }
 
-TEST_CASE("a finished job has released its captures",
-          "[compute_pool]") {
+TEST_CASE("a finished job has released its captures", "[compute_pool]") {
   auto threads = GENERATE(size_t{0}, size_t{2});
   compute_pool pool{threads};
   for (int i = 0; i < 200; ++i) {
@@ -140,8 +141,7 @@ TEST_CASE("a callback runs after its job, even if the job throws",
   CHECK(computed == 100);
 }
 
-TEST_CASE("destroying a pool drops queued jobs",
-          "[compute_pool]") {
+TEST_CASE("destroying a pool drops queued jobs", "[compute_pool]") {
   std::atomic<int> started = 0;
   {
     compute_pool pool{0};

@@ -120,8 +120,7 @@ private:
 
 } // namespace
 
-TEST_CASE("a stopped run waits while nodes keep reporting",
-          "[coordinator]") {
+TEST_CASE("a stopped run waits while nodes keep reporting", "[coordinator]") {
   stopped_run run;
   // A system suspend must not count against the nodes.
   run.sleep(1min);

@@ -41,8 +41,7 @@ node_snapshot end_of_epoch(node_id node, int64_t epoch) {
 
 } // namespace
 
-TEST_CASE("a late snapshot updates both node and edge metrics",
-          "[evaluator]") {
+TEST_CASE("a late snapshot updates both node and edge metrics", "[evaluator]") {
   latest_metrics seen;
   evaluator_state state;
   state.config.nodes = 2;

@@ -4,8 +4,8 @@
 #include "tests/support/catch.hpp"
 
 #include "actors/links/delay_injector.hpp"
-#include "models/errors.hpp"
-#include "models/time_trace.hpp"
+#include "models/base/errors.hpp"
+#include "models/base/time_trace.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
@@ -231,7 +231,8 @@ TEST_CASE("a bad trace names file and line", "[link]") {
   refuse("0.1\n\n-0.1", ":3: '-0.1' is not a valid duration");
   refuse("nan", ":1: 'nan' is not a valid duration");
   refuse("inf", ":1: 'inf'");
-  refuse("86401", ":1: '86401' is not a valid duration: expected a number of seconds from 0 to 86400");
+  refuse("86401", ":1: '86401' is not a valid duration: expected a number of "
+                  "seconds from 0 to 86400");
   refuse("# nothing\n\n", ":2: the file contains no durations");
   refuse("", ": cannot read the trace: the file is empty");
   CHECK_THROWS_WITH(caps::read_times("/nowhere/trace.csv"),
@@ -393,7 +394,8 @@ TEST_CASE("jitter reorders messages", "[link]") {
 }
 
 TEST_CASE("the injector drops, duplicates and reorders messages", "[link]") {
-  link_fixture x{{.drop = 0.2, .duplicate = 0.2, .reorder = 0.2, .reorder_delay = 1s}};
+  link_fixture x{
+    {.drop = 0.2, .duplicate = 0.2, .reorder = 0.2, .reorder_delay = 1s}};
   // The same traffic, without actors.
   auto expected = traffic_of(
     {.drop = 0.2, .duplicate = 0.2, .reorder = 0.2, .reorder_delay = 1s});
@@ -412,7 +414,8 @@ TEST_CASE("the injector drops, duplicates and reorders messages", "[link]") {
 
 TEST_CASE("injected delays are deterministic", "[link]") {
   auto run = [] {
-    link_fixture x{{.latency = 30ms, .jitter = 10ms, .bandwidth = 1e6, .drop = 0.1}};
+    link_fixture x{
+      {.latency = 30ms, .jitter = 10ms, .bandwidth = 1e6, .drop = 0.1}};
     for (int i = 0; i < 100; ++i) {
       x.send(i, static_cast<size_t>(100 * i));
       x.advance(1ms);

@@ -34,7 +34,8 @@ fault random_restarts() {
 
 } // namespace
 
-TEST_CASE("faults are ordered by time, then by declaration", "[fault_schedule]") {
+TEST_CASE("faults are ordered by time, then by declaration",
+          "[fault_schedule]") {
   fault_schedule all{{crash_of(2, 5s), crash_of(1, 3s), crash_of(0, 5s)}, 1};
   REQUIRE(all.next() == fault::duration{3s});
   CHECK(all.take().nodes.front() == 1);
@@ -47,7 +48,8 @@ TEST_CASE("faults are ordered by time, then by declaration", "[fault_schedule]")
 TEST_CASE("random faults are seeded and occur at the configured rate",
           "[fault_schedule]") {
   constexpr int count = 4000;
-  fault_schedule one{{random_restarts()}, 7}, same{{random_restarts()}, 7}, other{{random_restarts()}, 8};
+  fault_schedule one{{random_restarts()}, 7}, same{{random_restarts()}, 7},
+    other{{random_restarts()}, 8};
   std::map<node_id, int> fault_counts;
   fault::duration last{0};
   int differ = 0;

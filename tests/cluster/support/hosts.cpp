@@ -1,7 +1,7 @@
 #include "tests/cluster/support/hosts.hpp"
 
-#include "runtime/identity/identity.hpp"
-#include "runtime/wire/internet.hpp"
+#include "runtime/cluster/pki/identity.hpp"
+#include "runtime/cluster/transport/socket.hpp"
 
 #include <unistd.h>
 
@@ -9,8 +9,8 @@ namespace caps::test {
 
 host_cluster::host_cluster(std::string head, place head_prefix,
                            const std::string& scenario)
-  : sandbox_(scenario), head_(std::move(head)), head_prefix_(std::move(head_prefix)),
-    port_(free_port()) {
+  : sandbox_(scenario), head_(std::move(head)),
+    head_prefix_(std::move(head_prefix)), port_(free_port()) {
   make_cluster(sandbox_ / "cluster", "head");
 }
 
@@ -39,8 +39,8 @@ void host_cluster::add(const std::string& name, const place& where,
 void host_cluster::join(const std::string& name, const place& where,
                         const std::vector<std::string>& more) {
   std::vector<std::string> arguments{
-    "join",      endpoint{head_, port_}.text(), "--identity", name,
-    "--threads", "1"};
+    "join", endpoint{head_, port_}.text(), "--identity", name, "--threads",
+    "1"};
   arguments.insert(arguments.end(), more.begin(), more.end());
   process_options options;
   options.folder = sandbox_.path();
@@ -61,8 +61,8 @@ std::string host_cluster::said(const std::string& name) const {
 void host_cluster::write_hosts(
   const std::string& head,
   const std::map<std::string, std::string>& keys) const {
-  auto text = "listen = \"" + endpoint{head_, port_}.text() + "\"\n" + head
-              + "\n";
+  auto text
+    = "listen = \"" + endpoint{head_, port_}.text() + "\"\n" + head + "\n";
   for (const auto& [name, process] : hosts_) {
     text += "[[host]]\nname = \"" + name + "\"\n";
     if (auto i = keys.find(name); i != keys.end())
@@ -76,8 +76,8 @@ host_cluster::start(const std::vector<std::string>& more) {
   if (!exists(sandbox_ / "hosts.toml"))
     write_hosts();
   std::vector<std::string> arguments{
-    "--scenario", "scenario.toml", "--hosts",   "hosts.toml", "--out", "out",
-    "--force",    "--quiet",       "--threads", "1"};
+    "--scenario", "scenario.toml", "--hosts", "hosts.toml", "--out",
+    "out",        "--force",       "--quiet", "--threads",  "1"};
   arguments.insert(arguments.end(), more.begin(), more.end());
   process_options options;
   options.folder = sandbox_.path();

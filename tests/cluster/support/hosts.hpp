@@ -40,9 +40,7 @@ public:
     return hosts_.at(name)->running();
   }
 
-  pid_t pid_of(const std::string& name) const {
-    return hosts_.at(name)->pid();
-  }
+  pid_t pid_of(const std::string& name) const { return hosts_.at(name)->pid(); }
 
   /// Returns the standard error output of a host's `join` process.
   std::string said(const std::string& name) const;

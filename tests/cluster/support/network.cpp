@@ -59,8 +59,8 @@ network::network(size_t hosts) : hosts_(hosts) {
     auto host = name(std::to_string(i));
     auto port = "p" + std::to_string(i);
     run_checked("ip netns add " + host);
-    run_checked("ip link add eth0 netns " + host + " type veth peer name " + port
-         + " netns " + hub);
+    run_checked("ip link add eth0 netns " + host + " type veth peer name "
+                + port + " netns " + hub);
     run_checked(at_hub + "set " + port + " master b0");
     run_checked(at_hub + "set " + port + " up");
     run_checked("ip -n " + host + " addr add " + address(i) + "/24 dev eth0");
@@ -85,8 +85,8 @@ std::vector<std::string> network::on(size_t host) const {
 
 void network::limit(size_t host, const std::string& rate) const {
   run_checked("ip netns exec " + name(std::to_string(host))
-       + " tc qdisc replace dev eth0 root tbf rate " + rate
-       + " burst 128kb latency 50ms");
+              + " tc qdisc replace dev eth0 root tbf rate " + rate
+              + " burst 128kb latency 50ms");
 }
 
 uint64_t network::sent(size_t host) const {
@@ -97,12 +97,12 @@ uint64_t network::sent(size_t host) const {
 
 void network::cut(size_t host) const {
   run_checked("ip -n " + name("x") + " link set p" + std::to_string(host)
-       + " type bridge_slave state 0");
+              + " type bridge_slave state 0");
 }
 
 void network::restore(size_t host) const {
   run_checked("ip -n " + name("x") + " link set p" + std::to_string(host)
-       + " type bridge_slave state 3");
+              + " type bridge_slave state 3");
 }
 
 } // namespace caps::test

@@ -2,9 +2,9 @@
 
 #include "tests/support/catch.hpp"
 
-#include "runtime/identity/identity.hpp"
-#include "runtime/wire/tls_context.hpp"
-#include "runtime/wire/tls_stream.hpp"
+#include "runtime/cluster/pki/identity.hpp"
+#include "runtime/cluster/transport/tls_context.hpp"
+#include "runtime/cluster/transport/tls_stream.hpp"
 #include "tests/support/files.hpp"
 
 #include <array>

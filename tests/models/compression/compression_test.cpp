@@ -151,8 +151,7 @@ TEST_CASE("half falls back to full precision on overflow", "[compression]") {
   CHECK_FALSE(sent.values.is_alias_of(x));
 }
 
-TEST_CASE("sparse values can be sent as float16",
-          "[compression]") {
+TEST_CASE("sparse values can be sent as float16", "[compression]") {
   auto name = GENERATE("top_k", "random_k");
   auto x = normal_vector(1000, at::kFloat);
   auto compress = [&](const char* values) {
@@ -288,7 +287,8 @@ TEST_CASE("the same stream gives the same bytes", "[compression]") {
   }
 }
 
-TEST_CASE("add_decompressed equals decompress followed by add", "[compression]") {
+TEST_CASE("add_decompressed equals decompress followed by add",
+          "[compression]") {
   auto type = GENERATE(at::kFloat, at::kDouble);
   caps::random_stream stream{3};
   auto x = normal_vector(4099, type);
@@ -314,7 +314,8 @@ TEST_CASE("compressors accept empty vectors", "[compression]") {
   }
 }
 
-TEST_CASE("with error feedback, sent values plus residual equal the input", "[compression]") {
+TEST_CASE("with error feedback, sent values plus residual equal the input",
+          "[compression]") {
   for (const auto& s : settings) {
     INFO(s.name);
     caps::random_stream stream{3};
@@ -335,8 +336,7 @@ TEST_CASE("with error feedback, sent values plus residual equal the input", "[co
   }
 }
 
-TEST_CASE("the residual contains only the compression error",
-          "[compression]") {
+TEST_CASE("the residual contains only the compression error", "[compression]") {
   caps::random_stream stream{3};
   caps::error_feedback exact{make("none")};
   auto x = normal_vector(10, at::kFloat);
@@ -410,10 +410,7 @@ TEST_CASE("malformed compressed vectors are rejected", "[compression]") {
   const std::vector<damage> all{
     {"none", [](auto& v) { v.values = at::Tensor{}; }, "values are missing"},
     {"none", [](auto& v) { v.values = at::zeros({999}); }, "999 values"},
-    {"none",
-     [](auto& v) {
-       v.values = at::zeros({10, 100});
-     },
+    {"none", [](auto& v) { v.values = at::zeros({10, 100}); },
      "with 2 dimensions"},
     {"none", [](auto& v) { v.values = at::zeros({2000}).slice(0, 0, 2000, 2); },
      "expected a flat"},
@@ -426,15 +423,18 @@ TEST_CASE("malformed compressed vectors are rejected", "[compression]") {
     {"none", [](auto& v) { v.kind = compression_kind::top_k; },
      "indices are missing"},
     {"none", [](auto& v) { v.kind = compression_kind::quantize8; }, "Float"},
-    {"top_k", [](auto& v) { v.values = at::zeros({51}); }, "at packed index 50"},
+    {"top_k", [](auto& v) { v.values = at::zeros({51}); },
+     "at packed index 50"},
     {"top_k", [](auto& v) { v.values = at::zeros({49}); }, "bytes follow"},
-    {"top_k", [](auto& v) { v.values = at::zeros({1001}); }, "too many values (1001)"},
+    {"top_k", [](auto& v) { v.values = at::zeros({1001}); },
+     "too many values (1001)"},
     {"top_k", [](auto& v) { v.indices = at::full({50}, 100, at::kByte); },
      "out of range for a vector"},
     {"top_k", [](auto& v) { v.indices = at::full({50}, 255, at::kByte); },
      "overlong varint"},
     {"top_k", [](auto& v) { v.indices = v.indices.to(at::kInt); }, "Int"},
-    {"random_k", [](auto& v) { v.values = at::zeros({1001}); }, "too many values (1001)"},
+    {"random_k", [](auto& v) { v.values = at::zeros({1001}); },
+     "too many values (1001)"},
     {"random_k", [](auto& v) { v.values = v.values.to(at::kBFloat16); },
      "BFloat16"},
     {"half", [](auto& v) { v.values = v.values.narrow(0, 0, 999); },

@@ -1,9 +1,9 @@
 #include "tests/support/catch.hpp"
 
+#include "models/base/errors.hpp"
+#include "models/base/random_stream.hpp"
 #include "models/compression/packed_indices.hpp"
 #include "models/compression/selection.hpp"
-#include "models/errors.hpp"
-#include "models/random_stream.hpp"
 
 #include <ATen/ops/empty.h>
 #include <ATen/ops/equal.h>
@@ -80,7 +80,8 @@ TEST_CASE("top-k selection matches sorting", "[selection]") {
   }
 }
 
-TEST_CASE("top-k is exact even with an unrepresentative sample", "[selection]") {
+TEST_CASE("top-k is exact even with an unrepresentative sample",
+          "[selection]") {
   // The sampled elements are all larger, or all smaller, than the rest.
   auto n = int64_t{1} << 18;
   for (auto sampled : {0.0, 5.0}) {
@@ -170,7 +171,8 @@ TEST_CASE("indices round-trip through packing", "[selection]") {
   CHECK(caps::pack_indices(sparse).numel() == 1000);
 }
 
-TEST_CASE("incremental packing matches packing all indices at once", "[selection]") {
+TEST_CASE("incremental packing matches packing all indices at once",
+          "[selection]") {
   caps::random_stream stream{11};
   // Maximum gap width in bits, covering varints of one to three bytes.
   for (uint64_t bits : {1, 7, 8, 14, 15, 20}) {
@@ -198,11 +200,14 @@ TEST_CASE("corrupt indices are rejected", "[selection]") {
     caps::check_packed_indices(x, count, numel);
   };
   CHECK_NOTHROW(check(bytes({3, 0, 0x80, 1}), 3, 200));
-  CHECK_THROWS_WITH(check(bytes({3, 0}), 3, 200), contains("at packed index 2 of 3"));
-  CHECK_THROWS_WITH(check(bytes({3, 0x80}), 2, 200), contains("at packed index 1"));
+  CHECK_THROWS_WITH(check(bytes({3, 0}), 3, 200),
+                    contains("at packed index 2 of 3"));
+  CHECK_THROWS_WITH(check(bytes({3, 0x80}), 2, 200),
+                    contains("at packed index 1"));
   CHECK_THROWS_WITH(check(bytes({3, 0, 7}), 2, 200),
                     contains("1 bytes follow"));
-  CHECK_THROWS_WITH(check(bytes({3, 7}), 2, 11), contains("is 11, out of range"));
+  CHECK_THROWS_WITH(check(bytes({3, 7}), 2, 11),
+                    contains("is 11, out of range"));
   CHECK_THROWS_WITH(
     check(bytes({0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x01}), 1, 200),
     contains("overlong varint"));

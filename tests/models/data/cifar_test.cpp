@@ -1,7 +1,7 @@
 #include "tests/support/catch.hpp"
 
-#include "models/data/picture_dataset.hpp"
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
+#include "models/data/image_dataset.hpp"
 #include "tests/models/data/support.hpp"
 #include "tests/support/set_options.hpp"
 
@@ -22,8 +22,7 @@ std::string load_error(const std::string& name, const std::string& path) {
   return message_of<data_error>([&] { load(name, path); });
 }
 
-const caps::image_set&
-images(const std::shared_ptr<const caps::dataset>& x) {
+const caps::image_set& images(const std::shared_ptr<const caps::dataset>& x) {
   return dynamic_cast<const caps::image_dataset&>(*x).images();
 }
 
@@ -105,8 +104,8 @@ TEST_CASE("damaged CIFAR files are refused", "[cifar]") {
   CHECK(contains(with(record({9}, 0) + record({10}, 0)),
                  "class label 10 at byte 3073, expected 0 to 9"));
   std::filesystem::remove(folder.path() + "/data_batch_3.bin");
-  CHECK(
-    contains(load_error("cifar10", folder.path()), "does not contain data_batch_3.bin"));
+  CHECK(contains(load_error("cifar10", folder.path()),
+                 "does not contain data_batch_3.bin"));
   temporary_folder hundred;
   write_cifar100(hundred);
   hundred.write("test.bin", record({20, 7}, 0));
@@ -122,7 +121,8 @@ TEST_CASE("CIFAR on the search path must be complete", "[cifar]") {
   write_cifar10(folder, "cifar-10-batches-bin/");
   environment variable{"CAPS_DATA_DIR", folder.path()};
   auto message = load_error("cifar10", "");
-  CHECK(contains(message, "has 2 images, but the official CIFAR-10 file has 10000"));
+  CHECK(contains(message,
+                 "has 2 images, but the official CIFAR-10 file has 10000"));
   CHECK(contains(message, "data.path"));
   message = load_error("cifar100", "");
   CHECK(contains(message, folder.path() + "/cifar-100-binary, "));

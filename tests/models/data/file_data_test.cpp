@@ -1,9 +1,9 @@
 #include "tests/support/catch.hpp"
 
-#include "models/checkpoint/safetensors.hpp"
+#include "models/base/errors.hpp"
 #include "models/data/dataset.hpp"
-#include "models/data/picture_dataset.hpp"
-#include "models/errors.hpp"
+#include "models/data/image_dataset.hpp"
+#include "models/io/safetensors.hpp"
 #include "tests/support/array_maker.hpp"
 #include "tests/support/files.hpp"
 #include "tests/support/set_options.hpp"
@@ -54,7 +54,7 @@ arrays small_images() {
 }
 
 std::string load_error(const std::string& kind, const std::string& path,
-                      option_values options = {}) {
+                       option_values options = {}) {
   try {
     load(kind, path, std::move(options));
     return "";
@@ -157,7 +157,8 @@ TEST_CASE("errors identify the invalid array", "[file_data]") {
   auto file = (folder / "a.npz").string();
   auto check_error = [&](arrays xs, const std::string& expected) {
     write_npz(file, xs);
-    CHECK_THAT(load_error("npz", file), starts_with(file) && contains(expected));
+    CHECK_THAT(load_error("npz", file),
+               starts_with(file) && contains(expected));
   };
   auto xs = small_images();
   xs.erase("y_test");
@@ -166,10 +167,12 @@ TEST_CASE("errors identify the invalid array", "[file_data]") {
   xs["y_train"] = at::arange(5);
   check_error(xs, "x_train: has 6 samples, but there are 5 labels");
   xs["y_train"] = at::ones({6, 2});
-  check_error(xs, "y_train: has the shape [6, 2], expected one label for each sample");
+  check_error(
+    xs, "y_train: has the shape [6, 2], expected one label for each sample");
   xs = small_images();
   xs["x_test"] = at::ones({2, 4, 5});
-  check_error(xs, "training samples have the shape [1, 4, 4], test samples [1, 4, 5]");
+  check_error(
+    xs, "training samples have the shape [1, 4, 4], test samples [1, 4, 5]");
   write_npz(file, small_images());
   CHECK_THAT(load_error("npz", file, {{"test_share", 0.5}}),
              contains("data.test_share"));
@@ -206,7 +209,7 @@ TEST_CASE("CSV files load with text or numeric labels", "[file_data]") {
   CHECK(both.test->size() == 1);
   CHECK(labels_of(*both.test) == std::vector<int64_t>{1});
   auto check_error = [&](const std::string& text, const std::string& expected,
-                  option_values options = {}) {
+                         option_values options = {}) {
     CHECK_THAT(load_error("csv", folder.write_text("b.csv", text), options),
                contains(expected));
   };
@@ -214,7 +217,7 @@ TEST_CASE("CSV files load with text or numeric labels", "[file_data]") {
   check_error("a,b\n1,0\nx,1\n", "b.csv:3: a: expected a number, found 'x'");
   check_error("a,b\n1,0.5\n", "b.csv:2: b: expected a class, found 0.5");
   check_error("a,b\n1,2\n", R"(has no column 'c'; it has "a", "b")",
-       {{"label", std::string{"c"}}});
+              {{"label", std::string{"c"}}});
   check_error("", "b.csv: the file is empty");
 }
 

@@ -1,7 +1,7 @@
 #include "tests/support/catch.hpp"
 
+#include "models/base/errors.hpp"
 #include "models/data/idx.hpp"
-#include "models/errors.hpp"
 #include "tests/models/data/support.hpp"
 
 #include <algorithm>
@@ -88,8 +88,8 @@ TEST_CASE("corrupt gzip files are rejected", "[idx]") {
     for (size_t size = 2; size < packed.size(); ++size) {
       auto cut = bytes{packed.begin(),
                        packed.begin() + static_cast<std::ptrdiff_t>(size)};
-      CHECK(
-        contains(idx_error(cut), "ends unexpectedly at byte " + std::to_string(size)));
+      CHECK(contains(idx_error(cut),
+                     "ends unexpectedly at byte " + std::to_string(size)));
     }
   }
   SECTION("a wrong checksum or length") {
@@ -116,7 +116,8 @@ TEST_CASE("corrupt gzip files are rejected", "[idx]") {
   }
   SECTION("trailing bytes") {
     CHECK(contains(idx_error(packed + bytes{0, 0}),
-                   "after the gzip stream, at byte " + std::to_string(packed.size())));
+                   "after the gzip stream, at byte "
+                     + std::to_string(packed.size())));
   }
 }
 
@@ -140,12 +141,10 @@ TEST_CASE("images and labels must match", "[idx]") {
   CHECK(joined.height == 4);
   CHECK(joined.width == 3);
   CHECK(joined.labels == std::vector<int64_t>{0, 1, 2, 3, 9});
-  CHECK(message_of<data_error>([&] {
-          caps::join_idx(images, labels_of({0, 1, 2, 3, 10}), "l", 10);
-        })
+  CHECK(message_of<data_error>(
+          [&] { caps::join_idx(images, labels_of({0, 1, 2, 3, 10}), "l", 10); })
         == "'l' has label 10 for image 4, expected 0 to 9");
-  CHECK(message_of<data_error>([&] {
-          caps::join_idx(images, labels_of({0, 1}), "l", 10);
-        })
+  CHECK(message_of<data_error>(
+          [&] { caps::join_idx(images, labels_of({0, 1}), "l", 10); })
         == "'l' has 2 labels, but there are 5 images");
 }

@@ -1,7 +1,7 @@
 #include "tests/support/catch.hpp"
 
-#include "models/data/picture_dataset.hpp"
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
+#include "models/data/image_dataset.hpp"
 #include "tests/models/data/support.hpp"
 #include "tests/support/set_options.hpp"
 
@@ -34,8 +34,7 @@ std::string load_error(const std::string& name, const std::string& path = {}) {
   return message_of<data_error>([&] { load(name, path); });
 }
 
-const caps::image_set&
-images(const std::shared_ptr<const caps::dataset>& x) {
+const caps::image_set& images(const std::shared_ptr<const caps::dataset>& x) {
   return dynamic_cast<const caps::image_dataset&>(*x).images();
 }
 
@@ -72,7 +71,8 @@ TEST_CASE("an explicit path accepts any data in MNIST format", "[mnist]") {
       }
 }
 
-TEST_CASE("a missing dataset reports the search paths and how to install it", "[mnist]") {
+TEST_CASE("a missing dataset reports the search paths and how to install it",
+          "[mnist]") {
   environment no_folder{"CAPS_DATA_DIR", std::nullopt};
   temporary_folder empty;
   auto chosen = load_error("fashion_mnist", empty.path());
@@ -98,8 +98,9 @@ TEST_CASE("test and training images must have the same size", "[mnist]") {
   temporary_folder folder;
   write_small(folder, "", false);
   folder.write("t10k-images-idx3-ubyte", idx({2, 5, 4}, pattern(40)));
-  CHECK(contains(load_error("mnist", folder.path()),
-                 "training images are 1 x 4 x 5, but test images are 1 x 5 x 4"));
+  CHECK(
+    contains(load_error("mnist", folder.path()),
+             "training images are 1 x 4 x 5, but test images are 1 x 5 x 4"));
 }
 
 TEST_CASE("MNIST on the search path must match the official files", "[mnist]") {
@@ -124,7 +125,8 @@ TEST_CASE("MNIST on the search path must match the official files", "[mnist]") {
 TEST_CASE("Fashion-MNIST is not accepted as MNIST", "[mnist]") {
   if (!installed())
     return;
-  CHECK(contains(load_error("mnist", system_folder), "belongs to Fashion-MNIST"));
+  CHECK(
+    contains(load_error("mnist", system_folder), "belongs to Fashion-MNIST"));
 }
 
 TEST_CASE("Fashion-MNIST matches its published statistics", "[mnist]") {

@@ -1,7 +1,7 @@
 #include "tests/support/catch.hpp"
 
+#include "models/base/errors.hpp"
 #include "models/data/row_dataset.hpp"
-#include "models/errors.hpp"
 #include "tests/models/data/partition_support.hpp"
 
 #include <ATen/ops/zeros.h>
@@ -16,8 +16,9 @@ using namespace caps::test;
 namespace {
 
 std::string partition_error(const std::string& name, const caps::dataset& data,
-                      int64_t nodes, const option_values& options = {}) {
-  return message_of<input_error>([&] { partition_data(name, data, nodes, options); });
+                            int64_t nodes, const option_values& options = {}) {
+  return message_of<input_error>(
+    [&] { partition_data(name, data, nodes, options); });
 }
 
 /// Returns the mean total variation distance between each node's class
@@ -83,14 +84,17 @@ TEST_CASE("labels truncates to the smallest shard", "[partition_skew]") {
   CHECK(std::adjacent_find(all.begin(), all.end()) == all.end());
 }
 
-TEST_CASE("labels requires a class count divisible by the node count", "[partition_skew]") {
+TEST_CASE("labels requires a class count divisible by the node count",
+          "[partition_skew]") {
   auto data = labeled(100, 10);
   CHECK(partition_error("labels", data, 3)
         == "partition 'labels' cannot divide 10 classes evenly among 3 nodes");
-  CHECK(contains(partition_error("labels_unscaled", data, 20), "among 20 nodes"));
+  CHECK(
+    contains(partition_error("labels_unscaled", data, 20), "among 20 nodes"));
   CHECK(contains(partition_error("labels", data, 0), "not 0"));
   // Five samples of classes 0 to 4 out of 10: some nodes get nothing.
-  CHECK(contains(partition_error("labels", labeled(5, 10), 5), "without a sample"));
+  CHECK(
+    contains(partition_error("labels", labeled(5, 10), 5), "without a sample"));
 }
 
 TEST_CASE("class windows overlap as published", "[partition_skew]") {
@@ -120,8 +124,9 @@ TEST_CASE("a shared class is divided with weights", "[partition_skew]") {
   auto data = labeled(10'000, 10);
   double least = 1, most = 0;
   for (uint64_t seed = 0; seed < 50; ++seed) {
-    auto xs = partition_data("class_windows", data, 2,
-                   {{"classes_per_node", int64_t{10}}, {"lambda", 0.2}}, seed);
+    auto xs = partition_data(
+      "class_windows", data, 2,
+      {{"classes_per_node", int64_t{10}}, {"lambda", 0.2}}, seed);
     for (auto count : caps::class_histogram(data, xs[0])) {
       least = std::min(least, static_cast<double>(count) / 1'000);
       most = std::max(most, static_cast<double>(count) / 1'000);
@@ -132,24 +137,28 @@ TEST_CASE("a shared class is divided with weights", "[partition_skew]") {
   CHECK(least < 0.46);
   CHECK(most <= 0.5556 + 0.001);
   CHECK(most > 0.54);
-  auto even = partition_data("class_windows", data, 4,
-                   {{"classes_per_node", int64_t{10}}, {"lambda", 0.0}});
+  auto even
+    = partition_data("class_windows", data, 4,
+                     {{"classes_per_node", int64_t{10}}, {"lambda", 0.0}});
   for (const auto& x : even)
     CHECK(caps::class_histogram(data, x) == std::vector<int64_t>(10, 250));
 }
 
 TEST_CASE("class window options are validated", "[partition_skew]") {
   auto data = labeled(1'000, 10);
-  CHECK(partition_error("class_windows", data, 3, {{"classes_per_node", int64_t{11}}})
+  CHECK(partition_error("class_windows", data, 3,
+                        {{"classes_per_node", int64_t{11}}})
         == "partition 'class_windows' cannot give a node 11 of 10 classes");
   CHECK(contains(partition_error("class_windows", labeled(20, 10), 20),
                  "without a sample"));
   // With one class per node, two classes are unassigned.
-  auto xs = partition_data("class_windows", data, 8,
-                 {{"classes_per_node", int64_t{1}}, {"shift", int64_t{1}}});
+  auto xs
+    = partition_data("class_windows", data, 8,
+                     {{"classes_per_node", int64_t{1}}, {"shift", int64_t{1}}});
   CHECK(sizes(xs) == std::vector<int64_t>(8, 100));
   constexpr auto huge = std::numeric_limits<int64_t>::max();
-  CHECK(partition_data("class_windows", data, 8, {{"shift", huge}}).size() == 8);
+  CHECK(partition_data("class_windows", data, 8, {{"shift", huge}}).size()
+        == 8);
 }
 
 TEST_CASE("Dirichlet skew grows as alpha falls", "[partition_skew]") {
@@ -157,7 +166,8 @@ TEST_CASE("Dirichlet skew grows as alpha falls", "[partition_skew]") {
   auto mean_skew = [&](double alpha) {
     double sum = 0;
     for (uint64_t seed = 0; seed < 5; ++seed)
-      sum += skew(data, partition_data("dirichlet", data, 8, {{"alpha", alpha}}, seed));
+      sum += skew(
+        data, partition_data("dirichlet", data, 8, {{"alpha", alpha}}, seed));
     return sum / 5;
   };
   auto even = mean_skew(1'000);
@@ -192,19 +202,23 @@ TEST_CASE("skewed shards respect min_samples", "[partition_skew]") {
   auto data = labeled(1'000, 10);
   for (auto name : {"dirichlet", "quantity_skew"}) {
     for (uint64_t seed = 0; seed < 20; ++seed)
-      for (auto size :
-           sizes(partition_data(name, data, 8,
-                      {{"alpha", 1.0}, {"min_samples", int64_t{20}}}, seed)))
+      for (auto size : sizes(partition_data(
+             name, data, 8, {{"alpha", 1.0}, {"min_samples", int64_t{20}}},
+             seed)))
         CHECK(size >= 20);
-    CHECK(contains(partition_error(name, data, 8, {{"min_samples", int64_t{126}}}),
-                   "each of 8 nodes 126 of 1000 samples"));
+    CHECK(
+      contains(partition_error(name, data, 8, {{"min_samples", int64_t{126}}}),
+               "each of 8 nodes 126 of 1000 samples"));
     // A tiny alpha assigns whole classes, or all data, to one node.
-    CHECK(contains(partition_error(name, data, 40, {{"alpha", 1e-9}}),
-                   "with alpha 1e-09 leaves one of 40 nodes with fewer than 1"));
+    CHECK(
+      contains(partition_error(name, data, 40, {{"alpha", 1e-9}}),
+               "with alpha 1e-09 leaves one of 40 nodes with fewer than 1"));
     for (auto bad : {0.0, -1.0, std::nan("")})
-      CHECK_THROWS_AS(partition_data(name, data, 2, {{"alpha", bad}}), input_error);
+      CHECK_THROWS_AS(partition_data(name, data, 2, {{"alpha", bad}}),
+                      input_error);
     CHECK(contains(partition_error(name, data, 0), "not 0"));
-    CHECK(contains(partition_error(name, data, 1'001), "1001 shards from 1000"));
+    CHECK(
+      contains(partition_error(name, data, 1'001), "1001 shards from 1000"));
   }
   caps::row_dataset rows{at::zeros({50, 2}), at::zeros({50})};
   for (auto name : {"labels", "labels_unscaled", "class_windows", "dirichlet"})

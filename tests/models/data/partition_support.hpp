@@ -1,7 +1,7 @@
 #pragma once
 
+#include "models/data/image_dataset.hpp"
 #include "models/data/partition.hpp"
-#include "models/data/picture_dataset.hpp"
 #include "tests/models/data/support.hpp"
 #include "tests/support/set_options.hpp"
 
@@ -25,8 +25,9 @@ inline std::vector<int64_t> all_of(const dataset& data) {
   return result;
 }
 
-inline shards partition_data(const std::string& name, const dataset& data, int64_t nodes,
-                   const option_values& options = {}, uint64_t seed = 1) {
+inline shards partition_data(const std::string& name, const dataset& data,
+                             int64_t nodes, const option_values& options = {},
+                             uint64_t seed = 1) {
   random_stream stream{seed, -1, "partition"};
   auto samples = all_of(data);
   return configured(built_in_partitions(), name, options)

@@ -1,7 +1,7 @@
 #include "tests/support/catch.hpp"
 
+#include "models/base/errors.hpp"
 #include "models/data/row_dataset.hpp"
-#include "models/errors.hpp"
 #include "tests/models/data/partition_support.hpp"
 
 #include <ATen/ops/zeros.h>
@@ -29,7 +29,8 @@ TEST_CASE("iid shards are even, random and complete", "[partition]") {
 
 TEST_CASE("contiguous shards keep the order", "[partition]") {
   caps::row_dataset data{at::zeros({7, 2}), at::zeros({7})};
-  CHECK(partition_data("contiguous", data, 3) == shards{{0, 1, 2}, {3, 4}, {5, 6}});
+  CHECK(partition_data("contiguous", data, 3)
+        == shards{{0, 1, 2}, {3, 4}, {5, 6}});
 }
 
 TEST_CASE("the shared partition gives every node all samples", "[partition]") {
@@ -48,7 +49,8 @@ TEST_CASE("label shards hold few classes", "[partition]") {
     CHECK(classes_in(data, x).size() <= 2);
   CHECK(partition_data("shards", data, 10) == xs);
   CHECK(partition_data("shards", data, 10, {}, 2) != xs);
-  auto one = partition_data("shards", data, 10, {{"shards_per_node", int64_t{1}}});
+  auto one
+    = partition_data("shards", data, 10, {{"shards_per_node", int64_t{1}}});
   std::set<int64_t> seen;
   for (const auto& x : one) {
     CHECK(classes_in(data, x).size() == 1);
@@ -71,18 +73,20 @@ TEST_CASE("a partition assigns only the given samples", "[partition]") {
 TEST_CASE("more shards than samples are refused", "[partition]") {
   auto data = labeled(5, 5);
   auto partition_error = [&](const std::string& name, int64_t nodes,
-                       const option_values& options = {}) {
-    return message_of<input_error>([&] { partition_data(name, data, nodes, options); });
+                             const option_values& options = {}) {
+    return message_of<input_error>(
+      [&] { partition_data(name, data, nodes, options); });
   };
   CHECK(partition_error("iid", 6)
         == "partition 'iid' cannot make 6 shards from 5 samples");
   CHECK(contains(partition_error("contiguous", 6), "6 shards from 5"));
   CHECK(contains(partition_error("iid", 0), "at least one node, not 0"));
   CHECK(contains(partition_error("shards", 0), "at least one node, not 0"));
-  CHECK(contains(partition_error("shards", 3), "3 nodes x 2 shards from 5 samples"));
+  CHECK(contains(partition_error("shards", 3),
+                 "3 nodes x 2 shards from 5 samples"));
   CHECK(contains(
     partition_error("shards", 3,
-              {{"shards_per_node", std::numeric_limits<int64_t>::max()}}),
+                    {{"shards_per_node", std::numeric_limits<int64_t>::max()}}),
     "from 5 samples"));
   caps::row_dataset rows{at::zeros({7, 2}), at::zeros({7})};
   CHECK_THROWS_AS(partition_data("shards", rows, 2), input_error);

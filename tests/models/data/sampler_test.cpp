@@ -1,7 +1,7 @@
 #include "tests/support/catch.hpp"
 
+#include "models/base/errors.hpp"
 #include "models/data/sampler.hpp"
-#include "models/errors.hpp"
 #include "tests/support/memory_state.hpp"
 
 #include <algorithm>

@@ -1,8 +1,8 @@
 #include "tests/support/catch.hpp"
 
-#include "models/data/picture_dataset.hpp"
+#include "models/base/errors.hpp"
+#include "models/data/image_dataset.hpp"
 #include "models/data/row_dataset.hpp"
-#include "models/errors.hpp"
 #include "tests/models/data/support.hpp"
 #include "tests/support/set_options.hpp"
 

@@ -1,6 +1,6 @@
 #include "tests/support/catch.hpp"
 
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 #include "models/nets/layers.hpp"
 #include "tests/models/nets/support.hpp"
 
@@ -119,7 +119,8 @@ TEST_CASE("batch normalization refuses to train on one value", "[layers]") {
   CHECK_NOTHROW(norm(x.pass(true), normal({1, 2, 1, 2})));
 }
 
-TEST_CASE("group normalization standardizes each group of a sample", "[layers]") {
+TEST_CASE("group normalization standardizes each group of a sample",
+          "[layers]") {
   layer_fixture x;
   group_norm norm{x.layout, "gn", 6, 3};
   x.fill(1);
@@ -159,7 +160,8 @@ TEST_CASE("channel dropout keeps or drops a channel whole", "[layers]") {
   CHECK(y.max().item<double>() == Approx(1 / 0.75));
 }
 
-TEST_CASE("dropout is the identity in evaluation or with probability 0", "[layers]") {
+TEST_CASE("dropout is the identity in evaluation or with probability 0",
+          "[layers]") {
   layer_fixture x;
   auto input = normal({3, 3});
   CHECK(dropout{0.5}(x.pass(false), input).is_same(input));

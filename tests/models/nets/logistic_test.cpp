@@ -25,7 +25,7 @@ TEST_CASE("the analytic gradient matches autograd", "[logistic]") {
   REQUIRE(
     own->analytic_gradient(x.weights, some.input, some.target, x.gradient));
   REQUIRE(!general->analytic_gradient(y.weights, some.input, some.target,
-                                        y.gradient));
+                                      y.gradient));
   auto quick = compute(x), slow = compute(y);
   auto tolerance = type == at::kDouble ? 1e-12 : 1e-5;
   CHECK(quick.loss == Approx(slow.loss).epsilon(tolerance));
@@ -39,5 +39,5 @@ TEST_CASE("large logistic models fall back to autograd", "[logistic]") {
   const data_shape data{{28, 28}, 10};
   instance x{make_logistic(data), 1};
   CHECK(!x.model->analytic_gradient(x.weights, random_input(data, 2),
-                                      random_target(data, 2), x.gradient));
+                                    random_target(data, 2), x.gradient));
 }

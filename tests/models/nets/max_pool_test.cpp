@@ -65,8 +65,7 @@ at::Tensor normal(at::IntArrayRef shape, at::ScalarType type) {
 
 } // namespace
 
-TEST_CASE("pooling matches LibTorch for any image size",
-          "[max_pool]") {
+TEST_CASE("pooling matches LibTorch for any image size", "[max_pool]") {
   for (auto type : {at::kFloat, at::kDouble})
     for (int64_t height : {2, 3, 10})
       for (int64_t width = 2; width < 40; ++width)
@@ -109,8 +108,7 @@ TEST_CASE("pooling supports other window shapes", "[max_pool]") {
   check_pool(x, {.size = 2, .stride = 2, .padding = 1});
 }
 
-TEST_CASE("pooling before ReLU preserves loss and gradient",
-          "[max_pool]") {
+TEST_CASE("pooling before ReLU preserves loss and gradient", "[max_pool]") {
   data_shape data{{1, 28, 28}, 10};
   instance node{make_net("lenet5", data)};
   batch sample{random_input(data, 8), random_target(data, 8)};

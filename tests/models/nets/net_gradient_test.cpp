@@ -1,10 +1,10 @@
 #include "tests/support/catch.hpp"
 
+#include "models/base/random_stream.hpp"
 #include "models/nets/least_squares.hpp"
 #include "models/nets/logistic.hpp"
 #include "models/nets/mlp.hpp"
 #include "models/nets/vgg.hpp"
-#include "models/random_stream.hpp"
 #include "tests/models/nets/support.hpp"
 
 using namespace caps;
@@ -52,7 +52,8 @@ void check_gradient(std::shared_ptr<const net> model, const data_shape& data,
 
 } // namespace
 
-TEST_CASE("gradients of small models match finite differences", "[net_gradient]") {
+TEST_CASE("gradients of small models match finite differences",
+          "[net_gradient]") {
   SECTION("logistic") {
     data_shape data{{1, 4, 4}, 3};
     check_gradient(make_logistic(data), data);

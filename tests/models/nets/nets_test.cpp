@@ -1,6 +1,6 @@
 #include "tests/support/catch.hpp"
 
-#include "models/errors.hpp"
+#include "models/base/errors.hpp"
 #include "models/nets/least_squares.hpp"
 #include "models/nets/net_summary.hpp"
 #include "models/nets/resnet.hpp"
@@ -194,7 +194,8 @@ TEST_CASE("models reject incompatible data and report its shape", "[nets]") {
     return std::string{"accepted"};
   };
   CHECK(message("lenet5", {{1, 11, 28}, 10})
-        == "model 'lenet5' requires images [channels, height, width] of at least 12 x 12 pixels, got shape [1, 11, 28]");
+        == "model 'lenet5' requires images [channels, height, width] of at "
+           "least 12 x 12 pixels, got shape [1, 11, 28]");
   CHECK(message("lenet5", {{1, 12, 12}, 10}) == "accepted");
   CHECK(message("lenet5", {{784}, 10}).find("[784]") != std::string::npos);
   // The minimum image size is accepted, and one pixel less is not.
@@ -210,7 +211,8 @@ TEST_CASE("models reject incompatible data and report its shape", "[nets]") {
     CHECK(message(name, {{3, side, side - 1}, 10}) != "accepted");
   }
   CHECK(message("logistic", {{784}, 1})
-        == "model 'logistic' is a classifier and requires at least 2 classes, but the data has 1");
+        == "model 'logistic' is a classifier and requires at least 2 classes, "
+           "but the data has 1");
   CHECK(message("mlp", {{0, 28}, 10}).find("[0, 28]") != std::string::npos);
   CHECK(message("least_squares", {{9}, 10}).find("10 classes")
         != std::string::npos);
@@ -218,10 +220,10 @@ TEST_CASE("models reject incompatible data and report its shape", "[nets]") {
         != std::string::npos);
   CHECK_THROWS_AS(make_least_squares({{8}, 0}, {.weight = {3, 2}}),
                   input_error);
-  CHECK_THROWS_WITH(
-    make_group_resnet("resnet10_gn", resnet10_depth, cifar10,
-                      {.group_channels = 48}),
-    "model 'resnet10_gn' cannot normalize bn1 in groups of 48: 64 channels are not a multiple of the group size");
+  CHECK_THROWS_WITH(make_group_resnet("resnet10_gn", resnet10_depth, cifar10,
+                                      {.group_channels = 48}),
+                    "model 'resnet10_gn' cannot normalize bn1 in groups of 48: "
+                    "64 channels are not a multiple of the group size");
 }
 
 } // namespace nets_test

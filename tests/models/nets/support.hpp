@@ -1,7 +1,7 @@
 #pragma once
 
-#include "models/gradient.hpp"
 #include "models/nets/net.hpp"
+#include "models/training/gradient.hpp"
 
 #include <ATen/CPUGeneratorImpl.h>
 #include <ATen/TensorOperators.h>

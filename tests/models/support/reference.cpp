@@ -122,7 +122,8 @@ std::filesystem::path built_in_folder() {
 void add_files(const std::filesystem::path& folder,
                std::vector<std::filesystem::path>& result) {
   if (!std::filesystem::is_directory(folder))
-    throw std::runtime_error("reference directory not found: " + folder.string());
+    throw std::runtime_error("reference directory not found: "
+                             + folder.string());
   auto first = static_cast<std::ptrdiff_t>(result.size());
   for (const auto& entry : std::filesystem::directory_iterator{folder})
     if (entry.path().extension() == ".json")

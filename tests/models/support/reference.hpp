@@ -42,7 +42,7 @@
 //
 // trajectory[k][i] is w of node i after k steps; trajectory[0] is x0.
 
-#include "models/parameter_layout.hpp"
+#include "models/tensor/parameter_layout.hpp"
 
 #include <array>
 #include <cstdint>

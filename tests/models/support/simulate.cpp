@@ -5,7 +5,7 @@
 #include "models/consensus/gossip.hpp"
 #include "models/consensus/isvr.hpp"
 #include "models/consensus/pdmm_sgd.hpp"
-#include "models/device/device.hpp"
+#include "models/kernels/device/device.hpp"
 #include "models/optim/adam.hpp"
 #include "models/optim/lars.hpp"
 #include "models/optim/sgd.hpp"
@@ -214,7 +214,8 @@ void exchange_all(const reference& x, std::vector<node>& nodes, int64_t step) {
     return;
   for (size_t i = 0; i < nodes.size(); ++i) {
     auto& self = nodes[i];
-    exchange_messages(nodes, static_cast<int64_t>(i), self.neighbors[self.turn]);
+    exchange_messages(nodes, static_cast<int64_t>(i),
+                      self.neighbors[self.turn]);
     self.turn = (self.turn + 1) % self.neighbors.size();
   }
 }

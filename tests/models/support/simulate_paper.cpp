@@ -1,17 +1,17 @@
 #include "tests/models/support/simulation.hpp"
 
+#include "models/base/random_stream.hpp"
 #include "models/compression/selection.hpp"
+#include "models/compression/sparse_indexing.hpp"
 #include "models/consensus/averaging.hpp"
 #include "models/consensus/d_squared.hpp"
 #include "models/consensus/elastic.hpp"
-#include "models/consensus/elements.hpp"
 #include "models/consensus/mixing.hpp"
-#include "models/difference.hpp"
+#include "models/kernels/difference.hpp"
 #include "models/optim/adam.hpp"
 #include "models/optim/delayed_nesterov.hpp"
 #include "models/optim/outer_step.hpp"
 #include "models/optim/sgd.hpp"
-#include "models/random_stream.hpp"
 
 #include <ATen/ops/empty_like.h>
 #include <ATen/ops/zeros_like.h>
@@ -168,8 +168,8 @@ private:
   void end_round(int64_t step) override {
     auto numel = weights[0].numel();
     auto seed = derive_seed(1, -1, fmt::format("elements of step {}", step));
-    auto elements = random_index_tensor(seed, count_for_ratio(x_.hyper.share, numel), numel,
-                                   simulated_device());
+    auto elements = random_index_tensor(
+      seed, count_for_ratio(x_.hyper.share, numel), numel, simulated_device());
     tensors parts;
     for (const auto& w : weights)
       parts.push_back(gather_elements(w, elements));
@@ -286,7 +286,8 @@ private:
     for (const auto& w : weights)
       difference(x.of(theta_), x.of(w),
                  pseudo_gradients.emplace_back(at::empty_like(x.of(w))));
-    average_defined(pseudo_gradients, std::vector<int64_t>(pseudo_gradients.size(), 1), mean);
+    average_defined(pseudo_gradients,
+                    std::vector<int64_t>(pseudo_gradients.size(), 1), mean);
     x.outer.step(x.of(theta_), mean.read(), x.of(theta_));
     x.back_at = std::min(made + x_.hyper.overlap, last_);
     x.turn += x_.hyper.local_steps;

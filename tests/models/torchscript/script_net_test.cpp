@@ -1,8 +1,8 @@
 #include "tests/support/catch.hpp"
 
-#include "models/errors.hpp"
-#include "models/file_digest.hpp"
-#include "models/file_text.hpp"
+#include "models/base/errors.hpp"
+#include "models/base/file_digest.hpp"
+#include "models/base/file_text.hpp"
 #include "tests/models/nets/support.hpp"
 #include "tests/support/files.hpp"
 #include "tests/support/script_maker.hpp"
@@ -49,7 +49,7 @@ std::shared_ptr<const net> make_script(const temporary_folder& folder,
 }
 
 std::string load_error(const std::string& code,
-                    const std::vector<script_part>& more = {}) {
+                       const std::vector<script_part>& more = {}) {
   temporary_folder folder;
   try {
     make_script(folder, code, more);
@@ -132,8 +132,7 @@ def forward(self, x):
   }
 }
 
-TEST_CASE("scripted dropout matches the built-in layer",
-          "[script_net]") {
+TEST_CASE("scripted dropout matches the built-in layer", "[script_net]") {
   temporary_folder folder;
   auto model = make_script(folder, R"(
 def forward(self, x):
@@ -229,7 +228,8 @@ def forward(self, x):
              contains("'b' shares some of its numbers with 'a'"));
 }
 
-TEST_CASE("a single logit for two classes uses binary cross entropy", "[script_net]") {
+TEST_CASE("a single logit for two classes uses binary cross entropy",
+          "[script_net]") {
   temporary_folder folder;
   auto file = (folder / "net.pt").string();
   write_script(file, {{"weight", at::ones({1, 6})}}, plain_code);
@@ -256,31 +256,34 @@ TEST_CASE("a script supports regression", "[script_net]") {
 
 TEST_CASE("unsupported scripts are rejected", "[script_net]") {
   auto check_error = [](const std::string& body, const std::string& expected,
-                 const std::vector<script_part>& more = {}) {
+                        const std::vector<script_part>& more = {}) {
     auto code = "def forward(self, x):\n" + body;
     INFO(code);
     CHECK_THAT(load_error(code, more), contains(expected));
   };
-  check_error("    self.weight.mul_(2)\n    return torch.linear(x, self.weight)\n",
-       "being modified inplace");
+  check_error(
+    "    self.weight.mul_(2)\n    return torch.linear(x, self.weight)\n",
+    "being modified inplace");
   check_error("    self.weight.detach().mul_(2)\n"
-       "    return torch.linear(x, self.weight)\n",
-       "changes its parameter 'weight' itself");
+              "    return torch.linear(x, self.weight)\n",
+              "changes its parameter 'weight' itself");
   check_error("    self.count.add_(1)\n"
-       "    return torch.linear(x, self.weight) / self.count\n",
-       "computes with 'count', which it changes",
-       {{"count", at::zeros({}, at::kLong), kind::buffer}});
-  check_error("    self.mean.add_(1)\n    return torch.linear(x, self.weight)\n",
-       "changes its buffer 'mean' in evaluation",
-       {{"mean", at::zeros({}), kind::buffer}});
+              "    return torch.linear(x, self.weight) / self.count\n",
+              "computes with 'count', which it changes",
+              {{"count", at::zeros({}, at::kLong), kind::buffer}});
+  check_error(
+    "    self.mean.add_(1)\n    return torch.linear(x, self.weight)\n",
+    "changes its buffer 'mean' in evaluation",
+    {{"mean", at::zeros({}), kind::buffer}});
   check_error("    return torch.linear(x + torch.rand_like(x), self.weight)\n",
-       "aten::rand_like draws random numbers");
-  check_error("    torch.save(x, \"x\")\n    return torch.linear(x, self.weight)\n",
-       "aten::save reaches beyond");
+              "aten::rand_like draws random numbers");
+  check_error(
+    "    torch.save(x, \"x\")\n    return torch.linear(x, self.weight)\n",
+    "aten::save reaches beyond");
   check_error("    return torch.linear(x, self.weight)[:, 0:2]\n",
-       "forward returns [3, 2] for 3 samples, expected [3, 3]");
+              "forward returns [3, 2] for 3 samples, expected [3, 3]");
   check_error("    return torch.linear(x.view(2, 6), self.weight)\n",
-       "cannot train on 3 samples of [6]");
+              "cannot train on 3 samples of [6]");
   CHECK_THAT(load_error("def forward(self, x, y):\n    return x + y\n"),
              contains("forward takes 'y' besides the batch"));
 }

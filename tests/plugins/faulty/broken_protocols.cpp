@@ -1,8 +1,8 @@
 // Protocols that must fail the conformance suite.
 
-#include "actors/protocols/swapping.hpp"
+#include "actors/protocols/base/peer_protocol.hpp"
 #include "models/consensus/averaging.hpp"
-#include "runtime/plugin/plugin.hpp"
+#include "runtime/scenario/plugin/plugin.hpp"
 
 #include <chrono>
 #include <csignal>
@@ -129,7 +129,8 @@ public:
     : peer_protocol(node, exchange_order::exchange_within_update) {}
 
   caf::behavior behavior() override {
-    return handlers_for<unregistered_message>([](const unregistered_message&) {});
+    return handlers_for<unregistered_message>(
+      [](const unregistered_message&) {});
   }
 
 private:
@@ -167,7 +168,8 @@ struct careless_factory final : protocol_factory {
 class forgetful final : public peer_protocol {
 public:
   forgetful(node_context& node, bool admits)
-    : peer_protocol(node, exchange_order::exchange_within_update), admits_(admits) {}
+    : peer_protocol(node, exchange_order::exchange_within_update),
+      admits_(admits) {}
 
   bool visit_state(state_visitor& visitor) override {
     return peer_protocol::visit_state(visitor) && !admits_;

@@ -1,6 +1,6 @@
 // References a symbol that the runtime does not export.
 
-#include "runtime/plugin/abi.hpp"
+#include "runtime/scenario/plugin/abi.hpp"
 
 namespace caps {
 

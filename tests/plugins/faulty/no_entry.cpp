@@ -1,6 +1,6 @@
 // Has the ABI marker, but no entry point.
 
-#include "runtime/plugin/abi.hpp"
+#include "runtime/scenario/plugin/abi.hpp"
 
 extern "C" const void* another_name() {
   return caps::plugin_abi;

@@ -3,7 +3,7 @@
 #undef CAPS_VERSION
 #define CAPS_VERSION "0.0.1"
 
-#include "runtime/plugin/abi.hpp"
+#include "runtime/scenario/plugin/abi.hpp"
 
 #include <cstdlib>
 

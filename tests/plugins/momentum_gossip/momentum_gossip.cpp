@@ -1,6 +1,8 @@
-#include "actors/protocols/swapping.hpp"
-#include "runtime/plugin/plugin.hpp"
-namespace momentum_gossip { struct state; }
+#include "actors/protocols/base/peer_protocol.hpp"
+#include "runtime/scenario/plugin/plugin.hpp"
+namespace momentum_gossip {
+struct state;
+}
 CAF_BEGIN_TYPE_ID_BLOCK(momentum_gossip, caf::id_block::caps_messages::end)
   CAF_ADD_TYPE_ID(momentum_gossip, (momentum_gossip::state))
 CAF_END_TYPE_ID_BLOCK(momentum_gossip)
@@ -10,12 +12,15 @@ struct state { // the message sent to each neighbor
   message_stamp stamp;
   tensor_payload weights, momentum;
 };
-template <class F> typename F::result_type inspect(F& f, state& x) {
+template <class F>
+typename F::result_type inspect(F& f, state& x) {
   return f(caf::meta::type_name("state"), x.stamp, x.weights, x.momentum);
 }
-struct node final : peer_protocol { // averages its momentum too (Yu et al. 2019)
+struct node final
+  : peer_protocol { // averages its momentum too (Yu et al. 2019)
   node(node_context& context, double beta)
-    : peer_protocol(context, exchange_order::exchange_within_update), beta_(beta) {}
+    : peer_protocol(context, exchange_order::exchange_within_update),
+      beta_(beta) {}
   caf::behavior behavior() override { // message handlers
     return handlers_for<state>([this](const state& x) {
       auto i = index_of(x.stamp.source);
@@ -46,8 +51,9 @@ struct node final : peer_protocol { // averages its momentum too (Yu et al. 2019
     weights().adopt(weights().read().sub(momentum_, rate));
   }
   void send_to(size_t i) override {
-    context().send(context().out_neighbors()[i], state{
-      {}, context().weights_payload(), to_payload(momentum_)});
+    context().send(
+      context().out_neighbors()[i],
+      state{{}, context().weights_payload(), to_payload(momentum_)});
   }
   void update() override { // runs after the neighbors' messages arrive
     weights().adopt(averaged(weights().read(), weights_of_));
@@ -55,7 +61,7 @@ struct node final : peer_protocol { // averages its momentum too (Yu et al. 2019
   }
   at::Tensor averaged(const at::Tensor& x, const std::vector<at::Tensor>& all) {
     auto result = x.new_empty(x.sizes()); // messages share the memory of x
-    average_active(x, all, result); // without neighbors that were dropped
+    average_active(x, all, result);       // without neighbors that were dropped
     return result;
   }
   flat_buffer& weights() { return context().parameters().weights(); }

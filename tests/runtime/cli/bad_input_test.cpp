@@ -7,7 +7,7 @@
 #include "models/data/partition.hpp"
 #include "models/nets/net.hpp"
 #include "models/optim/optimizer.hpp"
-#include "runtime/topology/graph.hpp"
+#include "runtime/scenario/topology/graph.hpp"
 #include "tests/models/data/support.hpp"
 #include "tests/runtime/support/program.hpp"
 
@@ -20,8 +20,9 @@ using caps::test::cli_sandbox;
 namespace {
 
 /// Checks for a one-line error, no other output, and no created directories.
-void check_rejected(const cli_sandbox& sandbox, const caps::test::process_result& got,
-                   const std::string& expected, int code = 2) {
+void check_rejected(const cli_sandbox& sandbox,
+                    const caps::test::process_result& got,
+                    const std::string& expected, int code = 2) {
   CHECK(got.err == "error: " + expected + "\n");
   CHECK(got.out == "");
   CHECK(got.code == code);
@@ -46,15 +47,16 @@ std::string names(const Registry& x) {
 TEST_CASE("a scenario that cannot be read is rejected", "[bad_input]") {
   cli_sandbox sandbox;
   check_rejected(sandbox, sandbox.caps({"--scenario", "none.toml"}),
-                "none.toml: cannot read the scenario: No such file or "
-                "directory");
+                 "none.toml: cannot read the scenario: No such file or "
+                 "directory");
   check_rejected(sandbox, sandbox.caps({"--scenario", "."}),
-                ".: is a directory, expected a scenario file (TOML)");
+                 ".: is a directory, expected a scenario file (TOML)");
   if (geteuid() != 0) { // root may read everything
     std::filesystem::permissions(sandbox / "scenario.toml",
                                  std::filesystem::perms::none);
-    check_rejected(sandbox, sandbox.train(),
-                  "scenario.toml: cannot read the scenario: Permission denied");
+    check_rejected(
+      sandbox, sandbox.train(),
+      "scenario.toml: cannot read the scenario: Permission denied");
   }
 }
 
@@ -62,10 +64,11 @@ TEST_CASE("a run name cannot escape the output directory", "[bad_input]") {
   cli_sandbox sandbox;
   for (std::string name : {"../elsewhere", "/tmp/elsewhere", "..", "a/b"})
     check_rejected(sandbox,
-                  sandbox.caps({"--scenario", "scenario.toml", "--set",
-                             "name='" + name + "'"}),
-                  "'" + name
-                    + "' is not a valid name for a subdirectory of runs: it must not be empty, '.' or '..', or contain '/'");
+                   sandbox.caps({"--scenario", "scenario.toml", "--set",
+                                 "name='" + name + "'"}),
+                   "'" + name
+                     + "' is not a valid name for a subdirectory of runs: it "
+                       "must not be empty, '.' or '..', or contain '/'");
 }
 
 TEST_CASE("malformed TOML is rejected", "[bad_input]") {
@@ -77,16 +80,16 @@ TEST_CASE("malformed TOML is rejected", "[bad_input]") {
   CHECK(got.code == 2);
 }
 
-TEST_CASE("unknown keys are rejected with a suggestion",
-          "[bad_input]") {
+TEST_CASE("unknown keys are rejected with a suggestion", "[bad_input]") {
   check_scenario("[topology]\nknd = \"ring\"\n",
                  "scenario.toml:2:1: unknown key 'topology.knd'; did you mean "
                  "'kind'?");
   check_scenario("[topolgy]\nkind = \"ring\"\n",
                  "scenario.toml:1:2: unknown key 'topolgy'; did you mean "
                  "'topology'?");
-  check_scenario("[nodes]\n  xyz = 1\n",
-                 "scenario.toml:2:3: unknown key 'nodes.xyz'; valid keys: count");
+  check_scenario(
+    "[nodes]\n  xyz = 1\n",
+    "scenario.toml:2:3: unknown key 'nodes.xyz'; valid keys: count");
 }
 
 TEST_CASE("values of the wrong type are rejected", "[bad_input]") {
@@ -106,22 +109,27 @@ TEST_CASE("values out of range are rejected", "[bad_input]") {
 TEST_CASE("unknown components are rejected with a list of valid names",
           "[bad_input]") {
   check_scenario("[protocol]\nname = \"dsgdd\"\n",
-                 "scenario.toml:2:8: protocol.name: unknown value 'dsgdd' (did you mean 'dsgd'?); known: "
+                 "scenario.toml:2:8: protocol.name: unknown value 'dsgdd' (did "
+                 "you mean 'dsgd'?); known: "
                    + names(caps::built_in_protocols()));
-  check_scenario("[model]\nname = \"transformer\"\n",
-                 "scenario.toml:2:8: model.name: unknown value 'transformer'; known: "
-                   + names(caps::built_in_nets()));
-  check_scenario("[data]\nname = \"imagenet\"\n",
-                 "scenario.toml:2:8: data.name: unknown value 'imagenet'; known: "
-                   + names(caps::built_in_datasets()));
-  check_scenario("[topology]\nkind = \"moebius\"\n",
-                 "scenario.toml:2:8: topology.kind: unknown value 'moebius'; known: "
-                   + names(caps::built_in_topologies()));
+  check_scenario(
+    "[model]\nname = \"transformer\"\n",
+    "scenario.toml:2:8: model.name: unknown value 'transformer'; known: "
+      + names(caps::built_in_nets()));
+  check_scenario(
+    "[data]\nname = \"imagenet\"\n",
+    "scenario.toml:2:8: data.name: unknown value 'imagenet'; known: "
+      + names(caps::built_in_datasets()));
+  check_scenario(
+    "[topology]\nkind = \"moebius\"\n",
+    "scenario.toml:2:8: topology.kind: unknown value 'moebius'; known: "
+      + names(caps::built_in_topologies()));
 }
 
 TEST_CASE("an option the protocol does not have is rejected", "[bad_input]") {
   check_scenario("[protocol]\nname = \"dsgd\"\nwarp = 9\n",
-                 "scenario.toml:3:1: unknown key 'protocol.warp'; valid keys: compressor, mix, name");
+                 "scenario.toml:3:1: unknown key 'protocol.warp'; valid keys: "
+                 "compressor, mix, name");
 }
 
 TEST_CASE("a graph that is not connected is rejected", "[bad_input]") {
@@ -132,12 +140,14 @@ TEST_CASE("a graph that is not connected is rejected", "[bad_input]") {
 }
 
 TEST_CASE("more shards than samples are rejected", "[bad_input]") {
-  check_scenario("[nodes]\ncount = 9\n[data]\nname = \"synthetic\"\n"
-                 "train = 5\n[partition]\nkind = \"iid\"\n",
-                 "scenario.toml:6:1: partition 'iid' cannot make 9 shards from 5 samples");
-  check_scenario("[nodes]\ncount = 9\n[data]\nname = \"synthetic\"\n"
-                 "train = 5\n",
-                 "scenario.toml:2:9: partition 'iid' cannot make 9 shards from 5 samples");
+  check_scenario(
+    "[nodes]\ncount = 9\n[data]\nname = \"synthetic\"\n"
+    "train = 5\n[partition]\nkind = \"iid\"\n",
+    "scenario.toml:6:1: partition 'iid' cannot make 9 shards from 5 samples");
+  check_scenario(
+    "[nodes]\ncount = 9\n[data]\nname = \"synthetic\"\n"
+    "train = 5\n",
+    "scenario.toml:2:9: partition 'iid' cannot make 9 shards from 5 samples");
 }
 
 TEST_CASE("a model that does not fit the data is rejected", "[bad_input]") {
@@ -145,21 +155,23 @@ TEST_CASE("a model that does not fit the data is rejected", "[bad_input]") {
                  "name = \"lenet5\"\n",
                  "scenario.toml:3:1: model 'lenet5' is a classifier, but the "
                  "data has regression targets; use 'mlp' or 'least_squares'");
-  check_scenario("[data]\nname = \"synthetic\"\nheight = 8\nwidth = 8\n"
-                 "[model]\nname = \"lenet5\"\n",
-                 "scenario.toml:5:1: model 'lenet5' requires images [channels, height, width] of at least 12 x 12 pixels, got shape [1, 8, 8]");
+  check_scenario(
+    "[data]\nname = \"synthetic\"\nheight = 8\nwidth = 8\n"
+    "[model]\nname = \"lenet5\"\n",
+    "scenario.toml:5:1: model 'lenet5' requires images [channels, height, "
+    "width] of at least 12 x 12 pixels, got shape [1, 8, 8]");
 }
 
 TEST_CASE("missing data names the package to install", "[bad_input]") {
   cli_sandbox sandbox{"[data]\nname = \"fashion_mnist\"\npath = \"nowhere\"\n"};
   auto nowhere = (sandbox / "nowhere").string();
   check_rejected(sandbox, sandbox.train(),
-                "no Fashion-MNIST data: train-images-idx3-ubyte.gz not found "
-                "in "
-                  + nowhere + "/fashion_mnist, " + nowhere + "/fashion-mnist, "
-                  + nowhere + "/FashionMNIST, " + nowhere
-                  + "; install it with: apt-get install dataset-fashion-mnist",
-                3);
+                 "no Fashion-MNIST data: train-images-idx3-ubyte.gz not found "
+                 "in "
+                   + nowhere + "/fashion_mnist, " + nowhere + "/fashion-mnist, "
+                   + nowhere + "/FashionMNIST, " + nowhere
+                   + "; install it with: apt-get install dataset-fashion-mnist",
+                 3);
 }
 
 TEST_CASE("corrupt data is rejected", "[bad_input]") {
@@ -167,7 +179,7 @@ TEST_CASE("corrupt data is rejected", "[bad_input]") {
   using caps::test::idx;
   using caps::test::pattern;
   cli_sandbox sandbox{"[data]\nname = \"fashion_mnist\"\npath = \"data\"\n"
-                "[model]\nname = \"mlp\"\n"};
+                      "[model]\nname = \"mlp\"\n"};
   auto write = [&](const std::string& name, const caps::test::bytes& content) {
     std::filesystem::create_directories(sandbox / "data");
     caps::test::write_text(sandbox / "data" / name,
@@ -189,11 +201,12 @@ TEST_CASE("corrupt data is rejected", "[bad_input]") {
     auto half = pictures;
     half.resize(half.size() / 2);
     write(file, half);
-    check_rejected(sandbox, sandbox.train(),
-                  "'" + folder + file
-                    + "' is truncated: the gzip stream ends unexpectedly at byte "
-                    + std::to_string(half.size()),
-                  3);
+    check_rejected(
+      sandbox, sandbox.train(),
+      "'" + folder + file
+        + "' is truncated: the gzip stream ends unexpectedly at byte "
+        + std::to_string(half.size()),
+      3);
   }
   SECTION("corrupt") {
     auto bad = pictures;
@@ -207,10 +220,11 @@ TEST_CASE("corrupt data is rejected", "[bad_input]") {
   }
   SECTION("label and image counts differ") {
     write("train-labels-idx1-ubyte.gz", gzip(idx({2}, {1, 2})));
-    check_rejected(sandbox, sandbox.train(),
-                  "'" + folder
-                    + "train-labels-idx1-ubyte.gz' has 2 labels, but there are 60 images",
-                  3);
+    check_rejected(
+      sandbox, sandbox.train(),
+      "'" + folder
+        + "train-labels-idx1-ubyte.gz' has 2 labels, but there are 60 images",
+      3);
   }
 }
 
@@ -218,10 +232,12 @@ TEST_CASE("a nonempty output directory requires --force", "[bad_input]") {
   cli_sandbox sandbox;
   std::filesystem::create_directories(sandbox / "full" / "of" / "things");
   check_rejected(sandbox,
-                sandbox.caps({"--scenario", "scenario.toml", "--out", "full"}),
-                "--out full: the directory is not empty; choose another, or use --force to replace its results (other files are kept)");
+                 sandbox.caps({"--scenario", "scenario.toml", "--out", "full"}),
+                 "--out full: the directory is not empty; choose another, or "
+                 "use --force to replace its results (other files are kept)");
   check_rejected(
-    sandbox, sandbox.caps({"--scenario", "scenario.toml", "--out", "scenario.toml"}),
+    sandbox,
+    sandbox.caps({"--scenario", "scenario.toml", "--out", "scenario.toml"}),
     "--out scenario.toml: is a file, expected a directory");
   auto forced
     = sandbox.caps({"--scenario", "scenario.toml", "--out", "full", "--force"});
@@ -233,27 +249,28 @@ TEST_CASE("a nonempty output directory requires --force", "[bad_input]") {
 TEST_CASE("failure to create the output directory is a system error",
           "[bad_input]") {
   cli_sandbox sandbox;
-  auto got = sandbox.caps({"--scenario", "scenario.toml", "--out", "/proc/x/y"});
+  auto got
+    = sandbox.caps({"--scenario", "scenario.toml", "--out", "/proc/x/y"});
   CHECK(got.err
-        == "error: cannot create the directory /proc/x/y: No such file or directory\n");
+        == "error: cannot create the directory /proc/x/y: No such file or "
+           "directory\n");
   CHECK(got.code == 1);
 }
 
-TEST_CASE("errors in --set name the override",
-          "[bad_input]") {
+TEST_CASE("errors in --set name the override", "[bad_input]") {
   cli_sandbox sandbox;
   check_rejected(sandbox, sandbox.train({"--set", "optimizer.lr"}),
-                "--set optimizer.lr: expected key=value, such as --set "
-                "optimizer.lr=0.1");
+                 "--set optimizer.lr: expected key=value, such as --set "
+                 "optimizer.lr=0.1");
   check_rejected(sandbox, sandbox.train({"--set", "optimizer.lt=1"}),
-                "--set optimizer.lt=1: unknown key 'optimizer.lt'; did you "
-                "mean 'lr'?");
+                 "--set optimizer.lt=1: unknown key 'optimizer.lt'; did you "
+                 "mean 'lr'?");
   check_rejected(sandbox, sandbox.train({"--set", "optimizer.lr=fast"}),
-                "--set optimizer.lr=fast: optimizer.lr: expected a number, "
-                "found \"fast\" (string)");
+                 "--set optimizer.lr=fast: optimizer.lr: expected a number, "
+                 "found \"fast\" (string)");
   check_rejected(sandbox, sandbox.train({"--seed", "-1"}),
-                "--set seed=-1: seed: -1 (integer) is out of range, expected "
-                "at least 0");
+                 "--set seed=-1: seed: -1 (integer) is out of range, expected "
+                 "at least 0");
 }
 
 TEST_CASE("an invalid command line is rejected", "[bad_input]") {
@@ -261,19 +278,20 @@ TEST_CASE("an invalid command line is rejected", "[bad_input]") {
   auto hint = std::string{"; see caps_runtime --help"};
   check_rejected(sandbox, sandbox.caps({}), "--scenario is required" + hint);
   check_rejected(sandbox, sandbox.train({"--bogus"}),
-                "The following argument was not expected: --bogus" + hint);
+                 "The following argument was not expected: --bogus" + hint);
   check_rejected(sandbox, sandbox.train({"--clock", "sundial"}),
-                "--clock: sundial not in {virtual,real}" + hint);
+                 "--clock: sundial not in {virtual,real}" + hint);
   auto threads = sandbox.train({"--threads", "0"});
   // The wording depends on the CLI11 version.
   auto later = threads.err.find("[1 - 1024]") != std::string::npos;
   check_rejected(sandbox, threads,
-                fmt::format("--threads: Value 0 not in range {}",
-                            later ? "[1 - 1024]" : "1 to 1024")
-                  + hint);
+                 fmt::format("--threads: Value 0 not in range {}",
+                             later ? "[1 - 1024]" : "1 to 1024")
+                   + hint);
   check_rejected(sandbox, sandbox.train({"--processes", "4"}),
-                "--processes 4: the scenario has only 3 nodes");
-  check_rejected(sandbox, sandbox.train({"--processes", "2", "--clock", "virtual"}),
-                "--clock virtual: the virtual clock cannot run on several "
-                "processes; use --clock real, or run in one process");
+                 "--processes 4: the scenario has only 3 nodes");
+  check_rejected(sandbox,
+                 sandbox.train({"--processes", "2", "--clock", "virtual"}),
+                 "--clock virtual: the virtual clock cannot run on several "
+                 "processes; use --clock real, or run in one process");
 }

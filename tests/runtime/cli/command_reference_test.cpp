@@ -64,7 +64,8 @@ TEST_CASE("bash completes the command line", "[command_reference]") {
   CHECK(completed(sandbox, "caps_runtime --seed ''") == "\n");
 }
 
-TEST_CASE("the man page and completions cover every option", "[command_reference]") {
+TEST_CASE("the man page and completions cover every option",
+          "[command_reference]") {
   cli_sandbox sandbox;
   auto man = sandbox.caps({"document", "man"}).out;
   auto plain = man;

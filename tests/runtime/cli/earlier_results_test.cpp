@@ -11,8 +11,8 @@
 
 namespace earlier_results_test {
 
-using caps::test::read_text;
 using caps::test::cli_sandbox;
+using caps::test::read_text;
 using caps::test::write_text;
 
 namespace {
@@ -43,8 +43,7 @@ const names three_nodes{"0.safetensors", "1.safetensors", "2.safetensors",
 
 } // namespace
 
-TEST_CASE("files.txt lists exactly the files of a run",
-          "[earlier_results]") {
+TEST_CASE("files.txt lists exactly the files of a run", "[earlier_results]") {
   cli_sandbox sandbox;
   REQUIRE(sandbox.train({"--set", "evaluation.rounds=1"}).code == 0);
   CHECK(listed_in(sandbox / "out") == files_below(sandbox / "out"));
@@ -53,7 +52,8 @@ TEST_CASE("files.txt lists exactly the files of a run",
 TEST_CASE("--force replaces a run as a whole", "[earlier_results]") {
   cli_sandbox sandbox;
   REQUIRE(
-    sandbox.train({"--set", "nodes.count=4", "--set", "evaluation.rounds=1"}).code
+    sandbox.train({"--set", "nodes.count=4", "--set", "evaluation.rounds=1"})
+      .code
     == 0);
   REQUIRE(files_below(sandbox / "out").count("3.safetensors") == 1);
   REQUIRE(files_below(sandbox / "out").count("rounds.csv") == 1);
@@ -75,16 +75,19 @@ TEST_CASE("--force never overwrites unrelated files", "[earlier_results]") {
   auto got = sandbox.train({"--force"});
   CHECK(got.code == 2);
   CHECK(got.err
-        == "error: --out out: metrics.csv already exists and is not a result of an earlier run; choose another directory\n");
+        == "error: --out out: metrics.csv already exists and is not a result "
+           "of an earlier run; choose another directory\n");
   CHECK(files_below(sandbox / "out") == names{"metrics.csv"});
   // Entries of files.txt cannot escape the directory.
   write_text(sandbox / "precious", "mine");
-  write_text(sandbox / "out" / "files.txt", "../precious\nmetrics.csv\n..\n.\n\n");
+  write_text(sandbox / "out" / "files.txt",
+             "../precious\nmetrics.csv\n..\n.\n\n");
   CHECK(sandbox.train({"--force"}).code == 0);
   CHECK(read_text(sandbox / "precious") == "mine");
 }
 
-TEST_CASE("a failure at startup preserves the earlier results", "[earlier_results]") {
+TEST_CASE("a failure at startup preserves the earlier results",
+          "[earlier_results]") {
   cli_sandbox sandbox;
   REQUIRE(sandbox.train().code == 0);
   auto weights = read_text(sandbox / "out" / "0.safetensors");
@@ -144,7 +147,7 @@ TEST_CASE("a comparison is replaced with its runs", "[earlier_results]") {
   cli_sandbox sandbox;
   auto compare = [&](const std::string& seeds) {
     return sandbox.caps({"compare", "scenario.toml", "--seeds", seeds, "--out",
-                      "out", "--force"});
+                         "out", "--force"});
   };
   REQUIRE(compare("3").code == 0);
   REQUIRE(files_below(sandbox / "out").count("tiny-seed3/run.caps") == 1);
@@ -163,7 +166,7 @@ TEST_CASE("compare disambiguates scenarios with the same name",
   cli_sandbox sandbox;
   write_text(sandbox / "other.toml", "include = \"scenario.toml\"\n");
   auto got = sandbox.caps({"compare", "scenario.toml", "other.toml", "--set",
-                        "recording.level=off", "--out", "out"});
+                           "recording.level=off", "--out", "out"});
   CHECK(got.code == 0);
   CHECK_THAT(got.out, contains("| tiny |") && contains("| tiny-2 |"));
   for (auto name : {"tiny-seed1", "tiny-2-seed1"})

@@ -9,10 +9,11 @@
 
 namespace estimate_test {
 
-using caps::test::read_text;
 using caps::test::cli_sandbox;
+using caps::test::read_text;
 
-TEST_CASE("estimates are within a factor of two of actual usage", "[estimate]") {
+TEST_CASE("estimates are within a factor of two of actual usage",
+          "[estimate]") {
   cli_sandbox sandbox;
   auto more = GENERATE(as<std::vector<std::string>>{},
                        std::vector<std::string>{"--set", "training.epochs=40"},
@@ -50,13 +51,15 @@ TEST_CASE("check prints a resource estimate", "[estimate]") {
   CHECK_THAT(got.out, contains(" on 2 threads\n"));
 }
 
-TEST_CASE("a scenario that exceeds the memory is rejected up front", "[estimate]") {
+TEST_CASE("a scenario that exceeds the memory is rejected up front",
+          "[estimate]") {
   cli_sandbox sandbox;
   std::vector<std::string> more{"--set", "nodes.count=1000000", "--set",
                                 "model.hidden=[100000]"};
   auto got = sandbox.train(more);
   CHECK(got.code == 2);
-  CHECK_THAT(got.err, contains("nodes.count: 1000000 nodes with 4700010 parameters need at least 37600.1 GB"));
+  CHECK_THAT(got.err, contains("nodes.count: 1000000 nodes with 4700010 "
+                               "parameters need at least 37600.1 GB"));
   CHECK_FALSE(std::filesystem::exists(sandbox / "out"));
   more.insert(more.begin(), {"check", "scenario.toml"});
   CHECK(sandbox.caps(more).err == got.err);

@@ -25,7 +25,8 @@ std::set<std::string> names_in(const fs::path& folder) {
   return result;
 }
 
-nlohmann::json evaluated(const cli_sandbox& sandbox, std::vector<std::string> more) {
+nlohmann::json evaluated(const cli_sandbox& sandbox,
+                         std::vector<std::string> more) {
   more.insert(more.begin(), "evaluate");
   more.emplace_back("--json");
   auto got = sandbox.caps(more);
@@ -68,8 +69,8 @@ TEST_CASE("evaluating checkpoints reproduces the run's metrics", "[evaluate]") {
       if (x["node"] == row.at("node"))
         CHECK(std::stod(row.at("test_acc")) <= x["accuracy"].get<double>());
   // Top-k and other splits are supported; --force removes the checkpoints.
-  auto top = evaluated(sandbox, {"out/0.safetensors", "--top", "3", "--samples-of",
-                              "train", "--batch", "7"});
+  auto top = evaluated(sandbox, {"out/0.safetensors", "--top", "3",
+                                 "--samples-of", "train", "--batch", "7"});
   CHECK(top[0]["samples"] == 300);
   CHECK(top[0]["top_accuracy"] >= top[0]["accuracy"]);
   REQUIRE(sandbox.train({"--force"}).code == 0);
@@ -80,7 +81,7 @@ TEST_CASE("a resumed run keeps its checkpoints", "[evaluate]") {
   cli_sandbox sandbox;
   auto run
     = sandbox.start({"--set", "training.epochs=1500", "--set",
-                  "checkpoint.every=20", "--set", "checkpoint.best=true"});
+                     "checkpoint.every=20", "--set", "checkpoint.best=true"});
   REQUIRE(wait_until(
     [&] { return fs::exists(sandbox / "out" / "checkpoints" / "epoch-00400"); },
     std::chrono::seconds{60}));
@@ -89,7 +90,8 @@ TEST_CASE("a resumed run keeps its checkpoints", "[evaluate]") {
   auto resumed = sandbox.caps({"resume", "out"});
   INFO(resumed.err);
   REQUIRE(resumed.code == 0);
-  CHECK_THAT(resumed.out, contains("resuming from the run snapshot after event"));
+  CHECK_THAT(resumed.out,
+             contains("resuming from the run snapshot after event"));
   auto there = names_in(sandbox / "out" / "checkpoints");
   CHECK(there.size() == 76);
   CHECK(there.contains("epoch-00020"));
@@ -108,7 +110,8 @@ TEST_CASE("evaluate rejects invalid input", "[evaluate]") {
   refused({"nowhere.safetensors"}, 3, "nowhere.safetensors");
   fs::create_directory(sandbox / "empty");
   refused({"empty"}, 2, "contains no .safetensors files");
-  refused({"out", "--samples-of", "validation"}, 2, "--samples-of validation is empty");
+  refused({"out", "--samples-of", "validation"}, 2,
+          "--samples-of validation is empty");
   refused({"out/0.safetensors", "--scenario", "missing.toml"}, 2,
           "missing.toml");
   write_text(sandbox / "larger.toml",

@@ -10,9 +10,9 @@
 
 #include <sys/mount.h>
 
+using caps::test::cli_sandbox;
 using caps::test::read_csv;
 using caps::test::read_text;
-using caps::test::cli_sandbox;
 
 namespace {
 
@@ -41,7 +41,8 @@ private:
 
 } // namespace
 
-TEST_CASE("a diverged run reports the step and keeps its outputs", "[failure]") {
+TEST_CASE("a diverged run reports the step and keeps its outputs",
+          "[failure]") {
   auto more = GENERATE(std::vector<std::string>{},
                        std::vector<std::string>{"--clock", "real"},
                        std::vector<std::string>{"--processes", "3"});
@@ -73,19 +74,18 @@ TEST_CASE("a diverged run reports the step and keeps its outputs", "[failure]") 
     CHECK(std::filesystem::exists(sandbox / "out" / file));
 }
 
-TEST_CASE("divergence in the last step is detected",
-          "[failure]") {
+TEST_CASE("divergence in the last step is detected", "[failure]") {
   cli_sandbox sandbox;
   // There is one step, and no loss after it.
-  auto got = sandbox.train({"--set", "training.epochs=1", "--set",
-                         "training.batch=100", "--set", "optimizer.lr=1e39"});
+  auto got
+    = sandbox.train({"--set", "training.epochs=1", "--set",
+                     "training.batch=100", "--set", "optimizer.lr=1e39"});
   CHECK(got.code == 4);
   CHECK_THAT(got.err, contains("diverged: its parameters are not finite after "
                                "its last step"));
 }
 
-TEST_CASE("a full disk is reported and does not stop training",
-          "[failure]") {
+TEST_CASE("a full disk is reported and does not stop training", "[failure]") {
   cli_sandbox sandbox{};
   small_disk disk{sandbox / "out", "24k"};
   if (!disk.mounted()) {
@@ -133,17 +133,20 @@ TEST_CASE("a disk without room for the weights is rejected", "[failure]") {
   auto got = sandbox.train({"--record", "off"});
   CHECK(got.code == 1);
   CHECK(got.err
-        == "error: out: not enough disk space: the weights of 3 nodes need 4.6 kB, but only 4.1 kB are free\n");
+        == "error: out: not enough disk space: the weights of 3 nodes need 4.6 "
+           "kB, but only 4.1 kB are free\n");
   CHECK(std::filesystem::is_empty(sandbox / "out"));
 }
 
 TEST_CASE("a late message exits with code 5 if max_missed is 0", "[failure]") {
   cli_sandbox sandbox{caps::test::tiny_scenario
-                + "[communication]\ntimeout = \"50ms\"\nmax_missed = 0\n"
-                  "[[edge]]\nfrom = 2\nto = 1\nboth_ways = false\n"
-                  "latency = \"1s\"\n"};
+                      + "[communication]\ntimeout = \"50ms\"\nmax_missed = 0\n"
+                        "[[edge]]\nfrom = 2\nto = 1\nboth_ways = false\n"
+                        "latency = \"1s\"\n"};
   auto got = sandbox.train();
   CHECK(got.code == 5);
   CHECK(got.err
-        == "error: node 1 timed out after 0.050 s waiting for the message of step 1 from node 2; check that node or increase communication.timeout (50ms)\n");
+        == "error: node 1 timed out after 0.050 s waiting for the message of "
+           "step 1 from node 2; check that node or increase "
+           "communication.timeout (50ms)\n");
 }

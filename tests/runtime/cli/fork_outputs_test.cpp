@@ -7,9 +7,9 @@
 
 #include <nlohmann/json.hpp>
 
+using caps::test::cli_sandbox;
 using caps::test::csv_without;
 using caps::test::read_text;
-using caps::test::cli_sandbox;
 
 namespace {
 
@@ -70,5 +70,6 @@ TEST_CASE("a fork without changes reproduces the output files",
   check_same(sandbox, "out", "late");
   check_same(sandbox, "out", "early");
   for (auto folder : {"late", "early"})
-    CHECK(sandbox.caps({"verify", std::string{folder} + "/run.caps"}).code == 0);
+    CHECK(sandbox.caps({"verify", std::string{folder} + "/run.caps"}).code
+          == 0);
 }

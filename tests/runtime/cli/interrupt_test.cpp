@@ -2,7 +2,7 @@
 
 #include "tests/support/catch.hpp"
 
-#include "models/checkpoint/safetensors.hpp"
+#include "models/io/safetensors.hpp"
 #include "tests/runtime/support/program.hpp"
 #include "tests/runtime/support/report.hpp"
 
@@ -17,10 +17,10 @@
 namespace interrupt_test {
 
 using caps::test::children_of;
+using caps::test::cli_sandbox;
 using caps::test::is_alive;
 using caps::test::process;
 using caps::test::wait_until;
-using caps::test::cli_sandbox;
 
 namespace {
 
@@ -154,8 +154,8 @@ TEST_CASE("a suspended process fails the run", "[interrupt]") {
   auto got = run->wait(heartbeat_timeout + shutdown_timeout);
   CHECK_FALSE(got.timed_out);
   CHECK(got.code == 5);
-  auto text = fmt::format("process 1 (pid {}) sent no heartbeat for 10 s; node 1 lost",
-                          children[1]);
+  auto text = fmt::format(
+    "process 1 (pid {}) sent no heartbeat for 10 s; node 1 lost", children[1]);
   CHECK_THAT(got.err, contains("error: " + text + "\n"));
   for (auto child : children)
     CHECK_FALSE(is_alive(child));
@@ -175,11 +175,14 @@ TEST_CASE("processes exit when their launcher is suspended", "[interrupt]") {
   run->send_signal(SIGCONT);
   auto got = run->wait(shutdown_timeout);
   CHECK(got.code == 5);
-  CHECK_THAT(got.err,
-             contains("process 0: error: no heartbeat from the launching process for 10 s\n"));
+  CHECK_THAT(
+    got.err,
+    contains(
+      "process 0: error: no heartbeat from the launching process for 10 s\n"));
 }
 
-TEST_CASE("Ctrl-Z suspends all processes, and they resume together", "[interrupt]") {
+TEST_CASE("Ctrl-Z suspends all processes, and they resume together",
+          "[interrupt]") {
   cli_sandbox sandbox{endless};
   auto run = start_endless(sandbox, {"--processes", "3"});
   auto children = children_of(run->pid());

@@ -9,9 +9,9 @@
 
 namespace json_test {
 
+using caps::test::cli_sandbox;
 using caps::test::process_result;
 using caps::test::read_text;
-using caps::test::cli_sandbox;
 using caps::test::write_text;
 
 namespace {
@@ -113,8 +113,8 @@ TEST_CASE("check accepts the same options as a run", "[json]") {
 
 TEST_CASE("compare as JSON", "[json]") {
   cli_sandbox sandbox;
-  auto got
-    = parsed(sandbox.caps({"compare", "scenario.toml", "--out", "out", "--json"}));
+  auto got = parsed(
+    sandbox.caps({"compare", "scenario.toml", "--out", "out", "--json"}));
   CHECK(shape(got)
         == "{folder:string exit_code:integer wall_seconds:number "
            "scenarios:[{name:string scenario:string mean_test_acc:"
@@ -122,8 +122,8 @@ TEST_CASE("compare as JSON", "[json]") {
              + " consensus_distance:" + one_run + " bytes_sent:" + one_run
              + " virtual_seconds:" + one_run + " wall_seconds:" + one_run
              + " error:null}]}");
-  auto summary
-    = ordered::parse(read_text(sandbox / "out" / "tiny-seed1" / "summary.json"));
+  auto summary = ordered::parse(
+    read_text(sandbox / "out" / "tiny-seed1" / "summary.json"));
   const auto& line = got["scenarios"][0];
   CHECK(line["mean_test_acc"]["mean"] == summary["mean_test_acc"]);
   CHECK(line["consensus_distance"]["mean"] == summary["consensus_distance"]);
@@ -188,8 +188,8 @@ TEST_CASE("conform as JSON", "[json]") {
 
 TEST_CASE("topology as JSON", "[json]") {
   cli_sandbox sandbox;
-  auto got
-    = parsed(sandbox.caps({"topology", "ring", "full", "--nodes", "8", "--json"}));
+  auto got = parsed(
+    sandbox.caps({"topology", "ring", "full", "--nodes", "8", "--json"}));
   CHECK(shape(got["graphs"][0])
         == "{kind:string directed:boolean edges:integer degree_min:integer "
            "degree_max:integer spectral_gap:number rounds:number "
@@ -229,8 +229,8 @@ TEST_CASE("verify and diff as JSON", "[json]") {
                    "other", "--quiet"})
             .code
           == 0);
-  auto two
-    = parsed(sandbox.caps({"diff", "out/run.caps", "other/run.caps", "--json"}));
+  auto two = parsed(
+    sandbox.caps({"diff", "out/run.caps", "other/run.caps", "--json"}));
   const std::string event
     = "{sequence:integer time:integer kind:string source:integer "
       "destination:integer step:integer}";

@@ -6,8 +6,8 @@
 
 #include <algorithm>
 
-using caps::test::process_result;
 using caps::test::cli_sandbox;
+using caps::test::process_result;
 
 namespace {
 
@@ -23,8 +23,8 @@ process_result run_within(const cli_sandbox& sandbox, const std::string& limit,
 }
 
 /// Runs scenario.toml after the shell command `limit`.
-process_result train_within(const cli_sandbox& sandbox, const std::string& limit,
-                            const std::string& more) {
+process_result train_within(const cli_sandbox& sandbox,
+                            const std::string& limit, const std::string& more) {
   return run_within(sandbox, limit,
                     "--scenario scenario.toml --out out --force --quiet "
                     "--threads 2 "
@@ -57,7 +57,10 @@ TEST_CASE("a low file descriptor limit is reported in one line", "[limits]") {
   auto got = train_within(sandbox, "ulimit -n 16", "--processes 3");
   CHECK_FALSE(got.timed_out);
   CHECK(got.code == 1);
-  CHECK_THAT(got.err, contains("file descriptors are needed, but the limit is 16; raise ulimit -n"));
+  CHECK_THAT(
+    got.err,
+    contains(
+      "file descriptors are needed, but the limit is 16; raise ulimit -n"));
   CHECK(is_one_error(got.err));
   // The number in the error message is sufficient.
   auto needs = got.err.substr(std::string{"error: "}.size());

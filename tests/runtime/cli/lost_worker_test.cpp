@@ -12,10 +12,10 @@
 namespace lost_worker_test {
 
 using caps::test::children_of;
-using caps::test::wait_for_log;
+using caps::test::cli_sandbox;
 using caps::test::process_result;
 using caps::test::read_text;
-using caps::test::cli_sandbox;
+using caps::test::wait_for_log;
 
 namespace {
 
@@ -51,7 +51,8 @@ TEST_CASE("sync_sgd ends with an error that names a dead worker",
   CHECK(summary_of(sandbox)["exit_code"] == 5);
 }
 
-TEST_CASE("servers continue without a dead worker if min_workers allows", "[lost_worker]") {
+TEST_CASE("servers continue without a dead worker if min_workers allows",
+          "[lost_worker]") {
   auto settings
     = GENERATE(std::vector<std::string>{"protocol.name=sync_sgd",
                                         "protocol.min_workers=2"},

@@ -2,8 +2,8 @@
 
 #include "tests/support/catch.hpp"
 
-#include "models/checkpoint/safetensors.hpp"
-#include "runtime/components/components.hpp"
+#include "models/io/safetensors.hpp"
+#include "runtime/scenario/plugin/components.hpp"
 #include "tests/runtime/support/program.hpp"
 
 #include <nlohmann/json.hpp>
@@ -17,9 +17,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+using caps::test::cli_sandbox;
 using caps::test::read_csv;
 using caps::test::read_text;
-using caps::test::cli_sandbox;
 
 namespace {
 
@@ -118,7 +118,7 @@ TEST_CASE("metrics.csv has a line per node and epoch", "[outputs]") {
 
 TEST_CASE("unavailable metrics are empty fields", "[outputs]") {
   cli_sandbox sandbox{"[data]\nname = \"least_squares\"\n[model]\n"
-                "name = \"least_squares\"\n[optimizer]\nlr = 1e-4\n"};
+                      "name = \"least_squares\"\n[optimizer]\nlr = 1e-4\n"};
   REQUIRE(sandbox.train().code == 0);
   for (auto& row : read_csv(sandbox / "out" / "metrics.csv").rows)
     for (auto column : {"val_loss", "train_acc", "val_acc", "test_acc"})
@@ -186,9 +186,11 @@ TEST_CASE("weights are saved under the model's parameter names", "[outputs]") {
 
 TEST_CASE("the resolved scenario reproduces the results", "[outputs]") {
   cli_sandbox sandbox;
-  REQUIRE(sandbox.train({"--set", "optimizer.lr=0.05", "--seed", "7"}).code == 0);
-  REQUIRE(sandbox.caps({"--scenario", "out/scenario.toml", "--out", "again"}).code
+  REQUIRE(sandbox.train({"--set", "optimizer.lr=0.05", "--seed", "7"}).code
           == 0);
+  REQUIRE(
+    sandbox.caps({"--scenario", "out/scenario.toml", "--out", "again"}).code
+    == 0);
   CHECK(read_text(sandbox / "again" / "scenario.toml")
         == read_text(sandbox / "out" / "scenario.toml"));
   CHECK(read_text(sandbox / "again" / "1.safetensors")
@@ -240,7 +242,8 @@ TEST_CASE("on a terminal Ctrl-C is acknowledged immediately", "[outputs]") {
   };
   REQUIRE(shows("epoch 1/1000000"));
   run->send_signal(SIGINT);
-  std::string answer = "interrupted: saving results; press Ctrl-C again to exit immediately\r\n";
+  std::string answer
+    = "interrupted: saving results; press Ctrl-C again to exit immediately\r\n";
   CHECK(shows("\r\x1b[K" + answer));
   CHECK(run->wait().code == 130);
   text += screen.text();
@@ -280,7 +283,8 @@ TEST_CASE("--quiet prints nothing", "[outputs]") {
 TEST_CASE("--log-level controls the verbosity of the log", "[outputs]") {
   cli_sandbox sandbox;
   auto log = [&](const std::string& level) {
-    CHECK(sandbox.train({"--force", "--quiet", "--log-level", level}).code == 0);
+    CHECK(sandbox.train({"--force", "--quiet", "--log-level", level}).code
+          == 0);
     return read_text(sandbox / "out" / "log.txt");
   };
   auto info = log("info");
@@ -316,9 +320,11 @@ TEST_CASE("check prints the cost of a scenario", "[outputs]") {
        {"# scenario.toml is a valid scenario\n",
         "# nodes: 3, ring: 3 edges, degree 2 to 2, connected\n",
         "# mixing: metropolis_hastings, doubly stochastic, spectral gap 1\n",
-        "# model: mlp, 386 parameters (1.5 kB), 0 buffers, 368 multiply-adds per sample\n",
+        "# model: mlp, 386 parameters (1.5 kB), 0 buffers, 368 multiply-adds "
+        "per sample\n",
         "# steps: 10 per node (2 epochs of 5), batch size 20\n",
-        "# traffic: 6 messages and 9.3 kB per round of 1 step, 92.6 kB in total\n",
+        "# traffic: 6 messages and 9.3 kB per round of 1 step, 92.6 kB in "
+        "total\n",
         "# samples: 300 training, 0 validation, 50 test\n",
         "# node 0: 100 samples, by class: "})
     CHECK_THAT(got.out, contains(part));

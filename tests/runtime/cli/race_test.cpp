@@ -68,8 +68,8 @@ TEST_CASE("arrival order affects asynchronous training", "[race]") {
                     "link={latency=\"3ms\", jitter=\"1ms\"}"})
             .code
           == 0);
-  auto got = races(
-    sandbox, {"--events", "60", "--at", "200", "--gradients", "5", "--play", "2"});
+  auto got = races(sandbox, {"--events", "60", "--at", "200", "--gradients",
+                             "5", "--play", "2"});
   check_pairs(got);
   REQUIRE(got["decided"] >= 2);
   int played = 0, changed = 0;
@@ -82,7 +82,7 @@ TEST_CASE("arrival order affects asynchronous training", "[race]") {
   CHECK(played == 2);
   CHECK(changed > 0);
   auto text = sandbox.caps({"race", "out/run.caps", "--node", "1", "--events",
-                         "60", "--at", "200", "--play", "0"});
+                            "60", "--at", "200", "--play", "0"});
   CHECK_THAT(text.out, contains("could have been reordered"));
 }
 

@@ -40,7 +40,8 @@ process_result fork(const cli_sandbox& sandbox, const std::string& recording,
 /// Returns the length of the common event prefix of two recordings.
 int64_t equal_events(const cli_sandbox& sandbox, const std::string& one,
                      const std::string& other) {
-  return answer_of(sandbox.caps({"diff", one, other, "--json"}))["equal_events"];
+  return answer_of(
+    sandbox.caps({"diff", one, other, "--json"}))["equal_events"];
 }
 
 void check_replays(const cli_sandbox& sandbox, const std::string& recording) {
@@ -64,7 +65,8 @@ nlohmann::json summary_in(const std::filesystem::path& x) {
 
 } // namespace
 
-TEST_CASE("the fork of a real-clock run continues on the virtual clock", "[real_fork]") {
+TEST_CASE("the fork of a real-clock run continues on the virtual clock",
+          "[real_fork]") {
   using setting = std::pair<std::vector<std::string>, const char*>;
   auto [settings, processes] = GENERATE(
     setting{{"protocol.name=dsgd", "clock.kind=real"}, "1"},
@@ -89,10 +91,12 @@ TEST_CASE("the fork of a real-clock run continues on the virtual clock", "[real_
   INFO(got.err);
   REQUIRE(got.code == 0);
   CHECK(equal_events(sandbox, "out/run.caps", "one/run.caps") >= at);
-  CHECK(summary_in(sandbox / "one")["steps"] == summary_in(sandbox / "out")["steps"]);
+  CHECK(summary_in(sandbox / "one")["steps"]
+        == summary_in(sandbox / "out")["steps"]);
   check_replays(sandbox, "one/run.caps");
   // The continuation is deterministic.
-  REQUIRE(fork(sandbox, "out/run.caps", at, "two", {"--threads", "2"}).code == 0);
+  REQUIRE(fork(sandbox, "out/run.caps", at, "two", {"--threads", "2"}).code
+          == 0);
   CHECK(weights_in(sandbox / "one") == weights_in(sandbox / "two"));
   // The fork can be forked again: from the start within the replayed prefix,
   // and from a run snapshot after it.
@@ -107,8 +111,7 @@ TEST_CASE("the fork of a real-clock run continues on the virtual clock", "[real_
   }
 }
 
-TEST_CASE("the fork of a real-clock run can slow down a link",
-          "[real_fork]") {
+TEST_CASE("the fork of a real-clock run can slow down a link", "[real_fork]") {
   cli_sandbox sandbox;
   REQUIRE(sandbox.train({"--processes", "3", "--set", "training.epochs=6"}).code
           == 0);

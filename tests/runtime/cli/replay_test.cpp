@@ -38,7 +38,7 @@ TEST_CASE("the debugger navigates a recorded run", "[replay]") {
   cli_sandbox sandbox;
   REQUIRE(sandbox.train().code == 0);
   auto got = answers(sandbox, {"goto round 3", "nodes", "until test_loss > 0",
-                            "goto end", "where", "why"});
+                               "goto end", "where", "why"});
   for (const auto& node : got[1]["nodes"])
     CHECK(node["step"] >= 3);
   CHECK(got[2]["found"] == true);
@@ -65,9 +65,9 @@ TEST_CASE("a run directory is accepted in place of its recording", "[replay]") {
 TEST_CASE("re-execution reproduces the recorded snapshots", "[replay]") {
   cli_sandbox sandbox;
   REQUIRE(sandbox.train().code == 0);
-  auto got = answers(sandbox, {"goto end", "show 1 weights", "exact on",
-                            "show 1 weights", "goto step 4", "show 1 weights",
-                            "exact off", "show 1 weights"});
+  auto got = answers(
+    sandbox, {"goto end", "show 1 weights", "exact on", "show 1 weights",
+              "goto step 4", "show 1 weights", "exact off", "show 1 weights"});
   CHECK(got[1]["exact"] == true);
   CHECK(got[1]["layers"] == got[3]["layers"]);
   CHECK(got[5]["exact"] == true);
@@ -96,8 +96,8 @@ TEST_CASE("replay reports invalid files and commands", "[replay]") {
   CHECK(got.code == 3);
   CHECK_THAT(got.err, contains("scenario.toml: not a recording"));
   REQUIRE(sandbox.train().code == 0);
-  got = sandbox.caps({"replay", "out/run.caps", "--command", "goto 3", "--command",
-                   "stpe", "--command", "goto 4"});
+  got = sandbox.caps({"replay", "out/run.caps", "--command", "goto 3",
+                      "--command", "stpe", "--command", "goto 4"});
   CHECK(got.code == 2);
   CHECK_THAT(got.out, contains("#3 at") && !contains("#4 at"));
   CHECK(got.err == "error: unknown command 'stpe' (did you mean 'step'?)\n");
@@ -114,8 +114,8 @@ TEST_CASE("export overwrites a file only with --force", "[replay]") {
     caps::test::write_text(sandbox / file, "precious");
     auto got = run("export " + what + " " + file);
     CHECK(got.code == 2);
-    CHECK_THAT(got.err, contains(file + ": file already exists; use 'export " + what
-                                 + " --force FILE' to overwrite it"));
+    CHECK_THAT(got.err, contains(file + ": file already exists; use 'export "
+                                 + what + " --force FILE' to overwrite it"));
     CHECK(caps::test::read_text(sandbox / file) == "precious");
     CHECK(run("export " + what + " --force " + file).code == 0);
     CHECK(caps::test::read_text(sandbox / file) != "precious");

@@ -2,9 +2,9 @@
 
 #include "tests/support/catch.hpp"
 
-#include "runtime/recording/copied_start.hpp"
-#include "runtime/recording/recording_writer.hpp"
-#include "runtime/run_file/query.hpp"
+#include "runtime/recording/format/query.hpp"
+#include "runtime/recording/store/prefix_copy.hpp"
+#include "runtime/recording/store/recording_writer.hpp"
 #include "tests/runtime/support/program.hpp"
 #include "tests/runtime/support/recorded_run.hpp"
 
@@ -178,7 +178,8 @@ void copy_reference_run(const cli_sandbox& sandbox) {
 
 } // namespace
 
-TEST_CASE("resuming from any event reproduces the uninterrupted run", "[resume]") {
+TEST_CASE("resuming from any event reproduces the uninterrupted run",
+          "[resume]") {
   auto settings
     = GENERATE(list{"training.epochs=6", "evaluation.rounds=3"},
                list{"training.epochs=6", "protocol.name=pdmm_sgd",
@@ -246,8 +247,7 @@ TEST_CASE("a run can be killed and resumed repeatedly", "[resume]") {
   CHECK_FALSE(fs::exists(sandbox / "out/earlier_results"));
 }
 
-TEST_CASE("a run killed just before its summary can be resumed",
-          "[resume]") {
+TEST_CASE("a run killed just before its summary can be resumed", "[resume]") {
   cli_sandbox sandbox{some_epochs};
   make_reference_run(sandbox, {});
   fs::copy(sandbox / "whole", sandbox / "out");
@@ -259,7 +259,8 @@ TEST_CASE("a run killed just before its summary can be resumed",
   check_same(sandbox / "whole", sandbox / "out");
 }
 
-TEST_CASE("an interrupted run resumes, and a finished run is left unchanged", "[resume]") {
+TEST_CASE("an interrupted run resumes, and a finished run is left unchanged",
+          "[resume]") {
   const list settings{"training.epochs=40", "checkpoint.every=1",
                       "checkpoint.best=true"};
   cli_sandbox sandbox{some_epochs};
@@ -353,8 +354,8 @@ TEST_CASE("resume uses the events before a checksum mismatch", "[resume]") {
   auto got = sandbox.caps({"resume", "out"});
   INFO(got.err);
   REQUIRE(got.code == 0);
-  CHECK_THAT(got.err, contains(fmt::format("damaged: event {}: checksum mismatch",
-                                           events - 2)));
+  CHECK_THAT(got.err, contains(fmt::format(
+                        "damaged: event {}: checksum mismatch", events - 2)));
   check_same(sandbox / "whole", sandbox / "out");
 }
 
@@ -366,9 +367,11 @@ TEST_CASE("resume rejects invalid input", "[resume]") {
     CHECK(std::ranges::count(got.err, '\n') == 1);
     return got.err;
   };
-  CHECK_THAT(refusal({"resume", "none"}, 2), contains("expected a run directory"));
+  CHECK_THAT(refusal({"resume", "none"}, 2),
+             contains("expected a run directory"));
   fs::create_directory(sandbox / "empty");
-  CHECK_THAT(refusal({"resume", "empty"}, 3), contains("cannot resume without run.caps"));
+  CHECK_THAT(refusal({"resume", "empty"}, 3),
+             contains("cannot resume without run.caps"));
   REQUIRE(sandbox.train().code == 0);
   truncate_run(sandbox / "out", 10);
   CHECK_THAT(refusal({"resume", "out", "--set", "training.epochs=9"}, 2),
@@ -417,7 +420,8 @@ TEST_CASE("a killed real-clock run can be resumed", "[resume]") {
   query recorded{file, "SELECT count(*) FROM metric WHERE name = 'bytes_sent'"};
   REQUIRE(recorded.next());
   CHECK(recorded.integer(0) == std::ssize(rows));
-  CHECK_THAT(sandbox.caps({"resume", "out"}).out, contains("has already finished"));
+  CHECK_THAT(sandbox.caps({"resume", "out"}).out,
+             contains("has already finished"));
 }
 
 TEST_CASE("resume rejects an active run", "[resume]") {
@@ -427,13 +431,13 @@ TEST_CASE("resume rejects an active run", "[resume]") {
   auto got = sandbox.caps({"resume", "out"});
   CHECK(got.code == 1);
   CHECK(got.err
-        == fmt::format("error: out/run.caps: in use by process {}; the run may still be active\n",
+        == fmt::format("error: out/run.caps: in use by process {}; the run may "
+                       "still be active\n",
                        run->pid()));
   run->send_signal(SIGKILL);
 }
 
-TEST_CASE("resume restarts a metrics-only run",
-          "[resume]") {
+TEST_CASE("resume restarts a metrics-only run", "[resume]") {
   cli_sandbox sandbox;
   make_reference_run(sandbox, {"recording.level=metrics"});
   copy_reference_run(sandbox);

@@ -45,17 +45,18 @@ const list async_settings{
 
 } // namespace
 
-TEST_CASE("bisect finds the event at which a threshold is crossed", "[search]") {
+TEST_CASE("bisect finds the event at which a threshold is crossed",
+          "[search]") {
   cli_sandbox sandbox;
   REQUIRE(sandbox.train(async_settings).code == 0);
-  auto seen = answers(sandbox, {"exact on", "goto 1", "show 3 weights", "goto end",
-                             "show 3 weights"});
+  auto seen = answers(sandbox, {"exact on", "goto 1", "show 3 weights",
+                                "goto end", "show 3 weights"});
   auto line
     = (seen[2]["norm"].get<double>() + seen[4]["norm"].get<double>()) / 2;
   auto sign = seen[4]["norm"] > seen[2]["norm"] ? '>' : '<';
   auto found
     = answers(sandbox, {fmt::format("bisect norm(3) {} {:.17g}", sign, line),
-                     "show 3 weights", "back", "show 3 weights"});
+                        "show 3 weights", "back", "show 3 weights"});
   REQUIRE(found[0]["found"] == true);
   CHECK(found[0]["event"]["destination"] == 3);
   auto is_over = [&](const json& x) {
@@ -93,8 +94,8 @@ TEST_CASE("blame attributes parameter changes to senders", "[search]") {
   auto layer
     = answers(sandbox, {"goto end", "show 3 weights"})[1]["layers"][0]["name"]
         .get<std::string>();
-  auto at_server
-    = answers(sandbox, {"goto end", fmt::format("blame 3 {} last 30", layer)})[1];
+  auto at_server = answers(
+    sandbox, {"goto end", fmt::format("blame 3 {} last 30", layer)})[1];
   int64_t events = 0;
   double moved = 0;
   for (const auto& x : at_server["by"]) {
@@ -142,9 +143,9 @@ TEST_CASE("the debugger lists membership views", "[search]") {
   CHECK(views[0]["event"] < views[1]["event"]);
   CHECK(all[3]["views"] == views);
   auto text = sandbox.caps({"replay", "out/run.caps", "--command", "views",
-                         "--command", "goto end", "--command", "views"});
-  CHECK_THAT(text.out,
-             contains("current: the initial view") && contains("current: view 2"));
+                            "--command", "goto end", "--command", "views"});
+  CHECK_THAT(text.out, contains("current: the initial view")
+                         && contains("current: view 2"));
 }
 
 } // namespace search_test

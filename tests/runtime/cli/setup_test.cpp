@@ -15,9 +15,9 @@
 
 namespace setup_test {
 
+using caps::test::cli_sandbox;
 using caps::test::process;
 using caps::test::wait_until;
-using caps::test::cli_sandbox;
 
 namespace {
 
@@ -80,7 +80,8 @@ TEST_CASE("an infinite scenario file is rejected", "[setup]") {
   CHECK_FALSE(got.timed_out);
   CHECK(got.code == 2);
   CHECK(got.err
-        == "error: scenario.toml:1:11: include: /dev/zero: is larger than 64 MiB, expected a scenario file (TOML)\n");
+        == "error: scenario.toml:1:11: include: /dev/zero: is larger than 64 "
+           "MiB, expected a scenario file (TOML)\n");
 }
 
 } // namespace setup_test

@@ -66,10 +66,13 @@ public:
     head_ = std::stoi(log.substr(log.rfind(' ', end - 1)));
     known_.insert(head_);
     // The new head has a standby too.
-    REQUIRE(wait_for_log(sandbox_ / "out", " stands by to take the place", times + 1));
+    REQUIRE(wait_for_log(sandbox_ / "out", " stands by to take the place",
+                         times + 1));
   }
 
-  bool logged(const std::string& text) { return wait_for_log(sandbox_ / "out", text); }
+  bool logged(const std::string& text) {
+    return wait_for_log(sandbox_ / "out", text);
+  }
 
   /// Interrupts the run and returns its summary once all processes have exited.
   nlohmann::json interrupt() {
@@ -126,8 +129,7 @@ private:
 
 } // namespace
 
-TEST_CASE("a run survives two consecutive head failures",
-          "[standby]") {
+TEST_CASE("a run survives two consecutive head failures", "[standby]") {
   auto protocol = GENERATE("pdmm_sgd", "sync_sgd");
   INFO(protocol);
   failover_run run{{std::string{"protocol.name="} + protocol}};
@@ -184,11 +186,11 @@ TEST_CASE("unsupported standby settings are reported", "[standby]") {
     = train({"--processes", "3", "--set",
              R"(fault=[{kind="restart", at="1s", for="1s", node=0}])"});
   CHECK(faults.code == 2);
-  CHECK_THAT(faults.err, contains("membership.standby: cannot be combined with [[fault]]"));
+  CHECK_THAT(faults.err,
+             contains("membership.standby: cannot be combined with [[fault]]"));
   auto virtual_clock = train({});
   CHECK(virtual_clock.code == 0);
-  CHECK_THAT(virtual_clock.err,
-             contains("membership.standby: has no effect"));
+  CHECK_THAT(virtual_clock.err, contains("membership.standby: has no effect"));
 }
 
 } // namespace standby_test

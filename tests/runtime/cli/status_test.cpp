@@ -13,8 +13,8 @@
 #include <string>
 #include <vector>
 
-using caps::test::read_text;
 using caps::test::cli_sandbox;
+using caps::test::read_text;
 using caps::test::write_text;
 
 namespace {

@@ -1,10 +1,10 @@
 #include "tests/support/catch.hpp"
 
-#include "runtime/components/components.hpp"
-#include "runtime/run/settled_graph.hpp"
+#include "runtime/engine/communication_setup.hpp"
 #include "runtime/scenario/aliases.hpp"
+#include "runtime/scenario/plugin/components.hpp"
 #include "runtime/scenario/reader.hpp"
-#include "runtime/scenario/toml_place.hpp"
+#include "runtime/scenario/toml_location.hpp"
 #include "tests/support/files.hpp"
 
 using namespace caps;

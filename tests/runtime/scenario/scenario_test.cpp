@@ -1,7 +1,7 @@
 #include "tests/support/catch.hpp"
 
-#include "runtime/components/components.hpp"
-#include "runtime/run/settled_graph.hpp"
+#include "runtime/engine/communication_setup.hpp"
+#include "runtime/scenario/plugin/components.hpp"
 #include "runtime/scenario/reader.hpp"
 #include "runtime/scenario/writer.hpp"
 #include "tests/support/files.hpp"
@@ -107,8 +107,7 @@ TEST_CASE("--set overrides the file, and the last override wins",
         == "edges");
 }
 
-TEST_CASE("overriding a component drops the original's options",
-          "[scenario]") {
+TEST_CASE("overriding a component drops the original's options", "[scenario]") {
   // "mu" belongs to the file's protocol; dsgd has no such option.
   auto text = "[protocol]\nname = \"c_admm\"\nmu = 3\n";
   CHECK(content(text, {"protocol.name=dsgd"}).protocol.name() == "dsgd");
@@ -148,7 +147,8 @@ TEST_CASE("a scenario overrides the files that it includes", "[scenario]") {
                     contains("expected a string, found 5"));
 }
 
-TEST_CASE("errors for values of every type include their location", "[scenario]") {
+TEST_CASE("errors for values of every type include their location",
+          "[scenario]") {
   refuse("seed = 1.5\n", "test.toml:1:8: seed: expected an integer");
   refuse("[optimizer]\nlr = \"x\"\n", "test.toml:2:6: optimizer.lr: expected a "
                                       "number");

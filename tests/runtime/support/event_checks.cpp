@@ -1,7 +1,7 @@
 #include "tests/runtime/support/event_checks.hpp"
 
-#include "runtime/run_file/query.hpp"
-#include "runtime/run_file/recording_file.hpp"
+#include "runtime/recording/format/query.hpp"
+#include "runtime/recording/format/recording_file.hpp"
 #include "tests/support/catch.hpp"
 
 namespace caps::test {
@@ -30,8 +30,8 @@ const std::map<std::string, std::string> common_columns{
   {"mean_model_test_acc", "accuracy/test_of_mean_model"}};
 
 /// Columns that say where a line stands and how much it weighs.
-const std::set<std::string> index_columns{"node", "step", "virtual_time", "wall_time",
-                                   "train_samples"};
+const std::set<std::string> index_columns{"node", "step", "virtual_time",
+                                          "wall_time", "train_samples"};
 
 /// Returns the rows of one node.
 std::vector<row> rows_of(const csv_table& table, const std::string& node) {
@@ -98,7 +98,7 @@ events_by_tag check_mean(const fs::path& run, const fs::path& session) {
       continue;
     INFO(column);
     auto tag = node_columns.contains(column) ? node_columns.at(column)
-                                            : common_columns.at(column);
+                                             : common_columns.at(column);
     size_t i = 0;
     for (const auto& [epoch, rows] : epochs) {
       double sum = 0, count = 0;

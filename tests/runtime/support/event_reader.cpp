@@ -215,7 +215,8 @@ std::vector<std::string> read_records(const std::filesystem::path& file) {
   return result;
 }
 
-std::vector<parsed_summary_value> read_events(const std::filesystem::path& file) {
+std::vector<parsed_summary_value>
+read_events(const std::filesystem::path& file) {
   std::vector<parsed_summary_value> result;
   auto is_first = true;
   for (const auto& record : read_records(file)) {
@@ -282,7 +283,8 @@ read_session_settings(const parsed_summary_value& start) {
   return result;
 }
 
-std::map<std::string, uint64_t> read_columns(const parsed_summary_value& experiment) {
+std::map<std::string, uint64_t>
+read_columns(const parsed_summary_value& experiment) {
   std::map<std::string, uint64_t> result;
   for (const auto& x : read_message(hparams_field(experiment, 2)))
     if (x.number == 4) {
@@ -292,7 +294,8 @@ std::map<std::string, uint64_t> read_columns(const parsed_summary_value& experim
   return result;
 }
 
-std::vector<std::string> read_metric_tags(const parsed_summary_value& experiment) {
+std::vector<std::string>
+read_metric_tags(const parsed_summary_value& experiment) {
   std::vector<std::string> result;
   for (const auto& x : read_message(hparams_field(experiment, 2)))
     if (x.number == 5) {

@@ -52,7 +52,8 @@ struct parsed_summary_value {
 
 /// Reads all values of an event file in order. The first record, and no other,
 /// must be the version header.
-std::vector<parsed_summary_value> read_events(const std::filesystem::path& file);
+std::vector<parsed_summary_value>
+read_events(const std::filesystem::path& file);
 
 /// Returns the event file in a directory, which must contain exactly one.
 std::filesystem::path event_file_in(const std::filesystem::path& folder);
@@ -67,10 +68,12 @@ std::map<std::string, std::string>
 read_session_settings(const parsed_summary_value& start);
 
 /// Returns the HPARAMS column names and types: 1 string, 2 boolean, 3 number.
-std::map<std::string, uint64_t> read_columns(const parsed_summary_value& experiment);
+std::map<std::string, uint64_t>
+read_columns(const parsed_summary_value& experiment);
 
 /// Returns the tags of the HPARAMS metrics.
-std::vector<std::string> read_metric_tags(const parsed_summary_value& experiment);
+std::vector<std::string>
+read_metric_tags(const parsed_summary_value& experiment);
 
 /// Returns the session status: 1 for success, 2 for failure.
 uint64_t read_status(const parsed_summary_value& end);

@@ -28,7 +28,7 @@ cli_sandbox::cli_sandbox(const std::string& text) {
 }
 
 process_result cli_sandbox::caps(const std::vector<std::string>& arguments,
-                              process_options options) const {
+                                 process_options options) const {
   std::vector<std::string> all{program_path()};
   all.insert(all.end(), arguments.begin(), arguments.end());
   options.folder = path();
@@ -44,12 +44,13 @@ cli_sandbox::training(const std::vector<std::string>& more) const {
 }
 
 process_result cli_sandbox::train(const std::vector<std::string>& more,
-                               const process_options& options) const {
+                                  const process_options& options) const {
   return caps(training(more), options);
 }
 
-std::unique_ptr<process> cli_sandbox::start(const std::vector<std::string>& more,
-                                         process_options options) const {
+std::unique_ptr<process>
+cli_sandbox::start(const std::vector<std::string>& more,
+                   process_options options) const {
   auto arguments = training(more);
   arguments.insert(arguments.begin(), program_path());
   options.folder = path();
@@ -57,7 +58,7 @@ std::unique_ptr<process> cli_sandbox::start(const std::vector<std::string>& more
 }
 
 bool wait_for_log(const std::filesystem::path& folder, const std::string& text,
-              int times) {
+                  int times) {
   return wait_until([&] {
     auto log = read_text(folder / "log.txt");
     int count = 0;

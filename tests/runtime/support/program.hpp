@@ -57,8 +57,7 @@ public:
                                  process_options options = {}) const;
 
 private:
-  std::vector<std::string>
-  training(const std::vector<std::string>& more) const;
+  std::vector<std::string> training(const std::vector<std::string>& more) const;
 
   temporary_folder folder_;
 };
@@ -66,7 +65,7 @@ private:
 /// Waits until `text` occurs `times` times in the log.txt in `folder`; returns
 /// false on timeout.
 bool wait_for_log(const std::filesystem::path& folder, const std::string& text,
-              int times = 1);
+                  int times = 1);
 
 /// A parsed CSV file, with rows keyed by column name.
 struct csv_table {

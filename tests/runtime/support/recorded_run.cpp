@@ -3,13 +3,13 @@
 #include "tests/support/catch.hpp"
 
 #include "actors/node/payload_tensor.hpp"
-#include "runtime/components/components.hpp"
-#include "runtime/recording/fork.hpp"
-#include "runtime/recording/recorded_plan.hpp"
-#include "runtime/recording/recording_facts.hpp"
-#include "runtime/recording/replay_check.hpp"
-#include "runtime/recording/stored_state.hpp"
-#include "runtime/report/observers.hpp"
+#include "runtime/recording/replay/fork.hpp"
+#include "runtime/recording/replay/recorded_plan.hpp"
+#include "runtime/recording/replay/replay_check.hpp"
+#include "runtime/recording/store/recording_metadata.hpp"
+#include "runtime/recording/store/run_snapshot_io.hpp"
+#include "runtime/reporting/outputs/observers.hpp"
+#include "runtime/scenario/plugin/components.hpp"
 
 #include <fmt/format.h>
 
@@ -144,7 +144,7 @@ recorded_run fork(const recorded_run& original,
   auto from = state ? state->position : 0;
   auto run = [&](run_observer& all) {
     fork_driver watch{source,  plan, after, plan.environment->events,
-                     nullptr, from};
+                      nullptr, from};
     run_settings own;
     own.threads = 2;
     own.from = state ? &*state : nullptr;
@@ -156,7 +156,8 @@ recorded_run fork(const recorded_run& original,
 }
 
 recorded_run go_on(const recorded_run& original,
-                   const std::filesystem::path& file, const run_snapshot& from) {
+                   const std::filesystem::path& file,
+                   const run_snapshot& from) {
   recording_file source{original.file};
   auto plan = plan_of(source, built_in_components());
   return record_as(file, plan, {}, &source, from.position,

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "runtime/recording/recorder.hpp"
-#include "runtime/run/run.hpp"
+#include "runtime/engine/run.hpp"
+#include "runtime/recording/store/recorder.hpp"
 #include "tests/support/files.hpp"
 
 #include <SQLiteCpp/Database.h>

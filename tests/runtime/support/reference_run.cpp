@@ -4,7 +4,7 @@
 
 #include "actors/node/payload_tensor.hpp"
 #include "models/data/row_dataset.hpp"
-#include "runtime/components/components.hpp"
+#include "runtime/scenario/plugin/components.hpp"
 
 #include <ATen/ops/cat.h>
 #include <ATen/ops/tensor.h>
@@ -226,9 +226,9 @@ void inject_neighbor_order(const reference& x, run_plan& plan) {
       node.out_neighbors.push_back(id);
     }
   }
-  plan.environment->communication.schedule
-    = with_local_steps(plan.content.communication.factory()->make({x.neighbors, false, 1}),
-                   plan.content.protocol.factory()->local_steps());
+  plan.environment->communication.schedule = with_local_steps(
+    plan.content.communication.factory()->make({x.neighbors, false, 1}),
+    plan.content.protocol.factory()->local_steps());
 }
 
 class trajectory_recorder final : public run_observer {

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/run/run.hpp"
+#include "runtime/engine/run.hpp"
 #include "tests/models/support/reference.hpp"
 
 #include <vector>

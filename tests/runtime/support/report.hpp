@@ -14,7 +14,8 @@ extern const std::string reported_scenario;
 
 /// Returns the output of `caps_runtime report ARGUMENTS --json --force`. Fails
 /// the test on an error or warning.
-nlohmann::json report(const cli_sandbox& sandbox, std::vector<std::string> arguments);
+nlohmann::json report(const cli_sandbox& sandbox,
+                      std::vector<std::string> arguments);
 
 /// A run's summary.json.
 nlohmann::json summary_of(const cli_sandbox& sandbox,

@@ -1,0 +1,102 @@
+#pragma once
+
+#include "messages/fwd.hpp"
+#include "models/base/options.hpp"
+#include "models/base/registry.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <vector>
+
+namespace caps {
+
+/// Determines which edges carry a message after each local step. An undirected
+/// edge exchanges in both directions after the same step. All nodes use the
+/// same schedule, so each knows when its neighbors send.
+class exchange_schedule {
+public:
+  virtual ~exchange_schedule() = default;
+
+  /// Whether `from` sends to `to`, one of its out-neighbors, after local step
+  /// `step` (0 is the first). Thread-safe.
+  virtual bool due(int64_t step, node_id from, node_id to) const = 0;
+
+  /// Whether `from` initiates an exchange with `to` after its local step `step`
+  /// in `async` mode. By default the two ends of a due edge alternate from
+  /// round to round, so all nodes share the waiting. Thread-safe.
+  /// @param nodes number of nodes in the run
+  virtual bool initiates(int64_t step, node_id from, node_id to,
+                         node_id nodes) const;
+
+  /// Whether an undirected edge is always due in both directions at once.
+  virtual bool symmetric() const { return true; }
+
+  /// Steps per round.
+  virtual int64_t round() const = 0;
+
+  /// Whether in each step a node exchanges and averages with one group only,
+  /// usually a single peer.
+  virtual bool averages_in_groups() const { return false; }
+
+  /// For group averaging: the mixing weight of `from` at `to` after `step`, or
+  /// 0 if `from` does not send. Empty if weights are uniform.
+  virtual std::optional<double> share(int64_t step, node_id from,
+                                      node_id to) const {
+    static_cast<void>(step), static_cast<void>(from), static_cast<void>(to);
+    return std::nullopt;
+  }
+
+  /// Whether all edges, including any added later, exchange after the same
+  /// steps.
+  virtual bool uses_all_edges() const { return false; }
+};
+
+/// The edges a schedule is made for: out-neighbors of each node, ascending.
+struct exchange_graph {
+  const std::vector<std::vector<int64_t>>& out;
+  bool directed = false;
+  uint64_t seed = 0;
+};
+
+using exchange_schedule_factory
+  = factory<std::shared_ptr<const exchange_schedule>, const exchange_graph&>;
+
+/// The built-in schedules.
+registry<exchange_schedule_factory> built_in_exchange_schedules();
+
+/// Stretches `each` so that one of its steps spans `steps` local steps, with
+/// the exchange after the last.
+/// @pre steps > 0
+std::shared_ptr<const exchange_schedule>
+with_local_steps(std::shared_ptr<const exchange_schedule> each, int64_t steps);
+
+/// The scenario key `communication.mode`.
+enum class communication_mode : uint8_t {
+  /// A node waits for all messages due in a step.
+  sync,
+  /// The initiator of an exchange waits for the reply. The responder replies at
+  /// once, also while it computes or waits (Niwa et al. 2020, 2021).
+  async,
+  /// No node waits. An update uses the messages that have arrived.
+  overlap,
+};
+
+/// The communication settings of a run: exchange schedule and timeout policy.
+struct exchange_plan {
+  std::shared_ptr<const exchange_schedule> schedule;
+  communication_mode mode = communication_mode::sync;
+  /// Theta in (0, 1] of z <- (1 - theta) z + theta z_received, which ADMM and
+  /// PDMM apply to arriving duals.
+  double dual_relaxation = 1;
+  /// Timeout for one exchange.
+  std::chrono::nanoseconds timeout = std::chrono::seconds{10};
+  /// Whether the timeout shrinks for neighbors that usually respond faster.
+  bool adaptive = false;
+  /// Consecutive exchanges a neighbor may miss before the node stops waiting
+  /// for it. With 0, the first miss ends the run.
+  int64_t missed_max = 3;
+};
+
+} // namespace caps

@@ -1,0 +1,60 @@
+#include "actors/links/node_grid.hpp"
+
+#include "models/base/errors.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <cmath>
+
+namespace caps {
+
+int64_t near_square_rows(int64_t nodes) {
+  auto rows = static_cast<int64_t>(std::sqrt(static_cast<double>(nodes)));
+  while (nodes % rows != 0)
+    --rows;
+  return rows;
+}
+
+node_grid::node_grid(int64_t nodes, std::vector<int64_t> sides) {
+  if (sides.empty())
+    sides = {near_square_rows(nodes), nodes / near_square_rows(nodes)};
+  auto left = nodes;
+  for (auto i = sides.size(); i-- > 0;) {
+    auto side = sides[i];
+    if (side < 1 || left % side != 0)
+      left = 0;
+    if (left == 0)
+      break;
+    if (side > 1)
+      strides_.insert(strides_.begin(), stride{side, nodes / left});
+    left /= side;
+  }
+  if (left != 1)
+    throw input_error(
+      fmt::format("a grid with sides {} does not match {} nodes: the product "
+                  "of sides must equal the node count",
+                  fmt::join(sides, " x "), nodes));
+}
+
+int64_t node_grid::first_of(const stride& x, int64_t node) {
+  return node - node / x.step % x.side * x.step;
+}
+
+std::vector<int64_t> node_grid::axis_neighbors(int64_t node) const {
+  std::vector<int64_t> result;
+  for (const auto& x : strides_) {
+    auto other = first_of(x, node);
+    for (int64_t i = 0; i < x.side; ++i, other += x.step)
+      if (other != node)
+        result.push_back(other);
+  }
+  return result;
+}
+
+bool node_grid::on_same_line(int64_t axis, int64_t a, int64_t b) const {
+  const auto& x = strides_[static_cast<size_t>(axis)];
+  return a != b && first_of(x, a) == first_of(x, b);
+}
+
+} // namespace caps

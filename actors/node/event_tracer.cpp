@@ -1,0 +1,136 @@
+#include "actors/node/event_tracer.hpp"
+
+#include "actors/node/payload_tensor.hpp"
+#include "models/base/checksums.hpp"
+#include "models/kernels/device/device_checksum.hpp"
+#include "models/kernels/norms.hpp"
+#include "models/tensor/state_values.hpp"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+namespace caps {
+
+void event_tracer::watch(const event_origin& origin,
+                         const caf::message& content, int64_t step) {
+  event_.emplace(sink_->begin({id_, origin, content, time_.count(), step}));
+  event_->staleness = staleness_of(origin, step);
+  time_ = duration{event_->ticket.time};
+  digest_.forget(origin.pieces);
+}
+
+void event_tracer::tell(const event_origin& origin, const caf::message& content,
+                        int64_t step, const flat_buffer& weights,
+                        bool replaced) {
+  auto& x = *event_;
+  std::optional<uint64_t> state;
+  if (replaced)
+    state = digest_.of_vector(weights.read());
+  if (x.snapshot)
+    x.snapshot->weights = to_payload(weights.read());
+  sink_->end({x.ticket, id_, origin, content, step, x.staleness, x.loss, x.norm,
+              x.digest, state, std::move(x.snapshot)});
+  event_.reset();
+  sent_.clear();
+  seen_.clear();
+}
+
+std::optional<snapshot_frequency> event_tracer::snapshots() const {
+  return sink_ != nullptr ? sink_->snapshots() : std::nullopt;
+}
+
+void event_tracer::add_gradient(double loss, const at::Tensor& values) {
+  event_->loss = loss;
+  event_->norm = caps::norm(values, {0, values.numel()});
+  if (role_ == node_role::peer) {
+    // Bypass the cache: a peer does not send its gradient, and reuses the
+    // memory for the next one.
+    event_->digest = checksum_of(values);
+    return;
+  }
+  seen_.push_back(values);
+  event_->digest = digest_.of_vector(values);
+}
+
+void event_tracer::keep(model_snapshot x, const flat_buffer& buffers) {
+  x.buffers = to_payload(buffers.read());
+  event_->snapshot = std::move(x);
+}
+
+void event_tracer::note(bool failure, const std::string& text) {
+  sink_->note(id_, event_->ticket, failure, text);
+}
+
+void event_tracer::begin_computation(int64_t step, event_origin& answer) {
+  ++computations_;
+  if (event_)
+    answer = local_origin(event_kind::gradient_ready, step, computations_);
+}
+
+bool event_tracer::pass(node_id to, const message_stamp& stamp, bool versioned,
+                        size_t bytes, caf::message& content) {
+  if (!event_)
+    return false;
+  observed_message msg{content, local_origin(message_kind(content), 0, 0)};
+  auto& origin = msg.origin;
+  origin.stamp = stamp;
+  origin.versioned = versioned;
+  origin.bytes = bytes;
+  origin.digest = digest_.result();
+  origin.pieces = digest_.pieces();
+  sent_.push_back(std::move(content));
+  return pass(to, std::move(msg), content, duration{0});
+}
+
+bool event_tracer::trace_timer(int64_t step, duration delay,
+                               caf::message& content) {
+  if (!event_)
+    return false;
+  auto kind = message_kind(content);
+  observed_message msg{std::move(content),
+                       local_origin(event_kind::timer, step, ++timers_)};
+  msg.origin.digest = checksum(std::as_bytes(std::span{kind}));
+  return pass(id_, std::move(msg), content, delay);
+}
+
+bool event_tracer::pass(node_id to, observed_message&& msg,
+                        caf::message& content, duration delay) {
+  if (sink_->take(to, msg, delay))
+    return true;
+  content = caf::make_message(std::move(msg));
+  return false;
+}
+
+void event_tracer::visit_state(state_visitor& visitor) {
+  visit_value(visitor, "event_time", time_);
+  visit_value(visitor, "computations", computations_);
+  visit_value(visitor, "timers", timers_);
+}
+
+std::optional<int64_t> event_tracer::staleness_of(const event_origin& origin,
+                                                  int64_t step) const {
+  auto source = origin.stamp.source;
+  if (source == no_node || source == id_)
+    return std::nullopt;
+  // A worker's step count is not a version of the servers' parameters.
+  if (role_ != node_role::peer
+      && !(role_ == node_role::parameter_server && origin.versioned))
+    return std::nullopt;
+  // A message from a neighbor that is ahead has staleness 0.
+  auto version = static_cast<int64_t>(origin.stamp.version);
+  return std::max<int64_t>(0, step - version);
+}
+
+event_origin event_tracer::local_origin(std::string_view kind, int64_t step,
+                                        uint64_t number) const {
+  event_origin result;
+  result.kind = kind;
+  result.stamp = {id_, step, number, static_cast<uint64_t>(step)};
+  result.cause = event_->ticket.sequence;
+  result.sent = event_->ticket.time;
+  result.states = event_->ticket.states;
+  return result;
+}
+
+} // namespace caps

@@ -1,0 +1,166 @@
+#pragma once
+
+#include "actors/node/message_digest.hpp"
+#include "actors/node/node_context.hpp"
+#include "actors/observation/event_sink.hpp"
+#include "models/tensor/flat_buffer.hpp"
+
+#include <caf/fwd.hpp>
+#include <caf/message.hpp>
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace caps {
+
+class state_visitor;
+
+/// Reports a node's events to an `event_sink`: each event's origin, the
+/// messages it sent, and its effect on parameters and gradient. Without a sink,
+/// it tracks only the event time.
+class event_tracer {
+public:
+  using duration = std::chrono::nanoseconds;
+
+  /// @param sink null disables tracing; must outlive this object
+  event_tracer(event_sink* sink, node_id id, node_role role)
+    : sink_(sink), id_(id), role_(role) {}
+
+  /// Begins an event at clock time `now`, after `step` updates.
+  /// @param content the neighbor's message; empty for other events
+  void begin(const event_origin& origin, const caf::message& content,
+             duration now, int64_t step) {
+    time_ = now;
+    if (sink_ != nullptr)
+      watch(origin, content, step);
+  }
+
+  /// Ends the current event.
+  /// @param origin, content as passed to `begin`
+  /// @param step updates made at the node so far
+  /// @param replaced whether the event changed `weights`
+  void end(const event_origin& origin, const caf::message& content,
+           int64_t step, const flat_buffer& weights, bool replaced) {
+    if (event_)
+      tell(origin, content, step, weights, replaced);
+  }
+
+  /// Whether the current event is traced.
+  bool is_traced() const noexcept { return event_.has_value(); }
+
+  /// Returns the number of the run snapshot for which the node must save its
+  /// state before handling the event; 0 for none.
+  int64_t pending_snapshot() const noexcept {
+    return event_ && event_->ticket.states > last_snapshot_
+             ? event_->ticket.states
+             : 0;
+  }
+
+  /// Forwards to `event_sink::save_node`.
+  void save_node(std::string state, bool computes) {
+    last_snapshot_ = event_->ticket.states;
+    sink_->save_node(id_, std::move(state), computes);
+  }
+
+  /// Passes the state returned by `whole()` to
+  /// `event_sink::save_finished_node`, unless the node was already saved for
+  /// snapshot `number`.
+  template <class F>
+  void save_finished_node(int64_t number, F whole) {
+    if (sink_ == nullptr || number <= last_snapshot_)
+      return;
+    last_snapshot_ = number;
+    sink_->save_finished_node(id_, number, whole());
+  }
+
+  /// Clock time of the current event; constant until the next event.
+  duration time() const noexcept { return time_; }
+
+  /// Forwards to `event_sink::snapshots`.
+  std::optional<snapshot_frequency> snapshots() const;
+
+  // -- annotations of a traced event ------------------------------------------
+
+  /// Records a locally computed gradient.
+  void add_gradient(double loss, const at::Tensor& values);
+
+  /// Records the loss of a received gradient.
+  void add_loss(double loss) { event_->loss = loss; }
+
+  /// Attaches snapshot `x` to the event, filling in the buffers and the
+  /// parameters after the event.
+  void keep(model_snapshot x, const flat_buffer& buffers);
+
+  void note(bool failure, const std::string& text);
+
+  // -- messages, computations and timers caused by an event -------------------
+
+  /// Starts the digest of the next message; null if the event is not traced.
+  message_digest* begin_digest() {
+    if (!event_)
+      return nullptr;
+    digest_.begin();
+    return &digest_;
+  }
+
+  /// Counts a new computation and, if tracing, sets `answer` to the origin of
+  /// its completion event.
+  void begin_computation(int64_t step, event_origin& answer);
+
+  /// Attaches the origin to a message for `to`. Returns whether the sink took
+  /// over its delivery.
+  bool pass(node_id to, const message_stamp& stamp, bool versioned,
+            size_t bytes, caf::message& content);
+
+  /// Like `pass`, for a new timer.
+  bool trace_timer(int64_t step, duration delay, caf::message& content);
+
+  /// Saves or restores the event time and counters.
+  void visit_state(state_visitor& visitor);
+
+private:
+  /// Data collected for the current event.
+  struct open_event {
+    explicit open_event(const event_ticket& x) : ticket(x) {}
+
+    event_ticket ticket;
+    std::optional<int64_t> staleness;
+    std::optional<double> loss;
+    std::optional<double> norm;
+    std::optional<uint64_t> digest;
+    std::optional<model_snapshot> snapshot;
+  };
+
+  void watch(const event_origin& origin, const caf::message& content,
+             int64_t step);
+  void tell(const event_origin& origin, const caf::message& content,
+            int64_t step, const flat_buffer& weights, bool replaced);
+  bool pass(node_id to, observed_message&& msg, caf::message& content,
+            duration delay);
+  std::optional<int64_t> staleness_of(const event_origin& origin,
+                                      int64_t step) const;
+  event_origin local_origin(std::string_view kind, int64_t step,
+                            uint64_t number) const;
+
+  event_sink* sink_;
+  node_id id_;
+  node_role role_;
+  duration time_{0};
+  /// Number of computations and timers started so far.
+  uint64_t computations_ = 0;
+  uint64_t timers_ = 0;
+  /// The last run snapshot for which the node saved its state.
+  int64_t last_snapshot_ = 0;
+  std::optional<open_event> event_;
+  /// Messages and tensors hashed during the event. Holding them keeps the
+  /// addresses in the digest cache valid.
+  std::vector<caf::message> sent_;
+  std::vector<at::Tensor> seen_;
+  message_digest digest_;
+};
+
+} // namespace caps

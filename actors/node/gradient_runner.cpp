@@ -1,0 +1,221 @@
+#include "actors/node/gradient_runner.hpp"
+
+#include "actors/node/serialized_state.hpp"
+#include "models/data/resharding.hpp"
+#include "models/kernels/device/thread_stream.hpp"
+#include "models/tensor/random_state.hpp"
+#include "models/tensor/state_values.hpp"
+
+#include <caf/event_based_actor.hpp>
+
+#include <fmt/format.h>
+
+#include <utility>
+
+namespace caps {
+
+void gradient_job::run() {
+  random_stream augmentation{augmentation_seed};
+  auto data = environment->train->gather_on(
+    tensors.weights.device(), samples,
+    c10::typeMetaToScalarType(environment->options.dtype()),
+    environment->change, &augmentation);
+  summary = compute_gradient(*environment->model, tensors, data, dropout_seed);
+}
+
+void gradient_job::commit(parameter_vector& target) {
+  auto held = std::exchange(tensors, {});
+  auto before = std::exchange(buffers_before, {});
+  target.gradient().commit(std::move(held.gradient));
+  if (!before.defined())
+    return;
+  auto& buffers = target.buffers();
+  if (buffers.version() == buffers_version)
+    buffers.commit(std::move(held.buffers));
+  else // the buffers were averaged during the computation
+    buffers.writable().add_(held.buffers.sub_(before));
+}
+
+void gradient_job::visit_state(state_visitor& visitor,
+                               caf::actor_system& system) {
+  visit_value(visitor, "gradient", tensors.gradient);
+  visit_value(visitor, "loss", summary.loss);
+  visit_value(visitor, "correct", summary.correct);
+  visit_value(visitor, "samples", summary.samples);
+  visit_serialized(system, visitor, "stamp", origin.stamp);
+  visit_value(visitor, "cause", origin.cause);
+  visit_value(visitor, "sent", origin.sent);
+}
+
+gradient_runner::gradient_runner(
+  std::shared_ptr<const node_environment> environment, node_id id,
+  node_role role, std::vector<int64_t> shard)
+  : environment_(std::move(environment)), id_(id),
+    time_stream_(environment_->seed, id, "compute time"),
+    dropout_stream_(environment_->seed, id, "dropout") {
+  if (const auto& shared = environment_->shared)
+    members_.assign(shared->live_nodes.begin(), shared->live_nodes.end());
+  if (role == node_role::parameter_server)
+    return;
+  sampler_.emplace(std::move(shard), environment_->sampling,
+                   shuffle_stream(environment_->seed, id));
+  if (!environment_->shared)
+    return;
+  walk first{0, members_};
+  if (!inherited(first).empty())
+    begin(std::move(first));
+  else
+    assignment_ = std::move(first);
+}
+
+std::optional<size_t>
+gradient_runner::inherit(int64_t view, const std::vector<node_id>& live_nodes) {
+  if (!environment_->shared)
+    return std::nullopt;
+  members_.assign(live_nodes.begin(), live_nodes.end());
+  if (!sampler_)
+    return std::nullopt;
+  walk next{view, members_};
+  auto samples = inherited(next);
+  if (samples == inherited(next_assignment_.value_or(assignment_)))
+    return std::nullopt;
+  next_assignment_ = std::move(next);
+  return samples.size();
+}
+
+std::vector<int64_t> gradient_runner::shard_weights() const {
+  const auto& sizes = environment_->shard_sizes;
+  return caps::shard_weights(
+    *environment_,
+    environment_->shared ? redistributed_sizes(sizes, members_) : sizes);
+}
+
+std::vector<int64_t> gradient_runner::inherited(const walk& x) const {
+  return reassigned_samples(environment_->shared->samples, x.live_nodes, id_);
+}
+
+void gradient_runner::begin(walk x) {
+  auto samples = environment_->shared->samples[static_cast<size_t>(id_)];
+  auto more = inherited(x);
+  samples.insert(samples.end(), more.begin(), more.end());
+  random_stream stream{environment_->seed, id_,
+                       fmt::format("shuffle from view {}", x.view)};
+  auto options = environment_->sampling;
+  options.train_length = 0; // already applied to the shared samples
+  sampler_.emplace(std::move(samples), options, stream);
+  assignment_ = std::move(x);
+}
+
+std::shared_ptr<gradient_job> gradient_runner::take() {
+  auto result = std::exchange(pending_, nullptr);
+  environment_->compute->pool().wait(std::exchange(ticket_, nullptr));
+  return result;
+}
+
+std::shared_ptr<gradient_job> gradient_runner::acquire_job() {
+  auto result = std::exchange(spare_, nullptr);
+  // The compute thread may still hold a reference.
+  if (!result || result.use_count() > 1) {
+    result = std::make_shared<gradient_job>();
+    result->environment = environment_;
+  }
+  result->origin = {.kind = event_kind::gradient_ready};
+  result->abandoned = false;
+  return result;
+}
+
+gradient_job& gradient_runner::start(caf::event_based_actor* self,
+                                     parameter_vector& parameters,
+                                     const compute_model& speed) {
+  CAF_ASSERT(!pending_);
+  if (next_assignment_ && sampler_->at_epoch_start())
+    begin(*std::exchange(next_assignment_, std::nullopt));
+  // Draw all random values here, in the node's own order, so that the result
+  // does not depend on when or where the job runs.
+  auto samples = sampler_->next();
+  compute_service::cost price;
+  price.step_time = speed.draw_step_time(time_stream_, begun_++);
+  price.delay = speed.draw_delay(time_stream_);
+  price.factor = speed.factor;
+  pending_ = acquire_job();
+  const auto& job = pending_;
+  job->tensors.weights = parameters.weights().read();
+  job->tensors.gradient = parameters.gradient().target();
+  if (parameters.layout().buffer_numel() > 0) {
+    // Copy the buffers: they may be read or averaged during the computation.
+    auto& buffers = parameters.buffers();
+    job->buffers_before = buffers.read();
+    job->buffers_version = buffers.version();
+    job->tensors.buffers = buffers.target();
+    job->tensors.buffers.copy_(job->buffers_before);
+  }
+  job->samples.assign(samples.begin(), samples.end());
+  job->augmentation_seed = dropout_stream_.next();
+  job->dropout_seed = dropout_stream_.next();
+  auto device = job->tensors.weights.device();
+  auto work = compute_work::running(job);
+  if (!device.is_cpu())
+    work = on_thread_stream(device, std::move(work));
+  ticket_ = environment_->compute->compute(self, std::move(work), price);
+  return *job;
+}
+
+void gradient_runner::visit_state(state_visitor& visitor,
+                                  caf::actor_system& system,
+                                  const parameter_vector& parameters) {
+  visit_value(visitor, "gradients", begun_);
+  visit_random(visitor, "compute stream", time_stream_);
+  visit_random(visitor, "dropout stream", dropout_stream_);
+  if (sampler_ && environment_->shared)
+    visit_assignment(visitor);
+  if (sampler_)
+    visit_nested(visitor, "sampler", *sampler_);
+  visit_pending(visitor, system, parameters);
+}
+
+void gradient_runner::visit_assignment(state_visitor& visitor) {
+  auto visit = [&visitor](const char* name, walk& x) {
+    visitor.enter(name);
+    visit_value(visitor, "view", x.view);
+    visitor.integers("living", x.live_nodes);
+    visitor.leave();
+  };
+  auto now = assignment_;
+  visit("walk", now);
+  // The constructor already built the sampler for the initial view.
+  if (now.view != assignment_.view)
+    begin(std::move(now));
+  auto changes = next_assignment_.has_value();
+  visit_value(visitor, "changes", changes);
+  if (!changes) {
+    next_assignment_.reset();
+    return;
+  }
+  auto next = next_assignment_.value_or(walk{});
+  visit("next walk", next);
+  next_assignment_ = std::move(next);
+}
+
+void gradient_runner::visit_pending(state_visitor& visitor,
+                                    caf::actor_system& system,
+                                    const parameter_vector& parameters) {
+  visitor.enter("pending");
+  auto computing = pending_ != nullptr;
+  visit_value(visitor, "computing", computing);
+  if (computing) {
+    if (!pending_)
+      pending_ = acquire_job();
+    pending_->visit_state(visitor, system);
+    if (parameters.layout().buffer_numel() > 0) {
+      visit_value(visitor, "buffers", pending_->tensors.buffers);
+      visit_value(visitor, "buffers_before", pending_->buffers_before);
+      auto now = parameters.buffers().version();
+      auto are_same = pending_->buffers_version == now;
+      visit_value(visitor, "buffers_are_same", are_same);
+      pending_->buffers_version = are_same ? now : now - 1;
+    }
+  }
+  visitor.leave();
+}
+
+} // namespace caps

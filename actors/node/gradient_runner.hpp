@@ -1,0 +1,142 @@
+#pragma once
+
+#include "actors/compute/compute_model.hpp"
+#include "actors/node/node_config.hpp"
+#include "models/base/random_stream.hpp"
+#include "models/data/sampler.hpp"
+#include "models/tensor/parameter_vector.hpp"
+#include "models/training/gradient.hpp"
+
+#include <caf/fwd.hpp>
+
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+namespace caps {
+
+class state_visitor;
+
+/// The inputs and results of one gradient computation. Shared by the node and
+/// the compute thread.
+struct gradient_job {
+  std::shared_ptr<const node_environment> environment;
+  /// Includes a private copy of the buffers.
+  gradient_tensors tensors;
+  /// The node's buffers and their version when the job started; undefined if
+  /// the model has none.
+  at::Tensor buffers_before;
+  uint64_t buffers_version = 0;
+  std::vector<int64_t> samples;
+  uint64_t augmentation_seed = 0;
+  uint64_t dropout_seed = 0;
+  gradient_summary summary;
+  /// Origin of the completion event. Only the node accesses this and
+  /// `abandoned`.
+  event_origin origin{.kind = event_kind::gradient_ready};
+  /// The job still runs to completion, but its result is discarded.
+  bool abandoned = false;
+
+  /// Computes the gradient.
+  void run();
+
+  /// Commits the computed gradient and buffer updates to `target` and releases
+  /// all tensors.
+  void commit(parameter_vector& target);
+
+  /// Saves or restores the job as completed.
+  void visit_state(state_visitor& visitor, caf::actor_system& system);
+};
+
+/// Runs a node's gradient computations. Owns the sampler, the random streams
+/// for augmentation, dropout and compute time, and the pending job.
+class gradient_runner {
+public:
+  /// @param shard the node's sample indices; unused at a parameter server
+  gradient_runner(std::shared_ptr<const node_environment> environment,
+                  node_id id, node_role role, std::vector<int64_t> shard);
+
+  /// Redistributes the samples of absent nodes for a new view
+  /// (`node_environment::shared`). A changed assignment takes effect after the
+  /// current pass over the data.
+  /// @returns the number of samples inherited from other nodes; empty if the
+  ///   assignment is unchanged
+  std::optional<size_t> inherit(int64_t view,
+                                const std::vector<node_id>& live_nodes);
+
+  /// Implements `node_context::shard_weights`.
+  std::vector<int64_t> shard_weights() const;
+
+  /// Starts computing the gradient of the next mini-batch at the current
+  /// parameters. `self` receives `computed` on completion.
+  /// @pre no job is pending
+  gradient_job& start(caf::event_based_actor* self,
+                      parameter_vector& parameters, const compute_model& speed);
+
+  /// Returns the pending job, or null.
+  gradient_job* in_progress() const noexcept { return pending_.get(); }
+
+  /// Waits for the pending job and returns it; call after receiving `computed`.
+  /// Rethrows the job's exception.
+  std::shared_ptr<gradient_job> take();
+
+  /// Keeps a consumed job so that its memory can be reused.
+  void recycle(std::shared_ptr<gradient_job> x) { spare_ = std::move(x); }
+
+  /// Blocks until the computation completes. The job stays pending until
+  /// `computed` arrives.
+  void wait() const { environment_->compute->pool().finish(ticket_); }
+
+  /// Discards the pending job; call after receiving `computed`.
+  void drop() noexcept {
+    pending_.reset();
+    ticket_.reset();
+  }
+
+  /// Marks the pending job's result as unwanted.
+  void abandon() noexcept {
+    if (pending_)
+      pending_->abandoned = true;
+  }
+
+  /// Saves or restores the state, treating a pending job as completed.
+  /// @param parameters the vector passed to `start`, already visited
+  void visit_state(state_visitor& visitor, caf::actor_system& system,
+                   const parameter_vector& parameters);
+
+private:
+  /// Determines the samples that the node iterates over.
+  struct walk {
+    /// The view that introduced the assignment.
+    int64_t view = 0;
+    /// The members of that view.
+    std::vector<int64_t> live_nodes;
+  };
+
+  /// Returns a recycled or new job.
+  std::shared_ptr<gradient_job> acquire_job();
+  std::vector<int64_t> inherited(const walk& x) const;
+  void begin(walk x);
+  void visit_assignment(state_visitor& visitor);
+  void visit_pending(state_visitor& visitor, caf::actor_system& system,
+                     const parameter_vector& parameters);
+
+  std::shared_ptr<const node_environment> environment_;
+  node_id id_;
+  /// Absent at a parameter server.
+  std::optional<sampler> sampler_;
+  /// Members of the current view; empty unless samples are redistributed.
+  std::vector<int64_t> members_;
+  walk assignment_;
+  std::optional<walk> next_assignment_;
+  /// Number of gradient computations started.
+  size_t begun_ = 0;
+  random_stream time_stream_;
+  random_stream dropout_stream_;
+  std::shared_ptr<gradient_job> pending_;
+  compute_pool::ticket ticket_;
+  std::shared_ptr<gradient_job> spare_;
+};
+
+} // namespace caps

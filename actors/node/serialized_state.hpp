@@ -1,0 +1,36 @@
+#pragma once
+
+#include "models/base/errors.hpp"
+#include "models/tensor/state.hpp"
+
+#include <caf/binary_deserializer.hpp>
+#include <caf/binary_serializer.hpp>
+#include <caf/fwd.hpp>
+
+#include <string>
+#include <string_view>
+
+namespace caps {
+
+/// Saves or restores a value in CAF's binary format.
+/// @throws error if `value` holds a message of an unregistered type
+/// @throws input_error if the restored bytes are malformed
+template <class T>
+void visit_serialized(caf::actor_system& system, state_visitor& visitor,
+                      std::string_view name, T& value) {
+  caf::binary_serializer::container_type written;
+  caf::binary_serializer sink{system, written};
+  if (sink(value))
+    throw error("the state '" + std::string{name} + "' cannot be serialized");
+  std::string now{written.begin(), written.end()};
+  auto wanted = now;
+  visitor.bytes(name, wanted);
+  if (wanted == now)
+    return;
+  caf::binary_deserializer source{system, wanted.data(), wanted.size()};
+  if (source(value))
+    throw input_error("the state '" + std::string{name}
+                      + "' cannot be deserialized");
+}
+
+} // namespace caps

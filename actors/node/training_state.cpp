@@ -1,0 +1,142 @@
+#include "actors/node/training_state.hpp"
+
+#include "actors/node/initial_weights.hpp"
+#include "models/io/state_archive.hpp"
+#include "models/kernels/norms.hpp"
+#include "models/tensor/state_values.hpp"
+
+#include <ATen/ops/zeros.h>
+
+#include <algorithm>
+#include <cmath>
+#include <iterator>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+/// Returns the layout of the node's parameter range.
+std::shared_ptr<const parameter_layout>
+layout_of(const node_environment& environment, const element_range& part) {
+  const auto& whole = environment.model->layout_ptr();
+  if (part.numel == whole->numel())
+    return whole;
+  return std::make_shared<parameter_layout>(
+    part_of(*whole, part.offset, part.numel));
+}
+
+/// Returns the node's initial parameters; a shard is a slice of the full
+/// initialization.
+parameter_vector initial_parameter_vector(const node_environment& environment,
+                                          const node_config& own) {
+  auto whole = environment.first->of(environment, own.id);
+  auto layout = layout_of(environment, own.part);
+  auto weights = std::move(whole.weights);
+  if (layout->numel() != weights.numel())
+    weights = weights.narrow(0, own.part.offset, own.part.numel).clone();
+  auto buffers = layout->buffer_numel() > 0
+                   ? std::move(whole.buffers)
+                   : at::zeros({0}, environment.options);
+  return {std::move(layout), weights.to(*own.device), buffers.to(*own.device)};
+}
+
+/// Returns the number of workers that share the node's step budget.
+int64_t count_budget_workers(const node_environment& environment,
+                             node_role role) {
+  if (role != node_role::worker
+      || !environment.protocol->servers().shared_steps)
+    return 1;
+  return environment.nodes - std::ssize(environment.servers);
+}
+
+} // namespace
+
+training_state::training_state(
+  std::shared_ptr<const node_environment> environment, const node_config& own)
+  : environment_(std::move(environment)),
+    steps_per_epoch_(own.updates_per_epoch),
+    budget_workers_(count_budget_workers(*environment_, own.role)),
+    steps_total_(environment_->epochs * steps_per_epoch_ * budget_workers_),
+    vectors_(initial_parameter_vector(*environment_, own)),
+    optimizer_(environment_->optimizer->make(
+      vectors_.layout_ptr(), vectors_.weights().read().options())),
+    base_rate_(optimizer_->learning_rate()) {
+  set_learning_rate();
+}
+
+bool training_state::are_finite() const {
+  const auto& weights = vectors_.weights().read();
+  return std::isfinite(caps::norm(weights, {0, weights.numel()}));
+}
+
+void training_state::count_step() {
+  ++step_;
+  ++global_step_;
+  set_learning_rate();
+}
+
+void training_state::set_step(int64_t step) {
+  step_ = step;
+  set_learning_rate();
+}
+
+void training_state::resume_from(int64_t step, const at::Tensor& weights,
+                                 const at::Tensor& buffers) {
+  step_ = step;
+  vectors_.weights().writable().copy_(weights);
+  if (vectors_.layout().buffer_numel() > 0)
+    vectors_.buffers().writable().copy_(buffers);
+  set_learning_rate();
+}
+
+void training_state::set_global_step(int64_t step) {
+  global_step_ = step;
+  set_learning_rate();
+}
+
+void training_state::set_learning_rate() {
+  if (environment_->rates)
+    optimizer_->learning_rate(rate_after(schedule_step()));
+}
+
+double training_state::rate_after(int64_t step) const {
+  const auto& rates = *environment_->rates;
+  auto position = step;
+  if (rates.unit() == schedule_unit::epoch)
+    position /= steps_per_epoch_;
+  else if (rates.unit() == schedule_unit::round)
+    position /= environment_->communication.schedule->round();
+  return rates.rate(base_rate_, position);
+}
+
+double training_state::last_rate() const {
+  return environment_->rates
+           ? rate_after(std::max<int64_t>(0, schedule_step() - 1))
+           : optimizer_->learning_rate();
+}
+
+void training_state::change_optimizer() {
+  state_writer memory;
+  optimizer_->visit_state(memory);
+  auto options = vectors_.weights().read().options();
+  auto rule = environment_->optimizer->make(vectors_.layout_ptr(), options);
+  base_rate_ = rule->learning_rate();
+  state_reader reader{memory.contents(), "the optimizer", options.device()};
+  rule->visit_state(reader);
+  rule->learning_rate(base_rate_);
+  optimizer_ = std::move(rule);
+  set_learning_rate();
+}
+
+void training_state::visit_state(state_visitor& visitor) {
+  visit_value(visitor, "step", step_);
+  if (budget_workers_ > 1)
+    visit_value(visitor, "run step", global_step_);
+  visit_value(visitor, "weights", vectors_.weights());
+  visit_value(visitor, "gradient", vectors_.gradient());
+  visit_value(visitor, "buffers", vectors_.buffers());
+  visit_nested(visitor, "optimizer", *optimizer_);
+}
+
+} // namespace caps

@@ -1,0 +1,104 @@
+#pragma once
+
+#include "actors/node/node_config.hpp"
+#include "models/optim/optimizer.hpp"
+#include "models/tensor/parameter_vector.hpp"
+
+#include <cstdint>
+#include <memory>
+
+namespace caps {
+
+class state_visitor;
+
+/// A node's parameters, optimizer and step counter. Applies the learning rate
+/// schedule.
+class training_state {
+public:
+  /// Initializes the node's parameters or parameter shard.
+  /// @param own must have `part`, `updates_per_epoch` and `device` filled in
+  training_state(std::shared_ptr<const node_environment> environment,
+                 const node_config& own);
+
+  parameter_vector& vectors() noexcept { return vectors_; }
+  const parameter_vector& vectors() const noexcept { return vectors_; }
+  caps::optimizer& optimizer() noexcept { return *optimizer_; }
+
+  /// Whether all parameters are finite.
+  bool are_finite() const;
+
+  /// Updates made so far.
+  int64_t step() const noexcept { return step_; }
+
+  /// Number of completed epochs.
+  int64_t epoch() const noexcept { return step_ / steps_per_epoch_; }
+
+  /// Number of epochs started, including a partial one.
+  int64_t epochs_begun() const noexcept {
+    return (step_ + steps_per_epoch_ - 1) / steps_per_epoch_;
+  }
+
+  /// Learning rate of the last step, or of the first step if none was made.
+  double last_rate() const;
+
+  int64_t steps_total() const noexcept { return steps_total_; }
+
+  /// See `node_context::set_global_step`.
+  void set_global_step(int64_t step);
+
+  /// Whether the last update completed a multiple of `epochs` epochs.
+  bool ends_epoch(int64_t epochs) const noexcept {
+    return step_ % steps_per_epoch_ == 0 && epoch() % epochs == 0;
+  }
+
+  /// Number of completed intervals, with `per_epoch` intervals per epoch.
+  int64_t parts(int64_t per_epoch) const noexcept {
+    return step_ * per_epoch / steps_per_epoch_;
+  }
+
+  /// Whether the last update completed at least one such interval.
+  bool ends_epoch_fraction(int64_t per_epoch) const noexcept {
+    return parts(per_epoch) > (step_ - 1) * per_epoch / steps_per_epoch_;
+  }
+
+  /// Counts an update and advances the learning rate schedule.
+  void count_step();
+
+  /// Resumes at `step` with copies of the given flat parameters and buffers.
+  void resume_from(int64_t step, const at::Tensor& weights,
+                   const at::Tensor& buffers);
+
+  /// Sets the step counter and learning rate, leaving the parameters unchanged.
+  void set_step(int64_t step);
+
+  /// Recreates the optimizer from the environment, preserving its state.
+  void change_optimizer();
+
+  void visit_state(state_visitor& visitor);
+
+private:
+  void set_learning_rate();
+  /// Returns the learning rate after `step` updates.
+  /// @pre the environment has a schedule
+  double rate_after(int64_t step) const;
+
+  /// The step that drives the learning rate schedule.
+  int64_t schedule_step() const noexcept {
+    return budget_workers_ > 1 ? global_step_ : step_;
+  }
+
+  std::shared_ptr<const node_environment> environment_;
+  int64_t steps_per_epoch_;
+  /// Number of workers that share the step budget; 1 if it is not shared.
+  int64_t budget_workers_;
+  int64_t steps_total_;
+  parameter_vector vectors_;
+  std::unique_ptr<caps::optimizer> optimizer_;
+  /// The optimizer's learning rate as the scenario gives it.
+  double base_rate_;
+  int64_t step_ = 0;
+  /// The run's progress as known to this node; used with a shared step budget.
+  int64_t global_step_ = 0;
+};
+
+} // namespace caps

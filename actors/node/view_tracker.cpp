@@ -1,0 +1,100 @@
+#include "actors/node/view_tracker.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+edge_changes::positions positions_of(const std::vector<node_id>& now,
+                                     const std::vector<node_id>& before,
+                                     const node_view& x) {
+  edge_changes::positions result;
+  for (auto id : now) {
+    auto i = std::ranges::find(before, id);
+    auto anew = x.begins || std::ranges::binary_search(x.reset_peers, id);
+    result.push_back(
+      i == before.end() || anew
+        ? std::nullopt
+        : std::optional{static_cast<size_t>(i - before.begin())});
+  }
+  return result;
+}
+
+std::vector<node_id> ids_of(const std::vector<neighbor>& xs) {
+  std::vector<node_id> result(xs.size());
+  std::ranges::transform(xs, result.begin(), &neighbor::id);
+  return result;
+}
+
+} // namespace
+
+view_tracker::verdict view_tracker::classify(const message_stamp& stamp,
+                                             const node_config& own,
+                                             bool begins) const {
+  auto sent_in = static_cast<int64_t>(stamp.sequence / sequences_per_view);
+  if (begins) {
+    auto first = beginning();
+    return first != nullptr && sent_in >= first->number ? verdict::keep
+                                                        : verdict::drop;
+  }
+  if (sent_in > number_)
+    return verdict::keep;
+  if (!has_neighbor(own.in_neighbors, stamp.source))
+    return verdict::drop;
+  auto since = since_.find(stamp.source);
+  return since != since_.end() && sent_in < since->second ? verdict::drop
+                                                          : verdict::take;
+}
+
+void view_tracker::add(node_view x) {
+  latest_ = std::max(latest_, x.number);
+  if (x.number >= promised_)
+    bound_.reset();
+  next_.push_back(std::move(x));
+}
+
+std::optional<node_view> view_tracker::take_next(int64_t step) {
+  if (next_.empty() || next_.front().from_step > step)
+    return std::nullopt;
+  auto result = std::move(next_.front());
+  next_.pop_front();
+  return result;
+}
+
+const node_view* view_tracker::beginning() const {
+  return !next_.empty() && next_.front().begins ? &next_.front() : nullptr;
+}
+
+std::set<node_id> view_tracker::lost() const {
+  std::set<node_id> result;
+  for (const auto& [number, gone] : lost_)
+    result.insert(gone.begin(), gone.end());
+  return result;
+}
+
+edge_changes view_tracker::enter(const node_view& x, node_config& own) {
+  auto in_before = ids_of(own.in_neighbors);
+  auto out_before = std::exchange(own.out_neighbors, x.out);
+  own.in_neighbors.clear();
+  for (const auto& peer : x.in)
+    own.in_neighbors.push_back({peer.id, peer.weight});
+  own.self_weight = x.self_weight;
+  number_ = x.number;
+  lost_.erase(lost_.begin(), lost_.upper_bound(number_));
+  edge_changes result{positions_of(ids_of(own.in_neighbors), in_before, x),
+                      positions_of(own.out_neighbors, out_before, x)};
+  for (size_t i = 0; i < result.in.size(); ++i)
+    if (!result.in[i])
+      since_[own.in_neighbors[i].id] = number_;
+  return result;
+}
+
+void view_tracker::clear() {
+  next_.clear();
+  bound_.reset();
+  lost_.clear();
+}
+
+} // namespace caps

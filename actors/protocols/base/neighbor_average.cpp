@@ -1,0 +1,77 @@
+#include "actors/protocols/base/neighbor_average.hpp"
+
+#include "models/consensus/averaging.hpp"
+
+#include <numeric>
+#include <optional>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+/// Collects the averaging weights of the group members whose message arrived.
+class group_mixing_weights {
+public:
+  group_mixing_weights(const node_context& context, int64_t step)
+    : context_(context), step_(step), equal_(step < 0) {}
+
+  /// Includes in-neighbor `index`.
+  void add(size_t index) {
+    auto from = context_.in_neighbors()[index].id;
+    auto share = equal_ ? std::nullopt
+                        : context_.communication().schedule->share(
+                            step_, from, context_.id());
+    // A late message belongs to another group: fall back to uniform weights.
+    equal_ = !share || *share <= 0;
+    result_.push_back(share.value_or(0));
+  }
+
+  /// Returns the neighbors' weights. The self weight is 1 minus their sum.
+  std::vector<double> take() {
+    if (equal_)
+      result_.assign(result_.size(),
+                     1 / static_cast<double>(result_.size() + 1));
+    return std::move(result_);
+  }
+
+private:
+  const node_context& context_;
+  int64_t step_;
+  std::vector<double> result_;
+  bool equal_;
+};
+
+} // namespace
+
+void average_received(const node_context& context, int64_t step,
+                      const at::Tensor& own,
+                      const std::vector<at::Tensor>& received,
+                      const std::vector<bool>& fresh, const at::Tensor& next) {
+  const auto& all = context.in_neighbors();
+  auto averages_in_groups
+    = context.communication().schedule->averages_in_groups();
+  group_mixing_weights of_group{context, step};
+  std::vector<at::Tensor> heard;
+  std::vector<double> shares;
+  size_t place = 0;
+  for (size_t i = 0; i < all.size(); ++i) {
+    if (!fresh[i])
+      continue;
+    heard.push_back(received[i]);
+    if (averages_in_groups)
+      of_group.add(i);
+    else
+      shares.push_back(all[i].weight);
+    if (all[i].id < context.id())
+      place = heard.size();
+  }
+  if (averages_in_groups)
+    shares = of_group.take();
+  auto kept = !averages_in_groups && heard.size() == all.size()
+                ? context.self_weight()
+                : 1 - std::accumulate(shares.begin(), shares.end(), 0.0);
+  average_in_order(own, kept, heard, shares, place, next);
+}
+
+} // namespace caps

@@ -1,0 +1,35 @@
+#include "actors/protocols/base/silence_detector.hpp"
+
+#include "models/tensor/state_values.hpp"
+
+#include <algorithm>
+
+namespace caps {
+
+void silence_detector::heard() noexcept {
+  // Taking an outage for the neighbor's pace would hide the next one.
+  longest_
+    = knows_pace() && overdue() ? 2 * longest_ : std::max(longest_, silence_);
+  silence_ = 0;
+  ++messages_;
+}
+
+silence_detector::verdict
+silence_detector::exchange_due(duration now, duration timeout) noexcept {
+  if (silence_++ == 0)
+    since_ = now;
+  if (!overdue())
+    return verdict::alive;
+  if (now - since_ > timeout)
+    return verdict::failed;
+  return knows_pace() ? verdict::suspected : verdict::alive;
+}
+
+void silence_detector::visit_state(state_visitor& visitor) {
+  visit_value(visitor, "messages", messages_);
+  visit_value(visitor, "silence", silence_);
+  visit_value(visitor, "since", since_);
+  visit_value(visitor, "longest", longest_);
+}
+
+} // namespace caps

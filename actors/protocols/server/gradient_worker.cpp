@@ -1,0 +1,373 @@
+#include "actors/protocols/server/gradient_worker.hpp"
+
+#include "actors/node/payload_tensor.hpp"
+#include "actors/protocols/base/compressed_payload.hpp"
+#include "actors/protocols/base/compression_metrics.hpp"
+#include "models/kernels/vector_shards.hpp"
+#include "models/training/gradient.hpp"
+
+#include <ATen/ops/clone.h>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace caps {
+
+gradient_worker::gradient_worker(node_context& context,
+                                 const parameter_server_options& options)
+  : context_(context), compression_(options.compression),
+    shared_steps_(options.shared_steps),
+    deadline_(context, context.communication().timeout) {
+  for (const auto& x : context.servers())
+    sources_.push_back({x.server,
+                        x.part,
+                        {},
+                        {},
+                        false,
+                        adaptive_timeout{context.communication()},
+                        compressor_for(x.part)});
+}
+
+std::unique_ptr<stream_compressor>
+gradient_worker::compressor_for(const element_range& part) {
+  return compression_.factory().make(
+    part_of(context_.parameters().layout(), part.offset, part.numel),
+    context_.stream());
+}
+
+caf::behavior gradient_worker::behavior() {
+  return {
+    [this](start_training) { begin_wait(); },
+    [this](const gradient_ready& x) { take_gradient(x); },
+    [this](const parameters& x) {
+      take(x.stamp, [&](const source& from) {
+        return context_.accept(x.stamp, x.weights, from.part.numel);
+      });
+    },
+    [this](const pull& x) { send_recovery_state(x.stamp.source); },
+    [this](const partial_parameters& x) {
+      take(x.stamp, [&](const source& from) { return updated(from, x); });
+    },
+    [this](deadline_tick) {
+      if (deadline_.passed())
+        retry_request();
+    },
+  };
+}
+
+std::vector<waiting> gradient_worker::waits() const {
+  std::vector<waiting> result;
+  if (waiting_)
+    for (const auto& x : sources_)
+      if (!x.answered)
+        result.push_back(
+          {x.server, "parameters", x.ahead ? x.ahead->since : since_});
+  return result;
+}
+
+/// Resends pending requests to servers that became reachable again. The set of
+/// servers never changes.
+bool gradient_worker::neighbors_changed(const edge_changes& x) {
+  if (!waiting_)
+    return true;
+  timeouts_ = 0;
+  for (size_t i = 0; i < x.in.size(); ++i) {
+    auto server = std::ranges::find(sources_, context_.in_neighbors()[i].id,
+                                    &source::server);
+    if (!x.in[i] && server != sources_.end() && !server->answered)
+      send_request(*server);
+  }
+  return true;
+}
+
+bool gradient_worker::reaches(node_id server) const {
+  return has_neighbor(context_.in_neighbors(), server);
+}
+
+std::vector<metric_value> gradient_worker::metrics() {
+  std::vector<metric_value> result{
+    {"waiting_seconds", "", 0, to_seconds(waited_)}};
+  if (sources_.front().compression) {
+    compression_stats all;
+    for (const auto& x : sources_)
+      all += x.compression->record();
+    add_metrics(all, result);
+  }
+  return result;
+}
+
+void gradient_worker::send_recovery_state(node_id server) {
+  auto from = std::ranges::find(sources_, server, &source::server);
+  if (from == sources_.end())
+    return;
+  parameters known;
+  if (from->weights.defined())
+    known.weights = to_payload(from->weights);
+  context_.send(server, std::move(known), from->version.value_or(0));
+  if (!compression_.factory().sums_gradients())
+    return;
+  // The server lost its EF21 accumulator, so reset the compressor too.
+  from->compression = compressor_for(from->part);
+  if (pushed_ || from->ahead)
+    reduce(*from);
+}
+
+void gradient_worker::start_waiting() {
+  waiting_ = true;
+  since_ = context_.now();
+  timeouts_ = 0;
+  deadline_.arm(wait_timeout());
+}
+
+void gradient_worker::stop_waiting() {
+  waiting_ = false;
+  deadline_.disarm();
+}
+
+/// After a reply to a non-blocking push, restarts the timeout from the send
+/// time of the oldest pending request.
+void gradient_worker::rearm_deadline() {
+  auto first = context_.now();
+  for (const auto& x : sources_)
+    if (!x.answered)
+      first = std::min(first, x.ahead ? x.ahead->sent : since_);
+  deadline_.arm(wait_timeout(), first);
+}
+
+void gradient_worker::begin_wait() {
+  start_waiting();
+  for (auto& x : sources_) {
+    x.answered = false;
+    send_request(x);
+  }
+}
+
+void gradient_worker::push_async(size_t index, const gradient_ready& told,
+                                 at::Tensor values) {
+  auto& to = sources_[index];
+  to.ahead = {told, std::move(values), context_.now(), context_.now()};
+  if (to.compression)
+    reduce(to);
+  // Keep the timeout of earlier pending pushes.
+  if (!waiting_)
+    start_waiting();
+  to.answered = false;
+  send_request(to);
+}
+
+/// Returns 1.5 times the largest server timeout, capped at the configured one.
+/// Servers without latency samples get a short timeout, because retries are
+/// cheap.
+node_context::duration gradient_worker::wait_timeout() const {
+  auto longest = context_.communication().timeout;
+  node_context::duration result{0};
+  auto has_async_push = std::ranges::any_of(
+    sources_, [](const source& x) { return x.ahead.has_value(); });
+  for (const auto& x : sources_) {
+    if (has_async_push && !x.ahead)
+      continue; // no pending request
+    auto usual = x.reply_timeout.lacks_samples() ? longest / 128
+                                                 : x.reply_timeout.limit({});
+    // Leave time for several retries before the server drops this worker.
+    if (x.ahead && !x.reply_timeout.is_calibrated())
+      usual = std::min(usual, longest / 16);
+    result = std::max(result, usual + usual / 2);
+  }
+  return std::min(result, longest);
+}
+
+/// Returns the values of the pending non-blocking push, or else the server's
+/// shard of the current gradient.
+at::Tensor gradient_worker::values_for(const source& to) {
+  if (to.ahead)
+    return to.ahead->values;
+  const auto& all = context_.parameters().gradient().read();
+  return all.narrow(0, to.part.offset, to.part.numel);
+}
+
+void gradient_worker::send_request(const source& from) {
+  if (!reaches(from.server))
+    return; // resent when the server is reachable
+  if (!pushed_ && !from.ahead) {
+    context_.send(from.server, pull{});
+    return;
+  }
+  if (from.compression) {
+    compressed_gradient content;
+    content.values = from.reduced;
+    push(from, std::move(content));
+    return;
+  }
+  gradient content;
+  content.values = to_payload(values_for(from));
+  push(from, std::move(content));
+}
+
+/// Adds batch metrics and buffers to a gradient message and sends it.
+template <class Gradient>
+void gradient_worker::push(const source& to, Gradient content) {
+  const auto& told = to.ahead ? to.ahead->told : *pushed_;
+  content.loss = told.loss;
+  content.correct = told.correct;
+  content.samples = told.samples;
+  const auto& buffers = context_.parameters().buffers().read();
+  if (to.part.offset == 0 && buffers.numel() > 0)
+    content.buffers = to_payload(buffers);
+  context_.send(to.server, std::move(content), to.version);
+}
+
+/// Compresses the values to push to a server.
+void gradient_worker::reduce(source& to) {
+  auto values = values_for(to);
+  auto weights = context_.parameters().weights().read().narrow(
+    0, to.part.offset, to.part.numel);
+  const auto& told = to.ahead ? to.ahead->told : *pushed_;
+  to.compression->observe(told.loss, accuracy(told.correct, told.samples));
+  to.reduced = to_payload(to.compression->encode_gradient(
+    {values, weights, server_learning_rate()}, context_.stream()));
+}
+
+void gradient_worker::take_gradient(const gradient_ready& x) {
+  pushed_ = process_gradient(x);
+  if (!pushed_)
+    return;
+  for (auto& server : sources_)
+    if (server.compression)
+      reduce(server);
+  begin_wait();
+}
+
+void gradient_worker::take(
+  const message_stamp& stamp,
+  const std::function<at::Tensor(const source&)>& weights) {
+  auto from = std::ranges::find(sources_, stamp.source, &source::server);
+  if (from == sources_.end()) {
+    context_.fail(
+      error_code::unknown_sender,
+      fmt::format(
+        "worker {} received parameters from node {}, which is not a server",
+        context_.id(), stamp.source));
+    return;
+  }
+  // Only a newer version shows that the server has processed the gradient.
+  if (from->version && stamp.version <= *from->version) {
+    timeouts_ = 0;
+    return;
+  }
+  if (!waiting_) {
+    // A duplicate or unsolicited reply.
+    if (stamp.version == final_version) {
+      from->version = final_version;
+      if (is_over())
+        context_.finish();
+    }
+    return;
+  }
+  auto next = weights(*from);
+  if (!next.defined())
+    return;
+  from->version = stamp.version;
+  from->weights = std::move(next);
+  from->answered = true;
+  // Time spent on a dropped transmission does not count as latency.
+  from->reply_timeout.add_sample(context_.now()
+                                 - (from->ahead ? from->ahead->sent : since_));
+  auto was_ahead = std::exchange(from->ahead, std::nullopt).has_value();
+  if (std::ranges::all_of(sources_, &source::answered))
+    stop_waiting();
+  else if (was_ahead)
+    rearm_deadline();
+  on_reply(static_cast<size_t>(from - sources_.begin()));
+}
+
+void gradient_worker::on_reply(size_t) {
+  if (!waiting_)
+    proceed();
+}
+
+/// Applies a partial update to a copy of the server's shard. Returns an
+/// undefined tensor if the base version differs; the server then sends the full
+/// shard on retry.
+at::Tensor gradient_worker::updated(const source& from,
+                                    const partial_parameters& x) {
+  if (x.stamp.version == final_version)
+    return from.weights;
+  if (from.version != x.base)
+    return {};
+  auto next = at::clone(from.weights);
+  apply_to_replica(to_compressed(x.content, next.numel(), next.scalar_type()),
+                   next);
+  return next;
+}
+
+void gradient_worker::proceed() {
+  waited_ += context_.now() - since_;
+  assemble();
+  next_step(pushed_.has_value());
+}
+
+void gradient_worker::next_step(bool updated) {
+  if (updated && !context_.finish_step())
+    return;
+  if (is_over())
+    context_.finish();
+  else
+    context_.compute();
+}
+
+bool gradient_worker::is_over() const {
+  return std::ranges::any_of(
+    sources_, [](const source& x) { return x.version == final_version; });
+}
+
+void gradient_worker::assemble() {
+  if (auto made = *sources_.front().version;
+      shared_steps_ && made != final_version)
+    context_.set_global_step(static_cast<int64_t>(made) / workers());
+  std::vector<vector_shard> parts;
+  for (const auto& x : sources_)
+    parts.push_back({x.part, x.weights});
+  caps::assemble(parts, context_.parameters().weights());
+  on_weights_pulled();
+}
+
+void gradient_worker::retry_request() {
+  auto limit = context_.communication().missed_max + 2;
+  auto all_reached = std::ranges::all_of(
+    sources_, [this](const source& x) { return reaches(x.server); });
+  // Only full-length timeouts count toward the retry limit.
+  auto counts = deadline_.arm_with_backoff(context_.communication().timeout)
+                && all_reached;
+  if (!counts || ++timeouts_ < limit) {
+    for (auto& x : sources_)
+      if (!x.answered && reaches(x.server)) {
+        context_.count_missed(x.server);
+        if (x.ahead)
+          x.ahead->sent = context_.now();
+        send_request(x);
+      }
+    return;
+  }
+  stop_waiting();
+  auto silent = std::ranges::find(sources_, false, &source::answered);
+  // If only the final reply is missing, assume that the server has finished.
+  if ((pushed_ || silent->ahead)
+      && context_.step() + 1 == context_.steps_total()) {
+    context_.degrade(
+      fmt::format("worker {} gives up server {}: no reply to its last update",
+                  context_.id(), silent->server));
+    static_cast<void>(context_.finish_step());
+    return;
+  }
+  context_.fail(
+    error_code::deadline_passed,
+    fmt::format(
+      "worker {} timed out after {:.3f} s waiting for parameters from server "
+      "{}: {} requests each exceeded communication.timeout ({})",
+      context_.id(), to_seconds(context_.now() - since_), silent->server, limit,
+      to_text(context_.communication().timeout)));
+}
+
+} // namespace caps

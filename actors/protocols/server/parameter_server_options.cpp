@@ -1,0 +1,83 @@
+#include "actors/protocols/server/parameter_server_options.hpp"
+
+#include "models/base/errors.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <string>
+
+namespace caps {
+
+void parameter_server_options::describe(option_visitor& visitor) {
+  std::string none = servers_min == 0 ? "; 0: peer-to-peer" : "";
+  visitor.integer("servers", servers, {.min = servers_min, .max = 10'000},
+                  "number of parameter servers, each holding an equal shard; "
+                  "their ids follow the workers'"
+                    + none);
+  visitor.integer(
+    "min_workers", min_workers, at_least(0),
+    "minimum number of live workers required to continue; 0: all");
+  visitor.choice("weighting", weighting, {"samples", "uniform"},
+                 "weight of a worker at the servers: proportional to its "
+                 "number of training samples, or equal for all workers");
+  if (asynchronous)
+    visitor.boolean("shared_steps", shared_steps,
+                    "share one step budget, so that faster workers take more "
+                    "steps; otherwise each worker completes its own epochs");
+  if (!supports_compression)
+    return;
+  compression.describe(visitor);
+  visitor.boolean("compress_pulls", compress_pulls,
+                  "also compress the parameters that servers send");
+  if (servers == 0)
+    for (auto key :
+         {"min_workers", "weighting", "compressor", "compress_pulls"})
+      visitor.contradicts(key, "there are no servers");
+}
+
+void check(const parameter_server_options& options, const node_setting& node,
+           std::string_view protocol) {
+  if (node.role != node_role::parameter_server)
+    return;
+  auto workers = static_cast<int64_t>(node.in_neighbors.size());
+  if (options.min_workers > workers)
+    throw input_error(fmt::format("{}: min_workers is {}, but there are only "
+                                  "{} workers",
+                                  protocol, options.min_workers, workers));
+  if (options.shared_steps && options.servers > 1)
+    throw input_error(fmt::format(
+      "{}: shared_steps requires a single server; set servers = 1", protocol));
+  options.compression.factory().check();
+  if (options.compress_pulls && options.compression.none())
+    throw input_error(
+      fmt::format("{}: compress_pulls needs a compressor", protocol));
+}
+
+std::vector<int64_t> aggregation_weights(const node_context& node,
+                                         std::string_view weighting) {
+  auto result = node.shard_weights();
+  if (weighting == "uniform")
+    std::ranges::fill(result, 1);
+  return result;
+}
+
+used_settings used_with_servers() {
+  return {.topology = false,
+          .mixing = false,
+          .optimizer = true,
+          .communication = false,
+          .same_start = false,
+          .consensus = false};
+}
+
+round_cost parameter_server_cost(const parameter_server_options& options,
+                                 const node_setting& node) {
+  round_cost result;
+  result.messages = static_cast<double>(node.out_neighbors.size());
+  // Each message carries one shard of a gradient or of the parameters.
+  result.vectors = result.messages / static_cast<double>(options.servers);
+  return result;
+}
+
+} // namespace caps

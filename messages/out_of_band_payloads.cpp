@@ -1,0 +1,36 @@
+#include "messages/out_of_band_payloads.hpp"
+
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+thread_local out_of_band_payloads* innermost = nullptr;
+
+} // namespace
+
+out_of_band_payloads::out_of_band_payloads(
+  std::vector<payload_segment>& segments) noexcept
+  : segments_(segments), outer_(std::exchange(innermost, this)) {}
+
+out_of_band_payloads::~out_of_band_payloads() {
+  innermost = outer_;
+}
+
+out_of_band_payloads* out_of_band_payloads::here() noexcept {
+  return innermost;
+}
+
+void out_of_band_payloads::leave(payload_segment x) {
+  segments_.push_back(std::move(x));
+}
+
+std::shared_ptr<const payload_storage>
+out_of_band_payloads::take(size_t bytes) {
+  if (taken_ == segments_.size() || segments_[taken_].bytes != bytes)
+    return nullptr;
+  return segments_[taken_++].storage;
+}
+
+} // namespace caps

@@ -1,0 +1,59 @@
+#include "messages/payload_chunks.hpp"
+
+#include <cstring>
+#include <memory>
+#include <stdexcept>
+
+namespace caps {
+
+namespace {
+
+/// Payload storage backed by a slice of a shared string.
+class string_slice_storage final : public payload_storage {
+public:
+  string_slice_storage(std::shared_ptr<const std::string> whole,
+                       std::string_view part)
+    : whole_(std::move(whole)), part_(part) {}
+
+  const std::byte* host_data() const noexcept override {
+    return reinterpret_cast<const std::byte*>(part_.data());
+  }
+
+  void copy_to(std::byte* destination) const override {
+    std::memcpy(destination, part_.data(), part_.size());
+  }
+
+private:
+  std::shared_ptr<const std::string> whole_;
+  std::string_view part_;
+};
+
+} // namespace
+
+std::vector<tensor_payload> to_payload_chunks(std::string bytes) {
+  auto most = payload_bytes_max();
+  if (bytes.size() > payload_chunks_max * most)
+    throw std::length_error("data exceeds the maximum message size");
+  auto whole = std::make_shared<const std::string>(std::move(bytes));
+  std::vector<tensor_payload> result;
+  for (size_t at = 0; at < whole->size(); at += most) {
+    auto part = std::string_view{*whole}.substr(at, most);
+    result.emplace_back(element_type::uint8,
+                        std::vector{static_cast<int64_t>(part.size())},
+                        std::make_shared<string_slice_storage>(whole, part));
+  }
+  return result;
+}
+
+std::vector<std::string_view>
+bytes_in(const std::vector<tensor_payload>& pieces) {
+  std::vector<std::string_view> result;
+  for (const auto& x : pieces)
+    if (!x.empty())
+      result.emplace_back(
+        reinterpret_cast<const char*>(x.storage()->host_data()),
+        x.size_bytes());
+  return result;
+}
+
+} // namespace caps

@@ -1,0 +1,14 @@
+#pragma once
+
+#include <chrono>
+#include <vector>
+
+namespace caps {
+
+/// Returns a robust upper estimate of a duration: the median of `seen` plus
+/// `deviations` times the median absolute deviation.
+/// @pre `seen` is not empty
+std::chrono::nanoseconds
+median_plus_mad(std::vector<std::chrono::nanoseconds> seen, int64_t deviations);
+
+} // namespace caps

@@ -1,0 +1,42 @@
+#include "models/compression/caps_skipping.hpp"
+#include "models/compression/feedback_compressor.hpp"
+#include "models/compression/powersgd.hpp"
+
+namespace caps {
+
+namespace {
+
+class no_stream_compressor_factory final : public stream_compressor_factory {
+public:
+  std::unique_ptr<stream_compressor> make(const parameter_layout&,
+                                          random_stream&) const override {
+    return nullptr;
+  }
+};
+
+} // namespace
+
+registry<stream_compressor_factory> built_in_stream_compressors() {
+  registry<stream_compressor_factory> result{"compressor"};
+  auto compressors = built_in_compressors();
+  for (const auto& x : compressors.entries()) {
+    if (x.name == "none")
+      result.add({x.name, "no compression", [] {
+                    return std::make_unique<no_stream_compressor_factory>();
+                  }});
+    else
+      result.add({x.name, x.doc,
+                  [make = x.factory] { return with_error_feedback(make()); }});
+  }
+  result.add(
+    {"powersgd",
+     "low-rank approximation of weight matrices (PowerSGD: Vogels et al. 2019)",
+     powersgd});
+  result.add({"caps",
+              "convergence-aware parameter skipping: omits layers or blocks "
+              "that have nearly stopped changing (CaPS-Learn)",
+              caps_skipping});
+  return result;
+}
+
+} // namespace caps

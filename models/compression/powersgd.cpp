@@ -1,0 +1,189 @@
+#include "models/compression/powersgd.hpp"
+
+#include "models/compression/low_rank.hpp"
+#include "models/kernels/difference.hpp"
+#include "models/kernels/fused_pass.hpp"
+#include "models/tensor/state_values.hpp"
+
+#include <ATen/ops/clone.h>
+#include <ATen/ops/empty.h>
+#include <ATen/ops/empty_like.h>
+#include <ATen/ops/mm.h>
+#include <ATen/ops/zeros.h>
+
+#include <algorithm>
+
+namespace caps {
+
+namespace {
+
+/// Splits a layout into matrices, merging adjacent uncompressed segments.
+std::vector<matrix_factors> matrices_of(const parameter_layout& layout,
+                                        int64_t rank) {
+  std::vector<matrix_factors> result;
+  for (const auto& x : layout.entries()) {
+    matrix_factors y{1, x.numel, 0};
+    if (x.kind == parameter_kind::weight && x.shape.size() > 1) {
+      matrix_factors thin{x.shape[0], x.numel / x.shape[0], rank};
+      thin.rank = std::min({rank, thin.rows, thin.columns});
+      if (thin.factors_numel() < x.numel)
+        y = thin;
+    }
+    if (y.rank == 0 && !result.empty() && result.back().rank == 0)
+      result.back().columns += y.columns;
+    else
+      result.push_back(y);
+  }
+  return result;
+}
+
+/// Orthonormalizes the rows of `x` by Gram-Schmidt. Linearly dependent rows
+/// become zero.
+void orthonormalize(const at::Tensor& x) {
+  auto length_of
+    = [](const at::Tensor& y) { return y.norm().item().toDouble(); };
+  for (int64_t i = 0; i < x.size(0); ++i) {
+    auto row = x.select(0, i);
+    auto before = length_of(row);
+    for (int64_t k = 0; k < i; ++k) {
+      auto other = x.select(0, k);
+      row.sub_(other, row.dot(other).item());
+    }
+    auto length = length_of(row);
+    constexpr double negligible = 1e-6;
+    if (length > negligible * before)
+      row.div_(length);
+    else
+      row.zero_();
+  }
+}
+
+class powersgd_compressor final : public stream_compressor {
+public:
+  explicit powersgd_compressor(std::vector<matrix_factors> matrices)
+    : matrices_(std::move(matrices)), shapes_(pack_shapes(matrices_)),
+      second_(matrices_.size()) {
+    for (const auto& x : matrices_)
+      values_numel_ += x.factors_numel();
+  }
+
+  void start(const at::Tensor& weights) override {
+    copy_ = at::clone(weights);
+    difference_ = at::empty_like(weights);
+  }
+
+  const at::Tensor& copy() const override { return copy_; }
+
+private:
+  compressed_vector compress_gradient(const gradient_to_send& x,
+                                      random_stream& stream) override {
+    if (unsent_.defined())
+      fused_pass(into(unsent_), from(unsent_, x.values),
+                 [](auto kept, auto fresh) { return kept + fresh; });
+    else
+      unsent_ = at::clone(x.values);
+    auto result = compress(unsent_, stream);
+    add_decompressed(result, -1, unsent_);
+    return result;
+  }
+
+  compressed_vector compress_parameters(const at::Tensor& weights,
+                                        random_stream& stream) override {
+    difference(weights, copy_, difference_);
+    auto result = compress(difference_, stream);
+    add_decompressed(result, 1, copy_);
+    return result;
+  }
+
+  compressed_vector compress(const at::Tensor& x, random_stream& stream) {
+    auto here = host_vector(x);
+    auto values = at::empty({values_numel_}, here.options());
+    int64_t from = 0, to = 0;
+    for (size_t i = 0; i < matrices_.size(); ++i) {
+      const auto& shape = matrices_[i];
+      auto all = here.narrow(0, from, shape.numel());
+      auto sent = values.narrow(0, to, shape.factors_numel());
+      if (shape.rank == 0) {
+        sent.copy_(all);
+      } else {
+        if (!second_[i].defined())
+          second_[i] = at::zeros({shape.rank, shape.columns}, here.options());
+        fill_empty_rows(second_[i], stream);
+        factorize(shape, all.view({shape.rows, shape.columns}), second_[i],
+                  sent);
+      }
+      from += shape.numel();
+      to += shape.factors_numel();
+    }
+    return {.kind = compression_kind::low_rank,
+            .numel = here.numel(),
+            .values = values,
+            .indices = shapes_};
+  }
+
+  /// Randomizes zero rows, which power iteration would leave at zero. They
+  /// occur initially and after a rank-deficient input.
+  static void fill_empty_rows(const at::Tensor& x, random_stream& stream) {
+    for (int64_t i = 0; i < x.size(0); ++i) {
+      auto row = x.select(0, i);
+      if (row.any().item().toBool())
+        continue;
+      auto drawn = at::empty({row.numel()}, at::kDouble);
+      std::generate_n(drawn.data_ptr<double>(), drawn.numel(),
+                      [&] { return stream.normal(); });
+      row.copy_(drawn);
+    }
+  }
+
+  /// Writes both factors to `sent`. `second` is the warm start and receives the
+  /// new second factor.
+  static void factorize(const matrix_factors& shape, const at::Tensor& matrix,
+                        at::Tensor& second, const at::Tensor& sent) {
+    auto split = shape.rank * shape.rows;
+    auto first = at::mm(second, matrix.t()).contiguous();
+    orthonormalize(first);
+    second = at::mm(first, matrix);
+    sent.narrow(0, 0, split).copy_(first.flatten());
+    sent.narrow(0, split, sent.numel() - split).copy_(second.flatten());
+  }
+
+  void visit_own_state(state_visitor& visitor) override {
+    visit_value(visitor, "unsent", unsent_);
+    visit_value(visitor, "copy", copy_);
+    visit_value(visitor, "difference", difference_);
+    visit_value(visitor, "second", second_);
+  }
+
+  std::vector<matrix_factors> matrices_;
+  at::Tensor shapes_;
+  int64_t values_numel_ = 0;
+  /// Second factor of each matrix, for warm starts; initially undefined.
+  std::vector<at::Tensor> second_;
+  at::Tensor unsent_;
+  at::Tensor copy_;
+  at::Tensor difference_;
+};
+
+class powersgd_factory final : public stream_compressor_factory {
+public:
+  void describe(option_visitor& visitor) override {
+    visitor.integer("rank", rank_, {.min = 1, .max = 1024},
+                    "rank of the approximation");
+  }
+
+  std::unique_ptr<stream_compressor> make(const parameter_layout& layout,
+                                          random_stream&) const override {
+    return std::make_unique<powersgd_compressor>(matrices_of(layout, rank_));
+  }
+
+private:
+  int64_t rank_ = 2;
+};
+
+} // namespace
+
+std::unique_ptr<stream_compressor_factory> powersgd() {
+  return std::make_unique<powersgd_factory>();
+}
+
+} // namespace caps

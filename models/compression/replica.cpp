@@ -1,0 +1,44 @@
+#include "models/compression/replica.hpp"
+
+#include "models/compression/stream_compressor.hpp"
+#include "models/tensor/state_values.hpp"
+
+#include <ATen/ops/clone.h>
+
+#include <algorithm>
+#include <string>
+
+namespace caps {
+
+namespace {
+
+/// Number of recent updates kept to handle reordering.
+constexpr size_t replica_reorder_window = 8;
+
+} // namespace
+
+replica::replica(const at::Tensor& start) : whole_(at::clone(start)) {}
+
+void replica::apply(int64_t step, const compressed_vector& x) {
+  apply_to_replica(x, whole_);
+  if (x.kind != compression_kind::parts)
+    return; // deltas commute
+  for (const auto& [newer, parts] : recent_)
+    if (newer > step)
+      apply_to_replica(parts, whole_);
+  recent_.emplace_back(step, x);
+  std::ranges::stable_sort(recent_, {}, [](const auto& y) { return y.first; });
+  if (recent_.size() > replica_reorder_window)
+    recent_.pop_front();
+}
+
+void replica::visit_state(state_visitor& visitor) {
+  visit_value(visitor, "whole", whole_);
+  visit_list(visitor, "recent", recent_, {},
+             [&](const std::string& index, auto& x) {
+               visit_value(visitor, index + " step", x.first);
+               visit_value(visitor, index, x.second);
+             });
+}
+
+} // namespace caps

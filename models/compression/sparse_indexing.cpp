@@ -1,0 +1,28 @@
+#include "models/compression/sparse_indexing.hpp"
+
+#include "models/compression/selection.hpp"
+
+#include <ATen/ops/index_select.h>
+#include <ATen/ops/tensor.h>
+
+#include <vector>
+
+namespace caps {
+
+at::Tensor random_index_tensor(uint64_t seed, int64_t count, int64_t numel,
+                               at::Device device) {
+  auto drawn = random_elements(seed, count, numel);
+  std::vector<int64_t> positions{drawn.begin(), drawn.end()};
+  return at::tensor(positions, at::kLong).to(device);
+}
+
+at::Tensor gather_elements(const at::Tensor& x, const at::Tensor& positions) {
+  return at::index_select(x, 0, positions);
+}
+
+void scatter_elements(const at::Tensor& values, const at::Tensor& positions,
+                      const at::Tensor& x) {
+  x.index_copy_(0, positions, values);
+}
+
+} // namespace caps

@@ -1,0 +1,23 @@
+#pragma once
+
+#include <ATen/core/Tensor.h>
+
+#include <cstdint>
+
+namespace caps {
+
+// Index sampling, gather and scatter for sparse parameter averaging (SPARTA).
+
+/// Samples `count` of `numel` indices from `seed`. Returns an ascending 1-D
+/// int64 tensor on `device`.
+at::Tensor random_index_tensor(uint64_t seed, int64_t count, int64_t numel,
+                               at::Device device);
+
+/// Returns `x[positions]`.
+at::Tensor gather_elements(const at::Tensor& x, const at::Tensor& positions);
+
+/// Sets `x[positions] = values`.
+void scatter_elements(const at::Tensor& values, const at::Tensor& positions,
+                      const at::Tensor& x);
+
+} // namespace caps

@@ -1,0 +1,77 @@
+#include "models/compression/stream_compressor.hpp"
+
+#include "models/tensor/state_values.hpp"
+
+namespace caps {
+
+compression_stats& compression_stats::operator+=(const compression_stats& x) {
+  bytes += x.bytes;
+  bytes_sent += x.bytes_sent;
+  for (const auto& [name, y] : x.layers) {
+    auto& own = layers[name];
+    own.elements += y.elements;
+    own.skipped += y.skipped;
+  }
+  if (x.threshold)
+    threshold = x.threshold;
+  return *this;
+}
+
+void stream_compressor::visit_state(state_visitor& visitor) {
+  visitor.enter("record");
+  visit_value(visitor, "bytes", record_.bytes);
+  visit_value(visitor, "bytes_sent", record_.bytes_sent);
+  for (auto& [name, x] : record_.layers) {
+    visitor.enter(name);
+    visit_value(visitor, "elements", x.elements);
+    visit_value(visitor, "skipped", x.skipped);
+    visitor.leave();
+  }
+  visit_value(visitor, "threshold", record_.threshold);
+  visitor.leave();
+  visit_own_state(visitor);
+}
+
+compressed_vector stream_compressor::encode_gradient(const gradient_to_send& x,
+                                                     random_stream& stream) {
+  auto result = compress_gradient(x, stream);
+  count(x.values, result);
+  return result;
+}
+
+compressed_vector
+stream_compressor::encode_parameters(const at::Tensor& weights,
+                                     random_stream& stream) {
+  auto result = compress_parameters(weights, stream);
+  count(weights, result);
+  return result;
+}
+
+void stream_compressor::count(const at::Tensor& whole,
+                              const compressed_vector& sent) {
+  record_.bytes += whole.nbytes();
+  record_.bytes_sent += size_bytes(sent);
+}
+
+void apply_to_replica(const compressed_vector& x, const at::Tensor& copy) {
+  if (x.kind == compression_kind::parts)
+    place_decompressed(x, copy);
+  else
+    add_decompressed(x, 1, copy);
+}
+
+compressor_choice::compressor_choice()
+  : factory_(built_in_stream_compressors().at(name_).factory()) {}
+
+void compressor_choice::describe(option_visitor& visitor) {
+  auto known = built_in_stream_compressors();
+  auto names = known.names();
+  auto before = name_;
+  visitor.choice("compressor", name_, {names.begin(), names.end()},
+                 "message compressor; see `caps_runtime list compressors`");
+  if (name_ != before)
+    factory_ = known.at(name_).factory();
+  factory_->describe(visitor);
+}
+
+} // namespace caps

@@ -1,0 +1,142 @@
+#pragma once
+
+#include "models/base/options.hpp"
+#include "models/base/random_stream.hpp"
+#include "models/base/registry.hpp"
+#include "models/compression/compressed_vector.hpp"
+#include "models/tensor/parameter_layout.hpp"
+#include "models/tensor/state.hpp"
+
+#include <ATen/core/Tensor.h>
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+namespace caps {
+
+/// Cumulative compression statistics of one sender.
+struct compression_stats {
+  /// Total and skipped elements of a layer, summed over all vectors.
+  struct layer {
+    int64_t elements = 0;
+    int64_t skipped = 0;
+  };
+
+  /// Bytes before and after compression.
+  uint64_t bytes = 0;
+  uint64_t bytes_sent = 0;
+  /// Keyed by layer name; filled only by compressors that skip layers or
+  /// blocks.
+  std::map<std::string, layer> layers;
+  /// Current skip threshold, in percent of unchanged elements.
+  std::optional<double> threshold;
+
+  /// Merges the statistics of another stream, such as another shard's.
+  compression_stats& operator+=(const compression_stats& x);
+};
+
+/// A gradient to be sent.
+struct gradient_to_send {
+  const at::Tensor& values;
+  /// The parameters it was computed on.
+  const at::Tensor& weights;
+  /// Learning rate that the receiver will apply.
+  double learning_rate = 0;
+};
+
+/// Stateful compressor for a stream of gradients or parameters. Receivers apply
+/// gradients additively, or maintain a replica of the parameters. The
+/// compression error is kept for later messages. One instance serves all
+/// receivers that get identical messages; not thread-safe.
+class stream_compressor {
+public:
+  virtual ~stream_compressor() = default;
+
+  /// Resets the receiver's replica to `weights`.
+  virtual void start(const at::Tensor& weights) = 0;
+
+  /// Compresses a gradient. The receiver decodes it with `decompress`.
+  compressed_vector encode_gradient(const gradient_to_send& x,
+                                    random_stream& stream);
+
+  /// Returns an update that the receiver passes to `apply_to_replica`.
+  /// @pre `start` was called
+  compressed_vector encode_parameters(const at::Tensor& weights,
+                                      random_stream& stream);
+
+  /// The sender's copy of the receiver's replica; read-only.
+  virtual const at::Tensor& copy() const = 0;
+
+  /// Reports the latest batch's training loss and accuracy, for adaptive
+  /// compressors.
+  virtual void observe(double /*loss*/, double /*accuracy*/) {}
+
+  const compression_stats& record() const noexcept { return record_; }
+
+  /// Saves or restores the state, including statistics.
+  void visit_state(state_visitor& visitor);
+
+protected:
+  compression_stats& mutable_record() noexcept { return record_; }
+
+private:
+  virtual compressed_vector compress_gradient(const gradient_to_send& x,
+                                              random_stream& stream)
+    = 0;
+
+  virtual compressed_vector compress_parameters(const at::Tensor& weights,
+                                                random_stream& stream)
+    = 0;
+
+  virtual void visit_own_state(state_visitor& visitor) = 0;
+
+  void count(const at::Tensor& whole, const compressed_vector& sent);
+
+  compression_stats record_;
+};
+
+/// Applies the result of `encode_parameters` to a replica. Kind `parts`
+/// overwrites its ranges; all other kinds are added as deltas.
+/// @throws error if `x` does not match the length and dtype of `copy`
+void apply_to_replica(const compressed_vector& x, const at::Tensor& copy);
+
+/// Creates a `stream_compressor` for a layout, or null for no compression.
+class stream_compressor_factory
+  : public factory<std::unique_ptr<stream_compressor>, const parameter_layout&,
+                   random_stream&> {
+public:
+  /// Throws `input_error` if options conflict.
+  virtual void check() const {}
+
+  /// Whether the receiver must accumulate all messages to reconstruct a
+  /// gradient (EF21).
+  virtual bool sums_gradients() const { return false; }
+};
+
+/// The built-in stream compressors: none, each `compressor` with error
+/// feedback, powersgd and caps.
+registry<stream_compressor_factory> built_in_stream_compressors();
+
+/// A protocol's `compressor` option, together with the options of the selected
+/// compressor.
+class compressor_choice {
+public:
+  compressor_choice();
+
+  void describe(option_visitor& visitor);
+
+  /// Whether compression is disabled.
+  bool none() const { return name_ == "none"; }
+
+  const stream_compressor_factory& factory() const noexcept {
+    return *factory_;
+  }
+
+private:
+  std::string name_ = "none";
+  std::shared_ptr<stream_compressor_factory> factory_;
+};
+
+} // namespace caps

@@ -1,0 +1,38 @@
+#include "models/compression/varint.hpp"
+
+#include "models/base/errors.hpp"
+
+#include <ATen/ops/empty.h>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace caps {
+
+namespace {
+
+/// Nine groups hold 63 bits.
+constexpr int groups_max = 9;
+
+} // namespace
+
+varint_reader::varint_reader(const at::Tensor& bytes, std::string_view what)
+  : byte_(bytes.data_ptr<uint8_t>()), end_(byte_ + bytes.numel()), what_(what) {
+}
+
+int64_t varint_reader::next() {
+  auto result = read_leb128(byte_, end_, groups_max);
+  if (!result)
+    throw error(
+      fmt::format("truncated or overlong varint in the packed {}", what_));
+  return static_cast<int64_t>(*result);
+}
+
+at::Tensor byte_tensor(const std::vector<uint8_t>& bytes) {
+  auto result = at::empty({static_cast<int64_t>(bytes.size())}, at::kByte);
+  std::ranges::copy(bytes, result.data_ptr<uint8_t>());
+  return result;
+}
+
+} // namespace caps

@@ -1,0 +1,47 @@
+#include "models/data/resharding.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <numeric>
+
+namespace caps {
+
+std::vector<int64_t> reassigned_samples(const shards& all,
+                                        std::span<const int64_t> live_nodes,
+                                        int64_t recipient) {
+  auto nodes = static_cast<int64_t>(all.size());
+  live_nodes = live_nodes.first(static_cast<size_t>(
+    std::ranges::lower_bound(live_nodes, nodes) - live_nodes.begin()));
+  auto place = std::ranges::lower_bound(live_nodes, recipient);
+  std::vector<int64_t> result;
+  if (place == live_nodes.end() || *place != recipient)
+    return result;
+  auto recipient_count = static_cast<int64_t>(live_nodes.size());
+  auto turn = place - live_nodes.begin();
+  int64_t assigned = 0;
+  for (int64_t node = 0; node < nodes; ++node) {
+    if (std::ranges::binary_search(live_nodes, node))
+      continue;
+    for (auto sample : all[static_cast<size_t>(node)])
+      if (assigned++ % recipient_count == turn)
+        result.push_back(sample);
+  }
+  return result;
+}
+
+std::vector<int64_t> redistributed_sizes(std::vector<int64_t> sizes,
+                                         std::span<const int64_t> live_nodes) {
+  std::span recipient_count{
+    live_nodes.begin(),
+    std::ranges::lower_bound(live_nodes, std::ssize(sizes))};
+  auto orphans = std::reduce(sizes.begin(), sizes.end());
+  for (auto id : recipient_count)
+    orphans -= sizes[static_cast<size_t>(id)];
+  auto count = std::ssize(recipient_count);
+  for (int64_t rank = 0; auto id : recipient_count)
+    sizes[static_cast<size_t>(id)]
+      += orphans / count + (rank++ < orphans % count ? 1 : 0);
+  return sizes;
+}
+
+} // namespace caps

@@ -1,0 +1,115 @@
+#include "models/io/image_file.hpp"
+
+#include "models/base/errors.hpp"
+#include "models/io/jpeg_check.hpp"
+
+#include <ATen/core/Tensor.h>
+#include <ATen/ops/_upsample_bilinear2d_aa.h>
+#include <ATen/ops/from_blob.h>
+
+#include <fmt/format.h>
+#include <opencv2/imgcodecs.hpp>
+#include <opencv2/imgproc.hpp>
+
+#include <algorithm>
+#include <cctype>
+#include <cmath>
+#include <mutex>
+#include <set>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+/// Bounds the memory that resizing takes.
+constexpr int64_t image_pixels_max = int64_t{1} << 28;
+
+/// Decodes to 8-bit BGR and sets the flags of `result`.
+cv::Mat decode_bgr(std::span<const std::byte> file, decoded_image& result) {
+  std::string_view bytes{reinterpret_cast<const char*>(file.data()),
+                         file.size()};
+  auto is_jpeg = bytes.starts_with("\xff\xd8");
+  // OpenCV's other decoders disagree with Pillow: for example, it ignores the
+  // orientation of WebP files and premultiplies the alpha of TIFF files.
+  if (!is_jpeg && !bytes.starts_with("\x89PNG") && !bytes.starts_with("BM"))
+    throw data_error(fmt::format("not a {} file", image_formats));
+  if (!std::in_range<int>(bytes.size()))
+    throw data_error("larger than 2 GiB");
+  if (is_jpeg)
+    result.irregular = check_jpeg(file) == jpeg_state::irregular;
+  auto image = cv::imdecode({reinterpret_cast<const uint8_t*>(file.data()),
+                             static_cast<int>(file.size())},
+                            cv::IMREAD_COLOR | cv::IMREAD_ANYDEPTH);
+  if (image.empty())
+    throw data_error("truncated, corrupt or in an unsupported encoding");
+  if (image.type() == CV_8UC3)
+    return image;
+  constexpr double ratio = 65535.0 / 255;
+  cv::Mat narrow;
+  cv::Mat restored;
+  image.convertTo(narrow, CV_8U, 1 / ratio);
+  narrow.convertTo(restored, CV_16U, ratio);
+  result.quantized = cv::norm(image, restored, cv::NORM_INF) > 0;
+  return narrow;
+}
+
+/// Uses LibTorch because none of OpenCV's filters matches Pillow's.
+/// @param image uint8, [1, channels, height, width]
+at::Tensor resize_and_crop(at::Tensor image, const image_size& size) {
+  auto height
+    = std::max(size.height, image.size(2) * size.width / image.size(3));
+  auto width
+    = std::max(size.width, image.size(3) * size.height / image.size(2));
+  if (std::max(height * width, image.size(2) * image.size(3))
+      > image_pixels_max)
+    throw data_error("too large to resize");
+  if (height != image.size(2) || width != image.size(3))
+    image = at::_upsample_bilinear2d_aa(image.contiguous().to(at::kFloat),
+                                        {height, width}, false)
+              .round_()
+              .to(at::kByte);
+  auto margin = [](int64_t excess) {
+    return std::llrint(static_cast<double>(excess) / 2);
+  };
+  return image.narrow(2, margin(height - size.height), size.height)
+    .narrow(3, margin(width - size.width), size.width)
+    .contiguous();
+}
+
+} // namespace
+
+bool has_image_extension(const std::filesystem::path& file) {
+  static const std::set<std::string> known{".jpg", ".jpeg", ".png", ".bmp"};
+  auto extension = file.extension().string();
+  std::ranges::transform(extension, extension.begin(), [](unsigned char c) {
+    return static_cast<char>(std::tolower(c));
+  });
+  return known.contains(extension);
+}
+
+decoded_image decode_image(std::span<const std::byte> file,
+                           const std::string& path, const image_size& size) {
+  // OpenCV's thread pool would not survive the fork of worker processes.
+  static std::once_flag configured;
+  std::call_once(configured, [] { cv::setNumThreads(0); });
+  try {
+    decoded_image result;
+    cv::Mat image;
+    cv::cvtColor(decode_bgr(file, result), image,
+                 size.channels == 1 ? cv::COLOR_BGR2GRAY : cv::COLOR_BGR2RGB);
+    auto interleaved = at::from_blob(
+      image.data, {1, image.rows, image.cols, size.channels}, at::kByte);
+    auto planar = resize_and_crop(interleaved.permute({0, 3, 1, 2}), size);
+    auto first = static_cast<const std::byte*>(planar.data_ptr());
+    result.pixels.assign(first, first + size.bytes());
+    return result;
+  } catch (const std::exception& e) {
+    std::string_view reason = e.what();
+    throw data_error(
+      fmt::format("{}: cannot decode image: {}; replace or remove the file",
+                  path, reason.substr(0, reason.find('\n'))));
+  }
+}
+
+} // namespace caps

@@ -1,0 +1,27 @@
+#include "models/io/array.hpp"
+#include "models/io/mapped_file.hpp"
+#include "models/io/safetensors.hpp"
+
+#include <fmt/format.h>
+
+namespace caps {
+
+file_arrays map_safetensors(const std::string& path) {
+  verify_safetensors(path, checksums::verified_if_present);
+  auto header = read_safetensors_header(path, checksums::verified_if_present);
+  auto file = std::make_shared<mapped_file>(path);
+  // Tensor data extends to the end of the file.
+  auto end = header.tensors.empty() ? 0 : header.tensors.back().end;
+  auto data = file->bytes().last(static_cast<size_t>(end));
+  file_arrays result;
+  for (const auto& x : header.tensors) {
+    file_array array{fmt::format("{}: {}", path, x.name), x.dtype, x.shape,
+                     data.subspan(static_cast<size_t>(x.begin),
+                                  static_cast<size_t>(x.end - x.begin)),
+                     file};
+    result[x.name] = [array] { return array; };
+  }
+  return result;
+}
+
+} // namespace caps

@@ -1,0 +1,104 @@
+#include "models/io/weights.hpp"
+
+#include "models/base/errors.hpp"
+#include "models/base/registry.hpp"
+#include "models/tensor/parameter_vector.hpp"
+
+#include <ATen/core/grad_mode.h>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <map>
+
+namespace caps {
+
+namespace {
+
+/// Calls `f(name, shape, view)` for each parameter and buffer.
+template <class F>
+void for_each_view(const parameter_layout& layout, const at::Tensor& weights,
+                   const at::Tensor& buffers, F f) {
+  auto visit = [&](const auto& entries, const std::vector<at::Tensor>& views) {
+    for (size_t i = 0; i < entries.size(); ++i)
+      f(entries[i].name, entries[i].shape, views[i]);
+  };
+  visit(layout.entries(), parameter_views(layout, weights));
+  visit(layout.buffers(), buffer_views(layout, buffers));
+}
+
+/// Throws an error that lists the first missing and unexpected keys, if any.
+void compare_names(const std::vector<std::string>& missing,
+                   const std::vector<std::string>& surplus,
+                   const std::string& origin) {
+  auto list = [](const std::vector<std::string>& xs) {
+    constexpr size_t shown_max = 4;
+    auto count = static_cast<std::ptrdiff_t>(std::min(xs.size(), shown_max));
+    std::vector<std::string> shown{xs.begin(), xs.begin() + count};
+    auto more = xs.size() - shown.size();
+    return join(shown) + (more > 0 ? fmt::format(" and {} more", more) : "");
+  };
+  if (!missing.empty())
+    throw input_error(fmt::format(
+      "{} is missing {}, which the model requires{}", origin, list(missing),
+      surplus.empty()
+        ? ""
+        : fmt::format("; it has the unexpected tensors {}", list(surplus))));
+  if (!surplus.empty())
+    throw input_error(fmt::format(
+      "{} contains {}, which the model does not have", origin, list(surplus)));
+}
+
+} // namespace
+
+tensor_file export_weights(const parameter_layout& layout,
+                           const at::Tensor& weights,
+                           const at::Tensor& buffers) {
+  tensor_file result;
+  // PyTorch-based loaders require this entry.
+  result.metadata["format"] = "pt";
+  for_each_view(layout, weights, buffers,
+                [&](const auto& name, const auto&, const at::Tensor& view) {
+                  result.tensors.push_back({name, view});
+                });
+  return result;
+}
+
+void import_weights(const parameter_layout& layout, const tensor_file& contents,
+                    const std::string& origin, const at::Tensor& weights,
+                    const at::Tensor& buffers) {
+  std::map<std::string_view, const at::Tensor*> found;
+  for (const auto& x : contents.tensors)
+    if (!x.name.ends_with(".num_batches_tracked"))
+      found.emplace(x.name, &x.value);
+  std::vector<std::pair<at::Tensor, const at::Tensor*>> copies;
+  std::vector<std::string> missing;
+  for_each_view(
+    layout, weights, buffers,
+    [&](const std::string& name, const auto& shape, const at::Tensor& view) {
+      auto i = found.find(name);
+      if (i == found.end()) {
+        missing.push_back(fmt::format("'{}' {}", name, shape_text(shape)));
+        return;
+      }
+      const auto& value = *i->second;
+      if (!value.is_floating_point() || value.sizes() != view.sizes())
+        throw input_error(
+          fmt::format("{} stores '{}' as {} {}, but the model expects a "
+                      "floating-point tensor of shape {}",
+                      origin, name, dtype_name(value.scalar_type()),
+                      shape_text(value.sizes().vec()), shape_text(shape)));
+      copies.emplace_back(view, &value);
+      found.erase(i);
+    });
+  std::vector<std::string> surplus;
+  for (const auto& [name, value] : found)
+    surplus.push_back(fmt::format("'{}'", name));
+  compare_names(missing, surplus, origin);
+  at::NoGradGuard no_grad;
+  for (auto& [view, value] : copies)
+    view.copy_(*value);
+}
+
+} // namespace caps

@@ -1,0 +1,127 @@
+#pragma once
+
+#include "models/kernels/fused_pass.hpp"
+
+#include <array>
+#include <cstring>
+#include <span>
+#include <vector>
+
+namespace caps {
+
+/// Returns the Euclidean norm of `x` over `range`. The summation order depends
+/// only on the range; sums use the element type within blocks and double across
+/// blocks. Propagates NaN, and is infinite if the squares overflow.
+double norm(const flat_view& x, element_range range);
+
+/// Returns the norms of several ranges, with at most one device
+/// synchronization.
+std::vector<double> norms(const flat_view& x,
+                          std::span<const element_range> ranges);
+
+namespace detail {
+
+/// Sums of squares per SIMD lane.
+using lane_sums = std::array<double, 16>;
+
+/// Accumulates the squares of one block in 64-byte vectors. The compiler lowers
+/// them to narrower registers without changing the summation order.
+template <class T>
+class block_squares {
+public:
+  using vector [[gnu::vector_size(64)]] = T;
+  static constexpr int64_t width = 64 / sizeof(T);
+
+  /// Elements consumed by one `add`.
+  static constexpr int64_t stride = 2 * width;
+
+  void add(const T* x) {
+    vector a, b;
+    std::memcpy(&a, x, sizeof a);
+    std::memcpy(&b, x + width, sizeof b);
+    even_ += a * a;
+    odd_ += b * b;
+  }
+
+  /// Adds everything to `sums`.
+  void finish(lane_sums& sums) {
+    even_ += odd_;
+    for (int64_t lane = 0; lane < width; ++lane)
+      sums[static_cast<size_t>(lane)] += static_cast<double>(even_[lane]);
+  }
+
+  /// Adds the squares of `n` further elements to `sums`.
+  static void add_rest(const T* x, int64_t n, lane_sums& sums) {
+    for (int64_t i = 0; i < n; ++i)
+      sums[static_cast<size_t>(i % width)] += static_cast<double>(x[i] * x[i]);
+  }
+
+private:
+  vector even_{};
+  vector odd_{};
+};
+
+} // namespace detail
+
+/// Computes the norm of a range while it is written, without an extra pass. The
+/// result is bit-identical to `norm` if the blocks are those of
+/// `for_each_block`, in order.
+class running_norm {
+public:
+  explicit running_norm(element_range range);
+
+  /// Runs `fused_pass` over `block` and accumulates the first output.
+  /// @pre the outputs are `element_wise`
+  template <size_t Outs, size_t Ins, class Rule>
+  void fused_pass(element_range block, const std::array<flat_view, Outs>& outs,
+                  const std::array<flat_view, Ins>& ins, const Rule& rule) {
+    fused::check(block, outs[0], outs.data(), outs.data() + Outs);
+    fused::check(block, outs[0], ins.data(), ins.data() + Ins);
+    if (outs[0].template elements<float>() != nullptr)
+      run<float>(block, outs, ins, rule);
+    else
+      run<double>(block, outs, ins, rule);
+    for (const auto& x : outs)
+      fused::mark_written(x);
+  }
+
+  double result() const;
+
+private:
+  template <class T, size_t Outs, size_t Ins, class Rule>
+  void run(element_range block, const std::array<flat_view, Outs>& outs,
+           const std::array<flat_view, Ins>& ins, const Rule& rule) {
+    auto head = fused::unaligned_head(block);
+    auto quarter = (block.offset + head - first_) / quarter_;
+    auto& sums = sums_[static_cast<size_t>(quarter)];
+    auto body = fused::element_rule<T>(block, outs, ins, rule);
+    const T* written = outs[0].template elements<T>() + block.offset;
+    fused::with_best_instructions([=, &sums, n = block.numel] {
+      using squares_of = detail::block_squares<T>;
+      constexpr auto stride = squares_of::stride;
+      squares_of squares;
+      for (int64_t i = 0; i < head; ++i)
+        body(i);
+      squares_of::add_rest(written, head, sums);
+      auto rest = (n - head) % stride;
+      auto whole = n - rest;
+      for (int64_t i = head; i < whole; i += stride) {
+        CAPS_INDEPENDENT_ITERATIONS
+        for (int64_t k = 0; k < stride; ++k)
+          body(i + k);
+        squares.add(written + i);
+      }
+      squares.finish(sums);
+      for (int64_t i = whole; i < n; ++i)
+        body(i);
+      squares_of::add_rest(written + whole, rest, sums);
+    });
+  }
+
+  /// The first aligned offset.
+  int64_t first_;
+  int64_t quarter_;
+  std::array<detail::lane_sums, 4> sums_{};
+};
+
+} // namespace caps

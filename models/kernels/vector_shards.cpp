@@ -1,0 +1,18 @@
+#include "models/kernels/vector_shards.hpp"
+
+#include <utility>
+
+namespace caps {
+
+void assemble(std::span<const vector_shard> parts, flat_buffer& whole) {
+  if (parts.size() == 1) {
+    whole.adopt(parts.front().values);
+    return;
+  }
+  whole.renew([&](const at::Tensor& next) {
+    for (const auto& x : parts)
+      next.narrow(0, x.range.offset, x.range.numel).copy_(x.values);
+  });
+}
+
+} // namespace caps

@@ -1,0 +1,46 @@
+#include "models/training/classification.hpp"
+
+#include "models/tensor/parameter_vector.hpp"
+
+#include <ATen/core/grad_mode.h>
+#include <ATen/ops/argmax.h>
+
+namespace caps {
+
+model_prediction predict_batch(const net& model, const at::Tensor& weights,
+                               const at::Tensor& buffers, const dataset& data,
+                               std::span<const int64_t> indices) {
+  return predict_batch(
+    model, weights, buffers,
+    data.gather_on(weights.device(), indices, weights.scalar_type()));
+}
+
+model_prediction predict_batch(const net& model, const at::Tensor& weights,
+                               const at::Tensor& buffers,
+                               const batch& samples) {
+  at::NoGradGuard no_grad;
+  auto parameters = parameter_views(model.layout(), weights);
+  auto statistics = buffer_views(model.layout(), buffers);
+  return {model.forward({parameters, statistics, false, {}},
+                        samples.input.to(weights.device())),
+          samples.target.to(weights.device())};
+}
+
+confusion_matrix confusion_of_chunk(const net& model, const at::Tensor& weights,
+                                    const at::Tensor& buffers,
+                                    const dataset& data,
+                                    std::span<const int64_t> indices) {
+  confusion_matrix result{data.shape().classes};
+  if (indices.empty())
+    return result;
+  auto got = predict_batch(model, weights, buffers, data, indices);
+  auto predicted = got.output.argmax(1).to(at::kCPU, at::kLong).contiguous();
+  auto actual = got.target.to(at::kCPU, at::kLong).contiguous();
+  const auto* p = predicted.data_ptr<int64_t>();
+  const auto* a = actual.data_ptr<int64_t>();
+  for (size_t i = 0; i < indices.size(); ++i)
+    result.add(a[i], p[i]);
+  return result;
+}
+
+} // namespace caps

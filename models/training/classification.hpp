@@ -1,0 +1,42 @@
+#pragma once
+
+#include "models/data/dataset.hpp"
+#include "models/nets/net.hpp"
+#include "models/training/confusion.hpp"
+
+#include <ATen/core/Tensor.h>
+
+#include <cstdint>
+#include <span>
+
+namespace caps {
+
+/// A model's outputs for a batch, with the targets.
+struct model_prediction {
+  /// Logits of shape [n, classes], or [n] for regression.
+  at::Tensor output;
+  /// Ground truth of shape [n]; see `batch::target`.
+  at::Tensor target;
+};
+
+/// Runs a forward pass on the samples at `indices`, in evaluation mode and
+/// without gradients.
+/// @param weights flat parameters of shape [P]; determine dtype and device
+/// @param buffers flat buffers; read-only
+model_prediction predict_batch(const net& model, const at::Tensor& weights,
+                               const at::Tensor& buffers, const dataset& data,
+                               std::span<const int64_t> indices);
+
+/// Overload for an already gathered batch.
+model_prediction predict_batch(const net& model, const at::Tensor& weights,
+                               const at::Tensor& buffers, const batch& samples);
+
+/// Returns the confusion matrix of the argmax predictions for the samples at
+/// `indices`.
+/// @pre `data` is a classification dataset
+confusion_matrix confusion_of_chunk(const net& model, const at::Tensor& weights,
+                                    const at::Tensor& buffers,
+                                    const dataset& data,
+                                    std::span<const int64_t> indices);
+
+} // namespace caps

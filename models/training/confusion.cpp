@@ -1,0 +1,81 @@
+#include "models/training/confusion.hpp"
+
+#include <numeric>
+
+namespace caps {
+
+namespace {
+
+std::optional<double> share_of(int64_t part, int64_t whole) {
+  if (whole == 0)
+    return std::nullopt;
+  return static_cast<double>(part) / static_cast<double>(whole);
+}
+
+} // namespace
+
+confusion_matrix::confusion_matrix(int64_t classes)
+  : classes_(classes), counts_(static_cast<size_t>(classes * classes)) {}
+
+void confusion_matrix::add(int64_t actual, int64_t predicted, int64_t times) {
+  counts_[place(actual, predicted)] += times;
+}
+
+confusion_matrix& confusion_matrix::operator+=(const confusion_matrix& other) {
+  for (size_t i = 0; i < counts_.size(); ++i)
+    counts_[i] += other.counts_[i];
+  return *this;
+}
+
+int64_t confusion_matrix::actual(int64_t which) const {
+  int64_t result = 0;
+  for (int64_t i = 0; i < classes_; ++i)
+    result += count(which, i);
+  return result;
+}
+
+int64_t confusion_matrix::predicted(int64_t which) const {
+  int64_t result = 0;
+  for (int64_t i = 0; i < classes_; ++i)
+    result += count(i, which);
+  return result;
+}
+
+int64_t confusion_matrix::total() const {
+  return std::accumulate(counts_.begin(), counts_.end(), int64_t{0});
+}
+
+int64_t confusion_matrix::correct() const {
+  int64_t result = 0;
+  for (int64_t i = 0; i < classes_; ++i)
+    result += count(i, i);
+  return result;
+}
+
+class_metrics class_metrics_of(const confusion_matrix& counts, int64_t which) {
+  auto hits = counts.count(which, which);
+  auto actual = counts.actual(which);
+  auto predicted = counts.predicted(which);
+  return {share_of(hits, predicted), share_of(hits, actual),
+          share_of(2 * hits, actual + predicted), actual};
+}
+
+class_metrics mean_class_metrics(const confusion_matrix& counts,
+                                 bool by_samples) {
+  double precision = 0, recall = 0, f1 = 0, weights = 0;
+  for (int64_t i = 0; i < counts.classes(); ++i) {
+    auto x = class_metrics_of(counts, i);
+    if (!x.f1)
+      continue; // the class does not occur
+    auto weight = by_samples ? static_cast<double>(x.samples) : 1.;
+    precision += weight * x.precision.value_or(0);
+    recall += weight * x.recall.value_or(0);
+    f1 += weight * *x.f1;
+    weights += weight;
+  }
+  if (weights == 0)
+    return {};
+  return {precision / weights, recall / weights, f1 / weights, counts.total()};
+}
+
+} // namespace caps

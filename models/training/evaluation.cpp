@@ -1,0 +1,95 @@
+#include "models/training/evaluation.hpp"
+
+#include "models/base/errors.hpp"
+#include "models/training/classification.hpp"
+
+#include <ATen/core/grad_mode.h>
+#include <ATen/ops/argmax.h>
+#include <ATen/ops/eq.h>
+#include <ATen/ops/sum.h>
+#include <ATen/ops/topk.h>
+
+#include <algorithm>
+#include <tuple>
+
+namespace caps {
+
+namespace {
+
+int64_t count_correct(const at::Tensor& scores, const at::Tensor& target,
+                      int64_t top) {
+  if (top == 1)
+    return at::eq(scores.argmax(1), target).sum().item().toLong();
+  auto best = std::get<1>(scores.topk(std::min(top, scores.size(1)), 1));
+  return at::eq(best, target.unsqueeze(1)).sum().item().toLong();
+}
+
+} // namespace
+
+std::vector<std::span<const int64_t>>
+evaluation_chunks(std::span<const int64_t> indices, int64_t size) {
+  std::vector<std::span<const int64_t>> result;
+  auto step = static_cast<size_t>(size);
+  for (size_t first = 0; first < indices.size(); first += step)
+    result.push_back(
+      indices.subspan(first, std::min(step, indices.size() - first)));
+  return result;
+}
+
+evaluation_sum evaluate_chunk(const net& model, const at::Tensor& weights,
+                              const at::Tensor& buffers, const dataset& data,
+                              std::span<const int64_t> indices, int64_t top) {
+  if (indices.empty())
+    return {};
+  return evaluate_batch(
+    model, weights, buffers,
+    data.gather_on(weights.device(), indices, weights.scalar_type()), top);
+}
+
+evaluation_sum evaluate_batch(const net& model, const at::Tensor& weights,
+                              const at::Tensor& buffers, const batch& samples,
+                              int64_t top) {
+  at::NoGradGuard no_grad;
+  auto [output, target] = predict_batch(model, weights, buffers, samples);
+  evaluation_sum result;
+  result.count = samples.target.size(0);
+  result.loss = model.loss(output, target).item().toDouble();
+  if (!model.sums_loss())
+    result.loss *= static_cast<double>(result.count);
+  // Integer targets are class labels.
+  if (target.scalar_type() == at::kLong)
+    result.correct = count_correct(output, target, top);
+  return result;
+}
+
+evaluation_sum combine(std::span<const evaluation_sum> sums) {
+  evaluation_sum result;
+  for (const auto& sum : sums) {
+    result.loss += sum.loss;
+    result.correct += sum.correct;
+    result.count += sum.count;
+  }
+  return result;
+}
+
+evaluation to_evaluation(const evaluation_sum& sum, const data_shape& shape) {
+  if (sum.count == 0)
+    throw input_error("cannot evaluate an empty set of samples");
+  auto count = static_cast<double>(sum.count);
+  evaluation result;
+  result.loss = sum.loss / count;
+  if (shape.classes > 0)
+    result.accuracy = static_cast<double>(sum.correct) / count;
+  return result;
+}
+
+evaluation evaluate(const net& model, const at::Tensor& weights,
+                    const at::Tensor& buffers, const dataset& data,
+                    std::span<const int64_t> indices, int64_t chunk_size) {
+  std::vector<evaluation_sum> sums;
+  for (auto chunk : evaluation_chunks(indices, chunk_size))
+    sums.push_back(evaluate_chunk(model, weights, buffers, data, chunk));
+  return to_evaluation(combine(sums), data.shape());
+}
+
+} // namespace caps

@@ -1,0 +1,73 @@
+#include "models/training/gradient.hpp"
+
+#include <ATen/CPUGeneratorImpl.h>
+#include <ATen/core/grad_mode.h>
+#include <ATen/ops/argmax.h>
+#include <ATen/ops/eq.h>
+#include <ATen/ops/sum.h>
+#include <ATen/ops/zero.h>
+
+#include <optional>
+
+namespace caps {
+
+namespace {
+
+std::optional<gradient_summary>
+try_analytic_gradient(const net& model, const gradient_tensors& tensors,
+                      const batch& data) {
+  return model.analytic_gradient(tensors.weights, data.input, data.target,
+                                 tensors.gradient);
+}
+
+gradient_summary by_autograd(const net& model, const gradient_tensors& tensors,
+                             const batch& data,
+                             const at::Generator& generator) {
+  const auto& layout = model.layout();
+  auto leaves = parameter_views(layout, tensors.weights);
+  auto slots = parameter_views(layout, tensors.gradient);
+  // Autograd accumulates in place into existing gradients, so zeroed views of
+  // the flat tensor avoid a gather.
+  tensors.gradient.zero_();
+  for (size_t i = 0; i < leaves.size(); ++i) {
+    leaves[i].set_requires_grad(true);
+    leaves[i].mutable_grad() = slots[i];
+  }
+  auto buffers = buffer_views(layout, tensors.buffers);
+  at::AutoGradMode with_grad{true};
+  auto output = model.forward({leaves, buffers, true, generator}, data.input);
+  auto loss = model.loss(output, data.target);
+  loss.backward();
+  gradient_summary result;
+  result.loss = loss.item().toDouble();
+  result.samples = data.target.size(0);
+  if (model.sums_loss())
+    result.loss /= static_cast<double>(result.samples);
+  if (data.target.scalar_type() == at::kLong)
+    result.correct
+      = output.detach().argmax(1).eq(data.target).sum().item().toLong();
+  return result;
+}
+
+} // namespace
+
+gradient_summary compute_gradient(const net& model,
+                                  const gradient_tensors& tensors,
+                                  const batch& data,
+                                  const at::Generator& generator) {
+  auto quick = try_analytic_gradient(model, tensors, data);
+  return quick ? *quick : by_autograd(model, tensors, data, generator);
+}
+
+gradient_summary compute_gradient(const net& model,
+                                  const gradient_tensors& tensors,
+                                  const batch& data, uint64_t seed) {
+  if (auto quick = try_analytic_gradient(model, tensors, data))
+    return *quick;
+  // Creating a generator costs more than seeding one.
+  thread_local auto generator = at::detail::createCPUGenerator();
+  generator.set_current_seed(seed);
+  return by_autograd(model, tensors, data, generator);
+}
+
+} // namespace caps

@@ -1,0 +1,41 @@
+#pragma once
+
+#include "models/data/dataset.hpp"
+#include "models/nets/net.hpp"
+#include "models/tensor/parameter_vector.hpp"
+
+namespace caps {
+
+/// Inputs and outputs of one gradient computation. Holding them prevents writes
+/// by their `flat_buffer`, so the computation may run on another thread.
+struct gradient_tensors {
+  /// Input: parameters of shape [P].
+  at::Tensor weights;
+  /// Output: gradient of shape [P].
+  at::Tensor gradient;
+  /// Flat buffers, updated in place.
+  at::Tensor buffers;
+};
+
+/// Fraction of correct predictions; 0 for no samples.
+inline double accuracy(int64_t correct, int64_t samples) {
+  return samples > 0
+           ? static_cast<double>(correct) / static_cast<double>(samples)
+           : 0;
+}
+
+/// Computes the gradient of the training loss on a batch directly into the flat
+/// gradient. `generator` drives dropout and may be undefined for models without
+/// it.
+gradient_summary compute_gradient(const net& model,
+                                  const gradient_tensors& tensors,
+                                  const batch& data,
+                                  const at::Generator& generator);
+
+/// Overload that uses a thread-local generator. It is seeded only for autograd,
+/// because seeding costs more than a small model's analytic gradient.
+gradient_summary compute_gradient(const net& model,
+                                  const gradient_tensors& tensors,
+                                  const batch& data, uint64_t seed);
+
+} // namespace caps

@@ -1,0 +1,19 @@
+#pragma once
+
+#include "runtime/recording/replay/recorded_plan.hpp"
+
+#include <filesystem>
+
+namespace caps {
+
+/// Builds a virtual-clock plan with the step times and latencies of a recorded
+/// run. Latencies are pooled over all edges. Propagates errors from
+/// `calibrate_scenario` and `make_plan`.
+/// @param times the directory to write the timing traces to
+run_plan make_calibrated_plan(run_plan original, recording_file& file,
+                              const std::filesystem::path& times,
+                              const components& known,
+                              const plugin_consent& may_load,
+                              setup_phase* setup);
+
+} // namespace caps

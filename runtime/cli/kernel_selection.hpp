@@ -1,0 +1,28 @@
+#pragma once
+
+#include "runtime/recording/format/recording_file.hpp"
+#include "runtime/scenario/scenario.hpp"
+
+#include <filesystem>
+#include <optional>
+#include <string>
+
+namespace caps {
+
+// Selects the CPU math kernels needed to reproduce a run bit for bit. Each
+// function may re-execute the program (see `select_cpu_kernels`), so call it
+// before writing any output.
+
+/// Selects the kernels named by the scenario's `arithmetic` key. If they are
+/// unavailable, `make_plan` fails later.
+void select_kernels_for(const scenario& x);
+
+/// Selects the kernels that a recorded run used, if the recording names them.
+/// @returns a warning if these kernels are unavailable on this machine
+std::optional<std::string> select_kernels_for(recording_file& file);
+
+/// Like `select_kernels_for`, given a run directory or the path of a recording.
+/// Does nothing if the recording is missing or unreadable.
+void select_kernels_for_run(const std::filesystem::path& run);
+
+} // namespace caps

@@ -1,0 +1,74 @@
+#include "runtime/cli/shard_merging.hpp"
+
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/recording/merge/merge.hpp"
+
+#include <fmt/format.h>
+
+#include <cstdio>
+#include <exception>
+
+namespace caps {
+
+std::vector<std::string> shard_file_names(const recording_shard_paths& parts,
+                                          size_t processes) {
+  std::vector<std::string> result;
+  for (size_t i = 0; i <= processes; ++i) {
+    auto name = parts.file(i).filename().string();
+    for (auto ending : {"", "-journal", "-shm", "-wal"})
+      result.push_back(name + ending);
+    for (auto ending : write_ahead_log_suffixes)
+      result.push_back(name + ending);
+  }
+  return result;
+}
+
+recording_outcome merge_run_shards(const recording_shard_paths& parts,
+                                   size_t processes,
+                                   const std::filesystem::path& to,
+                                   recording_level level, spdlog::logger& log,
+                                   bool quiet) {
+  std::vector<std::filesystem::path> files;
+  for (size_t i = 0; i <= processes; ++i)
+    if (std::filesystem::exists(parts.file(i)))
+      files.push_back(parts.file(i));
+  recording_outcome result;
+  result.level = level;
+  result.file = to.filename();
+  try {
+    setup_phase progress{{nullptr, !quiet}};
+    progress.begin("merging recording shards");
+    auto report = merge_recordings(files, to);
+    progress.end();
+    result.events = report.events;
+    result.warnings = report.remarks;
+    result.bytes = report.bytes;
+    result.snapshots_left_out = report.snapshots_left_out;
+    for (const auto& x : report.clocks)
+      log.info("recording: {}", x);
+    for (const auto& x : report.remarks) {
+      log.warn("recording: {}", x);
+      std::fputs(fmt::format("warning: recording: {}\n", x).c_str(), stderr);
+    }
+    if (files.size() == processes + 1) {
+      for (const auto& x : shard_file_names(parts, processes))
+        std::filesystem::remove(parts.folder / x);
+    } else {
+      auto text = fmt::format("the available shards are kept in {} so that "
+                              "they can be merged with the missing ones",
+                              parts.folder.string());
+      log.warn("recording: {}", text);
+      std::fputs(fmt::format("note: {}\n", text).c_str(), stderr);
+    }
+  } catch (const std::exception& e) {
+    result.failure = e.what();
+    auto text = fmt::format(
+      "cannot merge the recording shards, which are kept in {}: {}",
+      parts.folder.string(), e.what());
+    log.error("{}", text);
+    std::fputs(fmt::format("error: {}\n", text).c_str(), stderr);
+  }
+  return result;
+}
+
+} // namespace caps

@@ -1,0 +1,28 @@
+#pragma once
+
+#include "runtime/engine/run.hpp"
+#include "runtime/recording/store/recorder.hpp"
+
+#include <spdlog/logger.h>
+
+#include <cstddef>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// Returns the file names of all recording shards, including their journals and
+/// logs.
+std::vector<std::string> shard_file_names(const recording_shard_paths& parts,
+                                          size_t processes);
+
+/// Merges the per-process recording shards of a run into `to` and reports the
+/// outcome. Keeps the shards if one is missing or the merge fails.
+recording_outcome merge_run_shards(const recording_shard_paths& parts,
+                                   size_t processes,
+                                   const std::filesystem::path& to,
+                                   recording_level level, spdlog::logger& log,
+                                   bool quiet);
+
+} // namespace caps

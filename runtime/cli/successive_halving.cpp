@@ -1,0 +1,75 @@
+#include "runtime/cli/successive_halving.hpp"
+
+#include <algorithm>
+
+namespace caps {
+
+namespace {
+
+/// Returns the mean metric of a configuration's runs at `epoch`, or `nullopt`
+/// if a run failed or diverged.
+std::optional<double> value_of(const halving::setting& runs, int64_t epoch) {
+  double sum = 0;
+  for (auto x : runs) {
+    auto value = value_at(x->values, epoch);
+    if (!value || (x->outcome && !x->outcome->value))
+      return std::nullopt;
+    sum += *value;
+  }
+  return sum / static_cast<double>(runs.size());
+}
+
+/// Whether a run is over or has reached `epoch`.
+bool has_reached_rung(const study_run& x, int64_t epoch) {
+  auto is_there
+    = epoch > 0 && !x.values.empty() && x.values.rbegin()->first >= epoch;
+  return x.is_over() || is_there;
+}
+
+} // namespace
+
+halving::halving(const stopping_rule& rule, std::vector<setting> settings)
+  : eta_(rule.eta), settings_(std::move(settings)) {
+  int64_t epochs = 0;
+  for (const auto& runs : settings_)
+    for (auto x : runs)
+      epochs = std::max(epochs, x->epochs);
+  rungs_ = rungs_of(rule, epochs);
+}
+
+int64_t halving::until() const {
+  return rung_ < rungs_.size() ? rungs_[rung_] : 0;
+}
+
+std::vector<study_run*> halving::next() {
+  for (;;) {
+    std::vector<study_run*> result;
+    for (const auto& runs : settings_)
+      for (auto x : runs)
+        if (!has_reached_rung(*x, until()))
+          result.push_back(x);
+    if (!result.empty() || until() == 0)
+      return result;
+    prune_rung();
+    ++rung_;
+  }
+}
+
+void halving::prune_rung() {
+  auto epoch = until();
+  std::vector<std::optional<double>> values;
+  for (const auto& runs : settings_)
+    values.push_back(value_of(runs, epoch));
+  std::vector<setting> kept;
+  for (auto i : select_promoted(values, eta_))
+    kept.push_back(settings_[i]);
+  for (const auto& runs : settings_)
+    if (std::ranges::find(kept, runs) == kept.end())
+      for (auto x : runs)
+        if (auto value = value_at(x->values, epoch);
+            value && (!x->outcome || x->outcome->value))
+          x->stopped = study_stop{epoch, *value};
+  settings_ = std::move(kept);
+}
+
+} // namespace caps

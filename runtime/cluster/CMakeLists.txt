@@ -1,0 +1,66 @@
+# Runs across processes and hosts.
+caps_library(cluster OPTIMIZE -Og
+  LINK caps::recording OpenSSL::SSL)
+
+caps_sources(cluster GROUP transport
+  pki/certificate.cpp
+  pki/identity.cpp
+  pki/openssl.cpp
+  transport/byte_stream.cpp
+  transport/data_plane.cpp
+  transport/device_payloads.cpp
+  transport/dial.cpp
+  transport/fd_passing.cpp
+  transport/latency_histogram.cpp
+  transport/letterbox.cpp
+  transport/link_meter.cpp
+  transport/listener.cpp
+  transport/message_trace.cpp
+  transport/receive_pool.cpp
+  transport/remote_proxy.cpp
+  transport/shared_slots.cpp
+  transport/socket.cpp
+  transport/tls_context.cpp
+  transport/tls_stream.cpp
+  transport/wire_frame.cpp
+  transport/wire_link.cpp
+  transport/wire_link_receive.cpp)
+
+caps_sources(cluster GROUP control
+  control/adopted_member.cpp
+  control/authorization.cpp
+  control/child_process.cpp
+  control/failure_detector_config.cpp
+  control/file_state_store.cpp
+  control/fork_server.cpp
+  control/head.cpp
+  control/launch_spec.cpp
+  control/launcher.cpp
+  control/link_config.cpp
+  control/local_process_group.cpp
+  control/local_standby.cpp
+  control/peer_connections.cpp
+  control/placement.cpp
+  control/process_admission.cpp
+  control/process_supervisor.cpp
+  control/reconnected_group.cpp
+  control/socket_mesh.cpp
+  control/standby_line.cpp
+  control/standby_post.cpp
+  control/standby_watch.cpp
+  control/worker_process.cpp
+  failover/chronicle.cpp
+  failover/chronicle_text.cpp
+  failover/followers.cpp
+  failover/unheard_mail.cpp
+  hosts/cluster_head.cpp
+  hosts/control_session.cpp
+  hosts/host_service.cpp
+  hosts/hosts_file.cpp
+  hosts/leave_requests.cpp
+  hosts/remote_member.cpp
+  hosts/remote_standby.cpp
+  hosts/rendezvous.cpp
+  hosts/scheduler_job.cpp
+  hosts/shard_transfer.cpp
+  hosts/ssh_launch.cpp)

@@ -1,0 +1,173 @@
+#include "runtime/cluster/control/authorization.hpp"
+
+#include "messages/compressed.hpp"
+#include "messages/exchange.hpp"
+#include "messages/membership.hpp"
+#include "messages/pairing.hpp"
+#include "messages/run_control.hpp"
+#include "messages/traced_message.hpp"
+#include "messages/types.hpp"
+#include "messages/with_buffers.hpp"
+
+#include <caf/type_id.hpp>
+
+#include <fmt/format.h>
+
+#include <optional>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+template <class... Ts>
+bool is_any(const caf::message& x) {
+  return (x.match_elements<Ts>() || ...);
+}
+
+/// If the message has type `T`, stores its claimed source node and returns
+/// true.
+template <class T>
+bool claimed_source(const caf::message& x, std::optional<node_id>& result) {
+  if (!x.match_elements<T>())
+    return false;
+  result = x.get_as<T>(0).stamp.source;
+  return true;
+}
+
+template <class... Ts>
+std::optional<node_id> claimed_source_of(const caf::message& x) {
+  std::optional<node_id> result;
+  (claimed_source<Ts>(x, result) || ...);
+  return result;
+}
+
+/// Returns the claimed source process of a message to the hub.
+std::optional<uint32_t> process_of(const caf::message& x) {
+  if (x.match_elements<process_joined>())
+    return x.get_as<process_joined>(0).process;
+  if (x.match_elements<process_wired>())
+    return x.get_as<process_wired>(0).process;
+  if (x.match_elements<link_report>())
+    return x.get_as<link_report>(0).process;
+  return std::nullopt;
+}
+
+/// Returns the claimed source of a node-to-node message. Plugin messages are
+/// not inspected.
+std::optional<node_id> sender_of(const caf::message& x) {
+  return claimed_source_of<
+    parameters, dual, weighted_parameters, tracked_parameters,
+    compressed_difference, compressed_gradient, partial_parameters,
+    pair_request, pair_answer, exchange_request, exchange_reply,
+    exchange_closed, gradient, pull, round_length, sent_in_view, traced_message,
+    state_transfer, node_finished, with_buffers<parameters>, with_buffers<dual>,
+    with_buffers<weighted_parameters>, with_buffers<tracked_parameters>,
+    with_buffers<compressed_difference>, with_buffers<partial_parameters>>(x);
+}
+
+/// Returns the message inside an envelope; null if `x` is not an envelope.
+const caf::message* wrapped_message(const caf::message& x) {
+  if (x.match_elements<sent_in_view>())
+    return &x.get_as<sent_in_view>(0).content;
+  if (x.match_elements<traced_message>())
+    return &x.get_as<traced_message>(0).content;
+  return nullptr;
+}
+
+/// For an actor of the head other than the hub, returns its name and, if it
+/// accepts this message type, the claimed source node.
+std::pair<const char*, std::optional<node_id>>
+receiver_and_claimed_source(node_id receiver, const caf::message& x) {
+  if (receiver == to_evaluator)
+    return {"evaluator",
+            claimed_source_of<node_snapshot, node_report, state_mark, node_away,
+                              node_back>(x)};
+  if (receiver == to_membership)
+    return {"membership",
+            claimed_source_of<view_bound, node_begun, node_returns>(x)};
+  return {"coordinator",
+          claimed_source_of<progress, node_event, node_metrics, state_mark,
+                            node_finished, node_failed>(x)};
+}
+
+/// Whether `x` is a command to nodes that only the head may send.
+bool is_head_command(const caf::message& x) {
+  return is_any<start_training, stop_training, worker_lost, view_proposal,
+                node_view, crash_now, pause_node, resume_node, give_up,
+                part_links, join_links>(x);
+}
+
+/// Returns a node in a link report that `process` may not report on, if any.
+std::optional<node_id> foreign_node_in(const placement& where, size_t process,
+                                       const caf::message& x) {
+  if (!x.match_elements<link_report>())
+    return std::nullopt;
+  const auto& report = x.get_as<link_report>(0);
+  for (const auto& y : report.sent)
+    if (!where.is_placed_on(y.from, process) || !where.has(y.to))
+      return y.from;
+  for (const auto& y : report.received)
+    if (!where.is_placed_on(y.to, process) || !where.has(y.from))
+      return y.to;
+  return std::nullopt;
+}
+
+std::string spoofed_node_error(node_id node) {
+  return fmt::format("a message with the forged source node {}", node);
+}
+
+std::string wrong_receiver_error(const char* receiver) {
+  return fmt::format("a message that the {} does not accept", receiver);
+}
+
+} // namespace
+
+std::string authorization_error_at_head(const placement& where, size_t process,
+                                        node_id to,
+                                        const caf::message& content) {
+  if (to == to_hub) {
+    auto claimed = process_of(content);
+    if (!claimed)
+      return wrong_receiver_error("hub");
+    if (*claimed != process)
+      return fmt::format("a message with the forged source process {}",
+                         *claimed);
+    auto stranger = foreign_node_in(where, process, content);
+    return stranger ? spoofed_node_error(*stranger) : "";
+  }
+  auto [name, node] = receiver_and_claimed_source(to, content);
+  if (!node)
+    return wrong_receiver_error(name);
+  return where.is_placed_on(*node, process) ? "" : spoofed_node_error(*node);
+}
+
+std::string authorization_error_at_worker(const placement& where,
+                                          size_t process, node_id from,
+                                          node_id to,
+                                          const caf::message& content) {
+  auto from_head = process == where.processes();
+  if (from_head) {
+    auto known
+      = to == to_host
+          ? is_any<all_joined, head_heard, head_changed, run_over>(content)
+          : is_head_command(content) || is_any<state_mark>(content);
+    return known ? "" : wrong_receiver_error(to == to_host ? "host" : "node");
+  }
+  if (to == to_host)
+    return "a message for the host actor, which accepts messages only from the "
+           "head";
+  auto claimed_source = sender_of(content).value_or(from);
+  if (!where.is_placed_on(from, process) || claimed_source != from)
+    return spoofed_node_error(claimed_source);
+  if (is_head_command(content)
+      || is_any<deadline_tick, all_joined, run_over, process_joined,
+                process_wired, process_lost, link_report, state_mark,
+                head_heard, head_changed>(content))
+    return "a message that only the head of the run may send";
+  if (auto inner = wrapped_message(content))
+    return authorization_error_at_worker(where, process, from, to, *inner);
+  return {};
+}
+
+} // namespace caps

@@ -1,0 +1,37 @@
+#pragma once
+
+#include "runtime/cluster/control/placement.hpp"
+
+#include <caf/message.hpp>
+
+#include <string>
+
+namespace caps {
+
+// Authorizes messages between the processes of a run. The head, which hosts the
+// coordinator and evaluator, has the process index after the last worker's.
+
+/// Addresses of the actors that are not nodes.
+enum receiver : node_id {
+  to_hub = -2,
+  to_coordinator = -3,
+  to_evaluator = -4,
+  to_host = -5,
+  to_membership = -6,
+};
+
+/// Returns why `process` may not send this message to the head; empty if it
+/// may. A process may send only on behalf of itself and its own nodes.
+std::string authorization_error_at_head(const placement& where, size_t process,
+                                        node_id to,
+                                        const caf::message& content);
+
+/// Returns why `process` (a worker or the head) may not send this message to a
+/// worker; empty if it may. Nodes send only to nodes, and only the head sends
+/// control messages.
+std::string authorization_error_at_worker(const placement& where,
+                                          size_t process, node_id from,
+                                          node_id to,
+                                          const caf::message& content);
+
+} // namespace caps

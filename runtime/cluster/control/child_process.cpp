@@ -1,0 +1,164 @@
+#include "runtime/cluster/control/child_process.hpp"
+
+#include "models/base/errors.hpp"
+
+#include <fmt/format.h>
+
+#include <csignal>
+#include <cstring>
+#include <thread>
+#include <utility>
+
+#include <fcntl.h>
+#include <linux/close_range.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+namespace caps {
+
+namespace {
+
+constexpr auto self_path = "/proc/self/exe";
+constexpr auto exit_poll_interval = std::chrono::milliseconds{20};
+
+/// Runs between `fork` and `exec`, so it must not allocate.
+[[noreturn]] void exec_child(char* const* arguments, pid_t parent, int input,
+                             int output, bool outlives,
+                             const std::vector<int>& files) {
+  // Ctrl-C must reach only the launcher, which then stops its children.
+  setpgid(0, 0);
+  if (!outlives)
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+  if (getppid() != parent) // the parent died before `prctl`
+    _exit(static_cast<int>(exit_code::lost));
+  dup2(input, STDIN_FILENO);
+  if (output >= 0) {
+    dup2(output, STDOUT_FILENO);
+    dup2(output, STDERR_FILENO);
+  }
+  // Do not leak other descriptors, such as the listening sockets of libraries.
+  close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);
+  for (auto file : files)
+    fcntl(file, F_SETFD, 0);
+  execv(self_path, arguments);
+  _exit(static_cast<int>(exit_code::failure));
+}
+
+[[noreturn]] void fail_to_start() {
+  throw error(fmt::format("cannot start a process: {}", std::strerror(errno)));
+}
+
+} // namespace
+
+child_process::child_process(const std::vector<std::string>& arguments,
+                             const std::vector<int>& files,
+                             failure_detector allowed, int output,
+                             bool outlives) {
+  std::vector<char*> raw;
+  raw.reserve(arguments.size() + 1);
+  for (const auto& x : arguments)
+    raw.push_back(const_cast<char*>(x.c_str()));
+  raw.push_back(nullptr);
+  int ends[2];
+  if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
+    fail_to_start();
+  auto parent = getpid();
+  pid_ = fork();
+  if (pid_ == 0)
+    exec_child(raw.data(), parent, ends[1], output, outlives, files);
+  auto problem = errno;
+  close(ends[1]);
+  if (pid_ < 0) {
+    close(ends[0]);
+    errno = problem;
+    fail_to_start();
+  }
+  pause_ = suspend_forwarder{pid_};
+  heartbeat_ = std::make_unique<heartbeat>(ends[0], std::function<void()>{},
+                                           std::move(allowed));
+}
+
+child_process::child_process(pid_t pid, int pulse, failure_detector allowed)
+  : pid_(pid), pause_(pid),
+    heartbeat_(std::make_unique<heartbeat>(pulse, std::function<void()>{},
+                                           std::move(allowed))) {}
+
+child_process::~child_process() {
+  if (pid_ > 0)
+    finish(std::chrono::milliseconds{0});
+}
+
+child_process::child_process(child_process&& other) noexcept
+  : pid_(std::exchange(other.pid_, -1)), pause_(std::move(other.pause_)),
+    heartbeat_(std::move(other.heartbeat_)), ended_(std::move(other.ended_)) {}
+
+std::optional<std::string> child_process::ended() {
+  if (ended_)
+    return ended_;
+  int status = 0;
+  if (waitpid(pid_, &status, WNOHANG) != pid_)
+    return std::nullopt;
+  pause_ = {};
+  if (WIFSIGNALED(status))
+    ended_ = fmt::format("was killed by signal {}", WTERMSIG(status));
+  else
+    ended_ = fmt::format("exited with code {}", WEXITSTATUS(status));
+  return ended_;
+}
+
+std::optional<std::string> child_process::loss() {
+  if (auto how = ended())
+    return how;
+  if (!heartbeat_->lost())
+    return std::nullopt;
+  // Kill the process so that it cannot resume after being declared lost.
+  finish(std::chrono::milliseconds{0});
+  return fmt::format(
+    "sent no heartbeat for {:.2g} s",
+    std::chrono::duration<double>{heartbeat_->silent_for()}.count());
+}
+
+void child_process::interrupt() {
+  if (!ended())
+    kill(pid_, SIGINT);
+}
+
+void child_process::finish(std::chrono::milliseconds grace) {
+  auto deadline = std::chrono::steady_clock::now() + grace;
+  while (!ended() && std::chrono::steady_clock::now() < deadline)
+    std::this_thread::sleep_for(exit_poll_interval);
+  if (ended())
+    return;
+  kill(pid_, SIGKILL);
+  int status = 0;
+  waitpid(pid_, &status, 0);
+  pause_ = {};
+  ended_ = "was killed";
+}
+
+child_process spawn_worker_process(const std::filesystem::path& scenario_file,
+                                   size_t threads, const launch_spec& order,
+                                   failure_detector allowed) {
+  auto file = write_launch_spec(order);
+  auto files = files_of(order);
+  files.push_back(file);
+  try {
+    child_process result{
+      {"caps_runtime", "--scenario", scenario_file.string(), "--processes",
+       std::to_string(order.where.processes()), "--threads",
+       std::to_string(threads), "--join", std::to_string(file)},
+      files,
+      std::move(allowed),
+      -1,
+      order.outlives_parent()};
+    ::close(file);
+    return result;
+  } catch (...) {
+    ::close(file);
+    throw;
+  }
+}
+
+} // namespace caps

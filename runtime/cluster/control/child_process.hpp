@@ -1,0 +1,83 @@
+#pragma once
+
+#include "runtime/cluster/control/launch_spec.hpp"
+#include "runtime/os/heartbeat.hpp"
+#include "runtime/os/suspend_forwarder.hpp"
+
+#include <chrono>
+#include <filesystem>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <sys/types.h>
+
+namespace caps {
+
+/// A child process monitored by a heartbeat over its standard input. The
+/// destructor kills it, and so does the kernel when the parent dies, unless
+/// `outlives` is set.
+class child_process {
+public:
+  /// Starts this executable with the given arguments.
+  /// @param files descriptors that the child inherits under the same numbers
+  /// @param allowed determines the heartbeat timeout
+  /// @param output descriptor for standard output and error; -1 inherits both
+  /// @param outlives whether the child survives the death of this process
+  /// @throws error if the process cannot be started
+  explicit child_process(const std::vector<std::string>& arguments,
+                         const std::vector<int>& files = {},
+                         failure_detector allowed
+                         = failure_detector{heartbeat::limit},
+                         int output = -1, bool outlives = false);
+
+  /// Takes ownership of an existing child and this end of its heartbeat socket.
+  child_process(pid_t pid, int pulse, failure_detector allowed);
+
+  ~child_process();
+
+  child_process(child_process&& other) noexcept;
+  child_process& operator=(child_process&&) = delete;
+
+  pid_t pid() const noexcept { return pid_; }
+
+  /// This end of the heartbeat socket.
+  int heartbeat_socket() const noexcept { return heartbeat_->handle(); }
+
+  /// Returns the exit reason ("exited with code 3", "was killed by signal 9"),
+  /// or `nullopt` while the process runs.
+  std::optional<std::string> ended();
+
+  /// Like `ended`, but also reports a heartbeat timeout, in which case it kills
+  /// the process.
+  std::optional<std::string> loss();
+
+  /// Time without a heartbeat, if the process timed out.
+  std::chrono::nanoseconds silent_for() const {
+    return heartbeat_->silent_for();
+  }
+
+  /// Requests a graceful shutdown with SIGINT.
+  void interrupt();
+
+  /// Waits up to `grace` for the process to exit, then kills it.
+  void finish(std::chrono::milliseconds grace);
+
+private:
+  pid_t pid_ = -1;
+  suspend_forwarder pause_;
+  std::unique_ptr<heartbeat> heartbeat_;
+  std::optional<std::string> ended_;
+};
+
+/// Starts a worker process, which inherits its launch specification and the
+/// sockets named in it.
+/// @param scenario_file the scenario for the worker to load
+/// @param allowed determines the heartbeat timeout
+child_process spawn_worker_process(const std::filesystem::path& scenario_file,
+                                   size_t threads, const launch_spec& order,
+                                   failure_detector allowed
+                                   = failure_detector{heartbeat::limit});
+
+} // namespace caps

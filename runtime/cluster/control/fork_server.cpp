@@ -1,0 +1,160 @@
+#include "runtime/cluster/control/fork_server.hpp"
+
+#include "runtime/cluster/transport/fd_passing.hpp"
+#include "runtime/os/program_exit.hpp"
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <cerrno>
+#include <csignal>
+#include <cstdio>
+#include <cstring>
+#include <map>
+#include <string>
+#include <vector>
+
+#include <poll.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+namespace caps {
+
+namespace {
+
+/// The process name shown by `ps`.
+constexpr auto server_name = "caps_forks";
+
+constexpr int fork_timeout_ms = 10'000;
+
+/// Far more than a request needs, apart from its paths.
+constexpr size_t fork_request_bytes_max = size_t{64} << 10;
+
+[[noreturn]] void throw_fork_server_error(const char* what) {
+  throw error(fmt::format("cannot {}: {}", what, std::strerror(errno)));
+}
+
+/// Waits for the intermediate process `between` to exit, which reparents this
+/// process to the subreaper `parent`. Any other new parent means that `parent`
+/// has died.
+void await_parent(pid_t parent, pid_t between) {
+  constexpr useconds_t pause = 1'000;
+  while (::getppid() == between)
+    ::usleep(pause);
+  if (::getppid() != parent)
+    ::_exit(static_cast<int>(exit_code::lost));
+}
+
+/// Entry point of a forked worker.
+[[noreturn]] void forked_worker_main(const passed_fds& x, pid_t parent,
+                                     pid_t between,
+                                     const fork_server::task& what) {
+  ::setpgid(0, 0);
+  ::prctl(PR_SET_NAME, "caps_runtime");
+  exit_immediately(run_guarded_main([&] {
+    auto fork_request = nlohmann::json::parse(x.text);
+    std::map<int, int> now;
+    const std::vector<int> before = fork_request.at("files");
+    for (size_t i = 0; i < before.size(); ++i)
+      now[before[i]] = x.files.at(i + 2);
+    auto order = read_launch_spec(x.files.at(0));
+    remap_descriptors(order, [&](int file) { return now.at(file); });
+    ::dup2(x.files.at(1), STDIN_FILENO);
+    ::close(x.files.at(1));
+    await_parent(parent, between);
+    if (!order.outlives_parent()) {
+      ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+      await_parent(parent, between);
+    }
+    return what(
+      order, fork_request.at("threads"),
+      std::filesystem::path{fork_request.at("scenario").get<std::string>()});
+  }));
+}
+
+/// The single-threaded server loop. Double-forks for each request, so that the
+/// worker is reparented to `parent`, which can then wait for it.
+[[noreturn]] void serve(int talk, pid_t parent, const fork_server::task& what) {
+  ::setpgid(0, 0);
+  ::prctl(PR_SET_NAME, server_name);
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  if (::getppid() != parent)
+    ::_exit(0);
+  while (auto x
+         = receive_fds(talk, fork_request_bytes_max, fork_server::files_max)) {
+    auto between = ::fork();
+    if (between == 0) {
+      auto own = ::getpid();
+      auto copy = ::fork();
+      if (copy == 0) {
+        ::close(talk);
+        forked_worker_main(*x, parent, own, what);
+      }
+      ::send(talk, &copy, sizeof copy, MSG_NOSIGNAL);
+      ::_exit(0);
+    }
+    for (auto file : x->files)
+      ::close(file);
+    if (between > 0)
+      ::waitpid(between, nullptr, 0);
+    else
+      ::send(talk, &between, sizeof between, MSG_NOSIGNAL);
+  }
+  ::_exit(0);
+}
+
+} // namespace
+
+fork_server::fork_server(const task& what, const std::vector<int>& closed) {
+  int ends[2];
+  if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
+    throw_fork_server_error("connect to a process");
+  talk_ = unique_fd{ends[0]};
+  unique_fd there{ends[1]};
+  if (::prctl(PR_SET_CHILD_SUBREAPER, 1) != 0)
+    throw_fork_server_error("become a subreaper");
+  std::fflush(nullptr); // children must not repeat buffered output
+  auto parent = ::getpid();
+  pid_ = ::fork();
+  if (pid_ < 0)
+    throw_fork_server_error("start a process");
+  if (pid_ == 0) {
+    talk_ = {};
+    for (auto file : closed)
+      ::close(file);
+    serve(there.get(), parent, what);
+  }
+}
+
+fork_server::~fork_server() {
+  ::kill(pid_, SIGKILL);
+  ::waitpid(pid_, nullptr, 0);
+}
+
+child_process fork_server::start(const std::filesystem::path& scenario_file,
+                                 size_t threads, const launch_spec& order,
+                                 failure_detector allowed) {
+  int ends[2];
+  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
+    throw_fork_server_error("connect to a process");
+  unique_fd here{ends[0]}, there{ends[1]}, text{write_launch_spec(order)};
+  auto files = files_of(order);
+  auto fork_request = nlohmann::json{
+    {"threads", threads},
+    {"scenario", scenario_file.string()},
+    {"files", files}}.dump();
+  files.insert(files.begin(), {text.get(), there.get()});
+  pid_t copy = -1;
+  pollfd answer{talk_.get(), POLLIN, 0};
+  if (files.size() > files_max || fork_request.size() > fork_request_bytes_max
+      || !send_fds(talk_.get(), fork_request, files)
+      || ::poll(&answer, 1, fork_timeout_ms) <= 0
+      || ::recv(talk_.get(), &copy, sizeof copy, 0) != sizeof copy || copy < 0)
+    throw error("cannot fork a worker process");
+  allowed.expect_fast_start();
+  return child_process{copy, here.release(), std::move(allowed)};
+}
+
+} // namespace caps

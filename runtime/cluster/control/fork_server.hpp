@@ -1,0 +1,51 @@
+#pragma once
+
+#include "models/base/errors.hpp"
+#include "runtime/cluster/control/child_process.hpp"
+#include "runtime/os/unique_fd.hpp"
+
+#include <filesystem>
+#include <functional>
+#include <vector>
+
+#include <sys/types.h>
+
+namespace caps {
+
+/// Starts worker processes in milliseconds by forking this process as it was at
+/// construction, so they share its libraries and dataset copy-on-write. A
+/// helper process does the forking, because a multithreaded process cannot fork
+/// safely. Not thread-safe.
+class fork_server {
+public:
+  /// Entry point of a forked process; returns its exit code.
+  using task
+    = std::function<exit_code(const launch_spec& order, size_t threads,
+                              const std::filesystem::path& scenario_file)>;
+
+  /// Maximum number of descriptors passed in one message.
+  static constexpr size_t files_max = 250;
+
+  /// @param closed descriptors that forked processes must not inherit
+  /// @pre no other thread holds a lock that forked processes need
+  /// @throws error if the helper cannot be started
+  explicit fork_server(const task& what, const std::vector<int>& closed = {});
+
+  /// Stops the helper; forked processes keep running.
+  ~fork_server();
+
+  fork_server(const fork_server&) = delete;
+  fork_server& operator=(const fork_server&) = delete;
+
+  /// Like `spawn_worker_process`, but without `exec`.
+  /// @throws error if the helper has exited or cannot fork
+  child_process start(const std::filesystem::path& scenario_file,
+                      size_t threads, const launch_spec& order,
+                      failure_detector allowed);
+
+private:
+  pid_t pid_ = -1;
+  unique_fd talk_;
+};
+
+} // namespace caps

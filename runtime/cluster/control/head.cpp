@@ -1,0 +1,320 @@
+#include "runtime/cluster/control/head.hpp"
+
+#include "actors/coordination/hub.hpp"
+#include "runtime/cluster/control/authorization.hpp"
+#include "runtime/cluster/control/link_config.hpp"
+#include "runtime/cluster/control/process_supervisor.hpp"
+#include "runtime/cluster/control/standby_watch.hpp"
+#include "runtime/cluster/failover/followers.hpp"
+#include "runtime/cluster/transport/data_plane.hpp"
+#include "runtime/engine/cluster.hpp"
+#include "runtime/engine/completion_observer.hpp"
+#include "runtime/engine/distributed_snapshot.hpp"
+#include "runtime/engine/real_compute.hpp"
+#include "runtime/os/failure_detector.hpp"
+#include "runtime/os/limits.hpp"
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/os/shutdown_watchdog.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+namespace caps {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+/// Time for worker processes to exit on their own after the run.
+constexpr auto worker_exit_grace = 5s;
+
+/// Interval between process liveness checks.
+constexpr auto process_poll_interval = 20ms;
+
+/// Terminates local actors on every exit path, because the actor system's
+/// destructor waits for them.
+struct actor_exit_guard {
+  std::vector<caf::actor> handles;
+
+  ~actor_exit_guard() {
+    for (const auto& x : handles)
+      caf::anon_send_exit(x, caf::exit_reason::user_shutdown);
+  }
+};
+
+/// Forwards process failures and protocol violations to the hub, which is
+/// spawned after the links are created.
+struct hub_handle {
+  std::mutex mutex;
+  caf::actor hub;
+
+  void lose(size_t process, const std::string& text,
+            std::chrono::nanoseconds silent = {}) {
+    std::lock_guard lock{mutex};
+    if (hub)
+      caf::anon_send(hub, process_lost{static_cast<uint32_t>(process), text,
+                                       silent.count()});
+  }
+};
+
+data_plane::settings
+head_data_plane_settings(const run_plan& plan, process_group& all,
+                         const std::shared_ptr<hub_handle>& hub) {
+  data_plane::settings result;
+  result.streams = std::move(all.streams);
+  result.limits = limits_of(plan, all.where, all.where.processes());
+  result.authorize = [where = all.where](size_t process, node_id, node_id to,
+                                         const caf::message& content) {
+    return authorization_error_at_head(where, process, to, content);
+  };
+  result.broken = [hub](size_t process, const std::string& text) {
+    hub->lose(process, text);
+  };
+  result.closed = all.closed;
+  // The head's messages are never superseded by newer ones.
+  result.note = [](const std::string&) {};
+  return result;
+}
+
+/// Processes whose request to leave has been granted. Thread-safe.
+class released_processes {
+public:
+  void add(uint32_t process) {
+    std::lock_guard lock{mutex_};
+    all_.push_back(process);
+  }
+
+  std::vector<uint32_t> take() {
+    std::lock_guard lock{mutex_};
+    return std::exchange(all_, {});
+  }
+
+private:
+  std::mutex mutex_;
+  std::vector<uint32_t> all_;
+};
+
+/// Releases hosts that asked to leave, once no node waits for their nodes.
+void handle_leave_requests(process_group& all, released_processes& released,
+                           const caf::actor& hub) {
+  if (!all.next_leave)
+    return;
+  while (auto process = all.next_leave())
+    caf::anon_send(hub,
+                   process_leaves{static_cast<uint32_t>(*process), {}, false});
+  for (auto process : released.take()) {
+    all.dismiss(all, process);
+    caf::anon_send(hub, process_leaves{process, {}, true});
+  }
+}
+
+/// Returns the nodes of the processes that did not survive failover.
+std::set<node_id> nodes_of_lost_processes(const process_group& all) {
+  std::set<node_id> result;
+  for (size_t i = 0; i < all.members.size(); ++i)
+    if (all.members[i]->loss())
+      result.insert(all.where.nodes_of(i).begin(), all.where.nodes_of(i).end());
+  return result;
+}
+
+/// Whether the latest known view contains any of `nodes`.
+bool participates(const std::optional<run_past>& past,
+                  const std::vector<node_id>& nodes) {
+  if (!past || past->members.views.empty())
+    return true;
+  const auto& live_nodes = past->members.views.back().live_nodes;
+  return std::ranges::any_of(nodes, [&](node_id id) {
+    return std::ranges::binary_search(live_nodes, id);
+  });
+}
+
+/// The head's own actors.
+struct head_actors {
+  caf::actor evaluator;
+  caf::actor coordinator;
+  /// Null unless membership is elastic.
+  caf::actor membership;
+  caf::actor hub;
+};
+
+head_actors spawn_actors(caf::actor_system& system, const run_plan& plan,
+                         const process_group& all, data_plane& plane,
+                         const cluster_services& services,
+                         const std::optional<run_past>& past,
+                         released_processes& released) {
+  head_actors result;
+  auto measure = make_evaluator_config(plan, services);
+  install_snapshot_hooks(services, measure);
+  auto gone = past ? nodes_of_lost_processes(all) : std::set<node_id>{};
+  if (past)
+    measure.from = evaluator_after(*past, gone, plan);
+  result.evaluator
+    = caf::actor_cast<caf::actor>(system.spawn(evaluator, std::move(measure)));
+  coordinator_config everybody;
+  for (node_id id = 0; id < plan.environment->nodes; ++id)
+    everybody.nodes.push_back(
+      {id, plane.make_proxy(to_coordinator, id, all.where.process_of(id))});
+  everybody.evaluator = result.evaluator;
+  for (const auto& x : plan.environment->servers)
+    everybody.servers.push_back(x.server);
+  everybody.shared_steps = plan.environment->protocol->servers().shared_steps;
+  everybody.observer = services.observer;
+  if (plan.membership != nullptr) {
+    auto rules = make_membership_config(plan, everybody);
+    rules.patience = std::max<std::chrono::nanoseconds>(
+      plan.membership->deadline, failure_detector::adaptive_max);
+    rules.released = [&released](uint32_t x) { released.add(x); };
+    if (past)
+      rules.past = std::make_shared<membership_history>(past->members);
+    everybody.membership = system.spawn(membership, std::move(rules));
+  }
+  result.membership = caf::actor_cast<caf::actor>(everybody.membership);
+  install_snapshot_hooks(services, everybody);
+  if (past)
+    everybody.from = coordinator_after(*past, gone, plan);
+  result.coordinator
+    = caf::actor_cast<caf::actor>(system.spawn(coordinator, everybody));
+  hub_config own;
+  for (size_t i = 0; i < all.members.size(); ++i)
+    own.processes.push_back(
+      {all.members[i]->name(), plane.make_proxy(to_hub, to_host, i),
+       all.where.nodes_of(i), past ? all.members[i]->pid() : std::nullopt,
+       participates(past, all.where.nodes_of(i))});
+  own.identity = identity_of(plan);
+  own.coordinator = result.coordinator;
+  own.membership = everybody.membership;
+  own.observer = services.observer;
+  result.hub = caf::actor_cast<caf::actor>(system.spawn(hub, own));
+  return result;
+}
+
+/// Monitors the processes until the run ends.
+run_end supervise_run(completion_observer& watch, const run_settings& settings,
+                      process_group& all, hub_handle& hub, data_plane& plane,
+                      chronicle* told, released_processes& released) {
+  process_supervisor processes{
+    all,
+    {[&](size_t i, const std::string& why, std::chrono::nanoseconds silent) {
+       plane.end(i);
+       hub.lose(i, why, silent);
+     },
+     [&](size_t i, auto stream) { plane.replace(i, std::move(stream)); },
+     [](const std::string& text) {
+       std::fputs(fmt::format("note: {}\n", text).c_str(), stderr);
+     }}};
+  std::optional<standby_watch> standby;
+  if (told != nullptr && all.start_standby)
+    standby.emplace(all, *told,
+                    standby_watch::events{
+                      [&](const head_heard& x) { caf::anon_send(hub.hub, x); },
+                      [&](event_severity severity, const std::string& text) {
+                        watch.on_event(
+                          {{}, told->now().count(), text, severity});
+                      }});
+  bool stopping = false;
+  while (!watch.wait_for(process_poll_interval)) {
+    processes.look(watch.started() && !stopping);
+    if (watch.started()) {
+      if (standby)
+        standby->look();
+      handle_leave_requests(all, released, hub.hub);
+      watch.report_stall();
+      if (settings.setup != nullptr)
+        settings.setup->end();
+    }
+    if (!stopping && settings.interrupted != nullptr && *settings.interrupted) {
+      stopping = true;
+      standby.reset(); // a second interrupt must end the run without failover
+      caf::anon_send(hub.hub, stop_training{});
+    }
+  }
+  return *watch.end();
+}
+
+/// Stops all processes. Those still starting up get no grace period.
+void stop_processes(process_group& all, const data_plane& plane,
+                    std::chrono::milliseconds grace) {
+  using clock = std::chrono::steady_clock;
+  auto deadline = clock::now() + grace;
+  for (size_t i = 0; i < all.members.size(); ++i) {
+    auto left = plane.is_opening(i) ? 0s : deadline - clock::now();
+    all.members[i]->finish(
+      std::chrono::duration_cast<std::chrono::milliseconds>(
+        std::max(left, clock::duration::zero())));
+  }
+}
+
+} // namespace
+
+run_end run_head(run_plan& plan, const run_settings& settings,
+                 run_observer& observer,
+                 const std::function<process_group()>& gather,
+                 std::unique_ptr<chronicle> told) {
+  // One thread for the evaluator, and one for the actors that it must not
+  // block.
+  constexpr size_t actor_threads = 2;
+  // The evaluator also computes. Heartbeats, network and clocks need further
+  // threads.
+  ensure_threads(settings.threads + 1, actor_threads + settings.processes + 4);
+  shutdown_watchdog leaving;
+  auto all = gather();
+  if (settings.setup != nullptr) {
+    settings.setup->begin("setting up the processes");
+    settings.setup->delegate_interrupts();
+  }
+  real_compute compute{settings.threads};
+  std::optional<run_past> past;
+  if (told) {
+    past = told->past();
+    told->resume(observer);
+  } else if (all.start_standby) {
+    told = std::make_unique<chronicle>(observer);
+  }
+  stall_notice notice{plan.environment->nodes};
+  completion_observer watch{told ? *told : observer, &notice};
+  if (past)
+    watch.mark_started();
+  std::optional<distributed_snapshot> states; // outlives the actors
+  caf::actor_system_config config;
+  configure_process(config, actor_threads, plan);
+  caf::actor_system system{config};
+  if (auto recording = plan.environment->events)
+    states.emplace(*recording, plan, system, local_actors{{}, &watch});
+  return leaving.bound([&] {
+    auto hub = std::make_shared<hub_handle>();
+    released_processes released;
+    data_plane plane{system, head_data_plane_settings(plan, all, hub)};
+    auto own = spawn_actors(
+      system, plan, all, plane,
+      {&compute, &watch, true, states ? &*states : nullptr}, past, released);
+    actor_exit_guard here{{own.hub, own.evaluator, own.coordinator}};
+    if (own.membership)
+      here.handles.push_back(own.membership);
+    {
+      std::lock_guard lock{hub->mutex};
+      hub->hub = own.hub;
+    }
+    std::map<node_id, caf::actor> receivers{{to_hub, own.hub},
+                                            {to_coordinator, own.coordinator},
+                                            {to_evaluator, own.evaluator}};
+    if (own.membership)
+      receivers[to_membership] = own.membership;
+    plane.start(std::move(receivers));
+    if (past)
+      caf::anon_send(own.hub, head_changed{});
+    auto end
+      = supervise_run(watch, settings, all, *hub, plane, told.get(), released);
+    caf::anon_send(own.hub, run_over{static_cast<int32_t>(end.code), end.text});
+    stop_processes(all, plane, watch.started() ? worker_exit_grace : 0s);
+    if (all.collect)
+      all.collect(all);
+    return end;
+  });
+}
+
+} // namespace caps

@@ -1,0 +1,39 @@
+#pragma once
+
+#include "runtime/cluster/control/fork_server.hpp"
+#include "runtime/cluster/control/launch_spec.hpp"
+#include "runtime/cluster/control/standby_post.hpp"
+#include "runtime/engine/run.hpp"
+
+#include <filesystem>
+
+namespace caps {
+
+/// Ensures that the descriptor limit suffices for launching `processes`
+/// processes and writing the results.
+/// @throws error if the limit is too low
+void ensure_files_for_launch(size_t processes);
+
+/// Runs a plan on `settings.processes` local worker processes, with this
+/// process as the head.
+/// @param scenario_file the resolved scenario, loaded by workers that are not
+///   forked
+/// @param copies a fork server that holds this plan; may be null
+run_end run_processes(run_plan& plan, const run_settings& settings,
+                      const std::filesystem::path& scenario_file,
+                      std::shared_ptr<fork_server> copies,
+                      run_observer& observer);
+
+/// Continues a run as its new head after failover. This process has been the
+/// standby (see `standby_post`).
+run_end take_over(run_plan& plan, const run_settings& settings,
+                  const launch_spec& order,
+                  const std::filesystem::path& scenario_file, inheritance left,
+                  std::shared_ptr<fork_server> copies, run_observer& observer);
+
+/// Runs a worker process: connects to the head and hosts its share of the nodes
+/// until the run ends. Takes ownership of the sockets in `order`.
+run_end run_worker_process(run_plan& plan, const run_settings& settings,
+                           const launch_spec& order);
+
+} // namespace caps

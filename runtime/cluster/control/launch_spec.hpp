@@ -1,0 +1,113 @@
+#pragma once
+
+#include "runtime/cluster/control/placement.hpp"
+#include "runtime/os/failure_detector.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// How a process connects to the processes on other hosts.
+struct network_spec {
+  struct peer {
+    /// The host name in the peer's certificate.
+    std::string name;
+    /// Listen address; the port is 0 if the peer is not reached over the
+    /// network.
+    std::string address;
+    uint16_t port = 0;
+  };
+
+  /// Run ID, used to reject connections from other runs.
+  std::string run;
+  /// This host's identity directory.
+  std::string identity;
+  /// Listening socket for processes with higher indices.
+  int listener = -1;
+  /// By process index, with the head last.
+  std::vector<peer> peers;
+};
+
+/// Configuration of a standby, which takes over if the head fails.
+struct standby_order {
+  /// Sockets for receiving the replicated log and the workers' descriptors.
+  int talk = -1;
+  int files = -1;
+  /// PID of the head.
+  int64_t head = 0;
+  /// How many heads the run has had.
+  uint32_t heads = 1;
+  /// The head's serialized `report_options`.
+  std::string reports;
+  /// Output directory after failover; empty keeps the current one.
+  std::string out = {};
+  /// Determines the head's heartbeat timeout.
+  failure_detector allowed = {};
+};
+
+/// The configuration that a launcher passes to a worker process, in an
+/// inherited anonymous file that other processes cannot read.
+struct launch_spec {
+  /// Process index. The head's index follows the last worker's.
+  uint32_t process = 0;
+  placement where{{}, 0};
+  /// A socket to each process by index, with the head last; -1 for this
+  /// process.
+  std::vector<int> sockets;
+  /// Unset if all processes are local.
+  std::optional<network_spec> network = std::nullopt;
+  /// Restart count. If positive, the process's nodes rejoin an ongoing run.
+  uint32_t incarnation = 0;
+  /// Socket for receiving connections to restarted processes
+  /// (`data_plane::take_streams_from`); -1 if there is none.
+  int streams = -1;
+  /// Path of the process's recording shard; empty if it does not record.
+  std::string part = {};
+  /// Unique ID shared by all shards of the recording.
+  std::string run = {};
+  /// Path prefix of the files in which nodes save their state.
+  std::string states = {};
+  /// Whether a standby takes over if the head fails.
+  bool head_failover = false;
+  /// Set if this process is the standby.
+  std::optional<standby_order> standby = std::nullopt;
+
+  /// Whether this process survives its parent: failover is enabled, and the
+  /// parent is the head rather than a host service.
+  bool outlives_parent() const {
+    return head_failover
+           && (!network || (!sockets.empty() && sockets.back() >= 0));
+  }
+};
+
+/// The file, next to the scenario, in which a remote worker leaves its fatal
+/// error for the host service to forward to the head.
+inline constexpr const char* exit_reason_file = "last_words.txt";
+
+/// Returns the file descriptors that the specification refers to.
+std::vector<int> files_of(const launch_spec& x);
+
+/// Maps each descriptor other than -1 through `number`.
+void remap_descriptors(launch_spec& x, const std::function<int(int)>& number);
+
+nlohmann::json json_of(const std::vector<network_spec::peer>& peers);
+
+/// @throws nlohmann::json::exception if `x` is not a list of peers
+std::vector<network_spec::peer> peers_from(const nlohmann::json& x);
+
+/// Writes the specification to a memfd and returns its descriptor at offset 0,
+/// which the caller must close.
+/// @throws error if the write fails
+int write_launch_spec(const launch_spec& x);
+
+/// Reads a specification and closes `file`.
+/// @throws error if it is unreadable or malformed
+launch_spec read_launch_spec(int file);
+
+} // namespace caps

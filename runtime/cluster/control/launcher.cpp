@@ -1,0 +1,68 @@
+#include "runtime/cluster/control/failure_detector_config.hpp"
+#include "runtime/cluster/control/head.hpp"
+#include "runtime/cluster/control/launch.hpp"
+#include "runtime/cluster/control/link_config.hpp"
+#include "runtime/cluster/control/local_process_group.hpp"
+#include "runtime/cluster/control/reconnected_group.hpp"
+#include "runtime/os/limits.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace caps {
+
+void ensure_files_for_launch(size_t processes) {
+  // Descriptors for results, the recording, networking and temporary use.
+  constexpr size_t own = 17;
+  ensure_files(own + local_group_descriptor_count(processes));
+}
+
+namespace {
+
+local_group_settings
+local_group_settings_of(const run_plan& plan, const run_settings& settings,
+                        const std::filesystem::path& scenario_file) {
+  auto count = settings.processes;
+  local_group_settings all;
+  all.where = placement::round_robin(plan.environment->nodes, count);
+  all.scenario_file = scenario_file;
+  // The machine's compute threads are divided among the processes.
+  all.threads = std::max<size_t>(1, settings.threads / count);
+  all.allowed = make_failure_detector(plan.membership);
+  all.restartable = can_restart_processes(plan);
+  all.parts = settings.parts;
+  all.head_failover = head_failover(plan);
+  all.head_threads = settings.threads;
+  all.reports = settings.reports;
+  return all;
+}
+
+} // namespace
+
+run_end run_processes(run_plan& plan, const run_settings& settings,
+                      const std::filesystem::path& scenario_file,
+                      std::shared_ptr<fork_server> copies,
+                      run_observer& observer) {
+  return run_head(plan, settings, observer, [&] {
+    auto all = local_group_settings_of(plan, settings, scenario_file);
+    all.copies = std::move(copies);
+    return start_local_group(std::move(all));
+  });
+}
+
+run_end take_over(run_plan& plan, const run_settings& settings,
+                  const launch_spec& order,
+                  const std::filesystem::path& scenario_file, inheritance left,
+                  std::shared_ptr<fork_server> copies, run_observer& observer) {
+  auto gather = [&] {
+    if (order.network)
+      return reconnect_process_group(order);
+    auto all = local_group_settings_of(plan, settings, scenario_file);
+    all.heads = order.standby->heads + 1;
+    all.copies = std::move(copies);
+    return adopt_local_group(std::move(all), std::move(left.files));
+  };
+  return run_head(plan, settings, observer, gather, std::move(left.told));
+}
+
+} // namespace caps

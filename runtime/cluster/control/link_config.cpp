@@ -1,0 +1,142 @@
+#include "runtime/cluster/control/link_config.hpp"
+
+#include "messages/actors.hpp"
+#include "models/base/checksums.hpp"
+#include "models/base/file_text.hpp"
+#include "models/data/digest.hpp"
+#include "models/data/preprocessing.hpp"
+#include "runtime/engine/cluster.hpp"
+#include "runtime/os/version.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <span>
+
+namespace caps {
+
+namespace {
+
+/// Returns the size in bytes of the largest payload that any process accepts.
+size_t largest_payload(const run_plan& plan) {
+  const auto& layout = plan.model->layout();
+  auto numel = std::max(layout.numel(), layout.buffer_numel());
+  auto result = static_cast<size_t>(numel) * sizeof(double);
+  // Node state is transferred in a limited number of chunks.
+  constexpr size_t state_chunk_min = size_t{64} << 10;
+  return plan.membership != nullptr ? std::max(result, state_chunk_min)
+                                    : result;
+}
+
+/// Counts the edges between process `own` and each other process, taking the
+/// larger of the two directions. Every node has an edge to the head.
+std::vector<size_t> edges_of(const run_plan& plan, const placement& where,
+                             size_t own) {
+  auto head = where.processes();
+  std::vector<size_t> there(head + 1);
+  std::vector<size_t> back(head + 1);
+  for (const auto& x : plan.nodes) {
+    auto from = where.process_of(x.id);
+    for (auto to : x.out_neighbors) {
+      auto target = where.process_of(to);
+      if (from == own)
+        ++there[target];
+      if (target == own)
+        ++back[from];
+    }
+    if (from == own)
+      ++there[head];
+    if (own == head)
+      ++back[from];
+  }
+  std::ranges::transform(there, back, there.begin(),
+                         [](size_t x, size_t y) { return std::max(x, y); });
+  return there;
+}
+
+/// Returns the limits of a link that carries `edges` edges; identical at both
+/// ends.
+wire_limits limits_for(size_t payload_bytes, size_t edges,
+                       bool drop_superseded) {
+  // An edge can have one message being written, one in flight, one waiting for
+  // its step and one retained, each with up to two payloads.
+  constexpr size_t slots_per_edge = 8;
+  constexpr size_t slots_min = 8;
+  constexpr size_t slot_bytes_max = size_t{1} << 30;
+  constexpr size_t waiting_bytes_min = size_t{64} << 20;
+  wire_limits result;
+  result.payload_bytes = payload_bytes;
+  result.slots.bytes = payload_bytes;
+  auto most = std::max(slots_min, slot_bytes_max / result.slots.stride());
+  result.slots.count = static_cast<uint32_t>(
+    std::clamp(slots_per_edge * edges, slots_min, most));
+  // A node that waits for its peers is at most two messages ahead.
+  result.waiting_bytes = std::max(
+    waiting_bytes_min, std::max<size_t>(4, 2 * edges) * payload_bytes);
+  result.drop_superseded = drop_superseded;
+  return result;
+}
+
+/// Covers every sample of both splits, and their preprocessing.
+uint64_t digest_of(const dataset_pair& data) {
+  std::array splits{data.train->digest(), data.test ? data.test->digest() : 0};
+  return hash_ranges(splits,
+                     data.transform ? data.transform->json("data") : "");
+}
+
+/// The name of a plugin and a digest of its file.
+std::string text_of_plugin(const std::filesystem::path& file) {
+  auto content = text_of_file(file);
+  return fmt::format("{} {:016x}", file.filename().string(),
+                     checksum(std::as_bytes(std::span{content})));
+}
+
+} // namespace
+
+bool can_restart_processes(const run_plan& plan) {
+  return plan.membership != nullptr;
+}
+
+bool head_failover(const run_plan& plan) {
+  return plan.membership != nullptr && plan.membership->standby;
+}
+
+std::vector<wire_limits> limits_of(const run_plan& plan, const placement& where,
+                                   size_t process) {
+  std::vector<c10::Device> devices;
+  for (const auto& node : plan.nodes)
+    if (!node.device->is_cpu()
+        && std::ranges::find(devices, *node.device) == devices.end())
+      devices.push_back(*node.device);
+  const auto& e = *plan.environment;
+  auto drop_superseded
+    = e.servers.empty() && e.communication.mode == communication_mode::overlap
+      && e.protocol->tolerates_drops() && plan.membership == nullptr;
+  std::vector<wire_limits> result;
+  for (auto edges : edges_of(plan, where, process)) {
+    result.push_back(limits_for(largest_payload(plan), edges, drop_superseded));
+    result.back().devices = devices;
+    result.back().nodes = e.nodes;
+  }
+  return result;
+}
+
+run_identity identity_of(const run_plan& plan) {
+  run_identity result;
+  result.version = fmt::format("{}, wire {}", version_text(), wire_version);
+  result.layout = plan.model->layout().digest();
+  result.data = digest_of(plan.data);
+  for (const auto& file : plan.content.plugins)
+    result.plugins.push_back(text_of_plugin(file));
+  return result;
+}
+
+void configure_process(caf::actor_system_config& config, size_t threads,
+                       const run_plan& plan) {
+  configure_actors(config, threads, plan);
+  payload_bytes_max(largest_payload(plan));
+}
+
+} // namespace caps

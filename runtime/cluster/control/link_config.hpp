@@ -1,0 +1,33 @@
+#pragma once
+
+#include "messages/run_control.hpp"
+#include "runtime/cluster/control/placement.hpp"
+#include "runtime/cluster/transport/wire_link.hpp"
+#include "runtime/engine/plan.hpp"
+
+#include <caf/actor_system_config.hpp>
+
+namespace caps {
+
+// Link settings that both ends derive from the run plan. The head has the
+// process index after the last worker's.
+
+/// Whether a lost process can be restarted and rejoin the run.
+bool can_restart_processes(const run_plan& plan);
+
+/// Whether a standby takes over if the head fails.
+bool head_failover(const run_plan& plan);
+
+/// Returns the limits of each link of `process`, by peer index.
+std::vector<wire_limits> limits_of(const run_plan& plan, const placement& where,
+                                   size_t process);
+
+/// Returns the version and the model, data and plugin digests that must match
+/// in all processes.
+run_identity identity_of(const run_plan& plan);
+
+/// Configures an actor system for a multi-process run.
+void configure_process(caf::actor_system_config& config, size_t threads,
+                       const run_plan& plan);
+
+} // namespace caps

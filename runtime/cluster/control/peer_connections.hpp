@@ -1,0 +1,49 @@
+#pragma once
+
+#include "runtime/cluster/control/launch_spec.hpp"
+#include "runtime/cluster/control/process_admission.hpp"
+#include "runtime/cluster/transport/byte_stream.hpp"
+#include "runtime/cluster/transport/listener.hpp"
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <vector>
+
+namespace caps {
+
+/// Connects a worker process to all other processes of its run, using inherited
+/// sockets locally and TLS between hosts. Higher process indices dial lower
+/// ones, every process dials the head, and a restarted process dials all
+/// others.
+class peer_connections {
+public:
+  /// Establishes the connections. A restarted process skips unreachable
+  /// workers.
+  /// @throws error if a required peer is not connected within a minute
+  explicit peer_connections(const launch_spec& order);
+
+  /// Takes the streams, by process index; null for this process and for
+  /// unreachable ones.
+  std::vector<std::unique_ptr<byte_stream>> take_streams();
+
+  /// Passes future connections from restarted processes to `f`.
+  void set_connection_handler(
+    std::function<void(size_t process, std::unique_ptr<byte_stream>)> f);
+
+  /// Defers a new head while `is_alive` returns true for the current one.
+  void watch_head(std::function<bool()> is_alive);
+
+private:
+  void connect(const launch_spec& order);
+  /// Dials a process; returns null if it is unreachable and optional.
+  std::unique_ptr<byte_stream> call(const launch_spec& order, size_t process);
+
+  std::vector<std::unique_ptr<byte_stream>> streams_;
+  std::shared_ptr<const tls_context> tls_;
+  std::optional<process_admission> admission_;
+  /// Uses `admission_`, so it must be destroyed first.
+  std::optional<tls_listener> listener_;
+};
+
+} // namespace caps

@@ -1,0 +1,229 @@
+#include "actors/coordination/host.hpp"
+#include "runtime/cluster/control/authorization.hpp"
+#include "runtime/cluster/control/file_state_store.hpp"
+#include "runtime/cluster/control/launch.hpp"
+#include "runtime/cluster/control/link_config.hpp"
+#include "runtime/cluster/control/peer_connections.hpp"
+#include "runtime/cluster/failover/unheard_mail.hpp"
+#include "runtime/cluster/transport/data_plane.hpp"
+#include "runtime/engine/distributed_snapshot.hpp"
+#include "runtime/engine/real_compute.hpp"
+#include "runtime/os/limits.hpp"
+#include "runtime/os/shutdown_watchdog.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <cstdio>
+#include <future>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include <unistd.h>
+
+namespace caps {
+
+namespace {
+
+/// Holds the outcome of the run for this process; the first value set wins.
+class run_outcome_latch {
+public:
+  void set(const run_over& x) {
+    if (!known_.exchange(true))
+      end_.set_value(x);
+  }
+
+  /// Returns the outcome, or `nullopt` on timeout.
+  std::optional<run_over> wait_for(std::chrono::milliseconds time) {
+    if (future_.wait_for(time) != std::future_status::ready)
+      return std::nullopt;
+    return future_.get();
+  }
+
+private:
+  std::atomic<bool> known_{false};
+  std::promise<run_over> end_;
+  std::future<run_over> future_ = end_.get_future();
+};
+
+/// Time for peers to accept the connections of a restarted process.
+constexpr auto rejoin_connect_timeout = std::chrono::seconds{10};
+
+/// Maximum time without a head during failover; the standby may still be
+/// loading its dataset.
+constexpr auto failover_timeout = std::chrono::seconds{60};
+
+/// Maximum number of edges per link report.
+constexpr size_t report_edges_max = 1000;
+
+/// Whether the link to the head is open and recently active.
+bool is_alive(const data_plane& plane, size_t head) {
+  constexpr std::chrono::seconds idle_max{5};
+  return plane.is_open(head) && plane.silent_for(head) < idle_max;
+}
+
+template <class T>
+std::vector<T> take_report_batch(std::vector<T>& all) {
+  auto begin = all.size() - std::min(all.size(), report_edges_max);
+  std::vector<T> result(all.begin() + static_cast<ptrdiff_t>(begin), all.end());
+  all.resize(begin);
+  return result;
+}
+
+/// Sends link statistics to the head until the run ends. The interval grows
+/// with the number of edges.
+run_over report_links(run_outcome_latch& over, data_plane& plane,
+                      const launch_spec& order, const caf::actor& hub) {
+  using clock = std::chrono::steady_clock;
+  constexpr std::chrono::milliseconds interval{250};
+  auto head = order.where.processes();
+  auto pause = interval;
+  auto heard = clock::now();
+  for (;;) {
+    if (auto end = over.wait_for(pause))
+      return *end;
+    if (plane.is_open(head) || plane.is_opening(head))
+      heard = clock::now();
+    else if (clock::now() - heard > failover_timeout)
+      return {static_cast<int32_t>(exit_code::lost),
+              "lost the head of the run, and no standby took over"};
+    auto all = plane.traffic();
+    auto edges = std::max(all.sent.size(), all.received.size());
+    pause = interval * (1 + edges / report_edges_max);
+    while (!all.sent.empty() || !all.received.empty())
+      caf::anon_send(
+        hub, link_report{order.process, take_report_batch(all.sent),
+                         take_report_batch(all.received), order.incarnation});
+  }
+}
+
+data_plane::settings
+worker_data_plane_settings(const run_plan& plan, const launch_spec& order,
+                           peer_connections& links,
+                           const std::shared_ptr<run_outcome_latch>& over) {
+  auto head = order.where.processes();
+  data_plane::settings result;
+  result.streams = links.take_streams();
+  result.limits = limits_of(plan, order.where, order.process);
+  result.authorize
+    = [where = order.where](size_t process, node_id from, node_id to,
+                            const caf::message& content) {
+        return authorization_error_at_worker(where, process, from, to, content);
+      };
+  result.broken = [over, head](size_t process, const std::string& text) {
+    auto who = process == head ? std::string{"the head of the run"}
+                               : fmt::format("process {}", process);
+    over->set({static_cast<int32_t>(exit_code::lost),
+               fmt::format("{}: {}", who, text)});
+  };
+  result.closed = [over, head, changes = order.head_failover](size_t process) {
+    // The head detects the loss of other workers.
+    if (process == head && !changes)
+      over->set({static_cast<int32_t>(exit_code::lost),
+                 "lost the connection to the head of the run"});
+  };
+  result.note = [i = order.process](const std::string& text) {
+    std::fputs(fmt::format("process {}: warning: {}\n", i, text).c_str(),
+               stderr);
+  };
+  return result;
+}
+
+} // namespace
+
+run_end run_worker_process(run_plan& plan, const run_settings& settings,
+                           const launch_spec& order) {
+  auto process = order.process;
+  auto head = order.where.processes();
+  // Actors, network and clocks need threads in addition to the compute threads.
+  ensure_threads(settings.threads, settings.threads + 4);
+  shutdown_watchdog leaving;
+  real_compute compute{settings.threads};
+  plan.environment->compute = &compute;
+  if (plan.environment->states)
+    plan.environment->states = std::make_shared<file_state_store>(order.states);
+  std::optional<distributed_snapshot> states; // outlives the actors
+  caf::actor_system_config config;
+  configure_process(config, settings.threads, plan);
+  caf::actor_system system{config};
+  if (auto& recording = plan.environment->events) {
+    states.emplace(*recording, plan, system,
+                   local_actors{order.where.nodes_of(process)});
+    recording = &*states;
+  }
+  return leaving.bound([&] {
+    auto over = std::make_shared<run_outcome_latch>();
+    std::optional<peer_connections> links{order};
+    auto plane = std::make_shared<data_plane>(
+      system, worker_data_plane_settings(plan, order, *links, over));
+    if (plan.membership == nullptr)
+      links.reset(); // no process can connect later
+    host_config own;
+    own.process = process;
+    std::map<node_id, caf::actor> receivers;
+    for (auto id : order.where.nodes_of(process)) {
+      auto& config_of_node = plan.nodes[static_cast<size_t>(id)];
+      // After a restart, nodes must be readmitted to the ongoing run.
+      config_of_node.absent |= order.incarnation > 0;
+      auto handle = system.spawn<node>(plan.environment, config_of_node);
+      own.nodes.push_back({id, handle});
+      own.out_neighbors.push_back(config_of_node.out_neighbors);
+      receivers[id] = handle;
+    }
+    own.hub = plane->make_proxy(to_host, to_hub, head);
+    own.coordinator = plane->make_proxy(to_host, to_coordinator, head);
+    own.evaluator = plane->make_proxy(to_host, to_evaluator, head);
+    if (plan.membership != nullptr)
+      own.membership = plane->make_proxy(to_host, to_membership, head);
+    own.on_over = [over](const run_over& x) { over->set(x); };
+    own.way = [plane, where = order.where](node_id from, node_id to) {
+      return plane->make_proxy(from, to, where.process_of(to));
+    };
+    if (order.head_failover) {
+      auto mail = std::make_shared<unheard_mail>();
+      plane->place_of(head).post(mail);
+      own.forget = [plane, head, mail](const head_heard& x) {
+        plane->place_of(head).hold([&](wire_link*) { mail->forget(x); });
+      };
+      own.resend_reports = [plane, head, mail] {
+        plane->place_of(head).hold([&](wire_link* link) {
+          if (link == nullptr)
+            return;
+          for (const auto& x : mail->resend_reports())
+            link->send(x.from, x.to, x.content);
+        });
+      };
+    }
+    process_joined hello{process, getpid(), identity_of(plan)};
+    auto to_hub_here = own.hub;
+    receivers[to_host]
+      = caf::actor_cast<caf::actor>(system.spawn(host, std::move(own)));
+    plane->start(receivers);
+    if (order.streams >= 0)
+      plane->take_streams_from(order.streams);
+    if (links) {
+      links->watch_head([plane, head] { return is_alive(*plane, head); });
+      links->set_connection_handler(
+        [plane](size_t i, std::unique_ptr<byte_stream> stream) {
+          plane->replace(i, std::move(stream));
+        });
+    }
+    // Peers must have the new connections before they learn that the nodes are
+    // back.
+    if (order.incarnation > 0)
+      plane->wait_until_open(rejoin_connect_timeout);
+    caf::anon_send(to_hub_here, hello);
+    // Always returns: the link to the head and the heartbeat detect a lost
+    // head.
+    auto end = report_links(*over, *plane, order, to_hub_here);
+    links.reset();
+    for (const auto& [id, handle] : receivers)
+      caf::anon_send_exit(handle, caf::exit_reason::user_shutdown);
+    return run_end{static_cast<exit_code>(end.code), end.text};
+  });
+}
+
+} // namespace caps

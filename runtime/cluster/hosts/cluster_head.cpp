@@ -1,0 +1,406 @@
+#include "runtime/cluster/hosts/cluster_head.hpp"
+
+#include "models/base/errors.hpp"
+#include "models/base/file_text.hpp"
+#include "models/base/options.hpp"
+#include "models/kernels/device/device.hpp"
+#include "runtime/cluster/control/failure_detector_config.hpp"
+#include "runtime/cluster/control/file_state_store.hpp"
+#include "runtime/cluster/control/head.hpp"
+#include "runtime/cluster/control/link_config.hpp"
+#include "runtime/cluster/control/local_member.hpp"
+#include "runtime/cluster/control/process_admission.hpp"
+#include "runtime/cluster/control/socket_mesh.hpp"
+#include "runtime/cluster/hosts/leave_requests.hpp"
+#include "runtime/cluster/hosts/remote_member.hpp"
+#include "runtime/cluster/hosts/remote_standby.hpp"
+#include "runtime/cluster/hosts/rendezvous.hpp"
+#include "runtime/cluster/hosts/ssh_launch.hpp"
+#include "runtime/os/setup_phase.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <thread>
+
+#include <unistd.h>
+
+namespace caps {
+
+namespace {
+
+using namespace std::chrono_literals;
+using clock = std::chrono::steady_clock;
+
+/// Time for a host's process to load the scenario and dataset and to connect.
+constexpr auto process_start_timeout = 90s;
+
+/// Time for the ssh commands to exit after the run.
+constexpr auto ssh_exit_timeout = 5s;
+
+/// Starts and connects the processes of a cluster run.
+class cluster_launcher {
+public:
+  cluster_launcher(const run_plan& plan, const run_settings& settings,
+                   const hosts_file& hosts, std::filesystem::path scenario_file,
+                   std::function<nlohmann::json()> status)
+    : plan_(plan), settings_(settings), hosts_(hosts),
+      scenario_file_(std::move(scenario_file)), status_(std::move(status)),
+      all_(hosts.all()), own_(load_head_identity(hosts.identity)),
+      rendezvous_(hosts.identity, hosts.hosts), admission_(expected()),
+      listener_(listen_on(hosts.listen)), head_port_(port_of(listener_)),
+      tls_listener_({listener_, std::make_shared<tls_context>(own_),
+                     [this](const connection_request& x) { return decide(x); },
+                     [](const std::string& line) {
+                       std::fputs(fmt::format("warning: {}\n", line).c_str(),
+                                  stderr);
+                     }}) {
+    // Always admit standbys, which connect here to follow the run.
+    admission_.watch_head([] { return false; });
+  }
+
+  ~cluster_launcher() {
+    if (own_listener_ >= 0)
+      ::close(own_listener_);
+    // Hosts started with `--once` exit on their own.
+    for (auto& x : ssh_commands_)
+      x.wait(ssh_exit_timeout);
+  }
+
+  cluster_launcher(const cluster_launcher&) = delete;
+  cluster_launcher& operator=(const cluster_launcher&) = delete;
+
+  process_group gather() {
+    if (hosts_.launch == hosts_file::launch_kind::ssh)
+      start_hosts();
+    wait_for_hosts();
+    std::vector<waiting_host> waiting;
+    for (const auto& x : hosts_.hosts)
+      waiting.push_back(rendezvous_.take(x.name));
+    process_group result;
+    where_ = result.where = place(waiting);
+    // The worker process on the head's host needs a listener too.
+    if (hosts_.head)
+      own_listener_ = listen_on({hosts_.listen.host, 0});
+    peers_ = peers_of(waiting);
+    result.streams.resize(all_.size());
+    result.members.resize(all_.size());
+    incarnations_.resize(all_.size());
+    if (hosts_.head) {
+      start_local_process(result);
+      result.streams[0] = std::move(own_stream_);
+    }
+    for (auto& x : waiting) {
+      threads_.push_back(x.threads);
+      start_remote_process(result, process_of(threads_.size() - 1),
+                           std::move(x.talk));
+    }
+    wait_for_processes(result);
+    if (settings_.parts)
+      result.collect = [](process_group& all) { collect_recordings(all); };
+    if (can_restart_processes(plan_)) {
+      result.restart_member = [this](process_group& all, size_t process) {
+        return restart_process(all, process);
+      };
+      result.next_arrival = [this] { return next_arrival(); };
+      result.next_leave = [this] { return leave_requests_.next(); };
+      result.dismiss = [](process_group& all, size_t process) {
+        dynamic_cast<remote_member&>(*all.members[process]).dismiss();
+      };
+    }
+    if (head_failover(plan_))
+      result.start_standby
+        = [this](process_group& all) { return start_standby(all); };
+    return result;
+  }
+
+private:
+  connection_decision decide(const connection_request& x) {
+    if (x.request.contains("run"))
+      return admission_.decide(x);
+    auto wants_to_leave = x.request.contains("leave");
+    if (!wants_to_leave && !x.request.contains("status"))
+      return rendezvous_.decide(x);
+    if (!x.subject)
+      return refused("no client certificate presented");
+    if (wants_to_leave)
+      return leave_requests_.decide(x.subject->name, all_,
+                                    can_restart_processes(plan_));
+    auto result = status_();
+    auto& hosts = result["hosts"] = nlohmann::json::array();
+    for (const auto& [name, state] : rendezvous_.states())
+      hosts.push_back({{"name", name}, {"state", state}});
+    return {result, {}};
+  }
+
+  placement place(const std::vector<waiting_host>& waiting) {
+    auto own = all_.size() - waiting.size();
+    for (size_t i = 0; i < all_.size(); ++i)
+      if (auto& gpus = all_[i].gpus; !gpus)
+        gpus
+          = i < own ? static_cast<size_t>(count_gpus()) : waiting[i - own].gpus;
+    return place_nodes(all_, plan_.environment->nodes, servers_of(plan_));
+  }
+
+  void start_hosts() {
+    for (const auto& x : hosts_.hosts)
+      ssh_commands_.emplace_back(ssh_command(
+        hosts_, x, create_host_token(hosts_.identity, x.name).text()));
+  }
+
+  /// Fails early if the ssh command of a missing host has exited.
+  void check_ssh_commands(const std::vector<std::string>& missing) {
+    for (size_t i = 0; i < ssh_commands_.size(); ++i)
+      if (ssh_commands_[i].ended()
+          && std::ranges::count(missing, hosts_.hosts[i].name) > 0)
+        throw error(
+          fmt::format(
+            "host {} did not join: its launch command exited ({} {} ...)",
+            hosts_.hosts[i].name, fmt::join(hosts_.ssh, " "),
+            hosts_.hosts[i].address.empty() ? hosts_.hosts[i].name
+                                            : hosts_.hosts[i].address),
+          exit_code::lost);
+  }
+
+  /// Returns the admission settings for processes that connect over the
+  /// network.
+  process_admission::settings expected() const {
+    process_admission::settings result;
+    result.run = run_;
+    for (const auto& x : all_) {
+      if (!x.name.empty())
+        result.awaited.insert(result.hosts.size());
+      result.hosts.push_back(x.name);
+      if (!x.name.empty() && head_failover(plan_))
+        result.standby_hosts.insert(x.name);
+    }
+    return result;
+  }
+
+  /// Maps an index into `hosts_.hosts` to a process index.
+  size_t process_of(size_t host) const {
+    return host + all_.size() - hosts_.hosts.size();
+  }
+
+  void wait_for_hosts() {
+    if (settings_.setup != nullptr)
+      settings_.setup->begin("waiting for the hosts");
+    std::fputs(fmt::format("head listening on {}\n",
+                           endpoint{hosts_.listen.host, head_port_}.text())
+                 .c_str(),
+               stderr);
+    auto deadline = clock::now() + hosts_.wait;
+    for (auto missing = rendezvous_.missing(); !missing.empty();
+         missing = rendezvous_.missing()) {
+      if (clock::now() > deadline)
+        throw error(fmt::format("timed out after {} waiting for host{} {}; run "
+                                "`caps_runtime join {}` on each missing host",
+                                to_text(hosts_.wait),
+                                missing.size() > 1 ? "s" : "",
+                                fmt::join(missing, ", "), hosts_.listen.text()),
+                    exit_code::lost);
+      check_ssh_commands(missing);
+      std::this_thread::sleep_for(50ms);
+    }
+  }
+
+  std::vector<network_spec::peer>
+  peers_of(const std::vector<waiting_host>& waiting) const {
+    std::vector<network_spec::peer> result;
+    // An empty address means the head's host, which every host can already
+    // reach.
+    if (hosts_.head)
+      result.push_back({own_.subject.name, "", port_of(own_listener_)});
+    for (size_t i = 0; i < waiting.size(); ++i)
+      result.push_back(
+        {hosts_.hosts[i].name, waiting[i].address, waiting[i].port});
+    result.push_back({own_.subject.name, "", head_port_});
+    return result;
+  }
+
+  void start_local_process(process_group& result) {
+    socket_mesh pair{2};
+    launch_spec order{
+      0, where_, std::vector<int>(all_.size() + 1, -1),
+      network_spec{run_, hosts_.identity.string(), own_listener_, peers_}};
+    order.sockets.back() = pair.of(0)[1];
+    order.incarnation = incarnations_[0];
+    order.states = state_file_prefix(scenario_file_.parent_path());
+    order.head_failover = head_failover(plan_);
+    if (settings_.parts) {
+      order.part = settings_.parts.file(0);
+      order.run = settings_.parts.run;
+    }
+    auto threads
+      = hosts_.head->threads > 0 ? hosts_.head->threads : settings_.threads;
+    result.members[0] = std::make_unique<local_member>(
+      "the worker process on the head",
+      spawn_worker_process(scenario_file_, threads, order, allowed_));
+    own_stream_ = std::make_unique<plain_stream>(pair.take(1, 0));
+  }
+
+  /// Builds the request for the host of process `place` to launch `process`.
+  nlohmann::json launch_request_for(size_t process, size_t place) const {
+    auto host = place - process_of(0);
+    const auto& entry = hosts_.hosts[host];
+    nlohmann::json order;
+    order["id"] = run_;
+    order["process"] = process;
+    order["processes"] = all_.size();
+    order["process of node"] = where_.processes_of_nodes();
+    order["peers"] = json_of(peers_);
+    order["silence"] = json_of(allowed_);
+    order["recording"] = settings_.parts.run;
+    order["head changes"] = head_failover(plan_);
+    order["threads"] = entry.threads > 0 ? entry.threads : threads_[host];
+    order["name"] = plan_.content.name;
+    order["scenario"] = text_of_file(scenario_file_);
+    return order;
+  }
+
+  void start_remote_process(process_group& result, size_t process,
+                            std::shared_ptr<control_session> talk) {
+    auto order = launch_request_for(process, process);
+    order["life"] = incarnations_[process];
+    talk->set_failure_detector(allowed_);
+    talk->post({{"run", order}});
+    result.members[process] = std::make_unique<remote_member>(
+      all_[process].name, std::move(talk),
+      settings_.parts ? settings_.parts.file(process)
+                      : std::filesystem::path{});
+  }
+
+  /// Starts a standby on the first available host. Each standby has a new
+  /// incarnation number to distinguish it.
+  std::shared_ptr<standby_line> start_standby(process_group& all) {
+    for (auto i = process_of(0); i < all_.size(); ++i) {
+      auto& member = dynamic_cast<remote_member&>(*all.members[i]);
+      auto talk = member.loss() ? nullptr : member.host();
+      if (talk == nullptr)
+        continue;
+      auto order = launch_request_for(all_.size(), i);
+      order["life"] = ++standbys_;
+      order["reports"] = settings_.reports;
+      talk->post({{"standby", order}});
+      return std::make_shared<remote_standby>(
+        all_[i].name, [this] { return admission_.take(all_.size()); },
+        [&all, i, talk] {
+          return dynamic_cast<remote_member&>(*all.members[i]).host() == talk;
+        });
+    }
+    throw error("no other host is available");
+  }
+
+  /// Restarts a process; returns false if its host is not connected.
+  bool restart_process(process_group& all, size_t process) {
+    auto local = hosts_.head && process == 0;
+    std::shared_ptr<control_session> talk;
+    if (!local) {
+      talk = dynamic_cast<remote_member&>(*all.members[process]).host();
+      if (talk == nullptr)
+        talk = take_reconnected_host(process);
+      if (talk == nullptr)
+        return false;
+    }
+    ++incarnations_[process];
+    if (local)
+      start_local_process(all);
+    else
+      start_remote_process(all, process, std::move(talk));
+    return true;
+  }
+
+  /// Returns the control session of a process's host if the host has
+  /// reconnected.
+  std::shared_ptr<control_session> take_reconnected_host(size_t process) {
+    auto host = rendezvous_.take_reconnected(all_[process].name);
+    if (!host)
+      return nullptr;
+    peers_[process].address = host->address;
+    peers_[process].port = host->port;
+    threads_[process - process_of(0)] = host->threads;
+    return std::move(host->talk);
+  }
+
+  std::optional<process_group::arrival> next_arrival() {
+    if (own_stream_ != nullptr)
+      return process_group::arrival{0, std::move(own_stream_)};
+    for (size_t i = 0; i < all_.size(); ++i)
+      if (auto stream = admission_.take(i))
+        return process_group::arrival{i, std::move(stream)};
+    return std::nullopt;
+  }
+
+  void wait_for_processes(process_group& result) {
+    if (settings_.setup != nullptr)
+      settings_.setup->begin("setting up the processes");
+    auto deadline = clock::now() + process_start_timeout;
+    for (auto missing = admission_.missing(); !missing.empty();
+         missing = admission_.missing()) {
+      for (const auto& x : result.members)
+        if (auto how = x->loss())
+          throw error(fmt::format("{} {}", x->name(), *how), exit_code::lost);
+      if (clock::now() > deadline)
+        throw error(fmt::format("host {} did not start its process within {} s",
+                                all_[missing[0]].name,
+                                process_start_timeout.count()),
+                    exit_code::lost);
+      admission_.wait(100ms);
+    }
+    for (size_t i = 0; i < result.streams.size(); ++i)
+      if (result.streams[i] == nullptr)
+        result.streams[i] = admission_.take(i);
+  }
+
+  const run_plan& plan_;
+  const run_settings& settings_;
+  const hosts_file& hosts_;
+  std::filesystem::path scenario_file_;
+  std::function<nlohmann::json()> status_;
+  std::string run_ = random_secret(8);
+  /// By process index.
+  std::vector<host_entry> all_;
+  identity own_;
+  leave_requests leave_requests_;
+  rendezvous rendezvous_;
+  process_admission admission_;
+  int listener_;
+  uint16_t head_port_;
+  tls_listener tls_listener_;
+  failure_detector allowed_ = make_failure_detector(plan_.membership);
+  placement where_{{}, 0};
+  /// By process index, with the head last.
+  std::vector<network_spec::peer> peers_;
+  std::vector<uint32_t> incarnations_;
+  /// Number of standbys started so far.
+  uint32_t standbys_ = 0;
+  /// Compute threads that each host reported when it joined.
+  std::vector<size_t> threads_;
+  /// The local worker's listening socket, and the stream to it until the
+  /// process group takes it.
+  int own_listener_ = -1;
+  std::unique_ptr<byte_stream> own_stream_;
+  std::vector<background_command> ssh_commands_;
+};
+
+} // namespace
+
+std::set<node_id> servers_of(const run_plan& plan) {
+  std::set<node_id> result;
+  for (const auto& x : plan.environment->servers)
+    result.insert(x.server);
+  return result;
+}
+
+run_end run_on_hosts(run_plan& plan, const run_settings& settings,
+                     const hosts_file& hosts,
+                     const std::filesystem::path& scenario_file,
+                     run_observer& observer,
+                     const std::function<nlohmann::json()>& status) {
+  cluster_launcher all{plan, settings, hosts, scenario_file, status};
+  return run_head(plan, settings, observer, [&] { return all.gather(); });
+}
+
+} // namespace caps

@@ -1,0 +1,47 @@
+#include "runtime/cluster/hosts/control_session.hpp"
+
+#include "models/base/errors.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace caps {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr auto beat_interval = 250ms;
+
+/// A longer gap between two polls means that this process was suspended.
+constexpr std::chrono::steady_clock::duration session_poll_gap_max = 1s;
+
+/// One message must fit a scenario with all its edges.
+constexpr size_t control_message_bytes_max = size_t{64} << 20;
+
+} // namespace
+
+control_session::control_session(std::unique_ptr<byte_stream> stream)
+  : box_(std::move(stream), control_message_bytes_max) {}
+
+std::optional<nlohmann::json> control_session::take() {
+  auto now = clock::now();
+  silent_ += std::min(now - last_poll_, session_poll_gap_max);
+  last_poll_ = now;
+  if (now - last_beat_ >= beat_interval) {
+    last_beat_ = now;
+    box_.post({{"beat", true}});
+  }
+  while (auto letter = box_.take()) {
+    allowed_.record_heartbeat(std::exchange(silent_, clock::duration{0}));
+    if (!letter->contains("beat"))
+      return letter;
+  }
+  if (silent_ >= allowed_.limit())
+    throw error(fmt::format("sent no heartbeat for {:.2g} s",
+                            std::chrono::duration<double>{silent_}.count()));
+  return std::nullopt;
+}
+
+} // namespace caps

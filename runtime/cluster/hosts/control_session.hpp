@@ -1,0 +1,51 @@
+#pragma once
+
+#include "runtime/cluster/transport/letterbox.hpp"
+#include "runtime/os/heartbeat.hpp"
+
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+namespace caps {
+
+/// The control connection between the head and a host, carrying JSON messages
+/// and heartbeats. Not thread-safe; call `take` at least once per second.
+class control_session {
+public:
+  explicit control_session(std::unique_ptr<byte_stream> stream);
+
+  /// Replaces the detector that determines the heartbeat timeout.
+  void set_failure_detector(failure_detector limit) {
+    allowed_ = std::move(limit);
+  }
+
+  int handle() const noexcept { return box_.handle(); }
+
+  void post(const nlohmann::json& letter) { box_.post(letter); }
+
+  /// Sends buffered messages; returns whether the buffer is now empty.
+  bool flush() { return box_.flush(); }
+
+  /// Time since the last message from the peer.
+  std::chrono::nanoseconds silent_for() const noexcept { return silent_; }
+
+  /// Returns the next message other than a heartbeat, without blocking.
+  /// @throws error if the peer has disconnected or timed out
+  std::optional<nlohmann::json> take();
+
+private:
+  using clock = std::chrono::steady_clock;
+
+  letterbox box_;
+  clock::time_point last_poll_ = clock::now();
+  clock::time_point last_beat_ = clock::now();
+  failure_detector allowed_{heartbeat::limit};
+  /// Time since the last message, excluding time that this process was
+  /// suspended.
+  clock::duration silent_{0};
+};
+
+} // namespace caps

@@ -1,0 +1,384 @@
+#include "runtime/cluster/hosts/host_service.hpp"
+
+#include "models/base/errors.hpp"
+#include "models/base/file_text.hpp"
+#include "models/base/options.hpp"
+#include "models/kernels/device/device.hpp"
+#include "runtime/cluster/control/child_process.hpp"
+#include "runtime/cluster/control/failure_detector_config.hpp"
+#include "runtime/cluster/control/file_state_store.hpp"
+#include "runtime/cluster/hosts/control_session.hpp"
+#include "runtime/cluster/hosts/shard_transfer.hpp"
+#include "runtime/cluster/transport/dial.hpp"
+#include "runtime/os/scratch_directory.hpp"
+#include "runtime/os/version.hpp"
+#include "runtime/recording/store/write_ahead_log.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+#include <cstdio>
+#include <fstream>
+#include <thread>
+
+#include <unistd.h>
+
+namespace caps {
+
+namespace {
+
+using namespace std::chrono_literals;
+using clock = std::chrono::steady_clock;
+namespace fs = std::filesystem;
+
+constexpr auto head_dial_timeout = 10s;
+constexpr auto dial_interval = 1s;
+constexpr auto session_poll_interval = 100ms;
+
+/// With `--once`: how long to wait for a head after a session that had no run.
+constexpr std::chrono::nanoseconds head_reconnect_timeout = 1min;
+
+void log_host_message(const std::string& text) {
+  std::fputs((text + "\n").c_str(), stderr);
+}
+
+/// The process that this host launches for one run.
+class hosted_process {
+public:
+  hosted_process(const nlohmann::json& order,
+                 const host_service_settings& settings, int listener) {
+    auto file = folder_.path() / "scenario.toml";
+    std::ofstream out{file};
+    out << order.at("scenario").get<std::string>() << std::flush;
+    if (!out)
+      throw error(
+        fmt::format("{}: cannot write file; is the disk full?", file.string()));
+    auto peers = peers_from(order.at("peers"));
+    // An empty address stands for the head's host.
+    for (auto& x : peers)
+      if (x.address.empty())
+        x.address = settings.head.host;
+    placement where{order.at("process of node"), order.at("processes")};
+    auto count = where.processes();
+    launch_spec own{
+      order.at("process"), std::move(where), std::vector<int>(count + 1, -1),
+      network_spec{order.at("id"), fs::absolute(settings.identity).string(),
+                   listener, std::move(peers)}};
+    own.incarnation = order.at("life");
+    outlives_head_ = own.head_failover = order.at("head changes");
+    check_name(own.network->run);
+    own.states
+      = state_file_prefix(fs::absolute(settings.recordings), own.network->run);
+    auto run = order.value("recording", std::string{});
+    own.run = run;
+    if (order.contains("reports")) {
+      auto results = results_of(settings, own.network->run);
+      own.standby = {-1,
+                     -1,
+                     0,
+                     1,
+                     order["reports"],
+                     results.string(),
+                     failure_detector_from_json(order.at("silence"))};
+      if (!run.empty())
+        own.part = (results / "part").string();
+    } else if (!run.empty()) {
+      recording_ = shard_path(settings, run, own.process);
+      own.part = recording_.string();
+    }
+    process_.emplace(
+      spawn_worker_process(file, order.at("threads"), own,
+                           failure_detector_from_json(order.at("silence"))));
+  }
+
+  /// Returns the exit reason, or `nullopt` while the process runs.
+  std::optional<std::string> ended() {
+    auto result = process_->loss();
+    auto words = folder_.path() / exit_reason_file;
+    if (result && fs::exists(words))
+      *result += ": " + text_of_file(words);
+    return result;
+  }
+
+  /// Whether the run survives the loss of its head.
+  bool outlives_head() const noexcept { return outlives_head_; }
+
+  void kill() { process_->finish(std::chrono::milliseconds{0}); }
+
+  /// Path of the process's recording shard; empty if it does not record.
+  const fs::path& recording() const noexcept { return recording_; }
+
+private:
+  static void check_name(const std::string& run) {
+    if (!std::ranges::all_of(run, [](char c) {
+          return std::isalnum(static_cast<unsigned char>(c)) != 0;
+        }))
+      throw error("invalid run ID: expected only letters and digits");
+  }
+
+  static fs::path shard_path(const host_service_settings& settings,
+                             const std::string& run, uint32_t process) {
+    check_name(run);
+    return fs::absolute(settings.recordings)
+           / fmt::format("{}-part-{}.caps", run, process);
+  }
+
+  /// Returns the output directory to use after failover to this host.
+  static fs::path results_of(const host_service_settings& settings,
+                             const std::string& run) {
+    check_name(run);
+    return fs::absolute(settings.recordings) / fmt::format("{}-results", run);
+  }
+
+  bool outlives_head_ = false;
+  fs::path recording_;
+  scratch_directory folder_;
+  std::optional<child_process> process_;
+};
+
+/// Terminates the process and returns an offer for its recording shard, if any.
+std::optional<shard_offer>
+stop_and_offer_shard(std::optional<hosted_process>& part) {
+  auto file = part->recording();
+  part.reset();
+  if (file.empty() || !fs::exists(file))
+    return std::nullopt;
+  try {
+    recover_recording(file);
+  } catch (const error& e) {
+    log_host_message(fmt::format(
+      "warning: {}", e.what())); // the rest of the shard is still usable
+  }
+  return shard_offer{file};
+}
+
+bool interrupted(const host_service_settings& x) {
+  return x.interrupted != nullptr && *x.interrupted;
+}
+
+class host_service {
+public:
+  explicit host_service(const host_service_settings& settings)
+    : settings_(settings), own_(load_identity(settings.identity)), tls_(own_),
+      listener_(listen_on(settings.listen)) {}
+
+  ~host_service() { ::close(listener_); }
+
+  host_service(const host_service&) = delete;
+  host_service& operator=(const host_service&) = delete;
+
+  void serve() {
+    std::string told;
+    auto patience = settings_.patience;
+    auto give_up = patience == patience.zero() ? clock::time_point::max()
+                                               : clock::now() + patience;
+    while (!interrupted(settings_)) {
+      if (told.empty())
+        log_host_message(told = fmt::format("host {}: waiting for a head at {}",
+                                            own_.subject.name,
+                                            settings_.head.text()));
+      try {
+        auto talk = visit();
+        told.clear();
+        give_up = clock::time_point::max();
+        if (serve_session(talk) && (settings_.once || leaving_))
+          return;
+        // The run that this service was started for is unlikely to start now.
+        if (settings_.once)
+          give_up = clock::now() + (patience = head_reconnect_timeout);
+      } catch (const retryable_error&) {
+        // Retry silently.
+      } catch (const error& e) {
+        auto text = fmt::format("warning: {}", e.what());
+        if (told != text)
+          log_host_message(told = text);
+      }
+      if (clock::now() > give_up)
+        throw error(
+          fmt::format("host {}: could not reach a head at {} within {}",
+                      own_.subject.name, settings_.head.text(),
+                      to_text(patience)),
+          exit_code::lost);
+      std::this_thread::sleep_for(dial_interval);
+    }
+  }
+
+private:
+  control_session visit() {
+    auto place = dial(settings_.head, tls_, {"", cluster_role::head},
+                      {{"host", own_.subject.name},
+                       {"version", version_text()},
+                       {"threads", settings_.threads},
+                       {"gpus", count_gpus()},
+                       {"port", port_of(listener_)}},
+                      clock::now() + head_dial_timeout);
+    log_host_message(fmt::format("host {}: joined {} at {}", own_.subject.name,
+                                 place.subject.name, settings_.head.text()));
+    return control_session{std::move(place.stream)};
+  }
+
+  /// Handles the head's requests until it disconnects. Returns whether a run
+  /// was started.
+  bool serve_session(control_session& talk) {
+    std::optional<hosted_process> part;
+    std::optional<hosted_process> standby;
+    std::optional<shard_offer> recording;
+    auto kill_deadline = clock::time_point::max();
+    bool had_run = false;
+    try {
+      while (!interrupted(settings_) && (part || recording || !leaving_)) {
+        wait_for_socket(talk.handle(), !talk.flush(),
+                        clock::now() + session_poll_interval);
+        while (auto letter = talk.take()) {
+          if (recording)
+            serve_shard_request(recording, *letter, talk);
+          if (letter->contains("run") && !part) {
+            recording.reset(); // the restarted process appends to the shard
+            kill_deadline = clock::time_point::max();
+            begin(letter->at("run"), part, talk);
+            had_run = true;
+          }
+          leaving_ = leaving_ || letter->contains("leave");
+          if (letter->contains("standby"))
+            standby.emplace(letter->at("standby"), settings_, -1);
+          if (letter->contains("over"))
+            kill_deadline
+              = clock::now()
+                + std::chrono::milliseconds{letter->at("over").get<int64_t>()};
+        }
+        if (part && clock::now() > kill_deadline)
+          part->kill();
+        if (standby && (leaving_ || standby->ended()))
+          standby.reset();
+        if (part)
+          if (auto how = part->ended()) {
+            log_host_message(fmt::format("host {}: worker process {}",
+                                         own_.subject.name, *how));
+            nlohmann::json end{{"ended", *how}};
+            recording = stop_and_offer_shard(part);
+            if (recording)
+              end["part"] = recording->description();
+            talk.post(end);
+          }
+      }
+    } catch (const error& e) {
+      auto goes_on = part && part->outlives_head();
+      if (part)
+        log_host_message(
+          fmt::format("host {}: the head {}; the run {}", own_.subject.name,
+                      e.what(), goes_on ? "continues" : "stops on this host"));
+      if (goes_on)
+        wait_for_orphans(part, standby);
+    } catch (const nlohmann::json::exception&) {
+      log_host_message("warning: malformed control message from the head");
+    }
+    if (part)
+      recording = stop_and_offer_shard(part);
+    if (leaving_)
+      log_host_message(
+        fmt::format("host {}: left the run; use `caps_runtime join` to rejoin",
+                    own_.subject.name));
+    if (recording)
+      log_host_message(fmt::format("host {}: recording shard kept in {}; merge "
+                                   "it with `caps_runtime merge`",
+                                   own_.subject.name,
+                                   recording->file().string()));
+    return had_run;
+  }
+
+  /// Waits for the processes that keep running through a head failover.
+  void wait_for_orphans(std::optional<hosted_process>& part,
+                        std::optional<hosted_process>& standby) const {
+    auto lives = [](std::optional<hosted_process>& x) {
+      return x && !x->ended().has_value();
+    };
+    while ((lives(part) || lives(standby)) && !interrupted(settings_))
+      std::this_thread::sleep_for(session_poll_interval);
+  }
+
+  /// Handles the head's request for a shard chunk, or its acknowledgment.
+  void serve_shard_request(std::optional<shard_offer>& recording,
+                           const nlohmann::json& letter,
+                           control_session& talk) const {
+    if (auto piece = recording->answer(letter))
+      talk.post(*piece);
+    if (!letter.contains("part taken"))
+      return;
+    if (leaving_)
+      log_host_message(fmt::format("host {}: recording shard sent to the head; "
+                                   "{} is needed only to rejoin this run",
+                                   own_.subject.name,
+                                   recording->file().string()));
+    else
+      remove_shard(recording->file());
+    recording.reset();
+  }
+
+  void begin(const nlohmann::json& order, std::optional<hosted_process>& part,
+             control_session& talk) {
+    try {
+      part.emplace(order, settings_, listener_);
+      log_host_message(fmt::format("host {}: running '{}' as process {}",
+                                   own_.subject.name,
+                                   order.value("name", std::string{}),
+                                   order.at("process").get<uint32_t>()));
+    } catch (const std::exception& e) {
+      talk.post({{"ended", std::string{"cannot start: "} + e.what()}});
+    }
+  }
+
+  host_service_settings settings_;
+  identity own_;
+  tls_context tls_;
+  int listener_;
+  /// Whether this host has been released from an ongoing run.
+  bool leaving_ = false;
+};
+
+void enroll_this_host(const host_service_settings& settings) {
+  auto token = parse_host_token(settings.token);
+  if (fs::exists(settings.identity / "host.key")) {
+    auto own = load_identity(settings.identity);
+    if (fingerprint_of(own.authority.get()) == token.authority_fingerprint)
+      return; // already enrolled
+    throw input_error(
+      fmt::format("{}: contains an identity from another cluster; choose "
+                  "another directory with --identity",
+                  settings.identity.string()));
+  }
+  auto key = make_key();
+  bool told = false;
+  while (!interrupted(settings)) {
+    try {
+      auto taken = enroll(settings.head, token, key.get(),
+                          clock::now() + head_dial_timeout);
+      store_identity(settings.identity, taken.authority, taken.certificate,
+                     key.get());
+      break;
+    } catch (const retryable_error&) {
+      if (!told)
+        log_host_message(
+          fmt::format("waiting for a head at {} to enroll this host",
+                      settings.head.text()));
+      told = true;
+      std::this_thread::sleep_for(dial_interval);
+    }
+  }
+  if (interrupted(settings))
+    return;
+  log_host_message(fmt::format("{}: enrolled as host {}",
+                               settings.identity.string(),
+                               load_identity(settings.identity).subject.name));
+}
+
+} // namespace
+
+void serve_runs(const host_service_settings& settings) {
+  if (!settings.token.empty())
+    enroll_this_host(settings);
+  if (!interrupted(settings))
+    host_service{settings}.serve();
+}
+
+} // namespace caps

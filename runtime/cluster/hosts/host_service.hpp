@@ -1,0 +1,38 @@
+#pragma once
+
+#include "runtime/cluster/transport/socket.hpp"
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <filesystem>
+#include <string>
+
+namespace caps {
+
+/// Configuration of the service on a worker host (`caps_runtime join`).
+struct host_service_settings {
+  endpoint head;
+  std::filesystem::path identity;
+  /// Enrollment token, used if the host has no identity yet; may be empty.
+  std::string token;
+  /// Address on which this host's processes accept peers; port 0 selects a free
+  /// port.
+  endpoint listen{"::", 0};
+  /// Directory for recording shards until the head collects them.
+  std::filesystem::path recordings = ".";
+  /// Compute threads per run.
+  size_t threads = 1;
+  /// Exit after the first run.
+  bool once = false;
+  /// Timeout for the first connection to the head; 0 waits forever.
+  std::chrono::nanoseconds patience{0};
+  const std::atomic<bool>* interrupted = nullptr;
+};
+
+/// Connects to a head and launches a worker process for each of its runs, until
+/// interrupted. Logs to standard error.
+/// @throws error if the service cannot start
+void serve_runs(const host_service_settings& settings);
+
+} // namespace caps

@@ -1,0 +1,76 @@
+#pragma once
+
+#include "messages/fwd.hpp"
+#include "runtime/cluster/control/placement.hpp"
+#include "runtime/cluster/transport/socket.hpp"
+
+#include <chrono>
+#include <filesystem>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// A host of a cluster run and its placement constraints.
+struct host_entry {
+  /// The name in the host's certificate; empty for the head.
+  std::string name;
+  /// The ssh destination; defaults to `name`.
+  std::string address;
+  /// Number of nodes; unset to share the remaining nodes.
+  std::optional<node_id> count;
+  /// Explicit node IDs; empty if only the count is given.
+  std::vector<node_id> nodes;
+  /// Compute threads; 0 uses the number that the host reports.
+  size_t threads = 0;
+  /// Number of GPUs; unset uses the number that the host reports.
+  std::optional<size_t> gpus;
+  /// Source location for errors, such as "hosts.toml:4:1".
+  std::string place;
+};
+
+/// The configuration of a cluster run, as read from a hosts file.
+struct hosts_file {
+  /// The head's listen address.
+  endpoint listen;
+  /// The head's identity directory.
+  std::filesystem::path identity;
+  /// How long the head waits for the hosts.
+  std::chrono::nanoseconds wait = std::chrono::seconds{60};
+  /// Placement on the head's own host; unset if it runs no nodes.
+  std::optional<host_entry> head = host_entry{};
+  std::vector<host_entry> hosts;
+
+  /// How `join` is started on the hosts.
+  enum class launch_kind : uint8_t { none, ssh };
+  launch_kind launch = launch_kind::none;
+  /// The ssh command, without the destination.
+  std::vector<std::string> ssh{"ssh", "-o", "BatchMode=yes"};
+  /// Path of this program on the hosts.
+  std::string program = "caps_runtime";
+  /// Identity directory on the hosts; empty for the default.
+  std::string remote_identity;
+
+  /// Returns all hosts that run nodes, by process index, with the head first.
+  std::vector<host_entry> all() const;
+};
+
+/// Default port of the head.
+inline constexpr uint16_t head_port = 7470;
+
+/// Reads a hosts file (TOML).
+/// @throws input_error with the source location if the file is invalid
+hosts_file read_hosts_file(const std::filesystem::path& file);
+
+/// Assigns nodes to hosts: explicit IDs first, then requested counts, then the
+/// rest evenly. If only some hosts have GPUs, they get as much of the rest as
+/// leaves each other host one node, and they get training nodes in preference
+/// to servers.
+/// @param servers IDs of the parameter servers
+/// @throws input_error if the constraints cannot be met
+placement place_nodes(const std::vector<host_entry>& hosts, node_id nodes,
+                      const std::set<node_id>& servers = {});
+
+} // namespace caps

@@ -1,0 +1,81 @@
+#pragma once
+
+#include "runtime/cluster/pki/certificate.hpp"
+
+#include <filesystem>
+#include <string>
+
+namespace caps {
+
+// A host's TLS credentials are stored in an identity directory. Keys and tokens
+// must be readable only by their owner.
+//
+//     authority.pem   certificate of the cluster's certificate authority (CA)
+//     host.pem        this host's certificate
+//     host.key        this host's private key
+//     authority.key   the CA's private key (head only)
+//     tokens/         unused enrollment tokens (head only)
+
+/// A host's certificate and private key, and the CA certificate for verifying
+/// peers.
+struct identity {
+  certificate_subject subject;
+  openssl_ptr<X509> authority;
+  openssl_ptr<X509> certificate;
+  openssl_ptr<EVP_PKEY> key;
+};
+
+/// @throws input_error unless `name` consists of 1 to 64 letters, digits, '.',
+///   '-' or '_'
+void check_host_name(const std::string& name);
+
+/// Creates a CA and the head's identity in a new or empty directory.
+/// @throws input_error if the name is invalid or the directory is unusable
+void make_cluster(const std::filesystem::path& folder,
+                  const std::string& head_name);
+
+/// Loads and validates an identity directory.
+/// @throws input_error if files are missing, other users can read the key, or
+///   the certificate is invalid or outside its validity period
+identity load_identity(const std::filesystem::path& folder);
+
+/// Saves an identity obtained by enrollment.
+void store_identity(const std::filesystem::path& folder,
+                    const std::string& authority_pem,
+                    const std::string& certificate_pem, EVP_PKEY* key);
+
+/// Creates a host identity in the empty directory `folder`, without a token.
+/// Requires read access to the CA key in `cluster` (see `make_cluster`).
+/// @throws input_error if the name is invalid or a directory is unusable
+void create_host_identity(const std::filesystem::path& cluster,
+                          const std::string& host_name,
+                          const std::filesystem::path& folder);
+
+// -- tokens -------------------------------------------------------------------
+
+/// A single-use token, valid for ten minutes, that enrolls a new host in the
+/// cluster.
+struct host_token {
+  /// Authenticates the host to the head.
+  std::string secret;
+  /// Authenticates the head to the host by pinning the CA.
+  std::string authority_fingerprint;
+
+  std::string text() const { return secret + "." + authority_fingerprint; }
+};
+
+/// @throws input_error if `text` is not a well-formed token
+host_token parse_host_token(const std::string& text);
+
+/// Creates an enrollment token for a host; `folder` is the head's identity
+/// directory.
+host_token create_host_token(const std::filesystem::path& folder,
+                             const std::string& host_name);
+
+/// Consumes a token and returns the certificate (PEM) issued for `public_pem`.
+/// @throws input_error if the token is unknown, used or expired
+std::string redeem_host_token(const std::filesystem::path& folder,
+                              const std::string& secret,
+                              const std::string& public_pem);
+
+} // namespace caps

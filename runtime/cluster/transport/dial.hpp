@@ -1,0 +1,43 @@
+#pragma once
+
+#include "runtime/cluster/transport/byte_stream.hpp"
+#include "runtime/cluster/transport/socket.hpp"
+#include "runtime/cluster/transport/tls_context.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <memory>
+#include <string>
+
+namespace caps {
+
+/// An outgoing TLS connection that the peer has accepted.
+struct dialed_connection {
+  std::unique_ptr<byte_stream> stream;
+  /// The peer's authenticated identity.
+  certificate_subject subject;
+  nlohmann::json reply;
+};
+
+/// Connects to a `tls_listener`, authenticates the peer and sends `request`.
+/// @param expected the required peer identity; any head if the name is empty
+/// @throws retryable_error if a later attempt may succeed
+/// @throws error naming the endpoint if it is unreachable, rejects the request,
+///   or does not reply by `deadline`
+dialed_connection dial(const endpoint& where, const tls_context& tls,
+                       const certificate_subject& expected,
+                       const nlohmann::json& request,
+                       std::chrono::steady_clock::time_point deadline);
+
+/// The CA certificate and host certificate (PEM) obtained by enrollment.
+struct enrollment {
+  std::string authority;
+  std::string certificate;
+};
+
+/// Redeems a token at the head to obtain a certificate for `key`.
+/// @throws error if the connection fails or the head rejects the token
+enrollment enroll(const endpoint& where, const host_token& token, EVP_PKEY* key,
+                  std::chrono::steady_clock::time_point deadline);
+
+} // namespace caps

@@ -1,0 +1,76 @@
+#include "runtime/cluster/transport/tls_context.hpp"
+
+#include "models/base/errors.hpp"
+
+#include <boost/asio/ssl/context.hpp>
+
+#include <openssl/err.h>
+
+namespace caps {
+
+namespace {
+
+/// TLS 1.3 cipher suites, fastest first.
+constexpr auto ciphers = "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:"
+                         "TLS_CHACHA20_POLY1305_SHA256";
+
+std::shared_ptr<boost::asio::ssl::context> blank_context() {
+  using boost::asio::ssl::context;
+  auto result = std::make_shared<context>(context::tlsv13);
+  auto x = result->native_handle();
+  if (SSL_CTX_set_ciphersuites(x, ciphers) != 1)
+    throw_openssl("cannot set up TLS 1.3");
+  // No session resumption: every connection verifies certificates.
+  SSL_CTX_set_session_cache_mode(x, SSL_SESS_CACHE_OFF);
+  SSL_CTX_set_num_tickets(x, 0);
+  return result;
+}
+
+/// The handshake allows a missing client certificate, because an enrolling host
+/// has none. Request handlers must check for one.
+constexpr int verify_mode = SSL_VERIFY_PEER;
+
+} // namespace
+
+tls_context::tls_context(const identity& own) : context_(blank_context()) {
+  auto x = context_->native_handle();
+  auto store = SSL_CTX_get_cert_store(x);
+  if (SSL_CTX_use_certificate(x, own.certificate.get()) != 1
+      || SSL_CTX_use_PrivateKey(x, own.key.get()) != 1
+      || SSL_CTX_add1_chain_cert(x, own.authority.get()) != 1
+      || X509_STORE_add_cert(store, own.authority.get()) != 1
+      || SSL_CTX_add_client_CA(x, own.authority.get()) != 1)
+    throw_openssl("cannot use the identity of this host");
+  SSL_CTX_set_verify(x, verify_mode, nullptr);
+}
+
+tls_context::tls_context() : context_(blank_context()) {
+  SSL_CTX_set_verify(context_->native_handle(), SSL_VERIFY_NONE, nullptr);
+}
+
+std::optional<certificate_subject> peer_of(SSL* x) {
+  openssl_ptr<X509> certificate{SSL_get1_peer_certificate(x)};
+  if (certificate == nullptr)
+    return std::nullopt;
+  return subject_of(certificate.get());
+}
+
+std::string authority_by_fingerprint(SSL* x, const std::string& fingerprint) {
+  openssl_ptr<X509> certificate{SSL_get1_peer_certificate(x)};
+  auto chain = SSL_get_peer_cert_chain(x);
+  if (certificate == nullptr || chain == nullptr)
+    throw error("the peer presented no certificate");
+  for (int i = 0; i < sk_X509_num(chain); ++i) {
+    auto authority = sk_X509_value(chain, i);
+    if (fingerprint_of(authority) != fingerprint)
+      continue;
+    if (X509_verify(certificate.get(), X509_get0_pubkey(authority)) != 1
+        || subject_of(certificate.get()).role != cluster_role::head)
+      break;
+    return to_pem(authority);
+  }
+  ERR_clear_error();
+  throw error("the peer is not the head that issued the token");
+}
+
+} // namespace caps

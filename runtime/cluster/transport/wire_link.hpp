@@ -1,0 +1,188 @@
+#pragma once
+
+#include "runtime/cluster/transport/byte_stream.hpp"
+#include "runtime/cluster/transport/clock_offset_estimator.hpp"
+#include "runtime/cluster/transport/link_meter.hpp"
+#include "runtime/cluster/transport/receive_pool.hpp"
+#include "runtime/cluster/transport/wire_frame.hpp"
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/posix/stream_descriptor.hpp>
+#include <boost/asio/steady_timer.hpp>
+
+#include <caf/actor_system.hpp>
+
+#include <atomic>
+#include <chrono>
+#include <condition_variable>
+#include <functional>
+#include <list>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <string>
+
+namespace caps {
+
+/// The size limits and queueing policy of a link, identical at both ends.
+struct wire_limits {
+  /// Size of the run's largest payload.
+  size_t payload_bytes = 0;
+  /// Shared-memory slots; none between hosts.
+  slot_shape slots;
+  /// Capacity of the send queue.
+  size_t waiting_bytes = 0;
+  /// Devices on which nodes of the run compute.
+  std::vector<c10::Device> devices{};
+  /// Whether nodes need only each neighbor's latest message. If so, a full
+  /// queue drops older messages instead of blocking the sender.
+  bool drop_superseded = false;
+  /// Number of nodes in the run, which bounds the deduplication cache.
+  node_id nodes = 0;
+
+  bool has_node(node_id x) const noexcept { return x > no_node && x < nodes; }
+};
+
+/// The callbacks of a link, invoked on its I/O thread unless noted.
+struct wire_events {
+  /// Delivers a message. Returning a nonempty, one-line error closes the link.
+  std::function<std::string(node_id from, node_id to, caf::message content)>
+    arrived;
+  /// Reports a protocol violation by the peer in one line; the link is then
+  /// closed.
+  std::function<void(const std::string& why)> broken;
+  /// Called when the link has closed; may be empty.
+  std::function<void()> closed;
+  /// Called on the sending thread the first time a message on an edge is
+  /// superseded.
+  std::function<void(node_id from, node_id to)> replaced;
+  /// Called when the link is established; may be empty.
+  std::function<void()> opened{};
+};
+
+/// A message connection between two processes: a byte stream plus, within one
+/// host, shared-memory slots in each direction. Messages from one thread arrive
+/// in order.
+///
+/// Node addresses start at 0; other actors have addresses below `no_node`.
+class wire_link : public std::enable_shared_from_this<wire_link> {
+public:
+  wire_link(boost::asio::io_context& io, std::unique_ptr<byte_stream> stream,
+            caf::actor_system& system, const wire_limits& limits,
+            wire_events events,
+            std::shared_ptr<link_meter> meter = std::make_shared<link_meter>());
+  ~wire_link();
+
+  wire_link(const wire_link&) = delete;
+  wire_link& operator=(const wire_link&) = delete;
+
+  /// Passes the shared-memory descriptor to the peer and starts receiving.
+  void start();
+
+  /// Sends or queues a message. If the queue is full and `drop_superseded` is
+  /// set, a node-to-node message replaces older ones on the same edge.
+  /// Otherwise the call blocks until there is space or the link closes, except
+  /// on the I/O thread. Thread-safe.
+  void send(node_id from, node_id to, const caf::message& content);
+
+  /// Appends the cumulative traffic statistics to `result`. Thread-safe.
+  void add_to(link_report& result);
+
+  /// Time since data was last received. Thread-safe.
+  std::chrono::nanoseconds silent_for() const;
+
+  /// Closes the link as if the peer had disconnected. Thread-safe.
+  void end();
+
+  /// Stops all I/O. Call after the I/O thread has exited, since links may
+  /// outlive it.
+  void stop();
+
+private:
+  struct queued_frame {
+    node_id from;
+    node_id to;
+    wire_frame frame;
+    /// Whether transmission has started, after which the frame cannot be
+    /// superseded.
+    bool begun = false;
+  };
+
+  // -- sending (guarded by mutex_) --------------------------------------------
+
+  void send_probe(const wire_probe& x, int64_t now);
+  void push(node_id from, node_id to, wire_frame frame);
+  bool has_room(size_t bytes) const;
+  /// Drops older messages of the edge.
+  void make_room(node_id from, node_id to, size_t bytes);
+  /// Whether data is waiting for the stream to become writable.
+  bool has_more() const;
+  void begin(queued_frame& x);
+  /// Writes as much as the stream accepts.
+  void write();
+  /// Stops sending and discards the queue.
+  void give_up();
+  void wait_to_write();
+
+  // -- receiving (I/O thread only) --------------------------------------------
+
+  /// A step of the receive state machine, called when the expected bytes have
+  /// arrived. Sets up the next read, or returns false to stop reading.
+  using step = bool (wire_link::*)();
+
+  void expect_bytes(void* data, size_t bytes, step next);
+  void read_handshake();
+  void open();
+  void read();
+  void wait_to_read();
+  bool read_frame_header();
+  bool on_header();
+  bool on_body();
+  bool expect_inline_payload(const wire_entry& x);
+  bool on_payloads();
+  bool on_probe();
+  bool fail(const std::string& why);
+  void close();
+
+  /// Sends a clock probe and schedules the next one.
+  void probe_peer_clock();
+  void record_latency();
+
+  boost::asio::io_context& io_;
+  std::optional<boost::asio::posix::stream_descriptor> socket_;
+  std::optional<boost::asio::steady_timer> probe_timer_;
+  std::unique_ptr<byte_stream> stream_;
+  caf::actor_system& system_;
+  wire_limits limits_;
+  wire_events events_;
+  std::shared_ptr<slot_writer> writer_;
+  std::shared_ptr<slot_reader> reader_;
+  std::shared_ptr<receive_pool> pool_;
+
+  std::mutex mutex_;
+  std::condition_variable emptied_;
+  std::list<queued_frame> queue_;
+  size_t queued_bytes_ = 0;
+  bool writing_ = false;
+  bool closed_ = false;
+  std::vector<std::pair<node_id, node_id>> replaced_;
+  std::vector<iovec> parts_;
+  dedup_cache dedup_;
+  std::shared_ptr<link_meter> meter_;
+
+  /// In `wire_time` nanoseconds.
+  std::atomic<int64_t> last_received_at_{wire_time()};
+
+  std::vector<iovec> wanted_;
+  size_t next_buffer_ = 0;
+  step next_ = nullptr;
+  wire_header head_;
+  wire_probe probe_;
+  clock_offset_estimator clock_;
+  int64_t probe_sent_at_ = 0;
+  std::vector<char> text_;
+  std::vector<payload_segment> payloads_;
+  std::map<dedup_key, payload_segment> kept_;
+};
+
+} // namespace caps

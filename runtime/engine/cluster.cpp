@@ -1,0 +1,164 @@
+#include "runtime/engine/cluster.hpp"
+
+#include "actors/clock/virtual_scheduler.hpp"
+#include "messages/actors.hpp"
+#include "runtime/engine/distributed_snapshot.hpp"
+#include "runtime/engine/resumed_run.hpp"
+
+#include <caf/actor_system_config.hpp>
+#include <caf/send.hpp>
+
+#include <algorithm>
+#include <numeric>
+#include <span>
+
+namespace caps {
+
+sample_set test_samples(const run_plan& plan) {
+  sample_set result{plan.data.test, {}};
+  if (plan.data.test == nullptr)
+    return result;
+  auto& indices = result.indices;
+  indices.resize(static_cast<size_t>(plan.data.test->size()));
+  std::iota(indices.begin(), indices.end(), int64_t{0});
+  auto wanted = static_cast<size_t>(plan.content.test_length);
+  if (wanted > 0 && wanted < indices.size()) {
+    random_stream stream{static_cast<uint64_t>(plan.content.seed), no_node,
+                         "test samples"};
+    stream.shuffle(std::span{indices});
+    indices.resize(wanted);
+    std::ranges::sort(indices);
+  }
+  return result;
+}
+
+membership_config make_membership_config(const run_plan& plan,
+                                         const coordinator_config& everybody) {
+  membership_config result;
+  result.rules = plan.membership;
+  result.seed = plan.environment->seed;
+  result.nodes = everybody.nodes;
+  result.servers = {everybody.servers.begin(), everybody.servers.end()};
+  result.waits
+    = result.servers.empty()
+      && plan.environment->communication.mode == communication_mode::sync;
+  // Workers block on replies, so they do not tolerate drops.
+  result.tolerates_drops
+    = result.servers.empty()
+      && plan.content.protocol.factory()->tolerates_drops();
+  result.observer = everybody.observer;
+  result.evaluator = everybody.evaluator;
+  return result;
+}
+
+void cluster::shut_down() const {
+  for (const auto& node : nodes)
+    caf::anon_send_exit(node, caf::exit_reason::user_shutdown);
+  caf::anon_send_exit(evaluator, caf::exit_reason::user_shutdown);
+  caf::anon_send_exit(coordinator, caf::exit_reason::user_shutdown);
+  if (membership)
+    caf::anon_send_exit(membership, caf::exit_reason::user_shutdown);
+}
+
+evaluator_config make_evaluator_config(const run_plan& plan,
+                                       const cluster_services& services) {
+  evaluator_config result;
+  result.model = plan.model;
+  result.options = plan.environment->options;
+  result.validation = {plan.data.train, plan.validation};
+  result.test = test_samples(plan);
+  result.chunk = plan.content.evaluation_chunk;
+  result.top = plan.content.evaluation_top;
+  result.mean_model = plan.content.evaluation_mean_model;
+  result.nodes = plan.environment->nodes;
+  result.servers = plan.environment->servers;
+  result.tracks_counter_resets = plan.membership != nullptr;
+  result.pool = &services.compute->pool();
+  result.observer = services.observer;
+  return result;
+}
+
+namespace {
+
+template <class Config>
+void install_hooks(const cluster_services& services, Config& x) {
+  if (services.states != nullptr)
+    services.states->install_hooks(x);
+  if (services.from != nullptr)
+    services.from->install_hooks(x);
+}
+
+} // namespace
+
+void install_snapshot_hooks(const cluster_services& services,
+                            coordinator_config& x) {
+  install_hooks(services, x);
+}
+
+void install_snapshot_hooks(const cluster_services& services,
+                            evaluator_config& x) {
+  install_hooks(services, x);
+}
+
+cluster start_cluster(caf::actor_system& system, run_plan& plan,
+                      const cluster_services& services) {
+  plan.environment->compute = services.compute;
+  // If a spawn throws, for example out of memory, the other actors would block
+  // shutdown forever.
+  system.await_actors_before_shutdown(false);
+  cluster result;
+  auto measure = make_evaluator_config(plan, services);
+  install_snapshot_hooks(services, measure);
+  // On the real clock, the evaluator gets its own thread.
+  auto rows = virtual_scheduler::of(system) != nullptr
+                ? system.spawn(evaluator, std::move(measure))
+                : system.spawn<caf::detached>(evaluator, std::move(measure));
+  result.evaluator = caf::actor_cast<caf::actor>(rows);
+  for (const auto& own : plan.nodes)
+    result.nodes.push_back(system.spawn<node>(plan.environment, own));
+  coordinator_config everybody;
+  for (size_t i = 0; i < result.nodes.size(); ++i)
+    everybody.nodes.push_back({static_cast<node_id>(i), result.nodes[i]});
+  everybody.evaluator = result.evaluator;
+  for (const auto& x : plan.environment->servers)
+    everybody.servers.push_back(x.server);
+  everybody.shared_steps = plan.environment->protocol->servers().shared_steps;
+  everybody.observer = services.observer;
+  if (plan.membership != nullptr)
+    everybody.membership
+      = system.spawn(membership, make_membership_config(plan, everybody));
+  result.membership = caf::actor_cast<caf::actor>(everybody.membership);
+  install_snapshot_hooks(services, everybody);
+  auto head = system.spawn(coordinator, everybody);
+  result.coordinator = caf::actor_cast<caf::actor>(head);
+  std::function<caf::actor(node_id)> way;
+  if (plan.membership != nullptr)
+    way
+      = [nodes = std::make_shared<const std::vector<caf::actor>>(result.nodes)](
+          node_id id) { return (*nodes)[static_cast<size_t>(id)]; };
+  for (size_t i = 0; i < result.nodes.size(); ++i) {
+    peer_table x;
+    for (auto id : plan.nodes[i].out_neighbors)
+      x.neighbors.push_back(everybody.nodes[static_cast<size_t>(id)]);
+    x.coordinator = result.coordinator;
+    x.evaluator = result.evaluator;
+    x.membership = result.membership;
+    x.way = way;
+    caf::anon_send(result.nodes[i], std::move(x));
+  }
+  if (services.start)
+    caf::anon_send(result.coordinator, start_training{});
+  system.await_actors_before_shutdown(true);
+  return result;
+}
+
+void configure_actors(caf::actor_system_config& config, size_t threads,
+                      const run_plan& plan) {
+  add_messages(config);
+  plan.content.messages.configure(config);
+  config.set("scheduler.max-threads", threads);
+  // Idle work-stealing threads poll about 20,000 times per second.
+  config.set("scheduler.policy", caf::atom("sharing"));
+}
+
+} // namespace caps

@@ -1,0 +1,69 @@
+#pragma once
+
+#include "actors/coordination/coordinator.hpp"
+#include "actors/evaluation/evaluator.hpp"
+#include "actors/membership/membership.hpp"
+#include "actors/node/node.hpp"
+#include "runtime/engine/plan.hpp"
+
+#include <caf/actor_system.hpp>
+
+#include <vector>
+
+namespace caps {
+
+class resumed_run;
+class distributed_snapshot;
+
+/// The actors of a run in one process.
+struct cluster {
+  std::vector<caf::actor> nodes;
+  caf::actor evaluator;
+  caf::actor coordinator;
+  /// Null if membership is static.
+  caf::actor membership;
+
+  /// Sends an exit message to all actors.
+  void shut_down() const;
+};
+
+/// Services that the actors of a run depend on.
+struct cluster_services {
+  compute_service* compute = nullptr;
+  run_observer* observer = nullptr;
+  /// Whether to start training; false if the caller resumes or replays the run.
+  bool start = true;
+  /// Real clock only: the snapshotter, and the snapshot to resume from. Either
+  /// may be null.
+  distributed_snapshot* states = nullptr;
+  const resumed_run* from = nullptr;
+};
+
+/// Spawns and connects the nodes, evaluator, coordinator and membership actor,
+/// and starts training if `services.start` is set. `plan` must outlive the
+/// actors.
+cluster start_cluster(caf::actor_system& system, run_plan& plan,
+                      const cluster_services& services);
+
+/// Configures the coordinator or evaluator to take and restore run snapshots.
+void install_snapshot_hooks(const cluster_services& services,
+                            coordinator_config& x);
+void install_snapshot_hooks(const cluster_services& services,
+                            evaluator_config& x);
+
+/// Builds the membership configuration for the coordinator's nodes.
+membership_config make_membership_config(const run_plan& plan,
+                                         const coordinator_config& everybody);
+
+/// Returns the test samples used for evaluation, in ascending order.
+sample_set test_samples(const run_plan& plan);
+
+/// Builds the evaluator's configuration from the plan.
+evaluator_config make_evaluator_config(const run_plan& plan,
+                                       const cluster_services& services);
+
+/// Configures an actor system for the real clock.
+void configure_actors(caf::actor_system_config& config, size_t threads,
+                      const run_plan& plan);
+
+} // namespace caps

@@ -1,0 +1,128 @@
+#include "runtime/engine/communication_setup.hpp"
+
+#include "models/base/errors.hpp"
+#include "runtime/engine/key_checks.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <array>
+#include <string_view>
+#include <vector>
+
+namespace caps {
+
+namespace {
+
+/// Returns the complete bipartite graph of workers and servers. Server ids
+/// follow worker ids.
+graph connect_servers(int64_t workers, int64_t servers) {
+  auto result = empty_graph(workers + servers);
+  for (int64_t server = workers; server < workers + servers; ++server)
+    for (int64_t worker = 0; worker < workers; ++worker)
+      add_edge(result, worker, server);
+  return result;
+}
+
+graph build_topology(const scenario& x, const source_map& places) {
+  auto servers = x.protocol.factory()->servers().servers;
+  if (servers > 0)
+    return connect_servers(x.nodes, servers);
+  return places.locate("topology.kind", [&] {
+    auto seed = static_cast<uint64_t>(x.seed);
+    random_stream stream{seed, no_node, "topology"};
+    auto result = x.topology.factory()->make(x.nodes, stream);
+    if (!is_connected(result))
+      throw input_error(fmt::format(
+        "the graph is not connected: from node 0 only nodes {} can be reached",
+        fmt::join(reachable_from_first(result), ", ")));
+    return result;
+  });
+}
+
+std::string_view mode_name(communication_mode mode) {
+  constexpr std::array names{"sync", "async", "overlap"};
+  return names.at(static_cast<size_t>(mode));
+}
+
+/// Returns the mode of a peer protocol.
+/// @throws input_error if the protocol does not support the scenario's mode
+communication_mode resolve_mode(const scenario& x, const used_settings& used,
+                                const source_map& places) {
+  auto supported = x.protocol.factory()->modes();
+  // A protocol with its own schedule ignores the settings of a base file.
+  if (x.mode == "auto"
+      || (!used.communication
+          && places.overrides_key("protocol.name", "communication.mode")))
+    return supported.at(0);
+  // Earlier versions ran any protocol without waiting; such runs still replay.
+  if (places.recorded() && x.mode == "overlap")
+    return communication_mode::overlap;
+  std::vector<std::string_view> names;
+  for (auto mode : supported)
+    if (names.emplace_back(mode_name(mode)) == x.mode)
+      return mode;
+  throw input_error(fmt::format("{}: communication.mode: {} as configured does "
+                                "not support \"{}\"; use \"{}\"",
+                                places.where("communication.mode"),
+                                x.protocol.name(), x.mode,
+                                fmt::join(names, "\" or \"")));
+}
+
+void require_two_way_edges(const graph& topology,
+                           const exchange_schedule& schedule,
+                           const source_map& places) {
+  if (topology.directed || !schedule.symmetric())
+    throw input_error(fmt::format(
+      "{}: communication.mode: \"async\" needs a reply over every edge, but "
+      "this {} sends one way; use \"sync\" or \"overlap\"",
+      places.where("communication.mode"),
+      topology.directed ? "topology" : "communication.kind"));
+}
+
+exchange_plan make_exchange_plan(const scenario& x, const graph& topology,
+                                 const source_map& places) {
+  exchange_plan result;
+  auto each = places.locate("communication.kind", [&] {
+    return x.communication.factory()->make(
+      {topology.out, topology.directed, static_cast<uint64_t>(x.seed)});
+  });
+  auto factory = x.protocol.factory();
+  result.schedule = with_local_steps(std::move(each), factory->local_steps());
+  if (factory->servers().servers == 0)
+    result.mode = resolve_mode(x, factory->uses(result), places);
+  if (result.mode == communication_mode::async
+      && factory->uses(result).communication)
+    require_two_way_edges(topology, *result.schedule, places);
+  if (result.mode == communication_mode::overlap)
+    result.dual_relaxation = x.dual_relaxation;
+  result.adaptive = x.exchange_timeout == "adaptive";
+  result.timeout = x.exchange_timeout_max;
+  if (!result.adaptive)
+    places.locate("communication.timeout",
+                  [&] { result.timeout = parse_duration(x.exchange_timeout); });
+  result.missed_max = x.max_missed;
+  return result;
+}
+
+} // namespace
+
+std::pair<graph, exchange_plan> plan_communication(scenario& x,
+                                                   const source_map& places) {
+  auto factory = x.protocol.factory();
+  exchange_plan communication;
+  if (factory->servers().servers > 0)
+    reset_unused_keys(x, factory->uses(communication), places);
+  auto topology = build_topology(x, places);
+  communication = make_exchange_plan(x, topology, places);
+  reset_unused_keys(x, factory->uses(communication), places);
+  if (factory->servers().servers == 0)
+    x.mode = mode_name(communication.mode);
+  return {std::move(topology), std::move(communication)};
+}
+
+void settle(loaded_scenario& loaded) {
+  plan_communication(loaded.content, loaded.places);
+}
+
+} // namespace caps

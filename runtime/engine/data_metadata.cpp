@@ -1,0 +1,74 @@
+#include "runtime/engine/data_metadata.hpp"
+
+#include "models/base/checksums.hpp"
+#include "models/base/errors.hpp"
+#include "models/data/preprocessing.hpp"
+#include "models/io/safetensors.hpp"
+
+#include <fmt/format.h>
+
+namespace caps {
+
+namespace {
+
+std::string split_digest(const std::shared_ptr<const dataset>& split) {
+  return checksum_text(split != nullptr ? split->digest() : 0);
+}
+
+} // namespace
+
+file_metadata data_metadata(const run_plan& plan) {
+  file_metadata result;
+  const auto& data = plan.data;
+  if (data.transform != nullptr)
+    result[preprocessing_key] = data.transform->json(plan.content.data_path);
+  if (plan.content.data.factory()->reads_files())
+    result[data_digest_key]
+      = fmt::format("{}-{}", split_digest(data.train), split_digest(data.test));
+  return result;
+}
+
+std::shared_ptr<const preprocessing>
+saved_preprocessing(const std::string& file) {
+  auto header = read_safetensors_header(file, checksums::verified_if_present);
+  auto entry = header.metadata.find(preprocessing_key);
+  if (entry == header.metadata.end())
+    return nullptr;
+  return std::make_shared<preprocessing>(
+    preprocessing::parse(entry->second, file));
+}
+
+std::string weights_mismatch(const std::string& file,
+                             const dataset_pair& data) {
+  auto saved = saved_preprocessing(file);
+  if (saved == nullptr || data.transform == nullptr)
+    return {};
+  auto reason = preprocessing_mismatch(*saved, *data.transform);
+  return reason.empty() ? reason : fmt::format("{}: {}", file, reason);
+}
+
+std::string data_change(const run_plan& plan, const std::string& saved_digest) {
+  auto describe = [&](std::string_view name, const dataset* split) {
+    auto origin = split != nullptr ? split->origin() : "";
+    return fmt::format("the {} data ({}) has changed since the run started",
+                       name,
+                       origin.empty() ? plan.content.data.name() : origin);
+  };
+  if (saved_digest.empty())
+    return {};
+  if (!saved_digest.starts_with(split_digest(plan.data.train)))
+    return describe("training", plan.data.train.get());
+  if (!saved_digest.ends_with(split_digest(plan.data.test)))
+    return describe("test", plan.data.test.get());
+  return {};
+}
+
+void check_data_digest(const run_plan& plan, const std::string& saved_digest,
+                       const std::string& origin) {
+  if (auto change = data_change(plan, saved_digest); !change.empty())
+    throw data_error(fmt::format("{}: {}; restore the data, or start a new run "
+                                 "from saved weights with training.start",
+                                 origin, change));
+}
+
+} // namespace caps

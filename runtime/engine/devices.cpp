@@ -1,0 +1,45 @@
+#include "runtime/engine/devices.hpp"
+
+#include "models/kernels/device/device.hpp"
+#include "models/tensor/memory.hpp"
+
+#include <fmt/format.h>
+
+namespace caps {
+
+void check_memory_limit(const run_plan& plan, const source_map& places) {
+  const auto& x = plan.content;
+  auto numel = plan.model->layout().numel();
+  auto width = x.dtype == "float64" ? 8 : 4;
+  auto here = x.device == "cpu" ? x.nodes : 0;
+  for (const auto& own : x.node_overrides)
+    if (!own.device.empty() && (own.device == "cpu") != (x.device == "cpu"))
+      here += own.device == "cpu" ? 1 : -1;
+  auto needed
+    = 2. * width * static_cast<double>(numel) * static_cast<double>(here);
+  auto limit = static_cast<double>(memory_limit_bytes());
+  places.locate("nodes.count", [&] {
+    if (needed > limit)
+      throw input_error(
+        fmt::format("nodes.count: {} nodes with {} parameters need at least "
+                    "{:.1f} GB of memory, but only {:.1f} GB are available",
+                    here, numel, needed / 1e9, limit / 1e9));
+  });
+}
+
+void assign_devices(run_plan& plan, const source_map& places) {
+  const auto& common = plan.environment->options;
+  for (auto& node : plan.nodes)
+    node.device = common.device();
+  const auto& overrides = plan.content.node_overrides;
+  for (size_t i = 0; i < overrides.size(); ++i) {
+    if (overrides[i].device.empty())
+      continue;
+    places.locate(fmt::format("node[{}].device", i), [&] {
+      plan.nodes[static_cast<size_t>(overrides[i].id)].device
+        = find_device(overrides[i].device);
+    });
+  }
+}
+
+} // namespace caps

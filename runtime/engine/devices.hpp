@@ -1,0 +1,15 @@
+#pragma once
+
+#include "runtime/engine/plan.hpp"
+
+namespace caps {
+
+/// Throws `input_error` if the parameters and gradients of all CPU nodes exceed
+/// the memory limit.
+void check_memory_limit(const run_plan& plan, const source_map& places);
+
+/// Assigns each node its compute device.
+/// @throws input_error if a device is unavailable
+void assign_devices(run_plan& plan, const source_map& places);
+
+} // namespace caps

@@ -1,0 +1,351 @@
+#include "runtime/engine/distributed_snapshot.hpp"
+
+#include "models/base/errors.hpp"
+#include "models/io/state_archive.hpp"
+#include "models/tensor/state_values.hpp"
+#include "runtime/engine/run.hpp"
+#include "runtime/engine/run_archive.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <type_traits>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+/// Whether the in-flight map holds the only reference: the link dropped the
+/// message, or its receiver has exited.
+bool is_lost(const in_flight& x) {
+  return x.msg.content.empty() || x.msg.content.cvals()->unique();
+}
+
+bool duplicates(const run_plan& plan) {
+  return std::ranges::any_of(plan.nodes, [](const node_config& x) {
+    return std::ranges::any_of(
+      x.links, [](const auto& link) { return link.second.duplicate > 0; });
+  });
+}
+
+void append(tensor_file& to, tensor_file x) {
+  std::ranges::move(x.tensors, std::back_inserter(to.tensors));
+  for (auto& [key, value] : x.metadata) {
+    auto& all = to.metadata[key];
+    all += (all.empty() ? "" : "\n") + value;
+  }
+}
+
+} // namespace
+
+local_actors all_actors_local(const run_plan& plan, run_observer& observer) {
+  local_actors result{{}, &observer};
+  for (const auto& x : plan.nodes)
+    result.nodes.push_back(x.id);
+  return result;
+}
+
+distributed_snapshot::distributed_snapshot(event_sink& next,
+                                           const run_plan& plan,
+                                           caf::actor_system& system,
+                                           const local_actors& share)
+  : next_(next), plan_(plan), system_(system), is_local_(plan.nodes.size()),
+    local_node_count_(share.nodes.size()),
+    // A duplicated message would be tracked only once.
+    enabled_(plan.membership == nullptr && !duplicates(plan)) {
+  for (auto id : share.nodes)
+    is_local_[static_cast<size_t>(id)] = true;
+  for (const auto& x : plan.nodes)
+    for (auto to : x.out_neighbors)
+      if (is_local_node(to) && !is_local_node(x.id))
+        remote_in_edges_.emplace_back(x.id, to);
+  if (share.observer == nullptr)
+    return;
+  for (auto log : {&coordinator_log_, &evaluator_log_}) {
+    log->emplace(*share.observer);
+    if (!enabled_)
+      (*log)->stop();
+  }
+}
+
+void distributed_snapshot::install_hooks(coordinator_config& x) {
+  x.observer = &*coordinator_log_;
+  x.keep = [this](coordinator_state& state) {
+    // Snapshots use the virtual clock's time base.
+    auto started = std::exchange(state.started, virtual_start);
+    save_head_actor("coordinator", state, *coordinator_log_);
+    state.started = started;
+  };
+}
+
+void distributed_snapshot::install_hooks(evaluator_config& x) {
+  x.observer = &*evaluator_log_;
+  x.keep = [this](evaluator_state& state) {
+    save_head_actor("evaluator", state, *evaluator_log_);
+  };
+}
+
+event_ticket distributed_snapshot::begin(const event_begin& x) {
+  event_ticket result;
+  {
+    std::lock_guard lock{mutex_};
+    result = next_.begin(x);
+    if (!enabled_)
+      return result;
+    auto before = result.sequence - 1;
+    if (x.origin.states > states_)
+      open(x.origin.states, before);
+    else if (!state_ && !submitting_ && next_.wants_run_snapshot())
+      open(states_ + 1, before);
+    position_ = result.sequence;
+    time_ = result.time;
+    result.states = states_;
+    in_flight_.erase(in_flight_key_of(x.node, x.origin));
+    if (!state_ || x.origin.stamp.source == no_node
+        || is_local_node(x.origin.stamp.source))
+      return result;
+    record_remote_message(x);
+    if (!is_complete())
+      return result;
+  }
+  finish();
+  return result;
+}
+
+void distributed_snapshot::record_remote_message(const event_begin& x) {
+  auto from = x.origin.stamp.source;
+  if (x.origin.states >= state_->number)
+    state_->edges.erase({from, x.node});
+  else
+    state_->in_flight_messages[in_flight_key_of(x.node, x.origin)]
+      = {{x.content, x.origin}, {}};
+}
+
+void distributed_snapshot::open(int64_t number, int64_t position) {
+  prune_dropped_messages();
+  states_ = number;
+  // Keep the observations of an abandoned snapshot, because they are not
+  // emitted again.
+  auto observed = state_ ? std::move(state_->observed)
+                         : decltype(partial_snapshot::observed){};
+  auto& x = state_.emplace(partial_snapshot{});
+  x.observed = std::move(observed);
+  x.number = number;
+  x.position = position;
+  x.time = time_;
+  x.in_flight_messages = in_flight_;
+  x.edges = {remote_in_edges_.begin(), remote_in_edges_.end()};
+  x.nodes.resize(plan_.nodes.size());
+  x.nodes_missing = local_node_count_;
+}
+
+void distributed_snapshot::prune_dropped_messages() {
+  std::erase_if(in_flight_,
+                [](const auto& entry) { return is_lost(entry.second); });
+  prune_threshold_ = std::max<size_t>(1024, 2 * in_flight_.size());
+}
+
+bool distributed_snapshot::take(node_id to, const observed_message& x,
+                                std::chrono::nanoseconds delay) {
+  if (next_.take(to, x, delay))
+    return true;
+  std::lock_guard lock{mutex_};
+  if (!enabled_ || !is_local_node(to))
+    return false;
+  auto key = in_flight_key_of(to, x.origin);
+  // Events that started before the cut may still be sending.
+  if (state_ && x.origin.cause <= state_->position)
+    state_->in_flight_messages[key] = {x, delay};
+  in_flight_[key] = {x, delay};
+  if (in_flight_.size() > prune_threshold_)
+    prune_dropped_messages();
+  return false;
+}
+
+void distributed_snapshot::save_node(node_id node, std::string state,
+                                     bool computes) {
+  if (state.empty()) {
+    abandon_snapshots();
+    return;
+  }
+  {
+    std::lock_guard lock{mutex_};
+    if (!state_)
+      return;
+    auto& own = state_->nodes[static_cast<size_t>(node)];
+    if (own.empty())
+      --state_->nodes_missing;
+    own = std::move(state);
+    if (computes)
+      state_->computing.push_back(node);
+  }
+  finish();
+}
+
+bool distributed_snapshot::end_node(node_id node) {
+  {
+    std::lock_guard lock{mutex_};
+    close_edges([&](const auto& edge) { return edge.second == node; });
+  }
+  finish();
+  return enabled_ && local_node_count_ < plan_.nodes.size();
+}
+
+template <class Predicate>
+void distributed_snapshot::close_edges(Predicate which) {
+  std::erase_if(remote_in_edges_, which);
+  if (state_)
+    std::erase_if(state_->edges, which);
+}
+
+void distributed_snapshot::end_edge(node_id from, node_id to) {
+  {
+    std::lock_guard lock{mutex_};
+    close_edges([&](const auto& edge) { return edge == std::pair{from, to}; });
+  }
+  finish();
+}
+
+void distributed_snapshot::save_finished_node(node_id node, int64_t number,
+                                              std::string state) {
+  if (state.empty()) {
+    abandon_snapshots();
+    return;
+  }
+  {
+    std::lock_guard lock{mutex_};
+    if (enabled_ && number > states_)
+      open(number, position_);
+    if (!state_ || !state_->nodes[static_cast<size_t>(node)].empty())
+      return;
+    state_->nodes[static_cast<size_t>(node)] = std::move(state);
+    state_->ended.insert(node);
+    --state_->nodes_missing;
+  }
+  finish();
+}
+
+template <class Head>
+void distributed_snapshot::save_head_actor(const char* name, Head& x,
+                                           observation_log& told) {
+  if (!enabled_) {
+    told.stop();
+    return;
+  }
+  try {
+    state_writer own;
+    own.enter(name);
+    if constexpr (std::is_same_v<Head, evaluator_state>)
+      x.visit_state(own, system_);
+    else
+      x.visit_state(own);
+    own.leave();
+    state_writer log;
+    told.visit_state(log, system_);
+    auto observed = to_safetensors(log.contents());
+    std::lock_guard lock{mutex_};
+    auto number = x.gate.number();
+    // A process without nodes first learns of a snapshot here.
+    if (local_node_count_ == 0 && number > states_)
+      open(number, 0);
+    if (!state_ || state_->number != number)
+      return;
+    state_->heads.push_back(own.contents());
+    state_->observed.push_back(std::move(observed));
+  } catch (const std::exception&) {
+    abandon_snapshots();
+    return;
+  }
+  told.clear();
+  finish();
+}
+
+bool distributed_snapshot::is_complete() const {
+  return state_ && state_->nodes_missing == 0 && state_->edges.empty()
+         && state_->heads.size() == (coordinator_log_ ? 2 : 0);
+}
+
+void distributed_snapshot::finish() {
+  std::optional<partial_snapshot> whole;
+  {
+    std::lock_guard lock{mutex_};
+    if (!is_complete())
+      return;
+    whole = std::exchange(state_, std::nullopt);
+    submitting_ = true;
+  }
+  try {
+    next_.keep(assemble_snapshot(std::move(*whole)));
+  } catch (const std::exception&) {
+    abandon_snapshots(); // unregistered timer message type
+  }
+  std::lock_guard lock{mutex_};
+  submitting_ = false;
+}
+
+run_snapshot distributed_snapshot::assemble_snapshot(partial_snapshot x) {
+  auto on_clock = [](int64_t time) {
+    return virtual_start + std::chrono::nanoseconds{time};
+  };
+  auto now = on_clock(x.time);
+  std::vector<due_delivery> due;
+  for (auto& [key, thing] : x.in_flight_messages) {
+    auto time = std::get<in_flight_kind>(key) == in_flight_kind::timer
+                  ? on_clock(thing.msg.origin.sent) + thing.delay
+                  : now;
+    due.push_back({std::max(time, now),
+                   std::get<0>(key),
+                   due_delivery::kind::message,
+                   std::move(thing.msg),
+                   {}});
+  }
+  for (auto id : x.computing)
+    due.push_back({now, id, due_delivery::kind::computation, {}, {}});
+  for (const auto& own : plan_.nodes)
+    if (own.crash_at && is_local_node(own.id) && !x.ended.contains(own.id))
+      due.push_back({std::max(virtual_start + *own.crash_at, now),
+                     own.id,
+                     due_delivery::kind::crash,
+                     {},
+                     *own.crash_at});
+  state_writer run;
+  visit_value(run, "now", now);
+  visit_due(run, system_, due);
+  // Link state is not saved, so links resample their delays.
+  run.enter("links");
+  for (const auto& own : plan_.nodes) {
+    if (!is_local_node(own.id))
+      continue;
+    run.enter(fmt::format("of {}", own.id));
+    for (auto to : own.out_neighbors) {
+      run.enter(fmt::format("to {}", to));
+      bool injected = false;
+      visit_value(run, "injected", injected);
+      run.leave();
+    }
+    run.leave();
+  }
+  run.leave();
+  auto contents = run.contents();
+  for (auto& head : x.heads)
+    append(contents, std::move(head));
+  run_snapshot result;
+  result.position = x.position;
+  // Only shards of a multi-process snapshot are numbered.
+  if (!coordinator_log_ || local_node_count_ == 0)
+    result.number = x.number;
+  result.run = to_safetensors(contents);
+  result.nodes = std::move(x.nodes);
+  result.observed = std::move(x.observed);
+  return result;
+}
+
+void distributed_snapshot::abandon_snapshots() {
+  enabled_ = false;
+  std::lock_guard lock{mutex_};
+  state_.reset();
+  in_flight_.clear();
+}
+
+} // namespace caps

@@ -1,0 +1,272 @@
+#include "runtime/engine/key_checks.hpp"
+
+#include "runtime/engine/plan.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace caps {
+
+namespace {
+
+/// Rejects non-default keys under `key`, unless the protocol was selected with
+/// higher precedence.
+void refuse(const scenario& x, const std::string& key,
+            const source_map& places) {
+  for (const auto& name : places.changed_in(key)) {
+    if (places.overrides_key("protocol.name", name))
+      continue;
+    throw input_error(fmt::format("{}: {}: is not used by {}; remove this key",
+                                  places.where(name), name, x.protocol.name()));
+  }
+}
+
+/// A default value counts as explicit only on the command line, because the
+/// resolved scenario files that runs write list every key.
+bool set_on_command_line(const source_map& places, const std::string& key) {
+  return places.knows(key) && places.where(key).starts_with("--set");
+}
+
+} // namespace
+
+void reject_overridden_keys(const loaded_scenario& loaded) {
+  const auto& x = loaded.content;
+  const auto& places = loaded.places;
+  auto reject = [&](const std::string& key, std::string_view reason) {
+    if (places.changes(key) || set_on_command_line(places, key))
+      throw input_error(
+        fmt::format("{}: {}: {}", places.where(key), key, reason));
+  };
+  for (size_t i = 0; i < x.faults.size(); ++i) {
+    const auto& entry = x.faults[i];
+    auto key = fmt::format("fault[{}].node", i);
+    if (!entry.nodes.empty() || !entry.link.empty() || entry.kind == "heal")
+      reject(
+        key,
+        "cannot be combined with nodes, link or kind = \"heal\"; remove it");
+    if (!entry.rate.empty())
+      reject(key,
+             fmt::format("cannot be combined with rate; write nodes = [{}]",
+                         entry.node));
+  }
+  if (!x.views && x.has_views())
+    reject("membership.views",
+           "cannot be false: a [[fault]] or membership.standby requires views");
+}
+
+void reset_unused_keys(scenario& x, const used_settings& used,
+                       const source_map& places) {
+  if (!used.topology) {
+    for (const auto& key : places.changed_in("topology"))
+      if (key != "topology.mixing" && key != "topology.lazy")
+        refuse(x, key, places);
+    x.topology.reset();
+  }
+  if (!used.mixing) {
+    refuse(x, "topology.mixing", places);
+    refuse(x, "topology.lazy", places);
+    x.mixing = "metropolis_hastings";
+    x.lazy = false;
+    for (size_t i = 0; i < x.link_overrides.size(); ++i) {
+      refuse(x, fmt::format("edge[{}].weight", i), places);
+      x.link_overrides[i].weight = -1;
+    }
+  }
+  if (!used.optimizer) {
+    refuse(x, "optimizer", places);
+    refuse(x, "schedule", places);
+    x.optimizer.reset();
+    x.schedule.reset();
+  }
+  if (!used.communication) {
+    for (const auto& key : places.changed_in("communication"))
+      if (!key.starts_with("communication.timeout")
+          && key != "communication.max_missed" && key != "communication.mode")
+        refuse(x, key, places);
+    x.communication.reset();
+  }
+  if (x.protocol.factory()->servers().servers > 0) {
+    refuse(x, "communication.mode", places);
+    x.mode = "auto";
+  }
+  if (!used.same_start) {
+    refuse(x, "training.same_start", places);
+    x.same_start = true;
+  }
+  if (!used.buffers) {
+    refuse(x, "training.buffers", places);
+    x.buffers = "averaged";
+  }
+  if (!used.consensus) {
+    refuse(x, "evaluation.rounds", places);
+    refuse(x, "evaluation.mean_model", places);
+    x.rounds_every = 0;
+    x.evaluation_mean_model = true;
+  }
+}
+
+void throw_duplicate_entry(std::string_view table, const std::string& what,
+                           size_t first, size_t second,
+                           const source_map& places) {
+  auto place
+    = [&](size_t i) { return places.where(fmt::format("{}[{}]", table, i)); };
+  throw input_error(
+    fmt::format("{}: {}: duplicate [[{}]] for {}; the first is at {}",
+                place(second), table, table, what, place(first)));
+}
+
+int64_t schedule_units(const run_plan& plan) {
+  const auto& e = *plan.environment;
+  auto steps = e.steps_per_epoch;
+  if (!e.protocol->servers().workers_update)
+    for (const auto& node : plan.nodes)
+      steps = std::max(steps, node.updates_per_epoch);
+  switch (e.rates->unit()) {
+    case schedule_unit::epoch:
+      return e.epochs;
+    case schedule_unit::round:
+      return std::max<int64_t>(1, steps * e.epochs
+                                    / e.communication.schedule->round());
+    case schedule_unit::step:
+      break;
+  }
+  return steps * e.epochs;
+}
+
+namespace {
+
+void warn_unreached_milestones(const run_plan& plan, source_map& places) {
+  auto units = schedule_units(plan);
+  auto unit = plan.environment->rates->unit();
+  auto name = unit == schedule_unit::epoch   ? "epoch"
+              : unit == schedule_unit::round ? "round"
+                                             : "step";
+  for (const auto& x : plan.environment->rates->goals())
+    if (x.position > units)
+      places.warn(
+        "schedule." + x.option,
+        fmt::format("is never completed: it needs {} {}s, but the run has {}",
+                    x.position, name, units));
+}
+
+/// Warns of values that the run limits or rounds.
+void find_clamped_keys(const run_plan& plan, int64_t largest_shard,
+                       source_map& places) {
+  const auto& x = plan.content;
+  auto warn = [&](const std::string& key, bool clamped,
+                  const std::string& text) {
+    if (clamped && (places.changes(key) || set_on_command_line(places, key)))
+      places.warn(key, text);
+  };
+  auto samples = x.train_length > 0 ? std::min(x.train_length, largest_shard)
+                                    : largest_shard;
+  warn("training.batch", x.batch > samples,
+       fmt::format("is reduced: no node has more than {} samples", samples));
+  warn("checkpoint.every", x.checkpoint_every > x.epochs,
+       fmt::format("is never reached: training.epochs is {}", x.epochs));
+  warn("checkpoint.every", x.checkpoint_every % x.evaluation_every != 0,
+       fmt::format("checkpoints are delayed until the next evaluation; use a "
+                   "multiple of evaluation.every ({})",
+                   x.evaluation_every));
+  auto classes = plan.data.train->shape().classes;
+  warn(
+    "evaluation.top", classes > 0 && x.evaluation_top >= classes,
+    fmt::format("every prediction counts as correct: the data has {} classes",
+                classes));
+  auto min_workers = x.protocol.factory()->servers().min_workers;
+  warn("membership.min_nodes", x.min_nodes < min_workers,
+       fmt::format("is raised to protocol.min_workers ({})", min_workers));
+}
+
+/// Warns of unused keys that the command line sets to their default value.
+/// `reset_unused_keys` accepts these, since they can reset a file's value.
+void find_unused_defaults(const run_plan& plan, source_map& places) {
+  const auto& chosen = plan.content.protocol;
+  auto used = chosen.factory()->uses(plan.environment->communication);
+  auto warn = [&](const std::string& key, bool is_used) {
+    if (!is_used && set_on_command_line(places, key))
+      places.warn(key, fmt::format("is not used by {}", chosen.name()));
+  };
+  warn("topology.kind", used.topology);
+  warn("topology.mixing", used.mixing);
+  warn("optimizer.name", used.optimizer);
+  warn("optimizer.lr", used.optimizer);
+  warn("training.buffers", used.buffers);
+}
+
+} // namespace
+
+std::vector<std::string> find_ineffective_keys(const run_plan& plan,
+                                               source_map places) {
+  const auto& x = plan.content;
+  auto idle = [&](const std::string& key, bool is_idle, std::string_view why) {
+    if (is_idle)
+      for (const auto& name : places.changed_in(key))
+        places.warn(name, fmt::format("has no effect: {}", why));
+  };
+  auto peers = plan.environment->servers.empty();
+  auto never_waits = peers && x.mode == "overlap";
+  idle("communication.max_missed", never_waits,
+       "nobody waits with mode = \"overlap\"");
+  idle("communication.dual_relaxation",
+       !never_waits
+         || !x.protocol.factory()->uses(plan.environment->communication).duals,
+       "only ADMM and PDMM with mode = \"overlap\" relax duals");
+  int64_t largest = 0;
+  for (const auto& shard : plan.shard_of_node)
+    largest = std::max(largest, static_cast<int64_t>(shard.size()));
+  idle("data.train_length", x.train_length >= largest,
+       fmt::format("the largest shard has {} samples", largest));
+  auto weights
+    = shard_weights(*plan.environment, plan.environment->shard_sizes);
+  idle("protocol.weighting",
+       !peers && !plan.environment->shared
+         && std::ranges::min(weights) == std::ranges::max(weights),
+       "all shards already have the same weight");
+  idle("data.path", !x.data.factory()->reads_files(),
+       "the dataset is synthetic");
+  if (plan.data.test)
+    idle("evaluation.test_length", x.test_length >= plan.data.test->size(),
+         fmt::format("there are {} test samples", plan.data.test->size()));
+  auto has_start = plan.environment->start_weights.defined();
+  for (auto key : {"model.initialization", "training.same_start"})
+    idle(key, has_start, "the initial weights are loaded from a file");
+  idle("evaluation.top", plan.data.train->shape().classes == 0,
+       "the data has no classes");
+  idle("training.drop_last", x.batch <= 1, "every batch is complete");
+  idle("training.buffers", plan.model->layout().buffer_numel() == 0,
+       "the model has no buffers");
+  auto level = fmt::format("level is \"{}\"", x.recording);
+  idle("membership.standby", x.clock == "virtual",
+       "the virtual clock runs in a single process");
+  idle("recording.budget", x.recording == "off", level);
+  for (auto key : {"recording.snapshot_every", "recording.snapshot_steps",
+                   "recording.snapshots_per_epoch"})
+    idle(key, x.recording == "off" || x.recording == "metrics", level);
+  for (std::string key : {"step_time", "step_time_std"}) {
+    auto real = x.clock == "real";
+    auto why = "the real clock uses the actual compute time";
+    idle("compute." + key, real, why);
+    for (size_t i = 0; i < x.node_overrides.size(); ++i)
+      idle(fmt::format("node[{}].{}", i, key), real, why);
+  }
+  for (size_t i = 0; i < x.link_overrides.size(); ++i)
+    idle(fmt::format("edge[{}].both_ways", i), plan.topology.directed,
+         "the topology is directed");
+  if (x.link.drop > 0 && !x.protocol.factory()->tolerates_drops())
+    places.warn("link.drop",
+                x.protocol.name() + " does not tolerate dropped messages");
+  warn_unreached_milestones(plan, places);
+  auto round = x.protocol.factory()->local_steps();
+  auto steps = plan.environment->steps_per_epoch * plan.environment->epochs;
+  if (peers && round > steps)
+    places.warn(
+      "protocol.local_steps",
+      fmt::format("exceeds the run's {} steps, so nodes never average", steps));
+  find_clamped_keys(plan, largest, places);
+  find_unused_defaults(plan, places);
+  return places.warnings();
+}
+
+} // namespace caps

@@ -1,0 +1,39 @@
+#pragma once
+
+#include "actors/node/protocol.hpp"
+#include "runtime/scenario/reader.hpp"
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace caps {
+
+struct run_plan;
+
+/// Handles non-default keys that the protocol does not use. They are reset if
+/// the protocol was selected with higher precedence than the file that sets
+/// them.
+/// @throws input_error for any other such key
+void reset_unused_keys(scenario& x, const used_settings& used,
+                       const source_map& places);
+
+/// Throws `input_error` because entries `first` and `second` of [[table]]
+/// configure the same node or edge, `what`.
+[[noreturn]] void throw_duplicate_entry(std::string_view table,
+                                        const std::string& what, size_t first,
+                                        size_t second,
+                                        const source_map& places);
+
+/// Length of the run in learning rate schedule units; at least 1.
+int64_t schedule_units(const run_plan& plan);
+
+/// Returns a warning for each non-default key that has no effect.
+std::vector<std::string> find_ineffective_keys(const run_plan& plan,
+                                               source_map places);
+
+/// Throws `input_error` for an explicit key that other keys would override.
+/// Applies to new runs only, so that existing recordings still load.
+void reject_overridden_keys(const loaded_scenario& loaded);
+
+} // namespace caps

@@ -1,0 +1,255 @@
+#include "runtime/engine/membership_plan.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+fault_kind kind_of(std::string_view text) {
+  using enum fault_kind;
+  constexpr std::array all{crash, restart, pause, leave, join, partition, heal};
+  return *std::ranges::find(all, text,
+                            [](fault_kind x) { return to_string(x); });
+}
+
+/// Parses a rate such as "2 per 30s" into the mean time between faults.
+std::chrono::nanoseconds parse_fault_interval(const std::string& rate) {
+  double count = 0;
+  auto end = rate.data() + rate.size();
+  auto [rest, problem] = std::from_chars(rate.data(), end, count);
+  std::string_view left{rest, static_cast<size_t>(end - rest)};
+  constexpr std::string_view word = " per ";
+  if (problem != std::errc{} || !left.starts_with(word) || !(count > 0))
+    throw input_error(fmt::format(
+      "\"{}\" is not a valid rate; expected a form like \"1 per 30s\"", rate));
+  auto time = parse_duration(left.substr(word.size()));
+  auto gap = std::chrono::duration<double, std::nano>{time} / count;
+  // Higher rates would starve all other events.
+  if (gap < std::chrono::microseconds{1})
+    throw input_error(fmt::format(
+      "\"{}\" exceeds the maximum rate of 1 per microsecond", rate));
+  return std::chrono::duration_cast<std::chrono::nanoseconds>(gap);
+}
+
+class fault_reader {
+public:
+  fault_reader(const run_plan& plan, const source_map& places)
+    : plan_(plan), places_(places) {}
+
+  std::vector<fault> read() {
+    std::vector<fault> result;
+    for (number_ = 0; number_ < plan_.content.faults.size(); ++number_)
+      result.push_back(read_one());
+    return result;
+  }
+
+private:
+  template <class F>
+  auto at_key(const char* key, F f) {
+    return places_.locate(fmt::format("fault[{}].{}", number_, key), f);
+  }
+
+  node_id checked(int64_t node, const char* key) {
+    if (node >= static_cast<int64_t>(plan_.nodes.size()))
+      throw input_error(
+        fmt::format("fault.{}: there is no node {}, nodes are 0 "
+                    "to {}",
+                    key, node, plan_.nodes.size() - 1));
+    return static_cast<node_id>(node);
+  }
+
+  fault read_one() {
+    const auto& x = plan_.content.faults[number_];
+    fault result;
+    result.kind = kind_of(x.kind);
+    result.at = x.at;
+    at_key("nodes", [&] {
+      for (auto node : x.nodes)
+        result.nodes.push_back(checked(node, "nodes"));
+    });
+    read_edge(x, result);
+    if (result.nodes.empty() && !result.edge && x.rate.empty()
+        && result.kind != fault_kind::heal)
+      at_key("node", [&] { result.nodes = {checked(x.node, "node")}; });
+    if (x.lasts.count() > 0)
+      result.lasts = x.lasts;
+    else if (result.kind == fault_kind::restart
+             || result.kind == fault_kind::pause)
+      at_key("kind", [&] {
+        throw input_error(
+          fmt::format("fault: a {} requires a duration; set \"for\"", x.kind));
+      });
+    if (!x.rate.empty())
+      at_key("rate", [&] { result.gap = parse_fault_interval(x.rate); });
+    // Random faults without a node list apply to all training nodes.
+    if (result.gap && result.nodes.empty())
+      for (int64_t node = 0; node < plan_.content.nodes; ++node)
+        result.nodes.push_back(static_cast<node_id>(node));
+    return result;
+  }
+
+  void read_edge(const node_fault& x, fault& result) {
+    if (x.link.empty())
+      return;
+    at_key("link", [&] {
+      if (x.link.size() != 2)
+        throw input_error(fmt::format(
+          "fault.link: expected two node ids, got {}", x.link.size()));
+      result.edge = {checked(x.link[0], "link"), checked(x.link[1], "link")};
+      if (!x.nodes.empty())
+        throw input_error(
+          "fault.link: set either nodes or link for a partition, not both");
+    });
+  }
+
+  const run_plan& plan_;
+  const source_map& places_;
+  size_t number_ = 0;
+};
+
+/// Schedules crashes under static membership.
+void set_crashes(const std::vector<fault>& faults,
+                 std::vector<node_config>& nodes) {
+  for (const auto& x : faults)
+    for (auto id : x.nodes) {
+      auto& crash = nodes[static_cast<size_t>(id)].crash_at;
+      crash = crash ? std::min(*crash, x.at) : x.at;
+    }
+}
+
+/// Each view recomputes the mixing matrix, which would discard per-edge
+/// weights.
+void reject_static_weights(const scenario& x, const source_map& places) {
+  for (size_t i = 0; i < x.link_overrides.size(); ++i)
+    places.locate(fmt::format("edge[{}].weight", i), [&] {
+      if (x.link_overrides[i].weight >= 0)
+        throw input_error(
+          "edge.weight: is not supported with elastic membership, which "
+          "recomputes weights from topology.mixing");
+    });
+  if (x.mixing == "fastest")
+    places.locate("topology.mixing", [] {
+      throw input_error(
+        "elastic membership requires metropolis_hastings or uniform mixing");
+    });
+}
+
+/// Removes the edges of nodes that join later.
+void exclude_late_joiners(const membership_rules& rules,
+                          std::vector<node_config>& nodes) {
+  if (rules.absent.empty())
+    return;
+  std::set<node_id> live_nodes;
+  for (const auto& x : nodes)
+    if (!rules.absent.contains(x.id))
+      live_nodes.insert(x.id);
+  auto edges = edges_among(rules.graph, live_nodes,
+                           [](node_id, node_id) { return false; });
+  for (size_t i = 0; i < nodes.size(); ++i) {
+    auto& own = nodes[i];
+    own.absent = rules.absent.contains(own.id);
+    own.in_neighbors.clear();
+    for (const auto& x : edges[i].in)
+      own.in_neighbors.push_back({x.id, x.weight});
+    own.out_neighbors = edges[i].out;
+    own.self_weight = edges[i].self_weight;
+  }
+}
+
+void reject_joining_servers(const run_plan& plan,
+                            const std::vector<fault>& faults,
+                            const source_map& places) {
+  for (size_t i = 0; i < faults.size(); ++i)
+    for (auto id : faults[i].nodes)
+      if (faults[i].kind == fault_kind::join && id >= plan.content.nodes)
+        places.locate(fmt::format("fault[{}].node", i), [&] {
+          throw input_error(fmt::format(
+            "fault: node {} is a parameter server and cannot join late", id));
+        });
+}
+
+/// Collects each node's samples for redistribution when nodes leave.
+std::shared_ptr<const resharding_data>
+make_resharding_data(const run_plan& plan) {
+  const auto& environment = *plan.environment;
+  auto result = std::make_shared<resharding_data>();
+  for (const auto& node : plan.nodes) {
+    if (!node.absent)
+      result->live_nodes.push_back(node.id);
+    if (node.role != node_role::parameter_server) {
+      sampler walk{node.shard, environment.sampling,
+                   shuffle_stream(environment.seed, node.id)};
+      result->samples.emplace_back(walk.samples().begin(),
+                                   walk.samples().end());
+    }
+  }
+  return result;
+}
+
+} // namespace
+
+void plan_membership(run_plan& plan, const source_map& places) {
+  const auto& x = plan.content;
+  auto faults = fault_reader{plan, places}.read();
+  if (!x.has_views()) {
+    set_crashes(faults, plan.nodes);
+    return;
+  }
+  reject_static_weights(x, places);
+  reject_joining_servers(plan, faults, places);
+  auto rules = std::make_shared<membership_rules>();
+  auto peers = plan.environment->servers.empty();
+  auto uses_all_edges
+    = plan.environment->communication.schedule->uses_all_edges();
+  rules->graph = {plan.topology.out,
+                  plan.topology.in(),
+                  plan.topology.directed,
+                  x.mixing == "uniform",
+                  x.lazy,
+                  x.heals && peers && uses_all_edges};
+  for (const auto& y : faults)
+    if (y.kind == fault_kind::join)
+      rules->absent.insert(y.nodes.begin(), y.nodes.end());
+  places.locate("membership.min_nodes", [&] {
+    if (x.min_nodes > x.nodes - static_cast<int64_t>(rules->absent.size()))
+      throw input_error(fmt::format(
+        "membership.min_nodes: exceeds the {} nodes that the run starts with",
+        x.nodes - static_cast<int64_t>(rules->absent.size())));
+  });
+  rules->faults = std::move(faults);
+  rules->adaptive = x.failure_timeout == "adaptive";
+  if (!rules->adaptive)
+    places.locate("membership.deadline",
+                  [&] { rules->deadline = parse_duration(x.failure_timeout); });
+  rules->min_nodes
+    = std::max(x.min_nodes, x.protocol.factory()->servers().min_workers);
+  rules->standby = x.standby;
+  places.locate("membership.standby", [&] {
+    if (x.standby && !x.faults.empty())
+      throw input_error(
+        "membership.standby: cannot be combined with [[fault]], because fault "
+        "state is not replicated; remove one of them");
+  });
+  rules->restore_own_state = x.state_from == "file";
+  places.locate("membership.state_from", [&] {
+    if (rules->restore_own_state && !peers)
+      throw input_error(
+        "membership.state_from: is not supported with parameter servers, "
+        "because workers pull their parameters");
+  });
+  if (rules->restore_own_state)
+    plan.environment->states = std::make_shared<memory_state_store>();
+  exclude_late_joiners(*rules, plan.nodes);
+  plan.environment->has_views = true;
+  if (x.departed_data == "share")
+    plan.environment->shared = make_resharding_data(plan);
+  plan.membership = std::move(rules);
+}
+
+} // namespace caps

@@ -1,0 +1,460 @@
+#include "runtime/engine/plan.hpp"
+
+#include "actors/node/initial_weights.hpp"
+#include "models/consensus/fastest_mixing.hpp"
+#include "models/kernels/device/device.hpp"
+#include "models/training/finite.hpp"
+#include "runtime/engine/communication_setup.hpp"
+#include "runtime/engine/data_metadata.hpp"
+#include "runtime/engine/devices.hpp"
+#include "runtime/engine/key_checks.hpp"
+#include "runtime/engine/membership_plan.hpp"
+#include "runtime/engine/start_weights.hpp"
+#include "runtime/os/cpu_kernels.hpp"
+#include "runtime/os/setup_phase.hpp"
+
+#include <ATen/CPUGeneratorImpl.h>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <exception>
+#include <map>
+#include <tuple>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+/// Shards the parameters across the servers; sizes differ by at most one.
+std::vector<server_shard> shard_parameters(int64_t workers, int64_t servers,
+                                           int64_t numel,
+                                           const source_map& places) {
+  return places.locate("protocol.servers", [&] {
+    if (servers > numel)
+      throw input_error(fmt::format(
+        "protocol.servers: cannot shard {1} parameters across {0} servers",
+        servers, numel));
+    std::vector<server_shard> result;
+    for (int64_t i = 0; i < servers; ++i) {
+      auto first = numel * i / servers;
+      result.push_back({static_cast<node_id>(workers + i),
+                        {first, numel * (i + 1) / servers - first}});
+    }
+    return result;
+  });
+}
+
+/// Applies per-edge weight overrides to the mixing matrix.
+void apply_edge_weights(const scenario& x, const graph& topology,
+                        const source_map& places, mixing_matrix& mixing) {
+  auto nodes = topology.nodes();
+  for (size_t i = 0; i < x.link_overrides.size(); ++i) {
+    const auto& edge = x.link_overrides[i];
+    if (edge.weight < 0)
+      continue;
+    places.locate(fmt::format("edge[{}].weight", i), [&] {
+      if (edge.from >= nodes || edge.to >= nodes)
+        throw input_error(
+          fmt::format("edge: node ids must be from 0 to {}", nodes - 1));
+      auto from = static_cast<size_t>(edge.from);
+      auto to = static_cast<size_t>(edge.to);
+      set_weight(mixing, to, from, edge.weight);
+      if (edge.both_ways && !topology.directed)
+        set_weight(mixing, from, to, edge.weight);
+    });
+  }
+  check_weights(mixing);
+}
+
+/// `used`: whether the protocol averages with these weights.
+mixing_matrix make_mixing(const scenario& x, const graph& topology, bool used,
+                          const source_map& places) {
+  return places.locate("topology.mixing", [&] {
+    if (topology.directed && used && x.mixing != "uniform")
+      throw input_error(fmt::format("{} weights need an undirected graph; set "
+                                    "topology.mixing = \"uniform\"",
+                                    x.mixing));
+    auto result = x.mixing == "uniform" || topology.directed
+                    ? uniform_mixing(topology.in())
+                  : x.mixing == "fastest"
+                    ? fastest_mixing(topology.in())
+                    : metropolis_hastings_mixing(topology.in());
+    apply_edge_weights(x, topology, places, result);
+    return x.lazy ? lazy_mixing(std::move(result)) : result;
+  });
+}
+
+mixing_report analyze_mixing(const mixing_matrix& mixing) {
+  mixing_report result;
+  try {
+    check_doubly_stochastic(mixing);
+  } catch (const input_error& e) {
+    result.not_doubly_stochastic = e.what();
+  }
+  try {
+    result.spectral_gap = spectral_gap(mixing);
+  } catch (const input_error&) {
+    // The gap is undefined for directed weights that are not doubly stochastic,
+    // and too expensive for very large graphs.
+  }
+  return result;
+}
+
+shards partition_samples(const scenario& x, const dataset& train,
+                         std::span<const int64_t> samples,
+                         const source_map& places) {
+  auto key = places.knows("partition") ? "partition" : "nodes.count";
+  return places.locate(key, [&] {
+    random_stream stream{static_cast<uint64_t>(x.seed), no_node, "partition"};
+    return x.partition.factory()->make({train, samples, x.nodes}, stream);
+  });
+}
+
+/// Steps of one epoch over the largest shard.
+int64_t steps_per_epoch(const shards& all, const sampler_options& sampling) {
+  int64_t result = 0;
+  for (const auto& shard : all)
+    result = std::max(
+      result, sampler{shard, sampling, random_stream{0}}.steps_per_epoch());
+  return result;
+}
+
+/// Validates a compute model and loads its trace.
+compute_model make_compute(compute_model x, const std::string& key,
+                           const source_map& places) {
+  places.locate(key, [&] { x.check(); });
+  places.locate(key + ".trace", [&] { x.read_trace(); });
+  return x;
+}
+
+std::vector<compute_model> compute_models(const scenario& x,
+                                          const source_map& places) {
+  std::vector<compute_model> result(static_cast<size_t>(x.nodes),
+                                    make_compute(x.compute, "compute", places));
+  std::map<int64_t, size_t> first;
+  for (size_t i = 0; i < x.node_overrides.size(); ++i) {
+    const auto& override = x.node_overrides[i];
+    if (auto [known, is_new] = first.emplace(override.id, i); !is_new)
+      throw_duplicate_entry("node", fmt::format("node {}", override.id),
+                            known->second, i, places);
+    places.locate(fmt::format("node[{}].id", i), [&] {
+      if (override.id >= x.nodes)
+        throw input_error(fmt::format("node.id: there is no node {}, nodes are "
+                                      "0 to {}",
+                                      override.id, x.nodes - 1));
+    });
+    result[static_cast<size_t>(override.id)]
+      = make_compute(override.compute, fmt::format("node[{}]", i), places);
+  }
+  // Stagger the start offsets of nodes that share a trace.
+  for (size_t i = 0; i < result.size(); ++i)
+    if (result[i].trace_times && result[i].trace == x.compute.trace)
+      result[i].trace_start = i * result[i].trace_times->size() / result.size();
+  return result;
+}
+
+/// Validates a link model and loads its trace.
+link_model make_link(link_model link, const std::string& key,
+                     const source_map& places) {
+  places.locate(key, [&] { link.check(); });
+  places.locate(key + ".trace", [&] { link.read_trace(); });
+  return link;
+}
+
+void override_links(const scenario& x, const graph& topology,
+                    const source_map& places, std::vector<node_config>& nodes) {
+  std::map<std::pair<int64_t, int64_t>, size_t> first;
+  size_t now = 0;
+  auto set = [&](int64_t from, int64_t to, const link_model& link) {
+    if (from >= topology.nodes() || to >= topology.nodes()
+        || !std::ranges::binary_search(topology.out[static_cast<size_t>(from)],
+                                       to))
+      throw input_error(
+        places.where(fmt::format("edge[{}]", now)) + ": "
+        + fmt::format("edge: node {} does not send to node {}", from, to));
+    if (auto [known, is_new] = first.emplace(std::pair{from, to}, now); !is_new)
+      throw_duplicate_entry(
+        "edge", fmt::format("the edge from node {} to node {}", from, to),
+        known->second, now, places);
+    nodes[static_cast<size_t>(from)].links[static_cast<node_id>(to)] = link;
+  };
+  for (size_t i = 0; i < x.link_overrides.size(); ++i) {
+    const auto& edge = x.link_overrides[i];
+    auto key = fmt::format("edge[{}]", i);
+    now = i;
+    auto link = make_link(edge.link, key, places);
+    set(edge.from, edge.to, link);
+    if (edge.both_ways && !topology.directed && edge.from != edge.to)
+      set(edge.to, edge.from, link);
+  }
+}
+
+/// Staggers the start offsets of edges that share a trace.
+void stagger_link_traces(const link_model& common,
+                         std::vector<node_config>& nodes) {
+  if (!common.trace_latencies)
+    return;
+  std::vector<link_model*> sharing;
+  for (auto& node : nodes)
+    for (auto& [to, link] : node.links)
+      if (link.trace == common.trace)
+        sharing.push_back(&link);
+  for (size_t i = 0; i < sharing.size(); ++i)
+    sharing[i]->trace_start
+      = i * common.trace_latencies->size() / sharing.size();
+}
+
+void make_servers(const run_plan& plan, std::vector<node_config>& nodes) {
+  const auto& e = *plan.environment;
+  if (e.servers.empty())
+    return;
+  for (auto& node : nodes)
+    node.role = node_role::worker;
+  auto workers = plan.content.nodes;
+  auto per_gradient
+    = plan.content.protocol.factory()->servers().update_per_gradient;
+  for (const auto& x : e.servers) {
+    auto& node = nodes[static_cast<size_t>(x.server)];
+    node.role = node_role::parameter_server;
+    node.part = x.part;
+    node.updates_per_epoch = e.steps_per_epoch * (per_gradient ? workers : 1);
+  }
+}
+
+std::vector<node_config> make_nodes(const run_plan& plan,
+                                    const source_map& places) {
+  const auto& x = plan.content;
+  std::vector<node_config> result(static_cast<size_t>(plan.topology.nodes()));
+  auto computing = compute_models(x, places);
+  auto link = make_link(x.link, "link", places);
+  for (size_t i = 0; i < result.size(); ++i) {
+    auto& node = result[i];
+    node.id = static_cast<node_id>(i);
+    for (size_t k = 0; k < plan.mixing.graph[i].size(); ++k)
+      node.in_neighbors.push_back(
+        {static_cast<node_id>(plan.mixing.graph[i][k]),
+         plan.mixing.neighbors[i][k]});
+    node.new_link = link;
+    for (auto to : plan.topology.out[i]) {
+      node.out_neighbors.push_back(static_cast<node_id>(to));
+      if (!link.ideal())
+        node.links[static_cast<node_id>(to)] = link;
+    }
+    node.self_weight = plan.mixing.self[i];
+    if (i >= plan.shard_of_node.size())
+      continue; // a server
+    node.shard = plan.shard_of_node[i];
+    node.compute = computing[i];
+  }
+  make_servers(plan, result);
+  override_links(x, plan.topology, places, result);
+  stagger_link_traces(link, result);
+  return result;
+}
+
+void check_protocol(const run_plan& plan, const source_map& places) {
+  auto learning_rate = places.locate("optimizer", [&] {
+    return plan.content.optimizer.factory()
+      ->make(plan.model->layout_ptr(), at::kFloat)
+      ->learning_rate();
+  });
+  auto check = [&](const node_config& node, double rate) {
+    plan.content.protocol.factory()->check(setting_of(plan, node, rate));
+  };
+  places.locate("protocol", [&] {
+    for (const auto& node : plan.nodes)
+      check(node, learning_rate);
+  });
+  // All nodes share the schedule, whose minimum is at the start or the end.
+  places.locate("schedule", [&] {
+    const auto& rates = *plan.environment->rates;
+    for (auto position : {int64_t{0}, schedule_units(plan) - 1})
+      check(plan.nodes.front(), rates.rate(learning_rate, position));
+  });
+}
+
+std::shared_ptr<node_environment> make_environment(const run_plan& plan,
+                                                   const source_map& places) {
+  const auto& x = plan.content;
+  auto result = std::make_shared<node_environment>();
+  result->nodes = static_cast<node_id>(plan.topology.nodes());
+  result->seed = static_cast<uint64_t>(x.seed);
+  result->model = plan.model;
+  result->start = x.initialization == "he" ? initialization::he
+                                           : initialization::uniform_fan_in;
+  result->same_start = x.same_start;
+  auto start = places.locate("training.start", [&] {
+    return load_initial_weights(plan.content, *plan.model);
+  });
+  result->start_weights = start.weights;
+  result->start_buffers = start.buffers;
+  result->first = std::make_shared<initial_weights>();
+  auto device
+    = places.locate("model.device", [&] { return find_device(x.device); });
+  result->options
+    = at::device(device).dtype(x.dtype == "float64" ? at::kDouble : at::kFloat);
+  result->train = plan.data.train;
+  result->change = {x.crop_padding, x.flip};
+  result->epochs = x.epochs;
+  result->sampling
+    = {.batch_size = x.batch,
+       .train_length = x.train_length,
+       .drop_last = x.drop_last,
+       .merge_single_sample = plan.model->layout().buffer_numel() > 0};
+  result->steps_per_epoch
+    = steps_per_epoch(plan.shard_of_node, result->sampling);
+  for (const auto& shard : plan.shard_of_node)
+    result->shard_sizes.push_back(
+      sampler{shard, result->sampling, random_stream{0}}.samples_per_epoch());
+  result->snapshot_every = x.evaluation_every;
+  result->report_every = x.rounds_every;
+  result->optimizer = x.optimizer.factory();
+  result->protocol = x.protocol.factory();
+  return result;
+}
+
+/// Tries a training-mode forward pass on one sample. Batch normalization over a
+/// single value throws, or in a traced model makes the running variance NaN.
+bool trains_on_single_sample(node_environment environment, int64_t sample) {
+  environment.options = environment.options.device(at::kCPU);
+  const auto& model = *environment.model;
+  auto start = initial_weights{}.of(environment, 0);
+  auto weights = parameter_views(model.layout(), start.weights);
+  auto buffers = buffer_views(model.layout(), start.buffers);
+  auto data
+    = environment.train->gather({&sample, 1}, start.weights.scalar_type());
+  try {
+    model.forward({weights, buffers, true, at::detail::createCPUGenerator()},
+                  data.input);
+  } catch (const std::exception&) {
+    return false;
+  }
+  return buffers_are_finite(model, start.buffers);
+}
+
+/// Refuses batches of one sample that the sampler cannot merge and the model
+/// cannot train on.
+void check_batch_size(const run_plan& plan, const source_map& places) {
+  const auto& sampling = plan.environment->sampling;
+  if (!sampling.merge_single_sample)
+    return;
+  const auto& all = plan.shard_of_node;
+  auto single = std::ranges::find_if(all, [&](const auto& shard) {
+    return sampler{shard, sampling, random_stream{0}}.batch_size() == 1;
+  });
+  if (single == all.end()
+      || trains_on_single_sample(*plan.environment, single->front()))
+    return;
+  throw input_error(fmt::format(
+    "{}: node {} would train on batches of one sample, but batch normalization "
+    "needs at least two; {}",
+    places.where(sampling.batch_size == 1 ? "training.batch" : "model"),
+    single - all.begin(),
+    sampling.batch_size == 1 ? "increase training.batch"
+                             : "give every node at least two samples"));
+}
+
+void add_data_warnings(run_plan& plan) {
+  for (const auto& x : plan.data.warnings)
+    plan.warnings.push_back(x);
+  // Not an error: fine-tuning on other classes or features is legitimate.
+  if (const auto& file = plan.content.start_file; !file.empty())
+    if (auto mismatch = weights_mismatch(file, plan.data); !mismatch.empty())
+      plan.warnings.push_back(mismatch);
+}
+
+/// Throws if portable arithmetic is requested but not active in this process.
+void check_arithmetic(const scenario& x, const source_map& places) {
+  places.locate("arithmetic", [&] {
+    if (x.arithmetic == "portable"
+        && current_cpu_kernels() != portable_cpu_kernels())
+      throw input_error(fmt::format(
+        "arithmetic = \"portable\" requires {}, but this process uses {}",
+        portable_cpu_kernels().text(), current_cpu_kernels().text()));
+  });
+}
+
+} // namespace
+
+node_setting setting_of(const run_plan& plan, const node_config& node,
+                        double learning_rate) {
+  node_setting result;
+  result.id = node.id;
+  result.role = node.role;
+  for (const auto& x : node.in_neighbors)
+    result.in_neighbors.push_back(x.id);
+  result.out_neighbors = node.out_neighbors;
+  result.directed = plan.topology.directed;
+  result.same_start = plan.content.same_start;
+  result.communication = &plan.environment->communication;
+  result.mixing = &plan.mixing;
+  result.nodes = plan.environment->nodes;
+  result.learning_rate = learning_rate;
+  return result;
+}
+
+run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
+  auto begin = [setup](std::string_view what) {
+    if (setup != nullptr)
+      setup->begin(what);
+  };
+  const auto& places = loaded.places;
+  run_plan result{
+    std::move(loaded.content), {}, {}, {}, {}, {}, {}, {}, {}, {}};
+  auto& x = result.content;
+  auto seed = static_cast<uint64_t>(x.seed);
+  check_arithmetic(x, places);
+  begin("loading the data");
+  result.data = places.locate("data", [&] {
+    return x.data.factory()->make({x.data_path, seed, start_preprocessing(x)});
+  });
+  result.model = places.locate("model", [&] {
+    auto shape = result.data.train->shape();
+    return with_loss(x.model.factory()->make(shape), x.loss, shape);
+  });
+  check_memory_limit(result, places);
+  auto servers = x.protocol.factory()->servers().servers;
+  begin("building the topology");
+  exchange_plan communication;
+  std::tie(result.topology, communication) = plan_communication(x, places);
+  auto used = x.protocol.factory()->uses(communication);
+  begin("computing the mixing matrix");
+  result.mixing = servers > 0
+                    ? uniform_mixing(result.topology.in())
+                    : make_mixing(x, result.topology, used.mixing, places);
+  begin("computing the spectral gap");
+  if (servers == 0)
+    result.mixing_properties = analyze_mixing(result.mixing);
+  begin("partitioning the data");
+  auto split = places.locate("data.validation", [&] {
+    random_stream stream{seed, no_node, "validation"};
+    auto size = result.data.train->size();
+    return x.folds > 0 ? hold_out_fold(size, x.folds, x.fold, stream)
+                       : hold_out(size, x.validation, stream);
+  });
+  result.validation = std::move(split.validation);
+  result.shard_of_node
+    = partition_samples(x, *result.data.train, split.train, places);
+  result.environment = make_environment(result, places);
+  result.environment->servers = shard_parameters(
+    x.nodes, servers, result.model->layout().numel(), places);
+  result.environment->communication = std::move(communication);
+  result.environment->averages_buffers
+    = used.buffers && x.buffers == "averaged"
+      && result.model->layout().buffer_numel() > 0;
+  result.environment->rates
+    = places.locate("schedule", [&] { return x.schedule.factory()->make(); });
+  begin("configuring the nodes");
+  result.nodes = make_nodes(result, places);
+  assign_devices(result, places);
+  plan_membership(result, places);
+  check_batch_size(result, places);
+  check_protocol(result, places);
+  result.warnings = find_ineffective_keys(result, places);
+  add_data_warnings(result);
+  return result;
+}
+
+} // namespace caps

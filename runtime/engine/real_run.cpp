@@ -1,0 +1,108 @@
+#include "runtime/engine/cluster.hpp"
+#include "runtime/engine/completion_observer.hpp"
+#include "runtime/engine/distributed_snapshot.hpp"
+#include "runtime/engine/real_compute.hpp"
+#include "runtime/engine/resumed_run.hpp"
+#include "runtime/engine/run.hpp"
+#include "runtime/os/limits.hpp"
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/os/shutdown_watchdog.hpp"
+
+#include <caf/actor_system_config.hpp>
+#include <caf/send.hpp>
+
+#include <chrono>
+#include <optional>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+/// How often to check for a stop request.
+constexpr auto stop_poll_interval = 100ms;
+
+/// Shuts down the actors on destruction.
+class live_cluster {
+public:
+  explicit live_cluster(cluster actors) : actors_(std::move(actors)) {}
+  ~live_cluster() { actors_.shut_down(); }
+
+  live_cluster(const live_cluster&) = delete;
+  live_cluster& operator=(const live_cluster&) = delete;
+
+  const cluster& get() const noexcept { return actors_; }
+
+private:
+  cluster actors_;
+};
+
+/// Redirects node events to another sink for the lifetime of the object.
+class scoped_event_sink {
+public:
+  scoped_event_sink(node_environment& of, event_sink* next)
+    : of_(of), before_(std::exchange(of.events, next)) {}
+  ~scoped_event_sink() { of_.events = before_; }
+
+  scoped_event_sink(const scoped_event_sink&) = delete;
+  scoped_event_sink& operator=(const scoped_event_sink&) = delete;
+
+private:
+  node_environment& of_;
+  event_sink* before_;
+};
+
+run_end supervise_run(completion_observer& watch, const cluster& actors,
+                      const run_settings& settings) {
+  bool stopping = false;
+  while (!watch.wait_for(stop_poll_interval)) {
+    watch.report_stall();
+    if (!stopping && should_stop_run(settings)) {
+      stopping = true;
+      caf::anon_send(actors.coordinator, stop_training{});
+    }
+  }
+  return *watch.end();
+}
+
+} // namespace
+
+run_end run_real(run_plan& plan, const run_settings& settings,
+                 run_observer& observer) {
+  // Compute threads plus the evaluator; scheduler and clock threads.
+  ensure_threads(settings.threads + 1, settings.threads + 4);
+  shutdown_watchdog leaving;
+  real_compute compute{settings.threads};
+  stall_notice notice{plan.environment->nodes};
+  completion_observer watch{observer, &notice};
+  // Objects that actors reference must outlive the actor system.
+  std::optional<distributed_snapshot> states;
+  std::optional<scoped_event_sink> watched;
+  std::optional<resumed_run> from;
+  caf::actor_system_config config;
+  configure_actors(config, settings.threads, plan);
+  caf::actor_system system{config};
+  if (auto recording = plan.environment->events) {
+    states.emplace(*recording, plan, system, all_actors_local(plan, watch));
+    watched.emplace(*plan.environment, &*states);
+  }
+  if (settings.from != nullptr)
+    from.emplace(*settings.from, plan, system);
+  return leaving.bound([&] {
+    if (settings.setup != nullptr)
+      settings.setup->begin("spawning the nodes");
+    live_cluster actors{
+      start_cluster(system, plan,
+                    {&compute, &watch, !from, states ? &*states : nullptr,
+                     from ? &*from : nullptr})};
+    if (from)
+      from->resume(actors.get(), observer);
+    if (settings.setup != nullptr)
+      settings.setup->end();
+    return supervise_run(watch, actors.get(), settings);
+  });
+}
+
+} // namespace caps

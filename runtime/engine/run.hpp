@@ -1,0 +1,86 @@
+#pragma once
+
+#include "actors/observation/run_observer.hpp"
+#include "actors/observation/run_snapshot.hpp"
+#include "runtime/engine/plan.hpp"
+
+#include <atomic>
+#include <chrono>
+#include <filesystem>
+#include <string>
+
+namespace caps {
+
+class run_guide;
+class setup_phase;
+
+/// Simulated time at which a run starts.
+inline constexpr std::chrono::nanoseconds virtual_start{1};
+
+/// Locations of the per-process recording shards.
+struct recording_shard_paths {
+  /// The output directory; empty if recording is off.
+  std::filesystem::path folder = {};
+  /// Unique id shared by all shards of the run.
+  std::string run = {};
+
+  explicit operator bool() const noexcept { return !folder.empty(); }
+
+  /// Returns the shard path of a process. The head has the highest number.
+  std::filesystem::path file(size_t process) const {
+    return folder / ("part-" + std::to_string(process) + ".caps");
+  }
+};
+
+/// How to execute a plan.
+struct run_settings {
+  /// Compute threads.
+  size_t threads = 1;
+  /// Operating-system processes; more than one on the real clock only.
+  size_t processes = 1;
+  /// Set when the user interrupts the run.
+  const std::atomic<bool>* interrupted = nullptr;
+  /// Set by an observer to stop a single-process run early, as if interrupted.
+  /// May be null.
+  const std::atomic<bool>* cancel_requested = nullptr;
+  /// Setup progress, ended when training starts. May be null.
+  setup_phase* setup = nullptr;
+  /// Snapshot from which a single-process run resumes; must outlive the run.
+  /// Later configuration changes in the plan still apply.
+  const run_snapshot* from = nullptr;
+  /// Virtual clock only: dictates the order of the first events. May be null.
+  run_guide* guide = nullptr;
+  /// Recording shards of a multi-process run.
+  recording_shard_paths parts = {};
+  /// Opaque reporting configuration, passed to a standby head for failover.
+  std::string reports = {};
+};
+
+/// Whether an early stop was requested.
+inline bool should_stop_run(const run_settings& x) {
+  return (x.interrupted != nullptr && *x.interrupted)
+         || (x.cancel_requested != nullptr && *x.cancel_requested);
+}
+
+/// Runs a plan on the virtual clock, using the calling thread and the compute
+/// threads. Notifies the observer and returns the outcome.
+/// @throws input_error if the run cannot resume from `settings.from`
+run_end run_virtual(run_plan& plan, const run_settings& settings,
+                    run_observer& observer);
+
+/// Outcome of a virtual-clock run, with the number of handled messages and
+/// timers.
+struct virtual_end {
+  run_end end;
+  int64_t events = 0;
+};
+
+/// Overload with a custom compute service.
+virtual_end run_virtual(run_plan& plan, const run_settings& settings,
+                        run_observer& observer, compute_service& compute);
+
+/// Runs a plan on the real clock in this process.
+run_end run_real(run_plan& plan, const run_settings& settings,
+                 run_observer& observer);
+
+} // namespace caps

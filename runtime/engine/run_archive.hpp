@@ -1,0 +1,64 @@
+#pragma once
+
+#include "actors/node/node.hpp"
+#include "actors/observation/event_sink.hpp"
+#include "actors/observation/run_observer.hpp"
+#include "actors/observation/run_snapshot.hpp"
+#include "models/io/state_archive.hpp"
+
+#include <caf/fwd.hpp>
+
+#include <chrono>
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+namespace caps {
+
+// Serialization of run snapshots. Both clocks use the same format, with times
+// on the virtual clock's base, where a run starts at `virtual_start`.
+
+/// A pending delivery to a node.
+struct due_delivery {
+  enum class kind : uint8_t {
+    /// A message from another node, or a timer.
+    message,
+    /// Completion of a gradient that is already part of the node's state.
+    computation,
+    /// `crash_due`.
+    crash,
+  };
+
+  std::chrono::nanoseconds time{0};
+  node_id to = no_node;
+  kind what = kind::message;
+  observed_message msg;
+  /// Scheduled time, for `kind::crash`.
+  std::chrono::nanoseconds crash_at{0};
+};
+
+/// Saves or restores pending deliveries. `system` provides the message types.
+void visit_due(state_visitor& visitor, caf::actor_system& system,
+               std::vector<due_delivery>& due);
+
+/// Returns a snapshot's pending deliveries.
+/// @throws input_error if the snapshot is corrupt
+std::vector<due_delivery> deliveries_of(const run_snapshot& state,
+                                        caf::actor_system& system);
+
+/// Reads `state.run`.
+state_reader reader_of_run(const run_snapshot& state);
+
+/// Re-emits the metrics and events recorded before a snapshot.
+/// @throws input_error if the snapshot is corrupt
+void replay_observations(const run_snapshot& state, caf::actor_system& system,
+                         run_observer& observer);
+
+/// Restores a node that is connected but not started.
+/// @throws input_error if the snapshot does not match the node
+void restore(node& x, const run_snapshot& state);
+
+/// Throws `input_error` unless the snapshot has `nodes` nodes.
+void check_nodes(const run_snapshot& state, size_t nodes);
+
+} // namespace caps

@@ -1,0 +1,214 @@
+#include "runtime/engine/run_estimate.hpp"
+
+#include "models/training/evaluation.hpp"
+#include "models/training/gradient.hpp"
+
+#include <ATen/CPUGeneratorImpl.h>
+#include <ATen/ops/zeros.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cmath>
+#include <numeric>
+
+namespace caps {
+
+namespace {
+
+/// Empirical constants from measured runs.
+constexpr double seconds_per_event = 20e-6;
+constexpr double seconds_per_byte_sent = 1e-9;
+constexpr double resident_vectors_per_node = 7;
+constexpr double memory_per_node = 100e3;
+constexpr double recorded_bytes_per_event = 250;
+/// Parameter-sized vectors per node in a run snapshot.
+constexpr double vectors_per_run_snapshot = 3;
+/// Compressed size of a snapshot relative to its raw size.
+constexpr double snapshot_compression_ratio = 0.9;
+
+/// Time budget of a measurement, unless a single call takes longer.
+constexpr std::chrono::milliseconds measuring_time{100};
+
+/// Returns the mean seconds per call of `f`, after one warm-up call.
+template <class F>
+double seconds_of(F f) {
+  using clock = std::chrono::steady_clock;
+  auto start = clock::now();
+  f();
+  auto seconds = [](clock::duration x) {
+    return std::chrono::duration<double>{x}.count();
+  };
+  auto first = clock::now() - start;
+  if (first > measuring_time)
+    return seconds(first);
+  int64_t calls = 0;
+  start = clock::now();
+  while (clock::now() - start < measuring_time) {
+    f();
+    ++calls;
+  }
+  return seconds(clock::now() - start) / static_cast<double>(calls);
+}
+
+std::vector<int64_t> first_samples(const shards& all, int64_t batch) {
+  auto largest = std::ranges::max_element(
+    all, {}, [](const auto& xs) { return xs.size(); });
+  std::vector<int64_t> result{largest->begin(), largest->end()};
+  if (batch > 0 && batch < std::ssize(result))
+    result.resize(static_cast<size_t>(batch));
+  return result;
+}
+
+/// Single-threaded seconds per gradient and per evaluated sample.
+struct step_times {
+  double gradient = 0;
+  double evaluated_sample = 0;
+};
+
+step_times measure_step(const run_plan& plan) {
+  const auto& e = *plan.environment;
+  step_times result;
+  const auto& layout = plan.model->layout();
+  auto generator = at::detail::createCPUGenerator();
+  gradient_tensors tensors{at::zeros({layout.numel()}, e.options),
+                           at::zeros({layout.numel()}, e.options),
+                           at::zeros({layout.buffer_numel()}, e.options)};
+  initialize(layout, e.start, generator, tensors.weights, tensors.buffers);
+  auto dtype = c10::typeMetaToScalarType(e.options.dtype());
+  auto indices = first_samples(plan.shard_of_node, plan.content.batch);
+  random_stream stream{e.seed};
+  result.gradient = seconds_of([&] {
+    auto data = plan.data.train->gather_on(e.options.device(), indices, dtype,
+                                           e.change, &stream);
+    compute_gradient(*plan.model, tensors, data, generator);
+  });
+  const auto& tested = plan.data.test ? *plan.data.test : *plan.data.train;
+  std::vector<int64_t> chunk(static_cast<size_t>(
+    std::min(plan.content.evaluation_chunk, tested.size())));
+  std::iota(chunk.begin(), chunk.end(), 0);
+  result.evaluated_sample = seconds_of([&] {
+                              evaluate_chunk(*plan.model, tensors.weights,
+                                             tensors.buffers, tested, chunk);
+                            })
+                            / static_cast<double>(chunk.size());
+  return result;
+}
+
+/// Total samples evaluated during a run.
+double evaluated_samples(const run_plan& plan) {
+  const auto& x = plan.content;
+  auto test = plan.data.test ? plan.data.test->size() : 0;
+  if (x.test_length > 0)
+    test = std::min(test, x.test_length);
+  auto measured = plan.environment->servers.empty() ? x.nodes : 1;
+  auto models = measured + (x.evaluation_mean_model ? 1 : 0);
+  auto epochs = (x.epochs + x.evaluation_every - 1) / x.evaluation_every;
+  return static_cast<double>(epochs * models)
+         * static_cast<double>(test + std::ssize(plan.validation));
+}
+
+double steps_of_all(const run_plan& plan) {
+  return static_cast<double>(steps_per_node(plan) * plan.content.nodes);
+}
+
+double recording_bytes(const run_plan& plan, const traffic& sent) {
+  const auto& x = plan.content;
+  if (x.recording == "off")
+    return 0;
+  auto metrics = 1e3 * static_cast<double>(x.epochs * x.nodes);
+  if (x.recording == "metrics")
+    return metrics;
+  auto events = recorded_bytes_per_event * (steps_of_all(plan) + sent.messages);
+  auto payloads
+    = x.recording == "payloads" ? snapshot_compression_ratio * sent.bytes : 0;
+  // The initial snapshot is negligible because all nodes have equal weights.
+  // There is always a final one.
+  auto every = x.recording_snapshots;
+  auto wanted = every > 0 ? x.epochs / every : 0;
+  auto possible
+    = steps_per_node(plan) / std::max<int64_t>(1, x.recording_steps);
+  if (x.recording_snapshots_per_epoch > 0) {
+    wanted = x.epochs * x.recording_snapshots_per_epoch;
+    possible = steps_per_node(plan);
+  }
+  auto rounds
+    = static_cast<double>(std::max<int64_t>(1, std::min(wanted, possible)));
+  auto snapshot = snapshot_compression_ratio * weights_bytes(plan);
+  auto state = vectors_per_run_snapshot * snapshot;
+  auto states = x.clock == "virtual"
+                  ? std::min(rounds, std::floor(sent.bytes / 20 / state))
+                  : 0;
+  auto budget = static_cast<double>(x.recording_budget);
+  return metrics + events + payloads
+         + std::min(rounds * snapshot + states * state, budget);
+}
+
+} // namespace
+
+namespace {
+
+double bytes_of(const run_plan& plan, int64_t numel) {
+  return static_cast<double>(numel)
+         * static_cast<double>(plan.environment->options.dtype().itemsize());
+}
+
+} // namespace
+
+double vector_bytes(const run_plan& plan) {
+  return bytes_of(plan, plan.model->layout().numel());
+}
+
+double weights_bytes(const run_plan& plan) {
+  return static_cast<double>(plan.nodes.size()) * vector_bytes(plan);
+}
+
+int64_t steps_per_node(const run_plan& plan) {
+  return plan.environment->epochs * plan.environment->steps_per_epoch;
+}
+
+traffic traffic_of(const run_plan& plan) {
+  auto added = plan.environment->averages_buffers
+                 ? bytes_of(plan, plan.model->layout().buffer_numel())
+                 : 0;
+  traffic result;
+  for (const auto& node : plan.nodes) {
+    auto cost
+      = plan.content.protocol.factory()->cost(setting_of(plan, node, 0));
+    result.messages_per_round += cost.messages;
+    result.bytes_per_round
+      += cost.vectors * vector_bytes(plan) + cost.messages * added;
+    result.steps_per_round = cost.steps;
+  }
+  auto rounds = static_cast<double>(steps_per_node(plan))
+                / static_cast<double>(result.steps_per_round);
+  result.messages = rounds * result.messages_per_round;
+  result.bytes = rounds * result.bytes_per_round;
+  return result;
+}
+
+run_estimate estimate_run(const run_plan& plan, size_t threads,
+                          size_t processes, double process_bytes) {
+  auto sent = traffic_of(plan);
+  auto times = measure_step(plan);
+  auto nodes = static_cast<double>(plan.nodes.size());
+  run_estimate result;
+  result.recording_bytes = recording_bytes(plan, sent);
+  result.memory_bytes = process_bytes * static_cast<double>(processes)
+                        + resident_vectors_per_node * weights_bytes(plan)
+                        + memory_per_node * nodes;
+  auto cores = static_cast<double>(std::max<size_t>(1, threads));
+  result.wall_seconds
+    = (steps_of_all(plan) * times.gradient
+       + evaluated_samples(plan) * times.evaluated_sample)
+        / cores
+      + seconds_per_event * (steps_of_all(plan) + sent.messages)
+      + seconds_per_byte_sent * sent.bytes;
+  if (plan.content.clock == "real") {
+    const auto& compute = plan.content.compute;
+    auto delay = std::chrono::duration<double>{compute.delay}.count();
+    result.wall_seconds += static_cast<double>(steps_per_node(plan)) * delay;
+  }
+  return result;
+}
+
+} // namespace caps

@@ -1,0 +1,155 @@
+#include "runtime/engine/scenario_change.hpp"
+
+#include "models/base/errors.hpp"
+#include "runtime/engine/plan.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <array>
+
+namespace caps {
+
+namespace {
+
+constexpr std::array<std::string_view, 8> changeable{
+  "compute", "edge",      "fault",    "link",
+  "node",    "optimizer", "protocol", "schedule"};
+
+bool changes_table(const std::string& setting, std::string_view table) {
+  return std::ranges::count(tables_of_setting(setting), table) > 0;
+}
+
+void check(const std::vector<std::string>& settings) {
+  auto can_change = [](std::string_view table) {
+    return std::ranges::count(changeable, table) > 0;
+  };
+  for (const auto& x : settings)
+    if (!std::ranges::all_of(tables_of_setting(x), can_change))
+      throw input_error(
+        fmt::format("{}: cannot change during a run; only keys of [{}] can", x,
+                    fmt::join(changeable, "], [")));
+}
+
+/// Extracts the mutable parts of each node's configuration.
+std::shared_ptr<const std::vector<node_config>>
+changed_nodes(const run_plan& plan) {
+  auto result = std::make_shared<std::vector<node_config>>();
+  for (const auto& x : plan.nodes) {
+    auto& own = result->emplace_back();
+    own.id = x.id;
+    own.compute = x.compute;
+    own.links = x.links;
+    own.crash_at = x.crash_at;
+  }
+  return result;
+}
+
+/// Returns the reconfigured protocol, or null if it is unchanged. Throws
+/// `input_error` for unsupported changes.
+std::shared_ptr<const protocol_factory>
+changed_protocol(const scenario& original, const run_plan& plan,
+                 const std::vector<std::string>& settings) {
+  auto is_protocol_key
+    = [](const std::string& x) { return changes_table(x, "protocol"); };
+  if (std::ranges::none_of(settings, is_protocol_key))
+    return nullptr;
+  const auto& own = plan.environment->protocol;
+  if (plan.content.protocol.name() != original.protocol.name())
+    throw input_error("protocol.name: cannot change during a run; only the "
+                      "protocol's options can");
+  if (own->servers().servers != original.protocol.factory()->servers().servers)
+    throw input_error("protocol.servers: cannot change during a run");
+  if (own->servers().shared_steps
+      != original.protocol.factory()->servers().shared_steps)
+    throw input_error("protocol.shared_steps: cannot change during a run");
+  return own;
+}
+
+std::string device_of(const scenario& x, int64_t node) {
+  const auto& all = x.node_overrides;
+  auto own = std::ranges::find(all, node, &node_override::id);
+  return own == all.end() || own->device.empty() ? x.device : own->device;
+}
+
+/// Throws `input_error` if a node's device would change.
+void check_devices(const scenario& original, const scenario& changed) {
+  for (int64_t i = 0; i < original.nodes; ++i)
+    if (device_of(original, i) != device_of(changed, i))
+      throw input_error("node.device: cannot change during a run");
+}
+
+} // namespace
+
+std::string to_json(const std::vector<scenario_change>& changes) {
+  auto result = nlohmann::json::array();
+  for (const auto& x : changes)
+    result.push_back({{"after", x.after}, {"set", x.settings}});
+  return result.dump();
+}
+
+std::vector<scenario_change> parse_changes(std::string_view json) {
+  try {
+    std::vector<scenario_change> result;
+    for (const auto& x : nlohmann::json::parse(json))
+      result.push_back({x.at("after").get<int64_t>(),
+                        x.at("set").get<std::vector<std::string>>()});
+    return result;
+  } catch (const nlohmann::json::exception& e) {
+    throw data_error(
+      fmt::format("malformed list of scenario changes: {}", e.what()));
+  }
+}
+
+change_schedule::change_schedule(const std::string& scenario_text,
+                                 const std::vector<scenario_change>& changes,
+                                 const components& known) {
+  auto original = parse_recorded_scenario(scenario_text, "scenario", {}, known);
+  std::vector<std::string> settings;
+  for (const auto& x : changes) {
+    check(x.settings);
+    settings.insert(settings.end(), x.settings.begin(), x.settings.end());
+    auto plan = make_plan(
+      parse_recorded_scenario(scenario_text, "scenario", settings, known));
+    if (plan.content.optimizer.name() != original.content.optimizer.name())
+      throw input_error("optimizer.name: cannot change during a run; only the "
+                        "optimizer's options can");
+    check_devices(original.content, plan.content);
+    if (plan.membership != nullptr
+        && std::ranges::any_of(settings, [](const std::string& y) {
+             return changes_table(y, "fault");
+           }))
+      throw input_error(
+        "fault: cannot change during a run with elastic membership");
+    auto protocol = changed_protocol(original.content, plan, settings);
+    changes_[x.after] = {plan.environment->optimizer, plan.environment->rates,
+                         std::move(protocol), changed_nodes(plan)};
+    warnings_ = std::move(plan.warnings);
+  }
+  std::erase_if(warnings_,
+                [](const std::string& x) { return !x.starts_with("--set"); });
+}
+
+void change_schedule::up_to(int64_t sequence,
+                            node_environment& environment) const {
+  // Changes are cumulative, so the latest one suffices.
+  auto next = changes_.upper_bound(sequence);
+  if (next != changes_.begin())
+    after(std::prev(next)->first, environment);
+}
+
+void change_schedule::after(int64_t sequence,
+                            node_environment& environment) const {
+  auto i = changes_.find(sequence);
+  if (i == changes_.end())
+    return;
+  environment.optimizer = i->second.optimizer;
+  environment.rates = i->second.rates;
+  if (i->second.protocol)
+    environment.protocol = i->second.protocol;
+  environment.changed = i->second.nodes;
+}
+
+} // namespace caps

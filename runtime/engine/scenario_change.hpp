@@ -1,0 +1,66 @@
+#pragma once
+
+#include "actors/node/node.hpp"
+#include "runtime/scenario/plugin/components.hpp"
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace caps {
+
+/// Scenario overrides that take effect after a given event.
+struct scenario_change {
+  /// One-based sequence number of the event.
+  int64_t after = 0;
+  /// "key=value", as on the command line.
+  std::vector<std::string> settings;
+};
+
+/// JSON: [{"after": 118, "set": ["link.drop=0.5"]}].
+std::string to_json(const std::vector<scenario_change>& changes);
+
+/// Parses the output of `to_json`.
+/// @throws data_error if the text is malformed
+std::vector<scenario_change> parse_changes(std::string_view json);
+
+/// Validated, cumulative mid-run configuration changes. Links, compute models,
+/// faults, the learning rate schedule, and optimizer and protocol options can
+/// change.
+class change_schedule {
+public:
+  /// Builds a plan for each change.
+  /// @throws input_error if a key cannot change during a run
+  change_schedule(const std::string& scenario_text,
+                  const std::vector<scenario_change>& changes,
+                  const components& known);
+
+  /// Applies the change after event `sequence`, if any. No node may be handling
+  /// another event.
+  void after(int64_t sequence, node_environment& environment) const;
+
+  /// Applies all changes up to event `sequence`, for a resumed run.
+  void up_to(int64_t sequence, node_environment& environment) const;
+
+  /// Warnings about settings that have no effect once all changes are applied.
+  const std::vector<std::string>& warnings() const noexcept {
+    return warnings_;
+  }
+
+private:
+  struct ready_change {
+    std::shared_ptr<const optimizer_factory> optimizer;
+    std::optional<schedule> rates;
+    /// Null if the protocol is unchanged.
+    std::shared_ptr<const protocol_factory> protocol;
+    std::shared_ptr<const std::vector<node_config>> nodes;
+  };
+
+  std::map<int64_t, ready_change> changes_;
+  std::vector<std::string> warnings_;
+};
+
+} // namespace caps

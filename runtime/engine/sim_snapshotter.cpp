@@ -1,0 +1,181 @@
+#include "runtime/engine/sim_snapshotter.hpp"
+
+#include "actors/coordination/coordinator.hpp"
+#include "actors/evaluation/evaluator.hpp"
+#include "actors/node/actor_object.hpp"
+#include "models/base/errors.hpp"
+#include "models/io/state_archive.hpp"
+#include "models/tensor/state_values.hpp"
+#include "runtime/engine/event_sequencer.hpp"
+
+#include <fmt/format.h>
+
+#include <type_traits>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+/// Returns the state of an actor whose self pointer has type `Pointer`.
+template <class Pointer>
+auto& state_of(const caf::actor& handle) {
+  return actor_object<std::remove_pointer_t<Pointer>>(handle).state;
+}
+
+coordinator_state& coordinator_of(const cluster& actors) {
+  using pointer = coordinator_actor::stateful_pointer<coordinator_state>;
+  return state_of<pointer>(actors.coordinator);
+}
+
+evaluator_state& evaluator_of(const cluster& actors) {
+  using pointer = evaluator_actor::stateful_pointer<evaluator_state>;
+  return state_of<pointer>(actors.evaluator);
+}
+
+} // namespace
+
+sim_snapshotter::sim_snapshotter(const run_plan& plan, const cluster& actors,
+                                 caf::actor_system& system,
+                                 virtual_clock& clock)
+  : plan_(plan), actors_(actors), system_(system), clock_(clock) {
+  for (const auto& x : actors.nodes)
+    ids_.emplace(x.id(), static_cast<node_id>(ids_.size()));
+}
+
+node& sim_snapshotter::at(size_t i) const {
+  return actor_object<node>(actors_.nodes.at(i));
+}
+
+std::optional<run_snapshot> sim_snapshotter::keep(observation_log& observed) {
+  if (coordinator_of(actors_).stopping)
+    return std::nullopt;
+  for (size_t i = 0; i < actors_.nodes.size(); ++i)
+    if (!at(i).is_config_current())
+      return std::nullopt;
+  auto due = deliveries();
+  if (!due)
+    return std::nullopt;
+  run_snapshot result;
+  state_writer run;
+  visit(run, *due);
+  result.run = to_safetensors(run.contents());
+  state_writer measured;
+  observed.visit_state(measured, system_);
+  result.observed.push_back(to_safetensors(measured.contents()));
+  for (size_t i = 0; i < actors_.nodes.size(); ++i) {
+    state_writer writer;
+    if (!at(i).visit_state(writer))
+      throw error(
+        "cannot snapshot the protocol: it does not implement visit_state");
+    result.nodes.push_back(to_safetensors(writer.contents()));
+  }
+  observed.clear();
+  return result;
+}
+
+void sim_snapshotter::begin(run_observer& observer) {
+  coordinator_of(actors_).started = clock_.now().time_since_epoch();
+  observer.on_start();
+}
+
+std::optional<std::vector<due_delivery>> sim_snapshotter::deliveries() const {
+  std::vector<due_delivery> result;
+  for (const auto* event : clock_.schedule()) {
+    auto x = delivery_of(*event);
+    if (!x)
+      return std::nullopt;
+    result.push_back(std::move(*x));
+  }
+  return result;
+}
+
+std::optional<due_delivery>
+sim_snapshotter::delivery_of(const virtual_clock::delivery& x) const {
+  auto to = ids_.find(x.to->id());
+  if (to == ids_.end())
+    return std::nullopt;
+  due_delivery result;
+  result.time = x.due.time_since_epoch();
+  result.to = to->second;
+  const auto& content = x.element->content();
+  if (content.match_elements<observed_message>()) {
+    result.msg = content.get_as<observed_message>(0);
+  } else if (content.match_elements<computed>()) {
+    result.what = due_delivery::kind::computation;
+  } else if (content.match_elements<crash_due>()) {
+    result.what = due_delivery::kind::crash;
+    result.crash_at = content.get_as<crash_due>(0).at;
+  } else {
+    return std::nullopt;
+  }
+  return result;
+}
+
+void sim_snapshotter::visit(state_visitor& visitor,
+                            std::vector<due_delivery>& due) {
+  auto now = clock_.now().time_since_epoch();
+  visit_value(visitor, "now", now);
+  clock_.now(virtual_clock::time_point{now});
+  visit_due(visitor, system_, due);
+  visitor.enter("links");
+  for (size_t i = 0; i < actors_.nodes.size(); ++i) {
+    visitor.enter(fmt::format("of {}", i));
+    at(i).visit_links(visitor);
+    visitor.leave();
+  }
+  visitor.leave();
+  visit_nested(visitor, "coordinator", coordinator_of(actors_));
+  visitor.enter("evaluator");
+  evaluator_of(actors_).visit_state(visitor, system_);
+  visitor.leave();
+}
+
+void sim_snapshotter::resume_from(const run_snapshot& state,
+                                  run_observer& observer,
+                                  event_sequencer* guide) {
+  observer.on_start();
+  replay_observations(state, system_, observer);
+  check_nodes(state, actors_.nodes.size());
+  for (size_t i = 0; i < actors_.nodes.size(); ++i) {
+    restore(at(i), state);
+    observer.on_progress(static_cast<node_id>(i), at(i).step());
+  }
+  observer.on_resumed();
+  std::vector<due_delivery> due;
+  auto reader = reader_of_run(state);
+  visit(reader, due);
+  reader.finish();
+  for (auto& x : due)
+    if (guide == nullptr || !guide->take_over(x))
+      deliver(std::move(x));
+}
+
+void sim_snapshotter::deliver(due_delivery x) {
+  auto content = [&] {
+    switch (x.what) {
+      case due_delivery::kind::message:
+        return caf::make_message(std::move(x.msg));
+      case due_delivery::kind::computation:
+        return computed_message();
+      case due_delivery::kind::crash:
+        return caf::make_message(crash_due{x.crash_at});
+    }
+    throw input_error("snapshot field 'what' is out of range");
+  }();
+  if (x.to < 0 || static_cast<size_t>(x.to) >= actors_.nodes.size())
+    throw input_error("snapshot field 'to' is out of range");
+  schedule_on_clock(clock_, x.time, actors_.nodes[static_cast<size_t>(x.to)],
+                    std::move(content));
+}
+
+void schedule_on_clock(virtual_clock& clock, std::chrono::nanoseconds time,
+                       const caf::actor& to, caf::message content) {
+  auto receiver = caf::actor_cast<caf::strong_actor_ptr>(to);
+  clock.schedule_message(virtual_clock::time_point{time}, receiver,
+                         caf::make_mailbox_element(receiver,
+                                                   caf::make_message_id(), {},
+                                                   std::move(content)));
+}
+
+} // namespace caps

@@ -1,0 +1,64 @@
+#pragma once
+
+#include "actors/clock/virtual_clock.hpp"
+#include "actors/observation/run_snapshot.hpp"
+#include "runtime/engine/cluster.hpp"
+#include "runtime/engine/observation_log.hpp"
+#include "runtime/engine/run_archive.hpp"
+
+#include <chrono>
+#include <map>
+#include <optional>
+#include <vector>
+
+namespace caps {
+
+class event_sequencer;
+
+/// Schedules a message for delivery to `to` at the simulated `time`.
+void schedule_on_clock(virtual_clock& clock, std::chrono::nanoseconds time,
+                       const caf::actor& to, caf::message content);
+
+/// Saves and restores run snapshots on the virtual clock.
+class sim_snapshotter {
+public:
+  /// All arguments must outlive this object.
+  sim_snapshotter(const run_plan& plan, const cluster& actors,
+                  caf::actor_system& system, virtual_clock& clock);
+
+  /// Takes a snapshot after waiting for running computations. Call it when no
+  /// actor is ready. Returns `nullopt` while the run is stopping or
+  /// configuration changes are pending.
+  /// @param observed metrics since the previous snapshot; cleared on success
+  /// @throws error if the protocol does not implement `visit_state` or uses
+  ///   unregistered timer messages
+  std::optional<run_snapshot> keep(observation_log& observed);
+
+  /// Restores a snapshot and re-emits its metrics. The nodes must be connected
+  /// but not started, and their configuration must include all changes up to
+  /// the snapshot.
+  /// @param guide receives the in-flight messages; null schedules them on the
+  ///   clock
+  /// @throws input_error if the snapshot does not match the run
+  void resume_from(const run_snapshot& state, run_observer& observer,
+                   event_sequencer* guide);
+
+  /// Marks the start of a run whose nodes are started by the caller.
+  void begin(run_observer& observer);
+
+private:
+  node& at(size_t i) const;
+  std::optional<std::vector<due_delivery>> deliveries() const;
+  std::optional<due_delivery>
+  delivery_of(const virtual_clock::delivery& x) const;
+  void deliver(due_delivery x);
+  void visit(state_visitor& visitor, std::vector<due_delivery>& due);
+
+  const run_plan& plan_;
+  const cluster& actors_;
+  caf::actor_system& system_;
+  virtual_clock& clock_;
+  std::map<caf::actor_id, node_id> ids_;
+};
+
+} // namespace caps

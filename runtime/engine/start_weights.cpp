@@ -1,0 +1,43 @@
+#include "runtime/engine/start_weights.hpp"
+
+#include "models/base/errors.hpp"
+#include "models/base/file_text.hpp"
+#include "models/io/weights.hpp"
+#include "runtime/engine/data_metadata.hpp"
+
+#include <ATen/ops/zeros.h>
+
+#include <fmt/format.h>
+
+#include <filesystem>
+
+namespace caps {
+
+preset_weights load_initial_weights(const scenario& x, const net& model) {
+  if (x.start_file.empty())
+    return model.start() ? *model.start() : preset_weights{};
+  std::error_code unknown;
+  if (!std::filesystem::is_regular_file(x.start_file, unknown))
+    throw input_error(fmt::format(
+      "{}: is not a regular file, expected a safetensors checkpoint",
+      x.start_file));
+  auto bytes = text_of_file(x.start_file);
+  x.start_digest.check(bytes, x.start_file);
+  const auto& layout = model.layout();
+  preset_weights result{at::zeros({layout.numel()}, at::kDouble),
+                        at::zeros({layout.buffer_numel()}, at::kDouble)};
+  import_weights(
+    layout,
+    from_safetensors(bytes, x.start_file, checksums::verified_if_present),
+    x.start_file, result.weights, result.buffers);
+  return result;
+}
+
+std::shared_ptr<const preprocessing> start_preprocessing(const scenario& x) {
+  std::error_code unknown; // `start_of` reports a missing file.
+  if (!std::filesystem::is_regular_file(x.start_file, unknown))
+    return nullptr;
+  return saved_preprocessing(x.start_file);
+}
+
+} // namespace caps

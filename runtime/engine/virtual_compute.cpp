@@ -1,0 +1,27 @@
+#include "runtime/engine/virtual_compute.hpp"
+
+#include <caf/actor_clock.hpp>
+#include <caf/event_based_actor.hpp>
+#include <caf/mailbox_element.hpp>
+
+#include <utility>
+
+namespace caps {
+
+void schedule_computed(compute_service::duration time,
+                       caf::event_based_actor* self) {
+  auto& clock = self->clock();
+  clock.schedule_message(
+    clock.now() + time, caf::strong_actor_ptr{self->ctrl()},
+    caf::make_mailbox_element(nullptr, caf::make_message_id(), {},
+                              computed_message()));
+}
+
+compute_pool::ticket virtual_compute::compute(caf::event_based_actor* self,
+                                              compute_work work,
+                                              const cost& price) {
+  schedule_computed(price.step_time + price.delay, self);
+  return pool_.submit(std::move(work));
+}
+
+} // namespace caps

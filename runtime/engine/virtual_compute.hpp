@@ -1,0 +1,31 @@
+#pragma once
+
+#include "actors/compute/compute_service.hpp"
+
+namespace caps {
+
+/// Delivers `computed` to `self` after `time`.
+/// @pre the actor runs on the virtual clock
+void schedule_computed(compute_service::duration time,
+                       caf::event_based_actor* self);
+
+/// Runs gradient computations under the virtual clock. A result is delivered at
+/// the simulated time given by the compute model, regardless of when the thread
+/// pool finishes it. Computations that overlap in simulated time run in
+/// parallel without affecting the event order.
+class virtual_compute final : public compute_service {
+public:
+  /// Computes with `threads` threads.
+  explicit virtual_compute(size_t threads)
+    : pool_(event_loop_pool_size(threads)) {}
+
+  compute_pool::ticket compute(caf::event_based_actor* self, compute_work work,
+                               const cost& price) override;
+
+  compute_pool& pool() override { return pool_; }
+
+private:
+  compute_pool pool_;
+};
+
+} // namespace caps

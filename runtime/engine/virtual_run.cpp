@@ -1,0 +1,171 @@
+#include "actors/clock/virtual_scheduler.hpp"
+#include "actors/node/actor_object.hpp"
+#include "runtime/engine/cluster.hpp"
+#include "runtime/engine/completion_observer.hpp"
+#include "runtime/engine/event_sequencer.hpp"
+#include "runtime/engine/run.hpp"
+#include "runtime/engine/scenario_change.hpp"
+#include "runtime/engine/sim_snapshotter.hpp"
+#include "runtime/engine/virtual_compute.hpp"
+#include "runtime/os/limits.hpp"
+#include "runtime/os/setup_phase.hpp"
+
+#include <caf/actor_system_config.hpp>
+#include <caf/send.hpp>
+
+#include <fmt/format.h>
+
+namespace caps {
+
+namespace {
+
+/// How often to check for a stop request.
+constexpr int events_per_stop_check = 64;
+
+/// Lists the pending waits when no events remain.
+std::string describe_deadlock(const cluster& actors,
+                              std::chrono::nanoseconds now) {
+  constexpr size_t shown_max = 5;
+  std::vector<std::string> lines;
+  size_t all = 0;
+  for (const auto& handle : actors.nodes) {
+    const auto& one = actor_object<node>(handle);
+    for (const auto& x : one.waits()) {
+      if (++all <= shown_max)
+        lines.push_back(
+          fmt::format("node {} has waited {:.3f} s for {} from node {}",
+                      one.id(), to_seconds(now - x.since), x.what, x.from));
+    }
+  }
+  if (all > shown_max)
+    lines.push_back(fmt::format("and {} more", all - shown_max));
+  return "the run is deadlocked: "
+         + (lines.empty() ? "no node reports a pending wait"
+                          : join(lines, "; "));
+}
+
+/// Applies all configuration changes up to the resume point to the plan.
+void adopt_changes(run_plan& plan, int64_t position) {
+  auto& environment = *plan.environment;
+  if (plan.changes)
+    plan.changes->up_to(position, environment);
+  if (!environment.changed)
+    return;
+  for (auto& own : plan.nodes) {
+    const auto& now = environment.changed->at(static_cast<size_t>(own.id));
+    own.compute = now.compute;
+    own.links = now.links;
+    own.crash_at = now.crash_at;
+  }
+}
+
+/// Shuts down the actors on destruction.
+class scheduled_cluster {
+public:
+  scheduled_cluster(cluster actors, virtual_scheduler& scheduler)
+    : actors_(std::move(actors)), scheduler_(scheduler) {}
+
+  ~scheduled_cluster() {
+    actors_.shut_down();
+    scheduler_.run_ready(); // process the exit messages
+  }
+
+  scheduled_cluster(const scheduled_cluster&) = delete;
+  scheduled_cluster& operator=(const scheduled_cluster&) = delete;
+
+  const cluster& get() const noexcept { return actors_; }
+
+private:
+  cluster actors_;
+  virtual_scheduler& scheduler_;
+};
+
+/// Passes a run snapshot to the recorder. Returns false if this run cannot be
+/// snapshotted.
+bool take_run_snapshot(sim_snapshotter& run, observation_log& log,
+                       event_sink& sink) {
+  try {
+    if (auto state = run.keep(log))
+      sink.keep(std::move(*state));
+    return true;
+  } catch (const std::exception&) {
+    // Forks will replay from the start. If a computation threw, its node
+    // reports the error later.
+    log.stop();
+    return false;
+  }
+}
+
+} // namespace
+
+run_end run_virtual(run_plan& plan, const run_settings& settings,
+                    run_observer& observer) {
+  ensure_threads(settings.threads);
+  virtual_compute compute{settings.threads};
+  return run_virtual(plan, settings, observer, compute).end;
+}
+
+virtual_end run_virtual(run_plan& plan, const run_settings& settings,
+                        run_observer& observer, compute_service& clock) {
+  auto guide = settings.guide;
+  auto& compute = guide != nullptr ? guide->wrap_compute(clock) : clock;
+  observation_log log{observer};
+  completion_observer watch{log};
+  caf::actor_system_config config;
+  add_messages(config);
+  plan.content.messages.configure(config);
+  virtual_scheduler::configure(config);
+  caf::actor_system system{config};
+  auto& scheduler = *virtual_scheduler::of(system);
+  auto& time = scheduler.clock();
+  time.now(virtual_clock::time_point{virtual_start});
+  if (settings.from != nullptr)
+    adopt_changes(plan, settings.from->position);
+  if (settings.setup != nullptr)
+    settings.setup->begin("spawning the nodes");
+  auto starts = settings.from == nullptr && guide == nullptr;
+  scheduled_cluster actors{
+    start_cluster(system, plan, {&compute, &watch, starts}), scheduler};
+  sim_snapshotter states{plan, actors.get(), system, time};
+  if (!starts)
+    scheduler.run_ready(); // deliver the peer tables
+  if (settings.from != nullptr)
+    states.resume_from(*settings.from, observer, guide);
+  auto sink = plan.environment->events;
+  bool stopping = false;
+  bool takes_snapshots = sink != nullptr;
+  if (!takes_snapshots)
+    log.stop();
+  int64_t events = 0;
+  if (settings.setup != nullptr)
+    settings.setup->end();
+  if (guide != nullptr) {
+    if (settings.from == nullptr)
+      states.begin(watch);
+    while (!should_stop_run(settings)
+           && guide->dispatch_next(actors.get(), time))
+      scheduler.run_ready();
+  }
+  for (int iteration = 0; !watch.end(); ++iteration) {
+    if (iteration % events_per_stop_check == 0 && !stopping
+        && should_stop_run(settings)) {
+      stopping = true;
+      caf::anon_send(actors.get().coordinator, stop_training{});
+    }
+    // Run all ready actors before advancing the clock.
+    if (scheduler.run_one()) {
+      ++events;
+      continue;
+    }
+    if (takes_snapshots && sink->wants_run_snapshot())
+      takes_snapshots = take_run_snapshot(states, log, *sink);
+    if (!time.deliver_next())
+      watch.on_end(
+        {exit_code::lost,
+         describe_deadlock(actors.get(),
+                           time.now().time_since_epoch() - virtual_start)});
+  }
+  return {*watch.end(), events};
+}
+
+} // namespace caps

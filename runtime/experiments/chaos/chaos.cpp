@@ -1,0 +1,230 @@
+#include "runtime/experiments/chaos/chaos.hpp"
+
+#include "runtime/engine/communication_setup.hpp"
+#include "runtime/experiments/chaos/fault_sampler.hpp"
+#include "runtime/os/jobs.hpp"
+#include "runtime/scenario/overrides.hpp"
+#include "runtime/scenario/writer.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <toml++/toml.h>
+
+#include <algorithm>
+#include <mutex>
+#include <sstream>
+
+namespace caps {
+
+namespace {
+
+/// Replaces the scenario's training task with a 100-parameter model.
+constexpr auto problem = R"([data]
+name = "synthetic"
+train = {}
+test = 10
+height = 3
+width = 3
+[partition]
+kind = "iid"
+[model]
+name = "logistic"
+dtype = "float64"
+[training]
+epochs = {}
+batch = {}
+[clock]
+kind = "virtual"
+[evaluation]
+every = {}
+rounds = {}
+)";
+
+/// Samples per node, batch size and number of epochs.
+constexpr int64_t samples = 32, batch = 16, epochs = 30;
+
+/// A decaying learning rate lets nodes reach consensus despite gradient noise.
+constexpr auto cosine_decay_toml = R"([schedule]
+kind = "cosine"
+length = {}
+)";
+
+/// A run counts as hung after 5 times the fault-free duration. The failure
+/// detection timeout is 1/12 of that duration, so that some faults heal before
+/// they are detected and others do not.
+constexpr int64_t patience = 5, deadlines = 12;
+
+/// Tables of the user's scenario that the test problem replaces.
+const std::vector<std::string> replaced_tables{
+  "data",  "partition",  "model",     "training", "clock",
+  "fault", "evaluation", "recording", "schedule"};
+
+void reject_replaced_settings(const std::vector<std::string>& settings) {
+  auto reason = "storm uses its own test problem and faults, and writes no "
+                "results; remove this setting";
+  reject_settings(settings, replaced_tables, reason);
+  reject_settings(settings, {"optimizer.lr", "checkpoint", "report"}, reason);
+  reject_settings(settings, {"seed"}, "use --first-seed");
+}
+
+/// Returns the scenario as TOML, with its training task replaced.
+std::string chaos_scenario_text(scenario& x, const used_settings& used) {
+  auto all = toml::parse(to_toml(x));
+  for (const auto& key : replaced_tables)
+    all.erase(key);
+  if (auto optimizer = all["optimizer"].as_table())
+    optimizer->insert_or_assign("lr", 0.05);
+  if (!used.optimizer)
+    all.erase("optimizer");
+  std::ostringstream text;
+  text << all << "\n"
+       << fmt::format(fmt::runtime(problem), samples * x.nodes, epochs, batch,
+                      epochs, used.consensus ? 1 : 0)
+       << (used.optimizer ? fmt::format(fmt::runtime(cosine_decay_toml), epochs)
+                          : "");
+  return text.str();
+}
+
+class chaos_runner {
+public:
+  chaos_runner(const chaos_options& options, const components& known,
+               const std::function<void(const chaos_summary&)>& tell)
+    : options_(options), known_(known), on_progress_(tell) {
+    reject_replaced_settings(options.settings);
+    auto loaded = load_scenario(options.scenario, options.settings, known);
+    settle(loaded);
+    auto& x = loaded.content;
+    auto communication = plan_communication(x, loaded.places).second;
+    text_ = chaos_scenario_text(x, x.protocol.factory()->uses(communication));
+    auto baseline = plan_with({}, options.first_seed);
+    targets_.nodes = x.nodes;
+    for (size_t i = 0; i < baseline.topology.out.size(); ++i)
+      for (auto j : baseline.topology.out[i])
+        if (static_cast<int64_t>(i) < j && j < x.nodes)
+          targets_.edges.emplace_back(static_cast<int64_t>(i), j);
+    auto result = run_with_invariant_checks(baseline, 1, {});
+    if (!result.violation.empty() || !result.aborted.empty())
+      throw input_error(fmt::format(
+        "{}: without faults: {}", options.scenario.string(),
+        result.violation.empty() ? "the run aborts" : result.violation));
+    targets_.duration = result.duration;
+    auto drawn = std::ssize(sample_faults(targets_, options.first_seed));
+    for (auto number : options.faults)
+      if (number > drawn)
+        throw input_error(fmt::format("--faults {}: seed {} has faults 1 to {}",
+                                      number, options.first_seed, drawn));
+    limits_ = {patience * result.duration, result.max_consensus_distance};
+    if (x.failure_timeout == "adaptive")
+      deadline_ = to_text(result.duration / deadlines);
+  }
+
+  chaos_summary run() {
+    run_jobs(static_cast<size_t>(options_.runs), options_.jobs,
+             options_.interrupted,
+             [this](size_t i) { run(options_.first_seed + i); });
+    std::ranges::sort(summary_.failures, {}, &chaos_failure::seed);
+    return summary_;
+  }
+
+private:
+  run_plan plan_with(const std::vector<std::string>& faults, uint64_t seed) {
+    std::vector<std::string> all{fmt::format("seed={}", seed)};
+    if (!faults.empty()) {
+      all.push_back(fmt::format("fault=[{}]", fmt::join(faults, ", ")));
+      all.emplace_back("membership.views=true");
+      if (!deadline_.empty())
+        all.push_back("membership.deadline=" + deadline_);
+    }
+    return make_plan(
+      parse_scenario(text_, options_.scenario.string(), all, known_));
+  }
+
+  /// Selects faults by 1-based index.
+  static std::vector<std::string> chosen(const std::vector<std::string>& all,
+                                         const std::vector<int64_t>& numbers) {
+    std::vector<std::string> result;
+    for (auto i : numbers)
+      if (i >= 1 && i <= std::ssize(all))
+        result.push_back(all[static_cast<size_t>(i - 1)]);
+    return result;
+  }
+
+  chaos_result once(const std::vector<std::string>& faults, uint64_t seed) {
+    auto plan = plan_with(faults, seed);
+    auto result = run_with_invariant_checks(plan, 1, limits_);
+    if (!result.violation.empty())
+      return result;
+    auto again = plan_with(faults, seed);
+    if (run_with_invariant_checks(again, 2, limits_).digest != result.digest)
+      result.violation = "results differ between 1 and 2 threads";
+    return result;
+  }
+
+  /// Removes faults one at a time as long as an invariant is still violated.
+  chaos_failure shrink_failure(chaos_failure x,
+                               const std::vector<std::string>& all) {
+    for (size_t i = 0; i < x.faults.size() && x.faults.size() > 1;) {
+      auto fewer = x.faults;
+      fewer.erase(fewer.begin() + static_cast<std::ptrdiff_t>(i));
+      auto result = once(chosen(all, fewer), x.seed);
+      if (result.violation.empty()) {
+        ++i;
+        continue;
+      }
+      x.faults = std::move(fewer);
+      x.violation = result.violation;
+    }
+    x.texts = chosen(all, x.faults);
+    return x;
+  }
+
+  void run(uint64_t seed) {
+    auto all = sample_faults(targets_, seed);
+    auto numbers = options_.faults;
+    if (numbers.empty())
+      for (int64_t i = 1; i <= std::ssize(all); ++i)
+        numbers.push_back(i);
+    auto faults = chosen(all, numbers);
+    auto result = once(faults, seed);
+    std::optional<chaos_failure> failure;
+    if (!result.violation.empty())
+      failure = shrink_failure({seed, result.violation, numbers, faults}, all);
+    std::lock_guard lock{mutex_};
+    ++summary_.runs;
+    if (!result.aborted.empty()) {
+      ++summary_.aborted;
+      if (summary_.first_aborted.text.empty()
+          || seed < summary_.first_aborted.seed)
+        summary_.first_aborted = {seed, result.aborted};
+    }
+    summary_.views += result.views;
+    summary_.events += result.events;
+    for (const auto& x : faults) {
+      auto kind = x.substr(x.find('"') + 1);
+      ++summary_.faults[kind.substr(0, kind.find('"'))];
+    }
+    if (failure)
+      summary_.failures.push_back(std::move(*failure));
+    on_progress_(summary_);
+  }
+
+  const chaos_options& options_;
+  const components& known_;
+  const std::function<void(const chaos_summary&)>& on_progress_;
+  std::string text_;
+  fault_targets targets_;
+  chaos_limits limits_;
+  /// Failure detection timeout; empty if the scenario sets its own.
+  std::string deadline_;
+  std::mutex mutex_;
+  chaos_summary summary_;
+};
+
+} // namespace
+
+chaos_summary chaos(const chaos_options& options, const components& known,
+                    const std::function<void(const chaos_summary&)>& tell) {
+  return chaos_runner{options, known, tell}.run();
+}
+
+} // namespace caps

@@ -1,0 +1,95 @@
+#include "runtime/experiments/chaos/fault_sampler.hpp"
+
+#include "models/base/random_stream.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <array>
+#include <cmath>
+#include <numeric>
+#include <span>
+#include <string_view>
+
+namespace caps {
+
+namespace {
+
+/// Latest start and longest duration of a fault, as fractions of the fault-free
+/// run.
+constexpr double max_start_fraction = 0.5, max_duration_fraction = 0.3;
+
+constexpr uint64_t max_sampled_faults = 6;
+
+class fault_sampler {
+public:
+  fault_sampler(const fault_targets& targets, uint64_t seed)
+    : targets_(targets), stream_(seed, -1, "storm") {}
+
+  std::vector<std::string> draw() {
+    std::vector<std::string> result(1 + stream_.below(max_sampled_faults));
+    for (auto& x : result)
+      x = draw_one();
+    return result;
+  }
+
+private:
+  std::string draw_one() {
+    constexpr std::array<std::string_view, 7> kinds{
+      "restart", "pause", "partition", "link", "crash", "leave", "join"};
+    auto kind = kinds[stream_.below(kinds.size())];
+    auto at = time(max_start_fraction);
+    if (kind == "link" && !targets_.edges.empty()) {
+      auto [a, b] = targets_.edges[stream_.below(targets_.edges.size())];
+      return fmt::format(
+        R"({{kind="partition", link=[{}, {}], at="{}", for="{}"}})", a, b, at,
+        time(max_duration_fraction));
+    }
+    if (kind == "partition")
+      return fmt::format(
+        R"({{kind="partition", nodes=[{}], at="{}", for="{}"}})",
+        fmt::join(random_node_subset(), ", "), at, time(max_duration_fraction));
+    auto is_permanent = kind == "crash" || kind == "leave" || kind == "join";
+    if (is_permanent && ++gone_ <= targets_.nodes / 2)
+      return fmt::format(R"({{kind="{}", node={}, at="{}"}})", kind, node(),
+                         at);
+    return fmt::format(R"({{kind="{}", node={}, at="{}", for="{}"}})",
+                       kind == "pause" ? kind : "restart", node(), at,
+                       time(max_duration_fraction));
+  }
+
+  uint64_t node() {
+    return stream_.below(static_cast<uint64_t>(targets_.nodes));
+  }
+
+  /// Returns a nonempty proper subset, or the only node.
+  std::vector<int64_t> random_node_subset() {
+    std::vector<int64_t> all(static_cast<size_t>(targets_.nodes));
+    std::iota(all.begin(), all.end(), int64_t{0});
+    stream_.shuffle(std::span{all});
+    all.resize(targets_.nodes == 1 ? 1 : 1 + stream_.below(all.size() - 1));
+    return all;
+  }
+
+  /// Returns a random duration of at least one microsecond.
+  std::string time(double share) {
+    auto most
+      = share
+        * std::chrono::duration<double, std::micro>{targets_.duration}.count();
+    return fmt::format("{}us", 1 + std::llround(stream_.uniform() * most));
+  }
+
+  const fault_targets& targets_;
+  random_stream stream_;
+  /// Number of crash, leave and join faults sampled so far.
+  int64_t gone_ = 0;
+};
+
+} // namespace
+
+std::vector<std::string> sample_faults(const fault_targets& targets,
+                                       uint64_t seed) {
+  return fault_sampler{targets, seed}.draw();
+}
+
+} // namespace caps

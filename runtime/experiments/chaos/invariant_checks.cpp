@@ -1,0 +1,185 @@
+#include "runtime/experiments/chaos/invariant_checks.hpp"
+
+#include "actors/observation/event_sink.hpp"
+#include "runtime/engine/run.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <atomic>
+#include <set>
+#include <vector>
+
+namespace caps {
+
+namespace {
+
+/// Rounds that nodes get to reconverge after the last view change, and the
+/// allowed growth of the consensus distance: a ring that became a line mixes
+/// four times as slowly.
+constexpr size_t settling_rounds = 10;
+constexpr double distance_growth_max = 10;
+
+/// Whether this kind of event may change a node's step counter arbitrarily.
+bool may_jump(std::string_view kind) {
+  return kind == "state_transfer" || event_kind::is_membership_event(kind);
+}
+
+/// Observes all events of a run and records the first invariant violation.
+class invariant_checker final : public event_sink, public run_observer {
+public:
+  invariant_checker(const run_plan& plan, const chaos_limits& limits)
+    : plan_(plan), limits_(limits),
+      server_updates_(2 * plan.content.protocol.factory()->local_steps() - 1),
+      steps_(plan.nodes.size()) {}
+
+  std::atomic<bool>& interrupted() noexcept { return interrupted_; }
+
+  // -- implementation of event_sink -------------------------------------------
+
+  event_ticket begin(const event_begin& x) override {
+    if (limits_.duration.count() > 0 && x.time > limits_.duration.count())
+      interrupted_ = true;
+    return {++result_.events, x.time};
+  }
+
+  void end(const event_end& x) override {
+    const auto& origin = x.origin;
+    mix(static_cast<uint64_t>(x.node));
+    mix(static_cast<uint64_t>(origin.stamp.source));
+    mix(origin.stamp.sequence);
+    mix(static_cast<uint64_t>(x.ticket.time));
+    mix(x.state.value_or(0));
+    mix(x.digest.value_or(0));
+    auto& step = steps_[static_cast<size_t>(x.node)];
+    auto made = x.node_step - step;
+    if ((made < 0 || made > updates_at_once(x.node)) && !may_jump(origin.kind))
+      report_violation(
+        fmt::format("node {} jumped from update {} to {} on a {} event", x.node,
+                    step, x.node_step, origin.kind));
+    step = x.node_step;
+    result_.duration = std::chrono::nanoseconds{x.ticket.time};
+  }
+
+  // -- implementation of run_observer -----------------------------------------
+
+  void on_round(const round_row& x) override {
+    distances_.push_back(x.consensus_distance);
+  }
+
+  void on_view(const view_row& x) override {
+    ++result_.views;
+    rounds_before_last_view_ = distances_.size();
+    live_nodes_ = x.live_nodes;
+  }
+
+  void on_lost(const node_event& x) override { gone_.insert(x.stamp.source); }
+
+  void on_end(const run_end& x) override { end_ = x; }
+
+  chaos_result conclude() {
+    if (interrupted_)
+      report_violation("the run did not finish within the time limit");
+    check_termination();
+    if (end_.code == exit_code::success) {
+      check_step_counts();
+      check_consensus();
+    }
+    if (!distances_.empty())
+      result_.max_consensus_distance = *std::ranges::max_element(distances_);
+    result_.digest = digest_;
+    return result_;
+  }
+
+private:
+  /// One server step accounts for all local updates of its round.
+  int64_t updates_at_once(node_id node) const {
+    auto is_server = plan_.nodes[static_cast<size_t>(node)].role
+                     == node_role::parameter_server;
+    return is_server ? server_updates_ : 1;
+  }
+
+  void report_violation(const std::string& text) {
+    if (result_.violation.empty())
+      result_.violation = text;
+  }
+
+  /// Adds a word to the order-dependent digest (FNV-1a over words).
+  void mix(uint64_t x) noexcept { digest_ = (digest_ ^ x) * 0x100000001b3; }
+
+  void check_termination() {
+    if (end_.code == exit_code::lost)
+      result_.aborted = end_.text;
+    if (end_.code != exit_code::success && end_.code != exit_code::lost)
+      report_violation(end_.text);
+    if (end_.text.starts_with("the run is deadlocked"))
+      report_violation(end_.text);
+  }
+
+  void check_step_counts() {
+    const auto& nodes = *plan_.environment;
+    // A server's step count depends on which workers were available.
+    if (!nodes.servers.empty() && plan_.membership != nullptr)
+      return;
+    std::set<node_id> counted{live_nodes_.begin(), live_nodes_.end()};
+    if (result_.views == 0)
+      for (const auto& x : plan_.nodes)
+        if (nodes.servers.empty() || x.role == node_role::parameter_server)
+          counted.insert(x.id);
+    for (auto id : counted) {
+      auto epoch = plan_.nodes[static_cast<size_t>(id)].updates_per_epoch;
+      auto all = nodes.epochs * (epoch > 0 ? epoch : nodes.steps_per_epoch);
+      auto made = steps_[static_cast<size_t>(id)];
+      if (!gone_.contains(id) && made != all)
+        report_violation(
+          fmt::format("node {} completed {} of {} updates", id, made, all));
+    }
+  }
+
+  void check_consensus() {
+    if (distances_.size() < rounds_before_last_view_ + settling_rounds
+        || distances_.empty() || !limits_.max_consensus_distance)
+      return;
+    auto begin = distances_.begin()
+                 + static_cast<std::ptrdiff_t>(rounds_before_last_view_);
+    auto allowed = std::max(*std::max_element(begin, begin + 3),
+                            *limits_.max_consensus_distance);
+    if (distances_.back() > distance_growth_max * allowed)
+      report_violation(fmt::format(
+        "final consensus distance is {:.3g}, compared with {:.3g} at the last "
+        "view change and {:.3g} without faults",
+        distances_.back(), *begin, *limits_.max_consensus_distance));
+  }
+
+  const run_plan& plan_;
+  const chaos_limits& limits_;
+  /// Maximum advance of a server's step counter per message: one round, plus
+  /// the remainder in the last round.
+  int64_t server_updates_;
+  std::atomic<bool> interrupted_{false};
+  chaos_result result_;
+  uint64_t digest_ = 0xcbf29ce484222325;
+  /// Step counter of each node.
+  std::vector<int64_t> steps_;
+  std::vector<double> distances_;
+  /// Rounds measured before the last view.
+  size_t rounds_before_last_view_ = 0;
+  std::vector<node_id> live_nodes_;
+  std::set<node_id> gone_;
+  run_end end_;
+};
+
+} // namespace
+
+chaos_result run_with_invariant_checks(run_plan& plan, size_t threads,
+                                       const chaos_limits& limits) {
+  invariant_checker watch{plan, limits};
+  plan.environment->events = &watch;
+  run_settings how;
+  how.threads = threads;
+  how.interrupted = &watch.interrupted();
+  run_virtual(plan, how, watch);
+  return watch.conclude();
+}
+
+} // namespace caps

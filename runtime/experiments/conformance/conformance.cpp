@@ -1,0 +1,408 @@
+#include "runtime/experiments/conformance/conformance.hpp"
+
+#include "runtime/engine/communication_setup.hpp"
+#include "runtime/experiments/conformance/isolated_run.hpp"
+#include "runtime/experiments/conformance/least_squares_problem.hpp"
+#include "runtime/experiments/conformance/option_checks.hpp"
+#include "runtime/experiments/conformance/run_results.hpp"
+#include "runtime/recording/replay/recorded_plan.hpp"
+#include "runtime/recording/replay/replay_check.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
+#include "runtime/scenario/writer.hpp"
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <cmath>
+#include <fstream>
+
+namespace caps {
+
+namespace {
+
+/// Maximum distance of the nodes to the minimizer and to each other, relative
+/// to the minimizer's norm.
+constexpr double convergence_tolerance = 0.1;
+
+using settings = std::vector<std::string>;
+
+/// Keeps messages in flight and randomizes the event order.
+const settings jitter_settings{"link.latency=\"4ms\"", "link.jitter=\"3ms\"",
+                               "compute.step_time_std=\"3ms\""};
+
+/// Exchange schedules to try, in order. The options of some protocols require
+/// several local steps between exchanges.
+const std::vector<settings> rounds{
+  {},
+  {"communication.kind=\"round\"", "communication.steps=2"},
+  {"communication.kind=\"round\"", "communication.steps=8"},
+};
+
+/// The exit status and output paths of one run.
+struct conformance_run_outcome {
+  std::filesystem::path scenario;
+  std::filesystem::path folder;
+  std::string command;
+  isolated_exit_status end;
+
+  bool succeeded() const {
+    return end.exited_normally && end.code == exit_code::success;
+  }
+
+  nlohmann::json summary() const {
+    std::ifstream in{folder / "summary.json"};
+    return nlohmann::json::parse(in);
+  }
+};
+
+class checker {
+public:
+  checker(const conformance_options& options, const components& known,
+          const std::function<void(conformance_check)>& tell)
+    : options_(options), known_(known), on_result_(tell) {}
+
+  void run() {
+    // Reject invalid settings before the first run.
+    choose_round();
+    auto plan = make_plan(scenario_with({}));
+    nodes_ = plan.nodes.size();
+    auto factory = plan.content.protocol.factory();
+    used_ = factory->uses(plan.environment->communication);
+    steps_between_averages_ = factory->local_steps() * rounds_to_send_all(plan);
+    check_options();
+    ends("ideal links", "ideal", {});
+    ends("high-latency links", "late",
+         {"link.latency=\"35ms\"", "link.jitter=\"15ms\""});
+    ends("lossy links", "lossy", {"link.drop=0.2", "link.latency=\"2ms\""},
+         true);
+    ends("duplicating links", "duplicating",
+         {"link.duplicate=0.5", "link.latency=\"2ms\"", "link.jitter=\"1ms\""});
+    ends("reordering links", "reordering",
+         {"link.reorder=0.3", "link.reorder_delay=\"25ms\"",
+          "link.latency=\"2ms\""});
+    check_each_node("crash of any one node", "crash", "kind=\"crash\"", {});
+    const settings fast_detection{"membership.views=true",
+                                  "membership.deadline=\"25ms\""};
+    check_each_node("any one node lost", "lost", "kind=\"crash\"",
+                    fast_detection);
+    check_each_node("any one node restarted", "back",
+                    "kind=\"restart\", for=\"40ms\"", fast_detection);
+    check_each_node("any one node paused", "paused",
+                    "kind=\"pause\", for=\"60ms\"", fast_detection);
+    check_each_node("any one node partitioned", "cut",
+                    "kind=\"partition\", for=\"60ms\"", fast_detection);
+    check_determinism();
+    check_convergence();
+    check_sizes();
+    check_processes();
+    check_resume();
+  }
+
+private:
+  loaded_scenario scenario_with(const settings& more) const {
+    settings all{fmt::format("protocol.name=\"{}\"", options_.protocol)};
+    all.insert(all.end(), round_.begin(), round_.end());
+    all.insert(all.end(), options_.settings.begin(), options_.settings.end());
+    all.insert(all.end(), more.begin(), more.end());
+    return parse_scenario(least_squares_scenario, "the conformance scenario",
+                          all, known_);
+  }
+
+  /// Selects the first exchange schedule that the protocol accepts. Falls back
+  /// to the default, whose error is then reported.
+  void choose_round() {
+    for (const auto& x : rounds) {
+      round_ = x;
+      try {
+        make_plan(scenario_with({}));
+        return;
+      } catch (const input_error&) {}
+    }
+    round_.clear();
+  }
+
+  /// Writes a scenario with these overrides and runs it.
+  conformance_run_outcome run(const std::string& name, const settings& more,
+                              size_t threads = 1, size_t processes = 1) const {
+    auto loaded = scenario_with(more);
+    settle(loaded);
+    auto& scenario = loaded.content;
+    scenario.name = name;
+    auto file = options_.folder / (name + ".toml");
+    auto out = threads > 1 ? fmt::format("{}-{}-threads", name, threads) : name;
+    options_.claim({name + ".toml", name + ".stderr", out});
+    write_file(file, to_toml(scenario));
+    conformance_run run{file, options_.folder / out, threads, processes};
+    auto command = fmt::format("caps_runtime --scenario {} --out {} --force "
+                               "--threads {}",
+                               file.string(), run.out.string(), threads);
+    if (processes > 1)
+      command += fmt::format(" --processes {}", processes);
+    auto end
+      = run_isolated([&] { return options_.run(run); },
+                     options_.folder / (name + ".stderr"), options_.limit);
+    return {file, run.out, command, end};
+  }
+
+  void pass(const std::string& name, const std::string& finding) const {
+    on_result_({name, verdict::passed, finding, ""});
+  }
+
+  void fail(const std::string& name, const std::string& finding,
+            const std::string& command) const {
+    on_result_({name, verdict::failed, finding, command});
+  }
+
+  /// Returns whether the run succeeded, and reports a failed check otherwise.
+  bool succeeded(const std::string& check,
+                 const conformance_run_outcome& x) const {
+    if (!x.succeeded())
+      fail(check, x.end.text, x.command);
+    return x.succeeded();
+  }
+
+  /// Whether the run ended with a diagnosed timeout or node loss rather than a
+  /// deadlock.
+  static bool aborted_cleanly(const conformance_run_outcome& x) {
+    return x.end.exited_normally && x.end.code == exit_code::lost
+           && !x.end.text.starts_with("the run is deadlocked");
+  }
+
+  void ends(const std::string& check, const std::string& name,
+            const settings& more, bool may_abort = false) const {
+    auto x = run(name, more);
+    if (may_abort && aborted_cleanly(x)) {
+      pass(check, "aborts cleanly: " + x.end.text);
+      return;
+    }
+    if (!succeeded(check, x))
+      return;
+    auto summary = x.summary();
+    pass(check, fmt::format("{} steps, {:.2f} s of simulated time",
+                            summary.at("steps").get<int64_t>(),
+                            summary.at("virtual_seconds").get<double>()));
+  }
+
+  void check_options() const {
+    auto factory = known_.protocols->at(options_.protocol).factory();
+    auto problem = check_option_schema(*factory);
+    if (problem.text.empty()) {
+      pass("options",
+           fmt::format("{} documented and bounded", problem.options));
+      return;
+    }
+    fail("options", problem.text,
+         "caps_runtime list protocols" + plugin_option());
+  }
+
+  /// Returns the `--plugin` option for commands that reproduce a failure.
+  std::string plugin_option() const {
+    return known_.plugins.empty() ? "" : " --plugin " + known_.plugins.back();
+  }
+
+  /// Injects a fault into each node in turn. The remaining nodes must finish or
+  /// abort cleanly.
+  /// @param fault the fault's TOML fields, except the node and time
+  void check_each_node(const std::string& check, const std::string& name,
+                       const std::string& fault, const settings& more) const {
+    size_t finished = 0;
+    for (size_t node = 0; node < nodes_; ++node) {
+      settings all{
+        fmt::format("fault=[{{node={}, at=\"105ms\", {}}}]", node, fault)};
+      all.insert(all.end(), more.begin(), more.end());
+      auto x = run(fmt::format("{}{}", name, node), all);
+      if (x.end.text.find("protocol::neighbors_changed") != std::string::npos) {
+        on_result_({check, verdict::not_checked,
+                    "the protocol does not support membership changes "
+                    "(protocol::neighbors_changed)",
+                    ""});
+        return;
+      }
+      if (!x.succeeded() && !aborted_cleanly(x)) {
+        fail(check, fmt::format("node {}: {}", node, x.end.text), x.command);
+        return;
+      }
+      finished += x.succeeded() ? 1 : 0;
+    }
+    pass(check, fmt::format(
+                  "the other nodes finish in {} runs and abort cleanly in {}",
+                  finished, nodes_ - finished));
+  }
+
+  void check_determinism() const {
+    const std::string check = "identical on 1 and 2 threads";
+    auto one = run("same", jitter_settings, 1);
+    if (!succeeded(check, one))
+      return;
+    auto two = run("same", jitter_settings, 2);
+    if (!succeeded(check, two))
+      return;
+    if (fingerprint(one.folder) == fingerprint(two.folder)) {
+      pass(check, "parameters and metrics are identical");
+      return;
+    }
+    fail(check, "parameters or metrics differ",
+         fmt::format("{} && {} && diff -rq {} {}", one.command, two.command,
+                     one.folder.string(), two.folder.string()));
+  }
+
+  /// Returns the number of rounds needed to send every parameter if each
+  /// message carries only a subset.
+  static int64_t rounds_to_send_all(const run_plan& plan) {
+    auto setting = setting_of(plan, plan.nodes.front(), 0);
+    auto cost = plan.content.protocol.factory()->cost(setting);
+    if (cost.vectors <= 0 || cost.vectors >= cost.messages)
+      return 1;
+    // A message carries at least one parameter.
+    return std::min<int64_t>(std::llround(cost.messages / cost.vectors),
+                             minimizer(plan).numel());
+  }
+
+  void check_convergence() const {
+    const std::string check = "convergence";
+    // Drift is proportional to the learning rate and to the number of steps
+    // between two averages of a parameter.
+    settings longer{
+      fmt::format("training.epochs={}", 300 * steps_between_averages_),
+      fmt::format("evaluation.every={}", 300 * steps_between_averages_),
+      "training.batch=0"};
+    if (used_.optimizer)
+      longer.push_back(
+        fmt::format("optimizer.lr={}",
+                    0.001 / static_cast<double>(steps_between_averages_)));
+    auto x = run("convergence", longer);
+    if (!succeeded(check, x))
+      return;
+    auto plan = make_plan(scenario_with(longer));
+    auto goal = minimizer(plan);
+    auto length = goal.norm().item<double>();
+    auto weights = last_weights(plan, x.folder);
+    double apart = x.summary().at("consensus_distance").get<double>() / length;
+    double away = 0;
+    for (const auto& w : weights)
+      away = std::max(away, w.sub(goal).norm().item<double>() / length);
+    auto finding = fmt::format("consensus distance {:.2g}, distance to the "
+                               "minimizer {:.2g} (relative to its norm)",
+                               apart, away);
+    if (!weights.empty() && apart <= convergence_tolerance
+        && away <= convergence_tolerance)
+      pass(check, finding);
+    else
+      fail(
+        check,
+        fmt::format("{}, expected at most {}", finding, convergence_tolerance),
+        x.command);
+  }
+
+  /// Compares the measured traffic with the cost per round that the factory
+  /// declares.
+  void check_sizes() const {
+    const std::string check = "message sizes";
+    auto steps = 50 * steps_between_averages_;
+    auto x = run("sizes", {"training.batch=0", "data.features=512",
+                           fmt::format("training.epochs={}", steps)});
+    if (!succeeded(check, x))
+      return;
+    auto plan = make_plan(scenario_with({"data.features=512"}));
+    double messages = 0, vectors = 0, round_messages = 0, round_vectors = 0;
+    for (const auto& node : plan.nodes) {
+      auto cost
+        = plan.content.protocol.factory()->cost(setting_of(plan, node, 0));
+      auto count = static_cast<double>(steps / cost.steps);
+      messages += cost.messages * count;
+      vectors += cost.vectors * count;
+      round_messages += cost.messages;
+      round_vectors += cost.vectors;
+    }
+    auto summary = x.summary();
+    auto sent = summary.at("messages_sent").get<double>();
+    auto bytes = summary.at("bytes_sent").get<double>();
+    constexpr double vector_bytes = 512 * sizeof(double);
+    auto promised = vectors * vector_bytes;
+    auto finding = fmt::format(
+      "{:.0f} messages of {:.0f} bytes; declared cost: {:.0f} of {:.0f}", sent,
+      sent > 0 ? bytes / sent : 0, messages,
+      messages > 0 ? promised / messages : 0);
+    // Allow for one round more or less, and for message headers.
+    constexpr double tolerance = 0.05, head = 512;
+    auto allowed = std::max(tolerance * messages, round_messages);
+    auto bytes_allowed
+      = std::max(tolerance * promised, round_vectors * vector_bytes);
+    if (std::abs(sent - messages) <= allowed
+        && bytes <= promised + bytes_allowed + head * (messages + allowed))
+      pass(check, finding);
+    else
+      fail(check, finding,
+           "caps_runtime check " + x.scenario.string() + " && " + x.command);
+  }
+
+  void check_processes() const {
+    const std::string check = "across processes";
+    auto x = run("processes", {"training.epochs=1", "clock.kind=real"}, 1, 2);
+    if (succeeded(check, x))
+      pass(check, "runs on 2 processes");
+  }
+
+  /// Re-executes a run and replaces all nodes with copies restored from
+  /// snapshots, at 25%, 50% and 75% of the events.
+  void check_resume() const {
+    const std::string check = "resume from a snapshot";
+    auto x = run("resume", jitter_settings);
+    if (!succeeded(check, x))
+      return;
+    auto path = x.folder / "run.caps";
+    auto events = recording_file{path}.last();
+    options_.claim({"resume-check.stderr"});
+    for (auto at : {events / 4, events / 2, 3 * events / 4}) {
+      auto end
+        = run_isolated([&] { return resume(path, at); },
+                       options_.folder / "resume-check.stderr", options_.limit);
+      if (end.exited_normally && end.code == exit_code::bad_input) {
+        on_result_({check, verdict::not_checked, end.text, ""});
+        return;
+      }
+      if (!end.exited_normally || end.code != exit_code::success) {
+        fail(check, end.text,
+             fmt::format("{} && caps_runtime replay {} --verify --resume-at "
+                         "{}{}",
+                         x.command, path.string(), at, plugin_option()));
+        return;
+      }
+    }
+    pass(check,
+         fmt::format(
+           "{} events; nodes restored at 25%, 50% and 75% behave identically",
+           events));
+  }
+
+  exit_code resume(const std::filesystem::path& path, int64_t at) const {
+    recording_file file{path};
+    auto plan = plan_of(file, known_);
+    auto report = check_resumed_replay(file, plan, {.threads = 1}, at);
+    if (!report.first)
+      return exit_code::success;
+    throw error(fmt::format("after a snapshot at event {}: {}", at,
+                            report.first->text()));
+  }
+
+  const conformance_options& options_;
+  const components& known_;
+  const std::function<void(conformance_check)>& on_result_;
+  size_t nodes_ = 0;
+  /// Exchange schedule of all scenarios, unless the user overrides it.
+  settings round_;
+  used_settings used_;
+  /// Local steps between two averages of the same parameter.
+  int64_t steps_between_averages_ = 1;
+};
+
+} // namespace
+
+void check_conformance(const conformance_options& options,
+                       const components& known,
+                       const std::function<void(conformance_check)>& tell) {
+  checker{options, known, tell}.run();
+}
+
+} // namespace caps

@@ -1,0 +1,62 @@
+#pragma once
+
+#include "models/base/errors.hpp"
+#include "runtime/engine/plan.hpp"
+
+#include <chrono>
+#include <filesystem>
+#include <functional>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// A scenario run that a conformance check requests.
+struct conformance_run {
+  std::filesystem::path scenario;
+  /// Output directory; existing results are overwritten.
+  std::filesystem::path out;
+  size_t threads = 1;
+  size_t processes = 1;
+};
+
+/// Configuration of the protocol conformance suite.
+struct conformance_options {
+  std::string protocol;
+  /// Overrides (key=value) for all test scenarios, such as protocol options or
+  /// a required topology.
+  std::vector<std::string> settings;
+  /// Output directory for scenarios and results.
+  std::filesystem::path folder;
+  /// Called with the names of files about to be written to `folder`.
+  std::function<void(const std::vector<std::string>&)> claim{};
+  /// Wall-clock time limit per run.
+  std::chrono::milliseconds limit{0};
+  /// Executes a run as the command line would. Called in a child process.
+  std::function<exit_code(const conformance_run&)> run{};
+};
+
+enum class verdict : uint8_t { passed, failed, not_checked };
+
+/// The result of one conformance check.
+struct conformance_check {
+  std::string name;
+  verdict result = verdict::passed;
+  /// One-line description of the result.
+  std::string finding;
+  /// Command line that reproduces the failure; empty unless the check failed.
+  std::string command;
+};
+
+/// Runs the end-to-end conformance suite on a protocol. Each run executes in a
+/// child process, from a scenario file that remains in the output directory.
+/// All runs solve one least-squares problem, split over four nodes. Every check
+/// runs even if the protocol crashes or hangs.
+/// @param tell called after each check
+/// @pre the process is single-threaded
+/// @throws input_error if the protocol is unknown or rejects the settings
+void check_conformance(const conformance_options& options,
+                       const components& known,
+                       const std::function<void(conformance_check)>& tell);
+
+} // namespace caps

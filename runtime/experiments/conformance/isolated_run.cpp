@@ -1,0 +1,93 @@
+#include "runtime/experiments/conformance/isolated_run.hpp"
+
+#include <fmt/format.h>
+
+#include <cerrno>
+#include <csignal>
+#include <cstdio>
+#include <cstring>
+#include <fstream>
+#include <thread>
+
+#include <fcntl.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+namespace caps {
+
+namespace {
+
+constexpr auto poll_interval = std::chrono::milliseconds{5};
+
+void redirect(const std::filesystem::path& file, int to) {
+  auto opened = open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC, 0666);
+  if (opened < 0)
+    return;
+  dup2(opened, to);
+  close(opened);
+}
+
+[[noreturn]] void isolated_child_main(const std::function<exit_code()>& f,
+                                      const std::filesystem::path& messages) {
+  // A separate process group lets a timeout kill all descendants.
+  setpgid(0, 0);
+  prctl(PR_SET_PDEATHSIG, SIGKILL);
+  redirect("/dev/null", STDOUT_FILENO);
+  redirect(messages, STDERR_FILENO);
+  auto code = exit_code::failure;
+  try {
+    code = f();
+  } catch (const std::exception& e) {
+    std::fputs(fmt::format("error: {}\n", e.what()).c_str(), stderr);
+    if (auto own = dynamic_cast<const error*>(&e))
+      code = own->code();
+  }
+  std::fflush(nullptr);
+  _exit(static_cast<int>(code)); // skip the destructors of the parent's globals
+}
+
+std::string last_line(const std::filesystem::path& file) {
+  std::ifstream in{file};
+  std::string result, line;
+  while (std::getline(in, line))
+    if (!line.empty())
+      result = line;
+  constexpr std::string_view prefix = "error: ";
+  return result.starts_with(prefix) ? result.substr(prefix.size()) : result;
+}
+
+} // namespace
+
+isolated_exit_status run_isolated(const std::function<exit_code()>& f,
+                                  const std::filesystem::path& messages,
+                                  std::chrono::milliseconds limit) {
+  std::fflush(nullptr);
+  auto child = fork();
+  if (child < 0)
+    throw error(
+      fmt::format("cannot start a process: {}", std::strerror(errno)));
+  if (child == 0)
+    isolated_child_main(f, messages);
+  setpgid(child, child); // also set by the child, to avoid a race
+  auto deadline = std::chrono::steady_clock::now() + limit;
+  int status = 0;
+  while (waitpid(child, &status, WNOHANG) != child) {
+    if (std::chrono::steady_clock::now() > deadline) {
+      kill(-child, SIGKILL);
+      waitpid(child, &status, 0);
+      return {false, exit_code::failure,
+              fmt::format("timed out after {:.0f} s",
+                          std::chrono::duration<double>(limit).count())};
+    }
+    std::this_thread::sleep_for(poll_interval);
+  }
+  if (WIFSIGNALED(status))
+    return {false, exit_code::failure,
+            fmt::format("killed by signal {} ({})", WTERMSIG(status),
+                        strsignal(WTERMSIG(status)))};
+  return {true, static_cast<exit_code>(WEXITSTATUS(status)),
+          last_line(messages)};
+}
+
+} // namespace caps

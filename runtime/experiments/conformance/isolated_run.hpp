@@ -1,0 +1,32 @@
+#pragma once
+
+#include "models/base/errors.hpp"
+
+#include <chrono>
+#include <filesystem>
+#include <functional>
+#include <string>
+
+namespace caps {
+
+/// The exit status of a function run by `run_isolated`.
+struct isolated_exit_status {
+  /// False if the process was killed by a signal or timed out.
+  bool exited_normally = false;
+  /// Valid only if `exited_normally`.
+  exit_code code = exit_code::failure;
+  /// The last line of standard error, or the reason for termination.
+  std::string text;
+};
+
+/// Runs `f` in a forked process, to contain crashes, hangs and changes to
+/// globals. Standard output is discarded.
+/// @param messages the file that receives standard error
+/// @param limit wall-clock time after which the process is killed
+/// @pre the calling process is single-threaded
+/// @throws error if `fork` fails
+isolated_exit_status run_isolated(const std::function<exit_code()>& f,
+                                  const std::filesystem::path& messages,
+                                  std::chrono::milliseconds limit);
+
+} // namespace caps

@@ -1,0 +1,150 @@
+#pragma once
+
+#include "runtime/experiments/study/early_stopping.hpp"
+
+#include <cstdint>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// A row or column of a study table: its name and the scenario overrides
+/// (`key=value`) for its cells.
+struct study_line {
+  std::string name;
+  std::vector<std::string> settings;
+};
+
+/// Published reference results for a cell, from one or more runs.
+struct published_runs {
+  std::vector<double> values;
+  /// Runs that did not converge.
+  size_t diverged = 0;
+
+  bool empty() const noexcept { return values.empty() && diverged == 0; }
+};
+
+/// One cell: a scenario, run once for every seed.
+struct study_cell {
+  /// "table/row/column", usable as a relative path.
+  std::string name;
+  /// Overrides from the study, table, row and column, in this order.
+  std::vector<std::string> settings;
+  published_runs published;
+
+  /// Whether the name contains `text`, given as a title or in path form.
+  bool name_matches(const std::string& text) const;
+};
+
+/// A table: the cross product of its rows and columns.
+struct study_table {
+  std::string title;
+  std::vector<study_line> rows;
+  std::vector<study_line> columns;
+  /// In row-major order.
+  std::vector<study_cell> cells;
+  /// Number of cross-validation folds, each a separate run per cell and seed; 0
+  /// uses the scenario's own validation split.
+  int64_t folds = 0;
+  /// Whether the rows are the configurations of a hyperparameter search.
+  bool is_search = false;
+  /// Early stopping policy of the search.
+  stopping_rule stopping;
+
+  /// The table's subdirectory in the study's output directory.
+  std::string folder() const {
+    const auto& name = cells.front().name;
+    return name.substr(0, name.find('/'));
+  }
+
+  const study_cell& cell(size_t row, size_t column) const {
+    return cells[row * columns.size() + column];
+  }
+};
+
+/// A secondary metric, shown in separate tables.
+struct study_metric {
+  /// A key of summary.json, or the cost of reaching the target accuracy:
+  /// `seconds_to_target` or `bytes_to_target`.
+  std::string value;
+  std::string title;
+  double scale = 1;
+  int64_t digits = 2;
+
+  bool needs_target() const { return value.ends_with("_to_target"); }
+};
+
+/// A parameter sweep: tables of runs whose rows and columns override a base
+/// scenario, optionally with published results to compare with.
+struct study {
+  std::string name;
+  /// The scenario all cells start from.
+  std::filesystem::path base;
+  std::vector<int64_t> seeds;
+  /// The primary metric (a key of summary.json), its scale factor and decimal
+  /// places.
+  std::string value = "mean_test_acc";
+  double scale = 100;
+  int64_t digits = 2;
+  /// Whether the smallest value is the best: `best = "smallest"`.
+  bool smallest = false;
+  /// A difference from the published value is flagged if it is at least this
+  /// large and exceeds two standard errors.
+  double tolerance = 2;
+  /// Target mean test accuracy in (0, 1]; 0 for none.
+  double target = 0;
+  std::vector<study_metric> secondary_metrics;
+  std::vector<study_table> tables;
+};
+
+/// Reads a study file (TOML):
+///
+///     base = "base.toml"          # a scenario, relative to this file
+///     seeds = [1, 2, 3]
+///     value = "mean_test_acc"     # key of summary.json, times scale
+///     scale = 100
+///     digits = 2
+///     tolerance = 2
+///     [[table]]
+///     title = "Delays"
+///     set = ["optimizer.momentum=0.9"]
+///     [[table.column]]
+///     name = "2 workers"
+///     set = ["nodes.count=2"]
+///     [[table.row]]
+///     name = "all 30 ms"
+///     set = ["compute.delay=30ms"]
+///     published = [88.97]         # per column; "" for none, "NC" if not
+///                                 # converged, [88.97, 88.72] for two runs
+///
+/// Top-level [[row]] and [[column]] entries apply to all tables that define
+/// none of their own.
+///
+/// Secondary metrics get separate tables:
+///
+///     target = 0.8                # mean test accuracy
+///     [[also]]
+///     value = "seconds_to_target" # or bytes_to_target, or a summary key
+///     title = "Seconds to 80 %"
+///     scale = 1
+///     digits = 2
+///
+/// A hyperparameter search generates rows, in addition to any explicit ones,
+/// and needs no columns:
+///
+///     [[table]]
+///     title = "LeNet-5"
+///     folds = 5                   # cross-validation: value = "mean_val_acc"
+///     grid = {"optimizer.lr" = [0.1, 0.01], "optimizer.momentum" = [0, 0.9]}
+///     draws = 10                  # number of random search rows
+///     random = {"optimizer.lr" = {from = 1e-3, to = 1, log = true}}
+///     stopping = "halving"        # or "median"; default "none"
+///     min_epochs = 1              # before trials are compared
+///     eta = 3                     # halving promotes one in three
+///
+/// @throws input_error with file, line, column and key if the file is invalid
+///   or two cells have the same name
+study load_study(const std::filesystem::path& file);
+
+} // namespace caps

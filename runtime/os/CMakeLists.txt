@@ -1,0 +1,21 @@
+# Signals, resource limits and subprocesses.
+caps_library(os OPTIMIZE -Og
+  LINK caps::models CAF::core Boost::headers spdlog::spdlog
+    tomlplusplus::tomlplusplus Threads::Threads)
+
+caps_sources(os GROUP os
+  cpu_kernels.cpp
+  failure_detector.cpp
+  heartbeat.cpp
+  interrupt.cpp
+  jobs.cpp
+  limits.cpp
+  monotonic_clock_id.cpp
+  scratch_directory.cpp
+  setup_phase.cpp
+  shutdown_watchdog.cpp
+  standard_streams.cpp
+  suspend_forwarder.cpp
+  version.cpp)
+
+target_compile_definitions(caps_os PRIVATE CAPS_VERSION="${PROJECT_VERSION}")

@@ -1,0 +1,58 @@
+#pragma once
+
+#include "runtime/os/failure_detector.hpp"
+
+#include <atomic>
+#include <chrono>
+#include <functional>
+#include <thread>
+
+namespace caps {
+
+/// Exchanges heartbeats with another process over a socket and detects its
+/// failure. Uses a dedicated thread, so that long computations and slow disks
+/// do not cause false positives.
+class heartbeat {
+public:
+  using duration = std::chrono::steady_clock::duration;
+
+  /// Default heartbeat timeout.
+  static constexpr auto limit = std::chrono::seconds{10};
+
+  /// Takes ownership of `socket`, a stream socket.
+  /// @param on_lost called once, on the heartbeat thread, when the peer times
+  ///   out
+  /// @param allowed determines the timeout; time during which this process is
+  ///   suspended does not count
+  explicit heartbeat(int socket, std::function<void()> on_lost = {},
+                     failure_detector allowed = failure_detector{limit});
+
+  /// Stops and closes the socket.
+  ~heartbeat();
+
+  heartbeat(const heartbeat&) = delete;
+  heartbeat& operator=(const heartbeat&) = delete;
+
+  /// The socket, which a standby uses to continue the heartbeat after failover.
+  int handle() const noexcept { return socket_; }
+
+  /// Whether the peer has timed out.
+  bool lost() const noexcept { return lost_; }
+
+  /// Time without a heartbeat when the peer timed out.
+  duration silent_for() const noexcept { return silent_for_; }
+
+private:
+  void work(const std::stop_token& stop);
+  /// Sends a heartbeat and returns whether one has been received.
+  bool beat() const;
+
+  int socket_;
+  std::function<void()> on_lost_;
+  failure_detector allowed_;
+  std::atomic<duration> silent_for_{};
+  std::atomic<bool> lost_{false};
+  std::jthread thread_;
+};
+
+} // namespace caps

@@ -1,0 +1,47 @@
+#include "runtime/os/interrupt.hpp"
+
+#include "models/base/errors.hpp"
+
+#include <cerrno>
+#include <csignal>
+#include <unistd.h>
+
+namespace caps {
+
+namespace {
+
+std::atomic<bool> interrupted{false};
+std::atomic<bool> prints_interrupt_notice{false};
+static_assert(std::atomic<bool>::is_always_lock_free,
+              "must be safe to use in a signal handler");
+
+extern "C" void on_interrupt(int) {
+  if (interrupted.exchange(true))
+    _exit(static_cast<int>(exit_code::interrupted));
+  // Overwrites the progress bar.
+  constexpr char text[] = "\r\x1b[Kinterrupted: saving results; press Ctrl-C "
+                          "again to exit immediately\n";
+  auto error = errno; // preserve for the interrupted code
+  if (prints_interrupt_notice
+      && write(STDERR_FILENO, text, sizeof text - 1) < 0)
+    errno = error;
+}
+
+} // namespace
+
+const std::atomic<bool>& watch_interrupts(bool tell) {
+  prints_interrupt_notice = tell && isatty(STDERR_FILENO) != 0;
+  std::signal(SIGINT, on_interrupt);
+  std::signal(SIGTERM, on_interrupt);
+  // Keep SIGHUP ignored under nohup.
+  if (std::signal(SIGHUP, on_interrupt) == SIG_IGN)
+    std::signal(SIGHUP, SIG_IGN);
+  return interrupted;
+}
+
+void throw_if_interrupted(const std::atomic<bool>* flag) {
+  if (flag != nullptr && *flag)
+    throw error("interrupted", exit_code::interrupted);
+}
+
+} // namespace caps

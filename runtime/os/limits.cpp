@@ -1,0 +1,130 @@
+#include "runtime/os/limits.hpp"
+
+#include "models/base/errors.hpp"
+#include "models/base/exception_message.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <csignal>
+#include <cstdio>
+#include <exception>
+#include <filesystem>
+#include <future>
+#include <new>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include <sys/mman.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+namespace caps {
+
+namespace {
+
+[[noreturn]] void report_and_terminate() {
+  std::string why = "terminated unexpectedly";
+  try {
+    if (auto e = std::current_exception())
+      std::rethrow_exception(e);
+  } catch (const std::bad_alloc&) {
+    why = "out of memory";
+  } catch (const std::exception& e) {
+    why = message_of(e);
+  } catch (...) {}
+  std::fputs(("error: " + why + "\n").c_str(), stderr);
+  ::_exit(static_cast<int>(exit_code::failure));
+}
+
+/// Address space that the allocator reserves per thread, excluding the stack.
+constexpr size_t heap_space = size_t{64} << 20;
+
+/// OpenBLAS buffer per compute thread. OpenBLAS retries forever if the
+/// allocation fails.
+constexpr size_t work_space = size_t{128} << 20;
+
+/// Reserves address space without committing memory.
+class reservation {
+public:
+  explicit reservation(size_t bytes)
+    : bytes_(bytes),
+      begin_(mmap(nullptr, bytes, PROT_READ | PROT_WRITE,
+                  MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0)) {}
+
+  ~reservation() {
+    if (there())
+      munmap(begin_, bytes_);
+  }
+
+  reservation(const reservation&) = delete;
+  reservation& operator=(const reservation&) = delete;
+
+  bool there() const noexcept { return begin_ != MAP_FAILED; }
+
+private:
+  size_t bytes_;
+  void* begin_;
+};
+
+/// Counts the open descriptors; assumes three if /proc is unavailable.
+size_t open_files() {
+  std::error_code problem;
+  std::filesystem::directory_iterator all{"/proc/self/fd", problem};
+  auto found = std::distance(begin(all), end(all));
+  return problem ? 3 : static_cast<size_t>(found);
+}
+
+} // namespace
+
+void ensure_threads(size_t computing, size_t others) {
+  auto count = computing + others;
+  auto bytes = count * heap_space + computing * work_space;
+  if (count == 0)
+    return;
+  std::promise<void> all_started;
+  auto done = all_started.get_future().share();
+  std::vector<std::thread> threads;
+  reservation space{bytes};
+  auto enough = space.there();
+  try {
+    threads.reserve(count);
+    while (enough && threads.size() < count)
+      threads.emplace_back([done] { done.wait(); });
+  } catch (const std::exception&) {
+    enough = false;
+  }
+  all_started.set_value();
+  for (auto& x : threads)
+    x.join();
+  if (!enough)
+    throw error(fmt::format("cannot create {} threads with {} MiB of address "
+                            "space; check ulimit -v and ulimit -u",
+                            count, bytes >> 20));
+}
+
+void ensure_files(size_t count) {
+  rlimit limit{};
+  if (getrlimit(RLIMIT_NOFILE, &limit) != 0)
+    return;
+  auto needed = open_files() + count;
+  if (limit.rlim_cur < needed && limit.rlim_cur < limit.rlim_max) {
+    limit.rlim_cur = limit.rlim_max;
+    setrlimit(RLIMIT_NOFILE, &limit);
+  }
+  if (limit.rlim_cur < needed)
+    throw error(fmt::format(
+      "{} file descriptors are needed, but the limit is {}; raise ulimit -n",
+      needed, limit.rlim_cur));
+}
+
+void ignore_sigxfsz() {
+  std::signal(SIGXFSZ, SIG_IGN);
+}
+
+void install_terminate_handler() {
+  std::set_terminate(report_and_terminate);
+}
+
+} // namespace caps

@@ -1,0 +1,43 @@
+#pragma once
+
+#include "models/base/errors.hpp"
+#include "models/base/exception_message.hpp"
+
+#include <fmt/format.h>
+
+#include <cstdio>
+#include <cstdlib>
+#include <exception>
+
+namespace caps {
+
+/// Calls a program's main function `f` and returns its exit code. Converts an
+/// exception into an exit code and one line on standard error (best effort).
+template <class F>
+exit_code run_guarded_main(F f) {
+  auto print_error = [](const std::exception& e) {
+    std::fputs(fmt::format("error: {}\n", message_of(e)).c_str(), stderr);
+  };
+  try {
+    return f();
+  } catch (const error& e) {
+    print_error(e);
+    return e.code();
+  } catch (const std::exception& e) {
+    print_error(e);
+    return exit_code::failure;
+  }
+}
+
+/// Flushes output and exits without running static destructors, which take
+/// about 0.1 s in LibTorch.
+[[noreturn]] inline void exit_immediately(int code) {
+  std::fflush(nullptr);
+  std::_Exit(code);
+}
+
+[[noreturn]] inline void exit_immediately(exit_code code) {
+  exit_immediately(static_cast<int>(code));
+}
+
+} // namespace caps

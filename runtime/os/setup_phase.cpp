@@ -1,0 +1,129 @@
+#include "runtime/os/setup_phase.hpp"
+
+#include "models/base/errors.hpp"
+
+#include <fmt/format.h>
+
+#include <cstdio>
+
+#include <unistd.h>
+
+namespace caps {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr auto setup_poll_interval = 50ms;
+
+/// A setup that finishes this soon after an interrupt can still shut down
+/// cleanly.
+constexpr auto setup_interrupt_grace = 300ms;
+
+/// Delay before a stage is first shown.
+constexpr std::chrono::steady_clock::duration first_on_terminal = 1s;
+constexpr std::chrono::steady_clock::duration first_in_log = 10s;
+
+/// Number of runs in this process that are past their setup.
+std::atomic<int> active_run_count{0};
+
+} // namespace
+
+setup_phase::setup_phase(const options& how)
+  : how_(how), terminal_(isatty(STDERR_FILENO) != 0),
+    thread_([this] { watch(); }) {}
+
+setup_phase::~setup_phase() {
+  end();
+  if (interrupts_delegated_)
+    --active_run_count;
+}
+
+void setup_phase::begin(std::string_view what) {
+  std::lock_guard lock{mutex_};
+  clear_line();
+  what_ = what;
+  begun_ = clock::now();
+  due_ = terminal_ ? first_on_terminal : first_in_log;
+}
+
+void setup_phase::delegate_interrupts() {
+  std::lock_guard lock{mutex_};
+  if (!interrupts_delegated_)
+    ++active_run_count;
+  interrupts_delegated_ = true;
+}
+
+void setup_phase::end() {
+  if (!thread_.joinable())
+    return;
+  delegate_interrupts();
+  {
+    std::lock_guard lock{mutex_};
+    over_ = true;
+    clear_line();
+  }
+  changed_.notify_all();
+  thread_.join();
+}
+
+void setup_phase::without_thread(const std::function<void()>& f) {
+  {
+    std::lock_guard lock{mutex_};
+    thread_paused_ = true;
+  }
+  changed_.notify_all();
+  thread_.join();
+  thread_paused_ = false;
+  f();
+  thread_ = std::thread{[this] { watch(); }};
+}
+
+void setup_phase::watch() {
+  std::unique_lock lock{mutex_};
+  while (!changed_.wait_for(lock, setup_poll_interval,
+                            [this] { return over_ || thread_paused_; })) {
+    auto now = clock::now();
+    exit_if_interrupted(now);
+    show(now);
+  }
+}
+
+void setup_phase::exit_if_interrupted(clock::time_point now) {
+  if (interrupts_delegated_ || how_.interrupted == nullptr
+      || !*how_.interrupted)
+    return;
+  if (!asked_)
+    asked_ = now;
+  if (now - *asked_ < setup_interrupt_grace || active_run_count > 0)
+    return;
+  clear_line();
+  std::fputs("error: interrupted\n", stderr);
+  ::_exit(static_cast<int>(exit_code::interrupted));
+}
+
+void setup_phase::show(clock::time_point now) {
+  auto spent = now - begun_;
+  if (!how_.shown || what_.empty() || spent < due_)
+    return;
+  auto seconds = std::chrono::duration_cast<std::chrono::seconds>(spent);
+  auto text = fmt::format("{}: {} s", what_, seconds.count());
+  if (terminal_) {
+    text = "\r\x1b[K" + text;
+    due_ = seconds + 1s;
+    line_shown_ = true;
+  } else {
+    text += "\n";
+    due_ *= 2;
+  }
+  std::fputs(text.c_str(), stderr);
+  std::fflush(stderr);
+}
+
+void setup_phase::clear_line() {
+  if (line_shown_)
+    std::fputs("\r\x1b[K", stderr);
+  line_shown_ = false;
+}
+
+} // namespace caps

@@ -1,0 +1,47 @@
+#include "runtime/os/shutdown_watchdog.hpp"
+
+#include <fmt/format.h>
+
+#include <cstdio>
+
+#include <unistd.h>
+
+namespace caps {
+
+shutdown_watchdog::shutdown_watchdog(std::chrono::milliseconds limit)
+  : limit_(limit), thread_([this] { watch(); }) {}
+
+shutdown_watchdog::~shutdown_watchdog() {
+  {
+    std::lock_guard lock{mutex_};
+    disarmed_ = true;
+  }
+  changed_.notify_all();
+  thread_.join();
+}
+
+void shutdown_watchdog::arm(exit_code code, const std::string& text) {
+  {
+    std::lock_guard lock{mutex_};
+    pending_exit_ = {code, text};
+  }
+  changed_.notify_all();
+}
+
+void shutdown_watchdog::watch() {
+  std::unique_lock lock{mutex_};
+  changed_.wait(lock,
+                [this] { return disarmed_ || pending_exit_.has_value(); });
+  if (changed_.wait_for(lock, limit_, [this] { return disarmed_; }))
+    return;
+  auto text = fmt::format("the run has ended, but its actors did not shut down "
+                          "within {} s; forcing exit\n",
+                          std::chrono::duration<double>{limit_}.count());
+  if (!pending_exit_->text.empty())
+    text = fmt::format("error: {}\n{}", pending_exit_->text, text);
+  std::fputs(text.c_str(), stderr);
+  std::fflush(stdout);
+  ::_exit(static_cast<int>(pending_exit_->code));
+}
+
+} // namespace caps

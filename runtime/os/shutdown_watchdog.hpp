@@ -1,0 +1,64 @@
+#pragma once
+
+#include "models/base/errors.hpp"
+
+#include <chrono>
+#include <condition_variable>
+#include <exception>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <thread>
+
+namespace caps {
+
+/// Forces the process to exit if teardown after a run takes too long, typically
+/// because an actor system waits for threads or connections. Declare it before
+/// the objects it guards, so that it is destroyed last.
+class shutdown_watchdog {
+public:
+  /// @param limit maximum duration of the teardown
+  explicit shutdown_watchdog(std::chrono::milliseconds limit
+                             = std::chrono::seconds{10});
+
+  /// Disarms the watchdog.
+  ~shutdown_watchdog();
+
+  shutdown_watchdog(const shutdown_watchdog&) = delete;
+  shutdown_watchdog& operator=(const shutdown_watchdog&) = delete;
+
+  /// Calls `f` and arms the watchdog when it returns or throws. A forced exit
+  /// uses the `code` and `text` of the result, or those of the exception.
+  template <class F>
+  auto bound(F f) {
+    try {
+      auto end = f();
+      arm(end.code, end.text);
+      return end;
+    } catch (const error& e) {
+      arm(e.code(), e.what());
+      throw;
+    } catch (const std::exception& e) {
+      arm(exit_code::failure, e.what());
+      throw;
+    }
+  }
+
+private:
+  struct pending_exit {
+    exit_code code = exit_code::success;
+    std::string text;
+  };
+
+  void arm(exit_code code, const std::string& text);
+  void watch();
+
+  std::chrono::milliseconds limit_;
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  std::optional<pending_exit> pending_exit_;
+  bool disarmed_ = false;
+  std::thread thread_;
+};
+
+} // namespace caps

@@ -1,0 +1,50 @@
+#include "runtime/os/standard_streams.hpp"
+
+#include "models/base/errors.hpp"
+
+#include <fmt/format.h>
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <csignal>
+#include <cstdio>
+#include <cstring>
+
+namespace caps {
+
+void ensure_standard_streams() {
+  // `open` returns the lowest free descriptor.
+  int descriptor = 0;
+  do {
+    descriptor = ::open("/dev/null", O_RDWR);
+  } while (descriptor >= 0 && descriptor <= STDERR_FILENO);
+  ::close(descriptor);
+}
+
+void ignore_sigpipe() {
+  std::signal(SIGPIPE, SIG_IGN);
+}
+
+namespace {
+
+/// The `errno` of the last failed write; 0 if none has failed.
+int stdout_errno = 0;
+
+} // namespace
+
+void print_text(std::string_view text) {
+  if (std::fwrite(text.data(), 1, text.size(), stdout) != text.size())
+    stdout_errno = errno;
+}
+
+void flush_standard_output() {
+  if (std::fflush(stdout) != 0)
+    stdout_errno = errno;
+  if (stdout_errno != 0)
+    throw error(fmt::format("cannot write to standard output: {}",
+                            std::strerror(stdout_errno)));
+}
+
+} // namespace caps

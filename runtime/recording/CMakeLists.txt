@@ -1,0 +1,82 @@
+# The recording format, its writer, replay and the replay debugger.
+caps_library(recording OPTIMIZE -O1
+  LINK caps::engine caps::edit caps::zstd SQLiteCpp SQLite::SQLite3)
+
+caps_sources(recording GROUP store
+  format/delta_codec.cpp
+  format/lock_probe.cpp
+  format/node_states.cpp
+  format/printable.cpp
+  format/quantiles.cpp
+  format/query.cpp
+  format/read_guard.cpp
+  format/recording_file.cpp
+  format/row_digest.cpp
+  format/schema.cpp
+  format/stored_snapshot.cpp
+  store/insert_statement.cpp
+  store/observed_row.cpp
+  store/prefix_copy.cpp
+  store/recorder.cpp
+  store/recorder_metrics.cpp
+  store/recording_budget.cpp
+  store/recording_level.cpp
+  store/recording_metadata.cpp
+  store/recording_shard.cpp
+  store/recording_writer.cpp
+  store/rows.cpp
+  store/run_snapshot_io.cpp
+  store/run_snapshot_policy.cpp
+  store/snapshot_encoder.cpp
+  store/verify.cpp
+  store/write_ahead_log.cpp)
+
+caps_sources(recording GROUP replay
+  merge/async_writer.cpp
+  merge/clock_alignment.cpp
+  merge/merge.cpp
+  merge/prefetcher.cpp
+  merge/shard_clocks.cpp
+  merge/shard_stream.cpp
+  merge/sharded_snapshot.cpp
+  replay/event_check.cpp
+  replay/fork.cpp
+  replay/membership_payloads.cpp
+  replay/pending_deliveries.cpp
+  replay/race.cpp
+  replay/recorded_plan.cpp
+  replay/recording_diff.cpp
+  replay/replay_check.cpp
+  replay/replay_prefix.cpp
+  replay/rerun.cpp
+  replay/rerun_states.cpp
+  replay/states_on_demand.cpp)
+
+caps_sources(recording GROUP debugger
+  debugger/commands/commands.cpp
+  debugger/commands/events.cpp
+  debugger/commands/layers.cpp
+  debugger/commands/metrics.cpp
+  debugger/commands/navigation.cpp
+  debugger/commands/node_lookup.cpp
+  debugger/commands/nodes.cpp
+  debugger/commands/search.cpp
+  debugger/commands/views.cpp
+  debugger/cursor.cpp
+  debugger/event_query.cpp
+  debugger/exports.cpp
+  debugger/gnuplot.cpp
+  debugger/line_editor.cpp
+  debugger/node_index.cpp
+  debugger/prompt.cpp
+  debugger/recorded_event.cpp
+  debugger/series.cpp
+  debugger/session.cpp
+  debugger/snapshot_states.cpp
+  debugger/sql_text.cpp
+  debugger/state_condition.cpp
+  debugger/subprocess.cpp
+  debugger/table.cpp
+  debugger/text_plot.cpp
+  debugger/trace_export.cpp
+  debugger/words.cpp)

@@ -1,0 +1,322 @@
+#include "runtime/recording/debugger/commands/commands.hpp"
+
+#include "models/base/errors.hpp"
+#include "models/base/registry.hpp"
+#include "runtime/recording/debugger/series.hpp"
+#include "runtime/recording/debugger/table.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+
+namespace caps {
+
+namespace {
+
+using completion_list = std::vector<std::string>;
+
+void add_columns(const session& s, completion_list& to) {
+  auto columns = event_query_columns(s.file());
+  to.insert(to.end(), columns.begin(), columns.end());
+  for (auto word : {"and", "or", "not", "between", "is", "null", "in", "like"})
+    to.emplace_back(word);
+}
+
+void add_nodes(const session& s, completion_list& to) {
+  for (const auto& node : s.file().nodes())
+    to.push_back(std::to_string(node.id));
+}
+
+completion_list complete_stride(const session&) {
+  return {"event", "step", "round", "epoch"};
+}
+
+completion_list complete_position(const session& s) {
+  completion_list result{"event", "step", "round", "epoch", "start", "end"};
+  for (const auto& [name, position] : s.marks())
+    result.push_back(name);
+  return result;
+}
+
+completion_list complete_condition(const session& s) {
+  completion_list result{"at", "by", "last", "next"};
+  add_columns(s, result);
+  return result;
+}
+
+completion_list complete_state(const session&) {
+  return {"norm(", "largest(", "nan(", "distance("};
+}
+
+completion_list complete_node(const session& s) {
+  completion_list result{"weights",   "buffers", "grad",
+                         "optimizer", "inbox",   "options"};
+  add_nodes(s, result);
+  return result;
+}
+
+completion_list complete_plot(const session& s) {
+  auto result = series_names(s.file());
+  for (auto word : {"--x", "--png", "--svg", "time", "step", "epoch"})
+    result.emplace_back(word);
+  add_nodes(s, result);
+  return result;
+}
+
+completion_list complete_export(const session& s) {
+  completion_list result{"metrics", "events", "trace"};
+  add_columns(s, result);
+  return result;
+}
+
+completion_list complete_switch(const session&) {
+  return {"on", "off"};
+}
+
+completion_list complete_help(const session&) {
+  completion_list result{"conditions"};
+  for (const auto& x : replay_commands())
+    result.emplace_back(x.name);
+  return result;
+}
+
+constexpr std::string_view conditions_help
+  = R"(A condition is an SQL expression that selects events:
+
+  kind = 'gradient' and staleness > 4
+  node = 2 and state is not null          (its parameters changed)
+  source = 0 and time - sent > 30e6       (more than 30 ms in flight)
+  test_loss < 0.6                         (when it was reported)
+
+Columns:
+  sequence         event number
+  time, seconds    simulated or elapsed time, in nanoseconds and in seconds
+  wall             wall-clock nanoseconds since the recording started
+  kind             parameters, gradient, dual, ...: a message; gradient_ready: a
+                   node's own computation; timer, start, stop
+  source           sending node (-1: none)
+  destination, node  receiving node
+  message          per-sender sequence number
+  step, version    sender's step and parameter version
+  staleness        receiver updates since that version
+  bytes            serialized message size
+  digest, state    hash of the message; hash of the receiver's new parameters,
+                   if they changed
+  node_step        receiver's step count after the event
+  loss, norm       batch loss; gradient norm
+  cause, sent      event that sent the message; send time
+  epoch            epoch of the reported metrics
+)";
+
+constexpr std::array commands{
+  replay_command{"step", "step [n] [event|step|round|epoch]",
+                 "Move forward by n events, steps, rounds or epochs.",
+                 "The default is one event: one message handled by one node. A "
+                 "step is a local\n"
+                 "update of any node (a new version at a parameter server). A "
+                 "round ends when all\n"
+                 "training nodes have completed its steps, an epoch when its "
+                 "metrics are reported.",
+                 step_command, complete_stride},
+  replay_command{"back", "back [n] [event|step|round|epoch]",
+                 "Move backward by n events, steps, rounds or epochs.", "",
+                 back_command, complete_stride},
+  replay_command{"goto",
+                 "goto <time|event N|step N|round N|epoch N|start|end|mark>",
+                 "Jump to a time, event, step, round, epoch or bookmark.",
+                 "A time has a unit (1.5s, 300ms) and counts from the start of "
+                 "the run; a plain\n"
+                 "number is an event. For a step, round or epoch, the target "
+                 "is the event at which\n"
+                 "the last training node finished it.",
+                 goto_command, complete_position},
+  replay_command{"until", "until <condition>",
+                 "Move to the next event that matches a condition.",
+                 "See 'help conditions'.", until_command, complete_condition},
+  replay_command{"until-back", "until-back <condition>",
+                 "Move to the previous event that matches a condition.",
+                 "See 'help conditions'.", until_back_command,
+                 complete_condition},
+  replay_command{
+    "bisect", "bisect <state condition>",
+    "Find the first event after which parameters meet a condition.",
+    "bisect distance(3) > 1              (node 3 from the mean of all nodes)\n"
+    "bisect distance(0, 2.fc1.bias) > 1  (node 0 from node 2, in this layer)\n"
+    "bisect nan(any.conv2.weight)        (number of non-finite elements)\n"
+    "bisect norm(1) > 50 and largest(1.fc1.bias) > 2\n\n"
+    "A node is an id, or 'any' for the maximum over all training nodes. "
+    "Otherwise the\n"
+    "syntax is that of 'help conditions', without columns. Once true, the "
+    "condition\n"
+    "must stay true: the command does a binary search over the run snapshots, "
+    "then\n"
+    "checks each event between two of them. Turns 'exact' on.",
+    bisect_command, complete_state},
+  replay_command{"where", "where", "Show the current position.", "",
+                 where_command, nullptr},
+  replay_command{"nodes", "nodes", "List all nodes and their progress.", "",
+                 nodes_command, nullptr},
+  replay_command{
+    "show",
+    "show <node> [weights|buffers|grad|optimizer [layer]|inbox|options]",
+    "Inspect the state of a node.",
+    "Values come from the latest snapshot up to the current position; the "
+    "output\n"
+    "names its event. For values at the current event, and for gradients and\n"
+    "optimizer state, see 'help exact'. The inbox lists messages that were "
+    "sent to\n"
+    "the node but not yet handled.",
+    show_command, complete_node},
+  replay_command{"diff", "diff <node> <node>",
+                 "Compare the weights of two nodes, layer by layer.", "",
+                 diff_command, complete_node},
+  replay_command{"messages", "messages [last|next [n]] [condition]",
+                 "List the events before or after the current position.",
+                 "Lists 20 events by default. See 'help conditions'.",
+                 messages_command, complete_condition},
+  replay_command{
+    "why", "why [event [n]]", "Show the causal chain that led to an event.",
+    "Defaults to the current event; n limits the number of events shown.",
+    why_command, nullptr},
+  replay_command{
+    "when", "when <node> [layer|died]",
+    "Find the last write to a node's parameters, or the node's failure.",
+    "With a layer, compares the available states and reports the two between "
+    "which\n"
+    "the write occurred. 'died' reports a crash, an error in the node, or the "
+    "loss of\n"
+    "its process.",
+    when_command, complete_node},
+  replay_command{
+    "views", "views", "List the membership views and their causes.",
+    "Applies to runs with membership.views. A view is agreed at the listed "
+    "event and\n"
+    "takes effect when each node reaches the listed step (-1: immediately).",
+    views_command, nullptr},
+  replay_command{"blame", "blame <node> <layer> [last <n>]",
+                 "Attribute the changes in a node's layer to message senders.",
+                 "Examines the node's last n events (default 100) up to the "
+                 "current position. The\n"
+                 "L2 norm of each event's change to the layer is attributed to "
+                 "the sender of its\n"
+                 "message; the node's own gradients have a separate row. A "
+                 "buffered message\n"
+                 "changes nothing: the event that applies it is counted "
+                 "instead. 'writes' is the\n"
+                 "number of events that changed the layer, and 'net' is the "
+                 "norm of the sum of\n"
+                 "their changes. Turns 'exact' on.",
+                 blame_command, complete_node},
+  replay_command{
+    "exact", "exact [on|off]",
+    "Re-execute the run to show exact states at every event.",
+    "When on, 'show', 'diff' and 'when' re-execute the recording as far as "
+    "needed,\n"
+    "which takes as long as the training did. Intermediate states are cached.",
+    exact_command, complete_switch},
+  replay_command{
+    "print", "print <expressions> [at <condition>] [by <expressions>]",
+    "Evaluate SQL expressions over the events of the run.",
+    "print staleness, norm at kind = 'gradient' and staleness > 4\n"
+    "print count(*), avg(staleness), max(staleness) at kind = 'gradient' by "
+    "source\n"
+    "print median(loss) as middle, percentile(loss, 90) as p90 by epoch\n\n"
+    "See 'help conditions' for the columns. You can use SQLite's numeric and "
+    "string\n"
+    "functions, median(x), and percentile(x, p) with p from 0 to 100.",
+    print_command, complete_condition},
+  replay_command{
+    "plot", "plot <metric> [nodes] [--x time|step|epoch] [--png|--svg FILE]",
+    "Plot a metric for all or selected nodes.",
+    "Also accepts the event columns loss, norm, staleness and bytes. PNG and "
+    "SVG\n"
+    "output requires gnuplot.",
+    plot_command, complete_plot},
+  replay_command{"mark", "mark <name>", "Bookmark the current position.",
+                 "Return to it with 'goto <name>'.", mark_command, nullptr},
+  replay_command{"marks", "marks", "List the bookmarks.", "", marks_command,
+                 nullptr},
+  replay_command{
+    "export",
+    "export metrics|trace [--force] FILE, export events [--force] FILE "
+    "[condition]",
+    "Export metrics (CSV), events (JSON Lines) or a trace.",
+    "Open the trace in ui.perfetto.dev or chrome://tracing. Each node is a "
+    "process\n"
+    "with an actor thread and a compute thread, and messages are arrows. "
+    "--force\n"
+    "overwrites an existing FILE.",
+    export_command, complete_export},
+  replay_command{"help", "help [command|conditions]",
+                 "List the commands, or show help for one.", "", help_command,
+                 complete_help},
+  replay_command{"quit", "quit", "End the session.", "", quit_command, nullptr},
+};
+
+answer explain(const replay_command& x) {
+  answer result;
+  result.text = fmt::format("{}\n  {}\n", x.usage, x.summary);
+  if (!x.details.empty())
+    result.text += fmt::format("\n{}\n", x.details);
+  result.json["topic"] = x.name;
+  result.json["text"] = result.text;
+  return result;
+}
+
+} // namespace
+
+std::span<const replay_command> replay_commands() {
+  return commands;
+}
+
+answer help_command(session& s, words& in) {
+  answer result;
+  if (in.done()) {
+    size_t width = 0;
+    for (const auto& x : commands)
+      width = std::max(width, x.name.size());
+    auto json = nlohmann::ordered_json::array();
+    for (const auto& x : commands) {
+      result.text += fmt::format("{:<{}}  {}\n", x.name, width, x.summary);
+      json.push_back(
+        {{"name", x.name}, {"usage", x.usage}, {"summary", x.summary}});
+    }
+    result.text += "\n"
+                   "Use 'help <command>' for details and 'help conditions' for "
+                   "the query syntax.\n";
+    result.json["commands"] = std::move(json);
+    return result;
+  }
+  auto topic = in.word("command");
+  in.finish();
+  if (topic == "conditions") {
+    result.text = conditions_help;
+    result.text
+      += "  metrics of this recording: "
+         + (s.file().metrics().empty() ? "none" : join(s.file().metrics()))
+         + "\n";
+    result.json["topic"] = topic;
+    result.json["text"] = result.text;
+    return result;
+  }
+  std::vector<std::string> names;
+  for (const auto& x : commands) {
+    if (x.name == topic)
+      return explain(x);
+    names.emplace_back(x.name);
+  }
+  auto close = nearest(topic, names);
+  throw input_error(fmt::format(
+    "unknown command '{}'{}", topic,
+    close.empty() ? "" : fmt::format(" (did you mean '{}'?)", close)));
+}
+
+answer quit_command(session&, words& in) {
+  in.finish();
+  answer result;
+  result.quit = true;
+  return result;
+}
+
+} // namespace caps

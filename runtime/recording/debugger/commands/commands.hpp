@@ -1,0 +1,65 @@
+#pragma once
+
+#include "runtime/recording/debugger/session.hpp"
+#include "runtime/recording/debugger/words.hpp"
+
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace caps {
+
+/// A command of the replay debugger.
+struct replay_command {
+  std::string_view name;
+  /// The syntax, e.g. "step [n] [event|step|round|epoch]".
+  std::string_view usage;
+  /// One line for the list of commands.
+  std::string_view summary;
+  /// Extended help text; may be empty.
+  std::string_view details;
+  answer (*run)(session&, words&);
+  /// Returns the tab completions for the arguments; may be null.
+  std::vector<std::string> (*completions)(const session&);
+};
+
+/// All commands, in the order in which `help` lists them.
+std::span<const replay_command> replay_commands();
+
+// -- navigation ---------------------------------------------------------------
+
+answer step_command(session& s, words& in);
+answer back_command(session& s, words& in);
+answer goto_command(session& s, words& in);
+answer until_command(session& s, words& in);
+answer until_back_command(session& s, words& in);
+answer bisect_command(session& s, words& in);
+answer where_command(session& s, words& in);
+answer mark_command(session& s, words& in);
+answer marks_command(session& s, words& in);
+
+// -- node inspection ----------------------------------------------------------
+
+answer nodes_command(session& s, words& in);
+answer show_command(session& s, words& in);
+answer diff_command(session& s, words& in);
+answer when_command(session& s, words& in);
+answer blame_command(session& s, words& in);
+answer views_command(session& s, words& in);
+answer exact_command(session& s, words& in);
+
+// -- events and metrics -------------------------------------------------------
+
+answer messages_command(session& s, words& in);
+answer why_command(session& s, words& in);
+answer print_command(session& s, words& in);
+answer plot_command(session& s, words& in);
+answer export_command(session& s, words& in);
+
+// -- session control ----------------------------------------------------------
+
+answer help_command(session& s, words& in);
+answer quit_command(session& s, words& in);
+
+} // namespace caps

@@ -1,0 +1,26 @@
+#pragma once
+
+#include "runtime/recording/debugger/series.hpp"
+
+#include <filesystem>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace caps {
+
+/// The file format of a plot.
+enum class plot_file_format : uint8_t { png, svg };
+
+/// Returns a gnuplot script that plots one line per series to `file`.
+std::string gnuplot_script(const std::vector<series>& all,
+                           std::string_view title, std::string_view axis,
+                           const std::filesystem::path& file,
+                           plot_file_format format);
+
+/// Runs a gnuplot script.
+/// @throws input_error if gnuplot is not installed
+/// @throws error if it fails
+void run_gnuplot(const std::string& script);
+
+} // namespace caps

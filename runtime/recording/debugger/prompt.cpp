@@ -1,0 +1,146 @@
+#include "runtime/recording/debugger/prompt.hpp"
+
+#include "models/base/errors.hpp"
+#include "runtime/recording/debugger/line_editor.hpp"
+#include "runtime/recording/debugger/recorded_event.hpp"
+
+#include <fmt/format.h>
+
+#include <signal.h>
+
+#include <atomic>
+#include <cerrno>
+#include <cstring>
+#include <istream>
+
+namespace caps {
+
+namespace {
+
+std::atomic<bool> interrupted{false};
+static_assert(std::atomic<bool>::is_always_lock_free,
+              "must be safe to use in a signal handler");
+
+extern "C" void note_interrupt(int) {
+  interrupted = true;
+}
+
+/// While in scope, SIGINT sets `interrupted` and interrupts blocking system
+/// calls.
+class interrupt_scope {
+public:
+  interrupt_scope() {
+    struct sigaction action{};
+    action.sa_handler = note_interrupt;
+    ::sigaction(SIGINT, &action, &before_);
+  }
+
+  ~interrupt_scope() { ::sigaction(SIGINT, &before_, nullptr); }
+
+  interrupt_scope(const interrupt_scope&) = delete;
+  interrupt_scope& operator=(const interrupt_scope&) = delete;
+
+private:
+  struct sigaction before_{};
+};
+
+void print(const std::string& text, std::FILE* out) {
+  errno = 0;
+  if (std::fwrite(text.data(), 1, text.size(), out) < text.size()
+      || std::fflush(out) != 0)
+    throw error(fmt::format("cannot write to standard output: {}",
+                            std::strerror(errno != 0 ? errno : EIO)));
+}
+
+std::string dump(const nlohmann::ordered_json& x) {
+  return x.dump(-1, ' ', false,
+                nlohmann::ordered_json::error_handler_t::replace)
+         + "\n";
+}
+
+void print(const answer& x, replay_output_format format, std::FILE* out) {
+  if (format == replay_output_format::text)
+    print(x.text, out);
+  else if (!x.json.empty())
+    print(dump(x.json), out);
+}
+
+/// Executes one command. Returns false if it ends the session.
+bool run_line(session& s, const std::string& line, replay_output_format format,
+              std::FILE* out) {
+  try {
+    auto x = s.execute(line);
+    print(x, format, out);
+    return !x.quit;
+  } catch (const error& e) {
+    if (format == replay_output_format::json)
+      print(dump({{"command", line}, {"error", e.what()}}), out);
+    throw;
+  }
+}
+
+std::string prompt_text(session& s) {
+  auto position = s.place().position();
+  return position == s.place().start()
+           ? "start> "
+           : fmt::format("#{} {}> ", position, time_text(s.place().time()));
+}
+
+void print_replay_banner(session& s) {
+  auto& file = s.file();
+  auto text = fmt::format(
+    "{}: {} events of {} nodes, seed {}, {} clock{}\n"
+    "'help' lists the commands, Tab completes words, Ctrl-D exits\n",
+    file.path().filename().string(), file.events(), file.nodes().size(),
+    file.meta("seed").value_or("unknown"),
+    file.meta("clock").value_or("unknown"),
+    file.meta("ended") ? "" : ", unfinished (truncated or still running)");
+  print(text, stdout);
+}
+
+} // namespace
+
+void run_lines(session& s, const std::vector<std::string>& lines,
+               replay_output_format format, std::FILE* out) {
+  for (const auto& line : lines)
+    if (!run_line(s, line, format, out))
+      return;
+}
+
+void run_lines(session& s, std::istream& in, replay_output_format format,
+               std::FILE* out) {
+  for (std::string line; std::getline(in, line);)
+    if (!run_line(s, line, format, out))
+      return;
+}
+
+void run_prompt(session& s, replay_output_format format) {
+  interrupt_scope interrupts;
+  s.file().guard().watch(&interrupted);
+  if (format == replay_output_format::text)
+    print_replay_banner(s);
+  line_editor editor{[&](std::string_view line) { return s.completions(line); },
+                     history_file("replay_history")};
+  for (std::string line;;) {
+    interrupted = false;
+    auto outcome = editor.read(prompt_text(s), line);
+    if (outcome == line_editor::outcome::interrupted) {
+      print("^C\n", stdout);
+      continue;
+    }
+    if (outcome == line_editor::outcome::end) {
+      print("\n", stdout);
+      break;
+    }
+    try {
+      if (!run_line(s, line, format, stdout))
+        break;
+    } catch (const error& e) {
+      if (format == replay_output_format::text)
+        std::fputs(fmt::format("error: {}\n", e.what()).c_str(), stderr);
+    }
+  }
+  s.file().guard().watch(nullptr);
+}
+
+} // namespace caps

@@ -1,0 +1,47 @@
+#pragma once
+
+#include "runtime/recording/format/recording_file.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace caps {
+
+/// The quantity on the x-axis of a plot.
+enum class plot_axis : uint8_t { time, step, epoch };
+
+/// Parses "time", "step" or "epoch". Returns `nullopt` for other text.
+std::optional<plot_axis> plot_axis_of(std::string_view text);
+
+/// Returns the axis label: "time (s)", "step" or "epoch".
+std::string_view label_of(plot_axis axis);
+
+/// One point of a plot.
+struct plot_point {
+  double x = 0;
+  double y = 0;
+};
+
+/// The values of one metric at one node, in event order.
+struct series {
+  int64_t node = 0;
+  std::vector<plot_point> points;
+};
+
+/// Reads a metric from a recording for plotting, as one series per node in id
+/// order. Long series are downsampled by averaging adjacent points.
+/// @param name a metric, or one of the event columns loss, norm, staleness and
+///   bytes
+/// @param nodes the nodes to include; empty for all
+/// @throws input_error if `name` is unknown, listing the valid names
+std::vector<series> read_series(recording_file& file, const std::string& name,
+                                plot_axis axis,
+                                const std::vector<int64_t>& nodes);
+
+/// Returns the names that `read_series` accepts.
+std::vector<std::string> series_names(const recording_file& file);
+
+} // namespace caps

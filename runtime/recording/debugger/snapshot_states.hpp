@@ -1,0 +1,39 @@
+#pragma once
+
+#include "runtime/recording/format/node_states.hpp"
+#include "runtime/recording/format/recording_file.hpp"
+
+#include <map>
+#include <optional>
+
+namespace caps {
+
+/// Provides node parameters and buffers from the periodic snapshots in a
+/// recording. Each snapshot's checksum is verified when it is read.
+class snapshot_states final : public node_states {
+public:
+  explicit snapshot_states(recording_file& file);
+
+  std::optional<node_state> find(state_kind kind, int64_t node,
+                                 int64_t position) override;
+
+private:
+  struct entry {
+    std::string name;
+    std::vector<int64_t> shape;
+    int64_t offset = 0;
+    int64_t numel = 0;
+  };
+
+  void read_layout();
+  std::optional<int64_t> last_write(int64_t node, int64_t position);
+  int64_t first_element(int64_t node);
+  void cut(const std::vector<double>& values, const std::vector<entry>& layout,
+           int64_t first, node_state& to) const;
+
+  recording_file& file_;
+  std::vector<entry> parameters_;
+  std::vector<entry> buffers_;
+};
+
+} // namespace caps

@@ -1,0 +1,250 @@
+#include "runtime/recording/debugger/state_condition.hpp"
+
+#include "models/base/errors.hpp"
+#include "runtime/recording/debugger/commands/node_lookup.hpp"
+#include "runtime/recording/debugger/event_query.hpp"
+#include "runtime/recording/debugger/sql_text.hpp"
+#include "runtime/recording/debugger/words.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <charconv>
+#include <cmath>
+#include <functional>
+#include <limits>
+#include <optional>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+constexpr std::array measures{
+  std::pair{std::string_view{"norm"}, state_measure::norm},
+  std::pair{std::string_view{"largest"}, state_measure::largest},
+  std::pair{std::string_view{"nan"}, state_measure::nan},
+  std::pair{std::string_view{"distance"}, state_measure::distance}};
+
+bool in_name(char c) {
+  return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_';
+}
+
+/// The function name, arguments and character range of a term.
+struct found_term {
+  std::string_view name;
+  std::string_view arguments;
+  size_t begin = 0;
+  size_t end = 0;
+};
+
+/// Finds the next unquoted term at or after offset `at`.
+std::optional<found_term> next_term(std::string_view text, size_t at) {
+  while (at < text.size()) {
+    if (text[at] == '\'' || text[at] == '"') {
+      auto end = text.find(text[at], at + 1);
+      at = end == std::string_view::npos ? text.size() : end + 1;
+      continue;
+    }
+    if (!in_name(text[at])) {
+      ++at;
+      continue;
+    }
+    auto end = at;
+    while (end < text.size() && in_name(text[end]))
+      ++end;
+    auto name = text.substr(at, end - at);
+    auto open = text.find_first_not_of(' ', end);
+    auto known = std::ranges::any_of(
+      measures, [&](const auto& x) { return x.first == name; });
+    if (known && open != std::string_view::npos && text[open] == '(') {
+      auto close = text.find(')', open);
+      return found_term{name, text.substr(open + 1, close - open - 1), at,
+                        close + 1};
+    }
+    at = end;
+  }
+  return std::nullopt;
+}
+
+/// Formats an SQL literal. NaN becomes NULL, for which no comparison is true.
+std::string sql_number(double x) {
+  if (std::isnan(x))
+    return "NULL";
+  if (std::isinf(x))
+    return x > 0 ? "9e999" : "-9e999";
+  return fmt::format("({:.17g})", x);
+}
+
+double distance_of(const std::vector<double>& xs,
+                   const std::vector<double>& ys) {
+  if (xs.size() != ys.size())
+    throw input_error(
+      "distance() requires operands with the same number of elements");
+  double squares = 0;
+  for (size_t i = 0; i < xs.size(); ++i)
+    squares += (xs[i] - ys[i]) * (xs[i] - ys[i]);
+  return std::sqrt(squares);
+}
+
+double measure_of(state_measure what, const std::vector<double>& xs) {
+  double result = 0;
+  for (auto x : xs)
+    if (what == state_measure::nan)
+      result += std::isfinite(x) ? 0 : 1;
+    else if (what == state_measure::largest)
+      // NaN should propagate to the result.
+      result = std::isnan(x) ? x : std::max(std::abs(x), result);
+    else
+      result += x * x;
+  return what == state_measure::norm ? std::sqrt(result) : result;
+}
+
+} // namespace
+
+state_condition::state_condition(recording_file& file, std::string text)
+  : file_(file), text_(std::move(text)) {
+  check_sql_text(text_);
+  for (const auto& node : file.nodes())
+    if (node.role != "parameter_server")
+      training_.push_back(node.id);
+  size_t at = 0;
+  while (auto found = next_term(text_, at)) {
+    between_.push_back(text_.substr(at, found->begin - at));
+    terms_.push_back(term_of(found->name, found->arguments));
+    terms_.back().text = text_.substr(found->begin, found->end - found->begin);
+    at = found->end;
+  }
+  between_.push_back(text_.substr(at));
+  if (terms_.empty())
+    throw input_error(
+      "the condition must use norm(...), largest(...), nan(...) or "
+      "distance(...); use 'until' to search by event columns");
+  values_.assign(terms_.size(), 0);
+  try {
+    is_true(file_, with_values());
+  } catch (const input_error& e) {
+    throw input_error(
+      fmt::format("invalid expression '{}': {}; only state functions, numbers "
+                  "and arithmetic are allowed",
+                  text_, e.what()));
+  }
+}
+
+state_term state_condition::term_of(std::string_view name,
+                                    std::string_view arguments) const {
+  state_term result;
+  for (const auto& [known, measure] : measures)
+    if (known == name)
+      result.measure = measure;
+  if (auto comma = arguments.find(',');
+      comma != std::string_view::npos
+      && result.measure == state_measure::distance) {
+    result.other = node_of(trimmed(arguments.substr(0, comma)));
+    arguments.remove_prefix(comma + 1);
+  }
+  parse_target(trimmed(arguments), result);
+  return result;
+}
+
+void state_condition::parse_target(std::string_view text,
+                                   state_term& to) const {
+  auto dot = text.find('.');
+  auto who = trimmed(text.substr(0, dot));
+  if (dot != std::string_view::npos)
+    to.layer = trimmed(text.substr(dot + 1));
+  to.nodes = who == "any" ? training_ : std::vector{node_of(who)};
+  if (to.nodes.empty())
+    throw input_error("this recording has no training nodes");
+}
+
+int64_t state_condition::node_of(std::string_view text) const {
+  int64_t id = 0;
+  auto [end, problem]
+    = std::from_chars(text.data(), text.data() + text.size(), id);
+  if (text.empty() || problem != std::errc{}
+      || end != text.data() + text.size())
+    throw input_error(fmt::format(
+      "invalid node '{}': expected a node id or 'any', optionally followed by "
+      "a dot and a layer name, as in nan(any.conv1.weight)",
+      text));
+  return file_.node(id).id;
+}
+
+std::string state_condition::with_values() const {
+  auto result = between_.front();
+  for (size_t i = 0; i < terms_.size(); ++i)
+    result += sql_number(values_[i]) + between_[i + 1];
+  return result;
+}
+
+bool state_condition::depends_on(int64_t node) const {
+  return std::ranges::any_of(terms_, [&](const state_term& x) {
+    auto mean = x.measure == state_measure::distance && x.other < 0
+                && std::ranges::count(training_, node) > 0;
+    return mean || x.other == node || std::ranges::count(x.nodes, node) > 0;
+  });
+}
+
+bool state_condition::holds(node_states& states, int64_t event) {
+  for (size_t i = 0; i < terms_.size(); ++i)
+    values_[i] = value_of(terms_[i], states, event);
+  return is_true(file_, with_values());
+}
+
+double state_condition::value_of(const state_term& x, node_states& states,
+                                 int64_t event) {
+  auto largest = -std::numeric_limits<double>::infinity();
+  std::vector<double> from;
+  if (x.measure == state_measure::distance)
+    from = x.other < 0 ? mean_of(x.layer, states, event)
+                       : vector_of(x.other, x.layer, states, event);
+  for (auto node : x.nodes) {
+    const auto& values = vector_of(node, x.layer, states, event);
+    auto value = x.measure == state_measure::distance
+                   ? distance_of(values, from)
+                   : measure_of(x.measure, values);
+    if (std::isnan(value))
+      return value;
+    largest = std::max(largest, value);
+  }
+  return largest;
+}
+
+const std::vector<double>& state_condition::vector_of(int64_t node,
+                                                      const std::string& layer,
+                                                      node_states& states,
+                                                      int64_t event) {
+  auto& layers = cache_[node];
+  if (auto known = layers.find(layer); known != layers.end())
+    return known->second;
+  auto state = states.find(state_kind::weights, node, event);
+  if (!state)
+    throw input_error(
+      fmt::format("no weights are available for node {}", node));
+  std::vector<double> values;
+  if (layer.empty())
+    for (const auto& part : state->parts)
+      values.insert(values.end(), part.values.begin(), part.values.end());
+  else
+    values = part_of(*state, layer).values;
+  return layers[layer] = std::move(values);
+}
+
+std::vector<double> state_condition::mean_of(const std::string& layer,
+                                             node_states& states,
+                                             int64_t event) {
+  std::vector<double> sum;
+  for (auto node : training_) {
+    const auto& x = vector_of(node, layer, states, event);
+    sum.resize(x.size());
+    std::ranges::transform(sum, x, sum.begin(), std::plus<>{});
+  }
+  for (auto& x : sum)
+    x /= static_cast<double>(training_.size());
+  return sum;
+}
+
+} // namespace caps

@@ -1,0 +1,48 @@
+#include "runtime/recording/format/lock_probe.hpp"
+
+#include "models/base/errors.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include <fcntl.h>
+#include <unistd.h>
+
+namespace caps {
+
+lock_probe::lock_probe(const std::filesystem::path& recording)
+  : descriptor_(::open(recording.c_str(), O_RDONLY | O_CLOEXEC)) {}
+
+lock_probe::~lock_probe() {
+  if (descriptor_ >= 0)
+    ::close(descriptor_);
+}
+
+std::optional<pid_t> lock_probe::find() const {
+  if (descriptor_ < 0)
+    return std::nullopt; // opening the recording reports the error
+  // An unfinished recording is in WAL mode, in which every SQLite connection
+  // holds a lock on this byte range.
+  constexpr off_t first_lock_byte = 0x40000000;
+  constexpr off_t lock_bytes = 512;
+  struct flock lock{};
+  lock.l_type = F_WRLCK;
+  lock.l_whence = SEEK_SET;
+  lock.l_start = first_lock_byte;
+  lock.l_len = lock_bytes;
+  if (::fcntl(descriptor_, F_GETLK, &lock) != 0 || lock.l_type == F_UNLCK)
+    return std::nullopt;
+  return std::max<pid_t>(lock.l_pid, 0);
+}
+
+void throw_if_in_use(const std::filesystem::path& recording) {
+  auto who = lock_probe{recording}.find();
+  if (!who)
+    return;
+  throw error(fmt::format(
+    "{}: in use by {}; the run may still be active", recording.string(),
+    *who > 0 ? fmt::format("process {}", *who) : "another process"));
+}
+
+} // namespace caps

@@ -1,0 +1,278 @@
+#include "runtime/recording/format/recording_file.hpp"
+
+#include "models/base/errors.hpp"
+#include "runtime/recording/format/printable.hpp"
+#include "runtime/recording/format/query.hpp"
+#include "runtime/recording/format/schema.hpp"
+
+#include <SQLiteCpp/Exception.h>
+#include <SQLiteCpp/Statement.h>
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+#include <sqlite3.h>
+
+#include <algorithm>
+#include <cctype>
+#include <map>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+/// How long to wait for a lock held by the writing run.
+constexpr int busy_milliseconds = 2000;
+
+/// Caps the number of metric names, which protocols can define freely.
+constexpr size_t metric_names_max = 500;
+
+/// Returns a read-only SQLite URI, e.g. "file:/tmp/a%20b.caps?mode=ro".
+std::string uri(const std::filesystem::path& path) {
+  std::string result = "file:";
+  for (auto c : std::filesystem::absolute(path).string()) {
+    auto plain = std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '/'
+                 || c == '-' || c == '_' || c == '.';
+    result += plain ? std::string{c}
+                    : fmt::format("%{:02X}", static_cast<unsigned char>(c));
+  }
+  result += "?mode=ro";
+  // A live or killed run has its latest transactions in the WAL file. Otherwise
+  // there is no writer, so open the file as immutable, which needs no write
+  // access for locking.
+  std::error_code ignored;
+  auto log = path;
+  log += "-wal";
+  auto size = std::filesystem::file_size(log, ignored);
+  if (ignored || size == 0)
+    result += "&immutable=1";
+  return result;
+}
+
+std::string checked_uri(const std::filesystem::path& path) {
+  std::error_code failure;
+  auto status = std::filesystem::status(path, failure);
+  if (!std::filesystem::exists(status))
+    throw data_error(fmt::format("{}: no such file", path.string()));
+  if (!std::filesystem::is_regular_file(status))
+    throw data_error(
+      fmt::format("{}: not a regular file; expected a recording (run.caps)",
+                  path.string()));
+  return uri(path);
+}
+
+SQLite::Database open(const std::filesystem::path& path) {
+  auto name = checked_uri(path);
+  try {
+    return SQLite::Database{
+      name, SQLite::OPEN_READONLY | SQLite::OPEN_URI | SQLite::OPEN_NOMUTEX,
+      busy_milliseconds};
+  } catch (const SQLite::Exception& e) {
+    throw data_error(
+      fmt::format("{}: cannot be opened: {}", path.string(), e.what()));
+  }
+}
+
+} // namespace
+
+template <class F>
+void recording_file::guarded(F f) {
+  try {
+    f();
+  } catch (const SQLite::Exception& e) {
+    fail(e);
+  }
+}
+
+recording_file::recording_file(std::filesystem::path path)
+  : path_(std::move(path)), connection_(open(path_)), guard_(connection_) {
+  try {
+    guarded([this] { read(); });
+  } catch (const data_error& e) {
+    throw data_error(printable(e.what()));
+  } catch (const input_error& e) {
+    // No user query has run yet, so the file is at fault.
+    throw data_error(
+      printable(fmt::format("{}: damaged: {}", path_.string(), e.what())));
+  }
+}
+
+void recording_file::read() {
+  guard_.prepare();
+  read_header();
+  check_schema();
+  guard_.install_authorizer();
+  read_nodes();
+  read_range();
+  read_metrics();
+}
+
+bool recording_file::refresh() {
+  auto events = events_;
+  auto metrics = std::exchange(metrics_, {});
+  guarded([this] {
+    read_range();
+    read_metrics();
+  });
+  end_at(readable_);
+  return events_ != events || metrics_ != metrics;
+}
+
+void recording_file::fail(const SQLite::Exception& e) const {
+  guard_.check();
+  auto code = e.getErrorCode() & 0xff;
+  if (code == SQLITE_BUSY || code == SQLITE_LOCKED)
+    throw error(fmt::format("{}: in use by another program: {}", path_.string(),
+                            e.what()));
+  if (code == SQLITE_ERROR || code == SQLITE_AUTH || code == SQLITE_MISMATCH
+      || code == SQLITE_RANGE || code == SQLITE_TOOBIG)
+    throw input_error(e.what());
+  if (code == SQLITE_NOMEM)
+    throw error(fmt::format("{}: {}", path_.string(), e.what()));
+  if (code == SQLITE_CANTOPEN)
+    throw data_error(fmt::format("{}: cannot be opened with its write-ahead "
+                                 "log (-wal); is the directory writable? {}",
+                                 path_.string(), e.what()));
+  if (code == SQLITE_NOTADB)
+    throw data_error(
+      fmt::format("{}: not a recording: {}", path_.string(), e.what()));
+  throw data_error(fmt::format("{}: damaged: {}", path_.string(), e.what()));
+}
+
+void recording_file::read_header() {
+  application_id_ = connection_.execAndGet("PRAGMA application_id").getInt();
+  header_version_ = connection_.execAndGet("PRAGMA user_version").getInt();
+}
+
+void recording_file::check_schema() {
+  auto refuse = [&](const std::string& what) {
+    return data_error(
+      fmt::format("{}: not a recording: {}", path_.string(), what));
+  };
+  std::map<std::string, std::string, std::less<>> found;
+  SQLite::Statement schema_objects{connection_,
+                                   "SELECT type, name, sql FROM sqlite_master"};
+  while (schema_objects.executeStep()) {
+    auto type = schema_objects.getColumn(0).getString();
+    auto name = schema_objects.getColumn(1).getString();
+    auto known = std::ranges::any_of(
+      recording_tables(), [&](const auto& x) { return x.name == name; });
+    if (type == "table" && known)
+      found[name] = schema_objects.getColumn(2).getString();
+    else if (type != "index" || !schema_objects.getColumn(2).isNull())
+      throw refuse(fmt::format("unexpected {} '{}'", type, name));
+  }
+  if (!found.contains("meta"))
+    throw refuse("table 'meta' is missing");
+  // Check the version first; other versions legitimately have different tables.
+  check_version();
+  for (const auto& table : recording_tables())
+    if (found[std::string{table.name}] != table.definition)
+      throw refuse(fmt::format("table '{}' does not match the recording schema",
+                               table.name));
+}
+
+void recording_file::check_version() {
+  auto schema = meta("schema");
+  for (auto x = oldest_recording_version; x <= recording_version; ++x)
+    if (schema == std::to_string(x)) {
+      version_ = x;
+      return;
+    }
+  throw data_error(
+    fmt::format("{}: unsupported recording schema {} (written by version {}); "
+                "this program reads schemas {} to {}",
+                path_.string(), schema.value_or("unknown"),
+                meta("version").value_or("unknown"), oldest_recording_version,
+                recording_version));
+}
+
+std::optional<std::string> recording_file::meta(std::string_view key) {
+  query q{*this, "SELECT value FROM meta WHERE key = ?"};
+  q.bind(std::string{key});
+  if (!q.next() || q.is_null(0))
+    return std::nullopt;
+  return q.text(0);
+}
+
+void recording_file::read_nodes() {
+  query q{*this, "SELECT id, role, name, neighbours FROM node ORDER BY id"};
+  while (q.next()) {
+    recorded_node x;
+    x.id = q.integer(0).value_or(-1);
+    x.role = q.text(1);
+    x.name = q.text(2);
+    auto list = q.text(3);
+    auto json = nlohmann::json::parse(list, nullptr, false);
+    auto good = json.is_array()
+                && std::ranges::all_of(json, [](const nlohmann::json& id) {
+                     return id.is_number_integer();
+                   });
+    if (!good)
+      throw data_error(fmt::format(
+        "{}: damaged: the neighbors of node {} are not a list of node ids",
+        path_.string(), x.id));
+    for (const auto& id : json)
+      x.neighbors.push_back(id.get<int64_t>());
+    nodes_.push_back(std::move(x));
+  }
+}
+
+void recording_file::read_range() {
+  query low{*this, "SELECT min(sequence) FROM event"};
+  query high{*this, "SELECT max(sequence) FROM event"};
+  if (low.next() && high.next() && low.integer(0) && high.integer(0)) {
+    first_ = *low.integer(0);
+    last_ = *high.integer(0);
+    check_range();
+    events_ = last_ - first_ + 1;
+  }
+}
+
+void recording_file::check_range() {
+  // Reject a huge, sparse range, over which loops would never finish: at least
+  // half of the evenly spaced probes must exist. `verify` reports individual
+  // gaps.
+  constexpr int64_t probes = 64;
+  auto fail = [&] {
+    throw data_error(
+      fmt::format("{}: damaged: events between {} and {} are missing",
+                  path_.string(), first_, last_));
+  };
+  constexpr auto number_max = int64_t{1} << 48;
+  if (first_ < 0 || last_ < first_ || last_ > number_max)
+    fail();
+  auto stride = std::max<int64_t>(1, (last_ - first_) / probes);
+  int64_t there = 0;
+  int64_t missing = 0;
+  for (auto x = first_; x <= last_; x += stride) {
+    query one{*this, "SELECT 1 FROM event WHERE sequence = ?1"};
+    one.bind(x);
+    ++(one.next() ? there : missing);
+  }
+  if (missing > there)
+    fail();
+}
+
+void recording_file::end_at(const readable_rows& x) {
+  readable_ = x;
+  last_ = std::min(last_, std::max(x.events, first_ - 1));
+  events_ = last_ - first_ + 1;
+}
+
+void recording_file::read_metrics() {
+  query q{*this, "SELECT DISTINCT name FROM metric ORDER BY name"};
+  while (metrics_.size() < metric_names_max && q.next())
+    metrics_.push_back(q.text(0));
+}
+
+const recorded_node& recording_file::node(int64_t id) const {
+  auto i = std::ranges::find(nodes_, id, &recorded_node::id);
+  if (i != nodes_.end())
+    return *i;
+  if (nodes_.empty())
+    throw input_error("this recording has no nodes");
+  throw input_error(fmt::format("node {} does not exist: expected {} to {}", id,
+                                nodes_.front().id, nodes_.back().id));
+}
+
+} // namespace caps

@@ -1,0 +1,116 @@
+#pragma once
+
+#include "runtime/recording/format/read_guard.hpp"
+
+#include <SQLiteCpp/Database.h>
+
+#include <cstdint>
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace caps {
+
+/// A row of a recording's `node` table.
+struct recorded_node {
+  int64_t id = 0;
+  std::string role;
+  std::string name;
+  /// Ids of the nodes it sends to, ascending.
+  std::vector<int64_t> neighbors;
+};
+
+/// The last usable row id of each table. A resumed run copies no rows beyond
+/// these.
+struct readable_rows {
+  int64_t events = INT64_MAX;
+  int64_t metrics = INT64_MAX;
+  int64_t notes = INT64_MAX;
+  int64_t snapshots = INT64_MAX;
+};
+
+/// Read-only access to a finished, live or truncated recording (`run.caps`).
+///
+/// The file is untrusted; see `read_guard`. Queries see the rows that a live
+/// run appends, but `last` is updated only on opening and by `refresh`.
+/// @throws data_error if the file is missing, damaged or not a recording, or
+///   has an unsupported schema version
+class recording_file {
+public:
+  explicit recording_file(std::filesystem::path path);
+
+  const std::filesystem::path& path() const noexcept { return path_; }
+
+  /// Looks up a key in the `meta` table.
+  std::optional<std::string> meta(std::string_view key);
+
+  /// The schema version in `meta`, and the schema version and application id in
+  /// the file header. Only `verify` checks their consistency.
+  int32_t version() const noexcept { return version_; }
+  int32_t header_version() const noexcept { return header_version_; }
+  int32_t application_id() const noexcept { return application_id_; }
+
+  /// Returns the nodes in ascending id order.
+  const std::vector<recorded_node>& nodes() const noexcept { return nodes_; }
+
+  /// Returns the node with this id.
+  /// @throws input_error if it does not exist, stating the valid range
+  const recorded_node& node(int64_t id) const;
+
+  /// Number of events.
+  int64_t events() const noexcept { return events_; }
+
+  /// The sequence numbers of the first and last event. Without events, `last()`
+  /// is `first() - 1`.
+  int64_t first() const noexcept { return first_; }
+  int64_t last() const noexcept { return last_; }
+
+  /// Reloads the event count and metric names of a live recording. Returns
+  /// whether they changed.
+  bool refresh();
+
+  /// Treats all rows after `x` as damaged: `events` and `last` exclude them,
+  /// and no run resumes from them.
+  void end_at(const readable_rows& x);
+  const readable_rows& readable() const noexcept { return readable_; }
+
+  /// Names of all metrics, in alphabetical order.
+  const std::vector<std::string>& metrics() const noexcept { return metrics_; }
+
+  read_guard& guard() noexcept { return guard_; }
+
+  SQLite::Database& connection() noexcept { return connection_; }
+
+  /// Translates an SQLite exception and throws it as `data_error`,
+  /// `input_error` or `error`.
+  [[noreturn]] void fail(const SQLite::Exception& e) const;
+
+private:
+  template <class F>
+  void guarded(F f);
+  void read();
+  void read_header();
+  void check_schema();
+  void check_version();
+  void read_nodes();
+  void read_range();
+  void check_range();
+  void read_metrics();
+
+  std::filesystem::path path_;
+  SQLite::Database connection_;
+  read_guard guard_;
+  int32_t version_ = 0;
+  int32_t header_version_ = 0;
+  int32_t application_id_ = 0;
+  std::vector<recorded_node> nodes_;
+  std::vector<std::string> metrics_;
+  int64_t events_ = 0;
+  int64_t first_ = 1;
+  int64_t last_ = 0;
+  readable_rows readable_;
+};
+
+} // namespace caps

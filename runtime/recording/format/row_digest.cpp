@@ -1,0 +1,24 @@
+#include "runtime/recording/format/row_digest.hpp"
+
+#include "models/base/checksums.hpp"
+
+#include <algorithm>
+
+namespace caps {
+
+uint64_t row_digest::result() const {
+  return checksum({begin_, end_});
+}
+
+void row_digest::grow(size_t bytes) {
+  auto size = static_cast<size_t>(end_ - begin_);
+  auto room = std::max(2 * size, size + bytes);
+  auto larger = std::make_unique_for_overwrite<std::byte[]>(room);
+  std::copy(begin_, end_, larger.get());
+  heap_buffer_ = std::move(larger);
+  begin_ = heap_buffer_.get();
+  end_ = begin_ + size;
+  limit_ = begin_ + room;
+}
+
+} // namespace caps

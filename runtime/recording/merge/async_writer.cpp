@@ -1,0 +1,49 @@
+#include "runtime/recording/merge/async_writer.hpp"
+
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+constexpr int64_t events_between_commits = 100'000;
+
+} // namespace
+
+async_writer::async_writer(recording_writer& writer)
+  : thread_([this, &writer] { write(writer); }) {}
+
+async_writer::~async_writer() {
+  if (!thread_.joinable())
+    return;
+  rows_.end();
+  thread_.join();
+}
+
+void async_writer::write(recording_writer& writer) {
+  try {
+    event_row x;
+    while (rows_.take(x)) {
+      writer.add(x);
+      if (x.sequence % events_between_commits == 0)
+        writer.commit();
+    }
+  } catch (...) {
+    failure_ = std::current_exception();
+    rows_.cancel();
+  }
+}
+
+void async_writer::add(event_row x) {
+  if (!rows_.put(std::move(x)))
+    finish();
+}
+
+void async_writer::finish() {
+  rows_.end();
+  thread_.join();
+  if (failure_)
+    std::rethrow_exception(std::exchange(failure_, nullptr));
+}
+
+} // namespace caps

@@ -1,0 +1,151 @@
+#include "runtime/recording/merge/clock_alignment.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+namespace caps {
+
+namespace {
+
+constexpr int64_t one_second = 1'000'000'000;
+
+/// Samples whose round-trip time exceeds the minimum by more than this factor
+/// are discarded.
+constexpr double round_trip_factor_max = 3;
+
+/// Minimum sample count and time span for estimating drift; below these, noise
+/// dominates.
+constexpr size_t fit_samples_min = 8;
+constexpr int64_t fit_duration_min = 20 * one_second;
+
+/// Upper bound on the drift of a quartz clock, also used by NTP.
+constexpr double drift_max = 500e-6;
+
+/// The offset and round-trip time estimated from one second of traffic.
+struct offset_sample {
+  int64_t at = 0;
+  double offset = 0;
+  double way = 0;
+};
+
+/// Returns the offset of clock b from the reference, given the offset `x` of b
+/// from a and the offset `y` of a from the reference.
+clock_offset chained(const clock_offset& x, const clock_offset& y) {
+  auto result = x;
+  auto time_of_a = static_cast<double>(x.at) - x.offset;
+  result.offset += y.offset + y.drift * (time_of_a - static_cast<double>(y.at));
+  result.drift += y.drift;
+  result.uncertainty += y.uncertainty;
+  return result;
+}
+
+/// Returns the offset with clock and reference swapped.
+clock_offset reversed(const clock_offset& x) {
+  auto result = x;
+  result.at = x.at - std::llround(x.offset);
+  result.offset = -x.offset;
+  result.drift = -x.drift;
+  return result;
+}
+
+} // namespace
+
+int64_t clock_offset::corrected(int64_t time) const {
+  return time - std::llround(offset + drift * static_cast<double>(time - at));
+}
+
+void clock_alignment::add(size_t from, size_t to, int64_t sent,
+                          int64_t received) {
+  auto forward = from < to;
+  auto& all = pairs_[std::minmax(from, to)];
+  auto& own = all[(forward ? sent : received) / one_second];
+  auto& way = forward ? own.there : own.back;
+  way = std::min(way.value_or(received - sent), received - sent);
+}
+
+std::optional<clock_offset> clock_alignment::fit(const seconds& all) {
+  std::vector<offset_sample> seen;
+  min_delays over_all;
+  auto take = [](std::optional<int64_t>& to, std::optional<int64_t> x) {
+    if (x)
+      to = std::min(to.value_or(*x), *x);
+  };
+  for (const auto& [number, x] : all) {
+    take(over_all.there, x.there);
+    take(over_all.back, x.back);
+    if (x.there && x.back)
+      seen.push_back({number * one_second + one_second / 2,
+                      static_cast<double>(*x.there - *x.back) / 2,
+                      static_cast<double>(*x.there + *x.back)});
+  }
+  if (!over_all.there || !over_all.back)
+    return std::nullopt;
+  clock_offset result;
+  auto middle = (all.begin()->first + all.rbegin()->first) / 2 * one_second;
+  result.offset = static_cast<double>(*over_all.there - *over_all.back) / 2;
+  result.uncertainty
+    = std::max(0., static_cast<double>(*over_all.there + *over_all.back) / 2);
+  result.at = middle + std::llround(result.offset);
+  if (seen.empty())
+    return result;
+  auto shortest = std::ranges::min(seen, {}, &offset_sample::way);
+  std::erase_if(seen, [&](const offset_sample& x) {
+    return x.way > round_trip_factor_max * std::max(shortest.way, 0.);
+  });
+  if (seen.size() < fit_samples_min
+      || seen.back().at - seen.front().at < fit_duration_min)
+    return result;
+  double mean_at = 0, mean_offset = 0;
+  for (const auto& x : seen) {
+    mean_at += static_cast<double>(x.at - middle);
+    mean_offset += x.offset;
+  }
+  mean_at /= static_cast<double>(seen.size());
+  mean_offset /= static_cast<double>(seen.size());
+  double products = 0, squares = 0;
+  for (const auto& x : seen) {
+    auto time = static_cast<double>(x.at - middle) - mean_at;
+    products += time * (x.offset - mean_offset);
+    squares += time * time;
+  }
+  result.drift = std::clamp(products / squares, -drift_max, drift_max);
+  result.offset = mean_offset - result.drift * mean_at;
+  result.uncertainty = std::max(0., shortest.way / 2);
+  result.at = middle + std::llround(result.offset);
+  return result;
+}
+
+std::vector<std::optional<clock_offset>>
+clock_alignment::offsets(size_t clocks) const {
+  std::vector<std::optional<clock_offset>> result(clocks);
+  if (clocks == 0)
+    return result;
+  result[0] = clock_offset{};
+  std::map<std::pair<size_t, size_t>, clock_offset> known;
+  for (const auto& [pair, all] : pairs_)
+    if (auto x = fit(all)) {
+      known[{pair.first, pair.second}] = *x;
+      known[{pair.second, pair.first}] = reversed(*x);
+    }
+  for (;;) {
+    // Find the lowest-uncertainty edge from an aligned clock to an unaligned
+    // one.
+    std::optional<size_t> next;
+    std::optional<clock_offset> best;
+    for (const auto& [pair, x] : known) {
+      auto [from, to] = pair;
+      if (from >= clocks || to >= clocks || !result[from] || result[to])
+        continue;
+      auto way = chained(x, *result[from]);
+      if (!best || way.uncertainty < best->uncertainty) {
+        best = way;
+        next = to;
+      }
+    }
+    if (!next)
+      return result;
+    result[*next] = best;
+  }
+}
+
+} // namespace caps

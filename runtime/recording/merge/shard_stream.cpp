@@ -1,0 +1,43 @@
+#include "runtime/recording/merge/shard_stream.hpp"
+
+#include "runtime/recording/format/query.hpp"
+#include "runtime/recording/merge/shard_clocks.hpp"
+
+#include <utility>
+
+namespace caps {
+
+shard_stream_list
+open_shard_streams(const std::vector<std::filesystem::path>& files,
+                   std::vector<std::string>& remarks) {
+  auto parts = open_shards(files);
+  auto clocks = shard_clock_offsets(parts, remarks);
+  shard_stream_list result;
+  for (size_t i = 0; i < parts.size(); ++i)
+    result.emplace_back(std::move(parts[i]), clocks[i]);
+  return result;
+}
+
+recording_metadata merged_metadata(const shard_stream_list& parts) {
+  recording_metadata result;
+  auto& whole = parts.back().part->file;
+  query meta{whole, "SELECT key, value FROM meta"};
+  while (meta.next())
+    result.meta[meta.text(0)] = meta.text(1);
+  for (auto key : {"ended", "events", "chain"})
+    result.meta.erase(key);
+  for (auto key : shard_meta_keys)
+    result.meta.erase(key);
+  result.meta["processes"] = std::to_string(parts.front().part->processes);
+  // The head records no events, so use the level of a worker process.
+  result.meta["level"]
+    = parts.front().part->file.meta("level").value_or("events");
+  query nodes{whole, "SELECT id, role, name, neighbours FROM node ORDER BY id"};
+  while (nodes.next())
+    result.nodes.push_back(
+      {static_cast<node_id>(nodes.integer(0).value_or(no_node)), nodes.text(1),
+       nodes.text(2), nodes.text(3)});
+  return result;
+}
+
+} // namespace caps

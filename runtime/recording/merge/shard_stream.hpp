@@ -1,0 +1,76 @@
+#pragma once
+
+#include "runtime/recording/merge/clock_alignment.hpp"
+#include "runtime/recording/merge/prefetcher.hpp"
+#include "runtime/recording/store/recording_shard.hpp"
+#include "runtime/recording/store/recording_writer.hpp"
+#include "runtime/recording/store/rows.hpp"
+
+#include <cstdint>
+#include <filesystem>
+#include <list>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// Streams the events of one recording shard into a merge and tracks their new
+/// sequence numbers.
+struct shard_stream {
+  shard_stream(std::unique_ptr<recording_shard> x, const clock_offset& off)
+    : part(std::move(x)), clock(off) {}
+
+  /// Loads the first event into `next`. The stream needs exclusive use of the
+  /// file until it is exhausted.
+  void begin() {
+    rows.emplace(part->file);
+    advance();
+  }
+
+  void advance() {
+    event_row row;
+    next.reset();
+    if (!rows->next(row))
+      return;
+    row.time = clock.corrected(row.time);
+    next = std::move(row);
+  }
+
+  /// Maps a sequence number in the shard to that in the merged recording.
+  /// Returns `nullopt` if the event has not been merged.
+  std::optional<int64_t> number_of(int64_t sequence) const {
+    if (sequence < 1 || sequence > std::ssize(merged))
+      return std::nullopt;
+    return merged[static_cast<size_t>(sequence - 1)];
+  }
+
+  /// Returns the origin of the shard's `wall` times on the first shard's clock.
+  int64_t created() const { return clock.corrected(part->created); }
+
+  std::unique_ptr<recording_shard> part;
+  /// Offset from the first shard's clock.
+  clock_offset clock;
+  std::optional<prefetcher> rows;
+  std::optional<event_row> next;
+  /// The new sequence numbers of the events merged so far.
+  std::vector<int64_t> merged;
+};
+
+/// Streams in process order. They hold statements on their files and must not
+/// move.
+using shard_stream_list = std::list<shard_stream>;
+
+/// Opens the shards of one run and aligns their clocks.
+/// @param remarks receives one line per remote host, describing its clock
+///   offset
+shard_stream_list
+open_shard_streams(const std::vector<std::filesystem::path>& files,
+                   std::vector<std::string>& remarks);
+
+/// Builds the metadata of the merged recording from the head's shard or, if
+/// that is missing, from another one; every shard describes the entire run.
+recording_metadata merged_metadata(const shard_stream_list& parts);
+
+} // namespace caps

@@ -1,0 +1,223 @@
+#include "runtime/recording/merge/sharded_snapshot.hpp"
+
+#include "messages/types.hpp"
+#include "models/base/errors.hpp"
+#include "models/io/safetensors.hpp"
+#include "runtime/engine/run.hpp"
+#include "runtime/recording/format/query.hpp"
+#include "runtime/recording/format/stored_snapshot.hpp"
+#include "runtime/recording/store/run_snapshot_io.hpp"
+
+#include <ATen/ops/full.h>
+
+#include <caf/binary_deserializer.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace caps {
+
+namespace {
+
+/// Returns the position of each run snapshot that is complete in this shard,
+/// keyed by snapshot number.
+std::map<int64_t, int64_t> snapshot_positions_in(recording_shard& part) {
+  // One row per node, plus one for the run.
+  auto rows = static_cast<int64_t>(part.nodes.size()) + 1;
+  std::map<int64_t, int64_t> result;
+  query found{part.file, "SELECT epoch, min(sequence), count(*) FROM snapshot "
+                         "WHERE kind IN ('run', 'node') AND epoch > 0 GROUP "
+                         "BY epoch"};
+  while (found.next())
+    if (found.integer(2) == rows)
+      result.emplace(found.integer(0).value_or(0),
+                     found.integer(1).value_or(0));
+  return result;
+}
+
+int64_t integer_in(const named_tensor& x) {
+  if (x.value.scalar_type() != at::kLong || x.value.numel() != 1)
+    throw data_error(
+      fmt::format("snapshot field '{}' is not an integer", x.name));
+  return *x.value.data_ptr<int64_t>();
+}
+
+void set(named_tensor& x, int64_t value) {
+  x.value = at::full({}, value, at::kLong);
+}
+
+/// Returns the sender of an in-flight message, given its serialized stamp.
+node_id source_in(const at::Tensor& stamp) {
+  message_stamp result;
+  caf::binary_deserializer source{
+    nullptr, static_cast<const char*>(stamp.data_ptr()), stamp.nbytes()};
+  if (source(result))
+    throw data_error("the stamp of an in-flight message is damaged");
+  return result.source;
+}
+
+/// Translates the event numbers and times in a node's state to those of the
+/// merged recording.
+std::string remap_node_state(const std::string& bytes, node_id id,
+                             const shard_mapping& count) {
+  auto file
+    = from_safetensors(bytes, fmt::format("the snapshot of node {}", id));
+  shard_mapping::place cause;
+  for (const auto& x : file.tensors)
+    if (x.name == "pending.cause")
+      cause = count.find(id, integer_in(x));
+  for (auto& x : file.tensors)
+    if (x.name == "started" || x.name == "event_time")
+      set(x, count.time(integer_in(x)));
+    else if (x.name == "pending.cause")
+      set(x, cause.event);
+    else if (x.name == "pending.sent")
+      set(x, cause.time);
+  return to_safetensors(file);
+}
+
+/// Merges the run-level state of all shards.
+class run_state_merger {
+public:
+  explicit run_state_merger(int64_t now) : now_(now) {}
+
+  void add(tensor_file x, const shard_mapping& count) {
+    auto causes = causes_in(x, count);
+    auto begin = due_;
+    for (auto& tensor : x.tensors) {
+      std::string_view name = tensor.name;
+      if (name == "now")
+        continue;
+      if (name == "due.size") {
+        due_ += integer_in(tensor);
+        continue;
+      }
+      if (name.starts_with("due."))
+        remap(tensor, begin, causes, count);
+      merged_.tensors.push_back(std::move(tensor));
+    }
+    for (auto& [key, value] : x.metadata) {
+      auto& all = merged_.metadata[key];
+      all += (all.empty() ? "" : "\n") + value;
+    }
+  }
+
+  std::string result() && {
+    merged_.tensors.push_back(
+      {"now", at::full({}, virtual_start.count() + now_, at::kLong)});
+    merged_.tensors.push_back({"due.size", at::full({}, due_, at::kLong)});
+    return to_safetensors(merged_);
+  }
+
+private:
+  /// A parsed name of the form "due.<number>.<field>".
+  struct due_name {
+    explicit due_name(std::string_view x) {
+      constexpr size_t prefix = 4;
+      auto dot = x.find('.', prefix);
+      number = std::stoll(std::string{x.substr(prefix, dot - prefix)});
+      field = x.substr(dot + 1);
+    }
+
+    int64_t number;
+    std::string field;
+  };
+
+  /// Returns the sending event of each in-flight message, keyed by delivery
+  /// number.
+  static std::map<int64_t, shard_mapping::place>
+  causes_in(const tensor_file& x, const shard_mapping& count) {
+    std::map<int64_t, node_id> sources;
+    std::map<int64_t, int64_t> events;
+    for (const auto& tensor : x.tensors)
+      if (tensor.name.starts_with("due.") && tensor.name.ends_with(".stamp"))
+        sources[due_name{tensor.name}.number] = source_in(tensor.value);
+      else if (tensor.name.starts_with("due.")
+               && tensor.name.ends_with(".cause"))
+        events[due_name{tensor.name}.number] = integer_in(tensor);
+    std::map<int64_t, shard_mapping::place> result;
+    for (auto [number, source] : sources)
+      result[number] = count.find(source, events[number]);
+    return result;
+  }
+
+  void remap(named_tensor& x, int64_t begin,
+             const std::map<int64_t, shard_mapping::place>& causes,
+             const shard_mapping& count) const {
+    due_name name{x.name};
+    if (name.field == "time")
+      set(x, virtual_start.count()
+               + std::max(now_,
+                          count.time(integer_in(x) - virtual_start.count())));
+    else if (name.field == "sent")
+      set(x, causes.at(name.number).time);
+    else if (name.field == "cause")
+      set(x, causes.at(name.number).event);
+    x.name = fmt::format("due.{}.{}", begin + name.number, name.field);
+  }
+
+  int64_t now_;
+  int64_t due_ = 0;
+  tensor_file merged_;
+};
+
+} // namespace
+
+std::vector<sharded_snapshot>
+find_sharded_snapshots(const std::vector<recording_shard*>& parts) {
+  std::vector<sharded_snapshot> result;
+  if (parts.size() != parts.front()->processes + 1)
+    return result;
+  std::vector<std::map<int64_t, int64_t>> all;
+  for (auto part : parts)
+    all.push_back(snapshot_positions_in(*part));
+  for (const auto& [number, position] : all.front()) {
+    sharded_snapshot x{number, {}};
+    for (const auto& states : all)
+      if (auto i = states.find(number); i != states.end())
+        x.last.push_back(i->second);
+    if (x.last.size() == parts.size())
+      result.push_back(std::move(x));
+  }
+  return result;
+}
+
+run_snapshot assemble_snapshot(const sharded_snapshot& x,
+                               const std::vector<recording_shard*>& parts,
+                               const std::vector<shard_mapping>& counts,
+                               int64_t now, int64_t after) {
+  run_snapshot result;
+  result.position = x.position;
+  run_state_merger run{now};
+  for (size_t i = 0; i < parts.size(); ++i) {
+    auto& file = parts[i]->file;
+    query rows{file, "SELECT id FROM snapshot WHERE kind IN ('run', 'node', "
+                     "'observed') AND epoch > ? AND epoch <= ? ORDER BY id"};
+    rows.bind(after).bind(x.number);
+    while (rows.next()) {
+      auto row = read_snapshot(file, rows.integer(0).value_or(0));
+      if (row.kind == run_state_kind::observed) {
+        result.observed.push_back(std::move(row.bytes));
+      } else if (row.epoch != x.number) {
+        continue; // from an incomplete snapshot
+      } else if (row.kind == run_state_kind::run) {
+        run.add(from_safetensors(row.bytes, "the run snapshot"), counts[i]);
+      } else {
+        auto id = static_cast<size_t>(row.node);
+        if (id >= result.nodes.size())
+          result.nodes.resize(id + 1);
+        result.nodes[id]
+          = remap_node_state(row.bytes, static_cast<node_id>(id), counts[i]);
+      }
+    }
+  }
+  result.run = std::move(run).result();
+  return result;
+}
+
+} // namespace caps

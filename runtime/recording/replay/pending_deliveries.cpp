@@ -1,0 +1,110 @@
+#include "runtime/recording/replay/pending_deliveries.hpp"
+
+#include "actors/node/actor_object.hpp"
+#include "actors/node/node.hpp"
+#include "messages/actors.hpp"
+
+#include <caf/send.hpp>
+
+#include <fmt/format.h>
+
+#include <string_view>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+/// Delivers a control message from the coordinator or the membership service.
+std::string deliver_control_event(const event_row& x, const rerun_inputs& facts,
+                                  const std::vector<caf::actor>& nodes) {
+  const auto& to = nodes[static_cast<size_t>(x.destination)];
+  if (x.kind == event_kind::start) {
+    caf::anon_send(to, start_training{0, x.step});
+    return {};
+  }
+  if (x.kind == event_kind::stop) {
+    caf::anon_send(to, stop_training{});
+    return {};
+  }
+  auto due = actor_object<node>(to).crash_time();
+  if (x.kind == event_kind::crash && due) {
+    caf::anon_send(to, crash_due{*due});
+    return {};
+  }
+  if (x.kind == event_kind::crash || x.kind == event_kind::down) {
+    caf::anon_send(to, crash_now{x.kind == event_kind::down});
+    return {};
+  }
+  auto order = decode_membership_message(x, facts.messages,
+                                         static_cast<node_id>(nodes.size()));
+  if (order.empty())
+    return fmt::format("cannot reconstruct the content of the {} message",
+                       x.kind);
+  caf::anon_send(to, std::move(order));
+  return {};
+}
+
+} // namespace
+
+in_flight_key key_of(const event_row& x) {
+  return in_flight_key_of(x.destination, x.kind, x.source, x.message);
+}
+
+int64_t pending_deliveries::copies_of(const in_flight_key& key) const {
+  auto [to, kind, source, number] = key;
+  if (!facts_.counts || kind != in_flight_kind::message)
+    return 1;
+  auto i = facts_.counts->find({source, to, number});
+  return i == facts_.counts->end() ? 0 : i->second;
+}
+
+void pending_deliveries::take(node_id to, const observed_message& x,
+                              std::chrono::nanoseconds delay) {
+  auto key = in_flight_key_of(to, x.origin);
+  if (auto copies = copies_of(key); copies > 0)
+    messages[key] = {x, delay, copies};
+}
+
+void pending_deliveries::restore(node_id to, const observed_message& x,
+                                 std::chrono::nanoseconds delay) {
+  auto key = in_flight_key_of(to, x.origin);
+  if (copies_of(key) > 0)
+    ++messages.try_emplace(key, in_flight{x, delay, 0}).first->second.copies;
+}
+
+void pending_deliveries::forget(node_id id, compute_pool& pool) {
+  if (auto own = computations.extract(id))
+    pool.wait(own.mapped());
+  std::erase_if(messages, [id](const auto& x) {
+    const auto& [destination, kind, source, number] = x.first;
+    return destination == id && source == id;
+  });
+}
+
+std::string pending_deliveries::deliver(const event_row& x,
+                                        const std::vector<caf::actor>& nodes) {
+  if (x.destination < 0 || static_cast<size_t>(x.destination) >= nodes.size())
+    return fmt::format("node {} does not exist", x.destination);
+  if (x.source == no_node)
+    return deliver_control_event(x, facts_, nodes);
+  const auto& to = nodes[static_cast<size_t>(x.destination)];
+  auto key = key_of(x);
+  if (std::get<in_flight_kind>(key) == in_flight_kind::computation) {
+    auto i = computations.find(x.destination);
+    if (i == computations.end())
+      return "the node has no pending computation";
+    caf::anon_send(to, computed_message());
+    computations.erase(i);
+    return {};
+  }
+  auto i = messages.find(key);
+  if (i == messages.end())
+    return "the message was never sent";
+  caf::anon_send(to, i->second.msg);
+  if (--i->second.copies == 0)
+    messages.erase(i);
+  return {};
+}
+
+} // namespace caps

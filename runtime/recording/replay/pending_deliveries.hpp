@@ -1,0 +1,64 @@
+#pragma once
+
+#include "actors/compute/compute_pool.hpp"
+#include "runtime/engine/in_flight.hpp"
+#include "runtime/recording/replay/rerun_inputs.hpp"
+#include "runtime/recording/store/rows.hpp"
+
+#include <caf/actor.hpp>
+
+#include <chrono>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace caps {
+
+/// Returns the key of the message, timer or computation that a recorded event
+/// handled.
+in_flight_key key_of(const event_row& x);
+
+/// Holds messages, timers and computations during a replay until their recorded
+/// events deliver them.
+class pending_deliveries {
+public:
+  explicit pending_deliveries(rerun_inputs facts) : facts_(std::move(facts)) {}
+
+  /// Buffers a message intercepted by `event_sink::take`. With lossy links,
+  /// discards it if the recording never delivers it.
+  void take(node_id to, const observed_message& x,
+            std::chrono::nanoseconds delay);
+
+  /// Like `take`, for an in-flight message from a run snapshot. Call once per
+  /// copy.
+  void restore(node_id to, const observed_message& x,
+               std::chrono::nanoseconds delay = {});
+
+  /// Registers a pending computation. The ticket is null if the node already
+  /// has the result.
+  void hold(node_id id, compute_pool::ticket x) {
+    computations[id] = std::move(x);
+  }
+
+  /// Discards the timers and the computation of a terminated node.
+  void forget(node_id id, compute_pool& pool);
+
+  /// Enqueues the message of event `x` in its destination's mailbox. Returns an
+  /// error description, or an empty string on success.
+  /// @param nodes the node actors, indexed by id; all must be idle
+  std::string deliver(const event_row& x, const std::vector<caf::actor>& nodes);
+
+  std::map<in_flight_key, in_flight> messages;
+  /// The pending computation of each node.
+  std::map<node_id, compute_pool::ticket> computations;
+
+private:
+  /// Returns the recorded number of deliveries of a message, or 1 if deliveries
+  /// are not counted.
+  int64_t copies_of(const in_flight_key& key) const;
+
+  rerun_inputs facts_;
+};
+
+} // namespace caps

@@ -1,0 +1,207 @@
+#include "runtime/recording/replay/race.hpp"
+
+#include "actors/observation/event_sink.hpp"
+#include "models/base/errors.hpp"
+#include "runtime/engine/scenario_change.hpp"
+#include "runtime/os/interrupt.hpp"
+#include "runtime/recording/format/query.hpp"
+#include "runtime/recording/replay/recorded_plan.hpp"
+#include "runtime/recording/replay/replay_prefix.hpp"
+#include "runtime/recording/store/run_snapshot_io.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <memory>
+#include <optional>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+using pair_of_events = std::array<event_row, 2>;
+
+/// Whether the event handles a neighbor's message or the node's own gradient.
+bool can_race(const event_row& x) {
+  return x.source != no_node
+         && (x.source != x.destination || x.kind == event_kind::gradient_ready);
+}
+
+bool is_race(const event_row& first, const event_row& second) {
+  return can_race(first) && can_race(second) && first.source != second.source
+         && second.cause.value_or(first.sequence) < first.sequence;
+}
+
+/// Returns both events with consecutive sequence numbers and the time of the
+/// first.
+pair_of_events ordered_race_events(const race& x, bool swapped) {
+  pair_of_events result{x.first, x.second};
+  if (swapped)
+    std::swap(result[0], result[1]);
+  for (size_t i = 0; i < result.size(); ++i) {
+    result[i].sequence = x.first.sequence + static_cast<int64_t>(i);
+    result[i].time = x.first.time;
+  }
+  return result;
+}
+
+std::vector<race> candidates(recording_file& file, const race_window& window) {
+  query oldest{file, "SELECT min(sequence) FROM (SELECT sequence FROM event "
+                     "WHERE destination = ? AND sequence <= ? "
+                     "ORDER BY sequence DESC LIMIT ?)"};
+  oldest.bind(int64_t{window.node}).bind(window.until).bind(window.events);
+  std::vector<race> result;
+  if (!oldest.next() || !oldest.integer(0))
+    return result;
+  event_reader rows{file, *oldest.integer(0)};
+  std::optional<event_row> before;
+  for (event_row x; rows.next(x) && x.sequence <= window.until;) {
+    if (x.destination != window.node)
+      continue;
+    if (before && is_race(*before, x))
+      result.push_back({.first = *before, .second = x});
+    before = x;
+  }
+  return result;
+}
+
+/// The state of the run after both events of a race.
+struct after_race {
+  std::shared_ptr<const rerun::snapshot> state;
+  at::Tensor weights;
+};
+
+/// Executes both events. Returns `nullopt` if this order is impossible.
+std::optional<after_race> handle(rerun& again, const pair_of_events& events) {
+  for (const auto& x : events)
+    if (auto found = again.handle(x); found && !found->now)
+      return std::nullopt;
+  auto node = events.back().destination;
+  return after_race{again.save(),
+                    again.at(node).parameters().weights().read().clone()};
+}
+
+/// Executes both orders and stores the comparison in `x`. Returns false if
+/// either order is impossible.
+bool compare_orders(race& x, const rerun::snapshot& before,
+                    const run_plan& plan, size_t threads,
+                    const rerun_inputs& facts) {
+  std::array<std::optional<after_race>, 2> ends;
+  for (size_t i = 0; i < ends.size(); ++i) {
+    rerun again{plan, threads, facts, before};
+    ends[i] = handle(again, ordered_race_events(x, i == 1));
+    if (!ends[i])
+      return false;
+  }
+  x.weight_distance
+    = ends[0]->weights.sub(ends[1]->weights).norm().item().toDouble();
+  x.changes_state = !rerun::is_same(*ends[0]->state, *ends[1]->state);
+  return true;
+}
+
+/// Collects a node's losses after a given event and stops the run once it has
+/// enough.
+class race_loss_collector final : public event_sink, public run_observer {
+public:
+  /// Also applies the plan's scenario changes at their recorded events.
+  race_loss_collector(run_plan& plan, node_id node, int64_t after,
+                      int64_t gradients, const std::atomic<bool>* interrupted)
+    : plan_(plan), node_(node), after_(after),
+      gradients_(static_cast<size_t>(gradients)), interrupted_(interrupted) {}
+
+  event_ticket begin(const event_begin& x) override {
+    return {++begun_, x.time - virtual_start.count()};
+  }
+
+  void end(const event_end& x) override {
+    if (plan_.changes)
+      plan_.changes->after(x.ticket.sequence, *plan_.environment);
+    if (x.node == node_ && x.ticket.sequence > after_
+        && x.origin.kind == event_kind::gradient_ready && x.loss
+        && losses.size() < gradients_)
+      losses.push_back(*x.loss);
+    if (losses.size() == gradients_
+        || (interrupted_ != nullptr && *interrupted_))
+      over = true;
+  }
+
+  std::vector<double> losses;
+  std::atomic<bool> over = false;
+
+private:
+  run_plan& plan_;
+  node_id node_;
+  int64_t after_;
+  size_t gradients_;
+  const std::atomic<bool>* interrupted_;
+  int64_t begun_ = 0;
+};
+
+std::vector<double> losses_after(recording_file& file, run_plan plan,
+                                 const race& x, bool swapped, int64_t gradients,
+                                 run_settings settings) {
+  // Copy the environment so that scenario changes do not leak into the other
+  // run.
+  plan.environment = std::make_shared<node_environment>(*plan.environment);
+  auto events = ordered_race_events(x, swapped);
+  auto interrupted = settings.interrupted;
+  race_loss_collector watch{plan, x.first.destination, events.back().sequence,
+                            gradients, interrupted};
+  replay_prefix prefix{file,  load_rerun_inputs(file, plan),
+                       0,     x.first.sequence - 1,
+                       watch, {events.begin(), events.end()}};
+  settings.interrupted = &watch.over;
+  settings.guide = &prefix;
+  plan.environment->events = &prefix;
+  run_virtual(plan, settings, watch);
+  throw_if_interrupted(interrupted);
+  return watch.losses;
+}
+
+} // namespace
+
+std::vector<race> find_races(recording_file& file, const run_plan& plan,
+                             const race_window& window,
+                             const run_settings& settings) {
+  auto found = candidates(file, window);
+  std::vector<race> result;
+  if (found.empty())
+    return result;
+  auto facts = load_rerun_inputs(file, plan);
+  auto state = run_snapshot_before(file, found.front().first.sequence);
+  auto again
+    = state ? std::make_unique<rerun>(plan, settings.threads, facts, *state)
+            : std::make_unique<rerun>(plan, settings.threads, facts);
+  event_reader rows{file, again->position() + 1};
+  event_row next;
+  for (auto& x : found) {
+    while (again->position() + 1 < x.first.sequence && rows.next(next)) {
+      throw_if_interrupted(settings.interrupted);
+      if (auto differs = again->handle(next))
+        throw error(fmt::format("{}: replay diverges from the recording at {}",
+                                file.path().string(), differs->text()));
+    }
+    auto before = again->save();
+    if (before == nullptr)
+      throw input_error(fmt::format(
+        "cannot snapshot protocol '{}': it does not implement visit_state",
+        plan.content.protocol.name()));
+    if (compare_orders(x, *before, plan, settings.threads, facts))
+      result.push_back(std::move(x));
+  }
+  return result;
+}
+
+race_outcome simulate_race(recording_file& file, run_plan plan, const race& x,
+                           int64_t gradients, const run_settings& settings) {
+  plan.data.test = nullptr;
+  plan.validation.clear();
+  race_outcome result;
+  result.recorded = losses_after(file, plan, x, false, gradients, settings);
+  result.swapped = losses_after(file, plan, x, true, gradients, settings);
+  return result;
+}
+
+} // namespace caps

@@ -1,0 +1,187 @@
+#include "runtime/recording/replay/recorded_plan.hpp"
+
+#include "models/base/errors.hpp"
+#include "runtime/engine/data_metadata.hpp"
+#include "runtime/recording/format/query.hpp"
+#include "runtime/recording/store/recording_metadata.hpp"
+#include "runtime/scenario/aliases.hpp"
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+#include <toml++/toml.h>
+
+#include <algorithm>
+
+namespace caps {
+
+namespace {
+
+/// Rejects a scenario that includes other files or would run code without
+/// consent, because recordings are untrusted.
+void check_files(const std::string& scenario, const std::string& path,
+                 const components& known, const plugin_consent& may_load) {
+  toml::table table;
+  try {
+    table = parse_recorded_toml(scenario, "scenario");
+  } catch (const input_error&) {
+    return; // `parse_scenario` reports the error
+  }
+  if (table.contains("include"))
+    throw data_error(fmt::format(
+      "{}: a recorded scenario must not include other files", path));
+  auto script = table["model"]["file"].value_or(std::string{});
+  if (!script.empty() && !(may_load && may_load(script)))
+    throw input_error(fmt::format("{}: loading the model {} would execute its "
+                                  "code; pass --trust if you trust its source",
+                                  path, script));
+  auto plugins = table["plugins"]["load"].as_array();
+  if (plugins == nullptr)
+    return;
+  for (const auto& x : *plugins) {
+    auto plugin = x.value_or(std::string{});
+    if (!std::ranges::count(known.plugins, plugin)
+        && !(may_load && may_load(plugin)))
+      throw input_error(
+        fmt::format("{0}: loading the required plugin {1} would execute its "
+                    "code; if you trust its source, pass --plugin {1}, or "
+                    "--trust to load everything the recording names",
+                    path, plugin));
+  }
+}
+
+/// Overrides that preserve the meaning of a scenario written by an older
+/// version. Recorded scenarios list every key, so a missing key is a newer one.
+std::vector<std::string> legacy_settings(const std::string& scenario,
+                                         const std::string& origin) {
+  const auto table = parse_recorded_toml(scenario, origin);
+  auto model = table["model"];
+  if (model["name"] == "least_squares" && model["weight"] && !model["weight"][0]
+      && !model["intercept"])
+    return {"model.intercept=false"};
+  return {};
+}
+
+} // namespace
+
+std::vector<scenario_change> changes_of(recording_file& file) {
+  auto text = file.meta("changes");
+  return text ? parse_changes(*text) : std::vector<scenario_change>{};
+}
+
+std::shared_ptr<const change_schedule>
+make_changes(recording_file& file, const std::vector<scenario_change>& changes,
+             const components& known) {
+  if (changes.empty())
+    return nullptr;
+  return std::make_shared<change_schedule>(file.meta("scenario").value_or(""),
+                                           changes, known);
+}
+
+loaded_scenario load_recorded(const std::string& scenario,
+                              const std::string& path, const components& known,
+                              const plugin_consent& may_load) {
+  check_files(scenario, path, known, may_load);
+  auto origin = path + " (scenario)";
+  return parse_recorded_scenario(scenario, origin,
+                                 legacy_settings(scenario, origin), known);
+}
+
+run_plan plan_of(recording_file& file, const components& known,
+                 const plugin_consent& may_load, setup_phase* setup) {
+  if (file.events() == 0)
+    throw input_error(
+      fmt::format("{}: cannot replay a recording without events (level "
+                  "\"{}\"); record at level \"events\"",
+                  file.path().string(), file.meta("level").value_or("?")));
+  return plan_without_events_of(file, known, may_load, setup);
+}
+
+run_plan plan_without_events_of(recording_file& file, const components& known,
+                                const plugin_consent& may_load,
+                                setup_phase* setup) {
+  auto path = file.path().string();
+  auto text = file.meta("scenario");
+  if (!text)
+    throw data_error(
+      fmt::format("{}: the recording contains no scenario", path));
+  auto loaded = load_recorded(*text, path, known, may_load);
+  // The scenario may resolve differently on this host. Check the node count
+  // first, so that a crafted file cannot trigger planning for nodes that never
+  // existed.
+  auto nodes = loaded.content.nodes
+               + loaded.content.protocol.factory()->servers().servers;
+  if (static_cast<int64_t>(file.nodes().size()) != nodes)
+    throw input_error(fmt::format(
+      "{}: the recording has {} nodes, but its scenario yields {} on this host",
+      path, file.nodes().size(), nodes));
+  auto plan = make_plan(std::move(loaded), setup);
+  check_data_digest(plan, file.meta(data_digest_key).value_or(""), path);
+  if (file.meta("layout") != recording_metadata_of(plan).meta.at("layout"))
+    throw input_error(fmt::format("{}: the model built from the scenario does "
+                                  "not match the recorded parameter layout",
+                                  path));
+  // The original warnings point into the user's scenario file.
+  auto warnings
+    = nlohmann::json::parse(file.meta("warnings").value_or(""), nullptr, false);
+  if (warnings.is_array()
+      && std::ranges::all_of(warnings, &nlohmann::json::is_string))
+    warnings.get_to(plan.warnings);
+  plan.changes = make_changes(file, changes_of(file), known);
+  return plan;
+}
+
+namespace {
+
+delivery_counts counts_of(recording_file& file) {
+  delivery_counts result;
+  query rows{file, "SELECT source, destination, message, count(*) FROM event "
+                   "WHERE source >= 0 AND source <> destination GROUP BY "
+                   "source, destination, message"};
+  while (rows.next()) {
+    auto id = [&](int column) {
+      return static_cast<node_id>(rows.integer(column).value_or(no_node));
+    };
+    result[{id(0), id(1), rows.integer(2).value_or(0)}]
+      = rows.integer(3).value_or(0);
+  }
+  return result;
+}
+
+membership_payloads read_membership_payloads(recording_file& file) {
+  membership_payloads result;
+  query rows{file, "SELECT sequence, bytes FROM payload WHERE sequence IN "
+                   "(SELECT sequence FROM event WHERE kind IN ('proposal', "
+                   "'view'))"};
+  while (rows.next())
+    result.emplace(rows.integer(0).value_or(0), rows.bytes(1));
+  return result;
+}
+
+} // namespace
+
+bool is_lossy(const run_plan& plan) {
+  if (plan.membership != nullptr)
+    return true; // messages to absent nodes are dropped
+  for (const auto& node : plan.nodes)
+    for (const auto& [to, link] : node.links)
+      if (link.drop > 0 || link.duplicate > 0)
+        return true;
+  return false;
+}
+
+rerun_inputs load_rerun_inputs(recording_file& file, const run_plan& plan) {
+  rerun_inputs result;
+  if (is_lossy(plan) || plan.changes)
+    result.counts = counts_of(file);
+  if (plan.membership != nullptr)
+    result.messages = read_membership_payloads(file);
+  return result;
+}
+
+parameter_layout layout_of(const run_plan& plan, node_id node) {
+  const auto& part = plan.nodes.at(static_cast<size_t>(node)).part;
+  const auto& whole = plan.model->layout();
+  return part.numel == 0 ? whole : part_of(whole, part.offset, part.numel);
+}
+
+} // namespace caps

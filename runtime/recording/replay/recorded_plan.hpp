@@ -1,0 +1,58 @@
+#pragma once
+
+#include "runtime/engine/plan.hpp"
+#include "runtime/engine/scenario_change.hpp"
+#include "runtime/recording/format/recording_file.hpp"
+#include "runtime/recording/replay/rerun.hpp"
+
+#include <functional>
+#include <string>
+
+namespace caps {
+
+/// Returns the scenario changes applied during the recorded run.
+std::vector<scenario_change> changes_of(recording_file& file);
+
+/// Builds a schedule that applies `changes` to the recorded scenario. Returns
+/// null if there are no changes.
+std::shared_ptr<const change_schedule>
+make_changes(recording_file& file, const std::vector<scenario_change>& changes,
+             const components& known);
+
+/// Decides whether a plugin named by a recording may be loaded, which runs its
+/// code in this process.
+using plugin_consent = std::function<bool(const std::string& plugin)>;
+
+/// Parses a scenario stored with a run, treating it as untrusted input.
+/// @param path the scenario's origin, for error messages
+/// @throws input_error if the scenario is invalid, or names a plugin or model
+///   file that is neither already loaded nor approved by `may_load`
+/// @throws data_error if the scenario includes other files
+loaded_scenario load_recorded(const std::string& scenario,
+                              const std::string& path, const components& known,
+                              const plugin_consent& may_load);
+
+/// Rebuilds the plan of a recorded run from the scenario stored in the
+/// recording. Plugins must be in `known` or approved by `may_load`.
+/// @throws input_error if a plugin is not approved, the recording has no
+///   events, the scenario is invalid, or its node count or model layout differs
+///   from the recording's
+run_plan plan_of(recording_file& file, const components& known,
+                 const plugin_consent& may_load = {},
+                 setup_phase* setup = nullptr);
+
+/// Like `plan_of`, but also accepts a recording without events.
+run_plan plan_without_events_of(recording_file& file, const components& known,
+                                const plugin_consent& may_load = {},
+                                setup_phase* setup = nullptr);
+
+/// Whether the plan can drop or duplicate messages.
+bool is_lossy(const run_plan& plan);
+
+/// Loads the data that a `rerun` needs in addition to the events.
+rerun_inputs load_rerun_inputs(recording_file& file, const run_plan& plan);
+
+/// Returns the layout of the parameters that `node` holds.
+parameter_layout layout_of(const run_plan& plan, node_id node);
+
+} // namespace caps

@@ -1,0 +1,54 @@
+#pragma once
+
+#include "runtime/engine/run.hpp"
+#include "runtime/recording/format/recording_file.hpp"
+#include "runtime/recording/replay/rerun.hpp"
+
+#include <optional>
+#include <string>
+
+namespace caps {
+
+/// The tensor in which replayed and recorded parameters differ most.
+struct tensor_difference {
+  /// Event of the compared snapshot: the node's first one at or after the
+  /// divergence.
+  int64_t sequence = 0;
+  /// Name of the parameter; empty if the vectors are equal.
+  std::string tensor;
+  /// Maximum absolute element-wise difference.
+  double largest = 0;
+};
+
+/// The result of checking a recording by replaying it.
+struct replay_report {
+  /// Number of events that matched in all columns.
+  int64_t events = 0;
+  /// The first divergent event, if any.
+  std::optional<divergence> first;
+  /// `nullopt` if the node has no snapshot at or after the divergence.
+  std::optional<tensor_difference> where;
+
+  /// Formats a multi-line report for the user.
+  std::string text() const;
+};
+
+/// Re-executes an entire recording and compares every event with the recorded
+/// one.
+///
+/// A virtual-clock run is simulated again from its scenario, which also checks
+/// event order and times. For a real-clock or interrupted run, messages are
+/// delivered in the recorded order (see `rerun`).
+/// @param plan the plan of the recorded run
+/// @throws error with `exit_code::interrupted` if canceled
+replay_report check_replay(recording_file& file, run_plan& plan,
+                           const run_settings& settings);
+
+/// Like `check_replay` in recorded order, but snapshots all nodes after event
+/// `at` and continues with new nodes restored from that snapshot.
+/// @throws input_error if the event does not exist or the protocol does not
+///   implement `visit_state`
+replay_report check_resumed_replay(recording_file& file, const run_plan& plan,
+                                   const run_settings& settings, int64_t at);
+
+} // namespace caps

@@ -1,0 +1,371 @@
+#include "runtime/recording/replay/rerun.hpp"
+
+#include "actors/clock/virtual_scheduler.hpp"
+#include "actors/node/actor_object.hpp"
+#include "actors/observation/event_sink.hpp"
+#include "actors/observation/start_sequence.hpp"
+#include "messages/actors.hpp"
+#include "models/io/state_archive.hpp"
+#include "runtime/engine/scenario_change.hpp"
+#include "runtime/engine/sim_snapshotter.hpp"
+#include "runtime/recording/replay/event_check.hpp"
+#include "runtime/recording/replay/pending_deliveries.hpp"
+#include "runtime/recording/store/observed_row.hpp"
+
+#include <caf/actor_system.hpp>
+#include <caf/actor_system_config.hpp>
+#include <caf/event_based_actor.hpp>
+#include <caf/send.hpp>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <tuple>
+
+namespace caps {
+
+namespace {
+
+/// A stub for the coordinator and the evaluator that drops all messages.
+caf::behavior discarding_actor(caf::event_based_actor* self) {
+  self->set_default_handler(caf::drop);
+  return {[](caf::exit_msg&) {}};
+}
+
+caf::actor_system_config& configured(caf::actor_system_config& config,
+                                     const run_plan& plan) {
+  add_messages(config);
+  plan.content.messages.configure(config);
+  virtual_scheduler::configure(config);
+  return config;
+}
+
+/// Returns a deep copy.
+tensor_file copy_of(const tensor_file& x) {
+  auto result = x;
+  for (auto& tensor : result.tensors)
+    tensor.value = tensor.value.clone();
+  return result;
+}
+
+} // namespace
+
+class rerun::snapshot {
+public:
+  int64_t position = 0;
+  /// The output of `visit_state`, indexed by node id.
+  std::vector<tensor_file> nodes;
+  std::map<in_flight_key, in_flight> waiting;
+  /// Nodes with a pending gradient computation.
+  std::vector<node_id> computing;
+};
+
+std::string divergence::text() const {
+  return fmt::format("{}: {} (recorded, replayed)", event_text(recorded),
+                     fmt::join(differences, "; "));
+}
+
+/// Owns the node actors and intercepts their messages and computations.
+class rerun::impl final : public event_sink, public compute_service {
+public:
+  impl(const run_plan& plan, size_t threads, rerun_inputs facts)
+    : pool_(event_loop_pool_size(threads)),
+      environment_(std::make_shared<node_environment>(*plan.environment)),
+      deliveries_(std::move(facts)), changes_(plan.changes),
+      system_(configured(config_, plan)),
+      scheduler_(*virtual_scheduler::of(system_)) {
+    environment_->events = this;
+    environment_->compute = this;
+    if (environment_->states) // do not share saved states with other runs
+      environment_->states = std::make_shared<memory_state_store>();
+    spawn(plan);
+  }
+
+  ~impl() override {
+    for (const auto& x : nodes_)
+      caf::anon_send_exit(x, caf::exit_reason::user_shutdown);
+    caf::anon_send_exit(discard_, caf::exit_reason::user_shutdown);
+    scheduler_.run_ready();
+  }
+
+  void restore(const snapshot& from) {
+    for (node_id id = 0; id < nodes(); ++id)
+      restore(id, copy_of(from.nodes.at(static_cast<size_t>(id))));
+    deliveries_.messages = from.waiting;
+    for (auto id : from.computing)
+      deliveries_.hold(id, nullptr);
+    set_position(from.position);
+  }
+
+  void restore(const run_snapshot& from) {
+    if (from.nodes.size() != nodes_.size())
+      throw input_error(
+        fmt::format("the run snapshot has {} nodes, expected {}",
+                    from.nodes.size(), nodes_.size()));
+    for (node_id id = 0; id < nodes(); ++id)
+      restore(id, from_safetensors(from.nodes.at(static_cast<size_t>(id)),
+                                   snapshot_name(id)));
+    for (const auto& x : deliveries_of(from, system_)) {
+      if (x.what == due_delivery::kind::computation)
+        deliveries_.hold(x.to, nullptr);
+      else if (x.what == due_delivery::kind::message)
+        deliveries_.restore(x.to, x.msg);
+    }
+    set_position(from.position);
+  }
+
+  std::shared_ptr<const snapshot> save() {
+    auto result = std::make_shared<snapshot>();
+    result->position = position_;
+    for (const auto& [id, ticket] : deliveries_.computations) {
+      pool_.wait(ticket);
+      result->computing.push_back(id);
+    }
+    for (node_id id = 0; id < nodes(); ++id) {
+      state_writer writer;
+      if (!at(id).visit_state(writer))
+        return nullptr;
+      result->nodes.push_back(copy_of(writer.contents()));
+    }
+    result->waiting = deliveries_.messages;
+    return result;
+  }
+
+  std::optional<divergence> handle(const event_row& next) {
+    if (next.kind == event_kind::start) {
+      auto again = !started_.insert(next.destination).second;
+      if (again || next.message == int64_t{offline_start_sequence})
+        respawn_node(next.destination);
+    }
+    recorded_ = &next;
+    now_.reset();
+    auto problem = deliveries_.deliver(next, nodes_);
+    if (problem.empty()) {
+      scheduler_.run_ready();
+      if (!now_)
+        problem = "the node no longer accepts this message";
+    }
+    recorded_ = nullptr;
+    if (!problem.empty())
+      return divergence{next, std::nullopt, {problem}};
+    position_ = next.sequence;
+    if (changes_)
+      changes_->after(position_, *environment_);
+    auto found = differences(next, *now_);
+    if (found.empty())
+      return std::nullopt;
+    return divergence{next, now_, std::move(found)};
+  }
+
+  int64_t position() const noexcept { return position_; }
+
+  node& at(node_id id) {
+    return actor_object<node>(nodes_.at(static_cast<size_t>(id)));
+  }
+
+  node_id nodes() const noexcept { return static_cast<node_id>(nodes_.size()); }
+
+  std::vector<pending> inbox(node_id id) const {
+    std::vector<pending> result;
+    for (const auto& [key, x] : deliveries_.messages) {
+      const auto& [destination, what, source, number] = key;
+      if (destination != id)
+        continue;
+      const auto& origin = x.msg.origin;
+      result.push_back(
+        {std::string{origin.kind}, source, number, origin.stamp.step,
+         static_cast<int64_t>(origin.stamp.version),
+         static_cast<int64_t>(origin.bytes), origin.cause, origin.sent});
+    }
+    std::ranges::stable_sort(result, {}, &pending::cause);
+    return result;
+  }
+
+  // -- implementation of event_sink -------------------------------------------
+
+  event_ticket begin(const event_begin& x) override {
+    // Nodes only handle messages delivered by `handle`.
+    if (recorded_ == nullptr || now_)
+      return {position_, x.time};
+    return {recorded_->sequence, recorded_->time};
+  }
+
+  void end(const event_end& x) override {
+    if (recorded_ != nullptr && !now_)
+      now_ = row_of(x, recorded_->wall);
+  }
+
+  bool take(node_id to, const observed_message& x,
+            std::chrono::nanoseconds delay) override {
+    deliveries_.take(to, x, delay);
+    return true;
+  }
+
+  // -- implementation of compute_service --------------------------------------
+
+  compute_pool::ticket compute(caf::event_based_actor* self, compute_work work,
+                               const cost&) override {
+    auto result = pool_.submit(std::move(work));
+    deliveries_.hold(dynamic_cast<node&>(*self).id(), result);
+    return result;
+  }
+
+  compute_pool& pool() override { return pool_; }
+
+private:
+  static std::string snapshot_name(node_id id) {
+    return fmt::format("the snapshot of node {}", id);
+  }
+
+  void restore(node_id id, tensor_file state) {
+    auto& restored = at(id);
+    state_reader reader{std::move(state), snapshot_name(id), restored.device()};
+    restored.visit_state(reader);
+    reader.finish();
+  }
+
+  void set_position(int64_t position) {
+    position_ = position;
+    if (changes_)
+      changes_->up_to(position_, *environment_);
+  }
+
+  void spawn(const run_plan& plan) {
+    discard_ = system_.spawn(discarding_actor);
+    for (const auto& own : plan.nodes)
+      nodes_.push_back(spawn_node(own));
+    for (const auto& own : plan.nodes)
+      introduce(own);
+    if (plan.membership != nullptr)
+      configs_ = plan.nodes;
+    scheduler_.run_ready();
+  }
+
+  caf::actor spawn_node(node_config own) {
+    // The recording already reflects link delays and drops.
+    own.links.clear();
+    return system_.spawn<node>(environment_, std::move(own));
+  }
+
+  void introduce(const node_config& own) {
+    peer_table x;
+    for (auto id : own.out_neighbors)
+      x.neighbors.push_back({id, nodes_[static_cast<size_t>(id)]});
+    x.coordinator = discard_;
+    x.evaluator = discard_;
+    x.membership = discard_;
+    // Never used for delivery: `take` intercepts all messages first.
+    x.way = [here = discard_](node_id) { return here; };
+    caf::anon_send(nodes_[static_cast<size_t>(own.id)], std::move(x));
+  }
+
+  /// Replays a process restart by replacing the node with a new incarnation
+  /// that must rejoin. The previous incarnation may have no recorded events.
+  void respawn_node(node_id id) {
+    if (configs_.empty())
+      return;
+    deliveries_.forget(id, pool_);
+    auto& own = configs_.at(static_cast<size_t>(id));
+    own.absent = true;
+    auto& handle = nodes_[static_cast<size_t>(id)];
+    caf::anon_send_exit(handle, caf::exit_reason::user_shutdown);
+    scheduler_.run_ready();
+    handle = spawn_node(own);
+    introduce(own);
+    scheduler_.run_ready();
+  }
+
+  compute_pool pool_;
+  std::shared_ptr<node_environment> environment_;
+  pending_deliveries deliveries_;
+  std::shared_ptr<const change_schedule> changes_;
+  caf::actor_system_config config_;
+  caf::actor_system system_;
+  virtual_scheduler& scheduler_;
+  caf::actor discard_;
+  std::vector<caf::actor> nodes_;
+  /// Only set if nodes can rejoin the run.
+  std::vector<node_config> configs_;
+  std::set<node_id> started_;
+  int64_t position_ = 0;
+  const event_row* recorded_ = nullptr;
+  std::optional<event_row> now_;
+};
+
+rerun::rerun(const run_plan& plan, size_t threads, rerun_inputs facts)
+  : impl_(std::make_unique<impl>(plan, threads, std::move(facts))) {}
+
+rerun::rerun(const run_plan& plan, size_t threads, rerun_inputs facts,
+             const snapshot& from)
+  : rerun(plan, threads, std::move(facts)) {
+  impl_->restore(from);
+}
+
+rerun::rerun(const run_plan& plan, size_t threads, rerun_inputs facts,
+             const run_snapshot& from)
+  : rerun(plan, threads, std::move(facts)) {
+  impl_->restore(from);
+}
+
+rerun::~rerun() = default;
+
+std::shared_ptr<const rerun::snapshot> rerun::save() {
+  return impl_->save();
+}
+
+size_t rerun::size_bytes(const snapshot& x) {
+  size_t result = 0;
+  for (const auto& node : x.nodes)
+    for (const auto& tensor : node.tensors)
+      result += tensor.value.nbytes();
+  return result;
+}
+
+bool rerun::is_same(const snapshot& x, const snapshot& y) {
+  // Cause numbers are bookkeeping, not state, so ignore them.
+  auto same_tensor = [](const named_tensor& a, const named_tensor& b) {
+    return a.name == b.name
+           && (a.name.ends_with(".cause")
+               || (a.value.scalar_type() == b.value.scalar_type()
+                   && a.value.equal(b.value)));
+  };
+  auto same_node = [&](const tensor_file& a, const tensor_file& b) {
+    return a.metadata == b.metadata
+           && std::ranges::equal(a.tensors, b.tensors, same_tensor);
+  };
+  auto same_message = [](const auto& a, const auto& b) {
+    return a.first == b.first && a.second.copies == b.second.copies
+           && a.second.msg.origin.digest == b.second.msg.origin.digest;
+  };
+  return x.computing == y.computing
+         && std::ranges::equal(x.nodes, y.nodes, same_node)
+         && std::ranges::equal(x.waiting, y.waiting, same_message);
+}
+
+int64_t rerun::position(const snapshot& x) {
+  return x.position;
+}
+
+std::optional<divergence> rerun::handle(const event_row& next) {
+  return impl_->handle(next);
+}
+
+int64_t rerun::position() const noexcept {
+  return impl_->position();
+}
+
+node& rerun::at(node_id id) {
+  return impl_->at(id);
+}
+
+node_id rerun::nodes() const noexcept {
+  return impl_->nodes();
+}
+
+std::vector<rerun::pending> rerun::inbox(node_id id) const {
+  return impl_->inbox(id);
+}
+
+} // namespace caps

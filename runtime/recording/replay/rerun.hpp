@@ -1,0 +1,111 @@
+#pragma once
+
+#include "actors/node/node.hpp"
+#include "actors/observation/run_snapshot.hpp"
+#include "runtime/engine/plan.hpp"
+#include "runtime/recording/replay/rerun_inputs.hpp"
+#include "runtime/recording/store/rows.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// A mismatch between a recorded event and its replay.
+struct divergence {
+  event_row recorded;
+  /// The replayed event; `nullopt` if it could not be delivered.
+  std::optional<event_row> now;
+  /// The differing columns, or the reason why the event could not be delivered.
+  std::vector<std::string> differences;
+
+  /// Returns a one-line description.
+  std::string text() const;
+};
+
+/// Re-executes a recorded run one event at a time.
+///
+/// Each node receives its messages in the recorded order and at the recorded
+/// times, which reproduces runs from either clock. Only recorded deliveries
+/// take place, so dropped messages stay dropped, and no evaluation runs. The
+/// plan must be built from the recording's scenario. Not thread-safe.
+class rerun {
+public:
+  /// Starts before the first event.
+  /// @param threads number of threads that compute gradients, including the
+  ///   caller's
+  rerun(const run_plan& plan, size_t threads, rerun_inputs facts = {});
+
+  /// The state needed to resume a rerun of the same plan after an event. Shares
+  /// no memory with the original nodes.
+  class snapshot;
+
+  /// Resumes from an in-memory snapshot.
+  rerun(const run_plan& plan, size_t threads, rerun_inputs facts,
+        const snapshot& from);
+
+  /// Resumes from a recorded run snapshot.
+  /// @throws input_error if the snapshot does not match the plan
+  rerun(const run_plan& plan, size_t threads, rerun_inputs facts,
+        const run_snapshot& from);
+
+  ~rerun();
+
+  rerun(const rerun&) = delete;
+  rerun& operator=(const rerun&) = delete;
+
+  /// Executes the next recorded event and returns the divergence, if any. The
+  /// rerun can continue after a numerical difference, but not after an
+  /// undeliverable event (`divergence::now` is empty).
+  std::optional<divergence> handle(const event_row& next);
+
+  /// Returns the sequence number of the last executed event, or 0 before the
+  /// first.
+  int64_t position() const noexcept;
+
+  /// Waits for pending computations and takes a snapshot. Returns null if the
+  /// protocol does not implement `protocol::visit_state`.
+  std::shared_ptr<const snapshot> save();
+
+  /// Returns the size of the tensors in a snapshot, excluding messages.
+  static size_t size_bytes(const snapshot& x);
+
+  /// The event after which a snapshot was taken.
+  static int64_t position(const snapshot& x);
+
+  /// Whether two snapshots hold equal node states and in-flight messages.
+  static bool is_same(const snapshot& x, const snapshot& y);
+
+  /// Returns a node for inspecting its parameters, last gradient, optimizer and
+  /// step after the last event. The caller must not modify it. With several
+  /// threads, the next gradient computation may already have updated its
+  /// buffers.
+  node& at(node_id id);
+
+  node_id nodes() const noexcept;
+
+  /// A message or timer that a node has not handled yet.
+  struct pending {
+    std::string kind;
+    node_id source = no_node;
+    int64_t message = 0;
+    int64_t step = 0;
+    int64_t version = 0;
+    int64_t bytes = 0;
+    /// Sequence number and time of the sending event.
+    int64_t cause = 0;
+    int64_t sent = 0;
+  };
+
+  /// Returns the pending messages and timers of a node in send order.
+  std::vector<pending> inbox(node_id id) const;
+
+private:
+  class impl;
+  std::unique_ptr<impl> impl_;
+};
+
+} // namespace caps

@@ -1,0 +1,119 @@
+#pragma once
+
+#include "models/io/safetensors.hpp"
+#include "runtime/recording/format/node_states.hpp"
+#include "runtime/recording/replay/rerun.hpp"
+#include "runtime/recording/store/verify.hpp"
+
+#include <cstddef>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+namespace caps {
+
+/// Provides the exact state of any node at any event by re-executing the
+/// recording as far as needed.
+///
+/// Intermediate states are cached, older ones as parameters only, so stepping
+/// back is free. A cache miss re-executes from the nearest run snapshot, either
+/// recorded or taken during the replay, or from the start if the protocol does
+/// not implement `visit_state`. Parameters and gradients are cached without
+/// copying because shared tensors are never modified (see `flat_buffer`).
+class rerun_states final : public node_states {
+public:
+  struct options {
+    /// Compute threads.
+    size_t threads = 1;
+    /// Capacity of the node state cache in bytes.
+    size_t memory = size_t{1} << 30;
+    /// Memory limit for run snapshots in bytes.
+    size_t snapshot_memory = size_t{1} << 29;
+    /// Approximate number of events per node between run snapshots. Doubles
+    /// whenever the snapshots exceed `snapshot_memory`.
+    int64_t snapshot_every = 64;
+  };
+
+  /// `file` and `plan`, the recording's plan (`plan_of`), must outlive this
+  /// object.
+  rerun_states(recording_file& file, const run_plan& plan, options how);
+
+  ~rerun_states() override;
+
+  /// @throws error if the replay diverges from the recording
+  std::optional<node_state> find(state_kind kind, int64_t node,
+                                 int64_t position) override;
+
+  /// Returns the pending messages and timers of a node after event `position`.
+  std::vector<rerun::pending> inbox(int64_t node, int64_t position);
+
+private:
+  /// The cached state of a node after an event, valid until the next event that
+  /// changes it.
+  struct memory {
+    int64_t sequence = 0;
+    int64_t step = 0;
+    at::Tensor weights;
+    at::Tensor gradient;
+    at::Tensor buffers;
+    std::vector<named_tensor> optimizer;
+
+    size_t bytes() const;
+  };
+
+  /// The cached states of a node in sequence order. The first `weights_only`
+  /// entries hold only parameters.
+  struct node_cache {
+    std::deque<memory> states;
+    size_t weights_only = 0;
+  };
+
+  /// A run snapshot and, for each node, the last event that changed it before
+  /// the snapshot.
+  struct restart_point {
+    std::shared_ptr<const rerun::snapshot> state;
+    std::vector<int64_t> newest;
+  };
+
+  /// Re-executes up to `position` from the nearest earlier known state.
+  void go_to(int64_t position);
+  /// Resets the rerun to `from`, or to the start if `from` is null.
+  void restart(const restart_point* from);
+  /// Restores the last recorded run snapshot in (`than`, `position`]. Returns
+  /// false if there is no usable one.
+  bool restart_from_file(int64_t position, int64_t than);
+  /// Replaces the current rerun and resets the cache.
+  /// @param newest for each node, the last event that changed it
+  void adopt_rerun(std::unique_ptr<rerun> again,
+                   const std::vector<int64_t>& newest);
+  void advance(int64_t position);
+  void take_snapshot();
+  void cache_state(node_id id, int64_t sequence);
+  /// Shrinks or evicts one cache entry. Returns false if only the newest state
+  /// of each node is left.
+  bool evict_one();
+  const memory* find_cached(state_kind kind, node_id id,
+                            int64_t position) const;
+  std::vector<state_tensor> parts(state_kind kind, node_id id,
+                                  const memory& x) const;
+
+  recording_file& file_;
+  const run_plan& plan_;
+  options how_;
+  rerun_inputs facts_;
+  std::unique_ptr<rerun> rerun_;
+  std::unique_ptr<event_reader> rows_;
+  std::vector<node_cache> caches_;
+  size_t bytes_ = 0;
+  /// Keyed by position.
+  std::map<int64_t, restart_point> restart_points_;
+  size_t restart_point_bytes_ = 0;
+  int64_t snapshot_interval_;
+  bool takes_snapshots_ = true;
+  /// Whether the recorded run snapshots are compatible with this build.
+  bool uses_stored_ = true;
+};
+
+} // namespace caps

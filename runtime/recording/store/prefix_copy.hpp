@@ -1,0 +1,33 @@
+#pragma once
+
+#include "runtime/recording/format/recording_file.hpp"
+#include "runtime/recording/store/recording_writer.hpp"
+
+#include <functional>
+#include <map>
+
+namespace caps {
+
+/// Summary of the rows copied by `copy_recording_prefix`.
+struct copied_prefix {
+  event_row last;
+  /// Size in bytes of all messages, all run snapshots, and the last run
+  /// snapshot.
+  size_t message_bytes = 0;
+  size_t state_bytes = 0;
+  size_t last_state_bytes = 0;
+  /// Number of node snapshots skipped before the last run snapshot.
+  int64_t snapshots_left_out = 0;
+  /// Step of the last snapshot of each node.
+  std::map<node_id, int64_t> last_steps;
+};
+
+/// Copies all rows of a recording up to event `last` into an empty recording.
+/// @param pause called periodically so that the caller can commit
+/// @throws data_error if `original` is damaged
+/// @throws error if writing fails
+copied_prefix copy_recording_prefix(recording_file& original, int64_t last,
+                                    recording_writer& copy,
+                                    const std::function<void()>& pause);
+
+} // namespace caps

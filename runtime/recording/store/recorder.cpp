@@ -1,0 +1,406 @@
+#include "runtime/recording/store/recorder.hpp"
+
+#include "models/base/errors.hpp"
+#include "runtime/engine/run.hpp"
+#include "runtime/os/monotonic_clock_id.hpp"
+#include "runtime/recording/format/query.hpp"
+#include "runtime/recording/store/observed_row.hpp"
+#include "runtime/recording/store/prefix_copy.hpp"
+#include "runtime/recording/store/recording_shard.hpp"
+#include "runtime/recording/store/run_snapshot_io.hpp"
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <caf/binary_serializer.hpp>
+
+#include <algorithm>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+size_t size_of(const model_snapshot& x) {
+  return x.weights.size_bytes() + x.buffers.size_bytes();
+}
+
+/// Serializes a message for the `payload` table. Returns no bytes for a
+/// process-local message type.
+std::vector<char> bytes_of(const caf::message& x) {
+  std::vector<char> result;
+  caf::binary_serializer sink{nullptr, result};
+  if (x.save(0, sink))
+    result.clear();
+  return result;
+}
+
+/// Counts the nodes in `some` (all nodes if empty) whose parameters are
+/// snapshotted.
+int64_t count_snapshot_nodes(const recording_metadata& facts,
+                             const std::vector<node_id>& some) {
+  return std::ranges::count_if(facts.nodes, [&](const node_row& x) {
+    return x.role != "worker"
+           && (some.empty() || std::ranges::count(some, x.id) > 0);
+  });
+}
+
+} // namespace
+
+recorder::recorder(recorder_options options, recording_metadata facts)
+  : options_(std::move(options)),
+    budget_(static_cast<size_t>(options_.budget),
+            options_.snapshots.per_epoch > 0 ? 0 : options_.snapshot_steps),
+    cadence_(count_snapshot_nodes(facts, options_.nodes),
+             static_cast<size_t>(options_.budget)) {
+  facts.meta["level"] = to_text(options_.level);
+  if (!options_.part.empty()) {
+    facts.meta["part"] = options_.part;
+    facts.meta["created"] = std::to_string(
+      std::chrono::nanoseconds{created_.time_since_epoch()}.count());
+  }
+  auto on_real_clock = facts.meta["clock"] == "real";
+  try {
+    if (options_.resumes)
+      reopen_shard();
+    else
+      writer_
+        = std::make_unique<recording_writer>(options_.file, std::move(facts));
+    if (options_.original != nullptr)
+      copy_prefix(on_real_clock);
+  } catch (const error& e) {
+    give_up(e.what());
+    return;
+  }
+  if (!options_.nodes.empty())
+    wal_.emplace(options_.file);
+  thread_ = std::thread{[this] { work(); }};
+}
+
+void recorder::copy_prefix(bool on_real_clock) {
+  auto copied = copy_recording_prefix(*options_.original, options_.after,
+                                      *writer_, [this] {
+                                        commit();
+                                        require_space(transaction_bytes_max);
+                                      });
+  created_ -= std::chrono::nanoseconds{copied.last.wall};
+  begun_ = options_.after;
+  first_time_ = virtual_start.count();
+  last_time_ = copied.last.time;
+  cadence_.resume_from(copied);
+  for (auto [node, step] : copied.last_steps)
+    budget_.mark_snapshot_stored(node, step);
+  budget_.set_skipped_snapshots(copied.snapshots_left_out);
+  in_copied_prefix_ = true;
+  needs_time_rebase_ = on_real_clock;
+  if (options_.original->meta("clock") != "real")
+    return;
+  // On the real clock, training continued during evaluation.
+  copied_.emplace();
+  query metrics{*options_.original, "SELECT name, node, epoch, step FROM "
+                                    "metric WHERE sequence <= ?"};
+  metrics.bind(options_.after);
+  while (metrics.next())
+    copied_->emplace(metrics.text(0),
+                     static_cast<node_id>(metrics.integer(1).value_or(no_node)),
+                     metrics.integer(2), metrics.integer(3));
+}
+
+void recorder::reopen_shard() {
+  if (!std::filesystem::exists(options_.file))
+    throw error(
+      fmt::format("{}: cannot append to the shard: the file no longer exists",
+                  options_.file.string()));
+  recover_recording(options_.file);
+  {
+    recording_shard before{options_.file};
+    if (before.clock != monotonic_clock_id())
+      throw error(
+        fmt::format("{}: cannot append to the shard: its timestamps are from "
+                    "another clock because the host has rebooted",
+                    options_.file.string()));
+    created_ = clock::time_point{std::chrono::nanoseconds{before.created}};
+    begun_ = before.file.last();
+  }
+  writer_ = std::make_unique<recording_writer>(options_.file);
+  written_ = begun_;
+}
+
+recorder::~recorder() {
+  close(nullptr);
+}
+
+recording_outcome recorder::outcome() const {
+  std::lock_guard lock{mutex_};
+  std::error_code unknown;
+  auto bytes = std::filesystem::file_size(options_.file, unknown);
+  return {options_.level,      options_.file.filename().string(), written_,
+          unknown ? 0 : bytes, budget_.skipped_snapshots(),       failure_};
+}
+
+int64_t recorder::written() const {
+  std::lock_guard lock{mutex_};
+  return written_;
+}
+
+// -- node events --------------------------------------------------------------
+
+event_ticket recorder::begin(const event_begin& x) {
+  std::lock_guard lock{mutex_};
+  if ((begun_ == 0 && options_.part.empty())
+      || std::exchange(needs_time_rebase_, false))
+    first_time_ = x.time - last_time_;
+  // Threads may arrive in a different order than they read the clock. Preserve
+  // each node's timestamp, because its behavior may depend on it.
+  auto time = std::max<int64_t>(0, x.time - first_time_);
+  last_time_ = std::max(last_time_, time);
+  event_ticket result{++begun_, time};
+  if (wal_)
+    log_event_begin(x, result);
+  return result;
+}
+
+void recorder::log_event_begin(const event_begin& x,
+                               const event_ticket& ticket) {
+  wal_->add(row_of(
+    {ticket, x.node, x.origin, x.content, x.node_step, {}, {}, {}, {}, {}, {}},
+    0));
+  if (!event_kind::is_membership_event(x.origin.kind))
+    return;
+  auto bytes = bytes_of(x.content);
+  wal_->add_payload(ticket.sequence, x.node, bytes);
+}
+
+void recorder::end(const event_end& x) {
+  auto wall = std::chrono::nanoseconds{clock::now() - created_}.count();
+  full_event result{row_of(x, wall), {}, {}};
+  if (wal_)
+    wal_->add(result.row);
+  size_t bytes = sizeof(full_event);
+  if (x.snapshot) {
+    bytes += size_of(*x.snapshot);
+    result.snapshot = std::make_unique<model_snapshot>(*x.snapshot);
+  }
+  // Always store membership messages; a replay cannot regenerate them.
+  auto is_kept = options_.level == recording_level::payloads
+                 || event_kind::is_membership_event(x.origin.kind);
+  if (is_kept && x.content.size() > 0) {
+    bytes += x.origin.bytes;
+    result.content = x.content;
+  }
+  std::unique_lock lock{mutex_};
+  if (x.snapshot)
+    cadence_.count_node_snapshot(x.snapshot->reason, size_of(*x.snapshot));
+  cadence_.count_message(x.origin.bytes);
+  if (reserve_queue_space(lock, bytes))
+    queue_.emplace_back(std::in_place_type<full_event>, std::move(result));
+}
+
+void recorder::note(node_id node, const event_ticket& event, bool failure,
+                    const std::string& text) {
+  note_row x{event.sequence, event.time, node, failure, text};
+  if (wal_)
+    wal_->add(x);
+  push(std::move(x), sizeof(note_row) + text.size());
+}
+
+std::optional<snapshot_frequency> recorder::snapshots() const {
+  return options_.snapshots;
+}
+
+bool recorder::wants_run_snapshot() const {
+  std::lock_guard lock{mutex_};
+  return !stopped_ && options_.snapshots.every > 0 && cadence_.is_due();
+}
+
+void recorder::keep(run_snapshot x) {
+  auto bytes = x.size_bytes();
+  {
+    std::lock_guard lock{mutex_};
+    cadence_.count_run_snapshot(bytes);
+    if (x.position == 0)
+      x.position = begun_;
+  }
+  push(std::move(x), bytes);
+}
+
+// -- writing ------------------------------------------------------------------
+
+bool recorder::reserve_queue_space(std::unique_lock<std::mutex>& lock,
+                                   size_t bytes) {
+  emptied_.wait(lock, [&] {
+    return stopped_ || queue_.empty()
+           || queue_bytes_ + bytes <= queued_bytes_max;
+  });
+  if (stopped_)
+    return false;
+  queue_bytes_ += bytes;
+  if (queue_bytes_ > transaction_bytes_max)
+    filled_.notify_one();
+  return true;
+}
+
+void recorder::push(item x, size_t bytes) {
+  std::unique_lock lock{mutex_};
+  if (reserve_queue_space(lock, bytes))
+    queue_.emplace_back(std::move(x));
+}
+
+void recorder::work() {
+  std::unique_lock lock{mutex_};
+  while (!stopped_) {
+    filled_.wait_for(lock, commit_interval, [this] {
+      return closing_ || queue_bytes_ > transaction_bytes_max;
+    });
+    auto last = closing_;
+    auto batch = std::exchange(queue_, {});
+    auto bytes = std::exchange(queue_bytes_, 0);
+    auto end = end_;
+    lock.unlock();
+    emptied_.notify_all();
+    try {
+      require_space(bytes);
+      write(std::move(batch));
+      commit();
+      if (last && end)
+        finish(*end);
+    } catch (const std::exception& e) {
+      // Roll back to free disk space for the run's other outputs.
+      writer_.reset();
+      give_up(e.what());
+    }
+    lock.lock();
+    if (last)
+      stopped_ = true;
+  }
+  lock.unlock();
+  emptied_.notify_all();
+}
+
+void recorder::finish(const run_end& end) {
+  std::map<std::string, std::string> facts{
+    {"ended",
+     nlohmann::json{{"code", static_cast<int>(end.code)},
+                    {"text", end.text},
+                    {"status", run_status(end.code, end.degraded)},
+                    {"warnings", end.warnings}}
+       .dump(-1, ' ', false, nlohmann::json::error_handler_t::replace)},
+    {"events", std::to_string(writer_->events())},
+    {"chain", std::to_string(signed_bits(writer_->last_chain()))}};
+  if (!options_.part.empty())
+    facts["snapshots_left_out"] = std::to_string(budget_.skipped_snapshots());
+  writer_->finish(facts);
+}
+
+void recorder::require_space(size_t bytes) const {
+  std::error_code unknown;
+  auto space = std::filesystem::space(
+    options_.file.parent_path().empty() ? "." : options_.file.parent_path(),
+    unknown);
+  // A transaction is written twice: to SQLite's WAL, then to the database.
+  auto needed = disk_reserve_bytes + 2 * std::min(bytes, transaction_bytes_max);
+  if (!unknown && space.available < needed)
+    throw error(fmt::format("cannot write {}: the disk is nearly full ({} KiB "
+                            "are left)",
+                            options_.file.string(), space.available / 1024));
+}
+
+void recorder::commit() {
+  writer_->commit();
+  if (wal_)
+    wal_->forget(writer_->events());
+  std::lock_guard lock{mutex_};
+  written_ = writer_->events();
+}
+
+void recorder::write(row_list<item> batch) {
+  batch.consume_all([this](item& x) {
+    if (writer_->uncommitted_bytes() > transaction_bytes_max) {
+      commit();
+      require_space(transaction_bytes_max);
+    }
+    write(x);
+  });
+}
+
+void recorder::write(item& x) {
+  if (auto event = std::get_if<full_event>(&x))
+    write_in_order(*event);
+  else if (auto metric = std::get_if<metric_row>(&x))
+    writer_->add(*metric);
+  else if (auto note = std::get_if<note_row>(&x))
+    writer_->add(*note);
+  else
+    write_run_snapshot(*writer_, std::get<run_snapshot>(x),
+                       budget_.skipped_snapshots());
+}
+
+void recorder::write_in_order(full_event& x) {
+  if (x.row.sequence != writer_->events() + 1) {
+    reorder_buffer_.emplace(x.row.sequence, std::move(x));
+    return;
+  }
+  write(x);
+  for (auto i = reorder_buffer_.begin();
+       i != reorder_buffer_.end() && i->first == writer_->events() + 1;
+       i = reorder_buffer_.erase(i))
+    write(i->second);
+}
+
+void recorder::write(const full_event& x) {
+  const auto& row = x.row;
+  writer_->add(row);
+  if (x.snapshot)
+    write(row, *x.snapshot);
+  if (x.content.size() > 0) {
+    auto bytes = bytes_of(x.content);
+    writer_->add_payload(row.sequence, row.destination,
+                         std::as_bytes(std::span{bytes}));
+  }
+}
+
+void recorder::write(const event_row& row, const model_snapshot& x) {
+  budget_.use(writer_->bytes());
+  if (!budget_.admit_snapshot(row.destination, row.node_step, x.round, x.reason,
+                              size_of(x)))
+    return;
+  auto add = [&](const char* kind, const tensor_payload& content) {
+    if (content.empty() || content.numel() == 0)
+      return;
+    std::vector<std::byte> bytes(content.size_bytes());
+    content.storage()->copy_to(bytes.data());
+    writer_->add(recording_writer::snapshot_row{
+      row.sequence, row.destination, row.node_step, x.epoch, kind,
+      std::string{to_string(content.type())}, bytes});
+  };
+  add("parameters", x.weights);
+  add("buffers", x.buffers);
+}
+
+void recorder::give_up(const std::string& why) {
+  {
+    std::lock_guard lock{mutex_};
+    stopped_ = true;
+    failure_ = why;
+    queue_.clear();
+  }
+  emptied_.notify_all();
+  if (options_.on_failure)
+    options_.on_failure(why);
+}
+
+void recorder::close(const run_end* end) {
+  {
+    std::lock_guard lock{mutex_};
+    if (closing_)
+      return;
+    closing_ = true;
+    if (end != nullptr)
+      end_ = *end;
+  }
+  filled_.notify_all();
+  if (thread_.joinable())
+    thread_.join();
+}
+
+} // namespace caps

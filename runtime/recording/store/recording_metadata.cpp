@@ -1,0 +1,78 @@
+#include "runtime/recording/store/recording_metadata.hpp"
+
+#include "runtime/engine/data_metadata.hpp"
+#include "runtime/os/cpu_kernels.hpp"
+#include "runtime/os/version.hpp"
+#include "runtime/recording/format/schema.hpp"
+#include "runtime/recording/store/run_snapshot_io.hpp"
+#include "runtime/scenario/writer.hpp"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <ctime>
+
+namespace caps {
+
+namespace {
+
+std::string layout_text(const parameter_layout& layout) {
+  auto result = nlohmann::ordered_json::array();
+  for (const auto& x : layout.entries())
+    result.push_back({{"name", x.name},
+                      {"shape", x.shape},
+                      {"offset", x.offset},
+                      {"numel", x.numel},
+                      {"kind", to_text(x.kind)}});
+  for (const auto& x : layout.buffers())
+    result.push_back({{"name", x.name},
+                      {"shape", x.shape},
+                      {"offset", x.offset},
+                      {"numel", x.numel},
+                      {"kind", "buffer"}});
+  return result.dump();
+}
+
+std::string_view role_text(node_role role) {
+  switch (role) {
+    case node_role::peer:
+      return "peer";
+    case node_role::worker:
+      return "worker";
+    case node_role::parameter_server:
+      return "parameter_server";
+  }
+  return "unknown";
+}
+
+} // namespace
+
+recording_metadata recording_metadata_of(run_plan& plan) {
+  recording_metadata result;
+  auto& meta = result.meta;
+  const auto& x = plan.content;
+  meta["schema"] = std::to_string(recording_version);
+  meta["state_format"] = run_state_format;
+  meta["version"] = version_text();
+  meta["arithmetic"] = current_cpu_kernels().json();
+  meta["scenario"] = to_toml(plan.content);
+  meta["scenario_name"] = x.name;
+  meta["seed"] = std::to_string(x.seed);
+  meta["clock"] = x.clock;
+  meta["layout"] = layout_text(plan.model->layout());
+  for (auto& [key, value] : data_metadata(plan))
+    meta[key] = std::move(value);
+  meta["started"]
+    = fmt::format("{:%Y-%m-%dT%H:%M:%SZ}", fmt::gmtime(std::time(nullptr)));
+  for (const auto& node : plan.nodes) {
+    auto role = role_text(node.role);
+    auto name = node.role == node_role::parameter_server ? "server" : role;
+    result.nodes.push_back({node.id, std::string{role},
+                            fmt::format("{} {}", name, node.id),
+                            nlohmann::json(node.out_neighbors).dump()});
+  }
+  return result;
+}
+
+} // namespace caps

@@ -1,0 +1,11 @@
+#pragma once
+
+#include "runtime/engine/plan.hpp"
+#include "runtime/recording/store/recording_writer.hpp"
+
+namespace caps {
+
+/// Builds the initial `meta` and `node` rows for a recording of `plan`.
+recording_metadata recording_metadata_of(run_plan& plan);
+
+} // namespace caps

@@ -1,0 +1,63 @@
+#pragma once
+
+#include "messages/fwd.hpp"
+#include "runtime/recording/format/recording_file.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <filesystem>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+// In a multi-process run, each process records its own nodes into a shard. A
+// shard numbers its events independently and timestamps them on the host's
+// clock. The cause of a message is a sequence number in the sender's shard.
+
+/// Returns the JSON text that identifies a shard (`recorder_options::part`).
+/// @param run a unique id shared by all shards of the run
+/// @param process the process index; equal to `processes` for the head
+/// @param nodes the nodes hosted by the process
+std::string shard_descriptor(const std::string& run, size_t process,
+                             size_t processes,
+                             const std::vector<node_id>& nodes);
+
+/// Keys of `meta` that occur only in shards.
+inline constexpr auto shard_meta_keys
+  = {"part", "created", "snapshots_left_out"};
+
+/// One process's shard of a recording, verified and open for reading.
+struct recording_shard {
+  /// @throws input_error if the recording is not a shard
+  /// @throws data_error if it is damaged
+  explicit recording_shard(const std::filesystem::path& path);
+
+  bool is_head() const noexcept { return process == processes; }
+
+  /// Returns a display name, e.g. "process 1 of 3".
+  std::string name() const;
+
+  recording_file file;
+  /// Whether the process reached the end of the run.
+  bool ended = false;
+  std::string run;
+  size_t process = 0;
+  /// Number of processes, excluding the head.
+  size_t processes = 0;
+  /// Identifies the clock of the event times (`machine_clock`).
+  std::string clock;
+  std::vector<node_id> nodes;
+  /// Origin of the events' `wall` times, in nanoseconds on the host's clock.
+  int64_t created = 0;
+};
+
+/// Recovers and opens the shards of one run, and returns them in process order.
+/// @throws input_error if `files` is empty, a file is not a shard, or shards
+///   belong to different runs or to the same process
+/// @throws data_error if a shard is damaged
+std::vector<std::unique_ptr<recording_shard>>
+open_shards(const std::vector<std::filesystem::path>& files);
+
+} // namespace caps

@@ -1,0 +1,337 @@
+#include "runtime/recording/store/recording_writer.hpp"
+
+#include "models/base/errors.hpp"
+#include "runtime/recording/format/row_digest.hpp"
+#include "runtime/recording/format/schema.hpp"
+
+#include <fmt/format.h>
+
+#include <SQLiteCpp/Exception.h>
+#include <SQLiteCpp/Statement.h>
+
+#include <algorithm>
+#include <chrono>
+#include <system_error>
+#include <thread>
+
+namespace caps {
+
+namespace {
+
+/// How long to wait for live viewers or an exiting process to release the
+/// recording.
+constexpr std::chrono::milliseconds database_lock_timeout{3000};
+
+/// Database page size. Inserting events is faster than with SQLite's default
+/// size.
+constexpr size_t page_bytes = 8192;
+
+/// Approximate size at which SQLite checkpoints its WAL.
+constexpr size_t wal_checkpoint_bytes = size_t{4} << 20;
+
+/// Estimated row sizes on disk; see `recording_writer::bytes`.
+constexpr size_t event_bytes = 88;
+constexpr size_t metric_bytes = 40;
+
+/// Estimates the size of a row with a blob, including the unused rest of its
+/// last page.
+constexpr size_t blob_bytes(size_t bytes) {
+  constexpr size_t columns = 64;
+  return columns + bytes + std::min(bytes, page_bytes / 2);
+}
+
+void remove_existing_database(const std::filesystem::path& file) {
+  for (auto ending : {"", "-wal", "-shm", "-journal"}) {
+    std::error_code problem;
+    std::filesystem::remove(file.string() + ending, problem);
+    if (problem)
+      throw error(fmt::format("cannot replace {}{}: {}", file.string(), ending,
+                              problem.message()));
+  }
+}
+
+} // namespace
+
+template <class F>
+void recording_writer::guarded(F f) {
+  try {
+    f();
+  } catch (const SQLite::Exception& e) {
+    throw error(fmt::format("cannot write {}: {}", file_.string(), e.what()));
+  }
+}
+
+recording_writer::recording_writer(std::filesystem::path file,
+                                   recording_metadata facts,
+                                   recording_durability unfinished)
+  : file_(std::move(file)), facts_(std::move(facts)),
+    uses_wal_(unfinished == recording_durability::readable) {
+  remove_existing_database(file_);
+  guarded([&] {
+    open();
+    database_->exec(
+      fmt::format("PRAGMA application_id = {}", recording_application_id));
+    database_->exec(fmt::format("PRAGMA user_version = {}", recording_version));
+    create_tables();
+  });
+}
+
+recording_writer::recording_writer(std::filesystem::path file)
+  : file_(std::move(file)), uses_wal_(true) {
+  guarded([&] {
+    open();
+    read_metadata();
+    read_last_seal();
+    prepare();
+  });
+}
+
+void recording_writer::open() {
+  database_.emplace(file_.string(),
+                    SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE
+                      | SQLite::OPEN_NOMUTEX,
+                    static_cast<int>(database_lock_timeout.count()));
+  database_->exec(fmt::format("PRAGMA page_size = {}", page_bytes));
+  if (!uses_wal_) // cache an entire transaction
+    database_->exec("PRAGMA cache_size = -32768");
+  database_->exec(uses_wal_ ? "PRAGMA journal_mode = WAL"
+                            : "PRAGMA journal_mode = OFF");
+  database_->exec(uses_wal_ ? "PRAGMA synchronous = NORMAL"
+                            : "PRAGMA synchronous = OFF");
+  database_->exec(fmt::format("PRAGMA wal_autocheckpoint = {}",
+                              wal_checkpoint_bytes / page_bytes));
+}
+
+void recording_writer::read_metadata() {
+  open_transaction();
+  for (auto key : {"ended", "events", "chain", "snapshots_left_out"})
+    (insert_statement{*database_, "DELETE FROM meta WHERE key = ?"}
+     << std::string{key})
+      .put();
+  SQLite::Statement meta{*database_, "SELECT key, value FROM meta"};
+  while (meta.executeStep())
+    facts_.meta[meta.getColumn(0)] = meta.getColumn(1).getString();
+  SQLite::Statement nodes{*database_, "SELECT id, role, name, neighbours FROM "
+                                      "node ORDER BY id"};
+  while (nodes.executeStep())
+    facts_.nodes.push_back({static_cast<node_id>(nodes.getColumn(0).getInt64()),
+                            nodes.getColumn(1).getString(),
+                            nodes.getColumn(2).getString(),
+                            nodes.getColumn(3).getString()});
+}
+
+void recording_writer::read_last_seal() {
+  SQLite::Statement seal{*database_,
+                         "SELECT events, chain, metrics, notes, snapshots, "
+                         "payloads, rows, chain_of_seals, (SELECT "
+                         "coalesce(max(id), 0) FROM snapshot) FROM seal ORDER "
+                         "BY id DESC LIMIT 1"};
+  if (!seal.executeStep())
+    throw data_error(
+      fmt::format("{}: damaged: the seal table is empty", file_.string()));
+  auto number = [&](int column) { return seal.getColumn(column).getInt64(); };
+  auto digest
+    = [&](int column) { return static_cast<uint64_t>(number(column)); };
+  events_ = number(0);
+  event_chain_ = digest(1);
+  metric_chain_ = digest(2);
+  note_chain_ = digest(3);
+  snapshot_chain_ = digest(4);
+  payload_chain_ = digest(5);
+  rows_ = number(6);
+  seal_chain_ = digest(7);
+  snapshots_ = number(8);
+  std::error_code unknown;
+  bytes_ = std::filesystem::file_size(file_, unknown);
+}
+
+void recording_writer::create_tables() {
+  open_transaction();
+  for (const auto& table : recording_tables())
+    database_->exec(std::string{table.definition});
+  put_metadata(facts_.meta);
+  put_nodes();
+  prepare();
+  seal();
+}
+
+void recording_writer::prepare() {
+  put_event_.emplace(*database_, "INSERT INTO event VALUES(?, ?, ?, ?, ?, ?, "
+                                 "?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)");
+  put_metric_.emplace(*database_, "INSERT INTO metric VALUES(NULL, ?, ?, ?, ?, "
+                                  "?, ?, ?, ?)");
+  put_note_.emplace(*database_,
+                    "INSERT INTO note VALUES(NULL, ?, ?, ?, ?, ?, ?)");
+  put_snapshot_.emplace(*database_, "INSERT INTO snapshot VALUES(NULL, ?, ?, "
+                                    "?, ?, ?, ?, ?, ?)");
+  put_payload_.emplace(*database_, "INSERT INTO payload VALUES(?, ?, ?, ?)");
+}
+
+void recording_writer::put_metadata(
+  const std::map<std::string, std::string>& meta) {
+  insert_statement put{*database_, "INSERT INTO meta VALUES(?, ?)"};
+  for (const auto& [key, value] : meta)
+    (put << key << value).put();
+}
+
+void recording_writer::put_nodes() {
+  insert_statement put{*database_, "INSERT INTO node VALUES(?, ?, ?, ?)"};
+  for (const auto& x : facts_.nodes)
+    (put << int64_t{x.id} << x.role << x.name << x.neighbors).put();
+}
+
+void recording_writer::open_transaction() {
+  if (in_transaction_)
+    return;
+  database_->exec("BEGIN");
+  in_transaction_ = true;
+}
+
+void recording_writer::add(const event_row& x) {
+  guarded([&] {
+    open_transaction();
+    event_chain_ = chain(x, event_chain_);
+    with_columns(
+      x, [&](const auto&... column) { (*put_event_ << ... << column); });
+    (*put_event_ << signed_bits(event_chain_)).put();
+  });
+  walls_ = row_digest{walls_}.add(x.wall).result();
+  bytes_ += event_bytes;
+  ++events_;
+}
+
+void recording_writer::add(const metric_row& x) {
+  guarded([&] {
+    open_transaction();
+    metric_chain_ = chain(x, metric_chain_);
+    (*put_metric_ << x.sequence << x.time << int64_t{x.node} << x.epoch
+                  << x.step << x.name << x.value << signed_bits(metric_chain_))
+      .put();
+  });
+  bytes_ += metric_bytes + x.name.size();
+  ++rows_;
+}
+
+void recording_writer::add(const note_row& x) {
+  guarded([&] {
+    open_transaction();
+    note_chain_ = chain(x, note_chain_);
+    (*put_note_ << x.sequence << x.time << int64_t{x.node}
+                << std::string{x.failure ? "failure" : "note"} << x.text
+                << signed_bits(note_chain_))
+      .put();
+  });
+  bytes_ += metric_bytes + x.text.size();
+  ++rows_;
+}
+
+void recording_writer::add(const snapshot_row& x) {
+  auto packed
+    = packer_.delta_encode(++snapshots_, x.node, x.kind, x.content, x.bytes);
+  auto bytes = std::as_bytes(std::span{packed.bytes});
+  guarded([&] {
+    open_transaction();
+    row_digest digest{snapshot_chain_};
+    digest.add(x.sequence).add(int64_t{x.node}).add(x.step).add(x.epoch);
+    digest.add(std::string_view{x.kind});
+    digest.add(std::string_view{packed.encoding});
+    snapshot_chain_ = digest.add(bytes).result();
+    (*put_snapshot_ << x.sequence << int64_t{x.node} << x.step << x.epoch
+                    << x.kind << packed.encoding << bytes
+                    << signed_bits(snapshot_chain_))
+      .put();
+  });
+  uncommitted_bytes_ += bytes.size();
+  bytes_ += blob_bytes(bytes.size());
+  ++rows_;
+}
+
+void recording_writer::add_payload(int64_t sequence, node_id node,
+                                   std::span<const std::byte> bytes) {
+  guarded([&] {
+    open_transaction();
+    row_digest digest{payload_chain_};
+    payload_chain_
+      = digest.add(sequence).add(int64_t{node}).add(bytes).result();
+    (*put_payload_ << sequence << int64_t{node} << bytes
+                   << signed_bits(payload_chain_))
+      .put();
+  });
+  uncommitted_bytes_ += bytes.size();
+  bytes_ += blob_bytes(bytes.size());
+  ++rows_;
+}
+
+void recording_writer::seal() {
+  auto facts = caps::metadata_digest(facts_.meta, facts_.nodes);
+  row_digest digest{seal_chain_};
+  auto number = [&](auto x) {
+    auto value = static_cast<int64_t>(x);
+    digest.add(value);
+    return value;
+  };
+  insert_statement put{*database_, "INSERT INTO seal VALUES(NULL, ?, ?, ?, ?, "
+                                   "?, ?, ?, ?, ?, ?)"};
+  put << number(events_) << number(event_chain_) << number(metric_chain_)
+      << number(note_chain_) << number(snapshot_chain_)
+      << number(payload_chain_) << number(rows_) << number(walls_)
+      << number(facts);
+  seal_chain_ = digest.result();
+  (put << signed_bits(seal_chain_)).put();
+  walls_ = 0;
+  uncommitted_bytes_ = 0;
+  database_->exec("COMMIT");
+  in_transaction_ = false;
+}
+
+void recording_writer::commit() {
+  if (in_transaction_)
+    guarded([&] { seal(); });
+}
+
+void recording_writer::finish(const std::map<std::string, std::string>& meta) {
+  guarded([&] {
+    if (!uses_wal_) {
+      commit();
+      database_->exec("PRAGMA synchronous = NORMAL");
+    }
+    open_transaction();
+    put_metadata(meta);
+    facts_.meta.insert(meta.begin(), meta.end());
+    seal();
+    for (auto statement :
+         {&put_event_, &put_metric_, &put_note_, &put_snapshot_, &put_payload_})
+      statement->reset();
+    if (uses_wal_)
+      leave_wal_mode();
+    database_.reset();
+  });
+}
+
+/// Checkpoints and removes SQLite's WAL. This briefly needs exclusive access;
+/// live viewers close the recording once it is marked as ended. If another
+/// reader keeps it open, an empty WAL file remains.
+void recording_writer::leave_wal_mode() {
+  auto end = std::chrono::steady_clock::now() + database_lock_timeout;
+  while (database_->tryExec("PRAGMA journal_mode = DELETE") != SQLite::OK) {
+    if (std::chrono::steady_clock::now() > end) {
+      database_->tryExec("PRAGMA wal_checkpoint(TRUNCATE)");
+      return;
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds{10});
+  }
+}
+
+uint64_t metadata_digest(const std::map<std::string, std::string>& meta,
+                         const std::vector<node_row>& nodes) {
+  row_digest digest{0};
+  for (const auto& [key, value] : meta)
+    digest.add(std::string_view{key}).add(std::string_view{value});
+  for (const auto& x : nodes) {
+    digest.add(int64_t{x.id}).add(std::string_view{x.role});
+    digest.add(std::string_view{x.name}).add(std::string_view{x.neighbors});
+  }
+  return digest.result();
+}
+
+} // namespace caps

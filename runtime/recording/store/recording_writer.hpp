@@ -1,0 +1,145 @@
+#pragma once
+
+#include "messages/fwd.hpp"
+#include "runtime/recording/store/insert_statement.hpp"
+#include "runtime/recording/store/rows.hpp"
+#include "runtime/recording/store/snapshot_encoder.hpp"
+
+#include <SQLiteCpp/Database.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <filesystem>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// A row of the table `node`.
+struct node_row {
+  node_id id = no_node;
+  std::string role;
+  std::string name;
+  /// A JSON array of node ids.
+  std::string neighbors;
+};
+
+/// The contents of the `meta` and `node` tables, known before the run starts.
+struct recording_metadata {
+  std::map<std::string, std::string> meta;
+  std::vector<node_row> nodes;
+};
+
+/// The guarantee for a recording whose writer does not finish.
+enum class recording_durability : uint8_t {
+  /// All committed transactions remain readable.
+  readable,
+  /// No guarantee. Journaling is disabled, which makes writing faster.
+  disposable,
+};
+
+/// Writes the rows of a recording in checksummed SQLite transactions. Not
+/// thread-safe.
+///
+/// If a write fails, e.g. on a full disk, functions throw an `error` that names
+/// the file. Committed data remains readable, but the writer must not be used
+/// again.
+class recording_writer {
+public:
+  /// Creates the file, replacing any existing one, and commits the metadata.
+  recording_writer(std::filesystem::path file, recording_metadata facts,
+                   recording_durability unfinished
+                   = recording_durability::readable);
+
+  /// Opens a truncated or finished recording for appending and marks it as
+  /// unfinished.
+  explicit recording_writer(std::filesystem::path file);
+
+  /// Appends an event. Events must be added in sequence order.
+  void add(const event_row& x);
+
+  void add(const metric_row& x);
+
+  void add(const note_row& x);
+
+  /// A row of the `snapshot` table before compression.
+  struct snapshot_row {
+    int64_t sequence = 0;
+    node_id node = no_node;
+    int64_t step = 0;
+    int64_t epoch = 0;
+    std::string kind;
+    /// Format of `bytes`: an element type or "safetensors".
+    std::string content;
+    std::span<const std::byte> bytes;
+  };
+
+  void add(const snapshot_row& x);
+
+  void add_payload(int64_t sequence, node_id node,
+                   std::span<const std::byte> bytes);
+
+  /// Writes a `seal` row and commits the current transaction, if there is one.
+  void commit();
+
+  /// Commits the final metadata and makes the recording a self-contained file.
+  void finish(const std::map<std::string, std::string>& meta);
+
+  /// Returns the size of the snapshots and payloads in the current transaction.
+  size_t uncommitted_bytes() const noexcept { return uncommitted_bytes_; }
+
+  /// Returns an estimate of the file size. The estimate is identical for two
+  /// recordings of the same run.
+  size_t bytes() const noexcept { return bytes_; }
+
+  int64_t events() const noexcept { return events_; }
+
+  uint64_t last_chain() const noexcept { return event_chain_; }
+
+private:
+  template <class F>
+  void guarded(F f);
+  void open();
+  void create_tables();
+  void prepare();
+  void read_metadata();
+  void read_last_seal();
+  void put_metadata(const std::map<std::string, std::string>& meta);
+  void put_nodes();
+  void open_transaction();
+  void seal();
+  void leave_wal_mode();
+
+  std::filesystem::path file_;
+  recording_metadata facts_;
+  bool uses_wal_;
+  std::optional<SQLite::Database> database_;
+  std::optional<insert_statement> put_event_;
+  std::optional<insert_statement> put_metric_;
+  std::optional<insert_statement> put_note_;
+  std::optional<insert_statement> put_snapshot_;
+  std::optional<insert_statement> put_payload_;
+  bool in_transaction_ = false;
+  size_t uncommitted_bytes_ = 0;
+  size_t bytes_ = 0;
+  snapshot_encoder packer_;
+  int64_t events_ = 0;
+  int64_t snapshots_ = 0;
+  int64_t rows_ = 0;
+  uint64_t event_chain_ = 0;
+  uint64_t metric_chain_ = 0;
+  uint64_t note_chain_ = 0;
+  uint64_t snapshot_chain_ = 0;
+  uint64_t payload_chain_ = 0;
+  uint64_t walls_ = 0;
+  uint64_t seal_chain_ = 0;
+};
+
+/// Returns the digest of the `meta` and `node` tables that `seal` rows store.
+uint64_t metadata_digest(const std::map<std::string, std::string>& meta,
+                         const std::vector<node_row>& nodes);
+
+} // namespace caps

@@ -1,0 +1,39 @@
+#pragma once
+
+#include "actors/observation/run_snapshot.hpp"
+#include "runtime/recording/format/recording_file.hpp"
+#include "runtime/recording/store/recording_writer.hpp"
+
+#include <optional>
+#include <string_view>
+
+namespace caps {
+
+/// Version of the serialized run states, stored as `state_format` in `meta`.
+/// States of another version are ignored: the run is re-executed from its
+/// start.
+inline constexpr auto run_state_format = "2";
+
+/// The kinds and the encoding of the `snapshot` rows that make up a
+/// `run_snapshot`.
+namespace run_state_kind {
+
+inline constexpr const char* run = "run";
+inline constexpr const char* observed = "observed";
+inline constexpr const char* node = "node";
+
+} // namespace run_state_kind
+
+inline constexpr std::string_view run_state_encoding = "safetensors";
+
+/// Writes a run snapshot to a recording.
+/// @param left_out number of node snapshots skipped so far
+void write_run_snapshot(recording_writer& to, const run_snapshot& x,
+                        int64_t left_out);
+
+/// Reads the last run snapshot strictly between events `after` and `event`.
+/// Returns `nullopt` if there is none.
+std::optional<run_snapshot>
+run_snapshot_before(recording_file& file, int64_t event, int64_t after = 0);
+
+} // namespace caps

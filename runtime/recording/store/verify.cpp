@@ -1,0 +1,388 @@
+#include "runtime/recording/store/verify.hpp"
+
+#include "models/base/errors.hpp"
+#include "runtime/recording/format/row_digest.hpp"
+#include "runtime/recording/format/schema.hpp"
+#include "runtime/recording/store/recording_writer.hpp"
+#include "runtime/recording/store/typed_columns.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <limits>
+#include <map>
+#include <vector>
+
+namespace caps {
+
+namespace {
+
+/// A row of the table `seal`.
+struct seal_row {
+  int64_t events = 0;
+  int64_t chain = 0;
+  int64_t metrics = 0;
+  int64_t notes = 0;
+  int64_t snapshots = 0;
+  int64_t payloads = 0;
+  int64_t rows = 0;
+  int64_t walls = 0;
+  int64_t facts = 0;
+};
+
+/// Verifies a recording table by table.
+class verifier {
+public:
+  explicit verifier(recording_file& file)
+    : file_(file), path_(file.path().string()) {}
+
+  recording_contents run() {
+    check_header();
+    read_seals();
+    check_metadata();
+    check_events();
+    check_metrics();
+    check_notes();
+    check_snapshots();
+    check_payloads();
+    check_rows();
+    return result_;
+  }
+
+  intact_prefix find_prefix() {
+    check_header();
+    keeps_chains_ = true;
+    attempt(&verifier::read_seals);
+    if (seals_.empty())
+      throw data_error(damage_);
+    check_prefix_metadata();
+    for (auto check : {&verifier::check_events, &verifier::check_metrics,
+                       &verifier::check_notes, &verifier::check_snapshots,
+                       &verifier::check_payloads, &verifier::check_rows})
+      attempt(check);
+    if (damage_.empty())
+      return {{}, result_.ended, {}};
+    auto metrics = rows_at_seals(chains_[0], &seal_row::metrics);
+    auto notes = rows_at_seals(chains_[1], &seal_row::notes);
+    auto snapshots = rows_at_seals(chains_[2], &seal_row::snapshots);
+    auto payloads = rows_at_seals(chains_[3], &seal_row::payloads);
+    auto sound = std::min({sealed_, metrics.size(), notes.size(),
+                           snapshots.size(), payloads.size()});
+    if (sound == 0)
+      throw data_error(damage_);
+    return {{seals_[sound - 1].events, metrics[sound - 1], notes[sound - 1],
+             snapshots[sound - 1]},
+            false,
+            damage_};
+  }
+
+private:
+  /// Runs a check without throwing `data_error`; keeps the first such error in
+  /// `damage_`.
+  void attempt(void (verifier::*check)()) {
+    try {
+      (this->*check)();
+    } catch (const data_error& e) {
+      if (damage_.empty())
+        damage_ = e.what();
+    }
+  }
+
+  /// Returns the row count of a table at each seal, stopping at the first seal
+  /// that does not match.
+  std::vector<int64_t> rows_at_seals(const std::vector<int64_t>& chains,
+                                     int64_t seal_row::* chain) const {
+    std::vector<int64_t> result;
+    size_t n = 0;
+    for (const auto& seal : seals_) {
+      auto last = [&] { return n == 0 ? 0 : chains[n - 1]; };
+      while (n < chains.size() && last() != seal.*chain)
+        ++n;
+      if (last() != seal.*chain)
+        break;
+      result.push_back(static_cast<int64_t>(n));
+    }
+    return result;
+  }
+
+  void check_rows() {
+    const auto& last = seals_.back();
+    auto rows
+      = result_.metrics + result_.notes + result_.snapshots + result_.payloads;
+    if (rows != last.rows)
+      fail("found {} metric, note, snapshot and payload rows, expected {}",
+           rows, last.rows);
+  }
+
+  template <class... Args>
+  [[noreturn]] void fail(fmt::format_string<Args...> what, Args&&... args) {
+    throw data_error(
+      fmt::format("{}: damaged: {}", path_,
+                  fmt::format(what, std::forward<Args>(args)...)));
+  }
+
+  void check_header() {
+    if (file_.application_id() != recording_application_id)
+      fail("the header has application id {:#x}, expected {:#x}",
+           static_cast<uint32_t>(file_.application_id()),
+           recording_application_id);
+    if (file_.header_version() != file_.version())
+      fail("the header has schema version {}, but the meta table has {}",
+           file_.header_version(), file_.version());
+  }
+
+  void read_seals() {
+    query rows{file_, "SELECT id, events, chain, metrics, notes, snapshots, "
+                      "payloads, rows, walls, facts, chain_of_seals FROM seal "
+                      "ORDER BY id"};
+    uint64_t before = 0;
+    while (rows.next()) {
+      typed_columns row{rows, path_, "seal"};
+      auto id = row.integer();
+      seal_row x;
+      row_digest digest{before};
+      for (auto field :
+           {&x.events, &x.chain, &x.metrics, &x.notes, &x.snapshots,
+            &x.payloads, &x.rows, &x.walls, &x.facts}) {
+        *field = row.integer();
+        digest.add(*field);
+      }
+      before = digest.result();
+      auto good = id == static_cast<int64_t>(seals_.size()) + 1
+                  && row.integer() == signed_bits(before);
+      if (!good || (!seals_.empty() && x.events < seals_.back().events))
+        fail("seal {}: checksum mismatch", seals_.size() + 1);
+      seals_.push_back(x);
+    }
+    if (seals_.empty())
+      fail("the seal table is empty");
+    result_.transactions = static_cast<int64_t>(seals_.size());
+  }
+
+  void read_metadata() {
+    query rows{file_, "SELECT key, value FROM meta"};
+    while (rows.next()) {
+      typed_columns row{rows, path_, "meta"};
+      auto key = row.text();
+      meta_[key] = row.text();
+    }
+    query others{file_, "SELECT id, role, name, neighbours FROM node"};
+    while (others.next()) {
+      typed_columns row{others, path_, "node"};
+      auto id = row.node();
+      auto role = row.text();
+      auto name = row.text();
+      nodes_.push_back({id, role, name, row.text()});
+    }
+  }
+
+  void check_metadata() {
+    read_metadata();
+    if (signed_bits(metadata_digest(meta_, nodes_)) != seals_.back().facts)
+      fail("meta or node table: checksum mismatch");
+    result_.ended = meta_.contains("ended");
+  }
+
+  /// Like `check_metadata`, but also accepts metadata that is intact except for
+  /// the keys added at the end of the run.
+  void check_prefix_metadata() {
+    read_metadata();
+    auto digest = signed_bits(metadata_digest(meta_, nodes_));
+    result_.ended = digest == seals_.back().facts && meta_.contains("ended");
+    if (result_.ended || digest == seals_.front().facts)
+      return;
+    for (auto key : {"ended", "events", "chain", "snapshots_left_out"})
+      meta_.erase(key);
+    if (signed_bits(metadata_digest(meta_, nodes_)) != seals_.front().facts)
+      fail("meta or node table: checksum mismatch");
+  }
+
+  void check_events() {
+    event_reader rows{file_, std::numeric_limits<int64_t>::min()};
+    auto seal = seals_.begin();
+    uint64_t chain_before = 0;
+    uint64_t walls = 0;
+    auto close = [&] {
+      for (; seal != seals_.end() && seal->events == result_.events; ++seal) {
+        if (seal->chain != signed_bits(chain_before))
+          fail("event {}: checksum does not match the transaction's seal",
+               result_.events);
+        if (seal->walls != signed_bits(walls))
+          fail(
+            "event {}: checksum mismatch in the wall times of its transaction",
+            result_.events);
+        walls = 0;
+        ++sealed_;
+      }
+    };
+    close();
+    event_row x;
+    while (rows.next(x)) {
+      auto expected = result_.events + 1;
+      if (x.sequence != expected)
+        fail("event {}: row is missing", expected);
+      chain_before = chain(x, chain_before);
+      if (rows.chain() != signed_bits(chain_before))
+        fail("event {}: checksum mismatch", expected);
+      if (seal == seals_.end())
+        fail("event {}: not part of a sealed transaction", expected);
+      walls = row_digest{walls}.add(x.wall).result();
+      result_.events = expected;
+      close();
+    }
+    if (seal != seals_.end())
+      fail("event {}: row is missing", result_.events + 1);
+  }
+
+  /// Verifies the checksum chain of one table.
+  /// @param place the table's index in `chains_`
+  /// @param read reads a row's columns after the id and returns its checksum,
+  ///   chained to the previous row's
+  template <class F>
+  void check_table(size_t place, const char* table, const char* sql,
+                   bool numbered, int64_t& count, int64_t sealed, F read) {
+    query rows{file_, sql};
+    uint64_t before = 0;
+    while (rows.next()) {
+      typed_columns row{rows, path_, table};
+      auto id = row.integer();
+      if (numbered && id != count + 1)
+        fail("{} {}: row is missing", table, count + 1);
+      before = read(id, row, before);
+      if (row.integer() != signed_bits(before))
+        fail("{} {}: checksum mismatch", table, id);
+      ++count;
+      if (keeps_chains_)
+        chains_[place].push_back(signed_bits(before));
+    }
+    if (signed_bits(before) != sealed)
+      fail("{} {}: row is missing", table, count + 1);
+  }
+
+  void check_metrics() {
+    check_table(0, "metric",
+                "SELECT id, sequence, time, node, epoch, step, name, value, "
+                "chain FROM metric ORDER BY id",
+                true, result_.metrics, seals_.back().metrics,
+                [](int64_t, typed_columns& row, uint64_t before) {
+                  metric_row x;
+                  x.sequence = row.integer();
+                  x.time = row.integer();
+                  x.node = row.node();
+                  x.epoch = row.integer_or_null();
+                  x.step = row.integer_or_null();
+                  x.name = row.text();
+                  x.value = row.real_or_null();
+                  return chain(x, before);
+                });
+  }
+
+  void check_notes() {
+    check_table(1, "note",
+                "SELECT id, sequence, time, node, kind, text, chain FROM note "
+                "ORDER BY id",
+                true, result_.notes, seals_.back().notes,
+                [&](int64_t id, typed_columns& row, uint64_t before) {
+                  note_row x;
+                  x.sequence = row.integer();
+                  x.time = row.integer();
+                  x.node = row.node();
+                  auto kind = row.text();
+                  x.failure = kind == "failure";
+                  if (!x.failure && kind != "note")
+                    fail("note {}: unknown kind '{}'", id, kind);
+                  x.text = row.text();
+                  return chain(x, before);
+                });
+  }
+
+  void check_snapshots() {
+    check_table(2, "snapshot",
+                "SELECT id, sequence, node, step, epoch, kind, encoding, "
+                "bytes, checksum FROM snapshot ORDER BY id",
+                true, result_.snapshots, seals_.back().snapshots,
+                [](int64_t, typed_columns& row, uint64_t before) {
+                  row_digest digest{before};
+                  for (int i = 0; i < 4; ++i)
+                    digest.add(row.integer());
+                  for (int i = 0; i < 3; ++i)
+                    digest.add(std::string_view{row.text()});
+                  return digest.result();
+                });
+  }
+
+  void check_payloads() {
+    check_table(3, "payload",
+                "SELECT sequence, node, bytes, checksum FROM payload ORDER BY "
+                "sequence",
+                false, result_.payloads, seals_.back().payloads,
+                [](int64_t sequence, typed_columns& row, uint64_t before) {
+                  row_digest digest{before};
+                  digest.add(sequence).add(row.integer());
+                  digest.add(std::string_view{row.text()});
+                  return digest.result();
+                });
+  }
+
+  recording_file& file_;
+  std::string path_;
+  std::map<std::string, std::string> meta_;
+  std::vector<node_row> nodes_;
+  std::vector<seal_row> seals_;
+  /// Number of leading seals that match the events.
+  size_t sealed_ = 0;
+  /// Checksums of the intact metric, note, snapshot and payload rows. Filled
+  /// only if `keeps_chains_` is set.
+  std::array<std::vector<int64_t>, 4> chains_;
+  bool keeps_chains_ = false;
+  std::string damage_;
+  recording_contents result_;
+};
+
+} // namespace
+
+event_reader::event_reader(recording_file& file, int64_t first)
+  : path_(file.path().string()),
+    rows_(file, "SELECT sequence, time, wall, kind, source, destination, "
+                "message, step, version, staleness, bytes, digest, state, "
+                "node_step, loss, norm, cause, sent, chain FROM event WHERE "
+                "sequence >= ? ORDER BY sequence") {
+  rows_.bind(first);
+}
+
+bool event_reader::next(event_row& x) {
+  if (!rows_.next())
+    return false;
+  typed_columns row{rows_, path_, "event"};
+  x.sequence = row.integer();
+  x.time = row.integer();
+  x.wall = row.integer();
+  x.kind = row.text();
+  x.source = row.node();
+  x.destination = row.node();
+  x.message = row.integer();
+  x.step = row.integer();
+  x.version = row.integer();
+  x.staleness = row.integer_or_null();
+  x.bytes = row.integer();
+  x.digest = row.integer();
+  x.state = row.integer_or_null();
+  x.node_step = row.integer();
+  x.loss = row.real_or_null();
+  x.norm = row.real_or_null();
+  x.cause = row.integer_or_null();
+  x.sent = row.integer_or_null();
+  chain_ = row.integer();
+  return true;
+}
+
+recording_contents verify(recording_file& file) {
+  return verifier{file}.run();
+}
+
+intact_prefix find_intact_prefix(recording_file& file) {
+  return verifier{file}.find_prefix();
+}
+
+} // namespace caps

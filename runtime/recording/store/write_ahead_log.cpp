@@ -1,0 +1,288 @@
+#include "runtime/recording/store/write_ahead_log.hpp"
+
+#include "models/base/checksums.hpp"
+#include "models/base/errors.hpp"
+#include "models/base/file_text.hpp"
+#include "runtime/recording/format/recording_file.hpp"
+#include "runtime/recording/store/recording_writer.hpp"
+
+#include <algorithm>
+#include <cstring>
+#include <map>
+#include <optional>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include <fcntl.h>
+#include <unistd.h>
+
+namespace caps {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+// Record layout: a header with the size and checksum of the body, then the
+// body, which holds the row kind and the columns.
+
+enum class record_kind : char { event = 'e', payload = 'p', note = 'n' };
+
+struct wal_record_header {
+  uint64_t size = 0;
+  uint64_t digest = 0;
+};
+
+uint64_t digest_of(std::string_view bytes) {
+  return checksum(std::as_bytes(std::span{bytes}));
+}
+
+class record_writer {
+public:
+  explicit record_writer(record_kind kind) {
+    bytes_.reserve(320); // enough for an event
+    bytes_.resize(sizeof(wal_record_header));
+    bytes_ += static_cast<char>(kind);
+  }
+
+  template <class T>
+  record_writer& operator<<(const T& x) {
+    static_assert(std::is_arithmetic_v<T>);
+    bytes_.append(reinterpret_cast<const char*>(&x), sizeof x);
+    return *this;
+  }
+
+  template <class T>
+  record_writer& operator<<(const std::optional<T>& x) {
+    return *this << x.has_value() << x.value_or(T{});
+  }
+
+  record_writer& operator<<(std::string_view x) {
+    *this << x.size();
+    bytes_ += x;
+    return *this;
+  }
+
+  record_writer& operator<<(const std::string& x) {
+    return *this << std::string_view{x};
+  }
+
+  const std::string& done() {
+    auto content = std::string_view{bytes_}.substr(sizeof(wal_record_header));
+    wal_record_header head{content.size(), digest_of(content)};
+    std::memcpy(bytes_.data(), &head, sizeof head);
+    return bytes_;
+  }
+
+private:
+  std::string bytes_;
+};
+
+/// Decodes a record. Its checksum has been verified, so this program is assumed
+/// to have written it.
+class record_reader {
+public:
+  explicit record_reader(std::string_view bytes) : rest_(bytes) {}
+
+  template <class T>
+  record_reader& operator>>(T& x) {
+    static_assert(std::is_arithmetic_v<T>);
+    std::memcpy(&x, take(sizeof x).data(), sizeof x);
+    return *this;
+  }
+
+  record_reader& operator>>(bool& x) {
+    x = take(sizeof x)[0] != 0;
+    return *this;
+  }
+
+  template <class T>
+  record_reader& operator>>(std::optional<T>& x) {
+    bool there = false;
+    T value{};
+    *this >> there >> value;
+    x = there ? std::optional{value} : std::nullopt;
+    return *this;
+  }
+
+  record_reader& operator>>(std::string& x) {
+    size_t size = 0;
+    *this >> size;
+    x = take(size);
+    return *this;
+  }
+
+private:
+  std::string_view take(size_t size) {
+    if (size > rest_.size())
+      throw data_error("truncated record in the write-ahead log");
+    auto result = rest_.substr(0, size);
+    rest_.remove_prefix(size);
+    return result;
+  }
+
+  std::string_view rest_;
+};
+
+/// The rows recovered from the log of a killed process.
+struct recovered_rows {
+  struct payload {
+    node_id node = no_node;
+    std::string bytes;
+  };
+
+  /// Keyed by sequence number.
+  std::map<int64_t, event_row> events;
+  std::map<int64_t, payload> payloads;
+  std::vector<note_row> notes;
+
+  void read(record_kind kind, record_reader in) {
+    if (kind == record_kind::event) {
+      event_row x;
+      with_columns(x, [&](auto&... column) { (in >> ... >> column); });
+      // An event's end record supersedes its begin record.
+      auto& known = events[x.sequence];
+      if (!is_incomplete(x) || known.sequence == 0)
+        known = std::move(x);
+    } else if (kind == record_kind::payload) {
+      int64_t sequence = 0;
+      payload x;
+      in >> sequence >> x.node >> x.bytes;
+      payloads[sequence] = std::move(x);
+    } else if (kind == record_kind::note) {
+      note_row x;
+      in >> x.sequence >> x.time >> x.node >> x.failure >> x.text;
+      notes.push_back(std::move(x));
+    }
+  }
+};
+
+void read_records(std::string_view rest, recovered_rows& to) {
+  wal_record_header head;
+  while (rest.size() > sizeof head) {
+    std::memcpy(&head, rest.data(), sizeof head);
+    rest.remove_prefix(sizeof head);
+    if (head.size == 0 || head.size > rest.size())
+      return;
+    auto content = rest.substr(0, head.size);
+    rest.remove_prefix(head.size);
+    if (digest_of(content) != head.digest)
+      return;
+    to.read(static_cast<record_kind>(content[0]),
+            record_reader{content.substr(1)});
+  }
+}
+
+void add_to(recording_writer& whole, const recovered_rows& x) {
+  auto before = whole.events();
+  for (auto next = x.events.find(before + 1);
+       next != x.events.end() && next->first == whole.events() + 1; ++next) {
+    whole.add(next->second);
+    if (auto content = x.payloads.find(next->first);
+        content != x.payloads.end())
+      whole.add_payload(next->first, content->second.node,
+                        std::as_bytes(std::span{content->second.bytes}));
+  }
+  for (const auto& note : x.notes)
+    if (note.sequence > before && note.sequence <= whole.events())
+      whole.add(note);
+  whole.commit();
+}
+
+fs::path wal_segment_path(const fs::path& recording, const char* ending) {
+  auto result = recording;
+  result += ending;
+  return result;
+}
+
+} // namespace
+
+write_ahead_log::write_ahead_log(const fs::path& recording) {
+  for (size_t i = 0; i < segments_.size(); ++i) {
+    auto& x = segments_[i];
+    x.path = wal_segment_path(recording, write_ahead_log_suffixes[i]);
+    x.file = ::open(x.path.c_str(),
+                    O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0666);
+  }
+  if (segments_[0].file < 0 || segments_[1].file < 0)
+    give_up();
+}
+
+write_ahead_log::~write_ahead_log() {
+  give_up();
+}
+
+void write_ahead_log::add(const event_row& x) {
+  record_writer record{record_kind::event};
+  with_columns(x, [&](const auto&... column) { (record << ... << column); });
+  put(record.done(), x.sequence);
+}
+
+void write_ahead_log::add_payload(int64_t sequence, node_id node,
+                                  std::span<const char> bytes) {
+  record_writer record{record_kind::payload};
+  record << sequence << node << std::string_view{bytes.data(), bytes.size()};
+  put(record.done(), sequence);
+}
+
+void write_ahead_log::add(const note_row& x) {
+  record_writer record{record_kind::note};
+  record << x.sequence << x.time << x.node << x.failure << x.text;
+  put(record.done(), x.sequence);
+}
+
+void write_ahead_log::put(const std::string& record, int64_t sequence) {
+  std::lock_guard lock{mutex_};
+  auto& x = segments_[current_];
+  if (x.file < 0)
+    return;
+  x.last = std::max(x.last, sequence);
+  if (::write(x.file, record.data(), record.size())
+      != static_cast<ssize_t>(record.size()))
+    give_up();
+}
+
+void write_ahead_log::forget(int64_t sequence) {
+  std::lock_guard lock{mutex_};
+  auto other = 1 - current_;
+  auto& x = segments_[other];
+  if (x.file < 0 || x.last > sequence)
+    return;
+  if (::ftruncate(x.file, 0) != 0) {
+    give_up();
+    return;
+  }
+  x.last = 0;
+  current_ = other;
+}
+
+void write_ahead_log::give_up() {
+  for (auto& x : segments_) {
+    if (x.file >= 0)
+      ::close(std::exchange(x.file, -1));
+    std::error_code gone;
+    fs::remove(x.path, gone);
+  }
+}
+
+void recover_recording(const fs::path& recording) {
+  recovered_rows all;
+  std::vector<fs::path> read;
+  for (auto ending : write_ahead_log_suffixes) {
+    auto path = wal_segment_path(recording, ending);
+    if (!fs::exists(path))
+      continue;
+    read_records(text_of_file(path), all);
+    read.push_back(std::move(path));
+  }
+  if (read.empty())
+    return;
+  recording_file{recording}; // validates the untrusted file
+  recording_writer whole{recording};
+  add_to(whole, all);
+  for (const auto& x : read)
+    fs::remove(x);
+}
+
+} // namespace caps

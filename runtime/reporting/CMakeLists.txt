@@ -1,0 +1,98 @@
+# Output files, metrics, reports and the viewer.
+caps_library(reporting OPTIMIZE -Og
+  LINK caps::cluster caps::event_messages)
+
+caps_sources(reporting GROUP outputs
+  metrics/live_status_tracker.cpp
+  metrics/metrics_server.cpp
+  metrics/status_text.cpp
+  outputs/append_only_file.cpp
+  outputs/availability.cpp
+  outputs/checkpoint_files.cpp
+  outputs/console.cpp
+  outputs/csv_file.cpp
+  outputs/metrics_csv.cpp
+  outputs/output_directory.cpp
+  outputs/protocol_csv.cpp
+  outputs/rounds_csv.cpp
+  outputs/run_log.cpp
+  outputs/sample.cpp
+  outputs/status_tracker.cpp
+  outputs/summary.cpp
+  outputs/views_csv.cpp
+  outputs/weights_files.cpp
+  tensorboard/event_file.cpp
+  tensorboard/hyperparameters.cpp
+  tensorboard/record_file.cpp
+  tensorboard/row_scalars.cpp
+  tensorboard/tensorboard_observer.cpp
+  tensorboard/tensorboard_session.cpp)
+
+caps_sources(reporting GROUP report
+  landscape/contour_figure.cpp
+  landscape/contours.cpp
+  landscape/grid_file.cpp
+  landscape/landscape.cpp
+  landscape/landscape_inputs.cpp
+  landscape/surface_figure.cpp
+  landscape/trajectory.cpp
+  report/chart.cpp
+  report/chart_axis.cpp
+  report/classification_report.cpp
+  report/confusion_figure.cpp
+  report/csv_reader.cpp
+  report/dot_chart.cpp
+  report/event_statistics.cpp
+  report/figure_style.cpp
+  report/final_metrics.cpp
+  report/final_models.cpp
+  report/finished_plan.cpp
+  report/finished_run.cpp
+  report/graph_figure.cpp
+  report/markup.cpp
+  report/node_lines.cpp
+  report/page_sections.cpp
+  report/page_template.cpp
+  report/plot_area.cpp
+  report/png.cpp
+  report/protocol_curves.cpp
+  report/recorded_run.cpp
+  report/report_builder.cpp
+  report/report_page.cpp
+  report/report_table.cpp
+  report/run_curves.cpp
+  report/run_graph.cpp
+  report/run_report.cpp
+  report/scenario_differences.cpp
+  report/snapshot_vector.cpp
+  report/target_cost.cpp
+  report/tensorboard_export.cpp)
+
+caps_sources(reporting GROUP viewer
+  viewer/background_runs.cpp
+  viewer/cluster_status_recorder.cpp
+  viewer/curves.cpp
+  viewer/derived_metrics.cpp
+  viewer/embedded_assets.cpp
+  viewer/event_index.cpp
+  viewer/forked_run.cpp
+  viewer/http_auth.cpp
+  viewer/http_session.cpp
+  viewer/layer_statistics.cpp
+  viewer/live_recording.cpp
+  viewer/predictions.cpp
+  viewer/run_overview.cpp
+  viewer/run_views.cpp
+  viewer/spans.cpp
+  viewer/tour.cpp
+  viewer/view_api.cpp
+  viewer/viewed_run.cpp
+  viewer/web_server.cpp)
+
+add_subdirectory(tensorboard)
+
+# The viewer's bundle is embedded in the program; see viewer/README.md.
+set(page ${CMAKE_CURRENT_SOURCE_DIR}/viewer/ui/page)
+set_source_files_properties(viewer/embedded_assets.cpp PROPERTIES
+  OBJECT_DEPENDS "${page}/page.html;${page}/page.css;${page}/page.js;${page}/licences.txt"
+  COMPILE_DEFINITIONS "CAPS_PAGE=\"${page}\"")

@@ -1,0 +1,50 @@
+#pragma once
+
+#include "runtime/reporting/landscape/loss_grid.hpp"
+#include "runtime/reporting/outputs/csv_file.hpp"
+
+#include <cstdint>
+#include <filesystem>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// Saves a loss grid row by row, so that an interrupted computation can resume.
+/// `grid.csv` holds the rows in completion order, and `landscape.json`
+/// identifies the inputs.
+class grid_file {
+public:
+  /// Loads any existing rows of the same grid.
+  /// @param description all inputs that the values depend on
+  /// @throws input_error if the directory has other contents and `force` is
+  ///   false
+  grid_file(std::filesystem::path folder, const std::string& description,
+            const grid_axis& alpha, const grid_axis& beta, bool force);
+
+  bool has(int64_t row) const { return rows_.contains(row); }
+
+  int64_t rows() const { return static_cast<int64_t>(rows_.size()); }
+
+  /// Appends a completed row.
+  /// @throws error if the write fails
+  void add(int64_t row, std::vector<evaluation> values);
+
+  /// Rewrites the file in row order and returns the grid.
+  /// @pre all rows have been added
+  loss_grid finish();
+
+private:
+  void read();
+  std::string lines_of(int64_t row) const;
+
+  std::filesystem::path folder_;
+  grid_axis alpha_;
+  grid_axis beta_;
+  std::map<int64_t, std::vector<evaluation>> rows_;
+  std::unique_ptr<csv_file> file_;
+};
+
+} // namespace caps

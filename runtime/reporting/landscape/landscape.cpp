@@ -1,0 +1,252 @@
+#include "runtime/reporting/landscape/landscape.hpp"
+
+#include "models/base/checksums.hpp"
+#include "models/base/errors.hpp"
+#include "models/kernels/device/device_checksum.hpp"
+#include "models/training/landscape/plane_losses.hpp"
+#include "runtime/os/jobs.hpp"
+#include "runtime/reporting/landscape/grid_file.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <cmath>
+#include <mutex>
+#include <numeric>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+/// Margin around the trajectories, as a fraction of their extent.
+constexpr double margin = 0.25;
+
+std::vector<int64_t> drawn_samples(std::vector<int64_t> all, int64_t wanted,
+                                   uint64_t seed) {
+  auto n = static_cast<size_t>(wanted);
+  if (n == 0 || n >= all.size())
+    return all;
+  random_stream stream{seed, no_node, "landscape samples"};
+  stream.shuffle(std::span{all});
+  all.resize(n);
+  std::ranges::sort(all);
+  return all;
+}
+
+void find_directions(const landscape_inputs& subject, landscape_plan& plan) {
+  plan.plane.origin = subject.origin;
+  if (plan.settings.directions == landscape_directions::random) {
+    random_stream stream{plan.settings.seed, no_node, "landscape directions"};
+    const auto& layout = subject.model->layout();
+    plan.plane.first = random_direction(layout, subject.origin, stream);
+    plan.plane.second = random_direction(layout, subject.origin, stream);
+    return;
+  }
+  std::vector<at::Tensor> points;
+  for (const auto& way : subject.trajectories)
+    for (const auto& x : way.points)
+      points.push_back(x.weights);
+  if (points.size() < 3)
+    throw input_error(
+      fmt::format("{}: the recording has {} parameter snapshots, but principal "
+                  "directions need at least 3; record more "
+                  "(recording.snapshot_every = 1 and snapshot_steps = 0, or "
+                  "recording.snapshots_per_epoch), or use --directions random",
+                  subject.title, points.size()));
+  auto found = principal_directions_of(points);
+  plan.plane.first = found.first;
+  plan.plane.second = found.second;
+  plan.explained = found.explained;
+}
+
+void project_trajectories(const landscape_inputs& subject,
+                          landscape_plan& plan) {
+  for (const auto& way : subject.trajectories) {
+    projected_trajectory x{way.name, {}, {}, {}};
+    for (const auto& point : way.points) {
+      x.epochs.push_back(point.epoch);
+      x.steps.push_back(point.step);
+      x.points.push_back(project(plan.plane, point.weights));
+    }
+    plan.trajectories.push_back(std::move(x));
+  }
+}
+
+/// Returns an axis that covers [low, high] with a margin and has a grid point
+/// at the origin.
+grid_axis axis_around(double low, double high, int64_t points) {
+  auto room = margin * (high - low);
+  auto step = (high - low + 2 * room) / static_cast<double>(points - 1);
+  auto before
+    = std::clamp<int64_t>(std::llround((room - low) / step), 0, points - 1);
+  return {-static_cast<double>(before) * step,
+          static_cast<double>(points - 1 - before) * step, points};
+}
+
+void choose_range(landscape_plan& plan) {
+  auto points = plan.settings.grid;
+  if (const auto& x = plan.settings.range) {
+    plan.alpha = {x->alpha[0], x->alpha[1], points};
+    plan.beta = {x->beta[0], x->beta[1], points};
+    return;
+  }
+  // Random directions are scaled to the filter norms, so [-1, 1] is the natural
+  // range.
+  auto is_random = plan.settings.directions == landscape_directions::random;
+  auto choose = [&](double plane_point::* which) {
+    double low = 0, high = 0;
+    for (const auto& way : plan.trajectories)
+      for (const auto& x : way.points) {
+        low = std::min(low, x.*which);
+        high = std::max(high, x.*which);
+      }
+    if ((is_random && low > -1 && high < 1) || !(high - low > 0))
+      return grid_axis{-1, 1, points};
+    return axis_around(low, high, points);
+  };
+  plan.alpha = choose(&plane_point::a);
+  plan.beta = choose(&plane_point::b);
+}
+
+std::string describe(const landscape_inputs& subject,
+                     const landscape_plan& plan) {
+  const auto& how = plan.settings;
+  nlohmann::ordered_json x{
+    {"about", subject.title},
+    {"directions",
+     how.directions == landscape_directions::random ? "random" : "principal"},
+    {"seed", how.seed},
+    {"grid", how.grid},
+    {"alpha", {plan.alpha.min, plan.alpha.max}},
+    {"beta", {plan.beta.min, plan.beta.max}},
+    {"samples", plan.indices.size()},
+    {"layout", checksum_text(subject.model->layout().digest())},
+    {"origin", checksum_text(checksum_of(plan.plane.origin))},
+    {"buffers", checksum_text(checksum_of(subject.buffers))},
+    {"first_direction", checksum_text(checksum_of(plan.plane.first))},
+    {"second_direction", checksum_text(checksum_of(plan.plane.second))},
+    {"sample_numbers",
+     checksum_text(checksum(std::as_bytes(std::span{plan.indices})))}};
+  // Sample indices alone do not identify the dataset split.
+  auto labels = subject.data->labels();
+  x["labels"] = checksum_text(checksum(std::as_bytes(labels)));
+  if (plan.explained)
+    x["explained"] = *plan.explained;
+  return x.dump(2) + "\n";
+}
+
+/// Computes the missing rows, with one job per grid point.
+class row_computer {
+public:
+  row_computer(const plane_losses& losses, const landscape_plan& plan,
+               const data_shape& shape, grid_file& to, const landscape_run& how)
+    : losses_(losses), plan_(plan), shape_(shape), to_(to), how_(how) {
+    for (int64_t row = 0; row < plan.beta.points; ++row)
+      if (!to.has(row))
+        rows_.push_back({row, plan.alpha.points, {}});
+    for (auto& x : rows_)
+      x.values.resize(static_cast<size_t>(plan.alpha.points));
+  }
+
+  void compute() {
+    auto width = static_cast<size_t>(plan_.alpha.points);
+    run_jobs(rows_.size() * width, plan_.settings.threads, how_.interrupted,
+             [&](size_t i) { compute(rows_[i / width], i % width); });
+  }
+
+private:
+  struct pending_row {
+    int64_t row;
+    int64_t left;
+    std::vector<evaluation> values;
+  };
+
+  void compute(pending_row& x, size_t column) {
+    auto sum = losses_.at(plan_.alpha.at(static_cast<int64_t>(column)),
+                          plan_.beta.at(x.row));
+    std::lock_guard guard{mutex_};
+    x.values[column] = to_evaluation(sum, shape_);
+    if (--x.left > 0)
+      return;
+    to_.add(x.row, std::move(x.values));
+    if (how_.progress)
+      how_.progress(to_.rows(), plan_.beta.points);
+  }
+
+  const plane_losses& losses_;
+  const landscape_plan& plan_;
+  data_shape shape_;
+  grid_file& to_;
+  const landscape_run& how_;
+  std::vector<pending_row> rows_;
+  std::mutex mutex_;
+};
+
+} // namespace
+
+landscape_plan plan_landscape(const landscape_inputs& subject,
+                              const landscape_settings& settings) {
+  landscape_plan result;
+  result.settings = settings;
+  result.title = subject.title;
+  find_directions(subject, result);
+  project_trajectories(subject, result);
+  choose_range(result);
+  result.indices
+    = drawn_samples(subject.indices, settings.samples, settings.seed);
+  result.description = describe(subject, result);
+  return result;
+}
+
+landscape_outcome compute_landscape(const landscape_inputs& subject,
+                                    const landscape_plan& plan,
+                                    const landscape_run& how) {
+  grid_file file{how.folder, plan.description, plan.alpha, plan.beta,
+                 how.force};
+  // Register the files, so that they are replaced together with the enclosing
+  // run's results.
+  write_results_manifest(how.folder, landscape_file_names());
+  auto plain = (how.folder / "").parent_path();
+  add_to_manifest(plain.parent_path(), plain.filename());
+  plane_losses losses{subject.model, plan.plane, subject.buffers, *subject.data,
+                      plan.indices};
+  landscape_outcome result;
+  result.in_lanes = losses.uses_lanes();
+  result.rows_before = file.rows();
+  auto shape = subject.data->shape();
+  result.center = to_evaluation(losses.at(0, 0), shape);
+  row_computer{losses, plan, shape, file, how}.compute();
+  result.rows_computed = file.rows() - result.rows_before;
+  if (file.rows() == plan.beta.points)
+    result.grid = file.finish();
+  return result;
+}
+
+std::vector<std::string> landscape_file_names() {
+  return {"contour.png", "contour.svg", "grid.csv",      "landscape.json",
+          "surface.png", "surface.svg", "trajectory.csv"};
+}
+
+report_table trajectory_table(const landscape_plan& plan) {
+  report_table result{"trajectory",
+                      "Projected trajectories",
+                      {{"way", "trajectory"},
+                       {"epoch", "epoch"},
+                       {"step", "step"},
+                       {"alpha", "alpha"},
+                       {"beta", "beta"},
+                       {"distance to the plane", "distance"}}};
+  for (const auto& way : plan.trajectories)
+    for (size_t i = 0; i < way.points.size(); ++i) {
+      const auto& x = way.points[i];
+      result.add({cell_of(way.name), cell_of(way.epochs[i]),
+                  cell_of(way.steps[i]), cell_of(x.a, 6), cell_of(x.b, 6),
+                  cell_of(x.distance, 6)});
+    }
+  return result;
+}
+
+} // namespace caps

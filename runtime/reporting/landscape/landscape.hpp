@@ -1,0 +1,112 @@
+#pragma once
+
+#include "models/training/landscape/directions.hpp"
+#include "runtime/reporting/landscape/landscape_inputs.hpp"
+#include "runtime/reporting/landscape/loss_grid.hpp"
+#include "runtime/reporting/report/report_table.hpp"
+
+#include <array>
+#include <atomic>
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// The directions that span the plane of a loss landscape.
+enum class landscape_directions : uint8_t {
+  /// Two filter-normalized random directions.
+  random,
+  /// The first two principal components of the trajectories.
+  principal,
+};
+
+/// The minimum and maximum along each direction.
+struct landscape_range {
+  std::array<double, 2> alpha{-1, 1};
+  std::array<double, 2> beta{-1, 1};
+};
+
+struct landscape_settings {
+  landscape_directions directions = landscape_directions::principal;
+  /// Points along each direction, at least 3.
+  int64_t grid = 51;
+  /// Number of randomly chosen samples; 0 for all.
+  int64_t samples = 2000;
+  /// Seed for random directions and sample selection.
+  uint64_t seed = 1;
+  /// `nullopt` fits all trajectories, with a margin.
+  std::optional<landscape_range> range;
+  size_t threads = 1;
+};
+
+/// A trajectory projected orthogonally onto the plane.
+struct projected_trajectory {
+  std::string name;
+  std::vector<int64_t> epochs;
+  std::vector<int64_t> steps;
+  std::vector<plane_point> points;
+};
+
+/// The plane, grid and samples on which to compute a loss landscape.
+struct landscape_plan {
+  landscape_settings settings;
+  std::string title;
+  parameter_plane plane;
+  /// Fraction of the trajectories' variance that each principal direction
+  /// explains.
+  std::optional<std::array<double, 2>> explained;
+  std::vector<projected_trajectory> trajectories;
+  grid_axis alpha;
+  grid_axis beta;
+  /// Indices of the chosen samples.
+  std::vector<int64_t> indices;
+  /// All inputs that the grid depends on, as JSON.
+  std::string description;
+};
+
+/// Chooses the directions, samples and range.
+/// @throws input_error if there are fewer than three trajectory points for
+///   principal directions
+landscape_plan plan_landscape(const landscape_inputs& subject,
+                              const landscape_settings& settings);
+
+/// The result of `compute_landscape`.
+struct landscape_outcome {
+  /// `nullopt` if the computation was interrupted.
+  std::optional<loss_grid> grid;
+  /// Loss and accuracy at the origin.
+  evaluation center;
+  int64_t rows_before = 0;
+  int64_t rows_computed = 0;
+  /// Whether the fast path for small models (`lane_net`) was used.
+  bool in_lanes = false;
+};
+
+struct landscape_run {
+  std::filesystem::path folder;
+  /// Start over if the directory has other contents.
+  bool force = false;
+  /// The interrupt flag; may be null.
+  const std::atomic<bool>* interrupted = nullptr;
+  /// Called after each row with the completed and total row counts; never
+  /// concurrently.
+  std::function<void(int64_t, int64_t)> progress;
+};
+
+/// Computes the loss grid in parallel and saves it row by row (see
+/// `grid_file`).
+landscape_outcome compute_landscape(const landscape_inputs& subject,
+                                    const landscape_plan& plan,
+                                    const landscape_run& how);
+
+/// Returns the names of all output files.
+std::vector<std::string> landscape_file_names();
+
+/// Tabulates every point of every trajectory.
+report_table trajectory_table(const landscape_plan& plan);
+
+} // namespace caps

@@ -1,0 +1,189 @@
+#include "runtime/reporting/landscape/landscape_inputs.hpp"
+
+#include "models/base/errors.hpp"
+#include "models/consensus/distance.hpp"
+#include "runtime/engine/cluster.hpp"
+#include "runtime/reporting/report/final_metrics.hpp"
+#include "runtime/reporting/report/final_models.hpp"
+#include "runtime/reporting/report/finished_plan.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <deque>
+#include <optional>
+#include <set>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+/// Memory budget for the parameters of all trajectories.
+constexpr int64_t trajectory_bytes_max = int64_t{1} << 30;
+
+/// More points would be indistinguishable in a plot.
+constexpr int64_t trajectory_points_max = 400;
+
+/// A run and its open recording. Must not be moved.
+struct run_source {
+  explicit run_source(const fs::path& path) {
+    if (!fs::is_directory(path)) {
+      recording.emplace(path);
+      run = read_recorded_run(*recording);
+      return;
+    }
+    run = read_run_folder(path);
+    if (!run.recording.empty())
+      recording.emplace(run.recording);
+  }
+
+  finished_run run;
+  std::optional<recording_file> recording;
+};
+
+std::vector<int64_t> training_samples(const run_plan& plan) {
+  std::set<int64_t> all;
+  for (const auto& shard : plan.shard_of_node)
+    all.insert(shard.begin(), shard.end());
+  return {all.begin(), all.end()};
+}
+
+class landscape_input_reader {
+public:
+  landscape_input_reader(const components& known,
+                         const landscape_input_settings& how)
+    : known_(known), how_(how) {}
+
+  landscape_inputs read(std::span<const fs::path> paths) {
+    begin("reading the runs");
+    std::deque<run_source> sources;
+    std::vector<finished_run> runs;
+    for (const auto& path : paths)
+      runs.push_back(sources.emplace_back(path).run);
+    auto names = names_of(runs);
+    for (size_t i = 0; i < sources.size(); ++i) {
+      auto& x = sources[i];
+      auto plan = plan_of_finished(x.run, x.recording ? &*x.recording : nullptr,
+                                   known_, how_.may_load, how_.setup);
+      begin("reading the parameters");
+      add(x, names[i], sources.size(), plan);
+    }
+    return std::move(result_);
+  }
+
+private:
+  void begin(std::string_view what) const {
+    if (how_.setup != nullptr)
+      how_.setup->begin(what);
+  }
+
+  void add(run_source& x, const std::string& name, size_t runs,
+           const run_plan& plan) {
+    auto is_first = result_.model == nullptr;
+    if (is_first)
+      take_samples(x, plan);
+    else if (plan.model->layout().digest() != result_.model->layout().digest())
+      throw input_error(fmt::format("{}: uses a different model than {}",
+                                    x.run.source.string(), first_.string()));
+    auto bytes = plan.model->layout().numel() * int64_t{sizeof(float)};
+    auto points
+      = std::min(trajectory_points_max,
+                 trajectory_bytes_max / bytes / static_cast<int64_t>(runs));
+    std::vector<trajectory> run_trajectories;
+    if (x.recording)
+      run_trajectories
+        = read_trajectories(*x.recording, plan, how_.whose,
+                            static_cast<size_t>(std::max<int64_t>(2, points)));
+    if (run_trajectories.empty())
+      result_.remarks.push_back(
+        fmt::format("{}: no parameter snapshots for a trajectory; record with "
+                    "recording.level = \"events\"",
+                    x.run.source.string()));
+    if (is_first)
+      set_origin(x, plan, run_trajectories);
+    for (auto& way : run_trajectories) {
+      if (runs > 1)
+        way.name
+          = way.name.empty() ? name : fmt::format("{}, {}", name, way.name);
+      else if (way.name.empty())
+        way.name
+          = plan.environment->servers.empty() ? "mean of all nodes" : "server";
+      // Convert to a common dtype.
+      for (auto& point : way.points)
+        point.weights = point.weights.to(result_.origin.scalar_type());
+      result_.trajectories.push_back(std::move(way));
+    }
+  }
+
+  void take_samples(const run_source& x, const run_plan& plan) {
+    first_ = x.run.source;
+    result_.title = x.run.name;
+    result_.model = plan.model;
+    if (how_.samples == landscape_samples::test) {
+      auto test = test_samples(plan);
+      result_.data = test.data;
+      result_.indices = std::move(test.indices);
+    } else {
+      result_.data = plan.data.train;
+      result_.indices = training_samples(plan);
+    }
+    if (result_.data == nullptr || result_.indices.empty())
+      throw input_error(fmt::format("{}: the selected dataset split is empty",
+                                    x.run.source.string()));
+  }
+
+  /// Uses the end of the trajectory as the origin, or else the run's final
+  /// model.
+  void set_origin(run_source& x, const run_plan& plan,
+                  const std::vector<trajectory>& run_trajectories) {
+    std::vector<at::Tensor> ends;
+    for (const auto& way : run_trajectories)
+      ends.push_back(way.points.back().weights);
+    auto type = plan.environment->options.dtype();
+    if (ends.size() == 1)
+      result_.origin = ends.front();
+    else if (!ends.empty())
+      result_.origin = mean_of(ends).to(type);
+    auto numel = plan.model->layout().buffer_numel();
+    if (result_.origin.defined() && numel == 0) {
+      result_.buffers = at::Tensor{result_.origin.narrow(0, 0, 0)};
+      return;
+    }
+    auto model = final_model_of(x, plan);
+    if (!result_.origin.defined())
+      result_.origin = model.weights;
+    result_.buffers = model.buffers;
+  }
+
+  final_model final_model_of(run_source& x, const run_plan& plan) const {
+    auto models = fs::is_directory(x.run.source)
+                    ? read_final_models(plan, x.run.source)
+                    : read_final_models(plan, *x.recording);
+    if (how_.whose.node)
+      std::erase_if(models, [&](const final_model& m) {
+        return m.node != *how_.whose.node;
+      });
+    if (models.empty())
+      throw input_error(fmt::format("{}: the run saved no final parameters",
+                                    x.run.source.string()));
+    return mean_model(plan, x.run, models).value_or(models.front());
+  }
+
+  const components& known_;
+  landscape_input_settings how_;
+  fs::path first_;
+  landscape_inputs result_;
+};
+
+} // namespace
+
+landscape_inputs read_landscape_inputs(std::span<const fs::path> sources,
+                                       const components& known,
+                                       const landscape_input_settings& how) {
+  return landscape_input_reader{known, how}.read(sources);
+}
+
+} // namespace caps

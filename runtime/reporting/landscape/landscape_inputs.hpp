@@ -1,0 +1,59 @@
+#pragma once
+
+#include "models/data/dataset.hpp"
+#include "models/nets/net.hpp"
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/recording/replay/recorded_plan.hpp"
+#include "runtime/reporting/landscape/trajectory.hpp"
+#include "runtime/scenario/plugin/components.hpp"
+
+#include <ATen/core/Tensor.h>
+
+#include <cstdint>
+#include <filesystem>
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// The dataset split on which the loss is computed.
+enum class landscape_samples : uint8_t { train, test };
+
+struct landscape_input_settings {
+  trajectory_choice whose;
+  landscape_samples samples = landscape_samples::train;
+  /// Decides whether to load a run's plugins.
+  plugin_consent may_load;
+  /// Receives progress; may be null.
+  setup_phase* setup = nullptr;
+};
+
+/// The inputs of a loss landscape: model, samples, final parameters and
+/// training trajectories.
+struct landscape_inputs {
+  /// Name of the first run.
+  std::string title;
+  std::shared_ptr<const net> model;
+  std::shared_ptr<const dataset> data;
+  /// Indices of the samples that the run was trained or evaluated on.
+  std::vector<int64_t> indices;
+  /// Final parameters of the first run, of shape [P].
+  at::Tensor origin;
+  at::Tensor buffers;
+  /// From all runs; empty if none has snapshots.
+  std::vector<trajectory> trajectories;
+  /// One warning for each run without a trajectory.
+  std::vector<std::string> remarks;
+};
+
+/// Reads the inputs from run directories or recordings.
+/// @throws data_error if a source is not a run or is corrupt
+/// @throws input_error if the runs use different models or saved no parameters
+landscape_inputs
+read_landscape_inputs(std::span<const std::filesystem::path> sources,
+                      const components& known,
+                      const landscape_input_settings& how);
+
+} // namespace caps

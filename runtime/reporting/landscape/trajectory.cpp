@@ -1,0 +1,186 @@
+#include "runtime/reporting/landscape/trajectory.hpp"
+
+#include "models/base/errors.hpp"
+#include "models/consensus/distance.hpp"
+#include "runtime/recording/format/query.hpp"
+#include "runtime/reporting/report/snapshot_vector.hpp"
+
+#include <ATen/ops/cat.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+/// The ID and step of a parameter snapshot.
+struct parameter_snapshot_ref {
+  int64_t id = 0;
+  int64_t step = 0;
+};
+
+/// The epoch and the snapshot's index within it. Unlike step counts, these are
+/// comparable between nodes.
+using moment = std::pair<int64_t, int64_t>;
+using moments = std::map<moment, parameter_snapshot_ref>;
+
+/// Indexes the parameter snapshots by node and time.
+std::map<node_id, moments> find_snapshots(recording_file& file) {
+  std::map<node_id, moments> result;
+  query q{file, "SELECT id, node, step, epoch FROM snapshot WHERE kind = "
+                "'parameters' ORDER BY id"};
+  while (q.next()) {
+    parameter_snapshot_ref x{q.integer(0).value_or(0),
+                             q.integer(2).value_or(0)};
+    auto& own = result[static_cast<node_id>(q.integer(1).value_or(no_node))];
+    auto epoch = q.integer(3).value_or(0);
+    auto number = int64_t{0};
+    if (!own.empty() && own.rbegin()->first.first == epoch) {
+      // Skip duplicate snapshots of the same step.
+      if (own.rbegin()->second.step == x.step)
+        continue;
+      number = own.rbegin()->first.second + 1;
+    }
+    own.insert_or_assign(moment{epoch, number}, x);
+  }
+  return result;
+}
+
+/// Selects at most `max` evenly spaced points, including the first and the
+/// last.
+std::vector<moment> subsample_snapshot_points(const std::vector<moment>& all,
+                                              size_t max) {
+  max = std::max<size_t>(2, max);
+  if (all.size() <= max)
+    return all;
+  std::vector<moment> result;
+  for (size_t i = 0; i < max; ++i)
+    result.push_back(all[i * (all.size() - 1) / (max - 1)]);
+  return result;
+}
+
+/// Reads trajectories, each from the snapshots of one or more nodes.
+class trajectory_reader {
+public:
+  trajectory_reader(recording_file& file, const run_plan& plan)
+    : file_(file), plan_(plan), snapshots_(find_snapshots(file)) {}
+
+  std::vector<trajectory> read(const trajectory_choice& whose,
+                               size_t points_max) {
+    const auto& servers = plan_.environment->servers;
+    if (!servers.empty()) {
+      std::vector<node_id> all;
+      for (const auto& x : servers)
+        all.push_back(x.server);
+      if (whose.node && *whose.node != all.front())
+        refuse(*whose.node);
+      return {read_one("", all, points_max)};
+    }
+    if (whose.node)
+      return {read_node(*whose.node, points_max)};
+    auto nodes = surviving_nodes();
+    if (!whose.each)
+      return {read_one("", nodes, points_max)};
+    std::vector<trajectory> result;
+    for (auto node : nodes)
+      result.push_back(
+        read_node(node, points_max / std::max<size_t>(1, nodes.size())));
+    return result;
+  }
+
+private:
+  /// Returns the nodes that reached one of the last two epochs.
+  std::vector<node_id> surviving_nodes() const {
+    int64_t last = 0;
+    for (const auto& [node, own] : snapshots_)
+      last = std::max(last, own.rbegin()->first.first);
+    std::vector<node_id> result;
+    for (const auto& [node, own] : snapshots_)
+      if (own.rbegin()->first.first >= last - 1)
+        result.push_back(node);
+    return result;
+  }
+
+  trajectory read_node(node_id node, size_t points_max) {
+    if (!snapshots_.contains(node))
+      refuse(node);
+    return read_one(fmt::format("node {}", node), {node}, points_max);
+  }
+
+  trajectory read_one(std::string name, const std::vector<node_id>& nodes,
+                      size_t points_max) {
+    trajectory result{std::move(name), {}};
+    for (const auto& when :
+         subsample_snapshot_points(common(nodes), points_max))
+      result.points.push_back(read_point(when, nodes));
+    return result;
+  }
+
+  /// Returns the points at which all `nodes` have a snapshot.
+  std::vector<moment> common(const std::vector<node_id>& nodes) const {
+    std::vector<moment> result;
+    if (nodes.empty() || !snapshots_.contains(nodes.front()))
+      return result;
+    for (const auto& [when, unused] : snapshots_.at(nodes.front()))
+      if (std::ranges::all_of(nodes, [&, when = when](node_id x) {
+            auto own = snapshots_.find(x);
+            return own != snapshots_.end() && own->second.contains(when);
+          }))
+        result.push_back(when);
+    return result;
+  }
+
+  trajectory_point read_point(const moment& when,
+                              const std::vector<node_id>& nodes) {
+    std::vector<at::Tensor> vectors;
+    trajectory_point result{when.first, 0, {}};
+    for (auto node : nodes) {
+      const auto& x = snapshots_.at(node).at(when);
+      vectors.push_back(read_vector(file_, x.id));
+      result.step = std::max(result.step, x.step);
+    }
+    auto shared = !plan_.environment->servers.empty();
+    if (!shared)
+      for (const auto& x : vectors)
+        check(x);
+    result.weights = vectors.size() == 1 ? vectors.front()
+                     : shared            ? at::cat(vectors)
+                                         : mean_of(vectors);
+    check(result.weights);
+    result.weights = result.weights.to(plan_.environment->options.dtype());
+    return result;
+  }
+
+  void check(const at::Tensor& x) const {
+    auto numel = plan_.model->layout().numel();
+    if (x.numel() != numel)
+      throw data_error(fmt::format("{}: corrupt recording: a snapshot has {} "
+                                   "parameters, but the model has {}",
+                                   file_.path().string(), x.numel(), numel));
+  }
+
+  [[noreturn]] void refuse(node_id node) const {
+    throw input_error(fmt::format("{}: no parameter snapshots of node {}",
+                                  file_.path().string(), node));
+  }
+
+  recording_file& file_;
+  const run_plan& plan_;
+  std::map<node_id, moments> snapshots_;
+};
+
+} // namespace
+
+std::vector<trajectory> read_trajectories(recording_file& file,
+                                          const run_plan& plan,
+                                          const trajectory_choice& whose,
+                                          size_t points_max) {
+  auto result = trajectory_reader{file, plan}.read(whose, points_max);
+  std::erase_if(result, [](const trajectory& x) { return x.points.empty(); });
+  return result;
+}
+
+} // namespace caps

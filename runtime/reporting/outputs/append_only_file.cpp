@@ -1,0 +1,53 @@
+#include "runtime/reporting/outputs/append_only_file.hpp"
+
+#include "models/base/errors.hpp"
+
+#include <fmt/format.h>
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
+
+namespace caps {
+
+namespace {
+
+error refused(const std::filesystem::path& file) {
+  return error(
+    fmt::format("cannot write {}: {}", file.string(), std::strerror(errno)));
+}
+
+} // namespace
+
+append_only_file::append_only_file(std::filesystem::path file)
+  : file_(std::move(file)),
+    descriptor_(
+      ::open(file_.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666)) {
+  if (descriptor_ < 0)
+    throw refused(file_);
+}
+
+append_only_file::~append_only_file() {
+  ::close(descriptor_);
+}
+
+void append_only_file::append(std::string_view bytes) {
+  auto end = size_ + static_cast<off_t>(bytes.size());
+  for (auto at = size_; at < end;) {
+    auto left = bytes.substr(static_cast<size_t>(at - size_));
+    auto n = ::pwrite(descriptor_, left.data(), left.size(), at);
+    if (n < 0 && errno == EINTR)
+      continue;
+    if (n < 0) {
+      auto problem = refused(file_);
+      static_cast<void>(::ftruncate(descriptor_, size_));
+      throw problem;
+    }
+    at += n;
+  }
+  size_ = end;
+}
+
+} // namespace caps

@@ -1,0 +1,195 @@
+#include "runtime/reporting/outputs/checkpoint_files.hpp"
+
+#include "models/base/options.hpp"
+#include "models/io/safetensors.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
+#include "runtime/reporting/outputs/weights_files.hpp"
+
+#include <fmt/format.h>
+
+#include <cstdlib>
+#include <optional>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace caps {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::string_view epoch_prefix = "epoch-";
+constexpr auto best_name = "best";
+constexpr auto score_key = "score";
+/// Marks a node's final parameters, possibly from the middle of an epoch.
+constexpr auto last_key = "last";
+constexpr auto file_ending = ".safetensors";
+
+std::string name_of(int64_t epoch) {
+  return fmt::format("{}{:05}", epoch_prefix, epoch);
+}
+
+/// Parses the epoch from a directory name, if it has one.
+std::optional<int64_t> epoch_in(const std::string& name) {
+  if (!name.starts_with(epoch_prefix))
+    return std::nullopt;
+  return std::strtoll(name.c_str() + epoch_prefix.size(), nullptr, 10);
+}
+
+/// Returns a node's score (larger is better), if it was evaluated.
+std::optional<double> score_of(const metrics_row& x) {
+  const auto& on = x.validation.loss ? x.validation : x.test;
+  if (on.accuracy)
+    return on.accuracy;
+  if (on.loss)
+    return -*on.loss;
+  return std::nullopt;
+}
+
+std::vector<fs::path> files_in(const fs::directory_entry& folder) {
+  std::vector<fs::path> result;
+  if (folder.is_directory())
+    for (const auto& x : fs::directory_iterator{folder})
+      if (x.path().extension() == file_ending)
+        result.push_back(x.path());
+  return result;
+}
+
+std::map<std::string, std::string> metadata_of(const fs::path& file) {
+  return read_safetensors_header(file, checksums::verified_if_present).metadata;
+}
+
+/// Returns -1 if the key is missing.
+int64_t number_in(const std::map<std::string, std::string>& x,
+                  const char* key) {
+  auto i = x.find(key);
+  return i == x.end() ? -1 : std::strtoll(i->second.c_str(), nullptr, 10);
+}
+
+} // namespace
+
+checkpoint_files::checkpoint_files(
+  const fs::path& results, fs::path earlier, const checkpoint_options& options,
+  std::shared_ptr<const parameter_layout> layout,
+  std::map<std::string, std::string> run_metadata)
+  : folder_(results / folder_name), earlier_(std::move(earlier)),
+    options_(options), layout_(std::move(layout)),
+    run_metadata_(std::move(run_metadata)) {
+  if (!earlier_.empty())
+    earlier_ /= folder_name;
+}
+
+void checkpoint_files::on_progress(node_id node, int64_t step) {
+  if (!earlier_.empty())
+    steps_[node] = step;
+}
+
+void checkpoint_files::on_snapshot(const node_snapshot& x) {
+  if (!earlier_.empty() && x.final)
+    ended_.insert(x.stamp.source);
+}
+
+void checkpoint_files::on_resumed() {
+  if (auto earlier = std::exchange(earlier_, {}); fs::exists(earlier))
+    for (const auto& folder : fs::directory_iterator{earlier})
+      for (const auto& file : files_in(folder)) {
+        if (!precedes_resume(metadata_of(file)))
+          continue;
+        auto name = folder.path().filename();
+        if (auto epoch = epoch_in(name))
+          saved_epochs_.insert(*epoch);
+        make(folder_ / name);
+        fs::copy_file(file, folder_ / name / file.filename());
+      }
+  scan_existing();
+}
+
+bool checkpoint_files::precedes_resume(const metadata& x) const {
+  auto node = static_cast<node_id>(number_in(x, "node"));
+  auto known = steps_.find(node);
+  return known != steps_.end() && number_in(x, "step") <= known->second
+         && (!x.contains(last_key) || ended_.contains(node));
+}
+
+void checkpoint_files::scan_existing() {
+  if (!fs::exists(folder_))
+    return;
+  for (const auto& x : fs::directory_iterator{folder_}) {
+    auto name = x.path().filename();
+    if (auto epoch = epoch_in(name))
+      saved_epochs_.insert(*epoch);
+    else if (name == best_name)
+      for (const auto& file : files_in(x)) {
+        auto known = metadata_of(file);
+        best_[static_cast<node_id>(number_in(known, "node"))]
+          = std::strtod(known[score_key].c_str(), nullptr);
+      }
+  }
+}
+
+/// Whether a multiple of `every` was reached since the previous evaluation.
+bool checkpoint_files::is_due(int64_t epoch) const {
+  auto before = (epoch - 1) / options_.measured_every * options_.measured_every;
+  return options_.every > 0 && epoch / options_.every > before / options_.every;
+}
+
+void checkpoint_files::on_measured(const node_snapshot& x,
+                                   const metrics_row& row) {
+  // Workers keep no parameters of their own.
+  if (x.weights.empty())
+    return;
+  if (is_due(x.epoch)) {
+    saved_epochs_.insert(x.epoch);
+    write(folder_ / name_of(x.epoch), x, {});
+    drop_old();
+  }
+  auto score = score_of(row);
+  if (!options_.best || !score)
+    return;
+  auto [best, first] = best_.try_emplace(x.stamp.source, *score);
+  if (first || *score > best->second) {
+    best->second = *score;
+    write(folder_ / best_name, x, {{score_key, to_text(*score)}});
+  }
+}
+
+void checkpoint_files::list() const {
+  std::vector<std::string> names;
+  for (auto epoch : saved_epochs_)
+    names.push_back(name_of(epoch));
+  if (options_.best)
+    names.emplace_back(best_name);
+  write_results_manifest(folder_, names);
+}
+
+void checkpoint_files::make(const fs::path& folder) const {
+  if (fs::exists(folder))
+    return;
+  // Update the manifest first, so that a crash leaves no unlisted files.
+  fs::create_directories(folder_);
+  list();
+  fs::create_directories(folder);
+  write_results_manifest(folder, weight_file_names(options_.nodes));
+}
+
+void checkpoint_files::write(const fs::path& folder, const node_snapshot& x,
+                             metadata more) const {
+  make(folder);
+  if (x.final)
+    more[last_key] = "yes";
+  more.insert(run_metadata_.begin(), run_metadata_.end());
+  more["epoch"] = std::to_string(x.epoch);
+  write_weights(folder, *layout_, x, std::move(more));
+}
+
+void checkpoint_files::drop_old() {
+  while (options_.keep > 0 && std::ssize(saved_epochs_) > options_.keep) {
+    std::error_code ignored; // leftovers are harmless
+    fs::remove_all(folder_ / name_of(*saved_epochs_.begin()), ignored);
+    saved_epochs_.erase(saved_epochs_.begin());
+    list();
+  }
+}
+
+} // namespace caps

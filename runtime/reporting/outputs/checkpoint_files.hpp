@@ -1,0 +1,89 @@
+#pragma once
+
+#include "actors/observation/run_observer.hpp"
+#include "models/tensor/parameter_layout.hpp"
+
+#include <cstdint>
+#include <filesystem>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+namespace caps {
+
+/// Options for saving model checkpoints during a run.
+struct checkpoint_options {
+  /// Epochs between checkpoints, which are written at evaluations; 0 disables
+  /// them.
+  int64_t every = 0;
+  /// Epochs between evaluations.
+  int64_t measured_every = 1;
+  /// Number of recent checkpoints to keep; 0 keeps all.
+  int64_t keep = 0;
+  /// Also keep each node's best checkpoint on held-out data.
+  bool best = false;
+  /// Number of nodes, including servers.
+  size_t nodes = 0;
+
+  bool wanted() const noexcept { return every > 0 || best; }
+};
+
+/// Writes each node's parameters and buffers to
+/// "checkpoints/epoch-00012/3.safetensors", and its best ones to
+/// "checkpoints/best/3.safetensors". The best checkpoint is chosen by accuracy
+/// (loss for regression) on the validation set, or on the test set if there is
+/// none. The file metadata holds node, step, epoch and score.
+class checkpoint_files final : public run_observer {
+public:
+  /// Subdirectory of the output directory.
+  static constexpr auto folder_name = "checkpoints";
+
+  /// @param earlier the results of the run that this one goes on with; empty
+  /// for none. Of its checkpoints those stay that were made before the state
+  /// that this one begins with.
+  /// @param run_metadata saved in every file
+  checkpoint_files(const std::filesystem::path& results,
+                   std::filesystem::path earlier,
+                   const checkpoint_options& options,
+                   std::shared_ptr<const parameter_layout> layout,
+                   std::map<std::string, std::string> run_metadata);
+
+  void on_resumed() override;
+  void on_taken_over(std::chrono::nanoseconds) override { scan_existing(); }
+  void on_progress(node_id node, int64_t step) override;
+  void on_snapshot(const node_snapshot& x) override;
+  void on_measured(const node_snapshot& x, const metrics_row& row) override;
+
+private:
+  using metadata = std::map<std::string, std::string>;
+
+  bool is_due(int64_t epoch) const;
+  /// Whether a checkpoint of the earlier run predates the resume point.
+  bool precedes_resume(const metadata& x) const;
+  /// Loads the epochs and best scores of existing checkpoints.
+  void scan_existing();
+  /// Creates a checkpoint directory if necessary.
+  void make(const std::filesystem::path& folder) const;
+  void write(const std::filesystem::path& folder, const node_snapshot& x,
+             metadata more) const;
+  void drop_old();
+  /// Writes the manifest, so that checkpoints are replaced with the other
+  /// results.
+  void list() const;
+
+  std::filesystem::path folder_;
+  std::filesystem::path earlier_;
+  checkpoint_options options_;
+  std::shared_ptr<const parameter_layout> layout_;
+  std::map<std::string, std::string> run_metadata_;
+  /// Step counts and finished nodes at the resume point.
+  std::map<node_id, int64_t> steps_;
+  std::set<node_id> ended_;
+  /// Epochs with checkpoints.
+  std::set<int64_t> saved_epochs_;
+  /// Best score of each node; larger is better.
+  std::map<node_id, double> best_;
+};
+
+} // namespace caps

@@ -1,0 +1,84 @@
+#pragma once
+
+#include "actors/observation/run_observer.hpp"
+#include "runtime/reporting/outputs/availability.hpp"
+#include "runtime/reporting/outputs/stopwatch.hpp"
+
+#include <cstdio>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace caps {
+
+/// Prints a run's progress: one line per epoch and a final table of the nodes.
+/// On a terminal, it also draws a progress bar with throughput and remaining
+/// time.
+class console final : public run_observer {
+public:
+  struct options {
+    /// Number of training nodes.
+    int64_t nodes = 0;
+    int64_t epochs = 0;
+    /// Total steps of all nodes.
+    int64_t steps_total = 0;
+    /// Whether the run uses parameter servers, whose rows then provide the
+    /// evaluation results.
+    bool served = false;
+  };
+
+  /// Writes to `out`, which it does not own.
+  console(std::FILE* out, const options& run);
+
+  /// Prints text. Write errors are ignored, so a closed pipe does not stop the
+  /// run.
+  void print(std::string_view text);
+
+  /// Adds availability statistics to the final output. `x` must receive events
+  /// before this observer and outlive it.
+  void attach(const availability& x) { availability_ = &x; }
+
+  /// Suppresses or restores all output.
+  void mute(bool muted) { muted_ = muted; }
+
+  void on_start() override;
+  void on_taken_over(std::chrono::nanoseconds since_start) override {
+    watch_ = stopwatch{since_start};
+  }
+  void on_progress(node_id node, int64_t step) override;
+  void on_row(const metrics_row& row) override;
+  void on_end(const run_end& end) override;
+
+private:
+  void draw_bar();
+  void clear_bar();
+  void print_epoch(const std::vector<metrics_row>& rows);
+  void end_epoch();
+  void print_table();
+  void print_status(const run_end& end);
+  void collect(const metrics_row& row);
+
+  std::FILE* out_;
+  const availability* availability_ = nullptr;
+  options run_;
+  bool terminal_;
+  bool muted_ = false;
+  bool bar_shown_ = false;
+  stopwatch watch_;
+  double bar_drawn_at_ = -1;
+  std::map<node_id, int64_t> steps_;
+  int64_t steps_done_ = 0;
+  std::vector<metrics_row> epoch_rows_;
+  /// Nodes that crashed in earlier epochs.
+  size_t crashed_ = 0;
+  std::map<node_id, metrics_row> last_;
+};
+
+/// Formats a size in SI units, such as "1.2 GB".
+std::string human_bytes(double bytes);
+
+/// Formats a duration, such as "1 h 02 min", "2 min 05 s" or "3.4 s".
+std::string human_seconds(double seconds);
+
+} // namespace caps

@@ -1,0 +1,31 @@
+#pragma once
+
+#include "runtime/reporting/outputs/append_only_file.hpp"
+
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace caps {
+
+/// An append-only CSV file that can be read during a run.
+class csv_file {
+public:
+  /// Creates the file with a header line; throws `error` naming the file when
+  /// that fails.
+  csv_file(std::filesystem::path file, std::string_view header);
+
+  /// Appends complete, newline-terminated lines without buffering.
+  /// @throws error if writing fails; the append is rolled back and later ones
+  ///   may succeed
+  void append(std::string_view lines) { out_.append(lines); }
+
+private:
+  append_only_file out_;
+};
+
+/// Formats a number; `nullopt` gives an empty field.
+std::string csv_field(const std::optional<double>& x);
+
+} // namespace caps

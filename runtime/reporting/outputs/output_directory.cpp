@@ -1,0 +1,406 @@
+#include "runtime/reporting/outputs/output_directory.hpp"
+
+#include "models/base/errors.hpp"
+#include "models/io/atomic_file.hpp"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
+#include <ctime>
+#include <fstream>
+#include <iterator>
+#include <optional>
+#include <span>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr auto manifest_name = "files.txt";
+constexpr auto backup_name = "earlier_results";
+constexpr auto dropped_name = "dropped_results";
+
+/// Reads a manifest, skipping entries that escape the directory. Returns
+/// `nullopt` if there is none.
+std::optional<std::vector<fs::path>>
+read_results_manifest(const fs::path& folder) {
+  std::ifstream in{folder / manifest_name};
+  if (!in)
+    return std::nullopt;
+  std::vector<fs::path> result;
+  for (std::string name; std::getline(in, name);) {
+    fs::path plain{name};
+    if (!plain.empty() && plain.filename() == plain && name != "."
+        && name != ".." && name != manifest_name)
+      result.push_back(std::move(plain));
+  }
+  return result;
+}
+
+/// Removes temporary files and empty directories left by a killed process.
+void remove_partial_results(const fs::path& folder) {
+  auto names = read_results_manifest(folder).value_or(std::vector<fs::path>{});
+  names.emplace_back(manifest_name);
+  for (const auto& name : names) {
+    auto x = folder / name;
+    fs::remove(fs::path{x} += atomic_file::temporary_suffix);
+    if (!fs::is_directory(fs::symlink_status(x)))
+      continue;
+    remove_partial_results(x);
+    if (fs::is_empty(x))
+      fs::remove(x);
+  }
+}
+
+/// Collects manifest entries recursively, relative to `folder`. Each manifest
+/// follows its entries.
+void find_results(const fs::path& folder, const fs::path& within,
+                  std::vector<fs::path>& result) {
+  auto names = read_results_manifest(folder / within);
+  if (!names)
+    return;
+  for (const auto& plain : *names) {
+    auto status = fs::symlink_status(folder / within / plain);
+    if (fs::is_directory(status))
+      find_results(folder, within / plain, result);
+    else if (fs::exists(status))
+      result.push_back(within / plain);
+  }
+  result.push_back(within / manifest_name);
+}
+
+std::vector<fs::path> results_in(const fs::path& folder) {
+  std::vector<fs::path> result;
+  find_results(folder, {}, result);
+  return result;
+}
+
+/// Removes the empty parent directories of `file`, up to `top`.
+void prune(const fs::path& file, const fs::path& top) {
+  std::error_code problem;
+  for (auto x = file.parent_path(); x != top && !x.empty(); x = x.parent_path())
+    if (!fs::remove(x, problem) || problem)
+      return;
+}
+
+void move_file(const fs::path& from, const fs::path& to, const fs::path& x) {
+  fs::create_directories((to / x).parent_path());
+  fs::rename(from / x, to / x);
+  prune(from / x, from);
+}
+
+/// Moves the manifest last, so that it always lists the files of an interrupted
+/// move.
+void move_results(const fs::path& from, const fs::path& to) {
+  std::vector<fs::path> moved;
+  try {
+    for (const auto& x : results_in(from)) {
+      move_file(from, to, x);
+      moved.push_back(x);
+    }
+  } catch (const fs::filesystem_error&) {
+    for (const auto& x : moved)
+      move_file(to, from, x);
+    throw;
+  }
+}
+
+void remove_results(const fs::path& folder) {
+  for (const auto& x : results_in(folder)) {
+    fs::remove(folder / x);
+    prune(folder / x, folder);
+  }
+}
+
+/// Replaces the uncommitted new results with the backup.
+void restore_backup(const fs::path& folder) {
+  remove_results(folder);
+  move_results(folder / backup_name, folder);
+  std::error_code not_empty;
+  fs::remove(folder / backup_name, not_empty);
+}
+
+/// Flushes the file system that contains `folder`.
+void sync_disk_of(const fs::path& folder) {
+  auto descriptor = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  auto failed = descriptor < 0 || ::syncfs(descriptor) != 0;
+  auto problem = std::strerror(errno);
+  if (descriptor >= 0)
+    ::close(descriptor);
+  if (failed)
+    throw error(fmt::format("cannot sync the file system of {}: {}",
+                            folder.string(), problem));
+}
+
+/// Creates a hard link, or a copy where links are unsupported.
+void link_file(const fs::path& from, const fs::path& to) {
+  std::error_code no_links;
+  fs::create_hard_link(from, to, no_links);
+  if (no_links)
+    fs::copy_file(from, to);
+}
+
+} // namespace
+
+output_directory::output_directory(fs::path folder, bool force,
+                                   std::string_view option)
+  : folder_(std::move(folder)), option_(option) {
+  std::error_code problem;
+  if (fs::exists(folder_, problem)) {
+    if (!fs::is_directory(folder_, problem))
+      throw input_error(fmt::format("{} {}: is a file, expected a directory",
+                                    option_, folder_.string()));
+    if (!force && !fs::is_empty(folder_, problem))
+      throw input_error(
+        fmt::format("{} {}: the directory is not empty; choose another, or use "
+                    "--force to replace its results (other files are kept)",
+                    option_, folder_.string()));
+  }
+  ensure_directory(folder_);
+  try {
+    // Recover from a killed command.
+    fs::remove_all(folder_ / dropped_name);
+    auto backup = folder_ / backup_name;
+    remove_partial_results(folder_);
+    if (fs::exists(backup))
+      remove_partial_results(backup);
+    if (fs::exists(backup / manifest_name))
+      restore_backup(folder_);
+    if (!fs::exists(folder_ / manifest_name))
+      return;
+    move_results(folder_, backup);
+    has_backup_ = true;
+  } catch (const fs::filesystem_error& e) {
+    throw error(fmt::format("cannot replace the results in {}: {}",
+                            folder_.string(), e.what()));
+  }
+}
+
+output_directory::output_directory(fs::path folder, adopt_tag)
+  : folder_(std::move(folder)) {
+  for (const auto& x :
+       read_results_manifest(folder_).value_or(std::vector<fs::path>{}))
+    claimed_.insert(x.string());
+}
+
+output_directory::~output_directory() {
+  if (has_backup_)
+    restore();
+  else
+    trim();
+}
+
+void output_directory::claim(const std::vector<std::string>& names) {
+  std::vector<std::string> fresh;
+  for (const auto& x : names) {
+    if (claimed_.contains(x))
+      continue;
+    if (fs::exists(fs::symlink_status(folder_ / x)))
+      throw input_error(
+        fmt::format("{} {}: {} already exists and is not a result of an "
+                    "earlier run; choose another directory",
+                    option_, folder_.string(), x));
+    fresh.push_back(x);
+  }
+  claimed_.insert(fresh.begin(), fresh.end());
+  if (!fresh.empty())
+    write_manifest();
+}
+
+void output_directory::keep() noexcept {
+  if (!std::exchange(has_backup_, false))
+    return;
+  try {
+    // Rename first, so that a partly deleted backup is never restored.
+    auto dropped = folder_ / dropped_name;
+    fs::rename(folder_ / backup_name, dropped);
+    fs::remove_all(dropped);
+  } catch (const std::exception& e) {
+    std::fputs(
+      fmt::format("error: cannot remove the earlier results: {}\n", e.what())
+        .c_str(),
+      stderr);
+  }
+}
+
+bool output_directory::commit_carrying(
+  const std::vector<std::string>& names) noexcept {
+  if (!has_backup_)
+    return true;
+  try {
+    auto backup = folder_ / backup_name;
+    for (const auto& x : names)
+      if (fs::exists(backup / x) && !fs::exists(folder_ / x)) {
+        link_file(backup / x, folder_ / x);
+        carried_.emplace(x, fs::last_write_time(folder_ / x));
+      }
+    sync_disk_of(folder_);
+  } catch (const std::exception& e) {
+    std::fputs(fmt::format("error: cannot commit the new results; the earlier "
+                           "ones remain in {}: {}\n",
+                           (folder_ / backup_name).string(), e.what())
+                 .c_str(),
+               stderr);
+    return false;
+  }
+  keep();
+  return true;
+}
+
+void output_directory::drop_carried() noexcept {
+  for (const auto& [name, written] : carried_) {
+    std::error_code gone;
+    if (fs::last_write_time(folder_ / name, gone) == written && !gone)
+      fs::remove(folder_ / name, gone);
+  }
+  carried_.clear();
+}
+
+void output_directory::trim() noexcept {
+  try {
+    auto size = claimed_.size();
+    std::erase_if(claimed_, [&](const std::string& x) {
+      return !fs::exists(fs::symlink_status(folder_ / x));
+    });
+    if (claimed_.size() != size)
+      write_manifest();
+  } catch (const std::exception& e) {
+    std::fputs(fmt::format("error: cannot update {}: {}\n",
+                           (folder_ / manifest_name).string(), e.what())
+                 .c_str(),
+               stderr);
+  }
+}
+
+void output_directory::write_manifest() const {
+  write_file(folder_ / manifest_name,
+             fmt::format("{}\n", fmt::join(claimed_, "\n")));
+}
+
+void output_directory::restore() noexcept {
+  try {
+    restore_backup(folder_);
+  } catch (const std::exception& e) {
+    std::fputs(
+      fmt::format(
+        "error: cannot restore the earlier results; they remain in {}: {}\n",
+        (folder_ / backup_name).string(), e.what())
+        .c_str(),
+      stderr);
+  }
+}
+
+void restore_earlier_results(const fs::path& folder) {
+  auto backup = folder / backup_name;
+  try {
+    if (fs::exists(backup / manifest_name)) {
+      restore_backup(folder);
+      return;
+    }
+    if (!fs::exists(backup))
+      return;
+    // The command was killed while creating the backup.
+    for (const auto& x :
+         read_results_manifest(folder).value_or(std::vector<fs::path>{}))
+      if (fs::exists(backup / x) && !fs::exists(folder / x))
+        fs::rename(backup / x, folder / x);
+    std::error_code not_empty;
+    fs::remove(backup, not_empty);
+  } catch (const fs::filesystem_error& e) {
+    throw error(fmt::format("cannot restore the earlier results in {}: {}",
+                            folder.string(), e.what()));
+  }
+}
+
+bool is_in_manifest(const fs::path& folder, const std::string& name) {
+  auto names = read_results_manifest(folder);
+  return names && std::ranges::find(*names, fs::path{name}) != names->end();
+}
+
+std::filesystem::path output_directory::earlier() const {
+  return has_backup_ ? folder_ / backup_name : fs::path{};
+}
+
+std::vector<std::string> result_file_names(size_t weights) {
+  std::vector<std::string> result{
+    "checkpoints",   "confusion.csv",    "edges.csv",    "log.txt",
+    "metrics.csv",   "protocol.csv",     "report.html",  "rounds.csv",
+    "run.caps",      "run.caps-journal", "run.caps-shm", "run.caps-wal",
+    "scenario.toml", "summary.json",     "tensorboard",  "views.csv"};
+  std::ranges::copy(weight_file_names(weights), std::back_inserter(result));
+  return result;
+}
+
+std::vector<std::string> weight_file_names(size_t nodes) {
+  std::vector<std::string> result;
+  for (size_t i = 0; i < nodes; ++i)
+    result.push_back(fmt::format("{}.safetensors", i));
+  return result;
+}
+
+void write_results_manifest(const fs::path& folder,
+                            const std::vector<std::string>& names) {
+  write_file(folder / manifest_name,
+             fmt::format("{}\n", fmt::join(names, "\n")));
+}
+
+void add_to_manifest(const fs::path& folder, const std::string& name) {
+  auto list = folder / manifest_name;
+  std::ifstream in{list};
+  if (!in)
+    return;
+  std::set<std::string> names{name};
+  for (std::string line; std::getline(in, line);)
+    names.insert(line);
+  write_file(list, fmt::format("{}\n", fmt::join(names, "\n")));
+}
+
+void ensure_directory(const fs::path& folder) {
+  std::error_code problem;
+  fs::create_directories(folder, problem);
+  if (problem)
+    throw error(fmt::format("cannot create the directory {}: {}",
+                            folder.string(), problem.message()));
+}
+
+fs::path checked_subdirectory(const fs::path& folder, const std::string& name) {
+  auto inside = !name.empty() && name != "." && name != ".."
+                && name.find('/') == std::string::npos
+                && name.find('\0') == std::string::npos;
+  if (!inside)
+    throw input_error(
+      fmt::format("'{}' is not a valid name for a subdirectory of {}: it must "
+                  "not be empty, '.' or '..', or contain '/'",
+                  name, folder.string()));
+  return folder / name;
+}
+
+fs::path default_output_directory(const std::string& scenario_name) {
+  auto now = fmt::localtime(std::time(nullptr));
+  auto stem
+    = fmt::format("{}-{:%Y%m%d-%H%M%S}",
+                  checked_subdirectory("runs", scenario_name).string(), now);
+  fs::path result{stem};
+  for (int i = 2; fs::exists(result); ++i)
+    result = fmt::format("{}-{}", stem, i);
+  return result;
+}
+
+void write_file(const fs::path& file, std::string_view content) {
+  atomic_file out{file};
+  out.write(std::as_bytes(std::span{content}));
+  out.commit();
+}
+
+} // namespace caps

@@ -1,0 +1,125 @@
+#pragma once
+
+#include <filesystem>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace caps {
+
+/// Manages a command's output directory and replaces earlier results
+/// transactionally. The manifest `files.txt` lists all result files and
+/// directories, so unrelated files are never touched.
+///
+/// Earlier results are moved to `earlier_results` before anything is written,
+/// and deleted by `keep`. Without that call, the destructor removes the new
+/// results and restores the earlier ones. If the process is killed, the next
+/// command does so.
+class output_directory {
+public:
+  /// Creates the directory.
+  /// @param option command-line flag to name in errors
+  /// @throws input_error if the directory is not empty and `force` is false
+  /// @throws error if it cannot be created or earlier results cannot be moved
+  output_directory(std::filesystem::path folder, bool force,
+                   std::string_view option = "--out");
+
+  /// Adopts another process's output directory, including all manifest entries.
+  static output_directory taken_over(std::filesystem::path folder) {
+    return {std::move(folder), adopt_tag{}};
+  }
+
+  ~output_directory();
+
+  output_directory(const output_directory&) = delete;
+  output_directory& operator=(const output_directory&) = delete;
+
+  const std::filesystem::path& path() const noexcept { return folder_; }
+
+  /// Adds names to the manifest. Call this before creating the files.
+  /// @throws input_error if an unrelated file has one of the names
+  /// @throws error if the manifest cannot be written
+  void claim(const std::vector<std::string>& names);
+
+  /// Commits the new results and deletes the earlier ones.
+  void keep() noexcept;
+
+  /// Like `keep`, for incomplete new results. Earlier files in `names` that
+  /// have no replacement yet remain until `drop_carried`. Syncs to disk first.
+  /// On failure, prints an error, keeps the backup and returns false.
+  bool commit_carrying(const std::vector<std::string>& names) noexcept;
+
+  /// Removes carried-over files that were not replaced.
+  void drop_carried() noexcept;
+
+  /// Backup directory of the earlier results; empty if there is none.
+  std::filesystem::path earlier() const;
+
+private:
+  struct adopt_tag {};
+  output_directory(std::filesystem::path folder, adopt_tag);
+
+  void restore() noexcept;
+  void write_manifest() const;
+
+  /// Removes manifest entries that were never written.
+  void trim() noexcept;
+
+  std::filesystem::path folder_;
+  std::string option_;
+  std::set<std::string> claimed_;
+  bool has_backup_ = false;
+  /// Carried-over files and their modification times.
+  std::map<std::string, std::filesystem::file_time_type> carried_;
+};
+
+/// Restores the backup that a killed command left in `folder`.
+/// @throws error on failure
+void restore_earlier_results(const std::filesystem::path& folder);
+
+/// Whether the manifest of `folder` contains `name`.
+bool is_in_manifest(const std::filesystem::path& folder,
+                    const std::string& name);
+
+/// Returns all names that a run may write, with weight files for `weights`
+/// nodes.
+std::vector<std::string> result_file_names(size_t weights);
+
+/// Returns the weight file names of `nodes` nodes.
+std::vector<std::string> weight_file_names(size_t nodes);
+
+/// Writes the manifest of a directory of derived results. The files need not
+/// exist.
+/// @throws error on failure
+void write_results_manifest(const std::filesystem::path& folder,
+                            const std::vector<std::string>& names);
+
+/// Adds a derived file or directory to an existing manifest, so that it is
+/// replaced with the other results.
+/// @throws error if the manifest cannot be written
+void add_to_manifest(const std::filesystem::path& folder,
+                     const std::string& name);
+
+/// Creates a directory and its parents.
+/// @throws error on failure
+void ensure_directory(const std::filesystem::path& folder);
+
+/// Returns `folder / name` for an untrusted name.
+/// @throws input_error unless `name` is a single path component other than "."
+///   and ".."
+std::filesystem::path checked_subdirectory(const std::filesystem::path& folder,
+                                           const std::string& name);
+
+/// Returns "runs/<scenario>-<date>-<time>", with a numeric suffix if that
+/// exists.
+std::filesystem::path
+default_output_directory(const std::string& scenario_name);
+
+/// Writes a file atomically.
+/// @throws error on failure
+void write_file(const std::filesystem::path& file, std::string_view content);
+
+} // namespace caps

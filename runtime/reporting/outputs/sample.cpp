@@ -1,0 +1,52 @@
+#include "runtime/reporting/outputs/sample.hpp"
+
+#include <fmt/format.h>
+
+#include <cmath>
+
+namespace caps {
+
+namespace {
+
+double squares_around_mean(const sample& of) {
+  auto mean = of.mean();
+  double result = 0;
+  for (auto x : of.values())
+    result += (x - mean) * (x - mean);
+  return result;
+}
+
+} // namespace
+
+double sample::mean() const {
+  double sum = 0;
+  for (auto x : values_)
+    sum += x;
+  return sum / static_cast<double>(values_.size());
+}
+
+double sample::deviation() const {
+  return std::sqrt(squares_around_mean(*this)
+                   / static_cast<double>(values_.size() - 1));
+}
+
+std::string sample::text(double scale, int digits) const {
+  if (values_.empty())
+    return "-";
+  auto result = fmt::format("{:.{}f}", scale * mean(), digits);
+  if (values_.size() > 1)
+    result += fmt::format(" ± {:.{}f}", scale * deviation(), digits);
+  return result;
+}
+
+double pooled_standard_error(const sample& a, const sample& b) {
+  auto m = static_cast<double>(a.size());
+  auto n = static_cast<double>(b.size());
+  if (m + n <= 2)
+    return 0;
+  auto variance
+    = (squares_around_mean(a) + squares_around_mean(b)) / (m + n - 2);
+  return std::sqrt(variance * (1 / m + 1 / n));
+}
+
+} // namespace caps

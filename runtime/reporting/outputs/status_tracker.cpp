@@ -1,0 +1,140 @@
+#include "runtime/reporting/outputs/status_tracker.hpp"
+
+#include "actors/node/payload_tensor.hpp"
+#include "models/base/options.hpp"
+#include "models/kernels/norms.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+/// Bounds the summary of a large run with many faults.
+constexpr size_t listed_warnings_max = 100;
+
+// Peers have failed to agree if their final consensus distance exceeds both
+// bounds below. Neither needs earlier measurements, which a run may not have.
+
+/// Relative to the norm of the initial weights, which is also about the
+/// distance between independently initialized models.
+constexpr double consensus_growth_max = 5;
+
+/// Relative to the norm of the final weights, which may be legitimately large.
+constexpr double consensus_fraction_max = 0.1;
+
+} // namespace
+
+status_tracker::status_tracker(std::function<double()> initial_norm)
+  : initial_norm_(std::move(initial_norm)) {}
+
+void status_tracker::warn(std::string text) {
+  record(event_severity::warning, std::move(text));
+}
+
+void status_tracker::record(event_severity severity, std::string text) {
+  if (severity == event_severity::info)
+    return;
+  auto changes_status
+    = severity == event_severity::degraded && !std::exchange(degraded_, true);
+  if (std::ranges::find(warnings_, text) != warnings_.end())
+    return;
+  if (changes_status || warnings_.size() < listed_warnings_max)
+    warnings_.push_back(std::move(text));
+  else
+    ++omitted_warnings_;
+}
+
+std::optional<std::string> status_tracker::consensus_warning() const {
+  if (!std::isfinite(consensus_distance_)
+      || consensus_distance_ <= consensus_fraction_max * final_norm_)
+    return std::nullopt;
+  auto initial = initial_norm_();
+  // Weights may start at zero.
+  if (consensus_distance_ <= consensus_growth_max * std::max(1.0, initial))
+    return std::nullopt;
+  return fmt::format(
+    "the consensus distance grew to {:.4g} (norm of the initial weights: "
+    "{:.3g}): the nodes do not agree on a model; lower optimizer.lr, or "
+    "exchange more often or with less delay",
+    consensus_distance_, initial);
+}
+
+run_end status_tracker::assess(run_end end) const {
+  if (end.code == exit_code::success && !divergence_.empty())
+    end = {exit_code::diverged, divergence_};
+  end.degraded = degraded_;
+  end.warnings = warnings_;
+  if (auto text = consensus_warning()) {
+    end.degraded = true;
+    end.warnings.insert(end.warnings.begin(), *text);
+  }
+  if (omitted_warnings_ > 0)
+    end.warnings.push_back(
+      fmt::format("{} more warnings are in log.txt", omitted_warnings_));
+  return end;
+}
+
+void status_tracker::on_taken_over(std::chrono::nanoseconds since_start) {
+  warn("the head of the run was lost, and a standby took over");
+  observers::on_taken_over(since_start);
+}
+
+void status_tracker::on_row(const metrics_row& row) {
+  auto check = [&](const char* split, std::optional<double> loss) {
+    if (divergence_.empty() && loss && !std::isfinite(*loss))
+      divergence_ = fmt::format(
+        "node {0} diverged: its {1} loss is {2} in epoch {3}; lower "
+        "optimizer.lr, or check the {1} data for extreme values",
+        row.node, split, to_text(*loss), row.epoch);
+  };
+  check("validation", row.validation.loss);
+  check("test", row.test.loss);
+  consensus_distance_ = row.consensus_distance.value_or(consensus_distance_);
+  observers::on_row(row);
+}
+
+void status_tracker::on_view(const view_row& view) {
+  if (view.after_failure)
+    record(event_severity::degraded,
+           fmt::format("view {}: {}", view.number, view.cause));
+  observers::on_view(view);
+}
+
+void status_tracker::on_links(const link_report& report) {
+  for (const auto& edge : report.sent)
+    if (edge.replaced > 0 && !std::exchange(messages_replaced_, true))
+      warn(fmt::format("messages were dropped from a full send queue, first "
+                       "from node {} to node {}",
+                       edge.from, edge.to));
+  observers::on_links(report);
+}
+
+void status_tracker::on_event(const node_event& event) {
+  record(event.severity, event.text);
+  observers::on_event(event);
+}
+
+void status_tracker::on_lost(const node_event& event) {
+  record(event_severity::degraded, event.text);
+  observers::on_lost(event);
+}
+
+void status_tracker::on_snapshot(const node_snapshot& snapshot) {
+  if (snapshot.final) {
+    auto weights = to_tensor(snapshot.weights);
+    final_norm_
+      = std::max(final_norm_, caps::norm(weights, {0, weights.numel()}));
+  }
+  observers::on_snapshot(snapshot);
+}
+
+void status_tracker::on_end(const run_end& end) {
+  observers::on_end(assess(end));
+}
+
+} // namespace caps

@@ -1,0 +1,96 @@
+#pragma once
+
+#include "actors/observation/run_observer.hpp"
+#include "runtime/recording/store/recorder.hpp"
+#include "runtime/reporting/outputs/availability.hpp"
+#include "runtime/reporting/outputs/stopwatch.hpp"
+
+#include <filesystem>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// Run metadata that is known before training starts.
+struct summary_metadata {
+  std::string scenario;
+  uint64_t seed = 0;
+  std::string clock;
+  std::string protocol;
+  std::string model;
+  size_t threads = 1;
+  size_t processes = 1;
+  int64_t parameters = 0;
+  /// Number of training nodes; parameter servers have higher ids.
+  int64_t training_nodes = 0;
+};
+
+/// Collects a run's results and writes summary.json at the end. Also provides
+/// the output of `--json`.
+class summary final : public run_observer {
+public:
+  /// Writes no file if `file` is empty.
+  summary(std::filesystem::path file, summary_metadata facts);
+
+  /// Includes the recording's statistics. `x` must finish before this observer
+  /// and outlive it.
+  void attach(const recorder& x) { recording_ = &x; }
+
+  /// Includes availability statistics. `x` must receive events before this
+  /// observer and outlive it.
+  void attach(const availability& x) { availability_ = &x; }
+
+  /// Updates the finished summary after the recording shards were merged.
+  void set_merged_recording(const recording_outcome& x);
+
+  void on_start() override;
+  void on_resumed() override;
+  void on_taken_over(std::chrono::nanoseconds since_start) override {
+    since_start_ = stopwatch{since_start};
+  }
+  void on_progress(node_id node, int64_t step) override;
+  void on_row(const metrics_row& row) override;
+  void on_lost(const node_event& x) override;
+  void on_metrics(const node_metrics& x) override;
+  void on_view(const view_row& x) override;
+  void on_end(const run_end& end) override;
+
+  /// The summary as JSON, complete once the run has ended.
+  const std::string& json() const noexcept { return json_; }
+
+private:
+  void write(const std::string& text);
+
+  /// Steps of all nodes so far.
+  int64_t steps() const;
+
+  std::filesystem::path file_;
+  summary_metadata facts_;
+  stopwatch since_start_;
+  /// Steps completed before the run was resumed.
+  int64_t steps_before_ = 0;
+  double startup_seconds_ = 0;
+  /// The last row and step count of each node.
+  std::map<node_id, metrics_row> last_;
+  std::map<node_id, int64_t> steps_;
+  std::map<node_id, node_metrics> metrics_;
+  /// Latest available values.
+  std::optional<double> consensus_distance_;
+  std::optional<double> mean_model_accuracy_;
+  /// Lost nodes, in order of loss.
+  std::vector<node_event> lost_;
+  std::vector<view_row> views_;
+  std::string json_;
+  const recorder* recording_ = nullptr;
+  const availability* availability_ = nullptr;
+};
+
+/// Seconds since process start, including library loading, at 10 ms resolution.
+double process_age_seconds();
+
+/// Largest resident memory of this process so far, in bytes.
+uint64_t peak_memory_bytes();
+
+} // namespace caps

@@ -1,0 +1,33 @@
+#include "runtime/reporting/outputs/weights_files.hpp"
+
+#include "actors/node/payload_tensor.hpp"
+#include "models/io/weights.hpp"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+namespace caps {
+
+void write_weights(const std::filesystem::path& folder,
+                   const parameter_layout& layout, const node_snapshot& x,
+                   std::map<std::string, std::string> more, fsync_mode when) {
+  auto contents = export_weights(layout, to_tensor(x.weights).cpu(),
+                                 to_tensor(x.buffers).cpu());
+  contents.metadata = std::move(more);
+  contents.metadata["node"] = std::to_string(x.stamp.source);
+  contents.metadata["step"] = std::to_string(x.stamp.step);
+  write_safetensors(folder / fmt::format("{}.safetensors", x.stamp.source),
+                    contents, when);
+}
+
+void weights_files::on_snapshot(const node_snapshot& x) {
+  if (x.final)
+    write_weights(folder_, *layout_, x, run_metadata_, fsync_mode::later);
+}
+
+void weights_files::on_end(const run_end&) {
+  sync_file_system(folder_);
+}
+
+} // namespace caps

@@ -1,0 +1,55 @@
+#pragma once
+
+#include "models/training/confusion.hpp"
+#include "runtime/engine/plan.hpp"
+#include "runtime/reporting/report/final_models.hpp"
+#include "runtime/reporting/report/finished_run.hpp"
+#include "runtime/reporting/report/report_table.hpp"
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// The confusion matrix of one model on a run's test set.
+struct classified_model {
+  /// `nullopt` for the model averaged over all nodes.
+  std::optional<node_id> node;
+  /// "mean of all parameters", "node 3".
+  std::string name;
+  confusion_matrix counts;
+  /// Empty if the dataset does not name its classes.
+  std::vector<std::string> class_names{};
+};
+
+/// Selects the models that `classify` evaluates.
+struct classification_settings {
+  /// Evaluate each node's model in addition to the averaged model.
+  bool nodes = true;
+  size_t threads = 1;
+};
+
+/// Computes confusion matrices on the run's test samples. Uses the run's
+/// evaluation batches, so that the same kernels reproduce its accuracy. With
+/// several models, the averaged model comes first. Empty for regression or
+/// without test samples.
+std::vector<classified_model> classify(const run_plan& plan,
+                                       const finished_run& run,
+                                       const std::vector<final_model>& models,
+                                       const classification_settings& how);
+
+/// Tabulates precision, recall, F1 and support per class, followed by their
+/// macro and weighted averages.
+/// @param names class names; may be empty
+report_table classification_table(const confusion_matrix& counts,
+                                  const std::vector<std::string>& names);
+
+/// One row per model: accuracy and macro-averaged precision, recall and F1.
+report_table model_table(const std::vector<classified_model>& models);
+
+/// One row per nonzero (model, actual class, predicted class) count.
+report_table confusion_table(const std::vector<classified_model>& models);
+
+} // namespace caps

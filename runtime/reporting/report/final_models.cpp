@@ -1,0 +1,128 @@
+#include "runtime/reporting/report/final_models.hpp"
+
+#include "models/base/errors.hpp"
+#include "models/consensus/distance.hpp"
+#include "models/io/weights.hpp"
+#include "runtime/engine/data_metadata.hpp"
+#include "runtime/recording/format/query.hpp"
+#include "runtime/reporting/report/snapshot_vector.hpp"
+
+#include <ATen/ops/cat.h>
+#include <ATen/ops/zeros.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+at::TensorOptions options_of(const run_plan& plan) {
+  return plan.environment->options.device(at::kCPU);
+}
+
+final_model empty_model(const run_plan& plan, node_id node) {
+  const auto& layout = plan.model->layout();
+  return {node, at::zeros({layout.numel()}, options_of(plan)),
+          at::zeros({layout.buffer_numel()}, options_of(plan))};
+}
+
+/// Returns a node's last snapshot of `kind`, unless the node has taken a step
+/// since.
+std::optional<at::Tensor> last_snapshot(recording_file& file, node_id node,
+                                        const std::string& kind) {
+  query q{file, "SELECT id, step, (SELECT max(step) FROM metric WHERE node = "
+                "snapshot.node) FROM snapshot WHERE node = ? AND kind = ? "
+                "ORDER BY id DESC LIMIT 1"};
+  q.bind(int64_t{node}).bind(kind);
+  if (!q.next() || q.integer(1) < q.integer(2))
+    return std::nullopt;
+  return read_vector(file, q.integer(0).value_or(0));
+}
+
+void put(const recording_file& file, const at::Tensor& from, node_id node,
+         const at::Tensor& to) {
+  if (from.numel() != to.numel())
+    throw data_error(fmt::format("{0}: corrupt recording: the snapshot of node "
+                                 "{2} has {1} elements, but the model has {3}",
+                                 file.path().string(), from.numel(), node,
+                                 to.numel()));
+  to.copy_(from);
+}
+
+/// With elastic membership, only the nodes in the last view are averaged.
+bool counts_for_mean(const finished_run& run, node_id node) {
+  if (run.views.empty())
+    return true;
+  const auto& live_nodes = run.views.back().live_nodes;
+  return std::ranges::find(live_nodes, node) != live_nodes.end();
+}
+
+} // namespace
+
+std::vector<final_model>
+read_final_models(const run_plan& plan, const std::filesystem::path& folder) {
+  std::vector<final_model> result;
+  for (const auto& node : plan.nodes) {
+    auto file = folder / fmt::format("{}.safetensors", node.id);
+    if (!std::filesystem::exists(file))
+      continue; // a worker, a server other than the first, or a crashed node
+    auto model = empty_model(plan, node.id);
+    auto contents = read_safetensors(file);
+    if (result.empty()) // All nodes have the same data.
+      check_data_digest(plan, contents.metadata[data_digest_key],
+                        file.string());
+    import_weights(plan.model->layout(), contents, file.string(), model.weights,
+                   model.buffers);
+    result.push_back(std::move(model));
+  }
+  return result;
+}
+
+std::vector<final_model> read_final_models(const run_plan& plan,
+                                           recording_file& file) {
+  std::vector<final_model> result;
+  const auto& servers = plan.environment->servers;
+  std::vector<at::Tensor> parts;
+  for (const auto& node : plan.nodes) {
+    if (!servers.empty() && node.id < servers.front().server)
+      continue; // a worker
+    auto weights = last_snapshot(file, node.id, "parameters");
+    if (!weights)
+      continue;
+    if (servers.empty() || node.id == servers.front().server) {
+      result.push_back(empty_model(plan, node.id));
+      if (auto buffers = last_snapshot(file, node.id, "buffers"))
+        put(file, *buffers, node.id, result.back().buffers);
+    }
+    if (servers.empty())
+      put(file, *weights, node.id, result.back().weights);
+    else
+      parts.push_back(*weights);
+  }
+  if (servers.empty() || result.empty())
+    return result;
+  if (parts.size() < servers.size())
+    return {};
+  put(file, at::cat(parts), servers.front().server, result.back().weights);
+  return result;
+}
+
+std::optional<final_model> mean_model(const run_plan& plan,
+                                      const finished_run& run,
+                                      const std::vector<final_model>& models) {
+  std::vector<at::Tensor> weights, buffers;
+  for (const auto& x : models)
+    if (counts_for_mean(run, x.node)) {
+      weights.push_back(x.weights);
+      buffers.push_back(x.buffers);
+    }
+  if (weights.size() < 2)
+    return std::nullopt;
+  auto type = plan.environment->options.dtype();
+  return final_model{no_node, mean_of(weights).to(type),
+                     mean_of(buffers).to(type)};
+}
+
+} // namespace caps

@@ -1,0 +1,23 @@
+#pragma once
+
+#include "runtime/reporting/report/chart.hpp"
+#include "runtime/reporting/report/event_statistics.hpp"
+#include "runtime/reporting/report/finished_run.hpp"
+
+#include <span>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// Returns a run's training curves, per node and averaged: accuracy, loss,
+/// consensus distance, bytes sent, learning rate, waiting time and protocol
+/// metrics.
+std::vector<line_chart> curves_of(const finished_run& run,
+                                  const event_statistics& times);
+
+/// Overlays the mean curves of several runs by epoch. Test accuracy and loss
+/// are also plotted by time and by bytes sent.
+std::vector<line_chart> overlaid_curves(std::span<const finished_run> runs);
+
+} // namespace caps

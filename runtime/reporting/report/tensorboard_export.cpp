@@ -1,0 +1,130 @@
+#include "runtime/reporting/report/tensorboard_export.hpp"
+
+#include "runtime/recording/format/recording_file.hpp"
+#include "runtime/reporting/report/event_statistics.hpp"
+#include "runtime/reporting/report/final_metrics.hpp"
+#include "runtime/reporting/report/protocol_curves.hpp"
+#include "runtime/reporting/tensorboard/tensorboard_session.hpp"
+
+#include <fmt/format.h>
+
+#include <time.h>
+
+#include <algorithm>
+#include <chrono>
+#include <set>
+#include <string>
+#include <tuple>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+/// Returns the start of a run in Unix seconds, from its recording or else from
+/// the scenario's modification time.
+double start_of(const finished_run& run) {
+  tm parts{};
+  if (auto end = strptime(run.started.c_str(), "%Y-%m-%dT%H:%M:%SZ", &parts);
+      end != nullptr && *end == '\0')
+    return static_cast<double>(timegm(&parts));
+  auto file
+    = fs::is_directory(run.source) ? run.source / "scenario.toml" : run.source;
+  std::error_code gone;
+  auto written = fs::last_write_time(file, gone);
+  if (gone)
+    return 0;
+  return std::chrono::duration<double>(
+           std::chrono::file_clock::to_sys(written).time_since_epoch())
+    .count();
+}
+
+/// Returns the name of the run directory.
+std::string folder_name_of(const finished_run& run) {
+  auto path = fs::weakly_canonical(run.source);
+  if (!fs::is_directory(path))
+    path = path.parent_path();
+  return path.has_filename() ? path.filename().string() : "run";
+}
+
+tensorboard_run_info event_run_of(const finished_run& run) {
+  tensorboard_run_info result;
+  result.settings = hyperparameters_of(run.scenario, run.source.string());
+  result.nodes = run.nodes;
+  for (const auto& x : run.rows)
+    if (run.is_server(x.node))
+      result.servers = std::max(result.servers, x.node - result.nodes + 1);
+  result.started = start_of(run);
+  return result;
+}
+
+/// Regroups protocol metrics into one event per node and epoch.
+std::vector<protocol_metrics_row> numbers_of(const finished_run& run) {
+  std::vector<protocol_metrics_row> result;
+  std::map<std::pair<node_id, int64_t>, size_t> places;
+  for (const auto& x : run.numbers) {
+    auto [place, is_new] = places.try_emplace({x.node, x.epoch}, result.size());
+    if (is_new)
+      result.push_back({x.node, x.step, x.time, {}});
+    result[place->second].values.push_back({x.name, x.of, x.at, x.value});
+  }
+  return result;
+}
+
+void export_run(const run_report& report, tensorboard_run_info about,
+                const fs::path& folder) {
+  const auto& run = report.run;
+  auto last = about.started + final_metrics_of(run).seconds;
+  auto ended = run.wall_seconds ? about.started + *run.wall_seconds : last;
+  tensorboard_session to{folder, std::move(about)};
+  for (const auto& x : run.rows)
+    to.add(x);
+  for (const auto& x : run.rounds)
+    to.add(x);
+  for (const auto& x : numbers_of(run))
+    to.add(x);
+  to.write_means();
+  to.add_staleness(report.staleness_counts);
+  if (run.ended)
+    to.end(run.problem.empty(), ended);
+}
+
+} // namespace
+
+void export_tensorboard(const std::vector<run_report>& all,
+                        output_directory& to) {
+  std::vector<tensorboard_run_info> runs;
+  std::vector<hyperparameters> sessions;
+  for (const auto& x : all) {
+    runs.push_back(event_run_of(x.run));
+    sessions.push_back(runs.back().settings);
+  }
+  auto started
+    = std::ranges::min(runs, {}, &tensorboard_run_info::started).started;
+  auto columns = event_file_name(started);
+  to.claim({columns});
+  event_file{to.path() / columns, started}.append_plugin(
+    {started, 0}, experiment_value(sessions, started));
+  std::set<std::string> names;
+  for (size_t i = 0; i < all.size(); ++i) {
+    auto name = folder_name_of(all[i].run);
+    for (auto n = 2; !names.insert(name).second; ++n)
+      name = fmt::format("{}-{}", folder_name_of(all[i].run), n);
+    to.claim({name});
+    export_run(all[i], std::move(runs[i]), to.path() / name);
+  }
+}
+
+std::map<int64_t, int64_t> staleness_in(const fs::path& folder) {
+  auto run = read_run_folder(folder);
+  event_statistics times;
+  if (!run.recording.empty()) {
+    recording_file file{run.recording};
+    times.staleness = read_staleness_counts(file);
+  }
+  return staleness_counts(run, times);
+}
+
+} // namespace caps

@@ -1,0 +1,24 @@
+# The messages of event files, as protoc makes classes of them: a library of its
+# own, whose sources nobody here has written and no warning is about.
+set(events_folder ${PROJECT_BINARY_DIR}/generated)
+set(event_sources)
+foreach(name event hyperparameters)
+  set(proto ${CMAKE_CURRENT_SOURCE_DIR}/${name}.proto)
+  set(stem ${events_folder}/runtime/reporting/tensorboard/${name}.pb)
+  add_custom_command(
+    OUTPUT ${stem}.cc ${stem}.h
+    COMMAND ${CMAKE_COMMAND} -E make_directory ${events_folder}
+    COMMAND protobuf::protoc --cpp_out=${events_folder}
+      --proto_path=${PROJECT_SOURCE_DIR} ${proto}
+    DEPENDS ${proto} protobuf::protoc
+    VERBATIM)
+  list(APPEND event_sources ${stem}.cc ${stem}.h)
+endforeach()
+add_library(caps_event_messages STATIC ${event_sources})
+add_library(caps::event_messages ALIAS caps_event_messages)
+set_target_properties(caps_event_messages PROPERTIES
+  UNITY_BUILD OFF
+  CXX_CLANG_TIDY "")
+target_compile_features(caps_event_messages PUBLIC cxx_std_20)
+target_include_directories(caps_event_messages SYSTEM PUBLIC ${events_folder})
+target_link_libraries(caps_event_messages PUBLIC protobuf::libprotobuf)

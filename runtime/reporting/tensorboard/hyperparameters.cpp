@@ -1,0 +1,139 @@
+#include "runtime/reporting/tensorboard/hyperparameters.hpp"
+
+#include "models/base/errors.hpp"
+#include "models/base/options.hpp"
+#include "runtime/reporting/tensorboard/hyperparameters.pb.h"
+#include "runtime/reporting/tensorboard/row_scalars.hpp"
+#include "runtime/scenario/aliases.hpp"
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <cmath>
+#include <optional>
+#include <set>
+#include <sstream>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+/// Keys and tables that do not affect training.
+const std::set<std::string> non_hyperparameter_keys{
+  "name", "plugins", "data.path", "evaluation", "recording", "report"};
+
+std::optional<double> seconds_in(const std::string& text) {
+  try {
+    return std::chrono::duration<double>(parse_duration(text)).count();
+  } catch (const input_error&) {
+    return std::nullopt; // not a duration
+  }
+}
+
+/// TensorBoard hides rows that contain an infinite number.
+hyperparameter number_or_text(double x) {
+  if (std::isfinite(x))
+    return x;
+  return to_text(x);
+}
+
+/// Flattens a value or table into `to`.
+void collect(const std::string& key, const toml::node& value,
+             hyperparameters& to) {
+  if (non_hyperparameter_keys.contains(key))
+    return;
+  if (auto table = value.as_table()) {
+    for (const auto& [name, entry] : *table)
+      collect(fmt::format("{}{}{}", key, key.empty() ? "" : ".", name.str()),
+              entry, to);
+  } else if (value.is_array_of_tables()) {
+    to[key + " (entries)"] = static_cast<double>(value.as_array()->size());
+  } else if (auto array = value.as_array()) {
+    std::ostringstream text;
+    text << *array;
+    to[key] = text.str();
+  } else if (auto truth = value.as_boolean()) {
+    to[key] = truth->get();
+  } else if (auto text = value.as_string()) {
+    if (auto seconds = seconds_in(text->get()))
+      to[key + " (s)"] = *seconds;
+    else
+      to[key] = text->get();
+  } else if (auto number = value.value<double>()) {
+    to[key] = number_or_text(*number);
+  }
+}
+
+/// Returns TensorBoard's DataType: 1 for string, 2 for bool, 3 for float64.
+int32_t type_of(const hyperparameter& x) {
+  return std::holds_alternative<std::string>(x) ? 1
+         : std::holds_alternative<bool>(x)      ? 2
+                                                : 3;
+}
+
+plugin_value hparams_value(std::string tag,
+                           const tensorboard::HyperparameterData& x) {
+  return {"_hparams_/" + std::move(tag), "hparams", x.SerializeAsString()};
+}
+
+} // namespace
+
+hyperparameters hyperparameters_of(const std::string& scenario,
+                                   const std::string& origin) {
+  hyperparameters result;
+  collect("", parse_recorded_toml(scenario, origin), result);
+  return result;
+}
+
+plugin_value experiment_value(std::span<const hyperparameters> sessions,
+                              double created) {
+  // A key with mixed types is shown as a string.
+  std::map<std::string, int32_t> types;
+  for (const auto& session : sessions)
+    for (const auto& [name, value] : session)
+      if (auto [i, is_new] = types.emplace(name, type_of(value));
+          !is_new && i->second != type_of(value))
+        i->second = 1;
+  tensorboard::HyperparameterData data;
+  auto& experiment = *data.mutable_experiment();
+  experiment.set_created(created);
+  for (const auto& [name, type] : types) {
+    auto& x = *experiment.add_hyperparameters();
+    x.set_name(name);
+    x.set_type(type);
+  }
+  for (const auto& outcome : outcomes) {
+    auto& x = *experiment.add_metrics();
+    x.mutable_name()->set_folder(mean_folder);
+    x.mutable_name()->set_tag(outcome.tag);
+    x.set_shown_as(outcome.name);
+  }
+  return hparams_value("experiment", data);
+}
+
+plugin_value session_start_value(const hyperparameters& x, double started) {
+  tensorboard::HyperparameterData data;
+  auto& start = *data.mutable_start();
+  start.set_started(started);
+  for (const auto& [name, value] : x) {
+    auto& to = (*start.mutable_hyperparameters())[name];
+    if (auto truth = std::get_if<bool>(&value))
+      to.set_bool_value(*truth);
+    else if (auto number = std::get_if<double>(&value))
+      to.set_number_value(*number);
+    else
+      to.set_string_value(std::get<std::string>(value));
+  }
+  return hparams_value("session_start_info", data);
+}
+
+plugin_value session_end_value(bool success, double ended) {
+  tensorboard::HyperparameterData data;
+  auto& end = *data.mutable_end();
+  end.set_status(success ? 1 : 2);
+  end.set_ended(ended);
+  return hparams_value("session_end_info", data);
+}
+
+} // namespace caps

@@ -1,0 +1,44 @@
+#include "runtime/reporting/tensorboard/tensorboard_observer.hpp"
+
+#include <chrono>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+double unix_time_seconds() {
+  return std::chrono::duration<double>(
+           std::chrono::system_clock::now().time_since_epoch())
+    .count();
+}
+
+} // namespace
+
+tensorboard_observer::tensorboard_observer(std::filesystem::path folder,
+                                           tensorboard_run_info about)
+  : folder_(std::move(folder)), about_(std::move(about)) {}
+
+tensorboard_session& tensorboard_observer::events() {
+  if (!events_) {
+    about_.started = unix_time_seconds();
+    events_.emplace(folder_, about_);
+    events_->describe_columns();
+    events_->write_means_when_complete();
+  }
+  return *events_;
+}
+
+void tensorboard_observer::on_metrics(const node_metrics& x) {
+  events().add(protocol_metrics_row{
+    x.stamp.source, x.stamp.step, static_cast<double>(x.time) / 1e9, x.values});
+}
+
+void tensorboard_observer::on_end(const run_end& x) {
+  if (!events_)
+    return;
+  events_->write_means();
+  events_->end(x.code == exit_code::success, unix_time_seconds());
+}
+
+} // namespace caps

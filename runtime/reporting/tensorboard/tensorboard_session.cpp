@@ -1,0 +1,183 @@
+#include "runtime/reporting/tensorboard/tensorboard_session.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+/// Sanitizes a metric name, which may come from a plugin. TensorBoard requires
+/// UTF-8.
+std::string tag_of(const metric_value& x) {
+  auto counts = x.name == "staleness" || x.name == "steps_ahead";
+  auto result = counts ? x.name : "protocol/" + x.name;
+  if (!x.of.empty())
+    result += "/" + x.of;
+  std::ranges::replace_if(
+    result, [](unsigned char c) { return c <= ' ' || c > '~'; }, '_');
+  return result;
+}
+
+/// Reserves an event file name in the directory's manifest.
+fs::path new_file(output_directory& folder, double started) {
+  auto name = event_file_name(started);
+  folder.claim({name});
+  return folder.path() / name;
+}
+
+} // namespace
+
+tensorboard_session::place::place(fs::path path, double started)
+  : folder(std::move(path), true), file(new_file(folder, started), started) {}
+
+tensorboard_session::tensorboard_session(fs::path folder,
+                                         tensorboard_run_info about)
+  : about_(std::move(about)), session_(std::move(folder), about_.started),
+    last_(when(0, 0)) {
+  session_.file.append_plugin(
+    when(0, 0), session_start_value(about_.settings, about_.started));
+}
+
+void tensorboard_session::write_means_when_complete() {
+  waits_ = true;
+  for (node_id i = 0; i < about_.nodes + about_.servers; ++i)
+    expect_node(i);
+}
+
+void tensorboard_session::describe_columns() {
+  session_.file.append_plugin(
+    when(0, 0), experiment_value({&about_.settings, 1}, about_.started));
+}
+
+tensorboard_session::place& tensorboard_session::part(const std::string& name) {
+  auto& result = parts_[name];
+  if (!result) {
+    session_.folder.claim({name});
+    result
+      = std::make_unique<place>(session_.folder.path() / name, about_.started);
+  }
+  return *result;
+}
+
+tensorboard_session::place* tensorboard_session::node_directory(node_id node) {
+  if (about_.nodes + about_.servers > tensorboard_nodes_max)
+    return nullptr;
+  auto kind = about_.servers == 0   ? "node"
+              : node < about_.nodes ? "worker"
+                                    : "server";
+  return &part(fmt::format("{}-{}", kind, node));
+}
+
+void tensorboard_session::add(const metrics_row& x) {
+  if (auto own = node_directory(x.node))
+    own->file.append(when(x.time, x.step), scalars_of(x));
+  if (x.epoch > closed_)
+    open_[x.epoch].add(x, about_.started + x.time, x.node < about_.nodes);
+  lose(x.node);
+  auto& last = ended_[x.node];
+  last = std::max(last, x.epoch);
+  if (waits_ && !x.crashed)
+    expect_node(x.node);
+  write_complete_means();
+}
+
+void tensorboard_session::add(const round_row& x) {
+  part(mean_folder)
+    .file.append(when(x.time, x.step),
+                 {{"consensus_distance_by_round", x.consensus_distance}});
+}
+
+void tensorboard_session::add(const protocol_metrics_row& x) {
+  auto own = node_directory(x.node);
+  if (own == nullptr)
+    return;
+  std::map<std::string, std::map<int64_t, double>> counts;
+  std::vector<tagged_scalar> scalars;
+  auto is_counted = [&](const metric_value& y) {
+    return y.name == "staleness" || y.name == "steps_ahead"
+           || std::ranges::any_of(x.values, [&](const metric_value& z) {
+                return z.name == y.name && z.at != 0;
+              });
+  };
+  for (const auto& y : x.values)
+    if (is_counted(y))
+      counts[tag_of(y)][y.at] += y.value;
+    else
+      scalars.push_back({tag_of(y), y.value});
+  std::vector<tagged_counts> histograms;
+  for (auto& [tag, own_counts] : counts)
+    histograms.push_back({tag, std::move(own_counts)});
+  own->file.append(when(x.time, x.step), scalars, histograms);
+}
+
+void tensorboard_session::add_staleness(
+  const std::map<int64_t, int64_t>& counts) {
+  if (counts.empty())
+    return;
+  tagged_counts all{"staleness", {}};
+  for (const auto& [staleness, count] : counts)
+    all.counts[staleness] = static_cast<double>(count);
+  part(mean_folder).file.append(last_, {}, {std::move(all)});
+}
+
+void tensorboard_session::expect_node(node_id node) {
+  if (!expected_nodes_.insert(node).second)
+    return;
+  auto last = ended_.find(node);
+  ++expected_by_epoch_[last == ended_.end() ? 0 : last->second];
+}
+
+void tensorboard_session::lose(node_id node) {
+  if (expected_nodes_.erase(node) == 0)
+    return;
+  auto last = ended_.find(node);
+  auto at = expected_by_epoch_.find(last == ended_.end() ? 0 : last->second);
+  if (--at->second == 0)
+    expected_by_epoch_.erase(at);
+}
+
+void tensorboard_session::wait_for(const std::vector<node_id>& live_nodes) {
+  for (node_id i = 0; i < about_.nodes; ++i)
+    lose(i);
+  for (auto node : live_nodes)
+    expect_node(node);
+}
+
+void tensorboard_session::write_complete_means() {
+  auto all = std::ssize(expected_nodes_) == about_.nodes + about_.servers;
+  while (!open_.empty() && !expected_by_epoch_.empty()
+         && open_.begin()->first <= expected_by_epoch_.begin()->first
+         && (all || open_.size() > 1)) {
+    write_mean(open_.begin()->second);
+    closed_ = open_.begin()->first;
+    open_.erase(open_.begin());
+  }
+}
+
+void tensorboard_session::write_mean(const row_mean& x) {
+  part(mean_folder).file.append(x.when(), x.scalars());
+  last_ = x.when();
+}
+
+void tensorboard_session::write_means() {
+  for (const auto& [epoch, mean] : open_)
+    write_mean(mean);
+  open_.clear();
+}
+
+void tensorboard_session::end(bool success, double ended) {
+  session_.file.append_plugin(last_, session_end_value(success, ended));
+}
+
+std::string event_file_name(double started) {
+  return fmt::format("events.out.tfevents.{:010}.caps",
+                     static_cast<int64_t>(started));
+}
+
+} // namespace caps

@@ -1,0 +1,81 @@
+#include "runtime/reporting/viewer/background_runs.hpp"
+
+#include "models/base/errors.hpp"
+#include "runtime/recording/format/recording_file.hpp"
+
+#include <fmt/format.h>
+
+#include <cerrno>
+#include <cstring>
+#include <fstream>
+#include <thread>
+
+#include <fcntl.h>
+#include <unistd.h>
+
+namespace caps {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+/// Time for an interrupted run to save its results.
+constexpr auto grace = std::chrono::seconds{20};
+constexpr auto run_poll_interval = std::chrono::milliseconds{20};
+
+/// Whether a newly created recording can be opened yet.
+bool is_readable(const fs::path& recording) {
+  if (!fs::exists(recording))
+    return false;
+  try {
+    recording_file file{recording};
+    return true;
+  } catch (const error&) {
+    return false;
+  }
+}
+
+/// Returns the last "error: " line in the log of a failed process.
+std::string last_error_in(const fs::path& log) {
+  constexpr std::string_view begin = "error: ";
+  std::string result = "the run failed";
+  std::ifstream in{log};
+  for (std::string line; std::getline(in, line);)
+    if (line.starts_with(begin))
+      result = line.substr(begin.size());
+  return result;
+}
+
+} // namespace
+
+background_runs::~background_runs() {
+  for (auto& x : runs_)
+    x.interrupt();
+  for (auto& x : runs_)
+    x.finish(grace);
+}
+
+void background_runs::begin(std::vector<std::string> arguments,
+                            const fs::path& recording, bool whole) {
+  auto log = folder() / fmt::format("run-{}.txt", runs_.size());
+  auto output = ::open(log.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+  if (output < 0)
+    throw error(
+      fmt::format("cannot write {}: {}", log.string(), std::strerror(errno)));
+  arguments.insert(arguments.begin(), "caps_runtime");
+  auto& run = runs_.emplace_back(arguments, std::vector<int>{},
+                                 failure_detector{heartbeat::limit}, output);
+  ::close(output);
+  while (whole || !is_readable(recording)) {
+    if (auto how = run.ended()) {
+      if (is_readable(recording))
+        return;
+      throw input_error(last_error_in(log));
+    }
+    if (stopped_)
+      throw error("interrupted", exit_code::interrupted);
+    std::this_thread::sleep_for(run_poll_interval);
+  }
+}
+
+} // namespace caps

@@ -1,0 +1,113 @@
+#include "runtime/reporting/viewer/cluster_status_recorder.hpp"
+
+#include "models/base/errors.hpp"
+#include "runtime/os/version.hpp"
+#include "runtime/recording/format/schema.hpp"
+
+#include <fmt/format.h>
+
+#include <array>
+#include <chrono>
+#include <cmath>
+#include <map>
+#include <set>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+constexpr auto status_poll_interval = std::chrono::seconds{1};
+
+/// Per-node status fields and their metric names in the recording.
+constexpr std::array curves{
+  std::pair{"step", "steps"}, std::pair{"train_loss", "train_loss"},
+  std::pair{"test_acc", "test_acc"}, std::pair{"bytes_sent", "bytes_sent"},
+  std::pair{"messages_sent", "messages_sent"}};
+
+recording_metadata facts_of(const nlohmann::json& status) {
+  recording_metadata result;
+  result.meta = {{"schema", std::to_string(recording_version)},
+                 {"version", version_text()},
+                 {"scenario", ""},
+                 {"scenario_name", status.at("scenario").get<std::string>()},
+                 {"clock", "real"},
+                 {"level", "metrics"},
+                 {"layout", "[]"}};
+  std::map<int64_t, std::set<int64_t>> neighbors;
+  if (auto links = status.find("links"); links != status.end())
+    for (const auto& x : *links)
+      neighbors[x.at("from").get<int64_t>()].insert(x.at("to").get<int64_t>());
+  for (const auto& x : status.at("nodes")) {
+    auto id = x.at("node").get<node_id>();
+    result.nodes.push_back({id, "peer", fmt::format("node {}", id),
+                            nlohmann::json(neighbors[id]).dump()});
+  }
+  return result;
+}
+
+} // namespace
+
+cluster_status_recorder::cluster_status_recorder(
+  status_query ask, const std::filesystem::path& recording)
+  : query_status_(std::move(ask)),
+    writer_(recording, facts_of(query_status_())) {
+  thread_ = std::thread{[this] { work(); }};
+}
+
+cluster_status_recorder::~cluster_status_recorder() {
+  {
+    std::lock_guard lock{mutex_};
+    stopping_ = true;
+  }
+  stop_requested_.notify_all();
+  thread_.join();
+}
+
+void cluster_status_recorder::work() {
+  std::string how = "the run has ended";
+  auto code = exit_code::success;
+  try {
+    std::unique_lock lock{mutex_};
+    while (!stopping_) {
+      lock.unlock();
+      auto goes_on = write(query_status_());
+      lock.lock();
+      if (!goes_on)
+        break;
+      stop_requested_.wait_for(lock, status_poll_interval,
+                               [this] { return stopping_; });
+    }
+  } catch (const std::exception& e) {
+    how = fmt::format("lost contact with the head: {}", e.what());
+    code = exit_code::lost;
+  }
+  try {
+    writer_.finish(
+      {{"ended",
+        nlohmann::json{{"code", static_cast<int>(code)}, {"text", how}}.dump()},
+       {"events", "0"},
+       {"chain", "0"}});
+  } catch (const error&) {
+    // The disk is full; the viewer shows the data written so far.
+  }
+}
+
+bool cluster_status_recorder::write(const nlohmann::json& status) {
+  auto time = std::llround(1e9 * status.at("seconds").get<double>());
+  auto add = [&](node_id node, const char* name, const nlohmann::json& value,
+                 std::optional<int64_t> step) {
+    if (value.is_number())
+      writer_.add(metric_row{0, time, node, std::nullopt, step, name,
+                             value.get<double>()});
+  };
+  for (const auto& x : status.at("nodes"))
+    for (auto [field, name] : curves)
+      add(x.at("node").get<node_id>(), name, x.at(field),
+          x.at("step").get<int64_t>());
+  add(no_node, "steps_per_second", status.at("steps_per_second"), std::nullopt);
+  writer_.commit();
+  return status.at("phase") != "over";
+}
+
+} // namespace caps

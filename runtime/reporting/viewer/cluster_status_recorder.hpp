@@ -1,0 +1,45 @@
+#pragma once
+
+#include "runtime/recording/store/recording_writer.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <condition_variable>
+#include <filesystem>
+#include <functional>
+#include <mutex>
+#include <thread>
+
+namespace caps {
+
+/// Polls the head of a cluster run every second and writes its metrics to a
+/// local recording, so that the viewer can follow the run remotely. Events are
+/// recorded only on the hosts.
+class cluster_status_recorder {
+public:
+  /// Asks the head: `to_json(live_status)`; throws `error` if it does not
+  /// answer.
+  using status_query = std::function<nlohmann::json()>;
+
+  /// Queries the head once before returning and propagates any error.
+  cluster_status_recorder(status_query ask,
+                          const std::filesystem::path& recording);
+  ~cluster_status_recorder();
+
+  cluster_status_recorder(const cluster_status_recorder&) = delete;
+  cluster_status_recorder& operator=(const cluster_status_recorder&) = delete;
+
+private:
+  void work();
+  /// Records one status and returns whether the run is still in progress.
+  bool write(const nlohmann::json& status);
+
+  status_query query_status_;
+  recording_writer writer_;
+  std::mutex mutex_;
+  std::condition_variable stop_requested_;
+  bool stopping_ = false;
+  std::thread thread_;
+};
+
+} // namespace caps

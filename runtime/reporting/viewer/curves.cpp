@@ -1,0 +1,176 @@
+#include "runtime/reporting/viewer/curves.hpp"
+
+#include "models/base/errors.hpp"
+#include "runtime/recording/debugger/series.hpp"
+#include "runtime/recording/format/query.hpp"
+#include "runtime/reporting/viewer/derived_metrics.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+#include <unordered_map>
+
+namespace caps {
+
+namespace {
+
+/// Maximum number of series in the cache.
+constexpr size_t cached_series_max = 8;
+
+constexpr auto digits = "0123456789";
+
+constexpr auto waited = "waited";
+constexpr auto mean_distance = "mean_distance";
+
+float value_of(const indexed_event& x, const std::string& name) {
+  if (name == "loss")
+    return x.loss;
+  if (name == "norm")
+    return x.norm;
+  if (name == "staleness")
+    return x.staleness == indexed_event::unknown
+             ? std::nanf("")
+             : static_cast<float>(x.staleness);
+  return x.travels() ? static_cast<float>(x.bytes) : std::nanf("");
+}
+
+std::vector<metric_point> read_events(const event_index& events,
+                                      const std::string& name) {
+  std::vector<metric_point> result;
+  for (size_t i = 0; i < events.size(); ++i) {
+    const auto& x = events[i];
+    auto value = value_of(x, name);
+    if (x.node >= 0 && std::isfinite(value))
+      result.push_back(
+        {x.time, events.number_of(i), static_cast<uint32_t>(x.node), value});
+  }
+  return result;
+}
+
+std::vector<metric_point> read_metric(recording_file& file,
+                                      const std::string& name) {
+  std::unordered_map<int64_t, uint32_t> places;
+  for (const auto& node : file.nodes())
+    places.emplace(node.id, static_cast<uint32_t>(places.size()));
+  auto all = static_cast<uint32_t>(places.size());
+  std::vector<metric_point> result;
+  query q{file, "SELECT time, sequence, node, value FROM metric WHERE name = ? "
+                "ORDER BY time, id"};
+  q.bind(name);
+  int64_t latest = 0; // rows with equal times may be out of sequence
+  while (q.next()) {
+    auto node = places.find(q.integer(2).value_or(-1));
+    auto value = q.real(3);
+    latest = std::max(latest, q.integer(1).value_or(0));
+    if (value && std::isfinite(*value))
+      result.push_back({q.integer(0).value_or(0), latest,
+                        node == places.end() ? all : node->second,
+                        static_cast<float>(*value)});
+  }
+  return result;
+}
+
+} // namespace
+
+std::vector<std::string> curves::names() const {
+  auto result = series_names(file_);
+  const auto& metrics = file_.metrics();
+  std::erase_if(result, [&](const std::string& name) {
+    if (events_.size() == 0
+        && std::ranges::find(metrics, name) == metrics.end())
+      return true;
+    auto last = name.rfind('.') + 1; // 0 if there is no dot
+    return name.starts_with("edge.")
+           || (last > 0 && name.find_first_not_of(digits, last) == name.npos);
+  });
+  if (events_.size() > 0)
+    result.insert(result.end(), {waited, mean_distance});
+  return result;
+}
+
+const std::vector<metric_point>& curves::values_of(const std::string& name) {
+  auto known = kept_.find(name);
+  if (known != kept_.end())
+    return known->second;
+  if (kept_.size() == cached_series_max)
+    kept_.clear();
+  const auto& metrics = file_.metrics();
+  if (std::ranges::find(metrics, name) != metrics.end())
+    return kept_[name] = read_metric(file_, name);
+  if (name == waited)
+    return kept_[name] = waiting_times(events_, file_.nodes().size());
+  if (name == mean_distance)
+    return kept_[name] = distances_to_mean(file_, events_);
+  auto names = series_names(file_);
+  if (std::ranges::find(names, name) == names.end())
+    throw input_error(fmt::format("unknown metric '{}'", name));
+  return kept_[name] = read_events(events_, name);
+}
+
+curve_bundle curves::between(const std::string& name, int64_t from, int64_t to,
+                             size_t points) {
+  const auto& all = values_of(name);
+  auto begin = std::ranges::lower_bound(all, from, {}, &metric_point::time);
+  auto end = std::ranges::upper_bound(all, to, {}, &metric_point::time);
+  auto nodes = file_.nodes().size() + 1;
+  auto width = static_cast<double>(to - from) / static_cast<double>(points);
+  struct sum {
+    double value = 0;
+    size_t count = 0;
+  };
+  curve_bundle result;
+  result.nodes.resize(nodes);
+  std::vector<sum> sums(nodes);
+  while (begin < end) {
+    auto part = std::floor(static_cast<double>(begin->time - from) / width);
+    auto limit = static_cast<double>(from) + (part + 1) * width;
+    double time = 0;
+    auto first = begin;
+    do {
+      time += static_cast<double>(begin->time - from);
+      sums[begin->node].value += static_cast<double>(begin->value);
+      ++sums[begin->node].count;
+      ++begin;
+    } while (begin < end && static_cast<double>(begin->time) < limit);
+    result.times.push_back(
+      from + std::llround(time / static_cast<double>(begin - first)));
+    for (size_t i = 0; i < nodes; ++i) {
+      auto& [value, count] = sums[i];
+      if (count == 0)
+        continue;
+      result.nodes[i].resize(result.times.size(), std::nanf(""));
+      result.nodes[i].back()
+        = static_cast<float>(value / static_cast<double>(count));
+      sums[i] = {};
+    }
+  }
+  for (auto& values : result.nodes)
+    if (!values.empty())
+      values.resize(result.times.size(), std::nanf(""));
+  return result;
+}
+
+std::vector<float> curves::at(const std::string& name, uint32_t event) {
+  const auto& all = values_of(name);
+  auto nodes = file_.nodes().size();
+  std::vector<float> result(nodes, std::nanf(""));
+  if (event == indexed_event::no_event)
+    return result;
+  auto i = std::ranges::upper_bound(all, events_.number_of(event), {},
+                                    &metric_point::sequence);
+  // A node without a value forces a scan back to the start. Bound the scan to
+  // keep the viewer responsive.
+  constexpr std::ptrdiff_t lookback_max = 2'000'000;
+  auto last = i - std::min(i - all.begin(), lookback_max);
+  for (size_t missing = nodes; missing > 0 && i != last;) {
+    --i;
+    if (i->node < nodes && std::isnan(result[i->node])) {
+      result[i->node] = i->value;
+      --missing;
+    }
+  }
+  return result;
+}
+
+} // namespace caps

@@ -1,0 +1,56 @@
+#pragma once
+
+#include "runtime/recording/format/recording_file.hpp"
+#include "runtime/reporting/viewer/event_index.hpp"
+#include "runtime/reporting/viewer/metric_point.hpp"
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// The time series of all nodes on a shared time axis.
+struct curve_bundle {
+  /// Nanoseconds, ascending.
+  std::vector<int64_t> times;
+  /// By node index: one value per time, NaN if missing. Empty for a node
+  /// without values.
+  std::vector<std::vector<float>> nodes;
+};
+
+/// Provides a run's time series to the viewer: recorded metrics, event fields
+/// (loss, norm, staleness, bytes) and derived metrics (`derived_metrics.hpp`).
+class curves {
+public:
+  /// Both arguments must outlive this object.
+  curves(recording_file& file, const event_index& events)
+    : file_(file), events_(events) {}
+
+  /// Returns all series names, except per-edge metrics and histogram bins.
+  std::vector<std::string> names() const;
+
+  /// Returns each node's values in [from, to] (nanoseconds), averaged in
+  /// `points` equal time bins.
+  /// @throws input_error if `name` is unknown
+  curve_bundle between(const std::string& name, int64_t from, int64_t to,
+                       size_t points);
+
+  /// Returns each node's latest value at `event`, by node index; NaN if it has
+  /// none.
+  std::vector<float> at(const std::string& name, uint32_t event);
+
+  /// Clears the cache. Call when the recording has grown.
+  void forget() { kept_.clear(); }
+
+private:
+  const std::vector<metric_point>& values_of(const std::string& name);
+
+  recording_file& file_;
+  const event_index& events_;
+  /// Cache of recently requested series.
+  std::map<std::string, std::vector<metric_point>> kept_;
+};
+
+} // namespace caps

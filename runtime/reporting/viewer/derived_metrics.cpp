@@ -1,0 +1,97 @@
+#include "runtime/reporting/viewer/derived_metrics.hpp"
+
+#include "models/base/errors.hpp"
+#include "runtime/recording/debugger/snapshot_states.hpp"
+#include "runtime/recording/format/query.hpp"
+#include "runtime/reporting/viewer/layer_statistics.hpp"
+#include "runtime/reporting/viewer/spans.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+namespace caps {
+
+namespace {
+
+/// Maximum number of parameter values to read for one curve.
+constexpr size_t numbers_max = 20'000'000;
+
+/// The last events of epochs that have snapshots.
+std::vector<int64_t> ends_of_epochs(recording_file& file) {
+  std::vector<int64_t> result;
+  for (query q{file, "SELECT max(sequence) FROM snapshot WHERE kind = "
+                     "'parameters' AND epoch > 0 GROUP BY epoch ORDER BY 1"};
+       q.next();)
+    result.push_back(q.integer(0).value_or(0));
+  return result;
+}
+
+double distance(const node_state& x, const node_state& y) {
+  double squares = 0;
+  for (size_t i = 0; i < x.parts.size(); ++i)
+    for (size_t k = 0; k < x.parts[i].values.size(); ++k) {
+      auto apart = x.parts[i].values[k] - y.parts[i].values[k];
+      squares += apart * apart;
+    }
+  return std::sqrt(squares);
+}
+
+size_t size_of(const node_state& x) {
+  size_t result = 0;
+  for (const auto& part : x.parts)
+    result += part.values.size();
+  return result;
+}
+
+} // namespace
+
+std::vector<metric_point> waiting_times(const event_index& events,
+                                        size_t nodes) {
+  std::vector<metric_point> result;
+  for (size_t i = 0; i < nodes; ++i) {
+    node_spans own{i};
+    own.follow(events);
+    for (const auto& x : own.all())
+      if (x.what == node_activity::waiting)
+        result.push_back(
+          {x.end, events.number_of(x.last), static_cast<uint32_t>(i),
+           static_cast<float>(1e-9 * static_cast<double>(x.end - x.begin))});
+  }
+  std::ranges::sort(result, {}, &metric_point::sequence);
+  return result;
+}
+
+std::vector<metric_point> distances_to_mean(recording_file& file,
+                                            const event_index& events) {
+  std::vector<int64_t> peers;
+  std::vector<uint32_t> places;
+  for (size_t i = 0; i < file.nodes().size(); ++i)
+    if (file.nodes()[i].role == "peer") {
+      peers.push_back(file.nodes()[i].id);
+      places.push_back(static_cast<uint32_t>(i));
+    }
+  std::vector<metric_point> result;
+  auto ends = ends_of_epochs(file);
+  snapshot_states states{file};
+  size_t stride = 1;
+  for (size_t i = 0; i < ends.size(); i += stride) {
+    auto place = events.place_of(ends[i]);
+    if (peers.size() < 2 || place == indexed_event::no_event)
+      break;
+    try {
+      auto mean = mean_of(states, peers, ends[i]);
+      stride = std::max(stride, ends.size() * peers.size() * size_of(mean)
+                                  / numbers_max);
+      for (size_t k = 0; k < peers.size(); ++k)
+        result.push_back(
+          {events[place].time, ends[i], places[k],
+           static_cast<float>(distance(
+             *states.find(state_kind::weights, peers[k], ends[i]), mean))});
+    } catch (const input_error&) {
+      // A peer has no parameters at this event.
+    }
+  }
+  return result;
+}
+
+} // namespace caps

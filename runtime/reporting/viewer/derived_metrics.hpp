@@ -1,0 +1,24 @@
+#pragma once
+
+#include "runtime/recording/format/recording_file.hpp"
+#include "runtime/reporting/viewer/event_index.hpp"
+#include "runtime/reporting/viewer/metric_point.hpp"
+
+#include <vector>
+
+namespace caps {
+
+// Viewer metrics that are computed from a recording rather than stored in it.
+
+/// Computes "waited": the duration in seconds of each wait, at the time it
+/// ended.
+std::vector<metric_point> waiting_times(const event_index& events,
+                                        size_t nodes);
+
+/// Computes "mean_distance": the L2 distance of each peer's parameters from the
+/// mean, at the end of each epoch with snapshots. Subsamples the epochs if
+/// there is too much to read.
+std::vector<metric_point> distances_to_mean(recording_file& file,
+                                            const event_index& events);
+
+} // namespace caps

@@ -1,0 +1,149 @@
+#include "runtime/reporting/viewer/event_index.hpp"
+
+#include "models/base/errors.hpp"
+#include "runtime/recording/format/query.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <bit>
+#include <cmath>
+
+namespace caps {
+
+namespace {
+
+/// Limits the index to about 2 GiB; later events are omitted.
+constexpr int64_t indexed_max = 40'000'000;
+
+constexpr auto index_columns
+  = "SELECT sequence, time, cause, source, destination, node_step, staleness, "
+    "bytes, loss, norm, kind FROM event WHERE sequence >= ? ORDER BY sequence";
+
+/// Number of events to read between checks of the deadline.
+constexpr size_t events_per_deadline_check = 4096;
+
+template <class T>
+T narrowed(int64_t x) {
+  return static_cast<T>(std::clamp<int64_t>(x, std::numeric_limits<T>::min(),
+                                            std::numeric_limits<T>::max()));
+}
+
+float float_or_nan(std::optional<double> x) {
+  return x ? static_cast<float>(*x) : std::nanf("");
+}
+
+} // namespace
+
+event_index::event_index(recording_file& file) : first_(file.first()) {
+  by_node_.resize(file.nodes().size());
+  for (size_t i = 0; i < file.nodes().size(); ++i)
+    places_[file.nodes()[i].id] = static_cast<int32_t>(i);
+}
+
+bool event_index::read(recording_file& file, std::chrono::nanoseconds time) {
+  if (!problem_.empty())
+    return false;
+  if (events_.empty()) {
+    first_ = file.first(); // a live run may have had no events at construction
+    events_.reserve(
+      static_cast<size_t>(std::clamp<int64_t>(file.events(), 0, indexed_max)));
+  }
+  try {
+    return read_until(file, std::chrono::steady_clock::now() + time);
+  } catch (const data_error& e) {
+    problem_ = e.what();
+    return false;
+  }
+}
+
+bool event_index::read_until(recording_file& file,
+                             std::chrono::steady_clock::time_point end) {
+  auto place = [&](std::optional<int64_t> id) {
+    auto i = places_.find(id.value_or(-1));
+    return i == places_.end() ? -1 : i->second;
+  };
+  auto latest = this->end();
+  query q{file, index_columns};
+  q.bind(number_of(events_.size()));
+  while (number_of(events_.size()) <= file.last()) {
+    if (events_.size() % events_per_deadline_check
+          == events_per_deadline_check - 1
+        && std::chrono::steady_clock::now() > end)
+      return true;
+    auto expected = number_of(events_.size());
+    if (!q.next() || q.integer(0) != expected)
+      throw data_error(fmt::format("event {} is missing", expected));
+    if (static_cast<int64_t>(events_.size()) == indexed_max)
+      throw data_error(fmt::format("only the first {} of {} events are drawn",
+                                   indexed_max, file.events()));
+    indexed_event x;
+    latest = std::max(latest, q.integer(1).value_or(0));
+    x.time = latest;
+    if (auto cause = q.integer(2); cause && *cause >= first_) {
+      if (*cause >= expected)
+        throw data_error(fmt::format(
+          "event {} has a cause that does not precede it", expected));
+      x.cause = static_cast<uint32_t>(*cause - first_);
+    }
+    x.source = place(q.integer(3));
+    x.node = place(q.integer(4));
+    x.step = narrowed<int32_t>(q.integer(5).value_or(0));
+    if (auto staleness = q.integer(6))
+      x.staleness = narrowed<int32_t>(*staleness);
+    x.bytes = narrowed<uint32_t>(q.integer(7).value_or(0));
+    x.loss = float_or_nan(q.real(8));
+    x.norm = float_or_nan(q.real(9));
+    x.kind = kind_of(q.text(10));
+    add(x);
+  }
+  return false;
+}
+
+void event_index::add(const indexed_event& x) {
+  auto i = events_.size();
+  events_.push_back(x);
+  if (x.node >= 0)
+    by_node_[static_cast<size_t>(x.node)].push_back(static_cast<uint32_t>(i));
+  if (x.travels() && x.cause != indexed_event::no_event) {
+    max_latency_ = std::max(max_latency_, x.time - begin_of(x));
+    max_event_gap_ = std::max(max_event_gap_, i - x.cause);
+  }
+}
+
+uint8_t event_index::kind_of(std::string_view name) {
+  auto i = std::ranges::find(kinds_, name);
+  if (i == kinds_.end()) {
+    if (kinds_.size() == std::numeric_limits<uint8_t>::max())
+      throw data_error("too many distinct event kinds");
+    i = kinds_.emplace(i, name);
+  }
+  return static_cast<uint8_t>(i - kinds_.begin());
+}
+
+uint32_t event_index::place_of(int64_t number) const {
+  if (number < first_ || events_.empty())
+    return indexed_event::no_event;
+  return static_cast<uint32_t>(
+    std::min<int64_t>(number - first_, static_cast<int64_t>(size()) - 1));
+}
+
+size_t event_index::common_prefix_length(const event_index& other) const {
+  auto bits = [](float x) { return std::bit_cast<uint32_t>(x); };
+  auto same = [&](const indexed_event& x, const indexed_event& y) {
+    return x.time == y.time && x.cause == y.cause && x.source == y.source
+           && x.node == y.node && x.step == y.step && x.staleness == y.staleness
+           && x.bytes == y.bytes && bits(x.loss) == bits(y.loss)
+           && bits(x.norm) == bits(y.norm)
+           && kinds_[x.kind] == other.kinds_[y.kind];
+  };
+  auto first_difference = std::ranges::mismatch(events_, other.events_, same);
+  return static_cast<size_t>(first_difference.in1 - events_.begin());
+}
+
+size_t event_index::count_until(int64_t time) const {
+  auto i = std::ranges::upper_bound(events_, time, {}, &indexed_event::time);
+  return static_cast<size_t>(i - events_.begin());
+}
+
+} // namespace caps

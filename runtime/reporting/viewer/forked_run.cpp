@@ -1,0 +1,25 @@
+#include "runtime/reporting/viewer/forked_run.hpp"
+
+#include "runtime/recording/format/recording_file.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
+
+namespace caps {
+
+std::filesystem::path begin_fork(background_runs& runs,
+                                 const std::filesystem::path& recording,
+                                 int64_t after,
+                                 const std::vector<std::string>& settings,
+                                 const std::vector<std::string>& plugins) {
+  auto name = recording_file{recording}.meta("scenario_name").value_or("run");
+  auto out = default_output_directory(name + "-fork");
+  std::vector<std::string> arguments{"fork",  recording.string(),
+                                     "--at",  std::to_string(after),
+                                     "--out", out.string()};
+  arguments.insert(arguments.end(), plugins.begin(), plugins.end());
+  for (const auto& x : settings)
+    arguments.push_back("--set=" + x);
+  runs.begin(std::move(arguments), out / "run.caps");
+  return out / "run.caps";
+}
+
+} // namespace caps

@@ -1,0 +1,130 @@
+#include "runtime/reporting/viewer/layer_statistics.hpp"
+
+#include "models/base/errors.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+#include <limits>
+
+namespace caps {
+
+namespace {
+
+using json = nlohmann::ordered_json;
+
+constexpr size_t bins = 24;
+
+/// Larger layers are not plotted element by element.
+constexpr size_t values_max = 65'536;
+
+/// Counts the finite values in equal-width bins over [low, high].
+std::array<int64_t, bins> histogram_of(const std::vector<double>& values,
+                                       double low, double high) {
+  std::array<int64_t, bins> result{};
+  auto scale = high > low ? bins / (high - low) : 0;
+  for (auto x : values)
+    if (std::isfinite(x))
+      ++result[std::min(bins - 1, static_cast<size_t>((x - low) * scale))];
+  return result;
+}
+
+double distance_of(const state_tensor& x, const state_tensor& y) {
+  if (x.name != y.name || x.values.size() != y.values.size())
+    throw input_error(fmt::format(
+      "cannot compare layers '{}' and '{}': they belong to different models",
+      x.name, y.name));
+  double squares = 0;
+  for (size_t i = 0; i < x.values.size(); ++i)
+    squares += (x.values[i] - y.values[i]) * (x.values[i] - y.values[i]);
+  return std::sqrt(squares);
+}
+
+bool have_same_size(const state_tensor& x, const state_tensor& y) {
+  return x.values.size() == y.values.size();
+}
+
+json number_of(double x) {
+  return std::isfinite(x) ? json(x) : json(nullptr);
+}
+
+json layer_of(const state_tensor& x) {
+  double squares = 0;
+  auto low = std::numeric_limits<double>::infinity(), high = -low;
+  int64_t non_finite_count = 0;
+  for (auto value : x.values) {
+    squares += value * value;
+    if (std::isfinite(value)) {
+      low = std::min(low, value);
+      high = std::max(high, value);
+    } else {
+      ++non_finite_count;
+    }
+  }
+  return {{"name", x.name},
+          {"shape", x.shape},
+          {"norm", number_of(std::sqrt(squares))},
+          {"min", number_of(low)},
+          {"max", number_of(high)},
+          {"no_numbers", non_finite_count},
+          {"histogram", histogram_of(x.values, low, high)}};
+}
+
+} // namespace
+
+json layers_of(const node_state& x, const node_state* other,
+               const std::string& chosen) {
+  if (other != nullptr && other->parts.size() != x.parts.size())
+    throw input_error("cannot compare the states of different models");
+  auto layers = json::array();
+  for (size_t i = 0; i < x.parts.size(); ++i) {
+    const auto& part = x.parts[i];
+    auto layer = layer_of(part);
+    if (other != nullptr)
+      layer["distance"] = number_of(distance_of(part, other->parts[i]));
+    if (part.name == chosen && part.values.size() <= values_max) {
+      auto& values = layer["values"] = json::array();
+      for (auto value : part.values)
+        values.push_back(number_of(static_cast<float>(value)));
+    }
+    layers.push_back(std::move(layer));
+  }
+  return {{"event", x.sequence},
+          {"step", x.step},
+          {"exact", x.exact && (other == nullptr || other->exact)},
+          {"layers", std::move(layers)}};
+}
+
+node_state mean_of(node_states& states, const std::vector<int64_t>& nodes,
+                   int64_t event) {
+  node_state result;
+  result.exact = true;
+  auto share = 1 / static_cast<double>(nodes.size());
+  for (auto node : nodes) {
+    auto x = states.find(state_kind::weights, node, event);
+    if (!x)
+      throw input_error(fmt::format(
+        "no parameters of node {} are available at this event", node));
+    if (result.parts.empty()) {
+      result.parts = x->parts;
+      for (auto& part : result.parts)
+        std::ranges::fill(part.values, 0);
+    }
+    if (!std::ranges::equal(result.parts, x->parts, have_same_size))
+      throw input_error(fmt::format("cannot average: the parameter shapes of "
+                                    "node {} differ from the other nodes'",
+                                    node));
+    for (size_t i = 0; i < result.parts.size(); ++i)
+      std::ranges::transform(
+        result.parts[i].values, x->parts[i].values,
+        result.parts[i].values.begin(),
+        [&](double sum, double value) { return sum + share * value; });
+    result.exact = result.exact && x->exact;
+    result.sequence = std::max(result.sequence, x->sequence);
+  }
+  return result;
+}
+
+} // namespace caps

@@ -1,0 +1,124 @@
+#include "runtime/reporting/viewer/live_recording.hpp"
+
+#include "models/base/errors.hpp"
+
+#include <charconv>
+#include <chrono>
+#include <string>
+#include <system_error>
+#include <thread>
+
+namespace caps {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+/// Slightly longer than a finished run waits for readers to close its recording
+/// before finalizing it.
+constexpr auto finalization_timeout = std::chrono::seconds{4};
+
+/// Returns 12 for "part-12.caps", and `nullopt` for other names.
+std::optional<int> shard_index_of(const std::string& name) {
+  constexpr std::string_view begin = "part-", end = ".caps";
+  if (!name.starts_with(begin) || !name.ends_with(end))
+    return std::nullopt;
+  int number = 0;
+  auto last = name.data() + name.size() - end.size();
+  auto [rest, problem]
+    = std::from_chars(name.data() + begin.size(), last, number);
+  if (problem != std::errc{} || rest != last)
+    return std::nullopt;
+  return number;
+}
+
+bool has_log(const fs::path& recording) {
+  auto log = recording;
+  log += "-wal";
+  std::error_code missing;
+  auto size = fs::file_size(log, missing);
+  return !missing && size > 0;
+}
+
+} // namespace
+
+fs::path resolve_live_recording(const fs::path& path) {
+  if (fs::exists(path))
+    return path;
+  auto result = path;
+  // The head's shard has the highest index.
+  int last = 0;
+  std::error_code missing;
+  for (const auto& x : fs::directory_iterator{path.parent_path(), missing})
+    if (auto number = shard_index_of(x.path().filename());
+        number && *number > last) {
+      last = *number;
+      result = x.path();
+    }
+  return result;
+}
+
+live_recording::live_recording(fs::path path, const std::atomic<bool>& canceled,
+                               bool written_here)
+  : path_(std::move(path)), canceled_(canceled), written_here_(written_here) {
+  open(resolve_live_recording(path_));
+}
+
+void live_recording::open(const fs::path& path) {
+  file_.reset();
+  if (path != opened_)
+    user_.emplace(path);
+  opened_ = path;
+  file_.emplace(path);
+  file_->guard().watch(&canceled_);
+  has_ended_ = file_->meta("ended").has_value();
+}
+
+recording_file& live_recording::file() {
+  if (!file_)
+    open(opened_);
+  return *file_;
+}
+
+live_recording::news live_recording::release_for_finalization() {
+  file_.reset();
+  auto end = std::chrono::steady_clock::now() + finalization_timeout;
+  while (has_log(opened_) && !canceled_
+         && std::chrono::steady_clock::now() < end)
+    std::this_thread::sleep_for(std::chrono::milliseconds{5});
+  // Shards are deleted after the merge.
+  if (!fs::exists(opened_))
+    return replace();
+  open(opened_);
+  return news::more;
+}
+
+live_recording::news live_recording::replace() {
+  auto part = opened_;
+  try {
+    open(path_);
+    return news::another;
+  } catch (const data_error&) {
+    open(part); // the merged recording is not readable yet
+    return news::nothing;
+  }
+}
+
+live_recording::news live_recording::look() {
+  if (opened_ != path_ && fs::exists(path_))
+    return replace();
+  if (has_ended_)
+    return news::nothing;
+  if (file().meta("ended"))
+    return release_for_finalization();
+  return file().refresh() ? news::more : news::nothing;
+}
+
+bool live_recording::goes_on() const {
+  // A finalized shard is about to be merged.
+  if (has_ended_)
+    return opened_ != path_;
+  return written_here_ || user_->find();
+}
+
+} // namespace caps

@@ -1,0 +1,61 @@
+#pragma once
+
+#include "runtime/recording/format/lock_probe.hpp"
+#include "runtime/recording/format/recording_file.hpp"
+
+#include <atomic>
+#include <cstdint>
+#include <filesystem>
+#include <optional>
+
+namespace caps {
+
+/// Follows a recording that may still be growing. When the run ends, closes the
+/// file briefly so that the writer can finalize it. In a multi-process run,
+/// reads the head's shard (metrics only) until the merged recording replaces
+/// it.
+class live_recording {
+public:
+  /// The change since the previous poll.
+  enum class news : uint8_t {
+    nothing,
+    /// Events or metrics were added, or the recording was finalized.
+    more,
+    /// The file was replaced.
+    another,
+  };
+
+  /// Opens the recording. Throws like `recording_file`.
+  /// @param canceled aborts long operations when set
+  /// @param written_here whether this process is the writer
+  live_recording(std::filesystem::path path, const std::atomic<bool>& canceled,
+                 bool written_here);
+
+  /// Returns the reader, whose address is stable when the file is replaced.
+  /// Throws like `recording_file` if reopening fails.
+  recording_file& file();
+
+  news look();
+
+  /// Whether the run is in progress and may write more.
+  bool goes_on() const;
+
+private:
+  void open(const std::filesystem::path& path);
+  news release_for_finalization();
+  news replace();
+
+  std::filesystem::path path_;
+  const std::atomic<bool>& canceled_;
+  bool written_here_;
+  std::filesystem::path opened_;
+  bool has_ended_ = false;
+  std::optional<lock_probe> user_;
+  std::optional<recording_file> file_;
+};
+
+/// Returns `path` if it exists, or else the head's shard next to it. Returns
+/// `path` if neither exists.
+std::filesystem::path resolve_live_recording(const std::filesystem::path& path);
+
+} // namespace caps

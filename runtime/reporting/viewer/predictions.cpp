@@ -1,0 +1,153 @@
+#include "runtime/reporting/viewer/predictions.hpp"
+
+#include "models/base/errors.hpp"
+#include "models/training/classification.hpp"
+#include "runtime/engine/cluster.hpp"
+
+#include <ATen/TensorOperators.h>
+#include <ATen/core/grad_mode.h>
+#include <ATen/ops/conv2d.h>
+#include <ATen/ops/empty.h>
+#include <ATen/ops/softmax.h>
+#include <ATen/ops/topk.h>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <span>
+#include <tuple>
+
+namespace caps {
+
+namespace {
+
+using json = nlohmann::ordered_json;
+
+constexpr size_t samples_shown = 12;
+constexpr int64_t classes_shown = 3;
+/// Maximum number of feature maps, and of values per image, to display.
+constexpr int64_t maps_shown = 64;
+constexpr int64_t pixels_max = 3 * 128 * 128;
+
+/// Concatenates all tensors of a state into one of shape [numel].
+at::Tensor flat(const node_state& x, int64_t numel, at::ScalarType type) {
+  auto result = at::empty({numel}, at::kDouble);
+  auto to = result.data_ptr<double>();
+  int64_t count = 0;
+  for (const auto& part : x.parts) {
+    count += static_cast<int64_t>(part.values.size());
+    if (count > numel)
+      break;
+    to = std::ranges::copy(part.values, to).out;
+  }
+  if (count != numel)
+    throw input_error(
+      fmt::format("node {} holds only a shard of the model", x.node));
+  return result.to(type);
+}
+
+/// Min-max scales the values to integers from 0 to 255.
+json to_grayscale(const at::Tensor& x) {
+  auto values = x.contiguous().to(at::kDouble);
+  auto low = values.min().item().toDouble();
+  auto range = values.max().item().toDouble() - low;
+  auto result = json::array();
+  for (auto value :
+       std::span{values.data_ptr<double>(), static_cast<size_t>(x.numel())})
+    result.push_back(range > 0 ? static_cast<int>(255 * (value - low) / range)
+                               : 0);
+  return result;
+}
+
+/// Returns the first layer's feature maps for an image, if that layer is a
+/// convolution.
+json first_layer_feature_maps(const net& model, const at::Tensor& weights,
+                              const at::Tensor& picture) {
+  const auto& entries = model.layout().entries();
+  const auto& first = entries.front();
+  if (picture.dim() != 4 || first.shape.size() != 4
+      || first.shape[1] != picture.size(1) || first.shape[0] > maps_shown)
+    return nullptr;
+  auto part = [&](const parameter_entry& x) {
+    return weights.narrow(0, x.offset, x.numel).view(x.shape);
+  };
+  c10::optional<at::Tensor> bias;
+  if (entries.size() > 1 && entries[1].shape == std::vector{first.shape[0]}
+      && entries[1].name.ends_with("bias"))
+    bias = part(entries[1]);
+  auto seen = at::conv2d(picture, part(first), bias).relu();
+  auto maps = json::array();
+  for (int64_t i = 0; i < seen.size(1); ++i)
+    maps.push_back(to_grayscale(seen.select(0, 0).select(0, i)));
+  return {{"layer", first.name},
+          {"height", seen.size(2)},
+          {"width", seen.size(3)},
+          {"maps", std::move(maps)}};
+}
+
+/// Returns each sample's most probable classes, with their probabilities.
+json top_classes(const at::Tensor& scores) {
+  auto [probabilities, classes]
+    = scores.softmax(1).topk(std::min(classes_shown, scores.size(1)), 1);
+  auto result = json::array();
+  for (int64_t i = 0; i < scores.size(0); ++i) {
+    auto own = json::array();
+    for (int64_t k = 0; k < probabilities.size(1); ++k)
+      own.push_back(
+        {classes[i][k].item().toLong(), probabilities[i][k].item().toDouble()});
+    result.push_back(std::move(own));
+  }
+  return result;
+}
+
+} // namespace
+
+const predictions::subject& predictions::subject_of(recording_file& file) {
+  auto known = subjects_.find(file.path().string());
+  if (known != subjects_.end())
+    return known->second;
+  auto plan = plan_without_events_of(file, known_, may_load_);
+  auto test = test_samples(plan);
+  if (test.data == nullptr || test.indices.empty())
+    throw input_error("this run has no test samples");
+  auto count = std::min(samples_shown, test.indices.size());
+  auto type = c10::typeMetaToScalarType(plan.environment->options.dtype());
+  return subjects_[file.path().string()]
+         = {plan.model, test.data->shape(),
+            test.data->gather(std::span{test.indices}.first(count), type)};
+}
+
+json predictions::of(recording_file& file, const node_state& weights,
+                     const node_state* buffers) {
+  at::NoGradGuard no_grad;
+  const auto& x = subject_of(file);
+  const auto& layout = x.model->layout();
+  auto type = x.samples.input.scalar_type();
+  auto own = flat(weights, layout.numel(), type);
+  auto state = buffers != nullptr ? flat(*buffers, layout.buffer_numel(), type)
+                                  : at::empty({0}, type);
+  auto [output, target] = predict_batch(*x.model, own, state, x.samples);
+  auto has_classes = x.shape.classes > 0 && output.dim() == 2;
+  auto classes = has_classes ? top_classes(output) : json::array();
+  auto all = json::array();
+  for (int64_t i = 0; i < target.size(0); ++i) {
+    auto sample = x.samples.input.select(0, i);
+    json one{{"pixels", sample.dim() == 3 && sample.numel() <= pixels_max
+                          ? to_grayscale(sample)
+                          : json(nullptr)},
+             {"target", target[i].item().toDouble()}};
+    if (has_classes)
+      one["classes"] = classes[static_cast<size_t>(i)];
+    else
+      one["output"] = output[i].item().toDouble();
+    all.push_back(std::move(one));
+  }
+  return {{"event", weights.sequence},
+          {"exact", weights.exact},
+          {"shape", x.shape.sample},
+          {"samples", std::move(all)},
+          {"maps", first_layer_feature_maps(*x.model, own,
+                                            x.samples.input.narrow(0, 0, 1))}};
+}
+
+} // namespace caps

@@ -1,0 +1,50 @@
+#pragma once
+
+#include "models/training/evaluation.hpp"
+#include "runtime/engine/plan.hpp"
+#include "runtime/recording/format/node_states.hpp"
+#include "runtime/recording/replay/recorded_plan.hpp"
+#include "runtime/scenario/plugin/components.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// Runs a node's model on test samples for the viewer, producing class
+/// probabilities and first-layer feature maps.
+class predictions {
+public:
+  predictions(const components& known, plugin_consent may_load)
+    : known_(known), may_load_(std::move(may_load)) {}
+
+  /// Evaluates the first test samples of a recorded run. See
+  /// runtime/reporting/viewer/README.md for the fields.
+  /// @param buffers may be null
+  /// @throws input_error if the node holds only a shard of the model, or the
+  ///   run has no test samples
+  nlohmann::ordered_json of(recording_file& file, const node_state& weights,
+                            const node_state* buffers);
+
+private:
+  /// A recording's model and the batch to evaluate.
+  struct subject {
+    std::shared_ptr<const net> model;
+    data_shape shape;
+    batch samples;
+  };
+
+  const subject& subject_of(recording_file& file);
+
+  const components& known_;
+  plugin_consent may_load_;
+  /// Cache by recording path.
+  std::map<std::string, subject> subjects_;
+};
+
+} // namespace caps

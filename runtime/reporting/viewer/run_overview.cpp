@@ -1,0 +1,121 @@
+#include "runtime/reporting/viewer/run_overview.hpp"
+
+#include "models/base/errors.hpp"
+#include "runtime/recording/format/query.hpp"
+#include "runtime/scenario/aliases.hpp"
+
+#include <toml++/toml.h>
+
+#include <algorithm>
+#include <unordered_map>
+
+namespace caps {
+
+namespace {
+
+using json = nlohmann::ordered_json;
+
+/// Graphs with more edges are not drawn.
+constexpr size_t edges_max = 20'000;
+
+struct edge_sum {
+  int64_t messages = 0;
+  int64_t bytes = 0;
+  int64_t way = 0;
+};
+
+/// Returns the names of the protocol, topology, model and dataset.
+json scenario_overview(recording_file& file) {
+  json result;
+  toml::table scenario;
+  try {
+    scenario
+      = parse_recorded_toml(file.meta("scenario").value_or(""), "scenario");
+  } catch (const input_error&) {
+    // The debugger reports the parse error.
+  }
+  for (auto [table, key] : {std::pair{"protocol", "name"},
+                            {"topology", "kind"},
+                            {"model", "name"},
+                            {"data", "name"}})
+    if (auto value = scenario[table][key].value<std::string>())
+      result[table] = *value;
+  return result;
+}
+
+json nodes_json(const recording_file& file, const event_index& events) {
+  auto result = json::array();
+  for (size_t i = 0; i < file.nodes().size(); ++i) {
+    const auto& node = file.nodes()[i];
+    result.push_back({{"id", node.id},
+                      {"role", node.role},
+                      {"name", node.name},
+                      {"events", events.of_node(i).size()}});
+  }
+  return result;
+}
+
+/// Returns the topology's edges and any others that carried messages.
+json edges_json(const recording_file& file, const event_index& events) {
+  auto key = [](size_t from, size_t to) {
+    return static_cast<uint64_t>(from) << 32 | static_cast<uint64_t>(to);
+  };
+  std::unordered_map<uint64_t, edge_sum> sums;
+  std::unordered_map<int64_t, size_t> places;
+  for (size_t i = 0; i < file.nodes().size(); ++i)
+    places[file.nodes()[i].id] = i;
+  for (size_t i = 0; i < file.nodes().size(); ++i)
+    for (auto id : file.nodes()[i].neighbors)
+      if (auto other = places.find(id); other != places.end())
+        sums[key(i, other->second)];
+  for (size_t i = 0; i < events.size(); ++i) {
+    const auto& x = events[i];
+    if (!x.travels())
+      continue;
+    auto& sum
+      = sums[key(static_cast<size_t>(x.source), static_cast<size_t>(x.node))];
+    ++sum.messages;
+    sum.bytes += x.bytes;
+    sum.way += x.time - events.begin_of(x);
+  }
+  auto all = json::array();
+  if (sums.size() > edges_max)
+    return all;
+  std::vector<uint64_t> keys;
+  for (const auto& [edge, sum] : sums)
+    keys.push_back(edge);
+  std::ranges::sort(keys);
+  for (auto edge : keys) {
+    const auto& sum = sums[edge];
+    all.push_back({edge >> 32, edge & 0xffffffff, sum.messages, sum.bytes,
+                   sum.messages == 0 ? 0 : sum.way / sum.messages});
+  }
+  return all;
+}
+
+} // namespace
+
+int64_t end_of(recording_file& file, const event_index& events) {
+  query q{file, "SELECT max(time) FROM metric"};
+  return std::max(events.end(), q.next() ? q.integer(0).value_or(0) : 0);
+}
+
+json facts_of(recording_file& file, const event_index& events) {
+  auto ended
+    = nlohmann::json::parse(file.meta("ended").value_or(""), nullptr, false);
+  return {{"name", file.meta("scenario_name")
+                     .value_or(file.path().parent_path().filename().string())},
+          {"file", file.path().string()},
+          {"scenario", scenario_overview(file)},
+          {"clock", file.meta("clock").value_or("")},
+          {"seed", file.meta("seed").value_or("")},
+          {"level", file.meta("level").value_or("")},
+          {"started", file.meta("started").value_or("")},
+          {"ended", ended.is_object() ? ended : nullptr},
+          {"problem", events.problem()},
+          {"first", file.first()},
+          {"nodes", nodes_json(file, events)},
+          {"edges", edges_json(file, events)}};
+}
+
+} // namespace caps

@@ -1,0 +1,19 @@
+#pragma once
+
+#include "runtime/recording/format/recording_file.hpp"
+#include "runtime/reporting/viewer/event_index.hpp"
+
+#include <nlohmann/json.hpp>
+
+namespace caps {
+
+/// Returns the time of the last event or metric, in nanoseconds since the start
+/// of the run.
+int64_t end_of(recording_file& file, const event_index& events);
+
+/// Returns the viewer's overview of a recording: scenario summary, nodes and
+/// traffic per edge.
+nlohmann::ordered_json facts_of(recording_file& file,
+                                const event_index& events);
+
+} // namespace caps

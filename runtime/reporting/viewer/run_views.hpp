@@ -1,0 +1,67 @@
+#pragma once
+
+#include "runtime/reporting/viewer/curves.hpp"
+#include "runtime/reporting/viewer/event_index.hpp"
+#include "runtime/reporting/viewer/spans.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// A time range, in nanoseconds since the start of the run.
+struct time_window {
+  int64_t from = 0;
+  int64_t to = 0;
+};
+
+/// Computes the JSON data for the viewer's timeline, graph and charts,
+/// downsampled to screen resolution. See runtime/reporting/viewer/README.md for
+/// the fields.
+class run_views {
+public:
+  /// Reads nothing yet. `file` must outlive this object.
+  explicit run_views(recording_file& file);
+
+  /// Loads events for approximately `time` and returns whether more remain.
+  /// Queries cover only the loaded events.
+  bool read(std::chrono::nanoseconds time);
+
+  const event_index& events() const noexcept { return events_; }
+  const curves& numbers() const noexcept { return curves_; }
+
+  /// Returns the typical step time in nanoseconds: the median gradient time, or
+  /// 1% of the run if there are no gradients.
+  int64_t pace() const;
+
+  /// Returns the timelines of `count` nodes from index `first`, at a width of
+  /// `columns`.
+  nlohmann::ordered_json lanes(time_window x, size_t first, size_t count,
+                               size_t columns) const;
+
+  /// Returns the messages in flight during a window, evenly subsampled to
+  /// `limit`. Includes all other events if the total is within the limit.
+  nlohmann::ordered_json traffic(time_window x, size_t limit) const;
+
+  /// Returns each node's status after `event` and, unless `metric` is empty,
+  /// its latest value of that metric.
+  nlohmann::ordered_json moment(uint32_t event, const std::string& metric);
+
+  /// Returns the series of `nodes` (all if empty), and the minimum, median and
+  /// maximum over all nodes.
+  nlohmann::ordered_json curve(const std::string& name, time_window x,
+                               size_t points, const std::vector<size_t>& nodes);
+
+private:
+  recording_file& file_;
+  event_index events_;
+  curves curves_;
+  size_t nodes_;
+  std::vector<node_spans> spans_;
+};
+
+} // namespace caps

@@ -1,0 +1,76 @@
+#pragma once
+
+#include "runtime/reporting/viewer/event_index.hpp"
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// A node's activity during a span of the viewer's timeline.
+enum class node_activity : uint8_t {
+  /// Neither computing nor known to be waiting: not started, finished, or only
+  /// responding, like a parameter server.
+  idle,
+  /// Computing a gradient.
+  computing,
+  /// Waiting for the message that starts its next computation.
+  waiting,
+  /// Crashed, stopped or lost with its process.
+  down,
+};
+
+/// An interval between two events during which a node has one activity. May
+/// have zero length on the virtual clock.
+struct timeline_span {
+  /// Simulated or elapsed time in nanoseconds.
+  int64_t begin = 0;
+  int64_t end = 0;
+  /// Index of the event that ends the span.
+  uint32_t last = 0;
+  /// Sender of the awaited message; -1 if there is none or it is the node
+  /// itself.
+  int32_t waited_for = -1;
+  node_activity what = node_activity::idle;
+};
+
+/// Builds a node's timeline: contiguous spans from its first event to the end
+/// of the run. Overlapping computations are merged.
+class node_spans {
+public:
+  explicit node_spans(size_t node) : node_(node) {}
+
+  /// Processes the events added to the index since the previous call.
+  void follow(const event_index& events);
+
+  const std::vector<timeline_span>& all() const noexcept { return all_; }
+
+private:
+  /// Appends a span that ends with event `last` at time `end`.
+  void add(int64_t end, uint32_t last, node_activity what,
+           int32_t waited_for = -1);
+
+  size_t node_;
+  std::vector<timeline_span> all_;
+  /// Number of the node's events processed so far.
+  size_t seen_ = 0;
+  /// End of the last closed span.
+  int64_t end_ = 0;
+  uint32_t last_ = 0;
+  bool is_down_ = false;
+  /// Whether the last span in `all_` is provisional and may be extended.
+  bool last_span_open_ = false;
+};
+
+/// Returns the first span that ends after `time`.
+std::vector<timeline_span>::const_iterator
+first_after(const std::vector<timeline_span>& all, int64_t time);
+
+/// Summarizes a time range that has too many spans to draw, as one character
+/// for each of `columns` equal bins. 'A' (waiting) to 'Z' (computing) encode
+/// the compute fraction, '-' means mostly idle, and '!' mostly down.
+std::string summarize_spans(const std::vector<timeline_span>& all, int64_t from,
+                            int64_t to, size_t columns);
+
+} // namespace caps

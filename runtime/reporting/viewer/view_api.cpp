@@ -1,0 +1,358 @@
+#include "runtime/reporting/viewer/view_api.hpp"
+
+#include "models/base/errors.hpp"
+#include "runtime/reporting/viewer/layer_statistics.hpp"
+#include "runtime/reporting/viewer/run_overview.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+
+namespace caps {
+
+namespace {
+
+using json = nlohmann::ordered_json;
+
+/// Upper bounds on request parameters.
+constexpr int64_t columns_max = 4000;
+constexpr int64_t lanes_max = 2000;
+constexpr int64_t traffic_events_max = 20'000;
+constexpr size_t text_max = 4000;
+constexpr size_t settings_max = 100;
+
+/// Bounds times and event numbers: JavaScript's `Number.MAX_SAFE_INTEGER`.
+constexpr int64_t number_max = (int64_t{1} << 53) - 1;
+
+/// Validated access to the fields of a request.
+class fields {
+public:
+  explicit fields(const nlohmann::json& all) : all_(all) {
+    if (!all.is_object())
+      throw input_error("the request must be a JSON object");
+  }
+
+  int64_t number(const char* name, int64_t least, int64_t most) const {
+    auto i = all_.find(name);
+    if (i == all_.end())
+      throw input_error(fmt::format("'{}' is missing", name));
+    return checked(name, *i, least, most);
+  }
+
+  int64_t number_or(const char* name, int64_t otherwise, int64_t least,
+                    int64_t most) const {
+    return all_.contains(name) ? number(name, least, most) : otherwise;
+  }
+
+  bool has(const char* name) const { return all_.contains(name); }
+
+  std::string text(const char* name) const {
+    auto i = all_.find(name);
+    return i == all_.end() ? std::string{} : checked_text(name, *i);
+  }
+
+  std::vector<std::string> texts(const char* name) const {
+    std::vector<std::string> result;
+    auto i = all_.find(name);
+    if (i == all_.end() || !i->is_array() || i->size() > settings_max)
+      throw input_error(fmt::format(
+        "'{}': expected an array of at most {} strings", name, settings_max));
+    for (const auto& x : *i)
+      result.push_back(checked_text(name, x));
+    return result;
+  }
+
+  /// Returns a non-owning view of a nested object.
+  fields inside(const char* name) const { return fields{all_.at(name)}; }
+
+  std::vector<size_t> places(const char* name) const {
+    std::vector<size_t> result;
+    auto i = all_.find(name);
+    if (i == all_.end())
+      return result;
+    if (!i->is_array() || i->size() > static_cast<size_t>(lanes_max))
+      throw input_error(
+        fmt::format("'{}': expected an array of node indices", name));
+    for (const auto& x : *i)
+      result.push_back(static_cast<size_t>(checked(name, x, 0, number_max)));
+    return result;
+  }
+
+  time_window window() const {
+    auto from = number("from", -number_max, number_max);
+    return {from, number("to", from + 1, number_max)};
+  }
+
+private:
+  static std::string checked_text(const char* name, const nlohmann::json& x) {
+    if (!x.is_string() || x.get_ref<const std::string&>().size() > text_max)
+      throw input_error(fmt::format(
+        "'{}': expected a string of at most {} bytes", name, text_max));
+    return x.get<std::string>();
+  }
+
+  static int64_t checked(const char* name, const nlohmann::json& x,
+                         int64_t least, int64_t most) {
+    auto good = x.is_number_integer()
+                && (!x.is_number_unsigned() || x.get<uint64_t>() <= number_max)
+                && x.get<int64_t>() >= least && x.get<int64_t>() <= most;
+    if (!good)
+      throw input_error(fmt::format("'{}': expected an integer from {} to {}",
+                                    name, least, most));
+    return x.get<int64_t>();
+  }
+
+  const nlohmann::json& all_;
+};
+
+viewed_run& run_of(view_api& api, const fields& in,
+                   const char* name = "recording") {
+  auto last = static_cast<int64_t>(api.size()) - 1;
+  return api.run(static_cast<size_t>(in.number_or(name, 0, 0, last)));
+}
+
+// -- timeline and charts ------------------------------------------------------
+
+json recordings_view(view_api& api, const fields&) {
+  auto list = json::array();
+  for (size_t i = 0; i < api.size(); ++i) {
+    auto& file = api.run(i).file();
+    list.push_back({{"name", file.meta("scenario_name").value_or("")},
+                    {"file", file.path().string()}});
+  }
+  const auto& helpers = api.helpers();
+  return {{"version", 1},
+          {"recordings", std::move(list)},
+          {"can",
+           {{"exact", helpers.exact_states != nullptr},
+            {"fork", helpers.fork != nullptr},
+            {"tour", helpers.tour != nullptr},
+            {"predict", helpers.predict != nullptr}}}};
+}
+
+/// Returns the properties that change while a recording loads or grows.
+json growth_of(viewed_run& run) {
+  auto& views = run.views();
+  const auto& events = views.events();
+  return {{"edition", run.generation()},
+          {"state", run.state()},
+          {"events", events.size()},
+          {"end", end_of(run.file(), events)},
+          {"pace", views.pace()},
+          {"kinds", events.kinds()},
+          {"metrics", views.numbers().names()}};
+}
+
+json growth_view(view_api& api, const fields& in) {
+  return growth_of(run_of(api, in));
+}
+
+json run_view(view_api& api, const fields& in) {
+  auto& run = run_of(api, in);
+  auto growth = growth_of(run);
+  auto result = facts_of(run.file(), run.views().events());
+  result.update(growth);
+  return result;
+}
+
+json lanes_view(view_api& api, const fields& in) {
+  return run_of(api, in).views().lanes(
+    in.window(), static_cast<size_t>(in.number_or("first", 0, 0, number_max)),
+    static_cast<size_t>(in.number("count", 1, lanes_max)),
+    static_cast<size_t>(in.number("columns", 1, columns_max)));
+}
+
+json traffic_view(view_api& api, const fields& in) {
+  return run_of(api, in).views().traffic(
+    in.window(),
+    static_cast<size_t>(in.number("limit", 1, traffic_events_max)));
+}
+
+json moment_view(view_api& api, const fields& in) {
+  auto event = in.number_or("event", -1, -1, number_max);
+  auto& views = run_of(api, in).views(event);
+  const auto& events = views.events();
+  auto place = indexed_event::no_event;
+  if (event >= 0)
+    place = events.place_of(event);
+  else if (auto count
+           = events.count_until(in.number_or("time", -1, -1, number_max));
+           count > 0)
+    place = static_cast<uint32_t>(count - 1);
+  return views.moment(place, in.text("metric"));
+}
+
+json curves_view(view_api& api, const fields& in) {
+  return run_of(api, in).views().curve(
+    in.text("metric"), in.window(),
+    static_cast<size_t>(in.number("columns", 1, columns_max)),
+    in.places("nodes"));
+}
+
+/// Returns the first event at which two runs diverge.
+json divergence_view(view_api& api, const fields& in) {
+  const auto& one = run_of(api, in).views(number_max).events();
+  const auto& other = run_of(api, in, "other").views(number_max).events();
+  auto same = one.common_prefix_length(other);
+  auto ends = same == one.size() && same == other.size();
+  return {{"event", ends ? json(nullptr) : json(one.number_of(same))},
+          {"time", same < one.size() ? json(one[same].time) : json(nullptr)}};
+}
+
+// -- debugger and node states -------------------------------------------------
+
+json command_view(view_api& api, const fields& in) {
+  return run_of(api, in).command(in.number_or("event", 0, 0, number_max),
+                                 in.text("line"));
+}
+
+json completions_view(view_api& api, const fields& in) {
+  return {{"words", run_of(api, in).completions(in.text("line"))}};
+}
+
+int64_t id_of(const recording_file& file, const fields& in) {
+  auto last = static_cast<int64_t>(file.nodes().size()) - 1;
+  return file.nodes()[static_cast<size_t>(in.number("node", 0, last))].id;
+}
+
+/// Returns a node's state at an event.
+node_state state_of(view_api& api, const fields& in, state_kind kind) {
+  auto& run = run_of(api, in);
+  auto id = id_of(run.debugger_file(), in);
+  auto event = in.number("event", 0, number_max);
+  auto result = run.states().find(kind, id, event);
+  if (!result)
+    throw input_error(fmt::format("no {} of node {} {} available at this event",
+                                  to_text(kind), id,
+                                  kind == state_kind::gradient ? "is" : "are"));
+  return *std::move(result);
+}
+
+node_state mean_state(view_api& api, const fields& in) {
+  auto& run = run_of(api, in);
+  std::vector<int64_t> nodes;
+  for (const auto& x : run.debugger_file().nodes())
+    if (x.role == "peer")
+      nodes.push_back(x.id);
+  if (nodes.empty())
+    throw input_error("cannot average parameters: the run has no peer nodes");
+  return mean_of(run.states(), nodes, in.number("event", 0, number_max));
+}
+
+json layers_view(view_api& api, const fields& in) {
+  auto kind = state_kind::weights;
+  if (auto name = in.text("kind"); !name.empty()) {
+    constexpr std::array all{state_kind::weights, state_kind::buffers,
+                             state_kind::gradient, state_kind::optimizer};
+    auto i = std::ranges::find(all, name, [](auto x) { return to_text(x); });
+    if (i == all.end())
+      throw input_error(fmt::format("'kind': unknown value '{}'", name));
+    kind = *i;
+  }
+  auto own = state_of(api, in, kind);
+  std::optional<node_state> other;
+  if (in.has("to"))
+    other = state_of(api, in.inside("to"), kind);
+  else if (in.text("of") == "mean")
+    other = mean_state(api, in);
+  return layers_of(own, other ? &*other : nullptr, in.text("layer"));
+}
+
+json predictions_view(view_api& api, const fields& in) {
+  if (!api.helpers().predict)
+    throw input_error("predictions are available only in `caps_runtime view`");
+  auto weights = state_of(api, in, state_kind::weights);
+  auto& run = run_of(api, in);
+  auto buffers = run.states().find(state_kind::buffers, weights.node,
+                                   in.number("event", 0, number_max));
+  return api.helpers().predict(run.debugger_file(), weights,
+                               buffers ? &*buffers : nullptr);
+}
+
+// -- starting runs ------------------------------------------------------------
+
+json fork_view(view_api& api, const fields& in) {
+  if (!api.helpers().fork)
+    throw input_error("forking is available only in `caps_runtime view`");
+  auto number
+    = in.number_or("recording", 0, 0, static_cast<int64_t>(api.size()) - 1);
+  auto path = api.run(static_cast<size_t>(number)).path();
+  return {{"recording",
+           api.add(api.helpers().fork(path, in.number("event", 1, number_max),
+                                      in.texts("settings")))}};
+}
+
+json tour_view(view_api& api, const fields&) {
+  if (!api.helpers().tour)
+    throw input_error("the tour is available only in `caps_runtime view`");
+  return {{"recording", api.add(api.helpers().tour())}};
+}
+
+struct view {
+  std::string_view name;
+  json (*answer)(view_api&, const fields&);
+  view_api::thread who = view_api::thread::indexer;
+};
+
+constexpr std::array views{
+  view{"recordings", recordings_view},
+  view{"run", run_view},
+  view{"growth", growth_view},
+  view{"lanes", lanes_view},
+  view{"traffic", traffic_view},
+  view{"moment", moment_view},
+  view{"curves", curves_view},
+  view{"apart", divergence_view},
+  view{"command", command_view, view_api::thread::debugger},
+  view{"words", completions_view, view_api::thread::debugger},
+  view{"layers", layers_view, view_api::thread::debugger},
+  view{"predictions", predictions_view, view_api::thread::debugger},
+  view{"fork", fork_view, view_api::thread::launcher},
+  view{"tour", tour_view, view_api::thread::launcher},
+};
+
+} // namespace
+
+view_api::view_api(options x, const std::atomic<bool>& canceled)
+  : options_(std::move(x)), canceled_(canceled) {
+  for (const auto& path : options_.recordings)
+    add(path);
+}
+
+size_t view_api::add(const std::filesystem::path& recording) {
+  std::lock_guard lock{mutex_};
+  auto known = std::ranges::find(runs_, recording, &viewed_run::path);
+  if (known != runs_.end())
+    return static_cast<size_t>(known - runs_.begin());
+  runs_.emplace_back(recording, options_.helpers, canceled_,
+                     options_.time_limit,
+                     options_.written_here.contains(recording));
+  return runs_.size() - 1;
+}
+
+size_t view_api::size() const {
+  std::lock_guard lock{mutex_};
+  return runs_.size();
+}
+
+viewed_run& view_api::run(size_t number) {
+  std::lock_guard lock{mutex_};
+  return runs_.at(number);
+}
+
+std::optional<view_api::thread> view_api::thread_of(std::string_view name) {
+  auto i = std::ranges::find(views, name, &view::name);
+  if (i == views.end())
+    return std::nullopt;
+  return i->who;
+}
+
+json view_api::answer(std::string_view name, const nlohmann::json& question) {
+  auto i = std::ranges::find(views, name, &view::name);
+  if (i == views.end())
+    throw input_error("unknown API endpoint");
+  return i->answer(*this, fields{question});
+}
+
+} // namespace caps

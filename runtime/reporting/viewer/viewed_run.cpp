@@ -1,0 +1,128 @@
+#include "runtime/reporting/viewer/viewed_run.hpp"
+
+#include "models/base/errors.hpp"
+#include "runtime/recording/debugger/words.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+
+namespace caps {
+
+namespace {
+
+using namespace std::string_view_literals;
+
+/// The read-only debugger commands that the viewer may execute.
+constexpr std::array viewer_command_allowlist{
+  "back"sv,  "diff"sv,     "goto"sv,  "help"sv, "mark"sv,      "marks"sv,
+  "nodes"sv, "messages"sv, "print"sv, "show"sv, "step"sv,      "until"sv,
+  "views"sv, "when"sv,     "where"sv, "why"sv,  "until-back"sv};
+
+/// Time slice for loading events, during which requests wait.
+constexpr auto reading_time = std::chrono::milliseconds{50};
+
+/// The first time slice, long enough to load most recordings.
+constexpr auto first_reading_time = std::chrono::milliseconds{250};
+
+} // namespace
+
+viewed_run::viewed_run(const std::filesystem::path& path,
+                       const viewer_hooks& helpers,
+                       const std::atomic<bool>& canceled,
+                       std::chrono::nanoseconds time_limit, bool written_here)
+  : path_(path), helpers_(helpers), time_limit_(time_limit),
+    seen_(path, canceled, written_here),
+    debugger_recording_(path, canceled, written_here) {
+  reset_debugger();
+}
+
+run_views& viewed_run::views(int64_t until) {
+  auto& file = seen_.file(); // reopens the file if needed
+  if (!views_) {
+    views_.emplace(file);
+    views_->read(first_reading_time);
+  }
+  auto known
+    = [&] { return views_->events().number_of(views_->events().size()); };
+  while (known() <= until && views_->read(reading_time))
+    continue;
+  return *views_;
+}
+
+viewed_run::progress viewed_run::load_more() {
+  using news = live_recording::news;
+  if (views().read(reading_time))
+    return state_ = progress::reading;
+  auto what = seen_.look();
+  if (what == news::another) {
+    views_.reset();
+    ++generation_;
+  }
+  if (what != news::nothing)
+    return state_ = progress::reading;
+  return state_ = seen_.goes_on() ? progress::growing : progress::whole;
+}
+
+void viewed_run::reset_debugger() {
+  debugger_.emplace(debugger_recording_.file());
+  auto& walk = debugger_->commands;
+  walk.limit(time_limit_);
+  if (helpers_.exact_states)
+    walk.set_exact_provider(
+      [this] { return helpers_.exact_states(debugger_recording_.file()); });
+}
+
+bool viewed_run::refresh_debugger() {
+  auto marks = debugger_->commands.marks();
+  auto what = debugger_recording_.look();
+  if (what != live_recording::news::nothing) {
+    // The debugger's caches refer to the old file contents.
+    reset_debugger();
+    if (what == live_recording::news::more)
+      debugger_->commands.marks() = std::move(marks);
+  }
+  return debugger_recording_.goes_on();
+}
+
+bool viewed_run::is_command_allowed(std::string_view command) const {
+  return std::ranges::find(viewer_command_allowlist, command)
+           != viewer_command_allowlist.end()
+         || (command == "exact" && helpers_.exact_states);
+}
+
+nlohmann::ordered_json viewed_run::command(int64_t from,
+                                           std::string_view line) {
+  if (from > debugger_recording_.file().last())
+    refresh_debugger();
+  auto& walk = debugger_->commands;
+  auto& place = walk.place();
+  place.to_position(std::clamp(from, place.start(), place.end()));
+  if (words in{line}; !in.done())
+    if (auto name = in.word("command"); !is_command_allowed(name))
+      throw input_error(
+        fmt::format("'{}' is not available in the viewer; 'help' lists the "
+                    "debugger commands, most of which work here",
+                    name));
+  auto result = walk.execute(line);
+  return {{"position", place.position()},
+          {"text", result.text},
+          {"answer", result.json}};
+}
+
+recording_file& viewed_run::debugger_file() {
+  auto& result = debugger_recording_.file();
+  result.guard().limit(time_limit_);
+  return result;
+}
+
+std::vector<std::string> viewed_run::completions(std::string_view line) const {
+  auto result = debugger_->commands.completions(line);
+  if (line.find(' ') == std::string_view::npos)
+    std::erase_if(result,
+                  [&](const auto& x) { return !is_command_allowed(x); });
+  return result;
+}
+
+} // namespace caps

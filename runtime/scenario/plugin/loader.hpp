@@ -1,0 +1,17 @@
+#pragma once
+
+#include "runtime/scenario/plugin/components.hpp"
+
+#include <filesystem>
+
+namespace caps {
+
+/// Loads a plugin and returns `known` extended with its components. The plugin
+/// is never unloaded. Loading it again has no effect.
+/// @throws input_error if the file is unreadable, is not a plugin, has an
+///   incompatible ABI or unresolved symbols, or fails to register its
+///   components
+components with_plugin(const components& known,
+                       const std::filesystem::path& file);
+
+} // namespace caps

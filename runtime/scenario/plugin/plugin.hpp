@@ -1,0 +1,54 @@
+#pragma once
+
+// The plugin API. A plugin is a shared library that registers additional
+// components:
+//
+//   void add_components(caps::plugin_registrar& to) {
+//     to.protocols.add({"my_protocol", "description", make_my_protocol});
+//   }
+//   CAPS_PLUGIN(add_components)
+//
+// A plugin links no CaPS library; its symbols resolve against the executable
+// that loads it. That executable exits without running static destructors, so
+// flush any output earlier.
+
+#include "actors/node/payload_tensor.hpp"
+#include "models/tensor/state_values.hpp"
+#include "runtime/scenario/plugin/abi.hpp"
+#include "runtime/scenario/plugin/components.hpp"
+
+namespace caps {
+
+/// The registries that a plugin can extend. They reject duplicate names.
+struct plugin_registrar {
+  registry<protocol_factory>& protocols;
+  registry<net_factory>& models;
+  registry<dataset_factory>& datasets;
+  registry<partition_factory>& partitions;
+  registry<optimizer_factory>& optimizers;
+  registry<schedule_factory>& schedules;
+  registry<topology_factory>& topologies;
+  registry<exchange_schedule_factory>& exchange_schedules;
+  /// Custom message types; register them with `messages.add<block>()`.
+  message_registry& messages;
+};
+
+/// Return value of a plugin's entry point, `caps_plugin`.
+struct plugin_entry {
+  /// `plugin_abi` of the plugin.
+  const char* abi;
+  /// Adds the plugin's components.
+  void (*add_components)(plugin_registrar&);
+};
+
+} // namespace caps
+
+/// Defines the plugin entry point. Use it once per library, at global scope,
+/// with a function that takes a `caps::plugin_registrar&`. Exceptions from that
+/// function are reported to the user.
+#define CAPS_PLUGIN(add_components)                                            \
+  extern "C" __attribute__((visibility("default"))) const caps::plugin_entry*  \
+  caps_plugin() {                                                              \
+    static const caps::plugin_entry entry{caps::plugin_abi, add_components};   \
+    return &entry;                                                             \
+  }

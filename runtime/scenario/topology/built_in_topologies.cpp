@@ -1,0 +1,257 @@
+#include "actors/links/base_graphs.hpp"
+#include "actors/links/node_grid.hpp"
+#include "runtime/scenario/topology/graph.hpp"
+#include "runtime/scenario/topology/random_topologies.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+class ring final : public topology_factory {
+public:
+  graph make(int64_t nodes, random_stream&) const override {
+    auto result = empty_graph(nodes);
+    for (int64_t i = 0; i < nodes; ++i)
+      if (nodes > 1)
+        add_edge(result, i, (i + 1) % nodes);
+    return result;
+  }
+};
+
+class chain final : public topology_factory {
+public:
+  graph make(int64_t nodes, random_stream&) const override {
+    auto result = empty_graph(nodes);
+    for (int64_t i = 0; i + 1 < nodes; ++i)
+      add_edge(result, i, i + 1);
+    return result;
+  }
+};
+
+class star final : public topology_factory {
+public:
+  graph make(int64_t nodes, random_stream&) const override {
+    auto result = empty_graph(nodes);
+    for (int64_t i = 1; i < nodes; ++i)
+      add_edge(result, 0, i);
+    return result;
+  }
+};
+
+class full final : public topology_factory {
+public:
+  graph make(int64_t nodes, random_stream&) const override {
+    auto result = empty_graph(nodes);
+    for (int64_t i = 0; i < nodes; ++i)
+      for (int64_t j = i + 1; j < nodes; ++j)
+        add_edge(result, i, j);
+    return result;
+  }
+};
+
+/// A 2-D grid in row-major order; a torus also wraps around.
+class grid final : public topology_factory {
+public:
+  explicit grid(bool wraps) : wraps_(wraps) {}
+
+  void describe(option_visitor& visitor) override {
+    visitor.integer("rows", rows_, at_least(0),
+                    "number of rows; 0: as close to square as possible");
+  }
+
+  graph make(int64_t nodes, random_stream&) const override {
+    auto rows = rows_ == 0 ? near_square_rows(nodes) : rows_;
+    if (nodes % rows != 0)
+      throw input_error(
+        fmt::format("{} nodes cannot be divided into {} rows of equal length",
+                    nodes, rows));
+    auto columns = nodes / rows;
+    auto result = empty_graph(nodes);
+    auto join = [&](int64_t r, int64_t c, int64_t r2, int64_t c2) {
+      if (wraps_) {
+        r2 %= rows;
+        c2 %= columns;
+      }
+      auto a = r * columns + c;
+      auto b = r2 * columns + c2;
+      if (r2 < rows && c2 < columns && a != b)
+        add_edge(result, a, b);
+    };
+    for (int64_t r = 0; r < rows; ++r) {
+      for (int64_t c = 0; c < columns; ++c) {
+        join(r, c, r, c + 1);
+        join(r, c, r + 1, c);
+      }
+    }
+    return result;
+  }
+
+private:
+  bool wraps_;
+  int64_t rows_ = 0;
+};
+
+/// Node i sends to i + 1, i + 2, i + 4, ... (Ying et al. 2021).
+class exponential final : public topology_factory {
+public:
+  void describe(option_visitor& visitor) override {
+    visitor.boolean("one_way", one_way_,
+                    "make the graph directed, with forward edges only");
+  }
+
+  graph make(int64_t nodes, random_stream&) const override {
+    auto result = empty_graph(nodes, one_way_);
+    for (int64_t i = 0; i < nodes; ++i)
+      for (int64_t hop = 1; hop < nodes; hop *= 2)
+        add_edge(result, i, (i + hop) % nodes);
+    return result;
+  }
+
+private:
+  bool one_way_ = false;
+};
+
+/// Connects nodes whose ids differ in one bit.
+class hypercube final : public topology_factory {
+public:
+  graph make(int64_t nodes, random_stream&) const override {
+    auto result = empty_graph(nodes);
+    for (int64_t i = 0; i < nodes; ++i)
+      for (int64_t bit = 1; bit < nodes; bit *= 2)
+        if ((i & bit) == 0 && (i | bit) < nodes)
+          add_edge(result, i, i | bit);
+    return result;
+  }
+};
+
+/// Hamming graph: connects grid points that differ in one coordinate.
+class hamming final : public topology_factory {
+public:
+  void describe(option_visitor& visitor) override {
+    visitor.integers("sides", sides_, at_least(1),
+                     "grid shape, such as [4, 4]; empty: 2-D and as close to "
+                     "square as possible");
+  }
+
+  graph make(int64_t nodes, random_stream&) const override {
+    node_grid box{nodes, sides_};
+    auto result = empty_graph(nodes);
+    for (int64_t i = 0; i < nodes; ++i)
+      for (auto j : box.axis_neighbors(i))
+        add_edge(result, i, j);
+    return result;
+  }
+
+private:
+  std::vector<int64_t> sides_;
+};
+
+/// The union of the graphs that `communication.kind = "base_k"` cycles through.
+class base_k_union final : public topology_factory {
+public:
+  void describe(option_visitor& visitor) override {
+    visitor.integer("peers", peers_, {.min = 1, .max = 1'000'000},
+                    "k, the maximum number of peers of a node in one step");
+  }
+
+  graph make(int64_t nodes, random_stream&) const override {
+    base_graphs graphs{nodes, peers_};
+    auto result = empty_graph(nodes);
+    for (int64_t step = 0; step < graphs.steps(); ++step)
+      for (int64_t i = 0; i < nodes; ++i)
+        for (const auto& to : graphs.partners(step, i))
+          if (i < to.node)
+            add_edge(result, i, to.node);
+    return result;
+  }
+
+private:
+  int64_t peers_ = 1;
+};
+
+class explicit_edges final : public topology_factory {
+public:
+  void describe(option_visitor& visitor) override {
+    visitor.integers(
+      "edges", edges_, at_least(0),
+      "flat list of endpoint pairs: [0, 1, 1, 2] connects 0 to 1 and 1 to 2");
+    visitor.boolean(
+      "one_way", one_way_,
+      "make edges directed, from the first endpoint to the second");
+  }
+
+  graph make(int64_t nodes, random_stream&) const override {
+    if (edges_.size() % 2 != 0)
+      throw input_error(
+        fmt::format("edges must list pairs of endpoints, but has {} entries",
+                    edges_.size()));
+    auto result = empty_graph(nodes, one_way_);
+    std::map<std::pair<int64_t, int64_t>, size_t> first;
+    for (size_t i = 0; i < edges_.size(); i += 2) {
+      auto from = edges_[i];
+      auto to = edges_[i + 1];
+      add_edge(result, from, to);
+      auto edge = one_way_ ? std::pair{from, to} : std::minmax({from, to});
+      if (auto [known, is_new] = first.emplace(edge, i / 2 + 1); !is_new)
+        throw input_error(fmt::format(
+          "edges: edge {} - {} is given twice, as number {} and number {}{}",
+          from, to, known->second, i / 2 + 1,
+          one_way_ ? "" : "; edges are undirected unless one_way is set"));
+    }
+    return result;
+  }
+
+private:
+  std::vector<int64_t> edges_;
+  bool one_way_ = false;
+};
+
+template <class T, class... Args>
+std::function<std::unique_ptr<topology_factory>()> maker(Args... args) {
+  return [=] { return std::make_unique<T>(args...); };
+}
+
+} // namespace
+
+registry<topology_factory> built_in_topologies() {
+  registry<topology_factory> result{"topology"};
+  result.add(
+    {"ring", "cycle: connects node i to i - 1 and i + 1", maker<ring>()});
+  result.add(
+    {"chain", "path: a ring without the closing edge", maker<chain>()});
+  result.add({"star", "connects node 0 to all others", maker<star>()});
+  result.add({"full", "complete graph", maker<full>()});
+  result.add({"grid", "2-D grid in row-major order", maker<grid>(false)});
+  result.add({"torus", "2-D grid with wraparound", maker<grid>(true)});
+  result.add({"erdos_renyi",
+              "random graph with independent, equally likely edges",
+              erdos_renyi});
+  result.add({"random_regular",
+              "random graph in which all nodes have the same degree",
+              random_regular});
+  result.add({"exponential",
+              "connects node i to i + 1, i + 2, i + 4, ... (Ying et al. 2021)",
+              maker<exponential>()});
+  result.add({"hypercube", "connects nodes whose ids differ in one bit",
+              maker<hypercube>()});
+  result.add({"hamming", "connects grid points that differ in one coordinate",
+              maker<hamming>()});
+  result.add(
+    {"base_k",
+     "union of the time-varying Base-(k+1) graphs (Takezawa et al. 2023)",
+     maker<base_k_union>()});
+  result.add(
+    {"small_world",
+     "ring lattice with randomly rewired edges (Watts and Strogatz 1998)",
+     small_world});
+  result.add({"edges", "an explicit list of edges", maker<explicit_edges>()});
+  return result;
+}
+
+} // namespace caps

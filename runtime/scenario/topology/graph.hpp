@@ -1,0 +1,48 @@
+#pragma once
+
+#include "models/base/options.hpp"
+#include "models/base/random_stream.hpp"
+#include "models/base/registry.hpp"
+
+#include <cstdint>
+#include <vector>
+
+namespace caps {
+
+/// A communication topology, as sorted out-neighbor lists without self-loops.
+/// An undirected graph lists each edge at both ends.
+struct graph {
+  std::vector<std::vector<int64_t>> out;
+  bool directed = false;
+
+  int64_t nodes() const noexcept { return static_cast<int64_t>(out.size()); }
+
+  /// Number of edges; an undirected edge counts once.
+  int64_t edges() const noexcept;
+
+  /// Returns the sorted in-neighbors of each node.
+  std::vector<std::vector<int64_t>> in() const;
+};
+
+/// A graph of `nodes` nodes without edges.
+graph empty_graph(int64_t nodes, bool directed = false);
+
+/// Adds an edge if it is absent, in both directions unless the graph is
+/// directed.
+/// @throws input_error for an invalid node id or a self-loop
+void add_edge(graph& g, int64_t from, int64_t to);
+
+/// Whether every node can reach every other one.
+bool is_connected(const graph& g);
+
+/// The nodes reachable from node 0, by ascending id; for error messages.
+std::vector<int64_t> reachable_from_first(const graph& g);
+
+/// Builds a topology for a node count; random topologies use the stream. Throws
+/// `input_error` if no such graph of that size exists.
+using topology_factory = factory<graph, int64_t /* nodes */, random_stream&>;
+
+/// The built-in topologies.
+registry<topology_factory> built_in_topologies();
+
+} // namespace caps

@@ -1,0 +1,19 @@
+#pragma once
+
+#include "runtime/scenario/topology/graph.hpp"
+
+#include <memory>
+
+namespace caps {
+
+/// An Erdos-Renyi graph G(n, p), resampled until it is connected.
+std::unique_ptr<topology_factory> erdos_renyi();
+
+/// A connected random graph in which all nodes have the same degree.
+std::unique_ptr<topology_factory> random_regular();
+
+/// A ring lattice with randomly rewired edges (Watts and Strogatz, "Collective
+/// dynamics of small-world networks", Nature 1998).
+std::unique_ptr<topology_factory> small_world();
+
+} // namespace caps

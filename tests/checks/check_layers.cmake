@@ -1,0 +1,92 @@
+# Checks the architecture rules on the source tree at ROOT:
+#
+# - A layer includes only itself and the layers below it, and a module only the
+#   modules that precede it in modules.cmake.
+# - Protocols reach other actors only through actors/node.
+# - messages/ and models/base do not use LibTorch; models/ does not use CAF.
+# - LibTorch's umbrella headers, which are slow to parse, are not included.
+# - A source file includes its own header first, so that header is known to be
+#   self-contained.
+# - Code below runtime/ does not sleep, read the wall clock or draw random
+#   numbers that do not derive from the scenario's seed.
+cmake_minimum_required(VERSION 3.25)
+
+include(${CMAKE_CURRENT_LIST_DIR}/modules.cmake)
+
+set(layers_messages messages)
+set(layers_models models)
+set(layers_actors messages models actors)
+set(layers_runtime messages models actors runtime)
+
+string(CONCAT nondeterministic
+  "sleep_for|sleep_until|usleep|system_clock|steady_clock|"
+  "high_resolution_clock|gettimeofday|clock_gettime|std::time\\(|"
+  "random_device|std::rand\\(|srand\\(|mt19937|manual_seed\\(")
+
+# Sets `out` to the position of the file's module in its layer, or to -1.
+function(module_rank layer file out)
+  set(rank -1)
+  foreach(module IN LISTS modules_${layer})
+    if(file MATCHES "^${layer}/${module}/")
+      list(FIND modules_${layer} ${module} rank)
+      break()
+    endif()
+  endforeach()
+  set(${out} ${rank} PARENT_SCOPE)
+endfunction()
+
+function(check_project_include layer file rank header)
+  string(REGEX REPLACE "/.*" "" header_layer ${header})
+  module_rank(${layer} ${header} header_rank)
+  if(NOT header_layer IN_LIST layers_${layer})
+    message(SEND_ERROR "${file} includes ${header}: ${layer}/ may include only "
+      "${layers_${layer}}, by their path from the root")
+  elseif(header_rank GREATER rank AND NOT file IN_LIST upward_includes_allowed)
+    message(SEND_ERROR "${file} includes ${header} from a higher module")
+  elseif(file MATCHES "^actors/protocols/" AND header_layer STREQUAL "actors"
+         AND NOT header MATCHES "^actors/(node|protocols)/")
+    message(SEND_ERROR "${file} includes ${header}: use the node context")
+  endif()
+endfunction()
+
+function(check_library_include file header)
+  if(header MATCHES "^(torch/(torch|all|extension)|ATen/ATen)\\.h$"
+     OR (file MATCHES "^(messages|models/base)/"
+         AND header MATCHES "^(torch|ATen|c10|caffe2)/")
+     OR (file MATCHES "^models/" AND header MATCHES "^caf/"))
+    message(SEND_ERROR "${file} must not include <${header}>")
+  endif()
+endfunction()
+
+function(check_file layer file)
+  module_rank(${layer} ${file} rank)
+  if(modules_${layer} AND rank EQUAL -1)
+    message(SEND_ERROR "${file} is in none of the modules of modules.cmake")
+  endif()
+  file(STRINGS ${ROOT}/${file} includes REGEX "^[ \t]*#[ \t]*include")
+  foreach(line IN LISTS includes)
+    if(line MATCHES "\"([^\"]+)\"")
+      check_project_include(${layer} ${file} ${rank} ${CMAKE_MATCH_1})
+    elseif(line MATCHES "<([^>]+)>")
+      check_library_include(${file} ${CMAKE_MATCH_1})
+    endif()
+  endforeach()
+  string(REGEX REPLACE "\\.[a-z]+$" ".hpp" own_header ${file})
+  if(NOT file STREQUAL own_header AND EXISTS ${ROOT}/${own_header}
+     AND NOT includes MATCHES "^#include \"${own_header}\"")
+    message(SEND_ERROR "${file} does not include ${own_header} first")
+  endif()
+  file(STRINGS ${ROOT}/${file} calls REGEX "${nondeterministic}")
+  if(calls AND NOT layer STREQUAL "runtime")
+    message(SEND_ERROR "${file} has '${calls}': take time and randomness from "
+      "the node context")
+  endif()
+endfunction()
+
+foreach(layer messages models actors runtime)
+  file(GLOB_RECURSE files RELATIVE ${ROOT}
+    ${ROOT}/${layer}/*.hpp ${ROOT}/${layer}/*.cpp ${ROOT}/${layer}/*.cu)
+  foreach(file IN LISTS files)
+    check_file(${layer} ${file})
+  endforeach()
+endforeach()

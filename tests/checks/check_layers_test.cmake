@@ -1,0 +1,54 @@
+# Runs CHECK on a valid tree in SCRATCH, which must pass, and then with one
+# violation at a time, each of which must fail.
+cmake_minimum_required(VERSION 3.25)
+
+function(run_check expected what)
+  execute_process(COMMAND ${CMAKE_COMMAND} -D ROOT=${SCRATCH} -P ${CHECK}
+    RESULT_VARIABLE result OUTPUT_VARIABLE output ERROR_VARIABLE output)
+  if(NOT result EQUAL expected)
+    message(SEND_ERROR "the check exits with ${result} on ${what}:\n${output}")
+  endif()
+endfunction()
+
+function(expect_violation file content)
+  file(WRITE ${SCRATCH}/${file} "${content}\n")
+  run_check(1 "${file}: ${content}")
+  file(REMOVE ${SCRATCH}/${file})
+endfunction()
+
+file(REMOVE_RECURSE ${SCRATCH})
+file(WRITE ${SCRATCH}/messages/types.hpp "#include <caf/actor.hpp>\n")
+file(WRITE ${SCRATCH}/models/nets/net.hpp "#include <ATen/core/Tensor.h>\n")
+file(WRITE ${SCRATCH}/actors/node/node.hpp
+  "#include \"messages/types.hpp\"\n#include \"models/nets/net.hpp\"\n")
+file(WRITE ${SCRATCH}/actors/node/node.cpp
+  "#include \"actors/node/node.hpp\"\n#include <caf/send.hpp>\n")
+file(WRITE ${SCRATCH}/runtime/engine/run.hpp
+  "#include \"actors/node/node.hpp\"\nauto now = steady_clock::now();\n")
+run_check(0 "a valid tree")
+
+expect_violation(models/nets/up.cpp "#include \"messages/types.hpp\"")
+expect_violation(models/base/up.cpp "#include \"models/nets/net.hpp\"")
+expect_violation(messages/up.hpp "#include \"models/nets/net.hpp\"")
+expect_violation(actors/node/deep/up.hpp "#  include \"runtime/engine/run.hpp\"")
+expect_violation(actors/node/relative.cpp "#include \"node.hpp\"")
+expect_violation(runtime/engine/tests.cpp "#include \"tests/support/catch.hpp\"")
+expect_violation(messages/tensor.hpp "#include <ATen/core/Tensor.h>")
+expect_violation(models/base/tensor.hpp "#include <ATen/core/Tensor.h>")
+expect_violation(models/nets/actor.hpp "#include <caf/actor.hpp>")
+expect_violation(runtime/engine/slow.cpp "#include <torch/torch.h>")
+expect_violation(models/nets/slow.cpp "#include <ATen/ATen.h>")
+expect_violation(models/nets/net.cpp
+  "#include <vector>\n#include \"models/nets/net.hpp\"")
+expect_violation(actors/node/wait.cpp "std::this_thread::sleep_for(delay)\;")
+expect_violation(models/base/random.cpp "std::random_device device\;")
+expect_violation(actors/loose.cpp "#include \"messages/types.hpp\"")
+expect_violation(actors/unlisted/new.cpp "#include \"messages/types.hpp\"")
+expect_violation(actors/links/up.hpp "#include \"actors/node/node.hpp\"")
+expect_violation(actors/protocols/bypass.cpp
+  "#include \"actors/evaluation/evaluator.hpp\"")
+expect_violation(runtime/recording/store/up.cpp
+  "#include \"runtime/cli/options.hpp\"")
+expect_violation(runtime/recording/debugger/up.cpp
+  "#include \"runtime/recording/store/verify.hpp\"")
+run_check(0 "the valid tree after removing all violations")

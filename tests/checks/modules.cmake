@@ -1,0 +1,26 @@
+# The modules of each layer, lowest first. A module may include only the modules
+# before it, so the include graph has no cycles.
+
+set(modules_models
+  base tensor kernels io nets data optim consensus compression training
+  torchscript)
+
+set(modules_actors
+  links clock compute observation node membership evaluation coordination
+  protocols/base protocols/gossip protocols/primal_dual protocols/server
+  protocols/local_update protocols)
+
+set(modules_runtime
+  os
+  scenario/topology scenario/plugin scenario
+  engine
+  recording/format recording/debugger recording/store recording/merge
+  recording/replay
+  cluster/pki cluster/transport cluster/failover cluster/control cluster/hosts
+  reporting/outputs reporting/metrics reporting/tensorboard reporting/report
+  reporting/landscape reporting/viewer
+  experiments
+  cli)
+
+# The registry of built-in models lists the TorchScript loader.
+set(upward_includes_allowed models/nets/built_in_nets.cpp)

@@ -1,0 +1,61 @@
+#include "tests/support/catch.hpp"
+
+#include "models/tensor/flat_buffer.hpp"
+
+#include <ATen/ops/full.h>
+
+using caps::flat_buffer;
+
+TEST_CASE("an unshared buffer is written in place", "[flat_buffer]") {
+  flat_buffer x{4, at::kFloat};
+  auto before = x.read().data_ptr();
+  x.writable().fill_(2);
+  CHECK(x.read().data_ptr() == before);
+  CHECK(x.buffers() == 1);
+  CHECK(x.read()[3].item<float>() == 2);
+}
+
+TEST_CASE("a shared buffer is copied on write", "[flat_buffer]") {
+  flat_buffer x{4, at::kFloat};
+  x.writable().fill_(1);
+  auto lent = x.read();
+  x.writable().add_(1);
+  CHECK(lent[0].item<float>() == 1);
+  CHECK(x.read()[0].item<float>() == 2);
+}
+
+TEST_CASE("a tensor view also triggers copy-on-write", "[flat_buffer]") {
+  flat_buffer x{4, at::kFloat};
+  auto view = x.read().narrow(0, 1, 2);
+  x.writable().fill_(7);
+  CHECK(view[0].item<float>() == 0);
+}
+
+TEST_CASE("released buffers are reused", "[flat_buffer]") {
+  flat_buffer x{4, at::kFloat};
+  auto first = x.read().data_ptr();
+  for (int i = 0; i < 100; ++i) {
+    auto lent = x.read(); // as a message in flight would
+    auto next = x.target();
+    next.fill_(i);
+    x.commit(next);
+  }
+  CHECK(x.buffers() == 2);
+  auto lent = x.read();
+  auto reused = x.target().data_ptr();
+  CHECK((reused == first || lent.data_ptr() == first));
+}
+
+TEST_CASE("a buffer can be initialized from a shared tensor", "[flat_buffer]") {
+  auto common = at::full({4}, 3., at::kFloat);
+  flat_buffer x{common};
+  flat_buffer y{common};
+  x.writable().add_(1);
+  CHECK(common[0].item<float>() == 3);
+  CHECK(y.read().is_same(common));
+  // A uniquely owned tensor is written in place.
+  flat_buffer own{at::full({4}, 3., at::kFloat)};
+  auto before = own.read().data_ptr();
+  own.writable().add_(1);
+  CHECK(own.read().data_ptr() == before);
+}

@@ -1,0 +1,216 @@
+// Compares loss landscape evaluation with plain LibTorch forward passes.
+
+#include "tests/support/catch.hpp"
+
+#include "models/nets/net_builder.hpp"
+#include "models/tensor/threads.hpp"
+#include "models/training/evaluation.hpp"
+#include "models/training/landscape/plane_losses.hpp"
+#include "tests/models/nets/support.hpp"
+#include "tests/support/set_options.hpp"
+
+#include <ATen/ops/argmax.h>
+#include <ATen/ops/cross_entropy_loss.h>
+
+#include <cmath>
+#include <thread>
+
+using namespace caps;
+using namespace caps::test;
+
+namespace {
+
+/// A randomly initialized model with two random directions.
+struct subject {
+  dataset_pair data;
+  std::shared_ptr<const net> model;
+  parameter_plane plane;
+  at::Tensor buffers;
+  std::vector<int64_t> indices;
+
+  subject(const std::shared_ptr<const net>& x, dataset_pair samples,
+          int64_t count, at::ScalarType type = at::kFloat)
+    : data(std::move(samples)), model(x), indices(static_cast<size_t>(count)) {
+    instance fresh{x, 5, type};
+    random_stream stream{3};
+    const auto& layout = x->layout();
+    plane.origin = fresh.weights;
+    plane.first = random_direction(layout, fresh.weights, stream);
+    plane.second = random_direction(layout, fresh.weights, stream);
+    buffers = fresh.buffers;
+    for (size_t i = 0; i < indices.size(); ++i)
+      indices[i] = static_cast<int64_t>(i * 2);
+  }
+
+  /// Reference evaluation with plain LibTorch.
+  evaluation plain(double a, double b) const {
+    auto weights = plane.origin + plane.first * a + plane.second * b;
+    auto samples = data.train->gather(indices, weights.scalar_type());
+    auto parameters = parameter_views(model->layout(), weights);
+    auto statistics = buffer_views(model->layout(), buffers);
+    at::NoGradGuard no_grad;
+    auto scores
+      = model->forward({parameters, statistics, false, {}}, samples.input);
+    auto hits = scores.argmax(1).eq(samples.target).sum().item<int64_t>();
+    return {at::cross_entropy_loss(scores, samples.target).item<double>(),
+            static_cast<double>(hits) / static_cast<double>(indices.size())};
+  }
+
+  plane_losses losses(plane_losses::way how
+                      = plane_losses::way::fastest) const {
+    return {model, plane, buffers, *data.train, indices, how};
+  }
+};
+
+dataset_pair pictures(int64_t channels, int64_t side, int64_t count = 250) {
+  return configured(built_in_datasets(), "synthetic",
+                    {{"train", count},
+                     {"test", int64_t{10}},
+                     {"channels", channels},
+                     {"height", side},
+                     {"width", side}})
+    ->make({{}, 3});
+}
+
+std::shared_ptr<const net> net_for(const std::string& name,
+                                   const dataset_pair& data) {
+  return make_net(name, data.train->shape());
+}
+
+void check_parity(const subject& x, const plane_losses& losses) {
+  for (auto [a, b] : {std::pair{0., 0.}, std::pair{0.7, -0.4},
+                      std::pair{-1., 1.}, std::pair{3., 2.}}) {
+    INFO(a << ", " << b);
+    auto got = to_evaluation(losses.at(a, b), x.data.train->shape());
+    auto expected = x.plain(a, b);
+    CHECK(got.loss == Approx(expected.loss).epsilon(2e-6));
+    // Nearly tied logits may flip one prediction.
+    CHECK(std::abs(*got.accuracy - *expected.accuracy) < 0.011);
+  }
+}
+
+} // namespace
+
+TEST_CASE("SIMD evaluation of small models matches LibTorch",
+          "[plane_losses]") {
+  pin_math_to_one_thread();
+  auto name
+    = GENERATE(as<std::string>{}, "logistic", "mlp", "lenet5", "cnn1", "cnn2");
+  auto side = GENERATE(12, 28, 13);
+  auto channels = GENERATE(1, 3);
+  INFO(name << " on " << channels << " x " << side << " x " << side);
+  auto data = pictures(channels, side);
+  // The sample count exceeds the SIMD width and is not a multiple of it.
+  subject x{net_for(name, data), data, 100};
+  auto losses = x.losses();
+  CHECK(losses.uses_lanes());
+  check_parity(x, losses);
+}
+
+TEST_CASE("models without SIMD support fall back to LibTorch",
+          "[plane_losses]") {
+  pin_math_to_one_thread();
+  auto with_buffers = GENERATE(false, true);
+  auto data = pictures(3, 32, 40);
+  subject x{with_buffers
+              ? configured(built_in_nets(), "mlp", {{"batch_norm", true}})
+                  ->make(data.train->shape())
+              : net_for("resnet10_gn", data),
+            data, 20};
+  auto losses = x.losses();
+  CHECK_FALSE(losses.uses_lanes());
+  check_parity(x, losses);
+}
+
+TEST_CASE("SIMD evaluation supports strides and odd image sizes",
+          "[plane_losses]") {
+  pin_math_to_one_thread();
+  auto data = pictures(2, 11);
+  net_builder builder{"odd", data.train->shape()};
+  builder.conv("a", {.filters = 5, .kernel = {.size = 3, .stride = 2}}).relu();
+  builder.conv(
+    "b", {.filters = 9, .kernel = {.size = 2, .padding = 1}, .bias = false});
+  builder.max_pool({.size = 3, .stride = 3}).dropout(0.5).flatten();
+  builder.linear("c", 11).relu().linear("d", 10);
+  subject x{builder.finish(), data, 61};
+  auto losses = x.losses();
+  CHECK(losses.uses_lanes());
+  check_parity(x, losses);
+}
+
+TEST_CASE("overlapping pooling windows fall back to LibTorch",
+          "[plane_losses]") {
+  pin_math_to_one_thread();
+  auto data = pictures(1, 12);
+  net_builder builder{"overlapping", data.train->shape()};
+  builder.conv("a", {.filters = 4, .kernel = {.size = 3}}).relu();
+  builder.max_pool({.size = 3, .stride = 2}).flatten();
+  builder.linear("b", 10);
+  subject x{builder.finish(), data, 50};
+  CHECK_FALSE(x.losses().uses_lanes());
+  check_parity(x, x.losses());
+}
+
+TEST_CASE("the loss at the origin equals the model's loss", "[plane_losses]") {
+  pin_math_to_one_thread();
+  auto data = pictures(1, 28, 500);
+  subject x{net_for("lenet5", data), data, 230};
+  auto itself
+    = evaluate(*x.model, x.plane.origin, x.buffers, *x.data.train, x.indices);
+  auto shape = x.data.train->shape();
+  auto as_measured
+    = to_evaluation(x.losses(plane_losses::way::as_measured).at(0, 0), shape);
+  CHECK(as_measured.loss == itself.loss);
+  CHECK(as_measured.accuracy == itself.accuracy);
+  auto fastest = to_evaluation(x.losses().at(0, 0), shape);
+  CHECK(fastest.loss == Approx(itself.loss).epsilon(1e-6));
+}
+
+TEST_CASE("plane losses support float64 and regression", "[plane_losses]") {
+  pin_math_to_one_thread();
+  auto data = pictures(1, 12);
+  subject doubles{net_for("lenet5", data), data, 60, at::kDouble};
+  CHECK_FALSE(doubles.losses().uses_lanes());
+  check_parity(doubles, doubles.losses());
+  auto rows = configured(built_in_datasets(), "least_squares",
+                         {{"rows", int64_t{30}}, {"features", int64_t{4}}})
+                ->make({{}, 1});
+  subject line{net_for("least_squares", rows), rows, 12, at::kDouble};
+  auto got = to_evaluation(line.losses().at(1, 1), rows.train->shape());
+  auto weights = point_of(line.plane, 1, 1);
+  auto expected
+    = evaluate(*line.model, weights, line.buffers, *rows.train, line.indices);
+  CHECK(got.loss == expected.loss);
+  CHECK_FALSE(got.accuracy);
+}
+
+TEST_CASE("plane losses are bit-identical across threads", "[plane_losses]") {
+  pin_math_to_one_thread();
+  auto data = pictures(1, 12);
+  subject x{net_for("lenet5", data), data, 120};
+  auto losses = x.losses();
+  std::vector<double> alone(8), together(8);
+  for (size_t i = 0; i < alone.size(); ++i)
+    alone[i] = losses.at(0.1 * static_cast<double>(i), -0.3).loss;
+  std::vector<std::thread> threads;
+  for (size_t first : {0u, 1u, 2u})
+    threads.emplace_back([&, first] {
+      pin_math_to_one_thread();
+      for (auto i = first; i < together.size(); i += 3)
+        together[i] = losses.at(0.1 * static_cast<double>(i), -0.3).loss;
+    });
+  for (auto& thread : threads)
+    thread.join();
+  CHECK(together == alone);
+}
+
+TEST_CASE("SIMD evaluation preserves non-finite losses", "[plane_losses]") {
+  pin_math_to_one_thread();
+  auto data = pictures(1, 12);
+  subject x{net_for("lenet5", data), data, 60};
+  for (auto far : {1e30, 1e38}) {
+    auto got = x.losses().at(far, far).loss;
+    auto expected = x.losses(plane_losses::way::as_measured).at(far, far).loss;
+    CHECK(std::isfinite(got) == std::isfinite(expected));
+  }
+}

@@ -1,0 +1,122 @@
+// End-to-end tests with a custom model and dataset.
+
+#include "tests/support/catch.hpp"
+
+#include "tests/runtime/support/program.hpp"
+#include "tests/support/script_maker.hpp"
+
+#include <ATen/core/Tensor.h>
+
+#include <filesystem>
+
+namespace custom_model_test {
+
+namespace fs = std::filesystem;
+
+using namespace caps::test;
+
+namespace {
+
+const std::string custom_scenario = R"(name = "own"
+[nodes]
+count = 3
+[data]
+name = "csv"
+path = "points.csv"
+[model]
+name = "torchscript"
+file = "net.pt"
+[training]
+epochs = 2
+batch = 10
+)";
+
+/// A directory with the scenario, its model, and linearly separable 2-D points.
+struct custom_model_sandbox : cli_sandbox {
+  custom_model_sandbox() : cli_sandbox(custom_scenario) {
+    write_mlp_script(*this / "net.pt", 2, 6, 2);
+    std::string points = "x,y,side\n";
+    for (int i = 0; i < 200; ++i) {
+      auto x = i % 20;
+      auto y = i / 10;
+      points += std::to_string(x) + "," + std::to_string(y) + ","
+                + (y > x ? "above" : "below") + "\n";
+    }
+    write_text(*this / "points.csv", points);
+  }
+};
+
+} // namespace
+
+TEST_CASE("custom model and data paths are relative to the scenario",
+          "[custom_model]") {
+  custom_model_sandbox sandbox;
+  auto run = sandbox.train({"--threads", "2"});
+  INFO(run.err);
+  REQUIRE(run.code == 0);
+  auto resolved = read_text(sandbox / "out" / "scenario.toml");
+  CHECK_THAT(resolved, contains((sandbox / "net.pt").string()));
+  CHECK_THAT(resolved, contains("digest = \""));
+  // The result is independent of the directory, threads and processes.
+  auto again = sandbox.caps({"--scenario", "out/scenario.toml", "--out",
+                             "again", "--threads", "1", "--quiet"});
+  INFO(again.err);
+  REQUIRE(again.code == 0);
+  auto weights = read_text(sandbox / "out" / "0.safetensors");
+  CHECK(read_text(sandbox / "again" / "0.safetensors") == weights);
+  auto processes
+    = sandbox.caps({"--scenario", "out/scenario.toml", "--out", "real",
+                    "--clock", "real", "--processes", "3", "--quiet"});
+  INFO(processes.err);
+  REQUIRE(processes.code == 0);
+  CHECK(read_text(sandbox / "real" / "0.safetensors") == weights);
+}
+
+TEST_CASE("a recording executes model code only with consent",
+          "[custom_model]") {
+  custom_model_sandbox sandbox;
+  REQUIRE(sandbox.train().code == 0);
+  auto fork = [&](const std::vector<std::string>& more) {
+    std::vector<std::string> words{"fork",  "out/run.caps", "--at",   "20",
+                                   "--out", "forked",       "--force"};
+    words.insert(words.end(), more.begin(), more.end());
+    return sandbox.caps(words);
+  };
+  auto refused = fork({});
+  CHECK(refused.code == 2);
+  CHECK_THAT(refused.err, contains("net.pt would execute its code"));
+  auto trusted = fork({"--trust"});
+  INFO(trusted.err);
+  CHECK(trusted.code == 0);
+  write_mlp_script(sandbox / "net.pt", 2, 7, 2);
+  auto changed = fork({"--trust"});
+  CHECK(changed.code == 2);
+  CHECK_THAT(changed.err,
+             contains("net.pt: content does not match the scenario"));
+}
+
+TEST_CASE("a run can start from the final weights of another",
+          "[custom_model]") {
+  custom_model_sandbox sandbox;
+  REQUIRE(sandbox.train().code == 0);
+  fs::copy(sandbox / "out" / "0.safetensors", sandbox / "start.safetensors");
+  auto first_loss = [&] {
+    return std::stod(
+      read_csv(sandbox / "out" / "metrics.csv").rows.at(0).at("train_loss"));
+  };
+  auto before = first_loss();
+  auto further
+    = sandbox.train({"--force", "--set", "training.start=start.safetensors"});
+  INFO(further.err);
+  REQUIRE(further.code == 0);
+  CHECK(first_loss() < before);
+  auto other
+    = sandbox.train({"--force", "--set", "training.start=start.safetensors",
+                     "--set", "model.name=logistic"});
+  CHECK(other.code == 2);
+  CHECK_THAT(other.err,
+             contains("is missing 'fc.weight'")
+               && contains("unexpected tensors 'b1', 'b2', 'w1', 'w2'"));
+}
+
+} // namespace custom_model_test

@@ -1,0 +1,32 @@
+#include "tests/support/catch.hpp"
+
+#include "runtime/cluster/control/file_state_store.hpp"
+#include "tests/support/files.hpp"
+
+#include <filesystem>
+#include <optional>
+
+using caps::file_state_store;
+
+TEST_CASE("a saved state survives a killed process", "[file_state_store]") {
+  caps::test::temporary_folder folder;
+  auto prefix = (folder / "state-").string();
+  std::optional<file_state_store> first{prefix};
+  CHECK(!first->find(3));
+  first->keep(3, "old");
+  first->keep(3, "new");
+  // Emulate a kill: the destructor of `first` has not run.
+  std::optional<file_state_store> second{prefix};
+  CHECK(second->find(3) == "new");
+  CHECK(!second->find(4));
+  second.reset();
+  CHECK(std::filesystem::is_empty(folder.path()));
+}
+
+TEST_CASE("a state that cannot be written is not found", "[file_state_store]") {
+  caps::test::temporary_folder folder;
+  file_state_store states{(folder / "missing" / "state-").string()};
+  states.keep(3, "new");
+  states.keep(3, "newer");
+  CHECK(!states.find(3));
+}

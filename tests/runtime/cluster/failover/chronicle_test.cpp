@@ -1,0 +1,128 @@
+// Tests the log that is replicated to the standby head.
+
+#include "tests/support/catch.hpp"
+
+#include "runtime/cluster/failover/chronicle.hpp"
+
+#include <limits>
+
+namespace chronicle_test {
+
+using namespace caps;
+using namespace std::chrono_literals;
+
+namespace {
+
+class counter final : public run_observer {
+public:
+  int started = 0, rows = 0, edges = 0, rounds = 0, views = 0, said = 0,
+      lost = 0, metrics = 0, finished = 0, taken_over = 0;
+
+private:
+  void on_start() override { ++started; }
+  void on_row(const metrics_row&) override { ++rows; }
+  void on_edge(const edge_row&) override { ++edges; }
+  void on_round(const round_row&) override { ++rounds; }
+  void on_view(const view_row&) override { ++views; }
+  void on_event(const node_event&) override { ++said; }
+  void on_lost(const node_event&) override { ++lost; }
+  void on_metrics(const node_metrics&) override { ++metrics; }
+  void on_finished(node_id) override { ++finished; }
+  void on_taken_over(std::chrono::nanoseconds) override { ++taken_over; }
+};
+
+metrics_row row_of(node_id node, int64_t epoch) {
+  metrics_row result;
+  result.node = node;
+  result.epoch = epoch;
+  result.train.loss = std::numeric_limits<double>::quiet_NaN();
+  result.bytes_sent = 100 * static_cast<uint64_t>(epoch);
+  return result;
+}
+
+/// Reports one observation of each kind for the end of an epoch.
+void report_epoch(run_observer& to, int64_t epoch) {
+  auto number = static_cast<uint64_t>(10 * epoch);
+  for (node_id node : {0, 1})
+    to.on_row(row_of(node, epoch));
+  to.on_edge({epoch, 0, 1, 0.5, 70, 7, 2});
+  to.on_round({5 * epoch, 0.1, 0.25});
+  to.on_event({{0, 5, number, 0}, 8, "a word"});
+  to.on_metrics({{1, 5, number + 1, 0}, epoch, 8, {{"waited", "2", 3, 0.5}}});
+  to.on_closed(epoch, 5 * epoch);
+}
+
+} // namespace
+
+TEST_CASE("a new head replays the log without duplicates", "[chronicle]") {
+  counter first;
+  chronicle before{first};
+  before.on_start();
+  report_epoch(before, 1);
+  view_row view{3, 2s, 1s, 17, {0, 1}, "node 1 is back"};
+  view.begun = {1};
+  view.donors = {{1, 0}};
+  before.on_view(view);
+  before.on_forgotten(1, {40, 4, {{0, 40, 4, 1}}});
+  auto [some, told] = before.letter(0);
+  before.on_finished(0);
+  auto [rest, all] = before.letter(told);
+
+  chronicle after;
+  after.add(some);
+  after.add(rest);
+  CHECK(after.size() == all);
+  CHECK(after.letter(0).first == before.letter(0).first);
+  CHECK(after.heard().epoch == 1);
+  counter second;
+  after.resume(second);
+  CHECK(second.started == 1);
+  CHECK(second.rows == first.rows);
+  CHECK(second.edges == first.edges);
+  CHECK(second.rounds == first.rounds);
+  CHECK(second.views == first.views);
+  CHECK(second.said == first.said);
+  CHECK(second.metrics == first.metrics);
+  CHECK(second.finished == 1);
+  CHECK(second.taken_over == 1);
+
+  // Resent observations are dropped; new ones are forwarded.
+  report_epoch(after, 1);
+  after.on_finished(0);
+  CHECK(second.rows == 2);
+  CHECK(second.edges == 1);
+  CHECK(second.rounds == 1);
+  CHECK(second.said == 1);
+  CHECK(second.metrics == 1);
+  CHECK(second.finished == 1);
+  report_epoch(after, 2);
+  CHECK(second.rows == 4);
+  CHECK(second.said == 2);
+}
+
+TEST_CASE("a new head recovers the progress of the run", "[chronicle]") {
+  run_observer nobody;
+  chronicle all{nobody};
+  all.on_start();
+  report_epoch(all, 1);
+  report_epoch(all, 2);
+  all.on_forgotten(1, {40, 4, {}});
+  all.on_view({1, 2s, 1s, 17, {0}, "node 1 gone"});
+  all.on_finished(0);
+  auto past = all.past();
+  CHECK(past.started > 0s);
+  CHECK(past.epoch == 2);
+  CHECK(past.round == 10);
+  CHECK(past.members.ended == std::set<node_id>{0});
+  REQUIRE(past.members.views.size() == 1);
+  CHECK(past.members.views[0].from_step == 17);
+  CHECK(past.sent[0].bytes == 200);
+  REQUIRE(past.sent[0].edges.size() == 1);
+  CHECK(past.sent[0].edges[0].bytes_sent == 70);
+  // Missed messages are counted at the receiver.
+  REQUIRE(past.sent[1].edges.size() == 1);
+  CHECK(past.sent[1].edges[0].missed == 2);
+  CHECK(past.forgotten[1].bytes == 40);
+}
+
+} // namespace chronicle_test

@@ -1,0 +1,102 @@
+// Tests deduplication of payloads sent to several nodes over one link.
+
+#include "tests/support/catch.hpp"
+
+#include "messages/actors.hpp"
+#include "tests/messages/support.hpp"
+#include "tests/runtime/cluster/transport/link_end.hpp"
+
+namespace dedup_cache_test {
+
+using namespace caps;
+using namespace caps::test;
+
+namespace {
+
+constexpr int64_t numel = 100'000;
+constexpr size_t bytes = numel * sizeof(float);
+
+tensor_payload full_of(int64_t value) {
+  return make_payload<float>(
+    element_type::float32, {numel},
+    std::vector<float>(numel, static_cast<float>(value)));
+}
+
+struct two_hosts : system_fixture {
+  std::unique_ptr<link_end> end(size_t i) {
+    return std::make_unique<link_end>(
+      system, std::make_unique<plain_stream>(sockets[i]), limits);
+  }
+
+  std::array<int, 2> sockets = socket_pair();
+  wire_limits limits{.payload_bytes = bytes,
+                     .slots = {},
+                     .waiting_bytes = 6 * bytes,
+                     .nodes = 8};
+};
+
+size_t payloads_sent_by(const link_end& x) {
+  size_t result = 0;
+  for (const auto& edge : x.traffic().sent)
+    result += edge.bytes;
+  return result / bytes;
+}
+
+} // namespace
+
+TEST_CASE_METHOD(two_hosts, "a payload for several nodes crosses the link once",
+                 "[dedup_cache]") {
+  auto a = end(0), b = end(1);
+  std::vector<dual> sent;
+  // Two senders alternate, each with one shared and one per-receiver payload.
+  for (int64_t step = 1; step <= 5; ++step) {
+    std::array weights{full_of(step), full_of(-step)};
+    for (node_id to = 4; to < 8; ++to)
+      for (node_id from : {0, 1}) {
+        sent.push_back({{}, full_of(std::ssize(sent)), weights[size_t(from)]});
+        a->send(caf::make_message(sent.back()), from, to);
+      }
+  }
+  REQUIRE(b->wait([&] { return b->arrived.size() == sent.size(); }));
+  for (size_t i = 0; i < sent.size(); ++i) {
+    CHECK(b->arrived[i].get_as<dual>(0).dual_vector == sent[i].dual_vector);
+    CHECK(b->arrived[i].get_as<dual>(0).weights == sent[i].weights);
+  }
+  // A sender's first repetition is not cached yet.
+  CHECK(payloads_sent_by(*a) == sent.size() + 2 * (5 + 1));
+  // Only the repeated payload of the last message stays cached.
+  std::weak_ptr own = b->arrived.back().get_as<dual>(0).dual_vector.storage();
+  std::weak_ptr old = b->arrived[8].get_as<dual>(0).weights.storage();
+  b->drop();
+  CHECK(own.expired());
+  CHECK(old.expired());
+}
+
+TEST_CASE_METHOD(two_hosts, "no message refers to a superseded payload",
+                 "[dedup_cache]") {
+  constexpr int64_t steps = 30;
+  limits.drop_superseded = true;
+  auto a = end(0);
+  std::unique_ptr<link_end> b;
+  for (int64_t step = 1; step <= steps; ++step) {
+    if (step == steps / 2) // the receiver starts late
+      b = end(1);
+    auto x = caf::make_message(parameters{{0, step, 0, 0}, full_of(step)});
+    // Node 4 gets the most messages, so they are superseded first.
+    for (node_id to = 4; to <= 4 + step % 4; ++to)
+      a->send(x, 0, to);
+  }
+  a->send(caf::make_message(pull{}), 1, 4);
+  REQUIRE(b->wait([&] {
+    return !b->arrived.empty() && b->arrived.back().match_elements<pull>();
+  }));
+  b->arrived.pop_back();
+  CHECK_FALSE(a->replaced.empty());
+  CHECK(payloads_sent_by(*a) < b->arrived.size());
+  for (const auto& x : b->arrived) {
+    const auto& [stamp, weights] = x.get_as<parameters>(0);
+    CHECK(weights == full_of(stamp.step));
+  }
+}
+
+} // namespace dedup_cache_test

@@ -1,0 +1,192 @@
+// Tests averaging of BatchNorm statistics between peers (training.buffers).
+
+#include "tests/support/catch.hpp"
+
+#include "actors/node/payload_tensor.hpp"
+#include "models/base/errors.hpp"
+#include "runtime/engine/run.hpp"
+#include "runtime/engine/run_estimate.hpp"
+#include "runtime/scenario/plugin/components.hpp"
+
+#include <ATen/ops/equal.h>
+#include <ATen/ops/stack.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <map>
+
+namespace averaged_buffers_test {
+
+using namespace caps;
+
+namespace {
+
+using words = std::vector<std::string>;
+
+/// Non-IID image shards and a model with BatchNorm.
+constexpr auto scenario_text = R"(
+seed = 3
+nodes.count = 4
+topology = {kind = "full"}
+data = {name = "synthetic", train = 128, test = 24, height = 6, width = 6}
+partition = {kind = "shards", shards_per_node = 1}
+model = {name = "mlp", hidden = [6], batch_norm = true, dtype = "float64"}
+training = {batch = 8, epochs = 3}
+optimizer.lr = 0.05
+compute.step_time = "10ms"
+)";
+
+run_plan plan_with(const words& settings) {
+  return make_plan(
+    parse_scenario(scenario_text, "test", settings, built_in_components()));
+}
+
+/// The final state of a run.
+struct result final : run_observer {
+  void on_snapshot(const node_snapshot& x) override {
+    if (!x.final)
+      return;
+    weights.push_back(to_tensor(x.weights).clone());
+    buffers.push_back(to_tensor(x.buffers).clone());
+    messages += x.messages_sent;
+    bytes += x.bytes_sent;
+  }
+
+  /// Returns the spread of the statistics across nodes.
+  double spread() const {
+    return at::stack(buffers).std(0).norm().item<double>();
+  }
+
+  run_end end;
+  std::vector<at::Tensor> weights;
+  std::vector<at::Tensor> buffers;
+  uint64_t messages = 0;
+  uint64_t bytes = 0;
+};
+
+result run(const words& settings) {
+  auto plan = plan_with(settings);
+  result x;
+  x.end = run_virtual(plan, {}, x);
+  REQUIRE(x.end.text.empty());
+  REQUIRE(x.buffers.size() == 4);
+  return x;
+}
+
+words operator+(words x, const std::string& y) {
+  x.push_back(y);
+  return x;
+}
+
+} // namespace
+
+TEST_CASE(
+  "averaging reduces the spread of statistics and leaves weights unchanged",
+  "[averaged_buffers]") {
+  auto settings = GENERATE(
+    words{"protocol.mix=fresh"}, words{"protocol.mix=last"},
+    words{"protocol.mix=fresh", "communication.kind=random_matching"},
+    words{"protocol.mix=fresh", "protocol.compressor=half"},
+    words{"protocol.name=gossip_sgd"},
+    words{"protocol.name=gossip_sgd", "communication.kind=rotation"},
+    words{"protocol={name=\"pdmm_sgd\", mu=50, eta=1}"},
+    words{"protocol={name=\"pdmm_isvr\"}",
+          "communication={kind=\"round\", steps=3}"},
+    words{"protocol.name=c_admm"}, words{"protocol.name=push_sum"},
+    words{"protocol.name=push_sum",
+          "topology={kind=\"exponential\", one_way=true}"},
+    words{"protocol.name=choco_sgd"},
+    words{"protocol.name=d_squared", "topology.lazy=true"},
+    words{"protocol.name=gradient_tracking"},
+    words{"protocol.name=local_sgd", "protocol.local_steps=3"},
+    words{"protocol.name=diloco", "protocol.local_steps=2"},
+    words{"protocol.name=slowmo", "protocol.local_steps=3"},
+    words{"protocol.name=sparta", "protocol.share=0.1"},
+    words{"protocol.name=exact_diffusion"});
+  INFO(fmt::format("{}", fmt::join(settings, " ")));
+  auto local = run(settings + "training.buffers=local");
+  auto averaged = run(settings + "training.buffers=averaged");
+  CHECK(local.spread() > 0.1);
+  CHECK(averaged.spread() < 0.7 * local.spread());
+  // Training uses only the statistics of the current batch.
+  for (size_t i = 0; i < local.weights.size(); ++i)
+    CHECK(at::equal(averaged.weights[i], local.weights[i]));
+  // Buffers share the parameter messages: dtype, rank, extent, size, elements.
+  CHECK(averaged.messages == local.messages);
+  auto added = 1 + 1 + 8 + 8 + averaged.buffers[0].nbytes();
+  CHECK(averaged.bytes == local.bytes + averaged.messages * added);
+}
+
+TEST_CASE("AD-PSGD averages statistics pairwise", "[averaged_buffers]") {
+  words settings{"protocol.name=ad_psgd", "link.latency=1ms"};
+  auto local = run(settings + "training.buffers=local");
+  auto averaged = run(settings + "training.buffers=averaged");
+  CHECK(averaged.spread() < 0.7 * local.spread());
+  CHECK(averaged.messages == local.messages);
+  for (size_t i = 0; i < local.weights.size(); ++i)
+    CHECK(at::equal(averaged.weights[i], local.weights[i]));
+}
+
+TEST_CASE("statistics use the same mixing weights as parameters",
+          "[averaged_buffers]") {
+  // Uniform mixing on a complete graph gives the global mean.
+  auto all = run({"protocol.mix=fresh", "topology.mixing=uniform",
+                  "training.buffers=averaged"});
+  for (const auto& x : all.buffers)
+    CHECK(x.sub(all.buffers[0]).norm().item<double>() < 1e-12);
+  // In a protocol that does not mix parameters, isolated nodes keep their own
+  // statistics.
+  words alone{"protocol={name=\"pdmm_sgd\", mu=50, eta=1}",
+              "link.drop=0.999999", "communication.timeout=1ms"};
+  auto own = run(alone + "training.buffers=local");
+  auto kept = run(alone + "training.buffers=averaged");
+  for (size_t i = 0; i < own.buffers.size(); ++i)
+    CHECK(at::equal(kept.buffers[i], own.buffers[i]));
+}
+
+TEST_CASE("traffic estimates include averaged statistics",
+          "[averaged_buffers]") {
+  auto bytes = [](const words& settings) {
+    return traffic_of(plan_with(settings)).bytes_per_round;
+  };
+  // 12 directed edges, each with two statistics for six units.
+  CHECK(bytes({}) == bytes({"training.buffers=local"}) + 12 * 2 * 6 * 8);
+}
+
+TEST_CASE("an ineffective training.buffers is reported", "[averaged_buffers]") {
+  CHECK_THROWS_WITH(
+    plan_with({"protocol.name=sync_sgd", "training.buffers=local"}),
+    contains("training.buffers: is not used by sync_sgd"));
+  auto plan
+    = plan_with({"model={name=\"logistic\"}", "training.buffers=local"});
+  CHECK_FALSE(plan.environment->averages_buffers);
+  REQUIRE(plan.warnings.size() == 1);
+  CHECK_THAT(
+    plan.warnings.front(),
+    contains("training.buffers: has no effect: the model has no buffers"));
+}
+
+TEST_CASE("averaging statistics during a gradient computation is deterministic",
+          "[averaged_buffers]") {
+  auto with = [](size_t threads) {
+    auto plan
+      = plan_with({"protocol.name=ad_psgd", "training.epochs=8",
+                   "training.buffers=averaged", "node=[{id=2, factor=2.7}]"});
+    run_settings settings;
+    settings.threads = threads;
+    result x;
+    x.end = run_virtual(plan, settings, x);
+    CHECK(x.end.text == "");
+    return x;
+  };
+  auto one = with(1);
+  for (int i = 0; i < 5; ++i) {
+    auto two = with(2);
+    for (size_t node = 0; node < one.buffers.size(); ++node) {
+      CHECK(at::equal(one.buffers[node], two.buffers[node]));
+      CHECK(at::equal(one.weights[node], two.weights[node]));
+    }
+  }
+}
+
+} // namespace averaged_buffers_test

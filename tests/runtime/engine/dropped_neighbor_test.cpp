@@ -1,0 +1,244 @@
+// Peer protocols with a neighbor that falls silent. The reference is LAPACK's
+// least-squares solution for the data of the nodes that remain.
+
+#include "tests/support/catch.hpp"
+
+#include "actors/node/payload_tensor.hpp"
+#include "actors/node/protocol.hpp"
+#include "runtime/engine/run.hpp"
+#include "runtime/scenario/plugin/components.hpp"
+#include "tests/runtime/support/recorded_run.hpp"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+using namespace caps;
+
+namespace {
+namespace dropped_neighbor {
+
+using strings = std::vector<std::string>;
+
+constexpr auto ring = R"(
+seed = 3
+nodes.count = 4
+communication.timeout = "50ms"
+data = {name = "least_squares", rows = 48, features = 2, groups = 4, spread = 1}
+partition.kind = "contiguous"
+model = {name = "least_squares", intercept = false, dtype = "float64"}
+training = {batch = 0, epochs = 300}
+evaluation.every = 300
+compute.step_time = "10ms"
+)";
+
+constexpr auto crash = "fault=[{node=2, at='45ms'}]";
+
+struct variant {
+  std::string protocol;
+  /// Whether it reaches the minimizer of non-IID data at a constant rate.
+  bool exact = false;
+  strings settings{};
+};
+
+const std::vector<variant> variants{
+  {"dsgd"},
+  {"dsgd", false, {"protocol.compressor=top_k", "protocol.share=0.5"}},
+  {"gossip_sgd"},
+  {"choco_sgd", false, {"protocol.share=0.5"}},
+  {"push_sum"},
+  {"push_sum", false, {"topology.kind=exponential"}},
+  {"sparta", false, {"protocol.share=0.5"}},
+  {"ad_psgd"},
+  {"local_sgd", false, {"protocol.local_steps=2"}},
+  {"diloco", false, {"protocol.local_steps=2", "protocol.outer_momentum=0.5"}},
+  {"slowmo", false, {"protocol.local_steps=2", "protocol.slow_momentum=0.3"}},
+  {"pdmm_sgd", true, {"protocol.mu=2"}},
+  {"admm_sgd", true, {"protocol.mu=2"}},
+  {"pdmm_isvr", true, {"protocol.piw=0.5"}},
+  {"admm_isvr", true, {"protocol.piw=0.5"}},
+  {"c_admm", true, {"protocol.mu=50", "protocol.rho=10"}},
+  {"d_squared", true, {"topology.lazy=true"}},
+  {"exact_diffusion", true},
+  {"gradient_tracking", true},
+};
+
+class trial final : public run_observer {
+public:
+  /// By default, inexact protocols get shards with a common minimizer.
+  trial(const variant& x, strings settings, bool non_iid = false) {
+    settings.push_back("protocol.name=" + x.protocol);
+    settings.insert(settings.end(), x.settings.begin(), x.settings.end());
+    if (x.protocol != "c_admm")
+      settings.push_back("optimizer.lr=0.015");
+    if (!x.exact && !non_iid)
+      settings.insert(settings.end(), {"data.spread=0", "data.noise=0"});
+    auto plan = make_plan(
+      parse_scenario(ring, "test", settings, built_in_components()));
+    shards_ = plan.shard_of_node;
+    data_ = plan.data.train;
+    REQUIRE(run_virtual(plan, run_settings{}, *this).text == "");
+  }
+
+  /// The largest relative distance of `nodes` from the minimizer of their data.
+  double error(const std::vector<node_id>& nodes) const {
+    std::vector<int64_t> rows;
+    for (auto id : nodes)
+      for (auto row : shards_[static_cast<size_t>(id)])
+        rows.push_back(row);
+    auto [a, b] = data_->gather(rows, at::kDouble, {}, nullptr);
+    auto best = a.pinverse().mv(b.flatten());
+    double result = 0;
+    for (auto id : nodes)
+      result = std::max(result, weights_.at(id).dist(best).item<double>());
+    return result / best.norm().item<double>();
+  }
+
+  std::string log;
+
+private:
+  void on_event(const node_event& x) override { log += x.text + '\n'; }
+
+  void on_snapshot(const node_snapshot& x) override {
+    if (x.final)
+      weights_[x.stamp.source] = to_tensor(x.weights).clone();
+  }
+
+  std::shared_ptr<const dataset> data_;
+  decltype(run_plan::shard_of_node) shards_;
+  std::map<node_id, at::Tensor> weights_;
+};
+
+TEST_CASE("the dropped-neighbor tests cover every peer protocol",
+          "[dropped_neighbor]") {
+  auto known = built_in_protocols();
+  for (const auto& x : known.entries()) {
+    CAPTURE(x.name);
+    if (x.factory()->servers().servers == 0)
+      CHECK(std::ranges::count(variants, x.name, &variant::protocol) > 0);
+  }
+}
+
+TEST_CASE("survivors reach the minimizer of their data", "[dropped_neighbor]") {
+  for (const auto& x : variants) {
+    CAPTURE(x.protocol, x.settings);
+    // With jitter, timeouts also spread to the edges between survivors.
+    trial got{x, {crash, "link.latency=2ms", "link.jitter=1ms"}};
+    CHECK(got.error({0, 1, 3}) < 1e-4);
+  }
+}
+
+/// The variants that support `mode`, which is "async" or "overlap".
+std::vector<variant> variants_in(const std::string& mode) {
+  auto wanted
+    = mode == "async" ? communication_mode::async : communication_mode::overlap;
+  std::vector<variant> result;
+  for (auto x : variants) {
+    auto settings = x.settings;
+    settings.push_back("protocol.name=" + x.protocol);
+    auto loaded = parse_scenario(ring, "test", settings, built_in_components());
+    auto modes = loaded.content.protocol.factory()->modes();
+    x.settings.push_back("communication.mode=" + mode);
+    // The other tests cover each protocol's default mode.
+    if (modes.front() != wanted && std::ranges::count(modes, wanted) > 0)
+      result.push_back(x);
+  }
+  REQUIRE(!result.empty());
+  return result;
+}
+
+TEST_CASE("a crash is detected without a barrier", "[dropped_neighbor]") {
+  std::string mode = GENERATE("async", "overlap");
+  for (const auto& x : variants_in(mode)) {
+    CAPTURE(x.protocol, x.settings);
+    trial got{x, {crash}};
+    CHECK_THAT(got.log,
+               contains(mode == "async" ? "node 3 waits for node 2 no more"
+                                        : "node 3 gives up node 2"));
+    CHECK(got.error({0, 1, 3}) < 1e-4);
+  }
+}
+
+TEST_CASE("a responder detects a crashed initiator", "[dropped_neighbor]") {
+  trial got{{"dsgd"},
+            {crash, "communication={mode='async', kind='round'}",
+             "communication.positions=[0,1,0, 1,2,0, 2,3,0, 3,0,0]"}};
+  CHECK_THAT(got.log, contains("node 3 gives up node 2"));
+  CHECK(got.error({0, 1, 3}) < 1e-4);
+}
+
+TEST_CASE("duals recover from a partition without a barrier",
+          "[dropped_neighbor]") {
+  for (const auto& x : variants_in(GENERATE("async", "overlap"))) {
+    if (!x.exact)
+      continue;
+    CAPTURE(x.protocol, x.settings);
+    trial got{x,
+              {"fault=[{kind='partition', nodes=[2], at='45ms', for='600ms'}]",
+               "membership.deadline=1000s"}};
+    CHECK(got.error({0, 1, 2, 3}) < 1e-4);
+  }
+}
+
+TEST_CASE("a dropped neighbor counts again after it returns",
+          "[dropped_neighbor]") {
+  for (const auto& x : variants) {
+    auto undisturbed = x.exact ? 0 : trial{x, {}, true}.error({0, 1, 2, 3});
+    for (std::string kind : {"pause", "partition"}) {
+      CAPTURE(kind, x.protocol, x.settings);
+      trial got{
+        x,
+        {"fault=[{kind='" + kind + "', nodes=[2], at='45ms', for='600ms'}]",
+         "membership.deadline=1000s"},
+        true};
+      if (kind == "pause")
+        CHECK_THAT(got.log, contains("hears from node 2 again"));
+      CHECK(got.error({0, 1, 2, 3}) < 1.5 * undisturbed + 1e-4);
+    }
+  }
+}
+
+TEST_CASE("lost messages leave no lasting error", "[dropped_neighbor]") {
+  std::string loss = GENERATE("drop=0.3", "drop=1, both_ways=false");
+  for (auto x : variants) {
+    if (x.protocol == "push_sum") // The published step needs reliable links.
+      x.settings.push_back("protocol.step_on=ratio");
+    CAPTURE(loss, x.protocol, x.settings);
+    trial got{
+      x, {"edge=[{from=1, to=2, " + loss + "}]", "communication.max_missed=5"}};
+    CHECK(got.error({0, 1, 2, 3}) < 1e-4);
+  }
+}
+
+TEST_CASE("slow and finished neighbors are not dropped", "[dropped_neighbor]") {
+  std::string mode = GENERATE("async", "overlap");
+  std::string delay
+    = GENERATE("node=[{id=2, factor=40}]", "link.latency=500ms");
+  CAPTURE(mode, delay);
+  CHECK(trial{{"dsgd"},
+              {"communication.mode=" + mode, "communication.timeout=2s", delay}}
+          .log
+        == "");
+}
+
+TEST_CASE("snapshots restore dropped edges and pending repairs",
+          "[dropped_neighbor]") {
+  std::string protocol
+    = GENERATE("gradient_tracking", "choco_sgd", "push_sum", "ad_psgd");
+  CAPTURE(protocol);
+  test::temporary_folder folder;
+  auto original = test::record(folder.path() + "/run.caps",
+                               {"protocol.name=" + protocol, "link.drop=0.3",
+                                "communication.max_missed=1"},
+                               1);
+  auto last = std::ssize(test::events_of(original));
+  auto resumed
+    = test::fork(original, folder.path() + "/fork.caps", last * 3 / 4, {});
+  CHECK(resumed.from > 0);
+  CHECK(resumed.weights == original.weights);
+}
+
+} // namespace dropped_neighbor
+} // namespace

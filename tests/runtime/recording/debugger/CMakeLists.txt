@@ -1,0 +1,13 @@
+caps_test_program(tests_replay LINK caps::recording)
+# Cheap one by one, and each has a fixture.
+set_target_properties(tests_replay PROPERTIES UNITY_BUILD OFF)
+target_sources(tests_replay PRIVATE
+  synthetic_recording.cpp speed_test.cpp terminal.cpp)
+
+caps_test(PROGRAM tests_replay FILE cursor_test.cpp)
+caps_test(PROGRAM tests_replay FILE event_query_test.cpp)
+caps_test(PROGRAM tests_replay FILE exports_test.cpp)
+caps_test(PROGRAM tests_replay FILE prompt_test.cpp)
+caps_test(PROGRAM tests_replay FILE recording_file_test.cpp)
+caps_test(PROGRAM tests_replay FILE search_test.cpp)
+caps_test(PROGRAM tests_replay FILE session_test.cpp)

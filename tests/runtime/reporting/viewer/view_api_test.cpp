@@ -1,0 +1,341 @@
+// Tests the viewer's JSON API.
+
+#include "tests/support/catch.hpp"
+
+#include "models/base/errors.hpp"
+#include "runtime/reporting/viewer/view_api.hpp"
+#include "tests/runtime/recording/debugger/synthetic_recording.hpp"
+
+#include <SQLiteCpp/Database.h>
+#include <fmt/format.h>
+
+#include <cmath>
+#include <thread>
+
+using namespace caps;
+using namespace caps::test;
+using json = nlohmann::ordered_json;
+
+namespace {
+
+constexpr int64_t ms = 1'000'000;
+
+/// A ring of 4 steps; see `make_ring`.
+struct fixture {
+  fixture() {
+    make_ring(made, 4);
+    made.commit();
+  }
+
+  json ask(const std::string& view, const std::string& question) {
+    if (!api) {
+      shown.recordings.insert(shown.recordings.begin(), made.file());
+      api.emplace(shown, canceled);
+    }
+    return api->answer(view, nlohmann::json::parse(question));
+  }
+
+  std::string refusal(const std::string& view, const std::string& question) {
+    try {
+      ask(view, question);
+    } catch (const input_error& e) {
+      return e.what();
+    }
+    return "not refused";
+  }
+
+  synthetic_recording made;
+  /// Options with additional recordings.
+  view_api::options shown{{}};
+  std::atomic<bool> canceled{false};
+  std::optional<view_api> api;
+};
+
+} // namespace
+
+TEST_CASE_METHOD(fixture, "the run endpoint returns an overview",
+                 "[view_api]") {
+  made.meta("scenario_name", "ring");
+  made.commit();
+  CHECK(ask("recordings", "{}")["recordings"][0]["name"] == "ring");
+  auto run = ask("run", "{}");
+  CHECK(run["events"] == 39);
+  CHECK(run["end"] == 42 * ms);
+  CHECK(run["pace"] == 10 * ms);
+  CHECK(run["nodes"].size() == 3);
+  CHECK(run["ended"] == nullptr);
+  CHECK(run["problem"] == "");
+  // Edge 0 -> 1: one 40-byte message per step, with a latency of 2 ms.
+  CHECK(run["edges"][0] == json({0, 1, 4, 160, 2 * ms}));
+  CHECK(run["metrics"][0] == "test_loss");
+}
+
+TEST_CASE_METHOD(fixture, "lanes show node activity", "[view_api]") {
+  auto lanes = ask("lanes", R"({"from": 0, "to": 42000000, "first": 1,
+                                "count": 5, "columns": 400})")["lanes"];
+  REQUIRE(lanes.size() == 2);
+  CHECK(lanes[0]["node"] == 1);
+  // Four consecutive gradients, then idle time.
+  REQUIRE(lanes[0]["stretches"].size() == 5);
+  CHECK(lanes[0]["stretches"][1]
+        == json({10 * ms, 20 * ms, node_activity::computing, -1}));
+  CHECK(lanes[0]["stretches"][4]
+        == json({40 * ms, 42 * ms, node_activity::idle, -1}));
+  auto shades = ask("lanes", R"({"from": 0, "to": 42000000, "count": 1,
+                                 "columns": 7})")["lanes"][0]["shades"];
+  CHECK(shades == "ZZZZZZZ");
+}
+
+TEST_CASE_METHOD(fixture, "a waiting span names the awaited node",
+                 "[view_api]") {
+  // Node 0 starts its third gradient only after the message from node 2.
+  made.execute("UPDATE event SET cause = 20, sent = 22000000 WHERE sequence = "
+               "22");
+  made.commit();
+  auto stretches = ask("lanes", R"({"from": 0, "to": 42000000, "count": 1,
+                                    "columns": 400})")["lanes"][0]["stretches"];
+  CHECK(stretches[2] == json({20 * ms, 22 * ms, node_activity::waiting, 2}));
+  auto moment = ask("moment", R"({"event": 17, "metric": "loss"})");
+  CHECK(moment["time"] == 22 * ms);
+  // Node 0 waits for node 2, has been at step 2 since #13, and has two incoming
+  // messages in flight.
+  CHECK(moment["nodes"][0] == json({node_activity::waiting, 2, 2, 2, 13}));
+  CHECK(moment["values"] == json({0.5, 0.5, 0.5}));
+  CHECK(ask("moment", R"({"event": 20})")["nodes"][0][0]
+        == node_activity::computing);
+  CHECK(ask("moment", R"({"time": 11000000})")["event"] == 6);
+  CHECK(ask("moment", "{}")["event"] == nullptr);
+}
+
+TEST_CASE_METHOD(fixture, "failed nodes are shown as down until they rejoin",
+                 "[view_api]") {
+  made.execute("UPDATE event SET kind = 'down', state = NULL WHERE sequence = "
+               "14");
+  made.commit();
+  auto stretches = ask("lanes", R"({"from": 0, "to": 42000000, "first": 1,
+                                    "count": 1, "columns": 400})")["lanes"][0]
+                                                                  ["stretches"];
+  CHECK(stretches[2] == json({20 * ms, 22 * ms, node_activity::down, -1}));
+}
+
+TEST_CASE_METHOD(fixture, "traffic is limited to the requested range and count",
+                 "[view_api]") {
+  auto all = ask("traffic", R"({"from": 11000000, "to": 11000001,
+                                "limit": 100})");
+  // Only the six messages of the first step are in flight.
+  CHECK(all["whole"] == true);
+  REQUIRE(all["events"].size() == 6);
+  CHECK(all["events"][0] == json({7, 2, 0, 1, 10 * ms, 12 * ms, 4}));
+  auto some = ask("traffic", R"({"from": 0, "to": 42000000, "limit": 8})");
+  CHECK(some["whole"] == false);
+  CHECK(some["total"] == 39);
+  CHECK(some["messages"] == 24);
+  CHECK(some["events"].size() == 8);
+}
+
+TEST_CASE_METHOD(fixture, "curves are downsampled to the requested width",
+                 "[view_api]") {
+  auto loss = ask("curves", R"({"metric": "loss", "from": 0, "to": 42000000,
+                                "columns": 1000})");
+  CHECK(loss["times"] == json({10 * ms, 20 * ms, 30 * ms, 40 * ms}));
+  REQUIRE(loss["curves"].size() == 3);
+  CHECK(loss["curves"][2]["values"][1] == 0.5);
+  CHECK(loss["spread"]["middle"][3] == 0.25);
+  auto two = ask("curves", R"({"metric": "loss", "from": 0, "to": 42000000,
+                               "columns": 2, "nodes": [1]})");
+  CHECK(two["times"] == json({15 * ms, 35 * ms}));
+  REQUIRE(two["curves"].size() == 1);
+  CHECK(two["curves"][0]["values"][0] == 0.75);
+  auto metric = ask("curves", R"({"metric": "test_loss", "from": 0,
+                                  "to": 42000000, "columns": 100})");
+  CHECK(metric["times"] == json({22 * ms, 42 * ms}));
+}
+
+TEST_CASE_METHOD(fixture, "derived metrics are available", "[view_api]") {
+  for (int node : {0, 1, 2}) {
+    std::vector<float> all(5, static_cast<float>(node));
+    made.snapshot(39, node, 4, "parameters", all, 2);
+  }
+  made.commit();
+  auto waited = ask("moment", R"({"event": 39, "metric": "waited"})")["values"];
+  CHECK(waited[0] == nullptr);
+  // Five parameters each, all 0, 1 or 2.
+  auto apart
+    = ask("moment", R"({"event": 39, "metric": "mean_distance"})")["values"];
+  CHECK(apart[0].get<double>() == Approx(std::sqrt(5)));
+  CHECK(apart[1] == 0);
+}
+
+TEST_CASE_METHOD(fixture, "debugger commands run from any position",
+                 "[view_api]") {
+  CHECK(ask("command", R"({"event": 5, "line": "step 2"})")["position"] == 7);
+  auto until = ask("command", R"({"event": 7, "line": "until staleness = 2"})");
+  CHECK(until["position"] == 25);
+  CHECK(until["answer"]["event"]["kind"] == "parameters");
+  CHECK_THAT(until["text"].get<std::string>(), contains("#25"));
+  auto words = ask("words", R"({"line": "until stal"})")["words"];
+  CHECK(words == json::array({"staleness"}));
+  CHECK(ask("words", R"({"line": "exp"})")["words"].empty());
+}
+
+TEST_CASE_METHOD(fixture, "a live run is followed to its end", "[view_api]") {
+  // Emulate an active run: WAL mode, with the last events missing.
+  SQLite::Database run{made.file().string(), SQLite::OPEN_READWRITE};
+  run.exec("PRAGMA journal_mode = WAL; CREATE TEMP TABLE later AS SELECT * "
+           "FROM event WHERE sequence > 21; DELETE FROM event WHERE sequence > "
+           "21");
+  CHECK(ask("run", "{}")["events"] == 21);
+  CHECK(ask("command", R"({"event": 21, "line": "step"})")["position"] == 21);
+  ask("command", R"({"event": 20, "line": "mark here"})");
+  run.exec("INSERT INTO event SELECT * FROM later");
+  auto& seen = api->run(0);
+  CHECK(seen.load_more() == viewed_run::progress::reading);
+  seen.load_more();
+  CHECK(ask("growth", "{}")["events"] == 39);
+  CHECK(ask("moment", R"({"event": 38})")["event"] == 38);
+  seen.refresh_debugger();
+  CHECK(ask("command", R"({"event": 21, "line": "step"})")["position"] == 22);
+  // The WAL file is merged once all readers have closed the recording.
+  run.exec("INSERT INTO meta VALUES('ended', '{}')");
+  std::thread writer{[&] {
+    while (run.tryExec("PRAGMA journal_mode = DELETE") != SQLite::OK)
+      std::this_thread::sleep_for(std::chrono::milliseconds{1});
+  }};
+  std::thread walker{[&] { seen.refresh_debugger(); }};
+  seen.load_more();
+  walker.join();
+  writer.join();
+  CHECK_FALSE(std::filesystem::exists(made.file().string() + "-wal"));
+  CHECK(ask("run", "{}")["events"] == 39);
+  CHECK(ask("command", R"({"event": 0, "line": "goto here"})")["position"]
+        == 20);
+}
+
+TEST_CASE_METHOD(fixture, "the layers endpoint returns per-layer statistics",
+                 "[view_api]") {
+  auto end = ask("layers", R"({"event": 39, "node": 1, "layer": "a"})");
+  CHECK(end["exact"] == true);
+  REQUIRE(end["layers"].size() == 2);
+  auto layer = end["layers"][0];
+  CHECK(layer["name"] == "a");
+  CHECK(layer["norm"].get<double>() == Approx(2 * std::sqrt(3)));
+  CHECK(layer["values"] == json({2, 2, 2}));
+  CHECK(layer["histogram"][0] == 3);
+  CHECK_FALSE(end["layers"][1].contains("values"));
+  auto to = ask("layers",
+                R"({"event": 39, "node": 1, "to": {"event": 39, "node": 0}})");
+  CHECK(to["layers"][1]["distance"].get<double>() == Approx(std::sqrt(2)));
+  auto mean = ask("layers", R"({"event": 39, "node": 2, "of": "mean"})");
+  CHECK(mean["layers"][1]["distance"].get<double>() == Approx(std::sqrt(2)));
+  auto before = ask("layers", R"({"event": 5, "node": 2})");
+  CHECK(before["event"] == 3);
+  CHECK_THAT(refusal("layers", R"({"event": 5, "node": 2, "kind": "grad"})"),
+             contains("snapshots contain only weights and buffers"));
+  CHECK_THAT(refusal("layers", R"({"event": 5, "node": 3})"),
+             contains("from 0 to 2"));
+}
+
+TEST_CASE_METHOD(fixture, "the first divergence of two runs is found",
+                 "[view_api]") {
+  synthetic_recording other, same;
+  for (auto x : {&other, &same})
+    make_ring(*x, 4);
+  other.execute("UPDATE event SET loss = 9 WHERE sequence = 22");
+  for (auto x : {&other, &same}) {
+    x->commit();
+    shown.recordings.push_back(x->file());
+  }
+  auto apart = ask("apart", R"({"other": 1})");
+  CHECK(apart["event"] == 22);
+  CHECK(apart["time"] == 30 * ms);
+  CHECK(ask("apart", R"({"other": 2})")["event"] == nullptr);
+}
+
+TEST_CASE_METHOD(fixture, "a fork is added to the list of recordings",
+                 "[view_api]") {
+  CHECK_THAT(refusal("fork", R"({"event": 9, "settings": []})"),
+             contains("only in `caps_runtime view`"));
+  synthetic_recording fork;
+  make_ring(fork, 2);
+  fork.commit();
+  api.reset();
+  shown.recordings.clear();
+  shown.helpers.fork = [&](const std::filesystem::path& from, int64_t after,
+                           const std::vector<std::string>& settings) {
+    CHECK(from == made.file());
+    CHECK(after == 9);
+    CHECK(settings == std::vector<std::string>{"link.drop=0.5"});
+    return fork.file();
+  };
+  auto made_one = ask("fork", R"({"event": 9, "settings": ["link.drop=0.5"]})");
+  CHECK(made_one["recording"] == 1);
+  CHECK(ask("run", R"({"recording": 1})")["events"] == 21);
+  CHECK(ask("recordings", "{}")["recordings"].size() == 2);
+  CHECK_THAT(refusal("fork", R"({"event": 9, "settings": "link.drop=1"})"),
+             contains("expected an array"));
+}
+
+TEST_CASE_METHOD(fixture, "viewer commands are sandboxed", "[view_api]") {
+  auto target = made / "stolen";
+  for (const auto& line :
+       {"export metrics " + target.string(),
+        "plot loss --png " + target.string(), std::string{"exact on"},
+        std::string{"bisect norm(0) > 1"}, std::string{"quit"}})
+    CHECK_THAT(refusal("command", json::object({{"line", line}}).dump()),
+               contains("is not available in the viewer"));
+  CHECK_FALSE(std::filesystem::exists(target));
+  // The debugger's SQL restrictions apply here too.
+  for (std::string condition :
+       {"1) UNION SELECT value FROM meta --", "(SELECT count(*) FROM payload)",
+        "load_extension('x')", "randomblob(1000000000)"})
+    CHECK_THAT(
+      refusal("command", json::object({{"line", "until " + condition}}).dump()),
+      starts_with("until: "));
+}
+
+TEST_CASE_METHOD(fixture, "request parameters are validated", "[view_api]") {
+  CHECK(refusal("lanes", R"({"from": 0, "to": 0, "count": 1, "columns": 9})")
+        == "'to': expected an integer from 1 to 9007199254740991");
+  CHECK_THAT(refusal("lanes", R"({"from": 0, "to": 9, "count": 1,
+                                  "columns": 1e9})"),
+             contains("'columns': expected an integer"));
+  CHECK(refusal("lanes", R"({"count": 1, "columns": 9})")
+        == "'from' is missing");
+  CHECK(refusal("run", "[]") == "the request must be a JSON object");
+  CHECK_THAT(refusal("run", R"({"recording": 1})"), contains("from 0 to 0"));
+  CHECK_THAT(refusal("run", R"({"recording": "../../etc/passwd"})"),
+             contains("from 0 to 0"));
+  CHECK_THAT(
+    refusal("command", json::object({{"line", std::string(5000, 'x')}}).dump()),
+    contains("at most 4000 bytes"));
+  CHECK_THAT(refusal("curves", R"({"metric": "nothing", "from": 0, "to": 9,
+                                   "columns": 9})"),
+             contains("unknown metric 'nothing'"));
+}
+
+TEST_CASE_METHOD(fixture, "the valid prefix of a corrupt recording is shown",
+                 "[view_api]") {
+  made.execute("DELETE FROM event WHERE sequence = 20");
+  made.commit();
+  auto run = ask("run", "{}");
+  CHECK(run["events"] == 19);
+  CHECK(run["problem"] == "event 20 is missing");
+  CHECK(ask("moment", R"({"event": 30})")["event"] == 19);
+}
+
+TEST_CASE_METHOD(fixture, "a recording without events has its curves",
+                 "[view_api]") {
+  made.execute("DELETE FROM event");
+  made.commit();
+  CHECK(ask("run", "{}")["end"] == 42 * ms);
+  CHECK(ask("lanes",
+            R"({"from": 0, "to": 9, "count": 3, "columns": 9})")["lanes"][0]
+                                                                ["stretches"]
+                                                                  .empty());
+  CHECK(ask("traffic", R"({"from": 0, "to": 9, "limit": 9})")["total"] == 0);
+  CHECK(ask("moment", R"({"event": 3})")["event"] == nullptr);
+  CHECK(ask("curves", R"({"metric": "test_loss", "from": 0, "to": 42000000,
+                          "columns": 9})")["times"]
+          .size()
+        == 2);
+}
