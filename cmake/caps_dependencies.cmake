@@ -1,5 +1,5 @@
 # Third-party libraries, all through imported targets, so that their headers
-# are SYSTEM. The Debian package of each stands in bootstrap.
+# are SYSTEM. bootstrap lists their Debian packages.
 find_package(CAF 0.17.6 REQUIRED)
 find_package(ZLIB REQUIRED)
 find_package(Threads REQUIRED)
@@ -14,16 +14,21 @@ find_package(SQLite3 3.37 REQUIRED) # strict tables
 find_package(SQLiteCpp REQUIRED)
 find_package(Protobuf 3.12 REQUIRED)
 
-# Debian's libxxhash-dev has no CMake package.
-find_path(XXHASH_INCLUDE_DIR xxhash.h REQUIRED)
-find_library(XXHASH_LIBRARY xxhash REQUIRED)
-mark_as_advanced(XXHASH_INCLUDE_DIR XXHASH_LIBRARY)
-add_library(caps::xxhash UNKNOWN IMPORTED)
-set_target_properties(caps::xxhash PROPERTIES
-  IMPORTED_LOCATION "${XXHASH_LIBRARY}"
-  INTERFACE_INCLUDE_DIRECTORIES "${XXHASH_INCLUDE_DIR}")
+# caps_import(name header [find_path options]): the target caps::name for a
+# library without a CMake package.
+function(caps_import name header)
+  string(TOUPPER ${name} variable)
+  find_path(${variable}_INCLUDE_DIR ${header} ${ARGN} REQUIRED)
+  find_library(${variable}_LIBRARY ${name} REQUIRED)
+  mark_as_advanced(${variable}_INCLUDE_DIR ${variable}_LIBRARY)
+  add_library(caps::${name} UNKNOWN IMPORTED)
+  set_target_properties(caps::${name} PROPERTIES
+    IMPORTED_LOCATION "${${variable}_LIBRARY}"
+    INTERFACE_INCLUDE_DIRECTORIES "${${variable}_INCLUDE_DIR}")
+endfunction()
 
-# Where it is built with them, variants for the vector units of the processor.
+caps_import(xxhash xxhash.h)
+# Use xxHash's runtime SIMD dispatch if the library was built with it.
 include(CheckCXXSourceCompiles)
 set(CMAKE_REQUIRED_INCLUDES ${XXHASH_INCLUDE_DIR})
 set(CMAKE_REQUIRED_LIBRARIES ${XXHASH_LIBRARY})
@@ -38,37 +43,8 @@ if(CAPS_XXHASH_DISPATCHES)
     INTERFACE_COMPILE_DEFINITIONS CAPS_XXHASH_DISPATCHES)
 endif()
 
-# Nor has libzstd-dev.
-find_path(ZSTD_INCLUDE_DIR zstd.h REQUIRED)
-find_library(ZSTD_LIBRARY zstd REQUIRED)
-mark_as_advanced(ZSTD_INCLUDE_DIR ZSTD_LIBRARY)
-add_library(caps::zstd UNKNOWN IMPORTED)
-set_target_properties(caps::zstd PROPERTIES
-  IMPORTED_LOCATION "${ZSTD_LIBRARY}"
-  INTERFACE_INCLUDE_DIRECTORIES "${ZSTD_INCLUDE_DIR}")
-
-# Nor has libedit-dev.
-find_path(EDIT_INCLUDE_DIR histedit.h REQUIRED)
-find_library(EDIT_LIBRARY edit REQUIRED)
-mark_as_advanced(EDIT_INCLUDE_DIR EDIT_LIBRARY)
-add_library(caps::edit UNKNOWN IMPORTED)
-set_target_properties(caps::edit PROPERTIES
-  IMPORTED_LOCATION "${EDIT_LIBRARY}"
-  INTERFACE_INCLUDE_DIRECTORIES "${EDIT_INCLUDE_DIR}")
-
-# caps_import(name header [find_path options]): the target caps::name for a
-# library without a CMake package.
-function(caps_import name header)
-  string(TOUPPER ${name} variable)
-  find_path(${variable}_INCLUDE_DIR ${header} ${ARGN} REQUIRED)
-  find_library(${variable}_LIBRARY ${name} REQUIRED)
-  mark_as_advanced(${variable}_INCLUDE_DIR ${variable}_LIBRARY)
-  add_library(caps::${name} UNKNOWN IMPORTED)
-  set_target_properties(caps::${name} PROPERTIES
-    IMPORTED_LOCATION "${${variable}_LIBRARY}"
-    INTERFACE_INCLUDE_DIRECTORIES "${${variable}_INCLUDE_DIR}")
-endfunction()
-
+caps_import(zstd zstd.h)
+caps_import(edit histedit.h)
 caps_import(csv csv.h)
 caps_import(minizip minizip/unzip.h)
 # OpenCV's CMake package is in libopencv-dev, which installs every module.
