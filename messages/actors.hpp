@@ -13,45 +13,10 @@
 #include <caf/replies_to.hpp>
 #include <caf/typed_actor.hpp>
 
-// The typed interfaces of a run's actors. Protocols may exchange additional
-// message types between nodes.
+// The typed interfaces of a run's services. Nodes are dynamically typed,
+// because each protocol defines its own messages.
 
 namespace caps {
-
-/// A node that runs a training protocol.
-using peer_actor = caf::typed_actor<
-  // Sets the handles of neighbors and services; must arrive first.
-  caf::reacts_to<peer_table>,
-  // Begins training.
-  caf::reacts_to<start_training>,
-  // Ends training after the current update.
-  caf::reacts_to<stop_training>,
-  // Receives a neighbor's parameters.
-  caf::reacts_to<parameters>,
-  // Receives the dual variable of an edge.
-  caf::reacts_to<dual>,
-  // Receives a push-sum contribution.
-  caf::reacts_to<weighted_parameters>,
-  // Receives a neighbor's parameters and gradient tracker.
-  caf::reacts_to<tracked_parameters>,
-  // Receives an update of a neighbor's public copy.
-  caf::reacts_to<compressed_difference>,
-  // Receives a parameter delta from a neighbor or server.
-  caf::reacts_to<partial_parameters>,
-  // Replies to a neighbor that initiates an exchange.
-  caf::reacts_to<exchange_request>,
-  // Stops waiting for a responder.
-  caf::reacts_to<exchange_reply>, caf::reacts_to<exchange_closed>,
-  // Handles a pairwise averaging request.
-  caf::reacts_to<pair_request>,
-  // Receives the pairwise average or a refusal.
-  caf::reacts_to<pair_answer>,
-  // Variants that also carry the neighbor's buffers.
-  caf::reacts_to<with_buffers<parameters>>, caf::reacts_to<with_buffers<dual>>,
-  caf::reacts_to<with_buffers<weighted_parameters>>,
-  caf::reacts_to<with_buffers<tracked_parameters>>,
-  caf::reacts_to<with_buffers<compressed_difference>>,
-  caf::reacts_to<with_buffers<partial_parameters>>>;
 
 /// Starts the nodes of a run and decides when it is over.
 using coordinator_actor = caf::typed_actor<

@@ -71,7 +71,6 @@ caps_sources(models GROUP data
   data/synthetic.cpp
   data/table_split.cpp
   io/atomic_file.cpp
-  io/checkpoint.cpp
   io/csv_records.cpp
   io/csv_table.cpp
   io/folder_entries.cpp

@@ -289,4 +289,40 @@ TEST_CASE("a failed write preserves the existing file", "[safetensors]") {
   CHECK(read_bytes(path) == bytes{1, 2, 3});
 }
 
+TEST_CASE("any corruption of a file is detected", "[safetensors]") {
+  temporary_folder folder;
+  auto path = folder.path() + "/x.safetensors";
+  write_safetensors(path, {{{"x", at::arange(5, at::kFloat)}}, {{"a", "b"}}});
+  auto content = read_bytes(path);
+  auto read = [&] { read_safetensors(path, checksums::required); };
+  SECTION("bit flips") {
+    for (size_t i = 0; i < content.size(); ++i) {
+      for (int bit = 0; bit < 8; ++bit) {
+        CAPTURE(i, bit);
+        write_byte(path, i, static_cast<uint8_t>(content[i] ^ (1 << bit)));
+        REQUIRE_THROWS_AS(read(), data_error);
+      }
+      write_byte(path, i, content[i]);
+    }
+    CHECK_NOTHROW(read());
+  }
+  SECTION("a wrong length") {
+    std::filesystem::resize_file(path, content.size() + 1);
+    CHECK_THROWS_AS(read(), data_error);
+    for (auto size = content.size(); size-- > 0;) {
+      CAPTURE(size);
+      std::filesystem::resize_file(path, size);
+      REQUIRE_THROWS_AS(read(), data_error);
+    }
+  }
+}
+
+TEST_CASE("a write replaces the temporary file of a crash", "[safetensors]") {
+  temporary_folder folder;
+  auto leftover = folder.write("x.tmp", {1, 2, 3});
+  write_safetensors(folder.path() + "/x", example());
+  CHECK_NOTHROW(read_safetensors(folder.path() + "/x", checksums::required));
+  CHECK_FALSE(std::filesystem::exists(leftover));
+}
+
 } // namespace safetensors_test

@@ -2,9 +2,11 @@
 
 #include "models/base/errors.hpp"
 #include "models/io/state_archive.hpp"
+#include "models/optim/optimizer.hpp"
 #include "models/tensor/random_state.hpp"
 #include "models/tensor/state_values.hpp"
 #include "tests/models/data/support.hpp"
+#include "tests/support/set_options.hpp"
 
 #include <ATen/CPUGeneratorImpl.h>
 #include <ATen/ops/arange.h>
@@ -193,6 +195,53 @@ TEST_CASE("saving random state does not disturb it", "[state_archive]") {
     return at::empty({4}, at::kDouble).normal_(0, 1, generator);
   };
   CHECK(at::equal(draw(true), draw(false)));
+}
+
+TEST_CASE("every optimizer resumes bit for bit", "[state_archive]") {
+  auto layout = std::make_shared<parameter_layout>();
+  layout->add("fc.weight", {3, 4}, parameter_kind::weight);
+  layout->add("fc.bias", {3}, parameter_kind::bias);
+  auto n = layout->numel();
+  auto random = [&](uint64_t seed) {
+    auto generator = at::make_generator<at::CPUGeneratorImpl>(seed);
+    return at::empty({n}).normal_(0, 1, generator);
+  };
+  for (const auto& name : built_in_optimizers().names()) {
+    INFO(name);
+    auto make = [&] {
+      option_values options;
+      if (name == "sgd" || name == "lars")
+        options["momentum"] = 0.9;
+      return test::configured(built_in_optimizers(), name, options)
+        ->make(layout, at::TensorOptions{at::kFloat});
+    };
+    auto run = [&](optimizer& x, at::Tensor& weights, int first, int last) {
+      for (int i = first; i < last; ++i) {
+        auto next = at::empty({n});
+        x.step(weights, random(static_cast<uint64_t>(i)), next);
+        weights = next;
+      }
+    };
+    auto weights = random(1000);
+    auto original = make();
+    original->learning_rate(0.03);
+    run(*original, weights, 0, 5);
+    state_writer writer;
+    writer.tensor("weights", weights);
+    visit_nested(writer, "optimizer", *original);
+    auto saved = to_safetensors(writer.contents());
+    run(*original, weights, 5, 10);
+
+    at::Tensor resumed;
+    auto copy = make();
+    state_reader reader{from_safetensors(saved, "archive"), "archive"};
+    reader.tensor("weights", resumed);
+    visit_nested(reader, "optimizer", *copy);
+    reader.finish();
+    run(*copy, resumed, 5, 10);
+    CHECK(copy->learning_rate() == 0.03);
+    CHECK(at::equal(resumed, weights));
+  }
 }
 
 } // namespace state_archive_test
