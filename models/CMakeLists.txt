@@ -77,7 +77,6 @@ caps_sources(models GROUP data
   io/image_cache.cpp
   io/image_file.cpp
   io/jpeg_check.cpp
-  io/json_reader.cpp
   io/mapped_file.cpp
   io/npy.cpp
   io/npz.cpp

@@ -1,16 +1,18 @@
 #include "models/io/safetensors_header.hpp"
 
 #include "models/base/errors.hpp"
-#include "models/io/json_reader.hpp"
 #include "models/tensor/parameter_layout.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <array>
 #include <limits>
 #include <set>
+#include <sstream>
+#include <utility>
 
 namespace caps {
 
@@ -34,26 +36,31 @@ constexpr size_t dimensions_max = 64;
 
 constexpr std::string_view metadata_key = "__metadata__";
 
-/// Parses the JSON, keeping each entry's offset for error messages.
-class header_parser {
+/// Quotes and escapes `text`, replacing invalid UTF-8.
+std::string json_string(std::string_view text) {
+  return nlohmann::json(text).dump(-1, ' ', false,
+                                   nlohmann::json::error_handler_t::replace);
+}
+
+/// Validates a header while it is parsed. Unlike a DOM, the SAX interface
+/// exposes duplicate keys and rejects hostile nesting before allocating memory
+/// for it.
+class header_parser final : public nlohmann::json::json_sax_t {
 public:
-  header_parser(std::string_view text, const std::string& file)
-    : json_(text, file, header_length_bytes),
+  header_parser(std::string_view text, std::string file)
+    : text_(text), input_(std::string{text}), file_(std::move(file)),
       data_start_(header_length_bytes + text.size()) {}
 
   safetensors_header parse(uint64_t data_bytes) {
-    if (json_.offset() != header_length_bytes)
-      json_.fail(header_length_bytes, "the header must start with '{'");
-    std::set<std::string> seen;
-    members([&](const std::string& name, size_t offset) {
-      if (!seen.insert(name).second)
-        json_.fail(offset, fmt::format("duplicate key '{}'", name));
-      if (name == metadata_key)
-        read_metadata();
-      else
-        read_slot(name, offset);
-    });
-    json_.expect_end();
+    if (!text_.starts_with('{'))
+      fail(header_length_bytes, "the header must start with '{'");
+    // Strict mode would accept anything after a NUL byte, so check the rest
+    // here.
+    nlohmann::json::sax_parse(
+      input_, this, nlohmann::json::input_format_t::json, /*strict=*/false);
+    if (auto rest = text_.find_first_not_of(" \t\n\r", consumed_);
+        rest != std::string_view::npos)
+      fail_expected(header_length_bytes + rest, "the end of the header");
     check_offsets(data_bytes);
     safetensors_header result;
     for (auto& x : slots_)
@@ -62,98 +69,155 @@ public:
     return result;
   }
 
+  bool start_object(size_t) override {
+    accept(value_kind::object);
+    keys_.emplace_back();
+    return true;
+  }
+
+  bool key(std::string& name) override {
+    auto offset = consume_token();
+    if (!keys_.back().insert(name).second)
+      fail(offset, fmt::format("duplicate key '{}'", name));
+    key_ = name;
+    if (keys_.size() == 1) {
+      expected_ = value_kind::object;
+      in_metadata_ = name == metadata_key;
+      if (!in_metadata_) {
+        slots_.push_back({{}, offset});
+        slots_.back().slot.name = name;
+      }
+    } else if (in_metadata_ || name == "dtype") {
+      expected_ = value_kind::string;
+    } else if (name == "shape" || name == "data_offsets") {
+      expected_ = value_kind::array;
+    } else {
+      fail(
+        offset,
+        fmt::format("expected dtype, shape or data_offsets, found '{}'", name));
+    }
+    return true;
+  }
+
+  bool end_object() override {
+    consume_token();
+    if (keys_.size() == 2 && !in_metadata_)
+      finish_slot();
+    keys_.pop_back();
+    return true;
+  }
+
+  bool string(std::string& value) override {
+    auto offset = accept(value_kind::string);
+    if (in_metadata_) {
+      metadata_[key_] = value;
+      return true;
+    }
+    auto entry
+      = std::ranges::find(dtypes, std::string_view{value}, &dtype_entry::name);
+    if (entry == dtypes.end())
+      fail(offset, fmt::format("unknown dtype '{}'", value));
+    slots_.back().slot.dtype = entry->dtype;
+    return true;
+  }
+
+  bool start_array(size_t) override {
+    accept(value_kind::array);
+    expected_ = value_kind::integer;
+    return true;
+  }
+
+  bool number_unsigned(uint64_t value) override {
+    if (!std::in_range<int64_t>(value))
+      reject_value();
+    auto offset = accept(value_kind::integer);
+    auto& shape = slots_.back().slot.shape;
+    (key_ == "shape" ? shape : range_).push_back(static_cast<int64_t>(value));
+    if (shape.size() > dimensions_max)
+      fail(offset,
+           fmt::format("a tensor has at most {} dimensions", dimensions_max));
+    return true;
+  }
+
+  bool end_array() override {
+    consume_token();
+    return true;
+  }
+
+  bool null() override { reject_value(); }
+  bool boolean(bool) override { reject_value(); }
+  bool number_integer(int64_t) override { reject_value(); }
+  bool number_float(double, const std::string&) override { reject_value(); }
+  bool binary(binary_t&) override { reject_value(); }
+
+  bool parse_error(size_t bytes_read, const std::string&,
+                   const nlohmann::json::exception& problem) override {
+    // Keep only the reason: the quoted input may be huge or unprintable.
+    std::string_view reason = problem.what();
+    auto dash = reason.find(" - ");
+    reason = dash == std::string_view::npos ? "number out of range"
+                                            : reason.substr(dash + 3);
+    fail(header_length_bytes + bytes_read - 1,
+         fmt::format("invalid JSON: {}",
+                     reason.substr(0, reason.find("; last read"))));
+  }
+
 private:
+  enum class value_kind : uint8_t { object, array, string, integer };
+
   struct located_slot {
     tensor_slot slot;
     size_t offset;
   };
 
-  /// Calls `f(name, offset)` for each member of an object; `f` reads the
-  /// value.
-  template <class F>
-  void members(F f) {
-    json_.expect('{');
-    if (json_.accept('}'))
-      return;
-    do {
-      auto offset = json_.offset();
-      auto name = json_.string();
-      json_.expect(':');
-      f(name, offset);
-    } while (json_.accept(','));
-    json_.expect('}');
+  /// Returns the file offset of the token that the parser has just read.
+  size_t consume_token() {
+    auto begin = text_.find_first_not_of(" \t\n\r,:", consumed_);
+    consumed_ = static_cast<size_t>(
+      input_.rdbuf()->pubseekoff(0, std::ios::cur, std::ios::in));
+    return header_length_bytes + std::min(begin, text_.size());
   }
 
-  template <class F>
-  void elements(F f) {
-    json_.expect('[');
-    if (json_.accept(']'))
-      return;
-    do
-      f();
-    while (json_.accept(','));
-    json_.expect(']');
+  /// Like `consume_token`, but throws unless a value of this kind is expected.
+  size_t accept(value_kind kind) {
+    if (kind != expected_)
+      reject_value();
+    return consume_token();
   }
 
-  void read_metadata() {
-    members([&](const std::string& name, size_t offset) {
-      if (!metadata_.emplace(name, json_.string()).second)
-        json_.fail(offset, fmt::format("duplicate key '{}'", name));
-    });
+  [[noreturn]] void reject_value() {
+    constexpr std::array names{"'{'", "'['", "a string",
+                               "an integer from 0 to 2^63 - 1"};
+    fail_expected(consume_token(), names[static_cast<size_t>(expected_)]);
   }
 
-  void read_slot(const std::string& name, size_t offset) {
-    tensor_slot x;
-    x.name = name;
-    std::vector<int64_t> places;
-    std::set<std::string> seen;
-    members([&](const std::string& key, size_t at) {
-      if (!seen.insert(key).second)
-        json_.fail(at, fmt::format("duplicate key '{}'", key));
-      if (key == "dtype")
-        x.dtype = read_dtype();
-      else if (key == "shape")
-        read_shape(x.shape);
-      else if (key == "data_offsets")
-        elements([&] { places.push_back(json_.integer()); });
-      else
-        json_.fail(at, fmt::format("expected dtype, shape or data_offsets, "
-                                   "found '{}'",
-                                   key));
-    });
-    if (seen.size() != 3)
-      json_.fail(offset, fmt::format("'{}' needs a dtype, a shape and "
-                                     "data_offsets",
-                                     name));
-    if (places.size() != 2 || places[0] > places[1])
-      json_.fail(
-        offset,
-        fmt::format(
-          "data_offsets of '{}' must be two integers in ascending order",
-          name));
-    x.begin = places[0];
-    x.end = places[1];
-    check_size(x, offset);
-    slots_.push_back({std::move(x), offset});
+  [[noreturn]] void fail_expected(size_t offset, std::string_view what) const {
+    auto found = text_.at(offset - header_length_bytes);
+    auto code = static_cast<unsigned char>(found);
+    fail(offset,
+         code > 0x20 && code < 0x7f
+           ? fmt::format("expected {}, found '{}'", what, found)
+           : fmt::format("expected {}, found byte 0x{:02x}", what, code));
   }
 
-  at::ScalarType read_dtype() {
-    auto offset = json_.offset();
-    auto name = json_.string();
-    for (const auto& x : dtypes)
-      if (x.name == name)
-        return x.dtype;
-    json_.fail(offset, fmt::format("unknown dtype '{}'", name));
+  [[noreturn]] void fail(size_t offset, const std::string& what) const {
+    throw data_error(fmt::format("{}: byte {}: {}", file_, offset, what));
   }
 
-  void read_shape(std::vector<int64_t>& shape) {
-    auto offset = json_.offset();
-    elements([&] {
-      shape.push_back(json_.integer());
-      if (shape.size() > dimensions_max)
-        json_.fail(offset, fmt::format("a tensor has at most {} dimensions",
-                                       dimensions_max));
-    });
+  void finish_slot() {
+    auto& [slot, offset] = slots_.back();
+    if (keys_.back().size() != 3)
+      fail(offset, fmt::format("'{}' needs a dtype, a shape and data_offsets",
+                               slot.name));
+    if (range_.size() != 2 || range_[0] > range_[1])
+      fail(offset,
+           fmt::format(
+             "data_offsets of '{}' must be two integers in ascending order",
+             slot.name));
+    slot.begin = range_[0];
+    slot.end = range_[1];
+    range_.clear();
+    check_size(slot, offset);
   }
 
   void check_size(const tensor_slot& x, size_t offset) const {
@@ -170,9 +234,8 @@ private:
       bytes = fits ? bytes * extent : bytes;
     }
     if (!fits || size != (empty ? 0 : bytes))
-      json_.fail(offset,
-                 fmt::format("'{}' is {} {} but has {} bytes", x.name,
-                             dtype_name(x.dtype), shape_text(x.shape), size));
+      fail(offset, fmt::format("'{}' is {} {} but has {} bytes", x.name,
+                               dtype_name(x.dtype), shape_text(x.shape), size));
   }
 
   void check_offsets(uint64_t data_bytes) {
@@ -184,26 +247,37 @@ private:
     int64_t next = 0;
     for (const auto& [slot, offset] : slots_) {
       if (slot.begin != next)
-        json_.fail(offset, fmt::format("'{}' starts at byte {} of the data, "
-                                       "expected {} (no overlaps, no gaps)",
-                                       slot.name, slot.begin, next));
+        fail(offset, fmt::format("'{}' starts at byte {} of the data, "
+                                 "expected {} (no overlaps, no gaps)",
+                                 slot.name, slot.begin, next));
       next = slot.end;
     }
     auto end = static_cast<uint64_t>(next);
     if (data_bytes < end)
-      json_.fail(data_start_ + data_bytes,
-                 fmt::format("the file ends here, expected {} more bytes",
-                             end - data_bytes));
+      fail(data_start_ + data_bytes,
+           fmt::format("the file ends here, expected {} more bytes",
+                       end - data_bytes));
     if (data_bytes > end)
-      json_.fail(data_start_ + end,
-                 fmt::format("expected the end of the file, found {} more "
-                             "bytes",
-                             data_bytes - end));
+      fail(data_start_ + end,
+           fmt::format("expected the end of the file, found {} more "
+                       "bytes",
+                       data_bytes - end));
   }
 
-  json_reader json_;
+  std::string_view text_;
+  std::istringstream input_;
+  std::string file_;
   /// Offset of the tensors in the file.
   size_t data_start_;
+  /// Bytes of `text_` that had been read at the previous token.
+  size_t consumed_ = 0;
+  value_kind expected_ = value_kind::object;
+  /// The keys seen in each open object, outermost first.
+  std::vector<std::set<std::string>> keys_;
+  std::string key_;
+  bool in_metadata_ = false;
+  /// The `data_offsets` of the current tensor.
+  std::vector<int64_t> range_;
   std::vector<located_slot> slots_;
   std::map<std::string, std::string> metadata_;
 };

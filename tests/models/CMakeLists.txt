@@ -45,7 +45,7 @@ set_source_files_properties(data/cifar_test.cpp PROPERTIES COMPILE_DEFINITIONS
 caps_test(PROGRAM tests_models FILE compression/compression_test.cpp)
 caps_test(PROGRAM tests_models FILE compression/stream_compressor_test.cpp)
 caps_test(PROGRAM tests_models FILE compression/selection_test.cpp)
-caps_test(PROGRAM tests_models FILE io/json_reader_test.cpp)
+caps_test(PROGRAM tests_models FILE io/safetensors_header_test.cpp)
 caps_test(PROGRAM tests_models FILE io/safetensors_test.cpp)
 caps_test(PROGRAM tests_models FILE io/state_archive_test.cpp)
 caps_test(PROGRAM tests_models FILE io/weights_test.cpp)

@@ -167,9 +167,7 @@ TEST_CASE("invalid headers are rejected with their location", "[safetensors]") {
   CHECK(read_error(little_endian(uint64_t{1} << 60) + bytes(4))
         == "f: byte 0: the header length is 1152921504606846976 bytes, but 4 "
            "bytes follow (the limit is 100000000)");
-  CHECK(header_error("", 0)
-        == "f: byte 8: expected '{', found the end of "
-           "the header");
+  CHECK(header_error("", 0) == "f: byte 8: the header must start with '{'");
   CHECK(header_error(" {}", 0) == "f: byte 8: the header must start with '{'");
   CHECK(header_error("{}", 4)
         == "f: byte 10: expected the end of the file, found 4 more bytes");
