@@ -116,8 +116,6 @@ caps_sources(models GROUP nets
   training/finite.cpp
   training/gradient.cpp
   training/landscape/directions.cpp
-  training/landscape/lane_net.cpp
-  training/landscape/lane_product.cpp
   training/landscape/plane_losses.cpp)
 
 caps_sources(models GROUP rules
@@ -193,7 +191,3 @@ endif()
 set_source_files_properties(
   io/image_file.cpp io/jpeg_check.cpp torchscript/multiply_adds.cpp
   PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-
-# Loss landscapes need not be bit-reproducible, so they may use FMA.
-set_source_files_properties(training/landscape/lane_product.cpp PROPERTIES
-  COMPILE_OPTIONS -ffp-contract=fast)

@@ -50,10 +50,6 @@ public:
 
   at::Tensor operator()(const forward_pass& pass, const at::Tensor& x) const;
 
-  /// Index in the parameter layout.
-  size_t weight() const noexcept { return weight_; }
-  size_t bias() const noexcept { return bias_; }
-
   /// Multiply-adds per sample.
   int64_t multiply_adds() const noexcept { return multiply_adds_; }
 
@@ -81,13 +77,6 @@ public:
   at::Tensor operator()(const forward_pass& pass, const at::Tensor& x) const;
 
   const image_shape& out() const noexcept { return out_; }
-
-  size_t weight() const noexcept { return weight_; }
-
-  /// Layout index of the bias, if there is one.
-  std::optional<size_t> bias() const noexcept {
-    return has_bias_ ? std::optional{bias_} : std::nullopt;
-  }
 
   int64_t multiply_adds() const noexcept { return multiply_adds_; }
 

@@ -1,6 +1,5 @@
 #include "models/nets/logistic.hpp"
 
-#include "models/nets/layered_net.hpp"
 #include "models/nets/net_builder.hpp"
 
 #include <algorithm>
@@ -86,11 +85,10 @@ gradient_summary gradient_of(const at::Tensor& weights, const at::Tensor& input,
   return result;
 }
 
-class small_logistic final : public layered_net {
+class small_logistic final : public net {
 public:
-  explicit small_logistic(std::shared_ptr<const layered_net> general)
-    : layered_net(general->layout_ptr(), general->sample(), general->steps()),
-      general_(std::move(general)) {}
+  explicit small_logistic(std::shared_ptr<const net> general)
+    : net(general->layout_ptr()), general_(std::move(general)) {}
 
   at::Tensor forward(const forward_pass& pass,
                      const at::Tensor& input) const override {
@@ -113,7 +111,7 @@ public:
   }
 
 private:
-  std::shared_ptr<const layered_net> general_;
+  std::shared_ptr<const net> general_;
 };
 
 } // namespace
@@ -122,10 +120,9 @@ std::shared_ptr<const net> make_logistic(const data_shape& data) {
   net_builder b{"logistic", data};
   b.flatten().linear("fc", data.classes);
   auto result = b.finish();
-  auto general = std::dynamic_pointer_cast<const layered_net>(result);
-  if (!general || result->layout().numel() > small_max)
+  if (result->layout().numel() > small_max)
     return result;
-  return std::make_shared<small_logistic>(std::move(general));
+  return std::make_shared<small_logistic>(std::move(result));
 }
 
 } // namespace caps

@@ -18,13 +18,12 @@
 namespace caps {
 
 /// A sequential model.
-class net_builder::chain final : public layered_net {
+class net_builder::chain final : public net {
 public:
-  chain(std::shared_ptr<const parameter_layout> layout,
-        std::vector<int64_t> sample, std::vector<layer_step> steps, layers xs,
+  chain(std::shared_ptr<const parameter_layout> layout, layers xs,
         int64_t multiply_adds)
-    : layered_net(std::move(layout), std::move(sample), std::move(steps)),
-      layers_(std::move(xs)), multiply_adds_(multiply_adds) {}
+    : net(std::move(layout)), layers_(std::move(xs)),
+      multiply_adds_(multiply_adds) {}
 
   at::Tensor forward(const forward_pass& pass,
                      const at::Tensor& input) const override {
@@ -41,7 +40,7 @@ private:
 net_builder::net_builder(std::string model, const data_shape& data,
                          bool supports_regression)
   : model_(std::move(model)), layout_(std::make_shared<parameter_layout>()),
-    shape_(data.sample), classes_(data.classes), sample_(data.sample) {
+    shape_(data.sample), classes_(data.classes) {
   if (classes_ == 0 && !supports_regression)
     throw input_error(
       fmt::format("model '{}' is a classifier, but the data has regression "
@@ -74,12 +73,12 @@ net_builder& net_builder::conv(std::string_view name,
   conv2d x{*layout_, full, in(), how};
   shape_ = {x.out().channels, x.out().height, x.out().width};
   multiply_adds_ += x.multiply_adds();
-  return append(x, true, conv_step{how.kernel, x.weight(), x.bias()});
+  return append(x, true);
 }
 
 net_builder& net_builder::batch_norm(std::string_view name) {
-  return append(caps::batch_norm{*layout_, std::string{name}, channels()}, true,
-                other_step{});
+  return append(caps::batch_norm{*layout_, std::string{name}, channels()},
+                true);
 }
 
 net_builder& net_builder::group_norm(std::string_view name,
@@ -92,16 +91,16 @@ net_builder& net_builder::group_norm(std::string_view name,
                   model_, name, group_channels, channels()));
   return append(caps::group_norm{*layout_, std::string{name}, channels(),
                                  channels() / size},
-                true, other_step{});
+                true);
 }
 
 net_builder& net_builder::relu() {
   if (fresh_)
     append([](const forward_pass&, at::Tensor x) { return at::relu_(x); },
-           false, relu_step{});
+           false);
   else
     append([](const forward_pass&, const at::Tensor& x) { return at::relu(x); },
-           false, relu_step{});
+           false);
   after_relu_ = true;
   return *this;
 }
@@ -112,13 +111,11 @@ net_builder& net_builder::max_pool(const window& how) {
   shape_[2] = how.positions(shape_[2]);
   // ReLU commutes with max pooling and is cheaper on the pooled output.
   auto then_relu = after_relu_;
-  if (then_relu) {
+  if (then_relu)
     layers_.pop_back();
-    steps_.pop_back();
-  }
   append([how](const forward_pass&,
                const at::Tensor& x) { return caps::max_pool(x, how); },
-         true, pool_step{how});
+         true);
   return then_relu ? relu() : *this;
 }
 
@@ -126,7 +123,7 @@ net_builder& net_builder::global_average() {
   shape_ = {in().channels};
   return append([](const forward_pass&,
                    const at::Tensor& x) { return at::mean(x, {2, 3}); },
-                true, other_step{});
+                true);
 }
 
 net_builder& net_builder::flatten() {
@@ -136,17 +133,16 @@ net_builder& net_builder::flatten() {
                             std::multiplies<>{})};
   return append(
     [](const forward_pass&, const at::Tensor& x) { return x.flatten(1); },
-    false, flatten_step{});
+    false);
 }
 
 net_builder& net_builder::dropout(double rate) {
-  return rate > 0 ? append(caps::dropout{rate}, false, {}) : *this;
+  return rate > 0 ? append(caps::dropout{rate}, false) : *this;
 }
 
 net_builder& net_builder::channel_dropout(double rate) {
   using unit = caps::dropout::unit;
-  return rate > 0 ? append(caps::dropout{rate, unit::channel}, false, {})
-                  : *this;
+  return rate > 0 ? append(caps::dropout{rate, unit::channel}, false) : *this;
 }
 
 net_builder& net_builder::linear(std::string_view name, int64_t outputs) {
@@ -154,12 +150,11 @@ net_builder& net_builder::linear(std::string_view name, int64_t outputs) {
   caps::linear x{*layout_, std::string{name}, shape_.front(), outputs};
   shape_ = {outputs};
   multiply_adds_ += x.multiply_adds();
-  return append(x, true, linear_step{x.weight(), x.bias()});
+  return append(x, true);
 }
 
 net_builder& net_builder::sum(const branch& body, const branch& shortcut) {
   auto before = std::exchange(layers_, {});
-  auto steps_before = steps_;
   auto start = shape_;
   fresh_ = false; // the other branch reads it too
   after_relu_ = false;
@@ -170,7 +165,6 @@ net_builder& net_builder::sum(const branch& body, const branch& shortcut) {
   after_relu_ = false;
   shortcut(*this);
   auto right = std::exchange(layers_, std::move(before));
-  steps_ = std::move(steps_before);
   if (shape_ != end)
     throw input_error(
       fmt::format("model '{}' adds branches of shapes {} and {}", model_,
@@ -179,12 +173,11 @@ net_builder& net_builder::sum(const branch& body, const branch& shortcut) {
     [left, right](const forward_pass& pass, const at::Tensor& x) {
       return at::add(apply(left, pass, x), apply(right, pass, x));
     },
-    true, other_step{});
+    true);
 }
 
 std::shared_ptr<const net> net_builder::finish() {
-  return std::make_shared<chain>(std::move(layout_), std::move(sample_),
-                                 std::move(steps_), std::move(layers_),
+  return std::make_shared<chain>(std::move(layout_), std::move(layers_),
                                  multiply_adds_);
 }
 
@@ -195,11 +188,8 @@ at::Tensor net_builder::apply(const layers& xs, const forward_pass& pass,
   return x;
 }
 
-net_builder& net_builder::append(layer x, bool fresh,
-                                 std::optional<layer_step> step) {
+net_builder& net_builder::append(layer x, bool fresh) {
   layers_.push_back(std::move(x));
-  if (step)
-    steps_.push_back(*step);
   fresh_ = fresh;
   after_relu_ = false;
   return *this;

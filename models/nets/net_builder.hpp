@@ -1,12 +1,10 @@
 #pragma once
 
-#include "models/nets/layered_net.hpp"
 #include "models/nets/layers.hpp"
 #include "models/nets/net.hpp"
 
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -80,9 +78,7 @@ private:
   static at::Tensor apply(const layers& xs, const forward_pass& pass,
                           at::Tensor x);
 
-  /// @param step the layer's description in evaluation mode; `nullopt` for the
-  ///   identity
-  net_builder& append(layer x, bool fresh, std::optional<layer_step> step);
+  net_builder& append(layer x, bool fresh);
   image_shape in() const;
   void expect_fit(const std::string& what, const window& how) const;
 
@@ -93,8 +89,6 @@ private:
   int64_t classes_;
   int64_t multiply_adds_ = 0;
   layers layers_;
-  std::vector<int64_t> sample_;
-  std::vector<layer_step> steps_;
   /// Whether the next layer may run in place: no other layer or backward pass
   /// reads the last output.
   bool fresh_ = false;

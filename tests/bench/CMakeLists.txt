@@ -5,7 +5,6 @@ add_executable(caps_bench
   bench_device.cpp
   compression_bench.cpp
   consensus_bench.cpp
-  landscape_bench.cpp
   layouts.cpp
   main.cpp
   null_compute.cpp

@@ -20,8 +20,6 @@ std::vector<ratio> compression_ratios();
 /// informative.
 std::vector<ratio> skipping_ratios();
 
-std::vector<ratio> landscape_ratios();
-
 void register_run_benchmarks();
 std::vector<ratio> run_ratios();
 

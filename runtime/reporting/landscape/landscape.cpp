@@ -214,7 +214,6 @@ landscape_outcome compute_landscape(const landscape_inputs& subject,
   plane_losses losses{subject.model, plan.plane, subject.buffers, *subject.data,
                       plan.indices};
   landscape_outcome result;
-  result.in_lanes = losses.uses_lanes();
   result.rows_before = file.rows();
   auto shape = subject.data->shape();
   result.center = to_evaluation(losses.at(0, 0), shape);

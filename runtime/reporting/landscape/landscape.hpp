@@ -82,8 +82,6 @@ struct landscape_outcome {
   evaluation center;
   int64_t rows_before = 0;
   int64_t rows_computed = 0;
-  /// Whether the fast path for small models (`lane_net`) was used.
-  bool in_lanes = false;
 };
 
 struct landscape_run {

@@ -56,9 +56,8 @@ struct subject {
             static_cast<double>(hits) / static_cast<double>(indices.size())};
   }
 
-  plane_losses losses(plane_losses::way how
-                      = plane_losses::way::fastest) const {
-    return {model, plane, buffers, *data.train, indices, how};
+  plane_losses losses() const {
+    return {model, plane, buffers, *data.train, indices};
   }
 };
 
@@ -91,7 +90,7 @@ void check_parity(const subject& x, const plane_losses& losses) {
 
 } // namespace
 
-TEST_CASE("SIMD evaluation of small models matches LibTorch",
+TEST_CASE("plane losses of small models match a plain forward pass",
           "[plane_losses]") {
   pin_math_to_one_thread();
   auto name
@@ -100,15 +99,12 @@ TEST_CASE("SIMD evaluation of small models matches LibTorch",
   auto channels = GENERATE(1, 3);
   INFO(name << " on " << channels << " x " << side << " x " << side);
   auto data = pictures(channels, side);
-  // The sample count exceeds the SIMD width and is not a multiple of it.
   subject x{net_for(name, data), data, 100};
   auto losses = x.losses();
-  CHECK(losses.uses_lanes());
   check_parity(x, losses);
 }
 
-TEST_CASE("models without SIMD support fall back to LibTorch",
-          "[plane_losses]") {
+TEST_CASE("plane losses support normalization layers", "[plane_losses]") {
   pin_math_to_one_thread();
   auto with_buffers = GENERATE(false, true);
   auto data = pictures(3, 32, 40);
@@ -118,11 +114,10 @@ TEST_CASE("models without SIMD support fall back to LibTorch",
               : net_for("resnet10_gn", data),
             data, 20};
   auto losses = x.losses();
-  CHECK_FALSE(losses.uses_lanes());
   check_parity(x, losses);
 }
 
-TEST_CASE("SIMD evaluation supports strides and odd image sizes",
+TEST_CASE("plane losses support strides and odd image sizes",
           "[plane_losses]") {
   pin_math_to_one_thread();
   auto data = pictures(2, 11);
@@ -134,11 +129,10 @@ TEST_CASE("SIMD evaluation supports strides and odd image sizes",
   builder.linear("c", 11).relu().linear("d", 10);
   subject x{builder.finish(), data, 61};
   auto losses = x.losses();
-  CHECK(losses.uses_lanes());
   check_parity(x, losses);
 }
 
-TEST_CASE("overlapping pooling windows fall back to LibTorch",
+TEST_CASE("plane losses support overlapping pooling windows",
           "[plane_losses]") {
   pin_math_to_one_thread();
   auto data = pictures(1, 12);
@@ -147,7 +141,6 @@ TEST_CASE("overlapping pooling windows fall back to LibTorch",
   builder.max_pool({.size = 3, .stride = 2}).flatten();
   builder.linear("b", 10);
   subject x{builder.finish(), data, 50};
-  CHECK_FALSE(x.losses().uses_lanes());
   check_parity(x, x.losses());
 }
 
@@ -158,19 +151,15 @@ TEST_CASE("the loss at the origin equals the model's loss", "[plane_losses]") {
   auto itself
     = evaluate(*x.model, x.plane.origin, x.buffers, *x.data.train, x.indices);
   auto shape = x.data.train->shape();
-  auto as_measured
-    = to_evaluation(x.losses(plane_losses::way::as_measured).at(0, 0), shape);
-  CHECK(as_measured.loss == itself.loss);
-  CHECK(as_measured.accuracy == itself.accuracy);
-  auto fastest = to_evaluation(x.losses().at(0, 0), shape);
-  CHECK(fastest.loss == Approx(itself.loss).epsilon(1e-6));
+  auto origin = to_evaluation(x.losses().at(0, 0), shape);
+  CHECK(origin.loss == itself.loss);
+  CHECK(origin.accuracy == itself.accuracy);
 }
 
 TEST_CASE("plane losses support float64 and regression", "[plane_losses]") {
   pin_math_to_one_thread();
   auto data = pictures(1, 12);
   subject doubles{net_for("lenet5", data), data, 60, at::kDouble};
-  CHECK_FALSE(doubles.losses().uses_lanes());
   check_parity(doubles, doubles.losses());
   auto rows = configured(built_in_datasets(), "least_squares",
                          {{"rows", int64_t{30}}, {"features", int64_t{4}}})
@@ -204,13 +193,13 @@ TEST_CASE("plane losses are bit-identical across threads", "[plane_losses]") {
   CHECK(together == alone);
 }
 
-TEST_CASE("SIMD evaluation preserves non-finite losses", "[plane_losses]") {
+TEST_CASE("plane losses preserve non-finite values", "[plane_losses]") {
   pin_math_to_one_thread();
   auto data = pictures(1, 12);
   subject x{net_for("lenet5", data), data, 60};
   for (auto far : {1e30, 1e38}) {
     auto got = x.losses().at(far, far).loss;
-    auto expected = x.losses(plane_losses::way::as_measured).at(far, far).loss;
+    auto expected = x.plain(far, far).loss;
     CHECK(std::isfinite(got) == std::isfinite(expected));
   }
 }
