@@ -53,4 +53,15 @@ foreach(module core imgcodecs imgproc)
 endforeach()
 find_package(JPEG REQUIRED)
 
+# caps_use_jemalloc(executable): replaces malloc, unless a sanitizer does.
+# Plugins inherit the allocator from the program and must not link it.
+caps_import(jemalloc jemalloc/jemalloc.h)
+function(caps_use_jemalloc target)
+  if(NOT CAPS_SANITIZE)
+    target_sources(${target} PRIVATE
+      ${PROJECT_SOURCE_DIR}/runtime/os/allocator_config.cpp)
+    target_link_libraries(${target} PRIVATE caps::jemalloc)
+  endif()
+endfunction()
+
 include(caps_torch)

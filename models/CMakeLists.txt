@@ -30,7 +30,6 @@ caps_sources(models GROUP tensor
   kernels/vector_loop.cpp
   kernels/vector_shards.cpp
   tensor/flat_buffer.cpp
-  tensor/large_blocks.cpp
   tensor/memory.cpp
   tensor/parameter_layout.cpp
   tensor/parameter_vector.cpp

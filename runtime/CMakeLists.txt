@@ -14,5 +14,6 @@ set_target_properties(caps_runtime_program PROPERTIES
   LINK_LIBRARY_OVERRIDE
     "WHOLE_ARCHIVE,caps_messages,caps_models,caps_actors,caps_scenario"
   INSTALL_RPATH_USE_LINK_PATH ON)
+caps_use_jemalloc(caps_runtime_program)
 target_link_libraries(caps_runtime_program PRIVATE caps::runtime)
 caps_optimize(caps_runtime_program -Og)

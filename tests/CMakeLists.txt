@@ -4,8 +4,8 @@ find_package(Catch2 REQUIRED)
 include(caps_test)
 include(caps_empty_libraries)
 
-# OpenBLAS and OpenMP threads of parallel tests fight for the same cores. What is said
-# to malloc is what keep_freed_memory (models/tensor/memory.hpp) says.
+# OpenBLAS and OpenMP threads of parallel tests would compete for the same cores.
+# The test programs use glibc malloc, which is faster if it keeps freed memory.
 set(caps_test_environment
   OMP_NUM_THREADS=1 OPENBLAS_NUM_THREADS=1 MALLOC_MMAP_THRESHOLD_=33554432
   MALLOC_TRIM_THRESHOLD_=268435456 MALLOC_TOP_PAD_=16777216)

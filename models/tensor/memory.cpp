@@ -1,29 +1,12 @@
 #include "models/tensor/memory.hpp"
 
-#include "models/tensor/large_blocks.hpp"
-
 #include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <fstream>
-#ifdef __GLIBC__
-#include <malloc.h>
-#endif
 
 namespace caps {
-
-void keep_freed_memory() {
-  keep_large_blocks();
-#ifdef __GLIBC__
-  // Serve blocks up to glibc's maximum threshold from the heap instead of mmap.
-  mallopt(M_MMAP_THRESHOLD, 32 << 20);
-  // Trim the heap late and grow it in large steps.
-  mallopt(M_TRIM_THRESHOLD, 256 << 20);
-  mallopt(M_TOP_PAD, 16 << 20);
-#endif
-}
 
 uint64_t memory_limit_bytes() {
   auto result = static_cast<uint64_t>(sysconf(_SC_PHYS_PAGES))

@@ -1,5 +1,4 @@
 #include "models/base/errors.hpp"
-#include "models/tensor/memory.hpp"
 #include "models/tensor/threads.hpp"
 #include "runtime/cli/cluster_command.hpp"
 #include "runtime/cli/commands.hpp"
@@ -100,7 +99,6 @@ int main(int argc, char** argv) {
     caps::exit_immediately(code);
   caps::install_terminate_handler();
   caps::ignore_sigxfsz();
-  caps::keep_freed_memory();
   caps::exit_immediately(caps::run_guarded_main([&wanted = *options] {
     caps::ensure_threads(0, std::thread::hardware_concurrency());
     caps::pin_math_to_one_thread();

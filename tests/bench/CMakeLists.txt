@@ -16,6 +16,7 @@ add_executable(caps_bench
   torch_ring.cpp
   torch_sgd.cpp
   wire_bench.cpp)
+caps_use_jemalloc(caps_bench)
 target_link_libraries(caps_bench PRIVATE caps_options caps::runtime benchmark::benchmark)
 
 # A yardstick for messages (Debian: libgloo-dev).

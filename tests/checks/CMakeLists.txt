@@ -38,3 +38,11 @@ set_tests_properties(checks.layers checks.layer_violations
 set_tests_properties(checks.lone_headers PROPERTIES
   TIMEOUT 600 COST 600 PROCESSORS 2 LABELS checks
   SKIP_REGULAR_EXPRESSION "^left out: ")
+
+# The program runs on jemalloc, which sees the built-in options.
+if(NOT CAPS_SANITIZE)
+  add_test(NAME checks.allocator COMMAND caps_runtime_program --version)
+  set_tests_properties(checks.allocator PROPERTIES
+    ENVIRONMENT MALLOC_CONF=confirm_conf:true
+    PASS_REGULAR_EXPRESSION "Set conf value: dirty_decay_ms:-1")
+endif()

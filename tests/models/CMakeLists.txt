@@ -14,7 +14,6 @@ caps_test_program(tests_models LINK caps::models)
 
 caps_test(PROGRAM tests_models FILE tensor/flat_buffer_test.cpp)
 caps_test(PROGRAM tests_models FILE kernels/fused_pass_test.cpp)
-caps_test(PROGRAM tests_models FILE tensor/large_blocks_test.cpp)
 caps_test(PROGRAM tests_models FILE kernels/nearest_half_test.cpp)
 caps_test(PROGRAM tests_models FILE base/options_test.cpp)
 caps_test(PROGRAM tests_models FILE base/random_stream_test.cpp)

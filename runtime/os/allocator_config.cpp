@@ -1,0 +1,11 @@
+// Default options of jemalloc; the MALLOC_CONF environment variable overrides
+// them. Compiled into executables by caps_use_jemalloc.
+//
+// Every training step allocates and frees the same tensors. Keeping freed pages
+// avoids faulting them in again, which adds about 50% to the CPU time of
+// LeNet-5 at batch size 2,048. Background threads must stay off, because the
+// fork server requires a single-threaded process.
+
+extern "C" {
+const char* malloc_conf = "dirty_decay_ms:-1";
+}
