@@ -5,6 +5,7 @@
 
 #include "models/compression/error_feedback.hpp"
 #include "models/compression/selection.hpp"
+#include "tests/support/max_or_nan.hpp"
 
 #include <ATen/ops/arange.h>
 #include <ATen/ops/equal.h>
@@ -359,7 +360,8 @@ TEST_CASE("error feedback bounds the residual of top_k", "[compression]") {
   double longest = 0;
   for (int k = 0; k < 500; ++k) {
     feedback.compress(x, stream);
-    longest = std::max(longest, feedback.residual().norm().item<double>());
+    longest = caps::test::max_or_nan(longest,
+                                     feedback.residual().norm().item<double>());
   }
   CHECK(longest < 10 * x.norm().item<double>());
   CHECK(longest > x.norm().item<double>());

@@ -15,6 +15,7 @@
 #include "models/consensus/gradient_tracking.hpp"
 #include "models/consensus/push_sum.hpp"
 #include "models/kernels/difference.hpp"
+#include "tests/support/max_or_nan.hpp"
 
 #include <ATen/ops/empty.h>
 #include <ATen/ops/equal.h>
@@ -88,7 +89,7 @@ struct cluster {
       = numbers(caps::test::minimizer(problem, vector(problem.nodes, 1.0)));
     double result = 0;
     for (const auto& w : weights)
-      result = std::max(result, distance(w, goal));
+      result = caps::test::max_or_nan(result, distance(w, goal));
     return result;
   }
 
@@ -96,7 +97,7 @@ struct cluster {
   double disagreement() const {
     double result = 0;
     for (const auto& w : weights)
-      result = std::max(result, distance(w, weights[0]));
+      result = caps::test::max_or_nan(result, distance(w, weights[0]));
     return result;
   }
 

@@ -3,6 +3,7 @@
 #include "tests/models/support/reference.hpp"
 
 #include "models/consensus/isvr.hpp"
+#include "tests/support/max_or_nan.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -17,9 +18,8 @@ double relative_error(const vector& x, const vector& expected) {
   double difference = 0;
   double scale = 0;
   for (size_t i = 0; i < x.size(); ++i) {
-    // Not std::max, which would lose a NaN.
-    if (!(std::abs(x[i] - expected[i]) <= difference))
-      difference = std::abs(x[i] - expected[i]);
+    difference
+      = caps::test::max_or_nan(difference, std::abs(x[i] - expected[i]));
     scale = std::max(scale, std::abs(expected[i]));
   }
   return difference / scale;
@@ -67,7 +67,7 @@ double distance_after(const caps::test::reference& x, int64_t steps,
   caps::test::simulate(x, steps, [&](int64_t k, const auto& weights) {
     if (k == steps)
       for (const auto& w : weights)
-        result = std::max(result, relative_error(w, goal));
+        result = caps::test::max_or_nan(result, relative_error(w, goal));
   });
   return result;
 }

@@ -3,6 +3,7 @@
 #include "models/base/errors.hpp"
 #include "models/data/image_dataset.hpp"
 #include "tests/models/data/support.hpp"
+#include "tests/support/max_or_nan.hpp"
 
 #include <ATen/core/Tensor.h>
 #include <ATen/ops/equal.h>
@@ -129,9 +130,9 @@ TEST_CASE("crop and flip follow their formula", "[image_dataset]") {
           for (int64_t column = 0; column < 7; ++column) {
             auto from = mirrored ? 6 - column : column;
             auto expected = normalized(x, n % 12, c, row + down, from + right);
-            worst
-              = std::max(worst, std::abs(input[n][c][row][column].item<double>()
-                                         - expected));
+            worst = caps::test::max_or_nan(
+              worst,
+              std::abs(input[n][c][row][column].item<double>() - expected));
           }
     }
     CHECK(worst < 1e-12);

@@ -1,6 +1,7 @@
 #include "tests/support/catch.hpp"
 
 #include "models/optim/sgd.hpp"
+#include "tests/support/max_or_nan.hpp"
 
 #include <ATen/ops/arange.h>
 #include <ATen/ops/empty_like.h>
@@ -56,7 +57,7 @@ void check_close(const at::Tensor& x, const std::vector<double>& expected,
   REQUIRE(got.size() == expected.size());
   double worst = 0;
   for (size_t i = 0; i < got.size(); ++i)
-    worst = std::max(worst, std::abs(got[i] - expected[i]));
+    worst = caps::test::max_or_nan(worst, std::abs(got[i] - expected[i]));
   CHECK(worst <= tolerance);
 }
 

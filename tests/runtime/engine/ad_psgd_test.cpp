@@ -5,6 +5,7 @@
 
 #include "actors/node/payload_tensor.hpp"
 #include "tests/runtime/support/recorded_run.hpp"
+#include "tests/support/max_or_nan.hpp"
 
 #include <ATen/TensorOperators.h>
 #include <ATen/ops/equal.h>
@@ -55,7 +56,7 @@ public:
   double spread() const {
     double result = 0;
     for (const auto& [node, w] : weights)
-      result = std::max(result, (w - mean()).norm().item<double>());
+      result = max_or_nan(result, (w - mean()).norm().item<double>());
     return result;
   }
 

@@ -8,6 +8,7 @@
 #include "runtime/engine/run.hpp"
 #include "runtime/scenario/plugin/components.hpp"
 #include "tests/runtime/support/recorded_run.hpp"
+#include "tests/support/max_or_nan.hpp"
 
 #include <algorithm>
 #include <map>
@@ -92,7 +93,8 @@ public:
     auto best = a.pinverse().mv(b.flatten());
     double result = 0;
     for (auto id : nodes)
-      result = std::max(result, weights_.at(id).dist(best).item<double>());
+      result = caps::test::max_or_nan(
+        result, weights_.at(id).dist(best).item<double>());
     return result / best.norm().item<double>();
   }
 

@@ -1,6 +1,7 @@
 #include "tests/support/catch.hpp"
 
 #include "tests/runtime/support/reference_run.hpp"
+#include "tests/support/max_or_nan.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -14,9 +15,8 @@ double relative_error(const vector& x, const vector& expected) {
   double difference = 0;
   double scale = 0;
   for (size_t i = 0; i < x.size(); ++i) {
-    // Not std::max, which would lose a NaN.
-    if (!(std::abs(x[i] - expected[i]) <= difference))
-      difference = std::abs(x[i] - expected[i]);
+    difference
+      = caps::test::max_or_nan(difference, std::abs(x[i] - expected[i]));
     scale = std::max(scale, std::abs(expected[i]));
   }
   return difference / scale;
