@@ -1,6 +1,7 @@
 # Output files, metrics, reports and the viewer.
 caps_library(reporting OPTIMIZE -Og
-  LINK caps::cluster caps::event_messages)
+  LINK caps::cluster caps::event_messages caps::prometheus-cpp-pull
+    caps::prometheus-cpp-core)
 
 caps_sources(reporting GROUP outputs
   metrics/live_status_tracker.cpp
