@@ -209,7 +209,7 @@ TEST_CASE("every optimizer resumes bit for bit", "[state_archive]") {
   for (const auto& name : built_in_optimizers().names()) {
     INFO(name);
     auto make = [&] {
-      option_values options;
+      test::option_values options;
       if (name == "sgd" || name == "lars")
         options["momentum"] = 0.9;
       return test::configured(built_in_optimizers(), name, options)
