@@ -1,11 +1,11 @@
 #include "runtime/cli/commands.hpp"
 
-#include "runtime/cli/json_output.hpp"
 #include "runtime/cli/plugin_options.hpp"
 #include "runtime/experiments/calibration/calibration.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/reporting/outputs/console.hpp"
+#include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>

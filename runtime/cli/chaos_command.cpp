@@ -1,11 +1,11 @@
 #include "runtime/cli/commands.hpp"
 
-#include "runtime/cli/deprecation_printer.hpp"
-#include "runtime/cli/json_output.hpp"
 #include "runtime/experiments/chaos/chaos.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/standard_streams.hpp"
+#include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/reporting/outputs/stopwatch.hpp"
+#include "runtime/scenario/deprecation_printer.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

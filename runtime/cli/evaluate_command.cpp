@@ -5,7 +5,6 @@
 #include "models/training/evaluation.hpp"
 #include "models/training/finite.hpp"
 #include "runtime/cli/common_options.hpp"
-#include "runtime/cli/json_output.hpp"
 #include "runtime/cli/plugin_options.hpp"
 #include "runtime/engine/cluster.hpp"
 #include "runtime/engine/data_metadata.hpp"
@@ -13,6 +12,7 @@
 #include "runtime/os/jobs.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
+#include "runtime/reporting/outputs/json_output.hpp"
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>

@@ -1,16 +1,16 @@
 #include "runtime/cli/race_command.hpp"
 
-#include "runtime/cli/calibrated_plan.hpp"
 #include "runtime/cli/common_options.hpp"
-#include "runtime/cli/json_output.hpp"
-#include "runtime/cli/kernel_selection.hpp"
 #include "runtime/cli/plugin_options.hpp"
+#include "runtime/experiments/calibration/calibrated_plan.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/scratch_directory.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
+#include "runtime/recording/replay/kernel_selection.hpp"
 #include "runtime/recording/replay/race.hpp"
 #include "runtime/reporting/outputs/console.hpp"
+#include "runtime/reporting/outputs/json_output.hpp"
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>

@@ -1,19 +1,19 @@
 #include "runtime/cli/commands.hpp"
 
-#include "runtime/cli/external_observer.hpp"
-#include "runtime/cli/json_output.hpp"
-#include "runtime/cli/kernel_selection.hpp"
 #include "runtime/cli/plugin_options.hpp"
-#include "runtime/cli/reported_run.hpp"
+#include "runtime/experiments/runner/external_observer.hpp"
+#include "runtime/experiments/runner/reported_run.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/format/lock_probe.hpp"
 #include "runtime/recording/merge/merge.hpp"
 #include "runtime/recording/replay/fork.hpp"
+#include "runtime/recording/replay/kernel_selection.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
 #include "runtime/recording/store/verify.hpp"
+#include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 
 #include <fmt/format.h>

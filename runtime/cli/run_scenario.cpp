@@ -1,8 +1,8 @@
 #include "runtime/cli/run_scenario.hpp"
 
 #include "models/base/errors.hpp"
-#include "runtime/cli/kernel_selection.hpp"
 #include "runtime/engine/key_checks.hpp"
+#include "runtime/recording/replay/kernel_selection.hpp"
 
 #include <fmt/format.h>
 

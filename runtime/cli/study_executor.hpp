@@ -1,8 +1,8 @@
 #pragma once
 
 #include "runtime/cli/commands.hpp"
-#include "runtime/cli/external_observer.hpp"
-#include "runtime/cli/study_run.hpp"
+#include "runtime/experiments/runner/external_observer.hpp"
+#include "runtime/experiments/study/study_run.hpp"
 
 #include <atomic>
 #include <cstddef>

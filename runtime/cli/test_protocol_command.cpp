@@ -1,8 +1,8 @@
 #include "runtime/cli/commands.hpp"
 
-#include "runtime/cli/json_output.hpp"
 #include "runtime/experiments/conformance/conformance.hpp"
 #include "runtime/os/standard_streams.hpp"
+#include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/outputs/stopwatch.hpp"
 #include "runtime/scenario/overrides.hpp"

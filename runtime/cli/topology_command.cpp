@@ -2,8 +2,8 @@
 
 #include "models/consensus/fastest_mixing.hpp"
 #include "runtime/cli/common_options.hpp"
-#include "runtime/cli/json_output.hpp"
 #include "runtime/os/standard_streams.hpp"
+#include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/report/graph_figure.hpp"
 #include "runtime/scenario/overrides.hpp"

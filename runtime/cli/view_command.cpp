@@ -2,10 +2,10 @@
 
 #include "models/base/options.hpp"
 #include "runtime/cli/cluster_command.hpp"
-#include "runtime/cli/kernel_selection.hpp"
 #include "runtime/cli/plugin_options.hpp"
 #include "runtime/os/scratch_directory.hpp"
 #include "runtime/os/standard_streams.hpp"
+#include "runtime/recording/replay/kernel_selection.hpp"
 #include "runtime/recording/replay/states_on_demand.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/viewer/background_runs.hpp"

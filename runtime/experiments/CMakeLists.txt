@@ -3,6 +3,7 @@ caps_library(experiments OPTIMIZE -Og
   LINK caps::reporting)
 
 caps_sources(experiments GROUP experiments
+  calibration/calibrated_plan.cpp
   calibration/calibration.cpp
   calibration/run_timings.cpp
   chaos/chaos.cpp
@@ -19,3 +20,14 @@ caps_sources(experiments GROUP experiments
   study/search_space.cpp
   study/study.cpp
   study/trials.cpp)
+
+caps_sources(experiments GROUP runner
+  runner/optional_outputs.cpp
+  runner/reported_run.cpp
+  runner/shard_merging.cpp
+  runner/standby.cpp
+  study/study_charts.cpp
+  study/study_page.cpp
+  study/study_run.cpp
+  study/study_tables.cpp
+  study/successive_halving.cpp)

@@ -41,6 +41,7 @@ caps_sources(recording GROUP replay
   merge/sharded_snapshot.cpp
   replay/event_check.cpp
   replay/fork.cpp
+  replay/kernel_selection.cpp
   replay/membership_payloads.cpp
   replay/pending_deliveries.cpp
   replay/race.cpp

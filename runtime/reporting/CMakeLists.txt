@@ -12,6 +12,7 @@ caps_sources(reporting GROUP outputs
   outputs/checkpoint_files.cpp
   outputs/console.cpp
   outputs/csv_file.cpp
+  outputs/json_output.cpp
   outputs/metrics_csv.cpp
   outputs/output_directory.cpp
   outputs/protocol_csv.cpp

@@ -1,8 +1,8 @@
 #include "tests/support/catch.hpp"
 
-#include "runtime/cli/successive_halving.hpp"
 #include "runtime/experiments/study/early_stopping.hpp"
 #include "runtime/experiments/study/epoch_metric_observer.hpp"
+#include "runtime/experiments/study/successive_halving.hpp"
 #include "runtime/experiments/study/trials.hpp"
 
 #include <deque>

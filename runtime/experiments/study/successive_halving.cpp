@@ -1,4 +1,4 @@
-#include "runtime/cli/successive_halving.hpp"
+#include "runtime/experiments/study/successive_halving.hpp"
 
 #include <algorithm>
 

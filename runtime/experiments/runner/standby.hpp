@@ -1,9 +1,9 @@
 #pragma once
 
-#include "runtime/cli/reported_run.hpp"
 #include "runtime/cluster/control/fork_server.hpp"
 #include "runtime/cluster/control/launch_spec.hpp"
 #include "runtime/cluster/control/standby_post.hpp"
+#include "runtime/experiments/runner/reported_run.hpp"
 
 #include <filesystem>
 #include <memory>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/cli/study_run.hpp"
+#include "runtime/experiments/study/study_run.hpp"
 
 #include <vector>
 

@@ -1,4 +1,4 @@
-#include "runtime/cli/standby.hpp"
+#include "runtime/experiments/runner/standby.hpp"
 
 #include "runtime/cluster/control/launch.hpp"
 #include "runtime/cluster/control/link_config.hpp"

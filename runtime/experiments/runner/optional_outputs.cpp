@@ -1,4 +1,4 @@
-#include "runtime/cli/optional_outputs.hpp"
+#include "runtime/experiments/runner/optional_outputs.hpp"
 
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/version.hpp"

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "runtime/cli/study_run.hpp"
-#include "runtime/cli/study_tables.hpp"
 #include "runtime/experiments/study/study.hpp"
+#include "runtime/experiments/study/study_run.hpp"
+#include "runtime/experiments/study/study_tables.hpp"
 
 #include <deque>
 #include <string>

@@ -1,4 +1,4 @@
-#include "runtime/cli/calibrated_plan.hpp"
+#include "runtime/experiments/calibration/calibrated_plan.hpp"
 
 #include "runtime/experiments/calibration/calibration.hpp"
 #include "runtime/scenario/writer.hpp"

@@ -1,6 +1,6 @@
-#include "runtime/cli/study_page.hpp"
+#include "runtime/experiments/study/study_page.hpp"
 
-#include "runtime/cli/study_charts.hpp"
+#include "runtime/experiments/study/study_charts.hpp"
 #include "runtime/os/version.hpp"
 #include "runtime/reporting/report/finished_run.hpp"
 #include "runtime/reporting/report/markup.hpp"

@@ -1,4 +1,4 @@
-#include "runtime/cli/json_output.hpp"
+#include "runtime/reporting/outputs/json_output.hpp"
 
 #include "runtime/os/standard_streams.hpp"
 

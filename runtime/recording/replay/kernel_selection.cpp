@@ -1,4 +1,4 @@
-#include "runtime/cli/kernel_selection.hpp"
+#include "runtime/recording/replay/kernel_selection.hpp"
 
 #include "models/base/errors.hpp"
 #include "runtime/os/cpu_kernels.hpp"

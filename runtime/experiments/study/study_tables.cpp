@@ -1,4 +1,4 @@
-#include "runtime/cli/study_tables.hpp"
+#include "runtime/experiments/study/study_tables.hpp"
 
 #include "models/base/options.hpp"
 

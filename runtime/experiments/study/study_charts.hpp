@@ -1,7 +1,7 @@
 #pragma once
 
-#include "runtime/cli/study_tables.hpp"
 #include "runtime/experiments/study/study.hpp"
+#include "runtime/experiments/study/study_tables.hpp"
 #include "runtime/reporting/report/dot_chart.hpp"
 
 #include <filesystem>

@@ -1,4 +1,4 @@
-#include "runtime/cli/study_charts.hpp"
+#include "runtime/experiments/study/study_charts.hpp"
 
 #include "runtime/reporting/outputs/output_directory.hpp"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/cli/reported_run.hpp"
+#include "runtime/experiments/runner/reported_run.hpp"
 #include "runtime/reporting/outputs/observers.hpp"
 #include "runtime/reporting/tensorboard/tensorboard_observer.hpp"
 

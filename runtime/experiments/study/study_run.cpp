@@ -1,4 +1,4 @@
-#include "runtime/cli/study_run.hpp"
+#include "runtime/experiments/study/study_run.hpp"
 
 #include "models/base/file_text.hpp"
 #include "runtime/reporting/report/csv_reader.hpp"

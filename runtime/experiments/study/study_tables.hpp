@@ -1,8 +1,8 @@
 #pragma once
 
-#include "runtime/cli/json_output.hpp"
-#include "runtime/cli/study_run.hpp"
 #include "runtime/experiments/study/study.hpp"
+#include "runtime/experiments/study/study_run.hpp"
+#include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/reporting/outputs/sample.hpp"
 
 #include <cstddef>

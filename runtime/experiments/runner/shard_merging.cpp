@@ -1,4 +1,4 @@
-#include "runtime/cli/shard_merging.hpp"
+#include "runtime/experiments/runner/shard_merging.hpp"
 
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/recording/merge/merge.hpp"
