@@ -85,7 +85,7 @@ public:
   /// Omit values derived from these, and the node's parameters, optimizer and
   /// random stream.
   /// @returns whether the state is complete, which resuming from a snapshot
-  ///   requires; `caps_runtime conform` verifies this
+  ///   requires; `caps_runtime test-protocol` verifies this
   virtual bool visit_state(state_visitor&) { return false; }
 };
 

@@ -39,7 +39,8 @@ described_option describe(const CLI::Option& x) {
 }
 
 described_command describe_command(const CLI::App& app) {
-  described_command result{app.get_name(), app.get_description(), {}};
+  described_command result{
+    app.get_name(), app.get_description(), app.get_group(), {}};
   for (const auto* x : app.get_options({}))
     if (!x->get_group().empty())
       result.options.push_back(describe(*x));

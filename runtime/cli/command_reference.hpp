@@ -29,6 +29,8 @@ struct described_command {
   /// For example "check"; empty for the top-level command.
   std::string name;
   std::string doc;
+  /// The heading under which `--help` lists the command.
+  std::string group;
   std::vector<described_option> options;
 };
 

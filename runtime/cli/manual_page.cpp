@@ -4,7 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <iterator>
-#include <sstream>
+#include <utility>
 
 namespace caps {
 
@@ -38,7 +38,7 @@ std::string value_of(const described_option& x) {
 std::string usage_of(const described_command& command) {
   std::string result = "\\fBcaps_runtime\\fP";
   if (!command.name.empty())
-    result += " \\fB" + command.name + "\\fP";
+    result += " \\fB" + troff_text(command.name) + "\\fP";
   for (const auto& x : command.options)
     if (x.positional)
       result += fmt::format(" \\fI{}\\fP{}", troff_text(x.name),
@@ -70,11 +70,16 @@ std::string manual_page(const std::vector<described_command>& commands,
                  version, troff_text(program.doc));
   for (const auto& x : commands)
     fmt::format_to(to, "{}\n.br\n", usage_of(x));
-  fmt::format_to(to, ".SH OPTIONS\n{}.SH COMMANDS\n", options_of(program));
-  for (const auto& x : commands)
-    if (!x.name.empty())
-      fmt::format_to(to, ".SS {}\n{}\n{}", x.name, troff_text(x.doc),
-                     options_of(x));
+  fmt::format_to(to, ".SH OPTIONS\n{}", options_of(program));
+  std::string group;
+  for (const auto& x : commands) {
+    if (x.name.empty())
+      continue;
+    if (std::exchange(group, x.group) != x.group)
+      fmt::format_to(to, ".SH COMMANDS: {}\n", group);
+    fmt::format_to(to, ".SS {}\n{}\n{}", troff_text(x.name), troff_text(x.doc),
+                   options_of(x));
+  }
   fmt::format_to(to, ".SH NOTES\n.nf\n{}\n.fi\n", troff_text(footer));
   return result;
 }

@@ -1,109 +1,116 @@
-#include "runtime/cli/commands.hpp"
-
-#include "runtime/cli/plugin_options.hpp"
-#include "runtime/experiments/runner/reported_run.hpp"
-#include "runtime/os/interrupt.hpp"
-#include "runtime/os/setup_phase.hpp"
-#include "runtime/os/standard_streams.hpp"
-#include "runtime/recording/merge/merge.hpp"
-#include "runtime/recording/replay/kernel_selection.hpp"
-#include "runtime/recording/replay/recorded_plan.hpp"
-#include "runtime/recording/replay/recording_diff.hpp"
-#include "runtime/recording/replay/replay_check.hpp"
-#include "runtime/recording/store/run_snapshot_io.hpp"
-#include "runtime/recording/store/verify.hpp"
-#include "runtime/reporting/outputs/console.hpp"
-#include "runtime/reporting/outputs/json_output.hpp"
-#include "runtime/reporting/outputs/output_directory.hpp"
-#include "runtime/reporting/outputs/stopwatch.hpp"
-
-#include <fmt/format.h>
-
-#include <cstdio>
+#include "runtime/cli/command_line.hpp"
+#include "runtime/cli/shared_flags.hpp"
+#include "runtime/experiments/analysis/analyze_races.hpp"
+#include "runtime/experiments/analysis/recording_tools.hpp"
 
 namespace caps {
 
-exit_code verify_command(const cli_options& options) {
-  recording_file file{options.recording};
-  auto x = verify(file);
-  if (options.json) {
-    print_json({{"recording", options.recording.string()},
-                {"events", x.events},
-                {"metrics", x.metrics},
-                {"notes", x.notes},
-                {"snapshots", x.snapshots},
-                {"payloads", x.payloads},
-                {"transactions", x.transactions},
-                {"ended", x.ended}});
-    return exit_code::success;
-  }
-  print("{}: intact: {} events, {} metrics, {} notes, {} snapshots, {} "
-        "payloads in {} transactions; {}\n",
-        options.recording.string(), x.events, x.metrics, x.notes, x.snapshots,
-        x.payloads, x.transactions,
-        x.ended ? "the run has finished"
-                : "the run is in progress or was killed");
-  flush_standard_output();
-  return exit_code::success;
+namespace {
+
+void declare_replay(CLI::App& app, replay_options& options) {
+  add_recording_argument(app, "recording", options.recording);
+  auto commands
+    = app
+        .add_option("--command", options.commands,
+                    "Debugger command, such as \"until staleness > 4\"; "
+                    "repeatable [read commands from standard input]")
+        ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
+        ->allow_extra_args(false);
+  app.add_flag("--json", options.json, "Print each result as a JSON object");
+  app.add_option("--time-limit", options.time_limit,
+                 "Time limit per command [10min]");
+  auto verify
+    = app
+        .add_flag(
+          "--verify", options.verify,
+          "Re-execute the run and compare every event with the recording")
+        ->excludes(commands)
+        ->excludes("--json")
+        ->excludes("--time-limit");
+  app
+    .add_option(
+      "--resume-at", options.resume_at,
+      "After this event, snapshot all nodes and continue with restored copies")
+    ->needs(verify)
+    ->check(CLI::PositiveNumber);
+  add_consent_options(app, options);
+  add_threads_option(app, options);
+  app.footer("The command 'help' lists all commands; 'help <command>' "
+             "explains one.");
 }
 
-exit_code merge_command(const cli_options& options) {
-  auto to = options.out.empty() ? "run.caps" : options.out;
-  if (!options.force && std::filesystem::exists(to))
-    throw input_error(fmt::format("--out {}: already exists; choose another "
-                                  "file, or overwrite it with --force",
-                                  to.string()));
-  auto x = merge_recordings(options.parts, to);
-  if (options.json) {
-    print_json({{"recording", to.string()},
-                {"events", x.events},
-                {"processes", x.parts},
-                {"bytes", x.bytes},
-                {"clocks", x.clocks},
-                {"missing", x.remarks}});
-    return exit_code::success;
-  }
-  print("{}: {} events from {} processes\n", to.string(), x.events, x.parts);
-  for (const auto* lines : {&x.clocks, &x.remarks})
-    for (const auto& line : *lines)
-      print("{}\n", line);
-  flush_standard_output();
-  return exit_code::success;
+void declare_diff(CLI::App& app, diff_options& options) {
+  add_recording_argument(app, "first", options.recording);
+  add_recording_argument(app, "second", options.other_recording);
+  add_json_option(app, options);
 }
 
-exit_code replay_check_command(const cli_options& options,
-                               const components& known) {
-  run_settings settings;
-  settings.threads = options.thread_count();
-  settings.interrupted = &watch_interrupts();
-  setup_phase setup{{settings.interrupted, true}};
-  recording_file file{options.recording};
-  auto differs = select_kernels_for(file);
-  setup.begin("verifying the recording");
-  verify(file);
-  setup.begin(""); // loading plugins may prompt the user
-  auto plan = plan_of(file, known, consent_of(options), &setup);
-  setup.end();
-  stopwatch all;
-  auto report
-    = options.resume_at == 0
-        ? check_replay(file, plan, settings)
-        : check_resumed_replay(file, plan, settings, options.resume_at);
-  print("{}: re-executed on the {} clock in {}: {}", options.recording.string(),
-        plan.content.clock, human_seconds(all.seconds()), report.text());
-  if (differs && report.first)
-    print("{}\n", *differs);
-  flush_standard_output();
-  return report.first ? exit_code::failure : exit_code::success;
+void declare_race(CLI::App& app, race_options& options) {
+  add_recording_argument(app, "recording", options.recording);
+  app.add_option("--node", options.node, "Node ID")
+    ->required()
+    ->check(CLI::NonNegativeNumber);
+  app
+    .add_option("--at", options.at,
+                "Last event to examine [end of the recording]")
+    ->check(CLI::PositiveNumber);
+  app
+    .add_option("--events", options.window,
+                "Number of the node's events to examine, ending at --at [50]")
+    ->check(CLI::Range(2, 1'000'000));
+  app
+    .add_option(
+      "--simulate", options.simulations,
+      "Simulate the last N state-changing races on the virtual clock [3]")
+    ->check(CLI::Range(0, 1'000'000));
+  app
+    .add_option("--gradients", options.gradients,
+                "Number of the node's gradient steps to simulate per race [20]")
+    ->check(CLI::Range(1, 1'000'000));
+  add_consent_options(app, options);
+  add_threads_option(app, options);
+  add_json_option(app, options);
 }
 
-exit_code diff_command(const cli_options& options) {
-  recording_file a{options.recording};
-  recording_file b{options.other_recording};
-  auto result = diff(a, b);
-  print("{}", options.json ? result.json() : result.text());
-  flush_standard_output();
-  return exit_code::success;
+void declare_verify(CLI::App& app, verify_options& options) {
+  add_recording_argument(app, "recording", options.recording);
+  add_json_option(app, options);
+}
+
+void declare_merge(CLI::App& app, merge_options& options) {
+  app.add_option("shard", options.shards, "Recording shards (part-N.caps)")
+    ->required()
+    ->type_name("PATH");
+  app.add_option("--out", options.out, "Output file [run.caps]")
+    ->type_name("PATH");
+  app.add_flag("--force", options.force, "Overwrite an existing file");
+  add_json_option(app, options);
+}
+
+} // namespace
+
+void add_recording_commands(command_line& cli) {
+  cli.begin_group("Recordings and debugging");
+  cli.add("replay",
+          "Step through a recorded run in the "
+          "debugger, interactively or from a script.",
+          declare_replay, replay_recording);
+  cli.add(
+    "diff",
+    "Show where two recordings diverge and compare their learning curves.",
+    declare_diff, diff_recordings);
+  cli.add(
+    "race",
+    "Find message races at a node and show the effect of reordering them.",
+    declare_race, analyze_races);
+  cli.add(
+    "verify",
+    "Check the integrity of a recording and report the first corrupt record.",
+    declare_verify, verify_recording);
+  cli.add("merge",
+          "Merge the per-process recording shards of a "
+          "killed run into one recording.",
+          declare_merge, merge_shards);
 }
 
 } // namespace caps

@@ -53,6 +53,7 @@ caps_sources(cluster GROUP control
   failover/chronicle_text.cpp
   failover/followers.cpp
   failover/unheard_mail.cpp
+  hosts/cluster_admin.cpp
   hosts/cluster_head.cpp
   hosts/control_session.cpp
   hosts/host_service.cpp
@@ -62,5 +63,6 @@ caps_sources(cluster GROUP control
   hosts/remote_standby.cpp
   hosts/rendezvous.cpp
   hosts/scheduler_job.cpp
+  hosts/scheduler_options.cpp
   hosts/shard_transfer.cpp
   hosts/ssh_launch.cpp)

@@ -1,4 +1,5 @@
-# Studies, calibration, chaos tests and the protocol conformance suite.
+# Running a scenario with all its outputs, and the tools built on that: studies,
+# calibration, analyses, chaos tests and the protocol conformance suite.
 caps_library(experiments OPTIMIZE -Og
   LINK caps::reporting)
 
@@ -22,11 +23,26 @@ caps_sources(experiments GROUP experiments
   study/trials.cpp)
 
 caps_sources(experiments GROUP runner
+  analysis/analyze_races.cpp
+  analysis/compare_topologies.cpp
+  analysis/evaluate_checkpoints.cpp
+  analysis/recording_tools.cpp
+  calibration/calibrate_run.cpp
+  chaos/run_chaos.cpp
+  conformance/test_protocol.cpp
+  runner/fork_run.cpp
   runner/optional_outputs.cpp
   runner/reported_run.cpp
+  runner/resume_run.cpp
+  runner/run_options.cpp
+  runner/run_scenario.cpp
   runner/shard_merging.cpp
   runner/standby.cpp
+  runner/validate_scenario.cpp
+  study/compare_scenarios.cpp
+  study/run_study.cpp
   study/study_charts.cpp
+  study/study_executor.cpp
   study/study_page.cpp
   study/study_run.cpp
   study/study_tables.cpp

@@ -44,6 +44,7 @@ caps_sources(recording GROUP replay
   replay/kernel_selection.cpp
   replay/membership_payloads.cpp
   replay/pending_deliveries.cpp
+  replay/plugin_consent.cpp
   replay/race.cpp
   replay/recorded_plan.cpp
   replay/recording_diff.cpp

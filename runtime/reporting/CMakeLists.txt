@@ -33,6 +33,7 @@ caps_sources(reporting GROUP outputs
 caps_sources(reporting GROUP report
   landscape/contour_figure.cpp
   landscape/contours.cpp
+  landscape/export_landscape.cpp
   landscape/grid_file.cpp
   landscape/landscape.cpp
   landscape/landscape_inputs.cpp
@@ -45,6 +46,7 @@ caps_sources(reporting GROUP report
   report/csv_reader.cpp
   report/dot_chart.cpp
   report/event_statistics.cpp
+  report/export_report.cpp
   report/figure_style.cpp
   report/final_metrics.cpp
   report/final_models.cpp
@@ -89,6 +91,7 @@ caps_sources(reporting GROUP viewer
   viewer/tour.cpp
   viewer/view_api.cpp
   viewer/viewed_run.cpp
+  viewer/viewer.cpp
   viewer/web_server.cpp)
 
 add_subdirectory(tensorboard)

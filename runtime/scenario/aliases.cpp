@@ -21,6 +21,27 @@ constexpr scenario_alias alias_table[] = {
    .old_behavior = R"(mode = "overlap", dual_relaxation = 1.0)"},
 };
 
+struct command_alias {
+  /// The command whose argument is renamed; empty to rename a command.
+  std::string_view command;
+  std::string_view from;
+  std::string_view to;
+};
+
+constexpr command_alias command_alias_table[] = {
+  {"", "storm", "chaos"},
+  {"", "twin", "calibrate"},
+  {"", "conform", "test-protocol"},
+  {"test-protocol", "--limit", "--timeout"},
+  {"evaluate", "--samples-of", "--split"},
+  {"evaluate", "--batch", "--batch-size"},
+  {"evaluate", "--top", "--top-k"},
+  {"landscape", "--samples-of", "--split"},
+  {"landscape", "--of", "--trajectory"},
+  {"race", "--play", "--simulate"},
+  {"list", "swaps", "communication"},
+};
+
 /// Splits at the first separator; the second part is empty if there is none.
 std::pair<std::string_view, std::string_view> split_once(std::string_view text,
                                                          char separator) {
@@ -170,6 +191,22 @@ toml::table parse_recorded_toml(std::string_view text,
   auto result = parse_toml(text, origin);
   apply_aliases({&result, 1}, true);
   return result;
+}
+
+std::vector<std::string>
+apply_command_aliases(std::span<std::string> arguments) {
+  std::vector<std::string> warnings;
+  for (size_t i = 0; i < arguments.size() && arguments[i] != "--"; ++i) {
+    auto command = i == 0 ? std::string{} : arguments.front();
+    for (const auto& alias : command_alias_table)
+      if (alias.command == command
+          && split_once(arguments[i], '=').first == alias.from) {
+        arguments[i].replace(0, alias.from.size(), alias.to);
+        warnings.push_back(
+          fmt::format("'{}' is deprecated; use '{}'", alias.from, alias.to));
+      }
+  }
+  return warnings;
 }
 
 } // namespace caps

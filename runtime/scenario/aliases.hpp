@@ -44,4 +44,10 @@ apply_aliases(std::span<toml::table> layers, bool recorded,
 toml::table parse_recorded_toml(std::string_view text,
                                 const std::string& origin);
 
+/// Replaces deprecated commands and flags in the arguments that follow the
+/// program name.
+/// @returns one warning per replacement
+std::vector<std::string>
+apply_command_aliases(std::span<std::string> arguments);
+
 } // namespace caps

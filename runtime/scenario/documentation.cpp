@@ -137,7 +137,7 @@ void for_each_kind(const components& known, F f) {
   f("partitions", *known.partitions);
   f("optimizers", *known.optimizers);
   f("topologies", *known.topologies);
-  f("swaps", *known.exchange_schedules);
+  f("communication", *known.exchange_schedules);
   f("schedules", *known.schedules);
   f("compressors", built_in_stream_compressors());
 }

@@ -19,7 +19,8 @@ set(modules_runtime
   cluster/pki cluster/transport cluster/failover cluster/control cluster/hosts
   reporting/outputs reporting/metrics reporting/tensorboard reporting/report
   reporting/landscape reporting/viewer
-  experiments
+  experiments/calibration experiments/runner experiments/analysis
+  experiments/study experiments/chaos experiments/conformance
   cli)
 
 # The registry of built-in models lists the TorchScript loader.

@@ -90,7 +90,7 @@ TEST_CASE("clock offsets between hosts are corrected", "[recorded_hosts]") {
   INFO(again.out << again.err);
   CHECK(again.code == 0);
   // The duration does not include the one-hour offset.
-  auto times = command(hosts, {"twin", "out/run.caps", "--json"});
+  auto times = command(hosts, {"calibrate", "out/run.caps", "--json"});
   REQUIRE(times.code == 0);
   CHECK(nlohmann::json::parse(times.out)["seconds"] < 600);
 }

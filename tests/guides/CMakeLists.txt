@@ -30,7 +30,7 @@ if(NOT CAPS_SANITIZE)
   caps_guide(studies scenarios/studies/README.md)
   caps_guide(study runtime/experiments/study/README.md)
   caps_guide(tests tests/README.md)
-  caps_guide(twin runtime/experiments/calibration/README.md)
+  caps_guide(calibration runtime/experiments/calibration/README.md)
   caps_guide(web runtime/reporting/viewer/README.md)
 endif()
 

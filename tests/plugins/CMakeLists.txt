@@ -32,22 +32,22 @@ foreach(protocol dsgd gossip_sgd pdmm_sgd admm_sgd pdmm_isvr admm_isvr c_admm
     push_sum choco_sgd d_squared exact_diffusion gradient_tracking local_sgd
     diloco slowmo sparta ad_psgd sync_sgd async_sgd
     async_diloco streaming_diloco easgd)
-  add_test(NAME plugins.conform_${protocol} COMMAND caps_runtime_program
-    conform --protocol ${protocol} --limit 60 --force
+  add_test(NAME plugins.conformance_${protocol} COMMAND caps_runtime_program
+    test-protocol --protocol ${protocol} --timeout 60 --force
     --out ${CMAKE_CURRENT_BINARY_DIR}/conformance/${protocol})
-  caps_test_timeout(plugins.conform_${protocol} 120)
-  set_tests_properties(plugins.conform_${protocol} PROPERTIES LABELS plugins)
-  caps_set_test_environment(plugins.conform_${protocol})
+  caps_test_timeout(plugins.conformance_${protocol} 120)
+  set_tests_properties(plugins.conformance_${protocol} PROPERTIES LABELS plugins)
+  caps_set_test_environment(plugins.conformance_${protocol})
 endforeach()
 
 # Parameter server variants.
 foreach(protocol local_sgd diloco)
-  add_test(NAME plugins.conform_served_${protocol} COMMAND caps_runtime_program
-    conform --protocol ${protocol} --limit 60 --set protocol.servers=1 --force
+  add_test(NAME plugins.conformance_served_${protocol} COMMAND caps_runtime_program
+    test-protocol --protocol ${protocol} --timeout 60 --set protocol.servers=1 --force
     --out ${CMAKE_CURRENT_BINARY_DIR}/conformance/served_${protocol})
-  caps_test_timeout(plugins.conform_served_${protocol} 120)
-  set_tests_properties(plugins.conform_served_${protocol} PROPERTIES LABELS plugins)
-  caps_set_test_environment(plugins.conform_served_${protocol})
+  caps_test_timeout(plugins.conformance_served_${protocol} 120)
+  set_tests_properties(plugins.conformance_served_${protocol} PROPERTIES LABELS plugins)
+  caps_set_test_environment(plugins.conformance_served_${protocol})
 endforeach()
 
 # Chaos tests: invariants must hold under random faults.
@@ -55,11 +55,11 @@ foreach(protocol dsgd gossip_sgd pdmm_sgd admm_sgd pdmm_isvr admm_isvr c_admm
     push_sum choco_sgd d_squared exact_diffusion gradient_tracking local_sgd
     diloco slowmo sparta ad_psgd sync_sgd async_sgd
     async_diloco streaming_diloco easgd)
-  add_test(NAME plugins.storm_${protocol} COMMAND caps_runtime_program
-    storm ${PROJECT_SOURCE_DIR}/scenarios/${protocol}.toml --runs 40)
-  caps_test_timeout(plugins.storm_${protocol} 120)
-  set_tests_properties(plugins.storm_${protocol} PROPERTIES LABELS plugins)
-  caps_set_test_environment(plugins.storm_${protocol})
+  add_test(NAME plugins.chaos_${protocol} COMMAND caps_runtime_program
+    chaos ${PROJECT_SOURCE_DIR}/scenarios/${protocol}.toml --runs 40)
+  caps_test_timeout(plugins.chaos_${protocol} 120)
+  set_tests_properties(plugins.chaos_${protocol} PROPERTIES LABELS plugins)
+  caps_set_test_environment(plugins.chaos_${protocol})
 endforeach()
 
 # Regression cases from chaos tests: protocol, graph, seed, faults.
@@ -74,14 +74,14 @@ foreach(once "choco_sgd ring 24081 1,3,5" "choco_sgd random_regular 87582 1,2,3,
   list(GET once 1 graph)
   list(GET once 2 seed)
   list(GET once 3 faults)
-  set(name plugins.storm_${protocol}_${seed})
+  set(name plugins.chaos_${protocol}_${seed})
   if(graph STREQUAL "-")
     set(graph)
   else()
     set(graph --set topology.kind=${graph})
   endif()
   add_test(NAME ${name} COMMAND caps_runtime_program
-    storm ${PROJECT_SOURCE_DIR}/scenarios/${protocol}.toml --runs 1
+    chaos ${PROJECT_SOURCE_DIR}/scenarios/${protocol}.toml --runs 1
     --first-seed ${seed} --faults ${faults} ${graph})
   caps_test_timeout(${name} 60)
   set_tests_properties(${name} PROPERTIES LABELS plugins)

@@ -14,13 +14,14 @@ using caps::test::process_result;
 
 namespace {
 
-process_result conform(const cli_sandbox& sandbox, const std::string& protocol,
-                       std::vector<std::string> more = {},
-                       const process_options& options = {}) {
+process_result run_suite(const cli_sandbox& sandbox,
+                         const std::string& protocol,
+                         std::vector<std::string> more = {},
+                         const process_options& options = {}) {
   std::vector<std::string> arguments{
-    "conform",    std::string{CAPS_TEST_PLUGINS} + "/broken_protocols.so",
-    "--protocol", protocol,
-    "--out",      "kit"};
+    "test-protocol", std::string{CAPS_TEST_PLUGINS} + "/broken_protocols.so",
+    "--protocol",    protocol,
+    "--out",         "kit"};
   arguments.insert(arguments.end(), more.begin(), more.end());
   return sandbox.caps(arguments, options);
 }
@@ -69,7 +70,7 @@ using table = std::map<std::string, std::string>;
 TEST_CASE("a protocol that requires ideal links fails conformance",
           "[conformance]") {
   cli_sandbox sandbox;
-  auto got = conform(sandbox, "naive");
+  auto got = run_suite(sandbox, "naive");
   CHECK(got.err == "");
   CHECK(got.code == 1);
   auto found = results(got.out);
@@ -104,7 +105,7 @@ TEST_CASE("a protocol that requires ideal links fails conformance",
 TEST_CASE("a nondeterministic, undocumented protocol fails conformance",
           "[conformance]") {
   cli_sandbox sandbox;
-  auto got = conform(sandbox, "careless");
+  auto got = run_suite(sandbox, "careless");
   CHECK(got.code == 1);
   CHECK(results(got.out)
         == table{{"options", "FAIL"},
@@ -131,7 +132,7 @@ TEST_CASE("a nondeterministic, undocumented protocol fails conformance",
 TEST_CASE("a protocol with incomplete snapshots fails conformance",
           "[conformance]") {
   cli_sandbox sandbox;
-  auto got = conform(sandbox, "forgetful");
+  auto got = run_suite(sandbox, "forgetful");
   CHECK(got.code == 1);
   auto found = results(got.out);
   CHECK(found["resume from a snapshot"] == "FAIL");
@@ -154,8 +155,8 @@ TEST_CASE("a protocol with incomplete snapshots fails conformance",
   CHECK(again.code == 1);
   CHECK_THAT(again.out, contains("differs"));
   // The check is skipped if the protocol declares no snapshot support.
-  got = conform(sandbox, "forgetful",
-                {"--force", "--set", "protocol.admits=true"});
+  got = run_suite(sandbox, "forgetful",
+                  {"--force", "--set", "protocol.admits=true"});
   CHECK(got.code == 0);
   CHECK(results(got.out)["resume from a snapshot"] == "-");
   CHECK_THAT(got.out, contains("cannot snapshot protocol 'forgetful'"));
@@ -164,32 +165,33 @@ TEST_CASE("a protocol with incomplete snapshots fails conformance",
 TEST_CASE("the suite survives protocols that crash, throw or hang",
           "[conformance]") {
   cli_sandbox sandbox;
-  auto got = conform(sandbox, "naive", {"--set", "protocol.fault=segfault"},
-                     with_plain_signals());
+  auto got = run_suite(sandbox, "naive", {"--set", "protocol.fault=segfault"},
+                       with_plain_signals());
   CHECK(got.code == 1);
   CHECK(results(got.out).size() == 16);
   CHECK_THAT(got.out, contains("killed by signal 11"));
-  got
-    = conform(sandbox, "naive", {"--force", "--set", "protocol.fault=throws"});
+  got = run_suite(sandbox, "naive",
+                  {"--force", "--set", "protocol.fault=throws"});
   CHECK(results(got.out)["ideal links"] == "FAIL");
   CHECK_THAT(got.out, contains("injected failure"));
-  got
-    = conform(sandbox, "naive", {"--force", "--set", "protocol.fault=silent"});
+  got = run_suite(sandbox, "naive",
+                  {"--force", "--set", "protocol.fault=silent"});
   CHECK(results(got.out)["ideal links"] == "FAIL");
   CHECK(results(got.out)["lossy links"] == "FAIL");
   CHECK_THAT(got.out,
              contains("the run is deadlocked: no node reports a pending wait"));
-  got = conform(sandbox, "naive",
-                {"--force", "--limit", "1", "--set", "protocol.fault=endless"});
+  got = run_suite(
+    sandbox, "naive",
+    {"--force", "--timeout", "1", "--set", "protocol.fault=endless"});
   CHECK(results(got.out)["ideal links"] == "FAIL");
   CHECK_THAT(got.out, contains("timed out after 1 s"));
 }
 
 TEST_CASE("the suite rejects unknown protocols and options", "[conformance]") {
   cli_sandbox sandbox;
-  auto got = conform(sandbox, "dsgdd");
+  auto got = run_suite(sandbox, "dsgdd");
   CHECK(got.code == 2);
   CHECK_THAT(got.err, starts_with("error: unknown protocol 'dsgdd' (did you "
                                   "mean 'dsgd'?)"));
-  CHECK(conform(sandbox, "naive", {"--set", "protocol.none=1"}).code == 2);
+  CHECK(run_suite(sandbox, "naive", {"--set", "protocol.none=1"}).code == 2);
 }

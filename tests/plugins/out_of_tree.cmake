@@ -61,7 +61,7 @@ run(out ${caps_runtime} --scenario ring4.toml --out processes --processes 2
   --set training.epochs=1)
 expect("${out}" "2 processes")
 
-run(out ${caps_runtime} conform build/momentum_gossip.so
+run(out ${caps_runtime} test-protocol build/momentum_gossip.so
   --protocol momentum_gossip --out kit)
 expect("${out}" "\n0 of 16 checks failed")
 file(REMOVE_RECURSE ${SCRATCH})

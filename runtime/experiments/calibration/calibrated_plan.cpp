@@ -12,10 +12,11 @@ run_plan make_calibrated_plan(run_plan original, recording_file& file,
                               const components& known,
                               const plugin_consent& may_load,
                               setup_phase* setup) {
-  auto twin = calibrate_scenario(std::move(original.content), measure_run(file),
-                                 calibration_detail::nodes, times);
-  auto loaded
-    = load_recorded(to_toml(twin), "the calibrated scenario", known, may_load);
+  auto calibrated
+    = calibrate_scenario(std::move(original.content), measure_run(file),
+                         calibration_detail::nodes, times);
+  auto loaded = load_recorded(to_toml(calibrated), "the calibrated scenario",
+                              known, may_load);
   auto result = make_plan(std::move(loaded), setup);
   result.warnings = std::move(original.warnings);
   return result;

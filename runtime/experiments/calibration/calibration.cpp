@@ -87,7 +87,7 @@ scenario calibrate_scenario(scenario run, const run_timings& measured,
     throw error(fmt::format("{}: cannot create directory: {}", traces.string(),
                             problem.message()));
   const auto original = run;
-  run.name += "-twin";
+  run.name += "-calibrated";
   run.clock = "virtual";
   run.node_overrides.clear();
   run.link_overrides.clear();

@@ -60,7 +60,7 @@ const std::vector<std::string> replaced_tables{
   "fault", "evaluation", "recording", "schedule"};
 
 void reject_replaced_settings(const std::vector<std::string>& settings) {
-  auto reason = "storm uses its own test problem and faults, and writes no "
+  auto reason = "chaos uses its own test problem and faults, and writes no "
                 "results; remove this setting";
   reject_settings(settings, replaced_tables, reason);
   reject_settings(settings, {"optimizer.lr", "checkpoint", "report"}, reason);

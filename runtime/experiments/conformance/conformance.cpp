@@ -5,6 +5,7 @@
 #include "runtime/experiments/conformance/least_squares_problem.hpp"
 #include "runtime/experiments/conformance/option_checks.hpp"
 #include "runtime/experiments/conformance/run_results.hpp"
+#include "runtime/experiments/runner/run_scenario.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/replay_check.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
@@ -133,14 +134,20 @@ private:
     auto out = threads > 1 ? fmt::format("{}-{}-threads", name, threads) : name;
     options_.claim({name + ".toml", name + ".stderr", out});
     write_file(file, to_toml(scenario));
-    conformance_run run{file, options_.folder / out, threads, processes};
+    run_options run;
+    run.scenario = file;
+    run.out = options_.folder / out;
+    run.force = true;
+    run.quiet = true;
+    run.threads = threads;
+    run.processes = processes;
     auto command = fmt::format("caps_runtime --scenario {} --out {} --force "
                                "--threads {}",
                                file.string(), run.out.string(), threads);
     if (processes > 1)
       command += fmt::format(" --processes {}", processes);
     auto end
-      = run_isolated([&] { return options_.run(run); },
+      = run_isolated([&] { return run_scenario(run, built_in_components()); },
                      options_.folder / (name + ".stderr"), options_.limit);
     return {file, run.out, command, end};
   }

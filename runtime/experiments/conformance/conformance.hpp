@@ -11,15 +11,6 @@
 
 namespace caps {
 
-/// A scenario run that a conformance check requests.
-struct conformance_run {
-  std::filesystem::path scenario;
-  /// Output directory; existing results are overwritten.
-  std::filesystem::path out;
-  size_t threads = 1;
-  size_t processes = 1;
-};
-
 /// Configuration of the protocol conformance suite.
 struct conformance_options {
   std::string protocol;
@@ -32,8 +23,6 @@ struct conformance_options {
   std::function<void(const std::vector<std::string>&)> claim{};
   /// Wall-clock time limit per run.
   std::chrono::milliseconds limit{0};
-  /// Executes a run as the command line would. Called in a child process.
-  std::function<exit_code(const conformance_run&)> run{};
 };
 
 enum class verdict : uint8_t { passed, failed, not_checked };

@@ -32,6 +32,8 @@ struct study_cell {
   /// Overrides from the study, table, row and column, in this order.
   std::vector<std::string> settings;
   published_runs published;
+  /// A scenario to run under its own name; empty for the base of the study.
+  std::filesystem::path scenario{};
 
   /// Whether the name contains `text`, given as a title or in path form.
   bool name_matches(const std::string& text) const;

@@ -52,6 +52,7 @@ void study_tables::add(const study_cell& x, const study_outcome& outcome) {
     ++to.degraded;
   if (!outcome.value) {
     ++(outcome.diverged ? to.diverged : to.failed);
+    to.last_error = outcome.failure;
     return;
   }
   to.values.add(*outcome.value);

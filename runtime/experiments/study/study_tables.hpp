@@ -21,6 +21,8 @@ struct cell_result {
   std::vector<sample> secondary_metrics;
   size_t diverged = 0;
   size_t failed = 0;
+  /// Error of the last run that failed or diverged.
+  std::string last_error;
   /// Number of degraded runs among `values`.
   size_t degraded = 0;
   /// The distinct warnings of all runs.

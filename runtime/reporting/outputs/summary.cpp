@@ -3,6 +3,7 @@
 #include "actors/node/node_context.hpp"
 #include "runtime/os/cpu_kernels.hpp"
 #include "runtime/os/version.hpp"
+#include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/outputs/weighted_mean.hpp"
 
@@ -23,7 +24,6 @@ namespace caps {
 namespace {
 
 /// Keeps keys in the order they are written here.
-using json_object = nlohmann::ordered_json;
 
 json_object to_json(const std::optional<double>& x) {
   return x ? json_object(*x) : json_object(nullptr);

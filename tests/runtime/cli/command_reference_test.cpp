@@ -41,9 +41,9 @@ std::set<std::string> options_in(const std::string& text) {
 }
 
 const std::vector<std::string> commands{
-  "check",  "compare",   "study",    "list",    "conform", "document",
-  "verify", "fork",      "diff",     "resume",  "replay",  "report",
-  "race",   "landscape", "topology", "evaluate"};
+  "check",     "compare",  "study",  "list",      "test-protocol", "chaos",
+  "calibrate", "document", "verify", "fork",      "diff",          "resume",
+  "replay",    "report",   "race",   "landscape", "topology",      "evaluate"};
 
 } // namespace
 
@@ -56,7 +56,7 @@ TEST_CASE("bash completes the command line", "[command_reference]") {
   CHECK(completed(sandbox, "caps_runtime --scen") == "--scenario\n");
   CHECK(completed(sandbox, "caps_runtime --clock ''") == "virtual real\n");
   CHECK(completed(sandbox, "caps_runtime check --clo") == "--clock\n");
-  CHECK(completed(sandbox, "caps_runtime list swa") == "swaps\n");
+  CHECK(completed(sandbox, "caps_runtime list comm") == "communication\n");
   CHECK(completed(sandbox, "caps_runtime document z") == "zsh\n");
   // File names are left to bash, and numbers have no completions.
   CHECK(completed(sandbox, "caps_runtime check sc") == "\n");
@@ -91,6 +91,23 @@ TEST_CASE("the man page and completions cover every option",
   // Internal options are hidden.
   CHECK(options_in(plain).count("--join") == 0);
   CHECK(sandbox.caps({"document", "poems"}).code == 2);
+}
+
+TEST_CASE("--help and the man page group the commands", "[command_reference]") {
+  cli_sandbox sandbox;
+  CHECK_THAT(sandbox.caps({"--help"}).out,
+             contains("\nTraining:\n  check")
+               && contains("\nClusters:\n  cluster") && !contains("storm"));
+  CHECK_THAT(sandbox.caps({"document", "man"}).out,
+             contains(".SH COMMANDS: Clusters\n.SS cluster\n"));
+}
+
+TEST_CASE("a deprecated command works and warns", "[command_reference]") {
+  cli_sandbox sandbox;
+  auto got = sandbox.caps({"storm", "--help"});
+  CHECK(got.code == 0);
+  CHECK(got.err == "warning: 'storm' is deprecated; use 'chaos'\n");
+  CHECK_THAT(got.out, contains("--first-seed"));
 }
 
 TEST_CASE("--version lists libraries, compiler and CPU kernels",

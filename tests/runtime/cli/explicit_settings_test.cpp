@@ -45,10 +45,11 @@ TEST_CASE("settings that would be overridden are rejected",
     {"check scenario.toml --set fault=[{kind='leave'}] --set "
      "membership.views=false",
      "requires views"},
-    {"storm scenario.toml --set training.epochs=1", "its own test problem"},
-    {"storm scenario.toml --faults 100", "seed 1 has faults 1 to"},
+    {"chaos scenario.toml --set training.epochs=1", "its own test problem"},
+    {"chaos scenario.toml --faults 100", "seed 1 has faults 1 to"},
     {"topology ring --set topology.lazy=true", "fixed weightings"},
-    {"conform --protocol dsgd --set protocol.name=easgd", "use --protocol"},
+    {"test-protocol --protocol dsgd --set protocol.name=easgd",
+     "use --protocol"},
     {"replay out --verify --time-limit 1s", "excludes"},
   }));
   expect(cli_sandbox{}, command, 2, text);

@@ -174,10 +174,10 @@ published = [50]
   CHECK(again["tables"] == got["tables"]);
 }
 
-TEST_CASE("conform as JSON", "[json]") {
+TEST_CASE("test-protocol as JSON", "[json]") {
   cli_sandbox sandbox;
-  auto got = parsed(
-    sandbox.caps({"conform", "--protocol", "dsgd", "--out", "out", "--json"}));
+  auto got = parsed(sandbox.caps(
+    {"test-protocol", "--protocol", "dsgd", "--out", "out", "--json"}));
   CHECK(shape(got)
         == "{protocol:string folder:string checks:[{name:string result:string "
            "found:string command:null}] failed:integer wall_seconds:number}");

@@ -9,6 +9,18 @@
 
 using namespace caps;
 
+TEST_CASE("aliases rename commands and their flags", "[aliases]") {
+  using arguments = std::vector<std::string>;
+  arguments given{"conform", "twin", "--limit=5", "--top", "--", "--limit"};
+  CHECK(apply_command_aliases(given).size() == 2);
+  CHECK(given
+        == arguments{"test-protocol", "twin", "--timeout=5", "--top", "--",
+                     "--limit"});
+  given = {"evaluate", "--top-k", "3", "--batch", "7"};
+  CHECK(apply_command_aliases(given).size() == 1);
+  CHECK(given == arguments{"evaluate", "--top-k", "3", "--batch-size", "7"});
+}
+
 TEST_CASE("aliases rename tables, keys and values", "[aliases]") {
   constexpr scenario_alias aliases[] = {
     {"host", "node"},

@@ -1,7 +1,7 @@
 #include "tests/support/catch.hpp"
 
 #include "models/base/errors.hpp"
-#include "runtime/cli/commands.hpp"
+#include "runtime/experiments/study/run_study.hpp"
 #include "runtime/experiments/study/study.hpp"
 #include "runtime/reporting/outputs/sample.hpp"
 #include "runtime/scenario/reader.hpp"
@@ -62,17 +62,15 @@ published = ["NC", ""]
 
 struct study_fixture {
   temporary_folder folder;
-  cli_options options;
+  study_options options;
 
   study_fixture() {
     folder.write_text("base.toml", base_text);
-    options.what = command::study;
-    options.scenario = folder.write_text("steps.study.toml", study_text);
+    options.file = folder.write_text("steps.study.toml", study_text);
     options.out = folder / "out";
-    options.seeds = 0;
   }
 
-  exit_code run() { return study_command(options, built_in_components()); }
+  exit_code run() { return run_study(options, built_in_components()); }
 
   std::filesystem::path summary(const std::string& run) const {
     return folder / "out" / "number-of-steps" / run / "summary.json";
@@ -101,7 +99,7 @@ void check_rejected(const std::string& from, const std::string& to,
 
 TEST_CASE_METHOD(study_fixture, "a study has a cell for each row and column",
                  "[study]") {
-  auto x = load_study(options.scenario);
+  auto x = load_study(options.file);
   CHECK(x.name == "steps");
   CHECK(x.seeds == std::vector<int64_t>{3, 4});
   REQUIRE(x.tables.size() == 1);
@@ -153,7 +151,7 @@ name = "tiny"
 TEST_CASE_METHOD(study_fixture, "a study reports the time to a target accuracy",
                  "[study]") {
   options.seeds = 1;
-  std::ofstream{options.scenario, std::ios::app} << R"(
+  std::ofstream{options.file, std::ios::app} << R"(
 [[also]]
 value = "seconds_to_target"
 title = "Seconds to 1 %"
@@ -162,7 +160,7 @@ digits = 4
 value = "bytes_sent"
 scale = 1e-3
 )";
-  replace_in(options.scenario, "seeds =", "target = 0.01\nseeds =");
+  replace_in(options.file, "seeds =", "target = 0.01\nseeds =");
   CHECK(run() == exit_code::diverged);
   auto text = read_text(folder / "out/study.md");
   INFO(text);
@@ -229,7 +227,7 @@ TEST_CASE_METHOD(study_fixture,
 TEST_CASE_METHOD(study_fixture, "a cell can have several published values",
                  "[study]") {
   options.only = {"small"};
-  replace_in(options.scenario, "[10.5, \"NC\"]",
+  replace_in(options.file, "[10.5, \"NC\"]",
              "[[8.5, 19.5, \"NC\"], [12.5, 12.7]]");
   CHECK(run() == exit_code::success);
   // In the first cell, the published spread exceeds the difference from ours.
@@ -313,7 +311,7 @@ TEST_CASE_METHOD(study_fixture, "a study reports failed runs", "[study]") {
 TEST_CASE_METHOD(study_fixture,
                  "a hyperparameter search finds the best configuration",
                  "[study]") {
-  options.scenario = folder.write_text("best.study.toml", R"(
+  options.file = folder.write_text("best.study.toml", R"(
 base = "base.toml"
 seeds = [1, 2]
 value = "mean_val_acc"
@@ -328,7 +326,7 @@ random = {"optimizer.lr" = {from = 1e-5, to = 1e-3, log = true}, "training.batch
 "optimizer.lr" = [0.1, 0]
 "optimizer.momentum" = [0, 0.5]
 )");
-  auto x = load_study(options.scenario);
+  auto x = load_study(options.file);
   REQUIRE(x.tables.size() == 1);
   const auto& table = x.tables[0];
   REQUIRE(table.rows.size() == 6);
@@ -338,7 +336,7 @@ random = {"optimizer.lr" = {from = 1e-5, to = 1e-3, log = true}, "training.batch
     table.rows[1].settings
     == std::vector<std::string>{"optimizer.lr=0.1", "optimizer.momentum=0.5"});
   CHECK(table.rows[4].settings != table.rows[5].settings);
-  CHECK(load_study(options.scenario).tables[0].rows[5].settings
+  CHECK(load_study(options.file).tables[0].rows[5].settings
         == table.rows[5].settings);
   CHECK(run() == exit_code::success);
   // Two seeds and three folds per configuration, sorted best first.
@@ -360,7 +358,7 @@ TEST_CASE_METHOD(study_fixture,
                  "[study]") {
   std::string stopping = GENERATE("median", "halving");
   INFO(stopping);
-  options.scenario = folder.write_text("best.study.toml", R"(
+  options.file = folder.write_text("best.study.toml", R"(
 base = "base.toml"
 seeds = [1, 2]
 value = "mean_test_acc"
@@ -373,7 +371,7 @@ stopping = ")" + stopping + R"("
 "optimizer.lr" = [0.1, 0.03, 0.01, 1e-3, 1e-6, 1e-7]
 )");
   if (stopping == "median")
-    replace_in(options.scenario, "eta = 2\n", "");
+    replace_in(options.file, "eta = 2\n", "");
   auto table = [&] {
     auto text = read_text(options.out / "study.md");
     return text.substr(0, text.find("Mean ±"));

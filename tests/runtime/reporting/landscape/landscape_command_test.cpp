@@ -95,7 +95,7 @@ TEST_CASE("the center of a landscape is the mean model of the run",
   auto source = GENERATE(as<std::string>{}, "out", "out/run.caps");
   auto x = json::parse(sandbox
                          .caps({"landscape", source, "--grid", "3", "--samples",
-                                "0", "--samples-of", "test", "--json"})
+                                "0", "--split", "test", "--json"})
                          .out);
   CHECK(x["samples"] == 300);
   CHECK(x["accuracy_at_centre"]
@@ -121,8 +121,8 @@ TEST_CASE("landscape reuses computed rows", "[landscape_command]") {
   // Different arguments define a different landscape.
   for (const auto& other :
        {words{"--seed", "2"}, words{"--range", "-2:2"},
-        words{"--directions", "random"}, words{"--samples-of", "test"},
-        words{"--of", "1"}}) {
+        words{"--directions", "random"}, words{"--split", "test"},
+        words{"--trajectory", "1"}}) {
     CHECK(refusal(sandbox, with({"out"}, other), 2)
           == "error: --out out/landscape: contains a different landscape (see "
              "landscape.json); choose another directory, or start over with "
@@ -198,14 +198,15 @@ TEST_CASE("landscape plots trajectories of nodes, runs and servers",
       result.push_back(way["name"]);
     return result;
   };
-  CHECK(names(landscape(sandbox, {"out", "--of", "nodes", "--out", "a"}))
-        == words{"node 0", "node 1", "node 2"});
-  CHECK(names(landscape(sandbox, {"out", "--of", "2", "--out", "b"}))
+  CHECK(
+    names(landscape(sandbox, {"out", "--trajectory", "nodes", "--out", "a"}))
+    == words{"node 0", "node 1", "node 2"});
+  CHECK(names(landscape(sandbox, {"out", "--trajectory", "2", "--out", "b"}))
         == words{"node 2"});
-  CHECK(refusal(sandbox, {"out", "--of", "7", "--out", "c"}, 2)
+  CHECK(refusal(sandbox, {"out", "--trajectory", "7", "--out", "c"}, 2)
         == "error: out/run.caps: no parameter snapshots of node 7\n");
-  CHECK_THAT(refusal(sandbox, {"out", "--of", "all", "--out", "c"}, 2),
-             contains("--of all: expected mean, nodes or a node ID"));
+  CHECK_THAT(refusal(sandbox, {"out", "--trajectory", "all", "--out", "c"}, 2),
+             contains("--trajectory all: expected mean, nodes or a node ID"));
   auto scenario = read_text(sandbox / "scenario.toml");
   write_text(sandbox / "served.toml",
              scenario + "[protocol]\nname = \"async_sgd\"\n");

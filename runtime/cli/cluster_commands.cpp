@@ -1,0 +1,133 @@
+#include "runtime/cli/command_line.hpp"
+#include "runtime/cli/shared_flags.hpp"
+#include "runtime/cluster/hosts/cluster_admin.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/reporting/metrics/live_status_tracker.hpp"
+
+namespace caps {
+
+namespace {
+
+struct cluster_arguments : common_options {
+  /// "init" and a directory, or "add" and a host name.
+  std::string action;
+  std::string subject;
+  std::filesystem::path identity;
+  std::string host_name;
+};
+
+struct head_arguments : common_options {
+  std::string head;
+  std::filesystem::path identity;
+};
+
+exit_code cluster_command(const cluster_arguments& options) {
+  auto is_init = options.action == "init";
+  if (is_init && !options.identity.empty())
+    throw input_error("--identity applies only to `cluster add`; pass the "
+                      "directory to `cluster init` as an argument");
+  if (!is_init && !options.host_name.empty())
+    throw input_error("--name applies only to `cluster init`");
+  if (is_init)
+    init_cluster(options.subject, options.host_name);
+  else
+    invite_host(options.subject, options.identity);
+  return exit_code::success;
+}
+
+exit_code leave_command(const head_arguments& options) {
+  leave_cluster(options.head, options.identity);
+  return exit_code::success;
+}
+
+exit_code status_command(const head_arguments& options) {
+  ignore_sigpipe();
+  auto status = query_cluster_status(options.head, options.identity);
+  print_text(options.json ? status.dump() + "\n" : status_text(status));
+  flush_standard_output();
+  return exit_code::success;
+}
+
+void add_identity_option(CLI::App& app, std::filesystem::path& identity) {
+  app
+    .add_option("--identity", identity,
+                "Directory with this host's certificate and key "
+                "[~/.config/caps/identity]")
+    ->type_name("PATH");
+}
+
+void declare_cluster(CLI::App& app, cluster_arguments& options) {
+  app.add_option("action", options.action, "Action to perform")
+    ->required()
+    ->check(CLI::IsMember({"init", "add"}));
+  app
+    .add_option("subject", options.subject,
+                "New directory (init) or host name (add)")
+    ->required()
+    ->type_name("PATH");
+  app
+    .add_option(
+      "--identity", options.identity,
+      "For add: the directory created by init [~/.config/caps/identity]")
+    ->type_name("PATH");
+  app.add_option("--name", options.host_name,
+                 "For init: name of this host [system host name]");
+}
+
+void declare_join(CLI::App& app, join_options& options) {
+  app.add_option("head", options.head, "Address of the head: HOST[:PORT]");
+  app.add_option(
+    "--token", options.token,
+    "Enrollment token from `cluster add`; needed only the first time");
+  add_identity_option(app, options.identity);
+  app.add_option("--listen", options.listen,
+                 "ADDRESS:PORT to listen on for other hosts; port 0 selects "
+                 "a free port [all addresses, a free port]");
+  app.add_flag("--once", options.once, "Exit after one run");
+  app
+    .add_option("--recordings", options.recordings,
+                "Directory for recording shards until the head collects them "
+                "[current directory]")
+    ->check(CLI::ExistingDirectory)
+    ->type_name("PATH");
+  app
+    .add_option("--threads", options.threads,
+                "Compute threads per run [one per core]")
+    ->check(CLI::Range(1, 1024));
+  add_scheduler_options(app, options);
+  app.add_flag_callback(
+    "--kubernetes", [&options] { options.kubernetes = 1; },
+    "Join as a pod of a StatefulSet; pod 0 is the head");
+}
+
+void declare_leave(CLI::App& app, head_arguments& options) {
+  app.add_option("head", options.head, "Address of the head: HOST[:PORT]")
+    ->required();
+  add_identity_option(app, options.identity);
+}
+
+void declare_status(CLI::App& app, head_arguments& options) {
+  app.add_option("head", options.head, "Address of the head: HOST[:PORT]")
+    ->required();
+  add_identity_option(app, options.identity);
+  add_json_option(app, options);
+}
+
+} // namespace
+
+void add_cluster_commands(command_line& cli) {
+  cli.begin_group("Clusters");
+  cli.add("cluster",
+          "Create a cluster's certificate authority (init DIR) or an "
+          "enrollment token for a host (add HOST).",
+          declare_cluster, cluster_command);
+  cli.add("join", "Join a cluster as a worker host and serve its runs.",
+          declare_join, join_cluster);
+  cli.add("leave", "Remove this host from a cluster run; the run continues.",
+          declare_leave, leave_command);
+  cli.add("status",
+          "Show the status of a cluster run: hosts, progress and stragglers.",
+          declare_status, status_command);
+}
+
+} // namespace caps

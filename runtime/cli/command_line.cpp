@@ -1,0 +1,108 @@
+#include "runtime/cli/command_line.hpp"
+
+#include "runtime/os/version.hpp"
+#include "runtime/scenario/aliases.hpp"
+#include "runtime/scenario/plugin/loader.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <iostream>
+
+namespace caps {
+
+namespace {
+
+constexpr auto program_description
+  = "Simulate or run distributed neural network "
+    "training, as described by a scenario file.";
+
+constexpr auto help_footer
+  = R"(Use caps_runtime COMMAND --help for the options of a command.
+
+Exit codes: 0 success, 1 system error, 2 invalid scenario or command line,
+3 data missing or corrupt, 4 training diverged, 5 node lost or timed out,
+130 interrupted (partial results are saved).
+
+Examples:
+  caps_runtime --scenario scenarios/ring3.toml
+  caps_runtime --scenario scenarios/ring3.toml --set optimizer.lr=0.05 --seed 7
+  caps_runtime --scenario scenarios/ring3.toml --processes 3
+  caps_runtime --scenario scenarios/ring3.toml --hosts hosts.toml
+  caps_runtime check scenarios/ring3.toml
+  caps_runtime compare scenarios/reproductions/p2p/ring8-small/*.toml
+  caps_runtime study scenarios/reproductions/ps/delays.study.toml --jobs 2
+  caps_runtime list protocols
+  caps_runtime topology --nodes 32
+  caps_runtime test-protocol my_protocol.so --protocol my_protocol
+  caps_runtime chaos scenarios/dsgd.toml --runs 10000 --jobs 2
+  caps_runtime replay runs/ring3/run.caps
+  caps_runtime view runs/ring3
+  caps_runtime report runs/ring3
+  caps_runtime evaluate runs/ring3 --top-k 3
+  caps_runtime landscape runs/ring3 --grid 51 --samples 2000
+  caps_runtime verify runs/ring3/run.caps
+  caps_runtime resume runs/ring3
+  caps_runtime fork runs/ring3/run.caps --at 5000 --set link.drop=0.2)";
+
+/// Options before a subcommand are those of a plain run; the subcommand would
+/// ignore or overwrite them.
+void reject_options_before_subcommand(const CLI::App& app) {
+  for (const auto* subcommand : app.get_subcommands())
+    for (const auto* option : app.get_options())
+      if (option->count() > 0)
+        throw CLI::ValidationError(
+          option->get_name(),
+          fmt::format("options must follow the command '{}'",
+                      subcommand->get_name()));
+}
+
+} // namespace
+
+command_line::command_line() : app_(program_description, "caps_runtime") {
+  app_.set_version_flag("--version", long_version_text);
+  app_.require_subcommand(0, 1);
+  app_.option_defaults()->multi_option_policy(CLI::MultiOptionPolicy::Throw);
+  app_.get_formatter()->label("SUBCOMMAND", "COMMAND");
+  add_run_commands(*this);
+  add_experiment_commands(*this);
+  add_result_commands(*this);
+  add_recording_commands(*this);
+  add_cluster_commands(*this);
+  add_reference_commands(*this);
+  // Set last, so that the commands do not inherit it.
+  app_.footer(help_footer);
+}
+
+std::optional<int> command_line::parse(std::vector<std::string> arguments) {
+  for (const auto& x : apply_command_aliases(arguments))
+    std::cerr << "warning: " << x << '\n';
+  try {
+    std::ranges::reverse(arguments); // CLI11 consumes them from the back
+    app_.parse(std::move(arguments));
+    reject_options_before_subcommand(app_);
+    if (app_.get_subcommands().empty() && app_.count("--scenario") == 0)
+      throw CLI::RequiredError("--scenario");
+    return std::nullopt;
+  } catch (const CLI::Success& e) {
+    return app_.exit(e);
+  } catch (const CLI::ParseError& e) {
+    std::cerr << "error: " << e.what() << "; see caps_runtime --help\n";
+  } catch (const input_error& e) {
+    std::cerr << "error: " << e.what() << '\n';
+  }
+  return static_cast<int>(exit_code::bad_input);
+}
+
+exit_code command_line::execute() const {
+  auto selected = app_.get_subcommands();
+  return actions_.at(selected.empty() ? &app_ : selected.front())();
+}
+
+components command_line::load_components(const common_options& options) {
+  auto result = built_in_components();
+  for (const auto& file : options.plugins)
+    result = with_plugin(result, file);
+  return result;
+}
+
+} // namespace caps

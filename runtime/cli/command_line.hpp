@@ -1,0 +1,84 @@
+#pragma once
+
+#include "models/base/errors.hpp"
+#include "runtime/os/common_options.hpp"
+#include "runtime/scenario/plugin/components.hpp"
+
+#include <CLI/CLI.hpp>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+namespace caps {
+
+/// The program's commands. Each binds its flags to an options struct, derived
+/// from `common_options`, and passes that to a library function.
+class command_line {
+public:
+  /// Registers all commands.
+  command_line();
+
+  /// Parses the arguments that follow the program name.
+  /// @returns an exit code if there is nothing to execute (`--help`,
+  ///   `--version`, a usage error)
+  std::optional<int> parse(std::vector<std::string> arguments);
+
+  /// Executes the parsed command.
+  exit_code execute() const;
+
+  const CLI::App& parser() const { return app_; }
+
+  /// Sets the `--help` heading for the commands added next.
+  void begin_group(std::string title) { group_ = std::move(title); }
+
+  /// Adds a command.
+  /// @param declare binds the command's flags to its options
+  /// @param handler takes the options and, optionally, the `components`
+  template <class Options, class Handler>
+  void add(const std::string& name, const std::string& description,
+           void (*declare)(CLI::App&, Options&), Handler handler) {
+    bind(*app_.add_subcommand(name, description)->group(group_), declare,
+         handler);
+  }
+
+  /// Like `add`, for an invocation without a command name.
+  template <class Options, class Handler>
+  void set_default(void (*declare)(CLI::App&, Options&), Handler handler) {
+    bind(app_, declare, handler);
+  }
+
+private:
+  template <class Options, class Handler>
+  void bind(CLI::App& command, void (*declare)(CLI::App&, Options&),
+            Handler handler) {
+    auto options = std::make_shared<Options>();
+    declare(command, *options);
+    actions_[&command] = [options, handler] {
+      if constexpr (std::is_invocable_v<Handler, const Options&>)
+        return handler(*options);
+      else
+        return handler(*options, load_components(*options));
+    };
+  }
+
+  static components load_components(const common_options& options);
+
+  CLI::App app_;
+  std::string group_;
+  std::map<const CLI::App*, std::function<exit_code()>> actions_;
+};
+
+// One function and source file per group of commands.
+void add_run_commands(command_line& cli);
+void add_experiment_commands(command_line& cli);
+void add_result_commands(command_line& cli);
+void add_recording_commands(command_line& cli);
+void add_cluster_commands(command_line& cli);
+void add_reference_commands(command_line& cli);
+
+} // namespace caps

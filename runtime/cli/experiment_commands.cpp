@@ -1,0 +1,183 @@
+#include "runtime/cli/command_line.hpp"
+#include "runtime/cli/shared_flags.hpp"
+#include "runtime/experiments/analysis/compare_topologies.hpp"
+#include "runtime/experiments/calibration/calibrate_run.hpp"
+#include "runtime/experiments/chaos/run_chaos.hpp"
+#include "runtime/experiments/conformance/test_protocol.hpp"
+#include "runtime/experiments/study/compare_scenarios.hpp"
+#include "runtime/experiments/study/run_study.hpp"
+#include "runtime/scenario/overrides.hpp"
+
+namespace caps {
+
+namespace {
+
+void declare_compare(CLI::App& app, compare_options& options) {
+  app.add_option("scenarios", options.scenarios, "Scenario files (TOML)")
+    ->required()
+    ->type_name("PATH");
+  add_settings_option(
+    app, options.settings,
+    "Override a key in every scenario (key=value); repeatable");
+  app
+    .add_option("--out", options.out, "Output directory [runs/compare-<time>]")
+    ->type_name("PATH");
+  add_force_option(app, options.force);
+  app
+    .add_option("--seeds", options.seeds,
+                "Runs per scenario, with consecutive seeds starting at the "
+                "scenario's [1]")
+    ->check(CLI::Range(1, 1000));
+  add_threads_option(app, options);
+  add_plugin_option(app, options);
+  add_json_option(app, options);
+}
+
+void declare_study(CLI::App& app, study_options& options) {
+  app.add_option("study", options.file, "Study file (TOML)")
+    ->required()
+    ->type_name("PATH");
+  add_settings_option(
+    app, options.settings,
+    "Override a key in every scenario (key=value); repeatable");
+  app
+    .add_option(
+      "--out", options.out,
+      "Output directory; completed runs in it are reused [runs/<study>]")
+    ->type_name("PATH");
+  app
+    .add_option("--only", options.only,
+                "Run only cells whose name (table/row/column) contains this "
+                "text; /row/ matches a row exactly; repeatable")
+    ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
+    ->allow_extra_args(false);
+  app
+    .add_option("--seeds", options.seeds,
+                "Use only the first N seeds of the study [all]")
+    ->check(CLI::Range(1, 1000));
+  app.add_option("--jobs", options.jobs, "Number of concurrent runs [1]")
+    ->check(CLI::Range(1, 1024));
+  app
+    .add_option("--threads", options.threads,
+                "Compute threads per run [cores / jobs]")
+    ->check(CLI::Range(1, 1024));
+  add_plugin_option(app, options);
+  add_json_option(app, options);
+}
+
+void declare_topology(CLI::App& app, topology_options& options) {
+  app
+    .add_option("kind", options.kinds,
+                "Topologies to compare; see caps_runtime list topologies [all]")
+    ->type_name("KIND");
+  app.add_option("--nodes", options.nodes, "Number of nodes [16]")
+    ->check(CLI::Range(1, 1'000'000));
+  add_settings_option(
+    app, options.settings,
+    "Set a topology option, e.g. topology.degree=4; repeatable");
+  app.add_option("--seed", options.seed, "Seed for random graphs [1]");
+  app
+    .add_option("--charts", options.charts,
+                "Write an SVG figure of each graph to this directory")
+    ->type_name("PATH");
+  add_json_option(app, options);
+  app.callback([&options] {
+    if (options.seed)
+      reject_settings(options.settings, {"seed"}, "conflicts with --seed");
+  });
+}
+
+void declare_calibrate(CLI::App& app, calibrate_options& options) {
+  add_recording_argument(app, "recording", options.recording);
+  app
+    .add_option("--out", options.out,
+                "Scenario file to write; timing traces go in a directory of "
+                "the same name [only print the measurements]")
+    ->type_name("PATH");
+  app.add_flag("--pooled", options.pooled,
+               "Pool the timings of all nodes and of all edges, to simulate "
+               "more nodes or another topology");
+  app.add_flag("--force", options.force, "Overwrite existing files");
+  add_consent_options(app, options);
+  add_json_option(app, options);
+}
+
+void declare_test_protocol(CLI::App& app, protocol_test_options& options) {
+  app
+    .add_option("plugin", options.plugins,
+                "Plugin (shared library) that provides the protocol; omit for "
+                "built-in protocols")
+    ->type_name("PATH");
+  app
+    .add_option("--protocol", options.protocol, "Name of the protocol to test")
+    ->required();
+  add_settings_option(app, options.settings,
+                      "key=value for all checks, except those that set the key "
+                      "themselves; repeatable");
+  app
+    .add_option("--out", options.out,
+                "Output directory for scenarios and results "
+                "[runs/test-protocol-<protocol>-<time>]")
+    ->type_name("PATH");
+  add_force_option(app, options.force);
+  app
+    .add_option("--timeout", options.timeout_seconds,
+                "Wall-clock time limit per run, in seconds [20]")
+    ->check(CLI::Range(1, 3600));
+  add_json_option(app, options);
+}
+
+void declare_chaos(CLI::App& app, chaos_test_options& options) {
+  app.add_option("scenario", options.scenario, "Scenario file (TOML)")
+    ->required()
+    ->type_name("PATH");
+  add_settings_option(app, options.settings,
+                      "Override a scenario key (key=value); repeatable");
+  app
+    .add_option("--runs", options.runs,
+                "Number of runs, each with different faults [1000]")
+    ->check(CLI::Range(int64_t{1}, int64_t{1'000'000'000}));
+  app
+    .add_option("--first-seed", options.first_seed,
+                "Seed of the first run; later runs use consecutive seeds [1]")
+    ->check(CLI::Range(int64_t{0}, int64_t{1'000'000'000'000}));
+  app
+    .add_option(
+      "--faults", options.faults,
+      "Inject only these of a seed's faults, numbered from 1, e.g. 2,5 [all]")
+    ->delimiter(',')
+    ->check(CLI::Range(1, 100));
+  app.add_option("--jobs", options.jobs, "Number of concurrent runs [1]")
+    ->check(CLI::Range(1, 1024));
+  add_plugin_option(app, options);
+  add_json_option(app, options);
+}
+
+} // namespace
+
+void add_experiment_commands(command_line& cli) {
+  cli.begin_group("Experiments and protocol tests");
+  cli.add("compare", "Run several scenarios and tabulate their results.",
+          declare_compare, compare_scenarios);
+  cli.add("study",
+          "Run or resume a parameter sweep and tabulate its results next to "
+          "published values.",
+          declare_study, run_study);
+  cli.add("topology",
+          "Compare topologies by edge count, spectral gap and mixing time.",
+          declare_topology, compare_topologies);
+  cli.add("calibrate",
+          "Calibrate the simulator: write a scenario with the step times and "
+          "latencies of a recorded run.",
+          declare_calibrate, calibrate_run);
+  cli.add("test-protocol",
+          "Run the conformance suite on a protocol: unreliable links, "
+          "crashes, determinism, convergence.",
+          declare_test_protocol, test_protocol);
+  cli.add("chaos",
+          "Run a scenario's protocol repeatedly under "
+          "random faults and check invariants.",
+          declare_chaos, run_chaos);
+}
+
+} // namespace caps

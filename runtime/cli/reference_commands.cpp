@@ -1,0 +1,77 @@
+#include "runtime/cli/command_line.hpp"
+#include "runtime/cli/command_reference.hpp"
+#include "runtime/cli/shared_flags.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/os/version.hpp"
+#include "runtime/scenario/documentation.hpp"
+
+namespace caps {
+
+namespace {
+
+struct list_arguments : common_options {
+  std::string kind;
+};
+
+struct document_arguments : common_options {
+  std::string document = "scenario";
+};
+
+exit_code list_command(const list_arguments& options, const components& known) {
+  print_text(options.json ? list_components_json(known, options.kind)
+                          : list_components(known, options.kind));
+  flush_standard_output();
+  return exit_code::success;
+}
+
+std::string document_text(const std::string& what, const components& known) {
+  if (what == "scenario")
+    return document_scenario(known);
+  command_line cli;
+  const auto& app = cli.parser();
+  auto commands = describe_commands(app);
+  if (what == "bash")
+    return bash_completion(commands);
+  if (what == "zsh")
+    return zsh_completion(commands);
+  return manual_page(commands, version_text(), app.get_footer());
+}
+
+exit_code document_command(const document_arguments& options,
+                           const components& known) {
+  print_text(document_text(options.document, known));
+  flush_standard_output();
+  return exit_code::success;
+}
+
+void declare_list(CLI::App& app, list_arguments& options) {
+  app.add_option("kind", options.kind, "Component type")
+    ->required()
+    ->type_name("{protocols,models,datasets,partitions,optimizers,schedules,"
+                "topologies,communication,compressors}");
+  add_plugin_option(app, options);
+  add_json_option(app, options);
+}
+
+void declare_document(CLI::App& app, document_arguments& options) {
+  app
+    .add_option("what", options.document,
+                "scenario: reference of all keys; man: man page; bash, zsh: "
+                "completion script")
+    ->check(CLI::IsMember({"scenario", "man", "bash", "zsh"}));
+}
+
+} // namespace
+
+void add_reference_commands(command_line& cli) {
+  cli.begin_group("Reference");
+  cli.add("list",
+          "List the available protocols, models, datasets or other components.",
+          declare_list, list_command);
+  cli.add(
+    "document",
+    "Print the scenario reference, the man page or a shell completion script.",
+    declare_document, document_command);
+}
+
+} // namespace caps

@@ -1,0 +1,163 @@
+#include "runtime/cli/command_line.hpp"
+#include "runtime/cli/shared_flags.hpp"
+#include "runtime/experiments/analysis/evaluate_checkpoints.hpp"
+#include "runtime/reporting/landscape/export_landscape.hpp"
+#include "runtime/reporting/report/export_report.hpp"
+#include "runtime/reporting/viewer/viewer.hpp"
+
+namespace caps {
+
+namespace {
+
+void declare_view(CLI::App& app, viewer_options& options) {
+  app
+    .add_option("runs", options.input_runs,
+                "Recordings (run.caps) or run directories, finished or in "
+                "progress [a small demo run]")
+    ->type_name("PATH");
+  app.add_flag("--live", options.live,
+               "Wait for runs that have not started; HOST:PORT follows the "
+               "head of a cluster run");
+  app
+    .add_option("--identity", options.identity,
+                "When following a head: directory with this host's "
+                "certificate and key [~/.config/caps/identity]")
+    ->type_name("PATH");
+  app.add_option("--port", options.port,
+                 "Port to listen on (loopback only) [a free port]");
+  app.add_flag("--open", options.open,
+               "Open the viewer in the default browser");
+  app.add_option("--time-limit", options.time_limit,
+                 "Time limit per command [1min]");
+  add_consent_options(app, options);
+  app
+    .add_option("--threads", options.threads,
+                "Compute threads for re-execution in the viewer [one per core]")
+    ->check(CLI::Range(1, 1024));
+}
+
+void declare_report(CLI::App& app, report_export_options& options) {
+  app
+    .add_option("runs", options.input_runs,
+                "Run directories or recordings (run.caps)")
+    ->required()
+    ->type_name("PATH");
+  app
+    .add_option("--out", options.out,
+                "Output file [report.html in the run directory, or in the "
+                "current one for several runs]")
+    ->type_name("PATH");
+  app.add_flag("--force", options.force, "Overwrite existing files");
+  auto charts = app
+                  .add_option("--charts", options.charts,
+                              "Export all figures to this directory as SVG")
+                  ->type_name("PATH");
+  app.add_flag("--png", options.png, "Also export the figures as PNG")
+    ->needs(charts);
+  app
+    .add_option(
+      "--tables", options.tables,
+      "Export all tables to this directory as CSV, Markdown and LaTeX")
+    ->type_name("PATH");
+  app
+    .add_option("--tensorboard", options.tensorboard,
+                "Export TensorBoard event files to this directory")
+    ->type_name("PATH");
+  app
+    .add_option("--classify", options.classify,
+                "Models to compute test classification metrics for: all (each "
+                "node and the averaged model), mean (averaged model only) or "
+                "none [all; mean above 16 nodes]")
+    ->check(CLI::IsMember({"all", "mean", "none"}));
+  add_consent_options(app, options);
+  add_threads_option(app, options);
+  add_json_option(app, options);
+}
+
+void declare_evaluate(CLI::App& app, evaluate_options& options) {
+  app
+    .add_option("files", options.checkpoints,
+                "Safetensors files, or directories to search for them")
+    ->required()
+    ->type_name("PATH");
+  app
+    .add_option("--scenario", options.scenario,
+                "Scenario that defines the model and data [nearest "
+                "scenario.toml above each file]")
+    ->type_name("PATH");
+  app.add_option("--split", options.split, "Dataset split [test]")
+    ->check(CLI::IsMember({"test", "validation", "train"}));
+  app.add_option("--batch-size", options.batch_size, "Batch size [100]")
+    ->check(CLI::Range(1, 1'000'000));
+  app
+    .add_option("--top-k", options.top_k,
+                "Also report top-k accuracy for this k")
+    ->check(CLI::Range(2, 1'000'000));
+  add_consent_options(app, options);
+  add_threads_option(app, options);
+  add_json_option(app, options);
+}
+
+void declare_landscape(CLI::App& app, landscape_options& options) {
+  app
+    .add_option("runs", options.input_runs,
+                "Run directories or recordings (run.caps); the plot is "
+                "centered on the first run's final weights")
+    ->required()
+    ->type_name("PATH");
+  app
+    .add_option(
+      "--out", options.out,
+      "Output directory; rows already computed there are reused [landscape/ in "
+      "the run directory, or in the current one for several runs]")
+    ->type_name("PATH");
+  app.add_flag("--force", options.force,
+               "Start over if the output directory holds different results");
+  app
+    .add_option("--directions", options.directions,
+                "principal: principal components of the trajectories; random: "
+                "filter-normalized random directions [principal]")
+    ->check(CLI::IsMember({"principal", "random"}));
+  app.add_option("--trajectory", options.trajectory,
+                 "Trajectories to plot: mean (averaged model), nodes "
+                 "(every node) or a node ID [mean]");
+  app.add_option("--grid", options.grid, "Grid points per axis [51]")
+    ->check(CLI::Range(3, 2001));
+  app
+    .add_option("--samples", options.samples,
+                "Number of randomly chosen samples; 0 for all [2000]")
+    ->check(CLI::Range(int64_t{0}, int64_t{1'000'000'000}));
+  app.add_option("--split", options.split, "Dataset split [train]")
+    ->check(CLI::IsMember({"train", "test"}));
+  app.add_option("--range", options.range,
+                 "Range of both axes (-1:1) or of each (-1:1,-2:0.5) "
+                 "[fit the trajectories]");
+  app.add_option("--seed", options.seed,
+                 "Seed for random directions and sample selection [1]");
+  app.add_flag("--png", options.png, "Also write the figures as PNG");
+  add_consent_options(app, options);
+  add_threads_option(app, options);
+  add_json_option(app, options);
+}
+
+} // namespace
+
+void add_result_commands(command_line& cli) {
+  cli.begin_group("Results");
+  cli.add("view",
+          "Explore runs in a browser: node activity, stalls, messages in "
+          "flight and learning curves.",
+          declare_view, serve_viewer);
+  cli.add("report",
+          "Write an HTML report on one or more runs: learning curves, "
+          "topology, classification metrics, tables.",
+          declare_report, export_report);
+  cli.add("evaluate",
+          "Evaluate checkpoints (safetensors files) on a dataset split.",
+          declare_evaluate, evaluate_checkpoints);
+  cli.add("landscape",
+          "Plot the loss landscape and the trajectories of one or more runs.",
+          declare_landscape, export_landscape);
+}
+
+} // namespace caps

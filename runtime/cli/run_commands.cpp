@@ -1,0 +1,149 @@
+#include "runtime/cli/command_line.hpp"
+#include "runtime/cli/shared_flags.hpp"
+#include "runtime/experiments/runner/fork_run.hpp"
+#include "runtime/experiments/runner/resume_run.hpp"
+#include "runtime/experiments/runner/run_scenario.hpp"
+#include "runtime/experiments/runner/validate_scenario.hpp"
+#include "runtime/scenario/overrides.hpp"
+
+namespace caps {
+
+namespace {
+
+void reject_conflicting_shorthands(const run_options& x) {
+  if (x.seed)
+    reject_settings(x.settings, {"seed"}, "conflicts with --seed");
+  if (!x.clock.empty())
+    reject_settings(x.settings, {"clock.kind"}, "conflicts with --clock");
+  if (!x.record.empty())
+    reject_settings(x.settings, {"recording.level"}, "conflicts with --record");
+}
+
+/// Adds the options shared by a run and `check`.
+void add_override_options(CLI::App& app, run_options& options) {
+  app.add_option("--seed", options.seed, "Shorthand for --set seed=N");
+  app
+    .add_option("--clock", options.clock, "Shorthand for --set clock.kind=...")
+    ->check(CLI::IsMember({"virtual", "real"}));
+  app
+    .add_option("--record", options.record,
+                "Shorthand for --set recording.level=...")
+    ->check(CLI::IsMember({"off", "metrics", "events", "payloads"}));
+  add_settings_option(app, options.settings,
+                      "Override a scenario key (key=value); repeatable");
+  add_plugin_option(app, options);
+  app
+    .add_option("--processes", options.processes,
+                "Number of local processes to distribute the nodes over; more "
+                "than one uses the real clock")
+    ->check(CLI::Range(1, 1024));
+  app
+    .add_option("--hosts", options.hosts,
+                "Hosts file (TOML) for a cluster run; uses the real clock")
+    ->type_name("PATH");
+  app.add_flag("--head-only", options.head_only,
+               "With --hosts: place no nodes on this host");
+  add_scheduler_options(app, options);
+  app
+    .add_option("--kubernetes", options.kubernetes,
+                "Run on this many pods of a StatefulSet; pod 0 is the head")
+    ->type_name("PODS")
+    ->check(CLI::Range(size_t{2}, size_t{10'000}));
+  add_threads_option(app, options);
+  app.callback([&options] { reject_conflicting_shorthands(options); });
+}
+
+void declare_run(CLI::App& app, run_options& options) {
+  app.add_option("--scenario", options.scenario, "Scenario file to run (TOML)")
+    ->type_name("PATH");
+  app
+    .add_option("--out", options.out,
+                "Output directory [runs/<scenario>-<time>]")
+    ->type_name("PATH");
+  add_force_option(app, options.force);
+  add_override_options(app, options);
+  app.add_option(
+    "--metrics", options.metrics_port,
+    "Serve Prometheus metrics at /metrics on this local port during the run");
+  app.add_flag(
+    "--view", options.view,
+    "Serve the browser viewer during and after the run, until Ctrl-C");
+  app.add_flag("--quiet", options.quiet, "Print only errors");
+  app.add_flag("--json", options.json, "Print only the final summary, as JSON");
+  app
+    .add_option("--log-level", options.log_level, "Verbosity of log.txt [info]")
+    ->check(CLI::IsMember(
+      {"trace", "debug", "info", "warn", "error", "critical", "off"}));
+  // Hidden option, used to launch worker processes.
+  app.add_option("--join", options.launch_spec_fd)->group("");
+}
+
+void declare_check(CLI::App& app, run_options& options) {
+  app.add_option("scenario", options.scenario, "Scenario file (TOML)")
+    ->required()
+    ->type_name("PATH");
+  add_override_options(app, options);
+  add_json_option(app, options);
+}
+
+void declare_resume(CLI::App& app, resume_options& options) {
+  app
+    .add_option("results", options.recording,
+                "Run directory, or the run.caps in it")
+    ->required()
+    ->type_name("PATH");
+  // Hidden option, accepted only to reject it with a hint.
+  auto reject = [](const std::vector<std::string>&) {
+    throw input_error(
+      "--set: 'resume' cannot change settings; use 'fork' instead");
+  };
+  app.add_option_function<std::vector<std::string>>("--set", reject)->group("");
+  add_consent_options(app, options);
+  app.add_flag(
+    "--from-start", options.from_start,
+    "Re-execute from the first event instead of the last run snapshot");
+  add_threads_option(app, options);
+  app.add_flag("--quiet", options.quiet, "Print only errors");
+  app.add_flag("--json", options.json, "Print only the final summary, as JSON");
+}
+
+void declare_fork(CLI::App& app, fork_options& options) {
+  add_recording_argument(app, "recording", options.recording);
+  app
+    .add_option("--at", options.at,
+                "Event after which the --set overrides apply")
+    ->required();
+  add_settings_option(app, options.settings,
+                      "Override a key of [link], [edge], [fault], [compute], "
+                      "[node], [optimizer], [protocol] or [schedule] after the "
+                      "fork (key=value); repeatable");
+  app
+    .add_option("--out", options.out,
+                "Output directory [runs/<scenario>-fork-<time>]")
+    ->type_name("PATH");
+  add_consent_options(app, options);
+  app.add_flag("--from-start", options.from_start,
+               "Re-execute from the first event instead of the last run "
+               "snapshot before the fork");
+  add_force_option(app, options.force);
+  add_threads_option(app, options);
+  app.add_flag("--quiet", options.quiet, "Print only errors");
+  app.add_flag("--json", options.json, "Print only the final summary, as JSON");
+}
+
+} // namespace
+
+void add_run_commands(command_line& cli) {
+  cli.set_default(declare_run, run_scenario);
+  cli.begin_group("Training");
+  cli.add(
+    "check",
+    "Validate a scenario and print its resolved settings and estimated cost.",
+    declare_check, validate_scenario);
+  cli.add("resume", "Resume an interrupted or killed run.", declare_resume,
+          resume_run);
+  cli.add("fork", "Branch a recording at an event, with new settings.",
+          declare_fork, fork_run);
+}
+
+} // namespace caps

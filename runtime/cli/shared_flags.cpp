@@ -1,0 +1,74 @@
+#include "runtime/cli/shared_flags.hpp"
+
+namespace caps {
+
+void add_recording_argument(CLI::App& app, const std::string& name,
+                            std::filesystem::path& result) {
+  app.add_option(name, result, "Recording (run.caps) or run directory")
+    ->required()
+    ->type_name("PATH")
+    ->transform([](const std::string& x) {
+      std::error_code unknown;
+      auto inside = std::filesystem::path{x} / "run.caps";
+      return std::filesystem::exists(inside, unknown) ? inside.string() : x;
+    });
+}
+
+void add_settings_option(CLI::App& app, std::vector<std::string>& settings,
+                         const std::string& text) {
+  app.add_option("--set", settings, text)
+    ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
+    ->allow_extra_args(false);
+}
+
+void add_force_option(CLI::App& app, bool& force) {
+  app.add_flag("--force", force,
+               "Overwrite earlier results in --out; other files are kept");
+}
+
+void add_threads_option(CLI::App& app, common_options& options) {
+  app
+    .add_option("--threads", options.threads, "Compute threads [one per core]")
+    ->check(CLI::Range(1, 1024));
+}
+
+void add_json_option(CLI::App& app, common_options& options) {
+  app.add_flag("--json", options.json, "Print the result as JSON");
+}
+
+void add_plugin_option(CLI::App& app, common_options& options) {
+  app
+    .add_option("--plugin", options.plugins,
+                "Load components from a plugin (shared library); repeatable")
+    ->type_name("PATH")
+    ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
+    ->allow_extra_args(false);
+}
+
+void add_consent_options(CLI::App& app, common_options& options) {
+  add_plugin_option(app, options);
+  app.add_flag("--trust", options.trust,
+               "Load the plugins named in the recording without asking");
+}
+
+void add_scheduler_options(CLI::App& app, scheduler_options& options) {
+  app.add_flag(
+    "--slurm", options.slurm,
+    "Run on the hosts of the current Slurm job; the first is the head");
+  app
+    .add_option("--mpi", options.mpi,
+                "Run on the hosts in this MPI hostfile; the first is the head")
+    ->type_name("PATH");
+  app
+    .add_option("--cluster", options.cluster_folder,
+                "With a scheduler: directory created by `cluster init`, "
+                "readable by all hosts [cluster]")
+    ->type_name("PATH");
+  app
+    .add_option("--port", options.head_port,
+                "With a scheduler: port of the head [7470; under Slurm, offset "
+                "by the job ID]")
+    ->check(CLI::Range(1, 65535));
+}
+
+} // namespace caps

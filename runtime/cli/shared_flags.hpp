@@ -1,0 +1,39 @@
+#pragma once
+
+#include "runtime/cluster/hosts/scheduler_options.hpp"
+#include "runtime/os/common_options.hpp"
+
+#include <CLI/CLI.hpp>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// Adds a required argument that takes a recording or its run directory.
+void add_recording_argument(CLI::App& app, const std::string& name,
+                            std::filesystem::path& result);
+
+/// Adds `--set` with the help text `text`.
+void add_settings_option(CLI::App& app, std::vector<std::string>& settings,
+                         const std::string& text);
+
+/// Adds `--force`, which overwrites the results in `--out`.
+void add_force_option(CLI::App& app, bool& force);
+
+/// Adds `--threads`.
+void add_threads_option(CLI::App& app, common_options& options);
+
+/// Adds `--json`.
+void add_json_option(CLI::App& app, common_options& options);
+
+/// Adds `--plugin`, for commands that look up components by name.
+void add_plugin_option(CLI::App& app, common_options& options);
+
+/// Adds `--plugin` and `--trust`, for commands that re-execute a recording.
+void add_consent_options(CLI::App& app, common_options& options);
+
+/// Adds `--slurm`, `--mpi`, `--cluster` and `--port`.
+void add_scheduler_options(CLI::App& app, scheduler_options& options);
+
+} // namespace caps

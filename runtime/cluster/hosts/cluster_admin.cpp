@@ -1,0 +1,131 @@
+#include "runtime/cluster/hosts/cluster_admin.hpp"
+
+#include "models/base/errors.hpp"
+#include "runtime/cluster/hosts/host_service.hpp"
+#include "runtime/cluster/hosts/hosts_file.hpp"
+#include "runtime/cluster/pki/identity.hpp"
+#include "runtime/cluster/transport/dial.hpp"
+#include "runtime/os/interrupt.hpp"
+#include "runtime/os/standard_streams.hpp"
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <cstdio>
+#include <cstdlib>
+#include <thread>
+
+namespace caps {
+
+namespace fs = std::filesystem;
+
+namespace {
+
+std::string system_name() {
+  auto result = local_host_name();
+  return result.empty() ? "head" : result;
+}
+
+/// Returns the default identity directory.
+fs::path default_identity() {
+  if (auto x = std::getenv("XDG_CONFIG_HOME"); x != nullptr && *x != '\0')
+    return fs::path{x} / "caps" / "identity";
+  if (auto x = std::getenv("HOME"); x != nullptr && *x != '\0')
+    return fs::path{x} / ".config" / "caps" / "identity";
+  throw input_error(
+    "--identity is required: neither XDG_CONFIG_HOME nor HOME is set");
+}
+
+fs::path identity_or_default(const fs::path& identity) {
+  return identity.empty() ? default_identity() : identity;
+}
+
+/// Serves runs in a scheduler job. The job's first host is reserved for the
+/// user to start the head on.
+void serve_job(const job& where, const join_options& options,
+               const host_service_settings& settings) {
+  if (!where.is_head()) {
+    join_job(where, options, settings);
+    return;
+  }
+  std::fputs(fmt::format("host {} is the head of this job: start a run here\n",
+                         where.own)
+               .c_str(),
+             stderr);
+  // Stay alive: Kubernetes restarts a pod that exits.
+  while (options.kubernetes && !*settings.interrupted)
+    std::this_thread::sleep_for(std::chrono::milliseconds{100});
+}
+
+/// Sends one authenticated request to the head and returns the reply.
+nlohmann::json request_from_head(const std::string& head,
+                                 const std::filesystem::path& identity,
+                                 const nlohmann::json& question) {
+  constexpr auto patience = std::chrono::seconds{10};
+  tls_context tls{load_identity(identity_or_default(identity))};
+  auto place = dial(parse_endpoint(head, "head", head_port), tls,
+                    {"", cluster_role::head}, question,
+                    std::chrono::steady_clock::now() + patience);
+  return std::move(place.reply);
+}
+
+} // namespace
+
+nlohmann::json query_cluster_status(const std::string& head,
+                                    const std::filesystem::path& identity) {
+  return request_from_head(head, identity, {{"status", true}});
+}
+
+void init_cluster(const fs::path& folder, const std::string& host_name) {
+  auto name = host_name.empty() ? system_name() : host_name;
+  make_cluster(folder, name);
+  print("{}: created a cluster with head {}; this directory contains private "
+        "keys, keep it secret\n",
+        folder.string(), name);
+  flush_standard_output();
+}
+
+void invite_host(const std::string& host, const fs::path& identity) {
+  auto token = create_host_token(identity_or_default(identity), host);
+  print("Start a run on the head, then run this on {} within ten minutes:\n\n"
+        "    caps_runtime join HEAD:{} --token {}\n",
+        host, head_port, token.text());
+  flush_standard_output();
+}
+
+void leave_cluster(const std::string& head, const fs::path& identity) {
+  ignore_sigpipe();
+  request_from_head(head, identity, {{"leave", true}});
+  print("this host's nodes leave the run at the next membership view; `join` "
+        "then exits\n");
+  flush_standard_output();
+}
+
+exit_code join_cluster(const join_options& options) {
+  host_service_settings settings;
+  if (!options.listen.empty())
+    settings.listen = parse_endpoint(options.listen, "--listen");
+  settings.once = options.once;
+  settings.recordings = options.recordings;
+  settings.interrupted = &watch_interrupts(false);
+  ignore_sigpipe();
+  if (auto where = job_of(options, !options.head.empty())) {
+    if (!options.token.empty() || !options.identity.empty())
+      throw input_error(
+        "--token and --identity cannot be used in a scheduler job, where hosts "
+        "create their identity from --cluster");
+    serve_job(*where, options, settings);
+  } else {
+    if (options.head.empty())
+      throw input_error("join: expected HEAD:PORT, --slurm, --mpi or "
+                        "--kubernetes");
+    settings.head = parse_endpoint(options.head, "head", head_port);
+    settings.identity = identity_or_default(options.identity);
+    settings.token = options.token;
+    settings.threads = options.thread_count();
+    serve_runs(settings);
+  }
+  return *settings.interrupted ? exit_code::interrupted : exit_code::success;
+}
+
+} // namespace caps

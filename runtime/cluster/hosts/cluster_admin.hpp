@@ -1,0 +1,52 @@
+#pragma once
+
+#include "models/base/errors.hpp"
+#include "runtime/cluster/hosts/scheduler_options.hpp"
+
+#include <filesystem>
+#include <nlohmann/json.hpp>
+#include <string>
+
+namespace caps {
+
+// An empty `identity` selects the default directory, ~/.config/caps/identity.
+// The address of a head has the form "HOST[:PORT]".
+
+/// Creates a cluster's certificate authority in `folder`.
+/// @param host_name the head's name; empty for the system's host name
+void init_cluster(const std::filesystem::path& folder,
+                  const std::string& host_name);
+
+/// Prints a command with an enrollment token, to be run on `host`.
+void invite_host(const std::string& host,
+                 const std::filesystem::path& identity);
+
+struct join_options : scheduler_options {
+  /// Address of the head; empty under a scheduler.
+  std::string head;
+  std::filesystem::path identity;
+  /// Enrollment token; needed only the first time.
+  std::string token;
+  /// "ADDRESS:PORT" for other hosts; empty for all addresses and a free port.
+  std::string listen;
+  /// Return after one run.
+  bool once = false;
+  /// Directory for recording shards until the head collects them.
+  std::filesystem::path recordings = ".";
+};
+
+/// Connects to a head and serves its runs as a worker host.
+/// @throws input_error if options conflict
+exit_code join_cluster(const join_options& options);
+
+/// Asks the head to remove this host from the current run.
+/// @throws error if the head does not reply
+void leave_cluster(const std::string& head,
+                   const std::filesystem::path& identity);
+
+/// Requests the status of a cluster run from its head.
+/// @throws error if the head does not reply
+nlohmann::json query_cluster_status(const std::string& head,
+                                    const std::filesystem::path& identity);
+
+} // namespace caps

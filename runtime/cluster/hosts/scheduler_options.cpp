@@ -1,0 +1,56 @@
+#include "runtime/cluster/hosts/scheduler_options.hpp"
+
+#include "models/base/errors.hpp"
+#include "runtime/cluster/pki/identity.hpp"
+#include "runtime/os/scratch_directory.hpp"
+
+#include <string>
+
+namespace caps {
+
+namespace {
+
+std::string scheduler_host_name() {
+  auto name = environment_variable("HOSTNAME");
+  return name ? *name : local_host_name();
+}
+
+} // namespace
+
+std::optional<job> job_of(const scheduler_options& options,
+                          bool has_explicit_hosts) {
+  auto count = int{options.slurm} + int{!options.mpi.empty()}
+               + int{options.kubernetes.has_value()};
+  if (count == 0) {
+    if (options.head_port != 0 || options.cluster_folder != "cluster")
+      throw input_error(
+        "--cluster and --port require --slurm, --mpi or --kubernetes");
+    return std::nullopt;
+  }
+  if (count > 1 || has_explicit_hosts)
+    throw input_error("--slurm, --mpi, --kubernetes, --hosts and a head "
+                      "address are mutually exclusive; specify only one");
+  auto result
+    = options.slurm ? slurm_job(environment_variable)
+      : options.kubernetes
+        ? kubernetes_job(canonical_host_name(scheduler_host_name()),
+                         *options.kubernetes)
+        : mpi_job(options.mpi, environment_variable, scheduler_host_name());
+  if (options.head_port != 0)
+    result.head.port = options.head_port;
+  if (options.threads > 0)
+    result.threads = options.threads;
+  return result;
+}
+
+void join_job(const job& where, const scheduler_options& options,
+              host_service_settings how) {
+  scratch_directory scratch;
+  how.head = where.head;
+  how.identity = scratch.path() / "identity";
+  create_host_identity(options.cluster_folder, where.own, how.identity);
+  how.threads = where.threads > 0 ? where.threads : options.thread_count();
+  serve_runs(how);
+}
+
+} // namespace caps

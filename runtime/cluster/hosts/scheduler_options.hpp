@@ -1,0 +1,39 @@
+#pragma once
+
+#include "runtime/cluster/hosts/host_service.hpp"
+#include "runtime/cluster/hosts/scheduler_job.hpp"
+#include "runtime/os/common_options.hpp"
+
+#include <cstdint>
+#include <filesystem>
+#include <optional>
+
+namespace caps {
+
+/// Selects the scheduler (Slurm, MPI or Kubernetes) that has started this
+/// program on every host.
+struct scheduler_options : common_options {
+  bool slurm = false;
+  /// MPI hostfile.
+  std::filesystem::path mpi;
+  /// Number of pods.
+  std::optional<size_t> kubernetes;
+  /// The directory created by `cluster init`.
+  std::filesystem::path cluster_folder = "cluster";
+  /// 0 for the default.
+  uint16_t head_port = 0;
+};
+
+/// Returns the job that this process belongs to, if a scheduler is selected.
+/// @param has_explicit_hosts whether a hosts file or head address is also given
+/// @throws input_error if options conflict or the environment describes no such
+///   job
+std::optional<job> job_of(const scheduler_options& options,
+                          bool has_explicit_hosts);
+
+/// Serves runs as a worker host of a job. Fills in the head's address, the
+/// thread count and a temporary identity in `how`.
+void join_job(const job& where, const scheduler_options& options,
+              host_service_settings how);
+
+} // namespace caps

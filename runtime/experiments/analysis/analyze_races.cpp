@@ -1,0 +1,162 @@
+#include "runtime/experiments/analysis/analyze_races.hpp"
+
+#include "runtime/experiments/calibration/calibrated_plan.hpp"
+#include "runtime/os/interrupt.hpp"
+#include "runtime/os/scratch_directory.hpp"
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/recording/replay/kernel_selection.hpp"
+#include "runtime/recording/replay/plugin_consent.hpp"
+#include "runtime/recording/replay/race.hpp"
+#include "runtime/reporting/outputs/console.hpp"
+#include "runtime/reporting/outputs/json_output.hpp"
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <cstdio>
+#include <numeric>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+namespace {
+
+/// Returns the mean of the first `count` values; `count` must be positive.
+double mean(const std::vector<double>& x, size_t count) {
+  auto end = x.begin() + static_cast<ptrdiff_t>(count);
+  return std::accumulate(x.begin(), end, 0.0) / static_cast<double>(count);
+}
+
+json_object event_of(const event_row& x) {
+  return {{"sequence", x.sequence},
+          {"kind", x.kind},
+          {"source", x.source},
+          {"step", x.step}};
+}
+
+struct analyzed_race {
+  race pair;
+  /// Set if the reordered execution was simulated.
+  std::optional<race_outcome> outcome;
+};
+
+json_object json_of(const analyzed_race& x) {
+  json_object result{{"first", event_of(x.pair.first)},
+                     {"second", event_of(x.pair.second)},
+                     {"decided", x.pair.changes_state},
+                     {"parameters_apart", x.pair.weight_distance}};
+  if (x.outcome)
+    result["losses"]
+      = {{"recorded", x.outcome->recorded}, {"swapped", x.outcome->swapped}};
+  return result;
+}
+
+std::string text_of(const event_row& x) {
+  auto what = x.source == x.destination
+                ? x.kind
+                : fmt::format("{} from node {}", x.kind, x.source);
+  return fmt::format("{:>8} {:26}", x.sequence, what);
+}
+
+std::string text_of(const analyzed_race& x) {
+  if (!x.outcome)
+    return {};
+  const auto& [recorded, swapped] = *x.outcome;
+  auto both = std::min(recorded.size(), swapped.size());
+  if (both == 0)
+    return "no gradient follows";
+  return fmt::format("{:9} {:9.6f} {:9.6f} {:9.6f} {:9.6f}", both,
+                     recorded[both - 1], swapped[both - 1],
+                     mean(recorded, both), mean(swapped, both));
+}
+
+void print_races(const race_window& window,
+                 const std::vector<analyzed_race>& all, size_t state_changes) {
+  print("node {}, last {} events up to event {}: {} pairs could have been "
+        "reordered, {} of them change the node's state\n",
+        window.node, window.events, window.until, all.size(), state_changes);
+  if (state_changes == 0)
+    return;
+  print("{:35} {:35} {:>10} {:>9} {:>19} {:>19}\n", "", "", "parameters",
+        "gradients", "final loss", "mean loss");
+  print("{:35} {:35} {:>10} {:>9} {:>9} {:>9} {:>9} {:>9}\n", "   event first",
+        "   event second", "apart", "later", "recorded", "swapped", "recorded",
+        "swapped");
+  for (const auto& x : all)
+    if (x.pair.changes_state)
+      print("{} {} {:10.4g} {}\n", text_of(x.pair.first),
+            text_of(x.pair.second), x.pair.weight_distance, text_of(x));
+}
+
+} // namespace
+
+exit_code analyze_races(const race_options& options, const components& known) {
+  run_settings settings;
+  settings.threads = options.thread_count();
+  settings.interrupted = &watch_interrupts();
+  ignore_sigpipe();
+  setup_phase setup{{settings.interrupted, !options.json}};
+  recording_file file{options.recording};
+  if (auto differs = select_kernels_for(file))
+    std::fputs(fmt::format("warning: {}\n", *differs).c_str(), stderr);
+  setup.begin("verifying the recording");
+  verify(file);
+  setup.begin(""); // loading plugins may prompt the user
+  auto plan
+    = plan_of(file, known, consent_of(options, options.recording), &setup);
+  if (options.node >= static_cast<int64_t>(plan.nodes.size()))
+    throw input_error(fmt::format("--node {}: {} has nodes 0 to {}",
+                                  options.node, file.path().string(),
+                                  plan.nodes.size() - 1));
+  if (options.at > file.last())
+    throw input_error(fmt::format("--at {}: {} has events 1 to {}", options.at,
+                                  file.path().string(), file.last()));
+  if (plan.membership != nullptr)
+    throw input_error(
+      fmt::format("{}: cannot analyze races in a run with membership.views, "
+                  "because its nodes do not expose their state",
+                  file.path().string()));
+  race_window window{static_cast<node_id>(options.node),
+                     options.at > 0 ? options.at : file.last(), options.window};
+  setup.begin("re-executing the run");
+  std::vector<analyzed_race> all;
+  for (auto& x : find_races(file, plan, window, settings))
+    all.push_back({std::move(x), {}});
+  auto state_changes = static_cast<size_t>(std::ranges::count_if(
+    all, [](const analyzed_race& x) { return x.pair.changes_state; }));
+  auto left = std::min(state_changes, static_cast<size_t>(options.simulations));
+  if (left > 0 && plan.content.clock == "real") {
+    scratch_directory times;
+    plan = make_calibrated_plan(std::move(plan), file, times.path(), known,
+                                consent_of(options, options.recording), &setup);
+  }
+  setup.begin("simulating reordered events");
+  for (auto i = all.rbegin(); i != all.rend() && left > 0; ++i)
+    if (i->pair.changes_state) {
+      i->outcome
+        = simulate_race(file, plan, i->pair, options.gradients, settings);
+      --left;
+    }
+  setup.end();
+  if (options.json) {
+    auto list = json_object::array();
+    for (const auto& x : all)
+      list.push_back(json_of(x));
+    print_json({{"recording", file.path().string()},
+                {"node", window.node},
+                {"until", window.until},
+                {"events", window.events},
+                {"decided", state_changes},
+                {"races", list}});
+    return exit_code::success;
+  }
+  print_races(window, all, state_changes);
+  flush_standard_output();
+  return exit_code::success;
+}
+
+} // namespace caps

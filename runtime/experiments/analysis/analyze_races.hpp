@@ -1,0 +1,30 @@
+#pragma once
+
+#include "models/base/errors.hpp"
+#include "runtime/os/common_options.hpp"
+#include "runtime/scenario/plugin/components.hpp"
+
+#include <cstdint>
+#include <filesystem>
+
+namespace caps {
+
+struct race_options : common_options {
+  std::filesystem::path recording;
+  int64_t node = 0;
+  /// The last event to examine; 0 for the end of the recording.
+  int64_t at = 0;
+  /// Number of the node's events to examine.
+  int64_t window = 50;
+  /// Number of races to simulate in the opposite order.
+  int64_t simulations = 3;
+  /// Gradient steps per simulation.
+  int64_t gradients = 20;
+};
+
+/// Prints the pairs of events that a node could have received in the opposite
+/// order, and the effect of reordering them.
+/// @throws input_error for an unknown node or event, or elastic membership
+exit_code analyze_races(const race_options& options, const components& known);
+
+} // namespace caps

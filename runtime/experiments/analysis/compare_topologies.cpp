@@ -1,0 +1,208 @@
+#include "runtime/experiments/analysis/compare_topologies.hpp"
+
+#include "models/consensus/fastest_mixing.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/reporting/outputs/json_output.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
+#include "runtime/reporting/report/graph_figure.hpp"
+#include "runtime/scenario/overrides.hpp"
+#include "runtime/scenario/reader.hpp"
+#include "runtime/scenario/topology/degrees.hpp"
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <cmath>
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace caps {
+
+namespace {
+
+/// Target consensus distance, relative to the initial distance.
+constexpr double target_consensus_ratio = 0.01;
+
+struct examined_graph {
+  std::string kind;
+  graph edges;
+  mixing_matrix weights;
+  /// Spectral gap with Metropolis-Hastings weights (uniform in a directed
+  /// graph) and with fastest-mixing weights; `nullopt` if unavailable.
+  std::optional<double> gap;
+  std::optional<double> fastest_gap;
+};
+
+/// Returns the number of averaging rounds needed to reach
+/// `target_consensus_ratio`.
+std::optional<double> rounds_of(const std::optional<double>& gap) {
+  if (!gap || *gap <= 0)
+    return std::nullopt;
+  if (*gap >= 1)
+    return 1;
+  return std::ceil(std::log(target_consensus_ratio) / std::log1p(-*gap));
+}
+
+std::optional<double> gap_of(const mixing_matrix& weights) {
+  try {
+    return spectral_gap(weights);
+  } catch (const input_error&) {
+    return std::nullopt; // undefined or too expensive to compute
+  }
+}
+
+/// Builds the graph that a scenario with these settings would use.
+graph graph_of(const std::string& kind, const topology_options& options,
+               const components& known) {
+  std::vector<std::string> settings{
+    fmt::format("nodes.count={}", options.nodes),
+    fmt::format("topology.kind=\"{}\"", kind)};
+  settings.insert(settings.end(), options.settings.begin(),
+                  options.settings.end());
+  auto x = parse_scenario("", "the command line", settings, known).content;
+  auto seed = static_cast<uint64_t>(options.seed.value_or(x.seed));
+  random_stream stream{seed, no_node, "topology"};
+  return x.topology.factory()->make(x.nodes, stream);
+}
+
+examined_graph examine(const std::string& kind, graph edges) {
+  examined_graph result{kind, std::move(edges), {}, {}, {}};
+  auto in = result.edges.in();
+  if (!is_connected(result.edges))
+    throw input_error(kind + ": the graph is not connected");
+  if (result.edges.directed) {
+    result.weights = uniform_mixing(std::move(in));
+    result.gap = gap_of(result.weights);
+    return result;
+  }
+  result.weights = metropolis_hastings_mixing(in);
+  result.gap = gap_of(result.weights);
+  if (result.gap && result.edges.edges() <= fastest_mixing_edges_max)
+    result.fastest_gap = gap_of(fastest_mixing(std::move(in)));
+  return result;
+}
+
+json_object json_of(const examined_graph& x) {
+  auto [low, high] = degrees_of(x.edges);
+  return {{"kind", x.kind},
+          {"directed", x.edges.directed},
+          {"edges", x.edges.edges()},
+          {"degree_min", low},
+          {"degree_max", high},
+          {"spectral_gap", json_number(x.gap)},
+          {"rounds", json_number(rounds_of(x.gap))},
+          {"fastest_spectral_gap", json_number(x.fastest_gap)},
+          {"fastest_rounds", json_number(rounds_of(x.fastest_gap))}};
+}
+
+std::string shown(const std::optional<double>& x, int digits) {
+  return x ? fmt::format("{:.{}f}", *x, digits) : "-";
+}
+
+void print_row(const examined_graph& x) {
+  auto [low, high] = degrees_of(x.edges);
+  auto degree
+    = low == high ? std::to_string(low) : fmt::format("{} to {}", low, high);
+  print("{:16} {:>8} {:>10} {:>10} {:>8} {:>10} {:>8}\n", x.kind,
+        x.edges.edges(), degree, shown(x.gap, 5), shown(rounds_of(x.gap), 0),
+        shown(x.fastest_gap, 5), shown(rounds_of(x.fastest_gap), 0));
+}
+
+void draw(const examined_graph& x, const std::filesystem::path& folder) {
+  auto ends = static_cast<size_t>(x.edges.edges()) * (x.edges.directed ? 1 : 2);
+  if (x.edges.out.size() > graph_figure::nodes_max
+      || ends > 2 * graph_figure::edges_max)
+    throw input_error(
+      fmt::format("{}: too many nodes or edges to plot", x.kind));
+  graph_figure picture;
+  picture.title = fmt::format("{} of {} nodes", x.kind, x.edges.nodes());
+  for (size_t i = 0; i < x.edges.out.size(); ++i) {
+    auto& node = picture.nodes.emplace_back();
+    node.label = std::to_string(i);
+    for (auto to : x.edges.out[i]) {
+      auto j = static_cast<size_t>(to);
+      if (!x.edges.directed && j < i)
+        continue;
+      auto& edge = picture.edges.emplace_back();
+      edge.from = i;
+      edge.to = j;
+      edge.both_ways = !x.edges.directed;
+      edge.about = fmt::format("{} to {}: weight {:.6g}", i, j,
+                               weight_between(x.weights, j, i));
+      edge.strength = 0.35;
+    }
+  }
+  ensure_directory(folder);
+  write_file(folder / (x.kind + ".svg"), picture.svg(figure_target::file));
+}
+
+void check_graph_settings(const std::vector<std::string>& settings) {
+  reject_settings(settings, {"nodes"}, "use --nodes");
+  reject_settings(settings, {"topology.kind"},
+                  "pass the topology as an argument");
+  reject_settings(settings, {"topology.mixing", "topology.lazy"},
+                  "this command compares fixed weightings; use 'check' for "
+                  "those of a scenario");
+  for (const auto& [key, value] : assigned_values(settings))
+    if (key != "seed" && !key.starts_with("topology."))
+      throw input_error(
+        fmt::format("--set {}: does not affect the graph; remove it", key));
+}
+
+/// Returns the requested topologies; by default, all that need no edge list.
+std::vector<std::string> kinds_of(const topology_options& options,
+                                  const components& known) {
+  auto all = known.topologies->names();
+  for (const auto& x : options.kinds)
+    if (std::ranges::find(all, x) == all.end())
+      throw input_error(fmt::format(
+        "unknown topology '{}'; see caps_runtime list topologies", x));
+  if (!options.kinds.empty())
+    return options.kinds;
+  std::erase(all, "edges");
+  return {all.begin(), all.end()};
+}
+
+} // namespace
+
+exit_code compare_topologies(const topology_options& options,
+                             const components& known) {
+  check_graph_settings(options.settings);
+  auto graphs = json_object::array();
+  if (!options.json)
+    print("{:16} {:>8} {:>10} {:>10} {:>8} {:>10} {:>8}\n"
+          "{:16} {:>8} {:>10} {:>10} {:>8} {:>10} {:>8}\n",
+          "", "", "", "spectral", "rounds", "with the", "fastest", "topology",
+          "edges", "degree", "gap", "to 1 %", "weights:", "rounds");
+  auto one = !options.kinds.empty();
+  for (const auto& kind : kinds_of(options, known)) {
+    std::optional<examined_graph> x;
+    try {
+      x = examine(kind, graph_of(kind, options, known));
+    } catch (const input_error& e) {
+      // When listing all topologies, some do not support this node count.
+      if (one)
+        throw;
+      if (!options.json)
+        print("{:16} {}\n", kind, e.what());
+      continue;
+    }
+    if (options.json)
+      graphs.push_back(json_of(*x));
+    else
+      print_row(*x);
+    if (!options.charts.empty())
+      draw(*x, options.charts);
+  }
+  if (options.json)
+    print_json({{"nodes", options.nodes}, {"graphs", graphs}});
+  else
+    flush_standard_output();
+  return exit_code::success;
+}
+
+} // namespace caps

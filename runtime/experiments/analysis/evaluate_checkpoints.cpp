@@ -1,0 +1,280 @@
+#include "runtime/experiments/analysis/evaluate_checkpoints.hpp"
+
+#include "models/base/file_text.hpp"
+#include "models/io/weights.hpp"
+#include "models/training/evaluation.hpp"
+#include "models/training/finite.hpp"
+#include "runtime/engine/cluster.hpp"
+#include "runtime/engine/data_metadata.hpp"
+#include "runtime/os/interrupt.hpp"
+#include "runtime/os/jobs.hpp"
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/recording/replay/plugin_consent.hpp"
+#include "runtime/reporting/outputs/json_output.hpp"
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <ATen/ops/zeros.h>
+
+#include <algorithm>
+#include <cmath>
+#include <cstdio>
+#include <map>
+#include <numeric>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace caps {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+/// Model and samples used to evaluate the checkpoints of one scenario.
+struct checkpoint_eval_context {
+  run_plan plan;
+  sample_set samples;
+};
+
+struct evaluated_checkpoint {
+  fs::path file;
+  fs::path scenario;
+  /// From the file's metadata; may be empty.
+  std::string node, epoch, step;
+  int64_t samples = 0;
+  evaluation found;
+  /// Top-k accuracy in [0, 1].
+  std::optional<double> top;
+  /// Says which values are not finite; empty if all are.
+  std::string divergence;
+};
+
+/// Expands each directory recursively into its safetensors files, sorted by
+/// path.
+std::vector<fs::path> files_of(const std::vector<fs::path>& given) {
+  std::vector<fs::path> result;
+  for (const auto& x : given) {
+    if (!fs::is_directory(x)) {
+      result.push_back(x);
+      continue;
+    }
+    std::vector<fs::path> within;
+    for (const auto& y : fs::recursive_directory_iterator{x})
+      if (y.path().extension() == ".safetensors")
+        within.push_back(y.path());
+    if (within.empty())
+      throw input_error(fmt::format(
+        "{}: directory contains no .safetensors files", x.string()));
+    std::ranges::sort(within);
+    result.insert(result.end(), within.begin(), within.end());
+  }
+  return result;
+}
+
+/// Returns `--scenario`, or else the nearest scenario.toml above `file`.
+fs::path scenario_of(const fs::path& file, const evaluate_options& options) {
+  if (!options.scenario.empty())
+    return options.scenario;
+  auto folder = fs::absolute(file).parent_path();
+  for (; folder != folder.root_path(); folder = folder.parent_path())
+    if (auto x = folder / "scenario.toml"; fs::exists(x))
+      return x;
+  throw input_error(fmt::format("{}: no scenario.toml found in its directory "
+                                "or any parent; specify one with --scenario",
+                                file.string()));
+}
+
+/// Loads the data of `scenario` with the preprocessing saved in `weights`.
+checkpoint_eval_context
+make_checkpoint_eval_context(const fs::path& scenario, const fs::path& weights,
+                             const evaluate_options& options,
+                             const components& known, setup_phase& setup) {
+  setup.begin(""); // loading plugins may prompt the user
+  auto loaded = options.scenario.empty()
+                  ? load_recorded(text_of_file(scenario), scenario.string(),
+                                  known, consent_of(options, scenario))
+                  : load_scenario(scenario, {}, known);
+  loaded.content.compute_on_cpu();
+  if (saved_preprocessing(weights.string()) != nullptr) {
+    loaded.content.start_file = weights.string();
+    loaded.content.start_digest = {};
+  }
+  checkpoint_eval_context result{make_plan(std::move(loaded), &setup), {}};
+  const auto& plan = result.plan;
+  if (options.top_k > 1 && plan.data.train->shape().classes == 0)
+    throw input_error(
+      fmt::format("--top-k: {} is a regression task; remove the option",
+                  scenario.string()));
+  if (auto mismatch = weights_mismatch(weights.string(), plan.data);
+      !mismatch.empty())
+    throw data_error(mismatch);
+  if (options.split == "test") {
+    result.samples = test_samples(plan);
+  } else {
+    result.samples.data = plan.data.train;
+    if (options.split == "validation") {
+      result.samples.indices = plan.validation;
+    } else {
+      result.samples.indices.resize(
+        static_cast<size_t>(plan.data.train->size()));
+      std::iota(result.samples.indices.begin(), result.samples.indices.end(),
+                0);
+    }
+  }
+  if (result.samples.data == nullptr || result.samples.indices.empty())
+    throw input_error(
+      fmt::format("{}: the split selected by --split {} is empty",
+                  scenario.string(), options.split));
+  return result;
+}
+
+void print_data_warnings(const run_plan& plan,
+                         const std::string& saved_digest) {
+  auto warnings = plan.data.warnings;
+  if (auto change = data_change(plan, saved_digest); !change.empty())
+    warnings.push_back(change);
+  for (const auto& x : warnings)
+    std::fputs(fmt::format("warning: {}\n", x).c_str(), stderr);
+}
+
+evaluated_checkpoint measure(const fs::path& file,
+                             const checkpoint_eval_context& by,
+                             const evaluate_options& options) {
+  const auto& plan = by.plan;
+  const auto& net = *plan.model;
+  auto like = plan.environment->options.device(at::kCPU);
+  auto weights = at::zeros({net.layout().numel()}, like);
+  auto buffers = at::zeros({net.layout().buffer_numel()}, like);
+  auto contents = read_safetensors(file);
+  import_weights(net.layout(), contents, file.string(), weights, buffers);
+  auto chunks = evaluation_chunks(by.samples.indices, options.batch_size);
+  auto sum_of = [&](int64_t top) {
+    std::vector<evaluation_sum> parts(chunks.size());
+    run_jobs(parts.size(), options.thread_count(), &watch_interrupts(),
+             [&](size_t i) {
+               parts[i] = evaluate_chunk(net, weights, buffers,
+                                         *by.samples.data, chunks[i], top);
+             });
+    if (watch_interrupts())
+      throw error("interrupted", exit_code::interrupted);
+    return combine(parts);
+  };
+  evaluated_checkpoint result;
+  result.file = file;
+  auto metadata_value = [&](const char* key) {
+    auto i = contents.metadata.find(key);
+    return i != contents.metadata.end() ? i->second : std::string{};
+  };
+  result.node = metadata_value("node");
+  result.epoch = metadata_value("epoch");
+  result.step = metadata_value("step");
+  auto sum = sum_of(1);
+  result.samples = sum.count;
+  result.found = to_evaluation(sum, by.samples.data->shape());
+  if (!weights.isfinite().all().item<bool>())
+    result.divergence = "its weights are not finite";
+  else if (!buffers_are_finite(net, buffers))
+    result.divergence = "its buffers are not finite";
+  else if (!std::isfinite(result.found.loss))
+    result.divergence = "its loss is not finite";
+  if (options.top_k > 1 && result.found.accuracy)
+    result.top = static_cast<double>(sum_of(options.top_k).correct)
+                 / static_cast<double>(sum.count);
+  return result;
+}
+
+json_object json_of(const evaluated_checkpoint& x) {
+  return {{"file", x.file.string()},
+          {"scenario", x.scenario.string()},
+          {"node", x.node},
+          {"epoch", x.epoch},
+          {"step", x.step},
+          {"samples", x.samples},
+          {"loss", json_number(x.found.loss)},
+          {"accuracy", json_number(x.found.accuracy)},
+          {"top_accuracy", json_number(x.top)}};
+}
+
+void print_evaluation_header(const evaluate_options& options, size_t width) {
+  print("{:{}} {:>5} {:>6} {:>8} {:>10} {:>10}", "file", width, "node", "epoch",
+        "step", "loss", "accuracy %");
+  if (options.top_k > 1)
+    print(" {:>10}", fmt::format("top {} %", options.top_k));
+  print("\n");
+}
+
+void print_row(const evaluated_checkpoint& x, size_t width) {
+  auto percent = [](const std::optional<double>& share) {
+    return share ? fmt::format("{:.2f}", 100 * *share) : "-";
+  };
+  auto or_dash = [](const std::string& text) {
+    return text.empty() ? std::string{"-"} : text;
+  };
+  print("{:{}} {:>5} {:>6} {:>8} {:>10.4f} {:>10}", x.file.string(), width,
+        or_dash(x.node), or_dash(x.epoch), or_dash(x.step), x.found.loss,
+        percent(x.found.accuracy));
+  if (x.top)
+    print(" {:>10}", percent(x.top));
+  print("\n");
+  flush_standard_output();
+}
+
+} // namespace
+
+exit_code evaluate_checkpoints(const evaluate_options& options,
+                               const components& known) {
+  ignore_sigpipe();
+  setup_phase setup{{&watch_interrupts(), !options.json}};
+  // By scenario and saved preprocessing.
+  std::map<std::pair<fs::path, std::string>, checkpoint_eval_context>
+    known_scenarios;
+  auto files = files_of(options.checkpoints);
+  size_t width = 4;
+  for (const auto& x : files)
+    width = std::max(width, x.string().size());
+  auto list = json_object::array();
+  auto header_printed = false;
+  auto code = exit_code::success;
+  for (const auto& file : files) {
+    auto scenario = scenario_of(file, options);
+    auto metadata
+      = read_safetensors_header(file, checksums::verified_if_present).metadata;
+    std::pair key{scenario, metadata[preprocessing_key]};
+    auto by = known_scenarios.find(key);
+    if (by == known_scenarios.end()) {
+      by = known_scenarios
+             .emplace(key, make_checkpoint_eval_context(scenario, file, options,
+                                                        known, setup))
+             .first;
+      setup.end();
+      // With --scenario, different data is intended.
+      print_data_warnings(by->second.plan, options.scenario.empty()
+                                             ? metadata[data_digest_key]
+                                             : "");
+    }
+    auto found = measure(file, by->second, options);
+    found.scenario = scenario;
+    if (!found.divergence.empty()) {
+      code = exit_code::diverged;
+      std::fputs(
+        fmt::format("error: {}: {}\n", file.string(), found.divergence).c_str(),
+        stderr);
+    }
+    if (options.json) {
+      list.push_back(json_of(found));
+      continue;
+    }
+    if (!std::exchange(header_printed, true))
+      print_evaluation_header(options, width);
+    print_row(found, width);
+  }
+  if (options.json)
+    print_json({{"samples_of", options.split}, {"files", list}});
+  return code;
+}
+
+} // namespace caps

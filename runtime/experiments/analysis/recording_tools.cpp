@@ -1,0 +1,151 @@
+#include "runtime/experiments/analysis/recording_tools.hpp"
+
+#include "models/base/options.hpp"
+#include "runtime/experiments/runner/reported_run.hpp"
+#include "runtime/os/interrupt.hpp"
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/recording/debugger/prompt.hpp"
+#include "runtime/recording/debugger/session.hpp"
+#include "runtime/recording/debugger/snapshot_states.hpp"
+#include "runtime/recording/merge/merge.hpp"
+#include "runtime/recording/replay/kernel_selection.hpp"
+#include "runtime/recording/replay/plugin_consent.hpp"
+#include "runtime/recording/replay/recorded_plan.hpp"
+#include "runtime/recording/replay/recording_diff.hpp"
+#include "runtime/recording/replay/replay_check.hpp"
+#include "runtime/recording/replay/states_on_demand.hpp"
+#include "runtime/recording/store/run_snapshot_io.hpp"
+#include "runtime/recording/store/verify.hpp"
+#include "runtime/reporting/outputs/console.hpp"
+#include "runtime/reporting/outputs/json_output.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
+#include "runtime/reporting/outputs/stopwatch.hpp"
+
+#include <fmt/format.h>
+
+#include <cstdio>
+#include <iostream>
+
+#include <unistd.h>
+
+namespace caps {
+
+exit_code verify_recording(const verify_options& options) {
+  recording_file file{options.recording};
+  auto x = verify(file);
+  if (options.json) {
+    print_json({{"recording", options.recording.string()},
+                {"events", x.events},
+                {"metrics", x.metrics},
+                {"notes", x.notes},
+                {"snapshots", x.snapshots},
+                {"payloads", x.payloads},
+                {"transactions", x.transactions},
+                {"ended", x.ended}});
+    return exit_code::success;
+  }
+  print("{}: intact: {} events, {} metrics, {} notes, {} snapshots, {} "
+        "payloads in {} transactions; {}\n",
+        options.recording.string(), x.events, x.metrics, x.notes, x.snapshots,
+        x.payloads, x.transactions,
+        x.ended ? "the run has finished"
+                : "the run is in progress or was killed");
+  flush_standard_output();
+  return exit_code::success;
+}
+
+exit_code merge_shards(const merge_options& options) {
+  auto to = options.out.empty() ? "run.caps" : options.out;
+  if (!options.force && std::filesystem::exists(to))
+    throw input_error(fmt::format("--out {}: already exists; choose another "
+                                  "file, or overwrite it with --force",
+                                  to.string()));
+  auto x = merge_recordings(options.shards, to);
+  if (options.json) {
+    print_json({{"recording", to.string()},
+                {"events", x.events},
+                {"processes", x.parts},
+                {"bytes", x.bytes},
+                {"clocks", x.clocks},
+                {"missing", x.remarks}});
+    return exit_code::success;
+  }
+  print("{}: {} events from {} processes\n", to.string(), x.events, x.parts);
+  for (const auto* lines : {&x.clocks, &x.remarks})
+    for (const auto& line : *lines)
+      print("{}\n", line);
+  flush_standard_output();
+  return exit_code::success;
+}
+
+namespace {
+
+exit_code verify_replay(const replay_options& options,
+                        const components& known) {
+  run_settings settings;
+  settings.threads = options.thread_count();
+  settings.interrupted = &watch_interrupts();
+  setup_phase setup{{settings.interrupted, true}};
+  recording_file file{options.recording};
+  auto differs = select_kernels_for(file);
+  setup.begin("verifying the recording");
+  verify(file);
+  setup.begin(""); // loading plugins may prompt the user
+  auto plan
+    = plan_of(file, known, consent_of(options, options.recording), &setup);
+  setup.end();
+  stopwatch all;
+  auto report
+    = options.resume_at == 0
+        ? check_replay(file, plan, settings)
+        : check_resumed_replay(file, plan, settings, options.resume_at);
+  print("{}: re-executed on the {} clock in {}: {}", options.recording.string(),
+        plan.content.clock, human_seconds(all.seconds()), report.text());
+  if (differs && report.first)
+    print("{}\n", *differs);
+  flush_standard_output();
+  return report.first ? exit_code::failure : exit_code::success;
+}
+
+} // namespace
+
+exit_code replay_recording(const replay_options& options,
+                           const components& known) {
+  if (options.verify)
+    return verify_replay(options, known);
+  ignore_sigpipe();
+  recording_file file{options.recording};
+  auto differs = select_kernels_for(file);
+  snapshot_states states{file};
+  session debugger{file, states};
+  debugger.set_exact_provider([&] {
+    if (differs)
+      std::fputs(fmt::format("warning: {}\n", *differs).c_str(), stderr);
+    return std::make_unique<states_on_demand>(
+      file, plan_of(file, known, consent_of(options, options.recording)),
+      options.thread_count());
+  });
+  if (!options.time_limit.empty())
+    debugger.limit(parse_duration(options.time_limit));
+  auto format
+    = options.json ? replay_output_format::json : replay_output_format::text;
+  if (!options.commands.empty())
+    run_lines(debugger, options.commands, format, stdout);
+  else if (isatty(STDIN_FILENO) != 0)
+    run_prompt(debugger, format);
+  else
+    run_lines(debugger, std::cin, format, stdout);
+  return exit_code::success;
+}
+
+exit_code diff_recordings(const diff_options& options) {
+  recording_file a{options.recording};
+  recording_file b{options.other_recording};
+  auto result = diff(a, b);
+  print("{}", options.json ? result.json() : result.text());
+  flush_standard_output();
+  return exit_code::success;
+}
+
+} // namespace caps

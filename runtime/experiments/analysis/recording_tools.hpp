@@ -1,0 +1,60 @@
+#pragma once
+
+#include "models/base/errors.hpp"
+#include "runtime/os/common_options.hpp"
+#include "runtime/scenario/plugin/components.hpp"
+
+#include <cstdint>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+struct verify_options : common_options {
+  std::filesystem::path recording;
+};
+
+/// Checks the integrity of a recording and prints its record counts.
+/// @throws data_error naming the first corrupt record
+exit_code verify_recording(const verify_options& options);
+
+struct merge_options : common_options {
+  std::vector<std::filesystem::path> shards;
+  /// Output file; empty for run.caps.
+  std::filesystem::path out;
+  /// Overwrite earlier results.
+  bool force = false;
+};
+
+/// Merges per-process shards into one recording and reports missing data.
+exit_code merge_shards(const merge_options& options);
+
+struct diff_options : common_options {
+  std::filesystem::path recording;
+  std::filesystem::path other_recording;
+};
+
+/// Prints the first event at which two recordings diverge, and their learning
+/// curves.
+exit_code diff_recordings(const diff_options& options);
+
+struct replay_options : common_options {
+  std::filesystem::path recording;
+  /// Debugger commands; empty to read them from standard input.
+  std::vector<std::string> commands;
+  /// Time limit per command, such as "30s"; empty for the default.
+  std::string time_limit;
+  /// Instead of debugging, re-execute the run and compare every event.
+  bool verify = false;
+  /// With `verify`: the event after which to snapshot and restore all nodes; 0
+  /// for none.
+  int64_t resume_at = 0;
+};
+
+/// Opens a recording in the replay debugger, or re-executes it.
+/// @returns `exit_code::failure` if the re-execution differs from the recording
+exit_code replay_recording(const replay_options& options,
+                           const components& known);
+
+} // namespace caps

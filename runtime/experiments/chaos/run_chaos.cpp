@@ -1,0 +1,129 @@
+#include "runtime/experiments/chaos/run_chaos.hpp"
+
+#include "runtime/experiments/chaos/chaos.hpp"
+#include "runtime/os/interrupt.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/reporting/outputs/json_output.hpp"
+#include "runtime/reporting/outputs/stopwatch.hpp"
+#include "runtime/scenario/deprecation_printer.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <cstdio>
+
+#include <unistd.h>
+
+namespace caps {
+
+namespace {
+
+/// Returns a command line that reproduces the failure.
+std::string command_of(const chaos_test_options& options,
+                       const chaos_failure& x) {
+  auto result
+    = fmt::format("caps_runtime chaos {} --first-seed {} --runs 1 --faults {}",
+                  options.scenario.string(), x.seed, fmt::join(x.faults, ","));
+  for (const auto& setting : options.settings)
+    result += fmt::format(" --set '{}'", setting);
+  for (const auto& plugin : options.plugins)
+    result += fmt::format(" --plugin {}", plugin.string());
+  return result;
+}
+
+/// Shows the progress of a chaos test on a terminal.
+class chaos_progress {
+public:
+  explicit chaos_progress(bool shown)
+    : visible_(shown && isatty(STDERR_FILENO) != 0) {}
+
+  ~chaos_progress() {
+    if (visible_)
+      std::fputs("\r\x1b[K", stderr);
+  }
+
+  chaos_progress(const chaos_progress&) = delete;
+  chaos_progress& operator=(const chaos_progress&) = delete;
+
+  void show(const chaos_summary& x, int64_t runs) {
+    if (!visible_ || time_.seconds() < due_)
+      return;
+    due_ = time_.seconds() + 0.2;
+    std::fputs(fmt::format("\r\x1b[K{} of {} runs, {} failed", x.runs, runs,
+                           x.failures.size())
+                 .c_str(),
+               stderr);
+  }
+
+private:
+  bool visible_;
+  stopwatch time_;
+  double due_ = 0;
+};
+
+json_object json_of(const chaos_test_options& options, const chaos_summary& x,
+                    double seconds) {
+  auto failures = json_object::array();
+  for (const auto& y : x.failures)
+    failures.push_back({{"seed", y.seed},
+                        {"broken", y.violation},
+                        {"faults", y.texts},
+                        {"command", command_of(options, y)}});
+  return {{"scenario", options.scenario.string()},
+          {"runs", x.runs},
+          {"gave_up", x.aborted},
+          {"first_gave_up", x.first_aborted.text},
+          {"views", x.views},
+          {"events", x.events},
+          {"faults", x.faults},
+          {"failures", failures},
+          {"wall_seconds", seconds}};
+}
+
+void print_chaos_summary(const chaos_test_options& options,
+                         const chaos_summary& x, double seconds) {
+  for (const auto& y : x.failures) {
+    print("seed {}: {}\n", y.seed, y.violation);
+    for (const auto& fault : y.texts)
+      print("  {}\n", fault);
+    print("  {}\n\n", command_of(options, y));
+  }
+  if (x.aborted > 0)
+    print("seed {} aborted: {}\n", x.first_aborted.seed, x.first_aborted.text);
+  int64_t faults = 0;
+  for (const auto& [kind, count] : x.faults)
+    faults += count;
+  print("{} runs: {} failed, {} aborted cleanly; {} faults, {} views, {} "
+        "events; {:.1f} s, {:.0f} runs per minute\n",
+        x.runs, x.failures.size(), x.aborted, faults, x.views, x.events,
+        seconds, 60. * static_cast<double>(x.runs) / seconds);
+}
+
+} // namespace
+
+exit_code run_chaos(const chaos_test_options& options,
+                    const components& known) {
+  const auto& interrupted = watch_interrupts(true);
+  deprecation_printer{options.quiet}.print(
+    load_scenario(options.scenario, options.settings, known));
+  chaos_options wanted = options;
+  wanted.interrupted = &interrupted;
+  stopwatch all;
+  chaos_summary totals;
+  {
+    chaos_progress progress{!options.json};
+    totals = chaos(wanted, known, [&](const chaos_summary& x) {
+      progress.show(x, options.runs);
+    });
+  }
+  if (options.json)
+    print_json(json_of(options, totals, all.seconds()));
+  else
+    print_chaos_summary(options, totals, all.seconds());
+  flush_standard_output();
+  if (!totals.failures.empty())
+    return exit_code::failure;
+  return interrupted ? exit_code::interrupted : exit_code::success;
+}
+
+} // namespace caps

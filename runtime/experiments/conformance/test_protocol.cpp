@@ -1,0 +1,97 @@
+#include "runtime/experiments/conformance/test_protocol.hpp"
+
+#include "runtime/experiments/conformance/conformance.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/reporting/outputs/json_output.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
+#include "runtime/reporting/outputs/stopwatch.hpp"
+#include "runtime/scenario/overrides.hpp"
+
+#include <fmt/format.h>
+
+namespace caps {
+
+namespace {
+
+std::string_view json_word(verdict x) {
+  switch (x) {
+    case verdict::passed:
+      return "passed";
+    case verdict::failed:
+      return "failed";
+    case verdict::not_checked:
+      return "not_checked";
+  }
+  return "?";
+}
+
+std::string_view word(verdict x) {
+  switch (x) {
+    case verdict::passed:
+      return "pass";
+    case verdict::failed:
+      return "FAIL";
+    case verdict::not_checked:
+      return "-";
+  }
+  return "?";
+}
+
+} // namespace
+
+exit_code test_protocol(const protocol_test_options& options,
+                        const components& known) {
+  reject_settings(options.settings, {"protocol.name"}, "use --protocol");
+  conformance_options wanted;
+  wanted.protocol = options.protocol;
+  wanted.settings = options.settings;
+  known.protocols->at(options.protocol);
+  output_directory results{
+    options.out.empty()
+      ? default_output_directory("test-protocol-" + options.protocol)
+      : options.out,
+    options.force};
+  wanted.folder = results.path();
+  wanted.claim
+    = [&](const std::vector<std::string>& names) { results.claim(names); };
+  wanted.limit = std::chrono::seconds{options.timeout_seconds};
+
+  stopwatch all;
+  if (!options.json)
+    print("{}: scenarios and results in {}\n\n{:<31}{:<7}{}\n",
+          options.protocol, wanted.folder.string(), "check", "", "found");
+  std::vector<std::string> commands;
+  auto checks = json_object::array();
+  check_conformance(wanted, known, [&](const conformance_check& x) {
+    auto failed = x.result == verdict::failed;
+    checks.push_back(
+      {{"name", x.name},
+       {"result", json_word(x.result)},
+       {"found", x.finding},
+       {"command", failed ? json_object(x.command) : json_object(nullptr)}});
+    results.keep();
+    if (failed)
+      commands.push_back(fmt::format("{}:\n  {}\n", x.name, x.command));
+    if (options.json)
+      return;
+    print("{:<31}{:<7}{}\n", x.name, word(x.result), x.finding);
+    std::fflush(stdout);
+  });
+  auto code = commands.empty() ? exit_code::success : exit_code::failure;
+  if (options.json) {
+    print_json({{"protocol", options.protocol},
+                {"folder", wanted.folder.string()},
+                {"checks", checks},
+                {"failed", commands.size()},
+                {"wall_seconds", all.seconds()}});
+    return code;
+  }
+  print("\n{} of {} checks failed; {:.1f} s\n", commands.size(), checks.size(),
+        all.seconds());
+  for (const auto& x : commands)
+    print("\n{}", x);
+  flush_standard_output();
+  return code;
+}
+
+} // namespace caps

@@ -1,0 +1,32 @@
+#pragma once
+
+#include "models/base/errors.hpp"
+#include "runtime/os/common_options.hpp"
+#include "runtime/scenario/plugin/components.hpp"
+
+#include <cstdint>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+struct protocol_test_options : common_options {
+  std::string protocol;
+  /// Scenario overrides (key=value).
+  std::vector<std::string> settings;
+  /// Output directory; empty for a new one in runs/.
+  std::filesystem::path out;
+  /// Overwrite earlier results.
+  bool force = false;
+  /// Wall-clock time limit per run.
+  int64_t timeout_seconds = 20;
+};
+
+/// Runs `check_conformance` and prints each result, with a command that
+/// reproduces each failure.
+/// @returns `exit_code::failure` if a check failed
+exit_code test_protocol(const protocol_test_options& options,
+                        const components& known);
+
+} // namespace caps

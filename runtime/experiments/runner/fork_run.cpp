@@ -1,0 +1,106 @@
+#include "runtime/experiments/runner/fork_run.hpp"
+
+#include "runtime/experiments/calibration/calibrated_plan.hpp"
+#include "runtime/experiments/runner/reported_run.hpp"
+#include "runtime/os/interrupt.hpp"
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/recording/replay/fork.hpp"
+#include "runtime/recording/replay/kernel_selection.hpp"
+#include "runtime/recording/replay/plugin_consent.hpp"
+#include "runtime/recording/replay/recorded_plan.hpp"
+#include "runtime/recording/store/run_snapshot_io.hpp"
+#include "runtime/recording/store/verify.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
+
+#include <fmt/format.h>
+
+#include <cstdio>
+#include <filesystem>
+#include <optional>
+
+namespace caps {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+/// Returns the directory for a fork's timing traces. It is a sibling of the
+/// output directory, because the traces are written first.
+fs::path fork_trace_directory(const fs::path& out, bool force) {
+  auto result = out;
+  result += "-times";
+  if (!force && fs::exists(result))
+    throw input_error(fmt::format(
+      "{}: already exists; choose another --out, or overwrite it with --force",
+      result.string()));
+  return result;
+}
+
+} // namespace
+
+exit_code fork_run(const fork_options& options, const components& known) {
+  run_settings settings;
+  settings.threads = options.thread_count();
+  settings.interrupted = &watch_interrupts();
+  ignore_sigpipe();
+  setup_phase setup{{settings.interrupted, !options.quiet}};
+  settings.setup = &setup;
+  recording_file file{options.recording};
+  auto differs = select_kernels_for(file);
+  if (differs && !options.quiet)
+    std::fputs(fmt::format("warning: {}\n", *differs).c_str(), stderr);
+  setup.begin("verifying the recording");
+  verify(file);
+  setup.begin(""); // loading plugins may prompt the user
+  auto plan
+    = plan_of(file, known, consent_of(options, options.recording), &setup);
+  setup.begin("preparing the fork");
+  check_fork(file, plan, options.at);
+  report_options reports;
+  reports.out = options.out.empty()
+                  ? default_output_directory(plan.content.name + "-fork")
+                  : options.out;
+  reports.force = options.force;
+  reports.origin = fmt::format("from {}, forked after event {}",
+                               options.recording.string(), options.at);
+  if (plan.content.clock == "real") {
+    auto times = fork_trace_directory(reports.out, options.force);
+    plan = make_calibrated_plan(std::move(plan), file, times, known,
+                                consent_of(options, options.recording), &setup);
+    reports.origin += fmt::format("; real clock up to the fork, then virtual "
+                                  "clock with the timing traces in {}",
+                                  times.string());
+  }
+  if (differs)
+    plan.warnings.push_back(*differs);
+  reports.changes
+    = prepare_fork(file, plan, options.at, options.settings, known);
+  if (plan.changes)
+    for (const auto& x : plan.changes->warnings()) {
+      plan.warnings.push_back(x);
+      if (!options.quiet)
+        std::fputs(fmt::format("warning: {}\n", x).c_str(), stderr);
+    }
+  std::optional<run_snapshot> from;
+  if (!options.from_start)
+    from = run_snapshot_before(file, options.at);
+  if (from) {
+    reports.original = &file;
+    settings.from = &*from;
+  }
+  reports.told = replay_prefix_end(file, options.at, from ? from->position : 0);
+  reports.quiet = options.quiet;
+  reports.json = options.json;
+  return run_and_report(plan, settings, reports, [&](run_observer& observer) {
+    fork_driver watch{file,
+                      plan,
+                      options.at,
+                      plan.environment->events,
+                      settings.interrupted,
+                      from ? from->position : 0};
+    return watch.run(settings, observer);
+  });
+}
+
+} // namespace caps

@@ -1,0 +1,219 @@
+#include "runtime/experiments/runner/resume_run.hpp"
+
+#include "runtime/experiments/runner/external_observer.hpp"
+#include "runtime/experiments/runner/reported_run.hpp"
+#include "runtime/os/interrupt.hpp"
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/recording/format/lock_probe.hpp"
+#include "runtime/recording/merge/merge.hpp"
+#include "runtime/recording/replay/fork.hpp"
+#include "runtime/recording/replay/kernel_selection.hpp"
+#include "runtime/recording/replay/plugin_consent.hpp"
+#include "runtime/recording/replay/recorded_plan.hpp"
+#include "runtime/recording/store/run_snapshot_io.hpp"
+#include "runtime/recording/store/verify.hpp"
+#include "runtime/reporting/outputs/json_output.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <cstdio>
+#include <optional>
+#include <vector>
+
+namespace caps {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr auto recording_name = "run.caps";
+constexpr auto first_shard_name = "part-0.caps";
+
+/// Whether the file is named like a recording shard: "part-1.caps" or
+/// "f6550007df0f2080-part-1.caps".
+bool is_shard_file(const fs::path& file) {
+  auto name = file.stem().string();
+  auto i = name.rfind("part-");
+  return file.extension() == ".caps" && i != name.npos
+         && (i == 0 || name[i - 1] == '-');
+}
+
+/// Merges the recording shards left by a killed run.
+void merge_shards_in(const fs::path& folder, const fs::path& to, bool quiet) {
+  std::vector<fs::path> parts;
+  for (const auto& x : fs::directory_iterator{folder})
+    if (is_shard_file(x.path()))
+      parts.push_back(x.path());
+  for (const auto& x : parts)
+    throw_if_in_use(x);
+  auto report = merge_recordings(parts, to);
+  if (!quiet)
+    for (const auto& x : report.remarks)
+      std::fputs(fmt::format("note: {}\n", x).c_str(), stderr);
+}
+
+/// Returns the run directory for `given` (the directory or its recording).
+/// Checks that it is not in use, restores backed-up results and merges shards.
+fs::path results_of(const fs::path& given, bool quiet) {
+  auto folder = given;
+  if (!fs::is_directory(given)) {
+    if (given.filename() != recording_name)
+      throw input_error(
+        fmt::format("{}: expected a run directory or the {} in it",
+                    given.string(), recording_name));
+    folder = given.has_parent_path() ? given.parent_path() : fs::path{"."};
+  }
+  auto file = folder / recording_name;
+  throw_if_in_use(file);
+  restore_earlier_results(folder);
+  auto has_shards = !fs::exists(file) && fs::exists(folder / first_shard_name);
+  if (!has_shards && !fs::exists(file))
+    throw data_error(
+      fmt::format("{}: cannot resume without {}; run the scenario again",
+                  folder.string(), recording_name));
+  auto listed = has_shards ? first_shard_name : recording_name;
+  if (!is_in_manifest(folder, listed))
+    throw input_error(
+      fmt::format("{}: not a run directory ({} does not list {}); use 'fork' "
+                  "to continue in a new directory",
+                  folder.string(), "files.txt", listed));
+  if (has_shards) {
+    add_to_manifest(folder, recording_name);
+    merge_shards_in(folder, file, quiet);
+  }
+  return folder;
+}
+
+/// Returns the outcome of the recorded run, or `nullopt` if it was interrupted
+/// or killed.
+std::optional<run_end> end_of(recording_file& file,
+                              const intact_prefix& sound) {
+  if (!sound.ended)
+    return std::nullopt;
+  auto x
+    = nlohmann::json::parse(file.meta("ended").value_or(""), nullptr, false);
+  if (!x.is_object())
+    return std::nullopt;
+  run_end result;
+  result.code = static_cast<exit_code>(
+    x.value("code", static_cast<int>(exit_code::success)));
+  result.text = x.value("text", std::string{});
+  if (result.code == exit_code::interrupted)
+    return std::nullopt;
+  return result;
+}
+
+exit_code report_already_finished(const recording_file& file,
+                                  const run_end& end, bool json) {
+  if (json) {
+    print_json({{"recording", file.path().string()},
+                {"ended", true},
+                {"exit_code", static_cast<int>(end.code)},
+                {"error", end.text.empty() ? json_object(nullptr)
+                                           : json_object(end.text)}});
+    return end.code;
+  }
+  auto how = end.text.empty() ? std::string{} : fmt::format(": {}", end.text);
+  print("{}: the run has already finished{}\n", file.path().string(), how);
+  flush_standard_output();
+  return end.code;
+}
+
+/// Describes the resume point in one line, for the console and the log.
+std::string describe_resume_point(recording_file& file,
+                                  const run_snapshot* from, int64_t last) {
+  auto level = file.meta("level").value_or("?");
+  if (from != nullptr)
+    return fmt::format("resuming from the run snapshot after event {} of {}",
+                       from->position, last);
+  if (level == "metrics")
+    return "the recording has no events (level \"metrics\"): restarting from "
+           "the beginning";
+  return fmt::format(
+    "no run snapshot before event {}: restarting from the beginning", last);
+}
+
+} // namespace
+
+exit_code resume_run(const resume_options& options, const components& known) {
+  run_settings settings;
+  settings.threads = options.thread_count();
+  settings.interrupted = &watch_interrupts();
+  settings.cancel_requested = options.extra_observer != nullptr
+                                ? &options.extra_observer->cancel_requested
+                                : nullptr;
+  ignore_sigpipe();
+  setup_phase setup{{settings.interrupted, !options.quiet}};
+  settings.setup = &setup;
+  report_options reports;
+  reports.out = results_of(options.recording, options.quiet || options.json);
+  recording_file file{reports.out / recording_name};
+  setup.begin("verifying the recording");
+  auto sound = find_intact_prefix(file);
+  // The run is complete only if its last output was written too.
+  if (auto end = end_of(file, sound);
+      end && fs::exists(reports.out / "summary.json")) {
+    setup.end();
+    return report_already_finished(file, *end, options.json);
+  }
+  auto differs = select_kernels_for(file);
+  if (differs && !options.quiet)
+    std::fputs(fmt::format("warning: {}\n", *differs).c_str(), stderr);
+  if (!sound.damage.empty() && !options.quiet)
+    std::fputs(
+      fmt::format(
+        "warning: {}; treating the recording as truncated after event {}\n",
+        sound.damage, std::min(sound.rows.events, file.last()))
+        .c_str(),
+      stderr);
+  file.end_at(sound.rows);
+  setup.begin(""); // loading plugins may prompt the user
+  auto plan = plan_without_events_of(
+    file, known, consent_of(options, options.recording), &setup);
+  if (differs)
+    plan.warnings.push_back(*differs);
+  setup.begin("finding the resume point");
+  auto last = last_before_stop(file);
+  std::optional<run_snapshot> from;
+  if (!options.from_start)
+    from = run_snapshot_before(file, last);
+  if (from) {
+    reports.original = &file;
+    settings.from = &*from;
+  }
+  auto on_real_clock = plan.content.clock == "real";
+  if (!on_real_clock)
+    reports.told = replay_prefix_end(file, last, from ? from->position : 0);
+  auto way = describe_resume_point(file, settings.from, last);
+  reports.changes = changes_of(file);
+  reports.force = true;
+  reports.origin = fmt::format("from the incomplete recording {}; {};",
+                               file.path().string(), way);
+  reports.quiet = options.quiet;
+  reports.json = options.json;
+  reports.extra_observer = options.extra_observer;
+  // Without events to compare, only a finished run replaces the earlier
+  // results.
+  auto has_events = file.meta("level") != "metrics";
+  std::optional<fork_driver> watch;
+  reports.caught_up = [&](int64_t recorded) {
+    return has_events && recorded >= last
+           && (on_real_clock || (watch && watch->passed_fork_point()));
+  };
+  if (auto processes = file.meta("processes"))
+    way += fmt::format(", in one process (originally {})", *processes);
+  if (!options.quiet && !options.json)
+    print("{}: {}\n", file.path().string(), way);
+  return run_and_report(plan, settings, reports, [&](run_observer& observer) {
+    if (on_real_clock)
+      return run_real(plan, settings, observer);
+    watch.emplace(file, plan, last, plan.environment->events,
+                  settings.interrupted, from ? from->position : 0);
+    return watch->run(settings, observer);
+  });
+}
+
+} // namespace caps

@@ -1,0 +1,28 @@
+#pragma once
+
+#include "models/base/errors.hpp"
+#include "runtime/os/common_options.hpp"
+#include "runtime/scenario/plugin/components.hpp"
+
+#include <filesystem>
+
+namespace caps {
+
+struct external_observer;
+
+struct resume_options : common_options {
+  /// The run directory, or the run.caps in it.
+  std::filesystem::path recording;
+  /// Re-execute from the first event instead of restoring a run snapshot.
+  bool from_start = false;
+  /// Receives the run's events and may cancel it; may be null.
+  external_observer* extra_observer = nullptr;
+};
+
+/// Continues an interrupted or killed run in its own directory. A finished run
+/// is left unchanged.
+/// @returns the outcome of the run
+/// @throws data_error if the run has no usable recording
+exit_code resume_run(const resume_options& options, const components& known);
+
+} // namespace caps

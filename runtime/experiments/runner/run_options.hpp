@@ -1,0 +1,68 @@
+#pragma once
+
+#include "runtime/cluster/hosts/scheduler_options.hpp"
+#include "runtime/scenario/plugin/components.hpp"
+#include "runtime/scenario/reader.hpp"
+
+#include <cstdint>
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+struct external_observer;
+
+/// Selects a scenario, where it runs and where its results go.
+struct run_options : scheduler_options {
+  std::filesystem::path scenario;
+  /// Scenario overrides (key=value).
+  std::vector<std::string> settings;
+  /// Override `seed`, `clock.kind` and `recording.level` unless empty.
+  std::optional<int64_t> seed;
+  std::string clock;
+  std::string record;
+
+  /// Output directory; empty for a new one in runs/.
+  std::filesystem::path out;
+  /// Overwrite earlier results.
+  bool force = false;
+  std::string log_level = "info";
+  /// Local port of the Prometheus endpoint.
+  std::optional<uint16_t> metrics_port;
+  /// Show the run in the browser viewer.
+  bool view = false;
+  /// Receives the run's events and may cancel it; may be null.
+  external_observer* extra_observer = nullptr;
+
+  /// Number of local processes.
+  size_t processes = 1;
+  /// Hosts file; empty for a local run or under a scheduler.
+  std::filesystem::path hosts;
+  /// Place no nodes on the head's host.
+  bool head_only = false;
+  /// In a worker process: the inherited descriptor of its `launch_spec`.
+  int launch_spec_fd = -1;
+
+  /// Whether this is a cluster run.
+  bool on_hosts() const {
+    return !hosts.empty() || slurm || !mpi.empty() || kubernetes;
+  }
+
+  /// Returns `settings`, followed by `seed`, `clock` and `record`.
+  std::vector<std::string> all_settings() const;
+};
+
+/// Loads a scenario and applies the overrides. May re-execute the
+/// program (see `select_kernels_for`).
+/// @throws input_error if the settings are invalid or conflict
+loaded_scenario load_run(const run_options& options, const components& known);
+
+/// Returns the hosts of a cluster run, or `nullopt` for a local run.
+/// @param where the result of `job_of`
+/// @throws input_error if options conflict
+std::optional<hosts_file> hosts_of(const run_options& options,
+                                   const std::optional<job>& where);
+
+} // namespace caps

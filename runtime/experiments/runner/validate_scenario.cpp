@@ -1,0 +1,214 @@
+#include "runtime/experiments/runner/validate_scenario.hpp"
+
+#include "models/data/partition.hpp"
+#include "models/tensor/memory.hpp"
+#include "runtime/cluster/hosts/cluster_head.hpp"
+#include "runtime/engine/run_estimate.hpp"
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/reporting/outputs/console.hpp"
+#include "runtime/reporting/outputs/json_output.hpp"
+#include "runtime/reporting/outputs/summary.hpp"
+#include "runtime/scenario/topology/degrees.hpp"
+#include "runtime/scenario/writer.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <toml++/toml.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <sstream>
+
+namespace caps {
+
+namespace {
+
+/// Maximum number of data shards listed individually.
+constexpr size_t shards_shown_max = 16;
+
+void print_servers(const run_plan& plan) {
+  const auto& servers = plan.environment->servers;
+  print(
+    "# nodes: {} workers (0 to {}), {} parameter server{} ({} to {}) "
+    "of {} to {} parameters; [topology] and [communication] kind and mode are "
+    "not used\n",
+    plan.content.nodes, plan.content.nodes - 1, servers.size(),
+    servers.size() == 1 ? "" : "s", servers.front().server,
+    servers.back().server, servers.front().part.numel,
+    servers.back().part.numel);
+}
+
+void print_graph(const run_plan& plan) {
+  auto [low, high] = degrees_of(plan.topology);
+  print("# nodes: {}, {}: {} {}, degree {} to {}, connected\n",
+        plan.topology.nodes(), plan.content.topology.name(),
+        plan.topology.edges(),
+        plan.topology.directed ? "directed edges" : "edges", low, high);
+  const auto& facts = plan.mixing_properties;
+  print("# mixing: {}, {}, spectral gap {}\n", plan.content.mixing,
+        facts.not_doubly_stochastic.empty()
+          ? "doubly stochastic"
+          : "not doubly stochastic (" + facts.not_doubly_stochastic + ")",
+        facts.spectral_gap ? fmt::format("{:.4g}", *facts.spectral_gap)
+                           : "unknown");
+}
+
+/// Estimates the run's memory, disk space and time on this machine.
+run_estimate estimate(const run_plan& plan, const run_options& options) {
+  return estimate_run(plan, options.thread_count(), options.processes,
+                      static_cast<double>(peak_memory_bytes()));
+}
+
+void print_estimate(const run_plan& plan, const run_options& options) {
+  auto x = estimate(plan, options);
+  auto threads = options.thread_count();
+  print("# estimate: {} of memory, a recording of {}, {} on {} thread{}\n",
+        human_bytes(x.memory_bytes), human_bytes(x.recording_bytes),
+        human_seconds(x.wall_seconds), threads, threads == 1 ? "" : "s");
+  auto limit = static_cast<double>(memory_limit_bytes());
+  if (x.memory_bytes > limit)
+    print("# warning: only {} of memory available\n", human_bytes(limit));
+  auto free = static_cast<double>(std::filesystem::space(".").available);
+  if (x.recording_bytes + weights_bytes(plan) > free)
+    print("# warning: only {} of disk space available\n", human_bytes(free));
+}
+
+void print_cost(const run_plan& plan) {
+  const auto& x = plan.content;
+  const auto& layout = plan.model->layout();
+  print("# model: {}, {} parameters ({}), {} buffers, {} multiply-adds per "
+        "sample\n",
+        x.model.name(), layout.numel(), human_bytes(vector_bytes(plan)),
+        layout.buffer_numel(), plan.model->multiply_adds());
+  auto shared = plan.environment->protocol->servers().shared_steps;
+  print("# steps: {} per {}{} ({} epochs of {}), batch size {}\n",
+        steps_per_node(plan),
+        plan.environment->servers.empty() ? "node" : "worker",
+        shared ? " on average, more on faster workers" : "",
+        plan.environment->epochs, plan.environment->steps_per_epoch, x.batch);
+  auto sent = traffic_of(plan);
+  print("# traffic: {} messages and {} per round of {} step{}, {} in total\n",
+        to_text(sent.messages_per_round), human_bytes(sent.bytes_per_round),
+        sent.steps_per_round, sent.steps_per_round == 1 ? "" : "s",
+        human_bytes(sent.bytes));
+}
+
+/// Sizes of the data splits. `train` excludes the validation samples.
+struct sample_counts {
+  int64_t train = 0;
+  int64_t validation = 0;
+  int64_t test = 0;
+};
+
+sample_counts samples_of(const run_plan& plan) {
+  auto held_out = std::ssize(plan.validation);
+  return {plan.data.train->size() - held_out, held_out,
+          plan.data.test ? plan.data.test->size() : 0};
+}
+
+void print_shards(const run_plan& plan) {
+  auto samples = samples_of(plan);
+  print("# samples: {} training, {} validation, {} test\n", samples.train,
+        samples.validation, samples.test);
+  for (size_t i = 0; i < plan.shard_of_node.size(); ++i) {
+    if (i == shards_shown_max) {
+      print("# ... and {} more nodes\n",
+            plan.shard_of_node.size() - shards_shown_max);
+      break;
+    }
+    const auto& shard = plan.shard_of_node[i];
+    auto histogram = class_histogram(*plan.data.train, shard);
+    print("# node {}: {} samples{}\n", i, shard.size(),
+          histogram.empty()
+            ? ""
+            : fmt::format(", by class: {}", fmt::join(histogram, " ")));
+  }
+}
+
+json_object graph_json(const run_plan& plan) {
+  auto [low, high] = degrees_of(plan.topology);
+  const auto& facts = plan.mixing_properties;
+  return {{"edges", plan.topology.edges()},
+          {"directed", plan.topology.directed},
+          {"degree_min", low},
+          {"degree_max", high},
+          {"doubly_stochastic", facts.not_doubly_stochastic.empty()},
+          {"spectral_gap", json_number(facts.spectral_gap)}};
+}
+
+/// Returns the resolved scenario as JSON.
+json_object scenario_json(scenario& x) {
+  auto table = toml::parse(to_toml(x));
+  std::ostringstream text;
+  text << toml::json_formatter(table);
+  return json_object::parse(text.str());
+}
+
+json_object plan_json(run_plan& plan, const run_options& options) {
+  const auto& layout = plan.model->layout();
+  auto sent = traffic_of(plan);
+  auto samples = samples_of(plan);
+  auto shards = json_object::array();
+  for (const auto& shard : plan.shard_of_node)
+    shards.push_back({{"samples", shard.size()},
+                      {"by_class", class_histogram(*plan.data.train, shard)}});
+  auto servers = plan.environment->servers.size();
+  auto costs = estimate(plan, options);
+  return {{"file", options.scenario.string()},
+          {"nodes", plan.content.nodes},
+          {"servers", servers},
+          {"graph", servers > 0 ? json_object(nullptr) : graph_json(plan)},
+          {"parameters", layout.numel()},
+          {"parameter_bytes", vector_bytes(plan)},
+          {"buffers", layout.buffer_numel()},
+          {"multiply_adds", plan.model->multiply_adds()},
+          {"steps", steps_per_node(plan)},
+          {"steps_per_epoch", plan.environment->steps_per_epoch},
+          {"messages_a_round", sent.messages_per_round},
+          {"bytes_a_round", sent.bytes_per_round},
+          {"steps_a_round", sent.steps_per_round},
+          {"bytes_sent", sent.bytes},
+          {"train_samples", samples.train},
+          {"validation_samples", samples.validation},
+          {"test_samples", samples.test},
+          {"shards", shards},
+          {"warnings", plan.warnings},
+          {"estimate",
+           {{"memory_bytes", costs.memory_bytes},
+            {"recording_bytes", costs.recording_bytes},
+            {"wall_seconds", costs.wall_seconds}}},
+          {"scenario", scenario_json(plan.content)}};
+}
+
+} // namespace
+
+exit_code validate_scenario(const run_options& options,
+                            const components& known) {
+  setup_phase setup{{}};
+  setup.begin("reading the scenario");
+  auto hosts = hosts_of(options, job_of(options, !options.hosts.empty()));
+  auto plan = make_plan(load_run(options, known), &setup);
+  setup.end();
+  if (hosts)
+    place_nodes(hosts->all(), plan.environment->nodes, servers_of(plan));
+  if (options.json) {
+    print_json(plan_json(plan, options));
+    return exit_code::success;
+  }
+  print("# {} is a valid scenario\n", options.scenario.string());
+  for (const auto& x : plan.warnings)
+    print("# warning: {}\n", x);
+  if (plan.environment->servers.empty())
+    print_graph(plan);
+  else
+    print_servers(plan);
+  print_cost(plan);
+  print_estimate(plan, options);
+  print_shards(plan);
+  print("\n{}", to_toml(plan.content));
+  flush_standard_output();
+  return exit_code::success;
+}
+
+} // namespace caps

@@ -1,0 +1,14 @@
+#pragma once
+
+#include "models/base/errors.hpp"
+#include "runtime/experiments/runner/run_options.hpp"
+#include "runtime/scenario/plugin/components.hpp"
+
+namespace caps {
+
+/// Plans a run without starting it, and prints its resolved settings and
+/// estimated cost. Throws the errors that `run_scenario` would.
+exit_code validate_scenario(const run_options& options,
+                            const components& known);
+
+} // namespace caps

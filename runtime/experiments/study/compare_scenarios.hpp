@@ -1,0 +1,33 @@
+#pragma once
+
+#include "models/base/errors.hpp"
+#include "runtime/os/common_options.hpp"
+#include "runtime/scenario/plugin/components.hpp"
+
+#include <cstdint>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+struct compare_options : common_options {
+  std::vector<std::filesystem::path> scenarios;
+  /// Scenario overrides (key=value).
+  std::vector<std::string> settings;
+  /// Runs per scenario, with consecutive seeds starting at the scenario's.
+  int64_t seeds = 1;
+  /// Output directory; empty for a new one in runs/.
+  std::filesystem::path out;
+  /// Overwrite earlier results.
+  bool force = false;
+};
+
+/// Runs a one-column study whose rows are scenario files, and prints its
+/// metrics side by side as mean and standard deviation over the seeds.
+/// @returns the exit code of a run that failed or diverged, if any
+/// @throws input_error before any run if a scenario is invalid
+exit_code compare_scenarios(const compare_options& options,
+                            const components& known);
+
+} // namespace caps

@@ -1,0 +1,428 @@
+#include "runtime/experiments/study/run_study.hpp"
+
+#include "models/base/options.hpp"
+#include "runtime/engine/communication_setup.hpp"
+#include "runtime/engine/key_checks.hpp"
+#include "runtime/experiments/study/study.hpp"
+#include "runtime/experiments/study/study_charts.hpp"
+#include "runtime/experiments/study/study_executor.hpp"
+#include "runtime/experiments/study/study_page.hpp"
+#include "runtime/experiments/study/study_tables.hpp"
+#include "runtime/experiments/study/successive_halving.hpp"
+#include "runtime/os/interrupt.hpp"
+#include "runtime/os/jobs.hpp"
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/recording/replay/kernel_selection.hpp"
+#include "runtime/recording/store/recording_level.hpp"
+#include "runtime/reporting/outputs/console.hpp"
+#include "runtime/reporting/outputs/json_output.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
+#include "runtime/reporting/outputs/stopwatch.hpp"
+#include "runtime/scenario/deprecation_printer.hpp"
+#include "runtime/scenario/overrides.hpp"
+#include "runtime/scenario/reader.hpp"
+#include "runtime/scenario/writer.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <atomic>
+#include <cerrno>
+#include <cstdio>
+#include <deque>
+#include <iterator>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <tuple>
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+namespace caps {
+
+namespace {
+
+/// An exclusive lock on a study's output directory.
+class study_directory_lock {
+public:
+  /// Creates and locks the directory.
+  /// @throws input_error if it is already locked
+  explicit study_directory_lock(const std::filesystem::path& folder) {
+    ensure_directory(folder);
+    handle_ = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    // Other errors are ignored: not every file system supports locking.
+    if (handle_ >= 0 && ::flock(handle_, LOCK_EX | LOCK_NB) != 0
+        && errno == EWOULDBLOCK) {
+      ::close(handle_);
+      throw input_error(fmt::format(
+        "{}: in use by another study; choose another directory with --out",
+        folder.string()));
+    }
+  }
+
+  ~study_directory_lock() {
+    if (handle_ >= 0)
+      ::close(handle_);
+  }
+
+  study_directory_lock(const study_directory_lock&) = delete;
+  study_directory_lock& operator=(const study_directory_lock&) = delete;
+
+private:
+  int handle_ = -1;
+};
+
+/// Schedules the runs of a study and writes its tables.
+class study_runner {
+public:
+  study_runner(const study_options& options, const components& known)
+    : options_(options), known_(known), study_(load_study(options.file)),
+      out_(options.out.empty() ? checked_subdirectory("runs", study_.name)
+                               : options.out),
+      jobs_(std::max<size_t>(1, options.jobs)) {
+    setup_phase setup{{&interrupted_, true}};
+    setup.begin("reading the scenarios");
+    check_options();
+    own_.emplace(out_);
+    auto& seeds = study_.seeds;
+    if (options.seeds > 0)
+      seeds.resize(static_cast<size_t>(options.seeds));
+    for (const auto& table : study_.tables)
+      add(table);
+  }
+
+  exit_code execute() {
+    auto due = next_runs();
+    size_t to_go = 0;
+    for (const auto& x : runs_)
+      if (wanted(*x.cell))
+        ++(x.is_over() ? done_ : to_go);
+    if (!options_.json)
+      print(
+        "{}: {} of {} runs done, {} remaining, {} at a time; output in {}\n",
+        study_.name, done_, done_ + to_go, to_go, jobs_, out_.string());
+    std::fflush(stdout);
+    for (; !due.empty() && !interrupted_; due = next_runs()) {
+      due_ += due.size();
+      run_jobs(due.size(), jobs_, &interrupted_,
+               [&](size_t i) { execute(*due[i].run, due[i].until); });
+    }
+    for (const auto& x : runs_)
+      record(x);
+    auto text = tables() + best_scenarios();
+    write_file(out_ / "study.md", text);
+    write_file(out_ / "study.html", study_page(study_, results_, runs_));
+    write_study_charts(study_, results_, out_);
+    if (interrupted_)
+      code_ = exit_code::interrupted;
+    if (options_.json) {
+      print_json(json());
+      return code_;
+    }
+    print_text("\n" + text);
+    flush_standard_output();
+    return code_;
+  }
+
+private:
+  /// A run and its target epoch; 0 means train to completion.
+  struct order {
+    study_run* run;
+    int64_t until;
+  };
+
+  bool wanted(const study_cell& cell) const {
+    return options_.only.empty()
+           || std::ranges::any_of(options_.only, [&](const std::string& x) {
+                return cell.name_matches(x);
+              });
+  }
+
+  /// Rejects options that the study would ignore or that would falsify it.
+  void check_options() const {
+    reject_settings(options_.settings, {"seed"},
+                    "a study sets the seed of each run; edit its 'seeds' list");
+    if (options_.seeds > std::ssize(study_.seeds))
+      throw input_error(fmt::format(
+        "--seeds {}: {} lists only {}; extend its 'seeds' list", options_.seeds,
+        options_.file.string(), study_.seeds.size()));
+    auto unmatched = options_.only;
+    for (const auto& table : study_.tables) {
+      check_overrides(table);
+      for (const auto& cell : table.cells)
+        std::erase_if(unmatched,
+                      [&](const auto& x) { return cell.name_matches(x); });
+    }
+    if (!unmatched.empty())
+      throw input_error(fmt::format("--only {}: matches no cell name in {}",
+                                    join(unmatched, ", "),
+                                    options_.file.string()));
+  }
+
+  void check_overrides(const study_table& table) const {
+    auto overrides = assigned_values(options_.settings);
+    std::map<decltype(overrides), const study_cell*> cell_by_values;
+    for (const auto& cell : table.cells) {
+      if (!wanted(cell))
+        continue;
+      if (table.folds > 0)
+        reject_settings(options_.settings, {"data.fold", "data.folds"},
+                        "the study sets the folds; edit its 'folds' key");
+      auto own = assigned_values(cell.settings);
+      if (own.contains("seed"))
+        throw input_error(fmt::format(
+          "{}: a cell cannot set the seed; use the study's 'seeds' list",
+          cell.name));
+      auto effective = overrides;
+      effective.insert(own.begin(), own.end());
+      auto first = cell_by_values.emplace(effective, &cell).first->second;
+      if (assigned_values(first->settings) != own)
+        throw input_error(
+          fmt::format("--set overrides the keys that distinguish {} from {}; "
+                      "remove it, or select one cell with --only",
+                      first->name, cell.name));
+    }
+  }
+
+  // -- planning ---------------------------------------------------------------
+
+  void add(const study_table& table) {
+    std::vector<std::vector<halving::setting>> columns(table.columns.size());
+    std::map<std::tuple<size_t, int64_t, int64_t>, trials*> alike;
+    for (size_t i = 0; i < table.cells.size(); ++i) {
+      const auto& cell = table.cells[i];
+      auto column = i % table.columns.size();
+      halving::setting setting;
+      for (auto seed : study_.seeds)
+        for (int64_t fold = 0; fold < std::max<int64_t>(1, table.folds);
+             ++fold) {
+          auto& run = add(table, cell, seed, fold);
+          setting.push_back(&run);
+          if (table.stopping.what != stopping_rule::kind::median)
+            continue;
+          auto& others = alike[{column, seed, fold}];
+          if (others == nullptr)
+            others = &trials_.emplace_back(interrupted_);
+          executor_.compare(run, *others, wanted(cell));
+        }
+      if (wanted(cell))
+        columns[column].push_back(std::move(setting));
+    }
+    if (table.stopping.what == stopping_rule::kind::halving)
+      for (auto& x : columns)
+        halvings_.emplace_back(table.stopping, std::move(x));
+  }
+
+  loaded_scenario load(const study_cell& cell,
+                       const std::vector<std::string>& settings) const {
+    try {
+      return load_scenario(study_.base, settings, known_);
+    } catch (const input_error& e) {
+      throw input_error(fmt::format("{}: {}", cell.name, e.what()));
+    }
+  }
+
+  /// Loads a run's scenario, so that all are validated before the first run.
+  study_run& add(const study_table& table, const study_cell& cell, int64_t seed,
+                 int64_t fold) {
+    auto name = fmt::format("seed-{}", seed);
+    if (table.folds > 0)
+      name += fmt::format("-fold-{}", fold);
+    auto& run = runs_.emplace_back();
+    run.table = &table;
+    run.cell = &cell;
+    run.seed = seed;
+    run.fold = fold;
+    run.out = out_ / cell.name / name;
+    auto settings = executor_.settings_of(run);
+    auto loaded = load(cell, settings.all_settings());
+    deprecations_.print(loaded);
+    reject_overridden_keys(loaded);
+    settle(loaded);
+    auto& content = loaded.content;
+    // CPU kernels are selected once per process.
+    if (arithmetic_.value_or(content.arithmetic) != content.arithmetic)
+      throw input_error(fmt::format(
+        "{}: arithmetic must be the same for all runs of a study; set it in {}",
+        cell.name, study_.base.string()));
+    arithmetic_ = content.arithmetic;
+    select_kernels_for(content);
+    run.scenario = to_toml(content);
+    run.epochs = content.epochs;
+    auto has_servers = content.protocol.factory()->servers().servers > 0;
+    run.measured = has_servers ? 1 : static_cast<size_t>(content.nodes);
+    run.has_events
+      = parse_recording_level(content.recording) >= recording_level::events;
+    read_results(study_, run);
+    return run;
+  }
+
+  /// Returns the runs that are ready to start; empty once the study is
+  /// complete.
+  std::vector<order> next_runs() {
+    std::vector<order> result;
+    for (auto& x : runs_)
+      if (x.table->stopping.what != stopping_rule::kind::halving
+          && wanted(*x.cell) && !x.is_over())
+        result.push_back({&x, 0});
+    for (auto& x : halvings_)
+      for (auto run : x.next())
+        result.push_back({run, x.until()});
+    return result;
+  }
+
+  // -- called from job threads ------------------------------------------------
+
+  void execute(study_run& run, int64_t until) {
+    executor_.make(run, until);
+    if (!interrupted_ || run.is_over())
+      report_progress(run);
+  }
+
+  void report_progress(const study_run& run) {
+    std::lock_guard guard{mutex_};
+    ++made_;
+    if (run.outcome && !run.outcome->is_final() && code_ == exit_code::success)
+      code_ = run.outcome->code;
+    if (options_.json)
+      return;
+    auto part = run.table->folds > 0 ? fmt::format(" fold {}", run.fold) : "";
+    print("[{}/{}] {} seed {}{}: {}\n", made_, due_, run.cell->name, run.seed,
+          part, text_of(run));
+    std::fflush(stdout);
+  }
+
+  std::string text_of(const study_run& run) const {
+    auto shown = [&](double x) {
+      return fmt::format("{:.{}f}", study_.scale * x, study_.digits);
+    };
+    if (run.stopped)
+      return fmt::format("{} after epoch {}, stopped",
+                         shown(run.stopped->value), run.stopped->epoch);
+    if (!run.outcome)
+      return run.values.empty()
+               ? "not evaluated"
+               : fmt::format("{} after epoch {}",
+                             shown(run.values.rbegin()->second),
+                             run.values.rbegin()->first);
+    const auto& x = *run.outcome;
+    auto what = x.value      ? shown(*x.value)
+                : x.diverged ? "NC"
+                             : "failed: " + x.failure;
+    if (x.degraded)
+      what += ", degraded";
+    return fmt::format("{}, {}", what, human_seconds(x.wall_seconds));
+  }
+
+  // -- results ----------------------------------------------------------------
+
+  void record(const study_run& run) {
+    if (!run.is_over())
+      return;
+    if (run.stopped) {
+      results_.add(*run.cell, *run.stopped);
+      return;
+    }
+    const auto& x = *run.outcome;
+    results_.add(*run.cell, x);
+    if (x.diverged && wanted(*run.cell) && code_ == exit_code::success)
+      code_ = exit_code::diverged;
+    if (x.wall_seconds > 0)
+      wall_.add(x.wall_seconds);
+    longest_ = std::max(longest_, x.wall_seconds);
+  }
+
+  json_object json() const {
+    return {{"study", study_.name},
+            {"folder", out_.string()},
+            {"exit_code", static_cast<int>(code_)},
+            {"value", study_.value},
+            {"scale", study_.scale},
+            {"seeds", study_.seeds},
+            {"tolerance", study_.tolerance},
+            {"runs_made", made_},
+            {"runs_before", done_},
+            {"tables", results_.json()},
+            {"wall_seconds", json_sample(wall_)}};
+  }
+
+  std::string tables() const {
+    auto result = results_.markdown();
+    auto to = std::back_inserter(result);
+    fmt::format_to(
+      to,
+      "Mean ± standard deviation over seeds {} (published values in "
+      "parentheses); NC: did not converge; *: differs from the published value "
+      "by at least {} and by more than two standard errors.\n",
+      fmt::join(study_.seeds, ", "), to_text(study_.tolerance));
+    if (!wall_.empty())
+      fmt::format_to(
+        to, "{} runs: {} on average, {} at most, {} in total.\n", wall_.size(),
+        human_seconds(wall_.mean()), human_seconds(longest_),
+        human_seconds(wall_.mean() * static_cast<double>(wall_.size())));
+    return result;
+  }
+
+  /// Writes each search's best configuration as a scenario file and returns a
+  /// summary.
+  std::string best_scenarios() const {
+    std::string result;
+    for (const auto& table : study_.tables) {
+      auto best = table.is_search ? results_.best_of(table) : nullptr;
+      if (best == nullptr)
+        continue;
+      auto settings = best->settings;
+      settings.insert(settings.end(), options_.settings.begin(),
+                      options_.settings.end());
+      auto loaded = load_scenario(study_.base, settings, known_);
+      settle(loaded);
+      auto file = out_ / table.folder() / "best.toml";
+      write_file(file, to_toml(loaded.content));
+      result += fmt::format("Best configuration of {}: {}.\n", table.title,
+                            file.string());
+    }
+    return result;
+  }
+
+  const study_options& options_;
+  const components& known_;
+  study study_;
+  deprecation_printer deprecations_{options_.quiet};
+  study_executor executor_{study_, options_, known_};
+  study_tables results_{study_};
+  std::filesystem::path out_;
+  std::optional<study_directory_lock> own_;
+  size_t jobs_;
+  const std::atomic<bool>& interrupted_ = watch_interrupts();
+  /// The `arithmetic` setting of the scenarios loaded so far.
+  std::optional<std::string> arithmetic_;
+  /// The runs of all cells, in row-major order.
+  std::deque<study_run> runs_;
+  std::deque<trials> trials_;
+  std::vector<halving> halvings_;
+  /// Number of runs completed earlier, and number scheduled so far.
+  size_t done_ = 0;
+  size_t due_ = 0;
+  sample wall_;
+  double longest_ = 0;
+
+  // -- shared between threads -------------------------------------------------
+
+  std::mutex mutex_;
+  size_t made_ = 0;
+  exit_code code_ = exit_code::success;
+};
+
+} // namespace
+
+exit_code run_study(const study_options& options, const components& known) {
+  ignore_sigpipe();
+  return study_runner{options, known}.execute();
+}
+
+} // namespace caps

@@ -1,0 +1,278 @@
+#include "runtime/reporting/landscape/export_landscape.hpp"
+
+#include "runtime/os/interrupt.hpp"
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/recording/replay/kernel_selection.hpp"
+#include "runtime/recording/replay/plugin_consent.hpp"
+#include "runtime/reporting/landscape/landscape.hpp"
+#include "runtime/reporting/landscape/landscape_figures.hpp"
+#include "runtime/reporting/outputs/console.hpp"
+#include "runtime/reporting/outputs/json_output.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
+#include "runtime/reporting/outputs/stopwatch.hpp"
+#include "runtime/reporting/report/png.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <cmath>
+#include <cstdio>
+#include <limits>
+#include <utility>
+
+#include <unistd.h>
+
+namespace caps {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+/// Defaults to "landscape" in the run directory, or in the current directory
+/// for several runs.
+fs::path landscape_folder(const landscape_options& options) {
+  if (!options.out.empty())
+    return options.out;
+  if (options.input_runs.size() > 1)
+    return "landscape";
+  const auto& run = options.input_runs.front();
+  return (fs::is_directory(run) ? run : run.parent_path()) / "landscape";
+}
+
+[[noreturn]] void throw_invalid_range(const std::string& text) {
+  throw input_error(fmt::format("--range {}: expected MIN:MAX for both "
+                                "directions, or MIN:MAX,MIN:MAX",
+                                text));
+}
+
+std::array<double, 2> parse_axis_range(const std::string& side,
+                                       const std::string& text) {
+  std::array<double, 2> result{};
+  auto end = side.data() + side.size();
+  auto first = std::from_chars(side.data(), end, result[0]);
+  if (first.ptr == end || *first.ptr != ':')
+    throw_invalid_range(text);
+  auto second = std::from_chars(first.ptr + 1, end, result[1]);
+  // The negated comparison also rejects NaN.
+  if (second.ptr != end || second.ec != std::errc{} || !(result[1] > result[0])
+      || !std::isfinite(result[1] - result[0]))
+    throw_invalid_range(text);
+  return result;
+}
+
+std::optional<landscape_range> range_of(const std::string& text) {
+  if (text.empty())
+    return std::nullopt;
+  auto comma = text.find(',');
+  if (comma == std::string::npos)
+    return landscape_range{parse_axis_range(text, text),
+                           parse_axis_range(text, text)};
+  return landscape_range{parse_axis_range(text.substr(0, comma), text),
+                         parse_axis_range(text.substr(comma + 1), text)};
+}
+
+trajectory_choice parse_trajectory_choice(const std::string& text) {
+  if (text == "mean" || text == "nodes")
+    return {text == "nodes", std::nullopt};
+  node_id node = no_node;
+  auto end = text.data() + text.size();
+  if (std::from_chars(text.data(), end, node).ptr != end || node < 0)
+    throw input_error(
+      fmt::format("--trajectory {}: expected mean, nodes or a node ID", text));
+  return {false, node};
+}
+
+/// Shows progress continuously on a terminal; otherwise logs a line at growing
+/// intervals, starting after ten seconds.
+class row_progress {
+public:
+  explicit row_progress(bool shown)
+    : visible_(shown), terminal_(isatty(STDERR_FILENO) != 0),
+      due_(terminal_ ? 0.2 : 10) {}
+
+  ~row_progress() {
+    if (visible_ && terminal_)
+      std::fputs("\r\x1b[K", stderr);
+  }
+
+  row_progress(const row_progress&) = delete;
+  row_progress& operator=(const row_progress&) = delete;
+
+  void show(int64_t rows, int64_t of) {
+    auto now = time_.seconds();
+    if (first_ < 0)
+      first_ = rows - 1;
+    if (!visible_ || now < due_)
+      return;
+    due_ = terminal_ ? now + 0.2 : 2 * now;
+    auto left = now * static_cast<double>(of - rows)
+                / static_cast<double>(rows - first_);
+    auto text
+      = fmt::format("{} of {} rows, {} left", rows, of, human_seconds(left));
+    std::fputs((terminal_ ? "\r\x1b[K" + text : text + "\n").c_str(), stderr);
+  }
+
+private:
+  bool visible_;
+  bool terminal_;
+  stopwatch time_;
+  double due_;
+  /// Rows completed by an earlier invocation.
+  int64_t first_ = -1;
+};
+
+/// Writes the trajectories and figures, and returns the names of all output
+/// files.
+std::vector<std::string> write_results(const landscape_plan& plan,
+                                       const loss_grid& grid,
+                                       const fs::path& folder, bool png) {
+  std::vector<std::string> names{"grid.csv", "landscape.json"};
+  auto write = [&](const std::string& name, std::string_view content) {
+    write_file(folder / name, content);
+    names.push_back(name);
+  };
+  if (!plan.trajectories.empty())
+    write("trajectory.csv", trajectory_table(plan).csv());
+  for (const auto& [name, svg] :
+       {std::pair{"contour", contour_svg(plan, grid, figure_target::file)},
+        std::pair{"surface", surface_svg(plan, grid, figure_target::file)}}) {
+    write(std::string{name} + ".svg", svg);
+    if (png)
+      write(std::string{name} + ".png", png_of(svg));
+  }
+  return names;
+}
+
+struct landscape_summary {
+  const landscape_plan& plan;
+  const landscape_outcome& outcome;
+  double seconds;
+};
+
+std::pair<double, double> extremes_of(const loss_grid& grid) {
+  std::pair result{std::numeric_limits<double>::infinity(),
+                   -std::numeric_limits<double>::infinity()};
+  for (const auto& x : grid.values)
+    if (std::isfinite(x.loss))
+      result
+        = {std::min(result.first, x.loss), std::max(result.second, x.loss)};
+  return result;
+}
+
+void print_landscape_json(const landscape_options& options,
+                          const landscape_summary& x, const fs::path& folder,
+                          const std::vector<std::string>& files) {
+  auto [lowest, highest] = extremes_of(*x.outcome.grid);
+  auto finite = [](double y) {
+    return std::isfinite(y) ? json_object(y) : json_object(nullptr);
+  };
+  auto ways = json_object::array();
+  for (const auto& way : x.plan.trajectories)
+    ways.push_back({{"name", way.name}, {"points", way.points.size()}});
+  json_object result{
+    {"landscape", folder.string()},
+    {"directions", options.directions},
+    {"explained",
+     x.plan.explained ? json_object(*x.plan.explained) : json_object(nullptr)},
+    {"samples_of", options.split},
+    {"samples", x.plan.indices.size()},
+    {"grid", x.plan.settings.grid},
+    {"alpha", {x.plan.alpha.min, x.plan.alpha.max}},
+    {"beta", {x.plan.beta.min, x.plan.beta.max}},
+    {"loss_at_centre", finite(x.outcome.center.loss)},
+    {"accuracy_at_centre", json_number(x.outcome.center.accuracy)},
+    {"loss_min", finite(lowest)},
+    {"loss_max", finite(highest)},
+    {"rows_before", x.outcome.rows_before},
+    {"rows_computed", x.outcome.rows_computed},
+    {"wall_seconds", x.seconds},
+    {"trajectories", ways},
+    {"files", files}};
+  print_json(result);
+}
+
+void print_landscape_summary(const landscape_options& options,
+                             const landscape_summary& x, const fs::path& folder,
+                             const std::vector<std::string>& files) {
+  if (options.json) {
+    print_landscape_json(options, x, folder, files);
+    return;
+  }
+  const auto& plan = x.plan;
+  auto [lowest, highest] = extremes_of(*x.outcome.grid);
+  print("{}: {} x {} points, {} {} samples, {}; loss {:.4g} at the center, "
+        "{:.4g} to {:.4g}\n",
+        folder.string(), plan.settings.grid, plan.settings.grid,
+        plan.indices.size(), options.split,
+        x.outcome.rows_before > 0
+          ? fmt::format("{} of {} rows in {}", x.outcome.rows_computed,
+                        plan.beta.points, human_seconds(x.seconds))
+          : human_seconds(x.seconds),
+        x.outcome.center.loss, lowest, highest);
+  for (size_t i : {0u, 1u})
+    print("{}: {:.4g} to {:.4g}, {}\n", i == 0 ? "alpha" : "beta",
+          i == 0 ? plan.alpha.min : plan.beta.min,
+          i == 0 ? plan.alpha.max : plan.beta.max, axis_text(plan, i));
+  for (const auto& way : plan.trajectories)
+    print("{}: {} points, final distance to the plane {:.4g}\n", way.name,
+          way.points.size(), way.points.back().distance);
+  print_text(fmt::format("{}\n", fmt::join(files, ", ")));
+  flush_standard_output();
+}
+
+} // namespace
+
+exit_code export_landscape(const landscape_options& options,
+                           const components& known) {
+  landscape_settings settings;
+  settings.directions = options.directions == "random"
+                          ? landscape_directions::random
+                          : landscape_directions::principal;
+  settings.grid = options.grid;
+  settings.samples = options.samples;
+  settings.seed = static_cast<uint64_t>(options.seed);
+  settings.range = range_of(options.range);
+  settings.threads = options.thread_count();
+  landscape_input_settings what;
+  what.whose = parse_trajectory_choice(options.trajectory);
+  what.samples = options.split == "test" ? landscape_samples::test
+                                         : landscape_samples::train;
+  what.may_load = consent_of(options, options.input_runs.front());
+  select_kernels_for_run(options.input_runs.front());
+  const auto& interrupted = watch_interrupts(!options.json);
+  setup_phase setup{{&interrupted, !options.json}};
+  what.setup = &setup;
+  auto subject = read_landscape_inputs(options.input_runs, known, what);
+  setup.begin("finding the directions");
+  auto plan = plan_landscape(subject, settings);
+  setup.end();
+  for (const auto& remark : subject.remarks)
+    std::fputs(fmt::format("warning: {}\n", remark).c_str(), stderr);
+  auto folder = landscape_folder(options);
+  stopwatch time;
+  landscape_outcome outcome;
+  {
+    row_progress progress{!options.json};
+    outcome = compute_landscape(
+      subject, plan,
+      {folder, options.force, &interrupted,
+       [&](int64_t rows, int64_t of) { progress.show(rows, of); }});
+  }
+  if (!outcome.grid)
+    throw error(
+      fmt::format(
+        "interrupted: {} of {} rows saved in {}; repeat the command to resume",
+        outcome.rows_before + outcome.rows_computed, plan.beta.points,
+        (folder / "grid.csv").string()),
+      exit_code::interrupted);
+  auto seconds = time.seconds();
+  auto files = write_results(plan, *outcome.grid, folder, options.png);
+  print_landscape_summary(options, {plan, outcome, seconds}, folder, files);
+  return exit_code::success;
+}
+
+} // namespace caps

@@ -1,0 +1,207 @@
+#include "runtime/reporting/viewer/viewer.hpp"
+
+#include "models/base/options.hpp"
+#include "runtime/cluster/hosts/cluster_admin.hpp"
+#include "runtime/os/scratch_directory.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/recording/replay/kernel_selection.hpp"
+#include "runtime/recording/replay/states_on_demand.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
+#include "runtime/reporting/viewer/background_runs.hpp"
+#include "runtime/reporting/viewer/cluster_status_recorder.hpp"
+#include "runtime/reporting/viewer/forked_run.hpp"
+#include "runtime/reporting/viewer/predictions.hpp"
+#include "runtime/reporting/viewer/tour.hpp"
+#include "runtime/reporting/viewer/web_server.hpp"
+
+#include <fmt/format.h>
+
+#include <spawn.h>
+#include <unistd.h>
+
+#include <chrono>
+#include <csignal>
+#include <cstdio>
+#include <deque>
+#include <optional>
+#include <set>
+#include <thread>
+
+namespace caps {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+/// Opens a URL in the user's browser. Process arguments are visible to other
+/// users, so the URL is passed in a private redirect file, which must exist
+/// until the browser has read it.
+class browser_launcher {
+public:
+  explicit browser_launcher(const std::string& address) {
+    auto file = (folder_.path() / "view.html").string();
+    write_file(file, fmt::format("<!doctype html><meta http-equiv=\"refresh\" "
+                                 "content=\"0;url={}\">\n",
+                                 address));
+    std::string program = "xdg-open";
+    char* arguments[] = {program.data(), file.data(), nullptr};
+    pid_t child = 0;
+    if (posix_spawnp(&child, program.c_str(), nullptr, nullptr, arguments,
+                     environ)
+        != 0)
+      std::fputs("warning: --open: xdg-open not found (Debian package "
+                 "xdg-utils); open the URL manually\n",
+                 stderr);
+  }
+
+private:
+  scratch_directory folder_;
+};
+
+/// Returns the plugin options to forward to runs started from the viewer.
+std::vector<std::string> plugin_arguments(const viewer_options& options) {
+  std::vector<std::string> result;
+  for (const auto& x : options.plugins) {
+    result.emplace_back("--plugin");
+    result.push_back(x.string());
+  }
+  if (options.trust)
+    result.emplace_back("--trust");
+  return result;
+}
+
+/// Never prompts: the user is in the browser, and there may be no terminal.
+plugin_consent viewer_plugin_consent(const viewer_options& options) {
+  return [trusts = options.trust](const std::string& plugin) {
+    if (!trusts)
+      throw input_error(
+        fmt::format("the recording requires the plugin {}; start `view` with "
+                    "--plugin or --trust to load it",
+                    plugin));
+    return true;
+  };
+}
+
+/// Resolves arguments to recordings. For the address of a head, records its
+/// status in a temporary recording.
+class recording_locator {
+public:
+  explicit recording_locator(const viewer_options& options)
+    : options_(options) {}
+
+  /// The recordings that this process writes.
+  const std::set<fs::path>& own() const noexcept { return own_; }
+
+  fs::path find(const fs::path& run) {
+    auto here = fs::is_directory(run) ? run / "run.caps" : run;
+    if (!options_.live || fs::exists(resolve_live_recording(here)))
+      return here;
+    // A ":PORT" suffix distinguishes the address of a head from a directory.
+    auto name = run.string();
+    auto colon = name.rfind(':');
+    if (colon == name.npos
+        || name.find_first_not_of("0123456789", colon + 1) != name.npos)
+      return wait_for(run);
+    auto recording = folder_.path() / fmt::format("{}.caps", heads_.size());
+    heads_.emplace_back(
+      [this, name] { return query_cluster_status(name, options_.identity); },
+      recording);
+    own_.insert(recording);
+    return recording;
+  }
+
+private:
+  /// Blocks until the run's recording exists.
+  static fs::path wait_for(const fs::path& run) {
+    auto notified = false;
+    auto begin = std::chrono::steady_clock::now();
+    while (true) {
+      auto result = run.extension() == ".caps" ? run : run / "run.caps";
+      try {
+        recording_file file{resolve_live_recording(result)};
+        return result;
+      } catch (const data_error&) {
+        // Missing or not yet initialized.
+      }
+      if (!notified
+          && std::chrono::steady_clock::now() - begin > notice_delay) {
+        notified = true;
+        std::fputs(
+          fmt::format("waiting for a run in {}\n", run.string()).c_str(),
+          stderr);
+      }
+      std::this_thread::sleep_for(poll_interval);
+    }
+  }
+
+  static constexpr auto notice_delay = std::chrono::seconds{2};
+  static constexpr auto poll_interval = std::chrono::milliseconds{50};
+
+  const viewer_options& options_;
+  scratch_directory folder_;
+  std::deque<cluster_status_recorder> heads_;
+  std::set<fs::path> own_;
+};
+
+volatile std::sig_atomic_t viewer_interrupted = 0;
+
+} // namespace
+
+exit_code serve_viewer(const viewer_options& options, const components& known) {
+  ignore_sigpipe();
+  if (!options.input_runs.empty())
+    select_kernels_for_run(options.input_runs.front());
+  background_runs runs;
+  recording_locator places{options};
+  view_api::options x;
+  for (const auto& run : options.input_runs)
+    x.recordings.push_back(places.find(run));
+  x.written_here = places.own();
+  if (x.recordings.empty())
+    x.recordings.push_back(record_tour(runs));
+  if (!options.time_limit.empty())
+    x.time_limit = parse_duration(options.time_limit);
+  predictions nets{known, viewer_plugin_consent(options)};
+  x.helpers.exact_states = [&](recording_file& file) {
+    return std::make_unique<states_on_demand>(
+      file, plan_of(file, known, viewer_plugin_consent(options)),
+      options.thread_count());
+  };
+  x.helpers.fork = [&](const fs::path& recording, int64_t after,
+                       const std::vector<std::string>& settings) {
+    return begin_fork(runs, recording, after, settings,
+                      plugin_arguments(options));
+  };
+  x.helpers.tour = [&] { return record_tour(runs); };
+  x.helpers.predict = [&](recording_file& file, const node_state& weights,
+                          const node_state* buffers) {
+    return nets.of(file, weights, buffers);
+  };
+  web_server server{std::move(x), options.port};
+  print("{}\n", server.address());
+  flush_standard_output();
+  std::optional<browser_launcher> page;
+  if (options.open)
+    page.emplace(server.address());
+  server.run();
+  runs.stop();
+  return exit_code::success;
+}
+
+viewer_process::viewer_process(const fs::path& out, bool aside)
+  : page_({"caps_runtime", "view", "--live", out.string()}, {},
+          failure_detector{heartbeat::limit}, aside ? STDERR_FILENO : -1) {}
+
+void viewer_process::wait_for_interrupt() {
+  if (page_.ended())
+    return;
+  std::fputs("the viewer keeps running; press Ctrl-C to exit\n", stderr);
+  for (auto signal : {SIGINT, SIGTERM, SIGHUP})
+    std::signal(signal, [](int) { viewer_interrupted = 1; });
+  while (viewer_interrupted == 0 && !page_.ended())
+    std::this_thread::sleep_for(std::chrono::milliseconds{50});
+  page_.interrupt();
+  page_.finish(std::chrono::seconds{30});
+}
+
+} // namespace caps

@@ -1,0 +1,141 @@
+// End-to-end tests of calibrating the simulator to a recorded run.
+
+#include "tests/support/catch.hpp"
+
+#include "tests/runtime/support/program.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <cmath>
+
+namespace calibrate_test {
+
+using namespace caps::test;
+
+namespace {
+
+nlohmann::json timings_of(const cli_sandbox& sandbox,
+                          const std::string& recording) {
+  auto got = sandbox.caps({"calibrate", recording, "--json"});
+  INFO(got.err);
+  REQUIRE(got.code == 0);
+  return nlohmann::json::parse(got.out);
+}
+
+process_result run_calibrated(const cli_sandbox& sandbox,
+                              const std::vector<std::string>& more = {}) {
+  std::vector<std::string> arguments{"--scenario", "calibrated.toml", "--out",
+                                     "again", "--quiet"};
+  arguments.insert(arguments.end(), more.begin(), more.end());
+  return sandbox.caps(arguments);
+}
+
+bool is_near(const nlohmann::json& a, const nlohmann::json& b, double share) {
+  auto x = a.get<double>(), y = b.get<double>();
+  return std::abs(x - y) <= share * std::max(std::abs(x), std::abs(y));
+}
+
+} // namespace
+
+TEST_CASE("calibration reproduces throughput, waiting time and staleness",
+          "[calibrate]") {
+  auto protocol = GENERATE("dsgd", "gossip_sgd", "async_sgd");
+  INFO(protocol);
+  cli_sandbox sandbox;
+  // Heterogeneous nodes and edges with random timings.
+  std::vector<std::string> more{
+    "--set", std::string{"protocol.name="} + protocol,
+    "--set", "training.epochs=40",
+    "--set", "compute={step_time=\"10ms\", step_time_std=\"2ms\"}",
+    "--set", "node=[{id=1, factor=1.5}]",
+    "--set", "link={latency=\"4ms\", jitter=\"1ms\"}"};
+  REQUIRE(sandbox.train(more).code == 0);
+  auto got
+    = sandbox.caps({"calibrate", "out/run.caps", "--out", "calibrated.toml"});
+  INFO(got.err);
+  REQUIRE(got.code == 0);
+  auto again = run_calibrated(sandbox);
+  INFO(again.err);
+  REQUIRE(again.code == 0);
+  auto run = timings_of(sandbox, "out/run.caps");
+  auto calibrated = timings_of(sandbox, "again/run.caps");
+  INFO(run << "\n" << calibrated);
+  CHECK(run["gradients"] == calibrated["gradients"]);
+  CHECK(run["waiting"] > 0.05);
+  CHECK(is_near(run["gradients_per_second"], calibrated["gradients_per_second"],
+                0.05));
+  CHECK(is_near(run["waiting"], calibrated["waiting"], 0.15));
+  CHECK(is_near(run["mean_staleness"], calibrated["mean_staleness"], 0.1));
+  for (auto node : {"0", "1"})
+    CHECK(is_near(run["steps"][node]["mean"], calibrated["steps"][node]["mean"],
+                  0.05));
+  CHECK(run["steps"]["1"]["mean"]
+        > 1.3 * run["steps"]["0"]["mean"].get<double>());
+}
+
+TEST_CASE("a multi-process run can be calibrated", "[calibrate]") {
+  cli_sandbox sandbox;
+  REQUIRE(sandbox.train({"--processes", "3"}).code == 0);
+  auto got
+    = sandbox.caps({"calibrate", "out/run.caps", "--out", "calibrated.toml"});
+  INFO(got.err);
+  REQUIRE(got.code == 0);
+  CHECK_THAT(got.out, contains("calibrated scenario for the virtual clock"));
+  REQUIRE(run_calibrated(sandbox).code == 0);
+  CHECK(timings_of(sandbox, "out/run.caps")["gradients"]
+        == timings_of(sandbox, "again/run.caps")["gradients"]);
+}
+
+TEST_CASE("pooled calibration scales to more nodes", "[calibrate]") {
+  cli_sandbox sandbox;
+  REQUIRE(sandbox.train({"--set", "compute.step_time_std=2ms"}).code == 0);
+  auto got = sandbox.caps(
+    {"calibrate", "out/run.caps", "--out", "calibrated.toml", "--pooled"});
+  INFO(got.err);
+  REQUIRE(got.code == 0);
+  auto again = run_calibrated(sandbox, {"--set", "nodes.count=7"});
+  INFO(again.err);
+  REQUIRE(again.code == 0);
+  CHECK(timings_of(sandbox, "again/run.caps")["steps"].size() == 7);
+}
+
+TEST_CASE("calibration rejects invalid input", "[calibrate]") {
+  cli_sandbox sandbox;
+  REQUIRE(sandbox.train({"--set", "recording.level=metrics"}).code == 0);
+  auto got
+    = sandbox.caps({"calibrate", "out/run.caps", "--out", "calibrated.toml"});
+  CHECK(got.code == 2);
+  CHECK_THAT(got.err, contains("without events"));
+  CHECK_FALSE(exists(sandbox / "calibrated.toml"));
+  write_text(sandbox / "calibrated.toml", "mine");
+  got = sandbox.caps({"calibrate", "out/run.caps", "--out", "calibrated.toml"});
+  CHECK(got.code == 2);
+  CHECK_THAT(got.err, contains("calibrated.toml: already exists"));
+  CHECK(read_text(sandbox / "calibrated.toml") == "mine");
+  got = sandbox.caps({"calibrate", "out/run.caps", "--pooled"});
+  CHECK(got.code == 2);
+  CHECK_THAT(got.err, contains("require --out"));
+  got = sandbox.caps({"calibrate", "out/run.caps", "--out", "calibrated.json"});
+  CHECK_THAT(got.err, contains("ends in .toml"));
+}
+
+TEST_CASE("step times can be read from a file", "[calibrate]") {
+  cli_sandbox sandbox;
+  write_text(sandbox / "steps.txt", "0.010\n0.030 # slow\n");
+  REQUIRE(sandbox.train({"--set", "compute.trace=steps.txt"}).code == 0);
+  auto steps = timings_of(sandbox, "out/run.caps")["steps"]["0"];
+  CHECK((steps["median"] == 0.01 || steps["median"] == 0.03));
+  CHECK(steps["p99"] == 0.03);
+  CHECK(steps["mean"] > 0.018);
+  CHECK(steps["mean"] < 0.022);
+  write_text(sandbox / "steps.txt", "0.010\nlong\n");
+  auto got = sandbox.train({"--set", "compute.trace=steps.txt", "--force"});
+  CHECK(got.code == 2);
+  CHECK_THAT(got.err, contains("steps.txt:2: 'long' is not a valid duration"));
+  got = sandbox.train({"--force", "--set", "compute.trace=steps.txt", "--set",
+                       "compute.step_time_std=1ms"});
+  CHECK(got.code == 2);
+  CHECK_THAT(got.err, contains("but step_time_std is 1ms"));
+}
+
+} // namespace calibrate_test
