@@ -1,7 +1,7 @@
 #include "runtime/experiments/analysis/recording_tools.hpp"
 
 #include "models/base/options.hpp"
-#include "runtime/experiments/runner/reported_run.hpp"
+#include "runtime/engine/run.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"

@@ -196,8 +196,14 @@ std::vector<study_line> read_search_rows(key_reader& keys) {
     fail(ranges != nullptr ? *ranges : *keys.find("draws"),
          "draws (1 to 100000 rows) and random (the search space) must be given "
          "together");
-  if (ranges != nullptr)
-    for (auto& x : random_search_rows(*ranges, draws, 1))
+  if (ranges == nullptr)
+    return result;
+  // A discrete search space can yield the same configuration twice.
+  std::set<std::vector<std::string>> seen;
+  for (const auto& x : result)
+    seen.insert(x.settings);
+  for (auto& x : random_search_rows(*ranges, draws, 1))
+    if (seen.insert(x.settings).second)
       result.push_back(std::move(x));
   return result;
 }

@@ -121,7 +121,7 @@ TEST_CASE("compare as JSON", "[json]") {
              + one_run + " worst_test_acc:" + one_run + " test_loss:" + one_run
              + " consensus_distance:" + one_run + " bytes_sent:" + one_run
              + " virtual_seconds:" + one_run + " wall_seconds:" + one_run
-             + " error:null}]}");
+             + " degraded:integer error:null}]}");
   auto summary = ordered::parse(
     read_text(sandbox / "out" / "tiny-seed1" / "summary.json"));
   const auto& line = got["scenarios"][0];
@@ -165,6 +165,7 @@ published = [50]
            "rows:[{name:string cells:[{name:string value:"
              + two_runs
              + " also:{} stopped:[] diverged:integer failed:integer "
+               "degraded:integer warnings:[] "
                "published:{values:[number] diverged:integer} "
                "differs:boolean}]}]}] wall_seconds:"
              + two_runs + "}");

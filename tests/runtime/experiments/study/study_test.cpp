@@ -308,6 +308,20 @@ TEST_CASE_METHOD(study_fixture, "a study reports failed runs", "[study]") {
   CHECK_THROWS_WITH(run(), contains("--only medium"));
 }
 
+TEST_CASE_METHOD(study_fixture, "a random search skips repeated configurations",
+                 "[study]") {
+  auto x = load_study(folder.write_text("few.study.toml", R"(
+base = "base.toml"
+seeds = [1]
+[[table]]
+title = "Rates"
+draws = 50
+grid = {"optimizer.lr" = [0.1]}
+random = {"optimizer.lr" = [0.1, 0.2]}
+)"));
+  CHECK(x.tables[0].rows.size() == 2);
+}
+
 TEST_CASE_METHOD(study_fixture,
                  "a hyperparameter search finds the best configuration",
                  "[study]") {
