@@ -41,7 +41,7 @@ void report_end(coordinator_pointer self) {
   if (st.ended)
     return;
   st.ended = true;
-  st.config.observer->on_end(st.end);
+  st.config.observer->notify(st.end);
   st.config.membership = nullptr;
   self->quit();
 }
@@ -90,7 +90,7 @@ node_event event_of(coordinator_pointer self, const node_failed& x) {
 
 /// Reports a lost node to the observer.
 void report_loss(coordinator_pointer self, const node_failed& x) {
-  self->state.config.observer->on_lost(event_of(self, x));
+  self->state.config.observer->notify(node_loss{event_of(self, x)});
 }
 
 /// Reports a lost worker to the servers, which decide whether the run
@@ -108,7 +108,7 @@ void finished(coordinator_pointer self, node_id id) {
   auto& st = self->state;
   if (st.running.erase(id) == 0)
     return;
-  st.config.observer->on_finished(id);
+  st.config.observer->notify(node_done{id});
   if (st.config.membership)
     caf::anon_send(st.config.membership, node_finished{{id, 0, 0, 0}});
   if (!st.running.empty())
@@ -214,7 +214,7 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
   return {
     [self](start_training) {
       self->state.started = self->clock().now().time_since_epoch();
-      self->state.config.observer->on_start();
+      self->state.config.observer->notify(run_started{});
       for (const auto& node : self->state.config.nodes)
         caf::anon_send(node.handle, start_training{});
       if (self->state.config.membership)
@@ -222,19 +222,19 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
     },
     [self](const progress& x) {
       const auto& all = self->state.config;
-      all.observer->on_progress(x.stamp.source, x.stamp.step);
+      all.observer->notify(step_progress{x.stamp.source, x.stamp.step});
       // This is the only record of a worker's step count if it restarts.
       if (all.membership && !all.servers.empty())
         self->send(all.membership, x);
     },
     [self](const node_event& x) {
       receive_report(self, x, [self](const node_event& event) {
-        self->state.config.observer->on_event(event);
+        self->state.config.observer->notify(event);
       });
     },
     [self](const node_metrics& x) {
       receive_report(self, x, [self](const node_metrics& metrics) {
-        self->state.config.observer->on_metrics(metrics);
+        self->state.config.observer->notify(metrics);
       });
     },
     [self](const state_mark& x) {
@@ -245,7 +245,8 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
     [self](const node_finished& x) {
       receive_report(self, x, [self](const node_finished& last) {
         auto& state = self->state;
-        state.config.observer->on_progress(last.stamp.source, last.stamp.step);
+        state.config.observer->notify(
+          step_progress{last.stamp.source, last.stamp.step});
         state.survived = true;
         leave(self, last.stamp.source);
         if (is_server(state, last.stamp.source))
@@ -272,7 +273,7 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
         finished(self, x.stamp.source);
         return;
       }
-      self->state.config.observer->on_failed(event_of(self, x));
+      self->state.config.observer->notify(node_failure{event_of(self, x)});
       auto& end = self->state.end;
       if (end.code == exit_code::success) // the first failure is the cause
         end = {exit_code_of(x.code), x.text};

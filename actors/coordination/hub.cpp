@@ -14,7 +14,7 @@ using hub_pointer = hub_actor::stateful_pointer<hub_state>;
 
 /// Ends a run that has not started.
 void fail(hub_pointer self, const std::string& text) {
-  self->state.config.observer->on_end({exit_code::lost, text});
+  self->state.config.observer->notify(run_end{exit_code::lost, text});
 }
 
 std::string name_of(const hub_state& st, uint32_t process) {
@@ -159,7 +159,7 @@ hub_actor::behavior_type hub(hub_pointer self, hub_config config) {
   return {
     [self](const process_joined& x) { admit_process(self, x); },
     [self](process_wired x) { note_wired(self, x.process); },
-    [self](const link_report& x) { self->state.config.observer->on_links(x); },
+    [self](const link_report& x) { self->state.config.observer->notify(x); },
     [self](const process_lost& x) { lose(self, x); },
     [self](const process_leaves& x) {
       const auto& st = self->state;
@@ -175,7 +175,8 @@ hub_actor::behavior_type hub(hub_pointer self, hub_config config) {
       if (st.started)
         caf::anon_send(st.config.coordinator, stop_training{});
       else
-        st.config.observer->on_end({exit_code::interrupted, "interrupted"});
+        st.config.observer->notify(
+          run_end{exit_code::interrupted, "interrupted"});
     },
     [self](const head_heard& x) {
       for (const auto& process : self->state.config.processes)

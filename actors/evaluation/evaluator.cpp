@@ -155,22 +155,22 @@ void evaluator_state::handle_server_shard(const node_snapshot& x) {
     whole.weights = to_payload(at::cat(pieces));
   }
   parts.erase(epoch);
-  config.observer->on_snapshot(whole);
+  config.observer->notify(whole);
   auto row = measured(whole);
-  config.observer->on_measured(whole, row);
+  config.observer->notify(snapshot_evaluated{whole, row});
   if (config.mean_model)
     row.mean_model_accuracy = row.test.accuracy;
   report_centralized(whole, row);
-  config.observer->on_closed(whole.epoch, closed_round);
+  config.observer->notify(reports_complete{whole.epoch, closed_round});
 }
 
 void evaluator_state::report_centralized(const node_snapshot& x,
                                          metrics_row row) {
   row.consensus_distance = 0; // there is one parameter vector
-  config.observer->on_row(row);
+  config.observer->notify(row);
   for (const auto& edge : x.edges)
     if (edge.messages_sent > 0)
-      config.observer->on_edge(
+      config.observer->notify(
         row_of(x.epoch, x.stamp.source, edge, &edge_counters[edge.peer]));
 }
 
@@ -195,8 +195,8 @@ void evaluator_state::handle_peer_snapshot(const node_snapshot& x) {
       last.last = {x.weights, x.buffers};
   }
   if (!x.crashed) {
-    config.observer->on_snapshot(x);
-    config.observer->on_measured(x, row);
+    config.observer->notify(x);
+    config.observer->notify(snapshot_evaluated{x, row});
   }
   count(x);
   close_complete_epochs();
@@ -206,11 +206,11 @@ void evaluator_state::handle_peer_snapshot(const node_snapshot& x) {
 
 void evaluator_state::report_late(const node_snapshot& x,
                                   const metrics_row& row) {
-  config.observer->on_row(row);
+  config.observer->notify(row);
   for (const auto& edge : x.edges) {
     auto other = last_sent.find(edge.peer);
     if (edge.messages_sent > 0)
-      config.observer->on_edge(
+      config.observer->notify(
         row_of(x.epoch, x.stamp.source, edge,
                other != last_sent.end() ? &other->second.edges : nullptr));
   }
@@ -226,7 +226,7 @@ void evaluator_state::close_complete_epochs() {
     close(epoch, record);
     closed_epoch = epoch;
     open.erase(open.begin());
-    config.observer->on_closed(closed_epoch, closed_round);
+    config.observer->notify(reports_complete{closed_epoch, closed_round});
   }
 }
 
@@ -246,7 +246,7 @@ void evaluator_state::close(int64_t epoch, epoch_record& record) {
   for (auto& [id, row] : record.rows) {
     row.consensus_distance = apart;
     row.mean_model_accuracy = mean_accuracy;
-    config.observer->on_row(row);
+    config.observer->notify(row);
   }
   report_edges(record, nodes);
 }
@@ -286,7 +286,7 @@ void evaluator_state::report_edges(const epoch_record& record,
       if (own != nodes.end() && other != nodes.end())
         row.distance = distance(to_tensor(own->second.weights).to(device),
                                 to_tensor(other->second.weights).to(device));
-      config.observer->on_edge(row);
+      config.observer->notify(row);
     }
   }
 }
@@ -310,10 +310,10 @@ void evaluator_state::close_complete_rounds() {
       return;
     auto apart = consensus_distance(
       tensors(nodes, &vectors::weights, config.options.device()));
-    config.observer->on_round({step, seconds(record.time), apart});
+    config.observer->notify(round_row{step, seconds(record.time), apart});
     closed_round = step;
     rounds.erase(rounds.begin());
-    config.observer->on_closed(closed_epoch, closed_round);
+    config.observer->notify(reports_complete{closed_epoch, closed_round});
   }
 }
 

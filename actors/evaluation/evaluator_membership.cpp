@@ -49,7 +49,7 @@ void evaluator_state::take(const node_report& x) {
 void evaluator_state::take(const node_away& x) {
   if (x.counters_reset) {
     auto& before = forgotten[x.stamp.source] = last_sent[x.stamp.source];
-    config.observer->on_forgotten(x.stamp.source, before);
+    config.observer->notify(traffic_reset{x.stamp.source, before});
   }
   auto last = reported[x.stamp.source];
   if (!config.servers.empty() || !away.insert(x.stamp.source).second)

@@ -281,7 +281,7 @@ void membership_state::report_view(const std::vector<node_id>& members) {
   x.donors = donors;
   x.happened = happened;
   x.after_failure = std::exchange(after_failure, false);
-  config.observer->on_view(x);
+  config.observer->notify(x);
 }
 
 } // namespace caps

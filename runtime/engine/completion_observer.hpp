@@ -22,108 +22,17 @@ public:
                                stall_notice* notice = nullptr)
     : next_(next), notice_(notice) {}
 
-  void on_start() override {
-    pass([&] {
-      started_ = true;
-      next_.on_start();
-    });
+  void notify(const run_event& event) override {
+    if (auto outcome = std::get_if<run_end>(&event))
+      finish(*outcome);
+    else
+      forward(event);
   }
 
   /// Marks the run as started without notifying the wrapped observer.
   void mark_started() {
     std::lock_guard lock{mutex_};
     started_ = true;
-  }
-
-  void on_progress(node_id node, int64_t step) override {
-    pass([&] {
-      if (notice_ != nullptr)
-        notice_->record_progress(node, step, stall_notice::clock::now());
-      next_.on_progress(node, step);
-    });
-  }
-
-  void on_finished(node_id node) override {
-    pass([&] {
-      if (notice_ != nullptr)
-        notice_->finish(node, stall_notice::clock::now());
-      next_.on_finished(node);
-    });
-  }
-
-  void on_row(const metrics_row& x) override {
-    pass([&] {
-      if (notice_ != nullptr)
-        notice_->record_progress(stall_notice::clock::now());
-      next_.on_row(x);
-    });
-  }
-
-  void on_edge(const edge_row& x) override {
-    pass([&] { next_.on_edge(x); });
-  }
-
-  void on_round(const round_row& x) override {
-    pass([&] { next_.on_round(x); });
-  }
-
-  void on_closed(int64_t epoch, int64_t round) override {
-    pass([&] { next_.on_closed(epoch, round); });
-  }
-
-  void on_forgotten(node_id node, const traffic_counters& x) override {
-    pass([&] { next_.on_forgotten(node, x); });
-  }
-
-  void on_view(const view_row& x) override {
-    pass([&] { next_.on_view(x); });
-  }
-
-  void on_links(const link_report& x) override {
-    pass([&] { next_.on_links(x); });
-  }
-
-  void on_event(const node_event& x) override {
-    pass([&] { next_.on_event(x); });
-  }
-
-  void on_lost(const node_event& x) override {
-    pass([&] { next_.on_lost(x); });
-  }
-
-  void on_failed(const node_event& x) override {
-    pass([&] { next_.on_failed(x); });
-  }
-
-  void on_metrics(const node_metrics& x) override {
-    pass([&] { next_.on_metrics(x); });
-  }
-
-  void on_snapshot(const node_snapshot& x) override {
-    pass([&] { next_.on_snapshot(x); });
-  }
-
-  void on_measured(const node_snapshot& x, const metrics_row& row) override {
-    pass([&] { next_.on_measured(x, row); });
-  }
-
-  void on_end(const run_end& x) override {
-    {
-      std::lock_guard lock{mutex_};
-      if (end_)
-        return;
-      end_ = x;
-      if (!failure_.empty() && x.code == exit_code::success)
-        end_ = {exit_code::failure, failure_};
-      try {
-        next_.on_end(*end_);
-      } catch (const std::exception& e) {
-        if (end_->code == exit_code::success)
-          end_ = {exit_code::failure, e.what()};
-      }
-      has_ended_ = true;
-    }
-    ended_.notify_all();
   }
 
   /// Returns the outcome if the run has ended. Lock-free until then.
@@ -155,14 +64,16 @@ public:
   }
 
 private:
-  /// Calls `f` under the lock. An output error, such as a full disk, does not
-  /// stop training. The first error is printed immediately and fails the run at
-  /// its end.
-  template <class F>
-  void pass(F f) {
+  /// An output error, such as a full disk, does not stop training. The first
+  /// error is printed immediately and fails the run at its end.
+  void forward(const run_event& event) {
     std::lock_guard lock{mutex_};
+    if (std::holds_alternative<run_started>(event))
+      started_ = true;
     try {
-      f();
+      if (notice_ != nullptr)
+        track_progress(event);
+      next_.notify(event);
     } catch (const std::exception& e) {
       if (!failure_.empty())
         return;
@@ -171,6 +82,36 @@ private:
         fmt::format("error: {}; the run continues\n", failure_).c_str(),
         stderr);
     }
+  }
+
+  void track_progress(const run_event& event) {
+    auto now = stall_notice::clock::now();
+    match(
+      event,
+      [&](const step_progress& x) {
+        notice_->record_progress(x.node, x.step, now);
+      },
+      [&](const node_done& x) { notice_->finish(x.node, now); },
+      [&](const metrics_row&) { notice_->record_progress(now); });
+  }
+
+  void finish(const run_end& x) {
+    {
+      std::lock_guard lock{mutex_};
+      if (end_)
+        return;
+      end_ = x;
+      if (!failure_.empty() && x.code == exit_code::success)
+        end_ = {exit_code::failure, failure_};
+      try {
+        next_.notify(*end_);
+      } catch (const std::exception& e) {
+        if (end_->code == exit_code::success)
+          end_ = {exit_code::failure, e.what()};
+      }
+      has_ended_ = true;
+    }
+    ended_.notify_all();
   }
 
   run_observer& next_;

@@ -43,8 +43,9 @@ void observation_log::visit_state(state_visitor& visitor,
                  [&]<class T>(T& content) {
                    if constexpr (row<T>)
                      visit_value(visitor, "content", content);
-                   else if constexpr (std::same_as<T, loss>)
-                     visit_serialized(system, visitor, "content", content.what);
+                   else if constexpr (std::same_as<T, node_loss>)
+                     visit_serialized(system, visitor, "content",
+                                      content.report);
                    else
                      visit_serialized(system, visitor, "content", content);
                  },
@@ -54,55 +55,20 @@ void observation_log::visit_state(state_visitor& visitor,
 }
 
 void observation_log::report() const {
-  struct reporter {
-    run_observer& to;
-    void operator()(const metrics_row& x) { to.on_row(x); }
-    void operator()(const edge_row& x) { to.on_edge(x); }
-    void operator()(const round_row& x) { to.on_round(x); }
-    void operator()(const node_event& x) { to.on_event(x); }
-    void operator()(const node_metrics& x) { to.on_metrics(x); }
-    void operator()(const node_snapshot& x) { to.on_snapshot(x); }
-    void operator()(const loss& x) { to.on_lost(x.what); }
-  };
   for (const auto& x : observations_)
-    std::visit(reporter{next_}, x);
+    std::visit([this](const auto& event) { next_.notify(event); }, x);
 }
 
-void observation_log::on_row(const metrics_row& x) {
-  keep(x);
-  next_.on_row(x);
-}
-
-void observation_log::on_edge(const edge_row& x) {
-  keep(x);
-  next_.on_edge(x);
-}
-
-void observation_log::on_round(const round_row& x) {
-  keep(x);
-  next_.on_round(x);
-}
-
-void observation_log::on_event(const node_event& x) {
-  keep(x);
-  next_.on_event(x);
-}
-
-void observation_log::on_lost(const node_event& x) {
-  keep(loss{x});
-  next_.on_lost(x);
-}
-
-void observation_log::on_metrics(const node_metrics& x) {
-  keep(x);
-  next_.on_metrics(x);
-}
-
-void observation_log::on_snapshot(const node_snapshot& x) {
+void observation_log::notify(const run_event& event) {
+  auto buffer = [this]<class T>([[maybe_unused]] const T& x) {
+    if constexpr (std::convertible_to<T, observation>)
+      observations_.emplace_back(x);
+  };
   // Only final snapshots are needed after a resume.
-  if (x.final)
-    keep(x);
-  next_.on_snapshot(x);
+  auto snapshot = std::get_if<node_snapshot>(&event);
+  if (!stopped_ && (snapshot == nullptr || snapshot->final))
+    std::visit(buffer, event);
+  next_.notify(event);
 }
 
 } // namespace caps

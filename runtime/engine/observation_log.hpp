@@ -31,38 +31,12 @@ public:
   /// Re-emits the buffered observations to the wrapped observer.
   void report() const;
 
-  void on_start() override { next_.on_start(); }
-  void on_progress(node_id node, int64_t step) override {
-    next_.on_progress(node, step);
-  }
-  void on_row(const metrics_row& x) override;
-  void on_edge(const edge_row& x) override;
-  void on_round(const round_row& x) override;
-  void on_event(const node_event& x) override;
-  void on_lost(const node_event& x) override;
-  void on_view(const view_row& x) override { next_.on_view(x); }
-  void on_failed(const node_event& x) override { next_.on_failed(x); }
-  void on_metrics(const node_metrics& x) override;
-  void on_snapshot(const node_snapshot& x) override;
-  void on_measured(const node_snapshot& x, const metrics_row& row) override {
-    next_.on_measured(x, row);
-  }
-  void on_end(const run_end& x) override { next_.on_end(x); }
+  void notify(const run_event& event) override;
 
 private:
-  /// An `on_lost` event.
-  struct loss {
-    node_event what;
-  };
-
+  /// The buffered event types. Run snapshots store the index: only append.
   using observation = std::variant<metrics_row, edge_row, round_row, node_event,
-                                   node_metrics, node_snapshot, loss>;
-
-  template <class T>
-  void keep(const T& x) {
-    if (!stopped_)
-      observations_.emplace_back(x);
-  }
+                                   node_metrics, node_snapshot, node_loss>;
 
   run_observer& next_;
   std::vector<observation> observations_;

@@ -68,7 +68,7 @@ void resumed_run::install_hooks(evaluator_config& x) const {
 }
 
 void resumed_run::resume(const cluster& actors, run_observer& observer) {
-  observer.on_start();
+  observer.notify(run_started{});
   replay_observations(state_, system_, observer);
   run_.enter("links");
   for (const auto& handle : actors.nodes) {
@@ -80,11 +80,12 @@ void resumed_run::resume(const cluster& actors, run_observer& observer) {
       run_.leave();
       step = x.step();
     });
-    observer.on_progress(plan_.nodes[&handle - actors.nodes.data()].id, step);
+    observer.notify(
+      step_progress{plan_.nodes[&handle - actors.nodes.data()].id, step});
   }
   run_.leave();
   run_.finish();
-  observer.on_resumed();
+  observer.notify(run_resumed{});
   for (auto& x : std::exchange(due_, {})) {
     const auto& to = actors.nodes[static_cast<size_t>(x.to)];
     auto left = x.time - now_;

@@ -76,7 +76,7 @@ std::optional<run_snapshot> sim_snapshotter::keep(observation_log& observed) {
 
 void sim_snapshotter::begin(run_observer& observer) {
   coordinator_of(actors_).started = clock_.now().time_since_epoch();
-  observer.on_start();
+  observer.notify(run_started{});
 }
 
 std::optional<std::vector<due_delivery>> sim_snapshotter::deliveries() const {
@@ -134,14 +134,14 @@ void sim_snapshotter::visit(state_visitor& visitor,
 void sim_snapshotter::resume_from(const run_snapshot& state,
                                   run_observer& observer,
                                   event_sequencer* guide) {
-  observer.on_start();
+  observer.notify(run_started{});
   replay_observations(state, system_, observer);
   check_nodes(state, actors_.nodes.size());
   for (size_t i = 0; i < actors_.nodes.size(); ++i) {
     restore(at(i), state);
-    observer.on_progress(static_cast<node_id>(i), at(i).step());
+    observer.notify(step_progress{static_cast<node_id>(i), at(i).step()});
   }
-  observer.on_resumed();
+  observer.notify(run_resumed{});
   std::vector<due_delivery> due;
   auto reader = reader_of_run(state);
   visit(reader, due);

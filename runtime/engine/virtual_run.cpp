@@ -160,10 +160,10 @@ virtual_end run_virtual(run_plan& plan, const run_settings& settings,
     if (takes_snapshots && sink->wants_run_snapshot())
       takes_snapshots = take_run_snapshot(states, log, *sink);
     if (!time.deliver_next())
-      watch.on_end(
-        {exit_code::lost,
-         describe_deadlock(actors.get(),
-                           time.now().time_since_epoch() - virtual_start)});
+      watch.notify(
+        run_end{exit_code::lost,
+                describe_deadlock(actors.get(), time.now().time_since_epoch()
+                                                  - virtual_start)});
   }
   return {*watch.end(), events};
 }

@@ -12,16 +12,13 @@ caps_sources(reporting GROUP outputs
   outputs/checkpoint_files.cpp
   outputs/console.cpp
   outputs/csv_file.cpp
+  outputs/csv_outputs.cpp
   outputs/json_output.cpp
-  outputs/metrics_csv.cpp
   outputs/output_directory.cpp
-  outputs/protocol_csv.cpp
-  outputs/rounds_csv.cpp
   outputs/run_log.cpp
   outputs/sample.cpp
   outputs/status_tracker.cpp
   outputs/summary.cpp
-  outputs/views_csv.cpp
   outputs/weights_files.cpp
   tensorboard/event_file.cpp
   tensorboard/hyperparameters.cpp

@@ -25,8 +25,8 @@ private:
 
 int64_t run_events(run_plan& plan) {
   null_compute compute;
-  run_observer null_observer;
-  auto result = run_virtual(plan, {}, null_observer, compute);
+  null_observer no_outputs;
+  auto result = run_virtual(plan, {}, no_outputs, compute);
   if (result.end.code != exit_code::success)
     throw error(result.end.text);
   return result.events;

@@ -69,8 +69,8 @@ void run_to_end(run_plan& plan, size_t threads, run_observer& observer) {
 
 std::function<void()> ring3_run(size_t threads) {
   return [plan = plan_of(ring3), threads] {
-    run_observer null_observer;
-    run_to_end(*plan, threads, null_observer);
+    null_observer no_outputs;
+    run_to_end(*plan, threads, no_outputs);
   };
 }
 

@@ -213,8 +213,8 @@ run_end supervise_run(completion_observer& watch, const run_settings& settings,
                     standby_watch::events{
                       [&](const head_heard& x) { caf::anon_send(hub.hub, x); },
                       [&](event_severity severity, const std::string& text) {
-                        watch.on_event(
-                          {{}, told->now().count(), text, severity});
+                        watch.notify(
+                          node_event{{}, told->now().count(), text, severity});
                       }});
   bool stopping = false;
   while (!watch.wait_for(process_poll_interval)) {

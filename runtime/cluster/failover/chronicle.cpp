@@ -3,34 +3,20 @@
 #include "runtime/cluster/failover/chronicle_text.hpp"
 
 #include <algorithm>
+#include <concepts>
 #include <utility>
 
 namespace caps {
 
 namespace {
 
-/// Tells something again to one who looks on.
-struct teller {
-  run_observer& to;
+run_event to_run_event(const chronicle::start&) {
+  return run_started{};
+}
 
-  void operator()(const chronicle::start&) const { to.on_start(); }
-  void operator()(const metrics_row& x) const { to.on_row(x); }
-  void operator()(const edge_row& x) const { to.on_edge(x); }
-  void operator()(const round_row& x) const { to.on_round(x); }
-  void operator()(const view_row& x) const { to.on_view(x); }
-  void operator()(const head_heard& x) const { to.on_closed(x.epoch, x.round); }
-  void operator()(const chronicle::forgetting& x) const {
-    to.on_forgotten(x.node, x.before);
-  }
-  void operator()(const chronicle::saying& x) const {
-    if (x.lost)
-      to.on_lost(x.what);
-    else
-      to.on_event(x.what);
-  }
-  void operator()(const node_metrics& x) const { to.on_metrics(x); }
-  void operator()(const chronicle::finish& x) const { to.on_finished(x.node); }
-};
+run_event to_run_event(run_event x) {
+  return x;
+}
 
 /// What is known of the way from a node to another one.
 edge_record& record_of(traffic_counters& account, node_id peer) {
@@ -63,13 +49,13 @@ struct rememberer {
     past.round = std::max(past.round, x.step);
   }
   void operator()(const view_row& x) const { past.members.views.push_back(x); }
-  void operator()(const head_heard& x) const {
+  void operator()(const reports_complete& x) const {
     past.epoch = std::max(past.epoch, x.epoch);
   }
-  void operator()(const chronicle::forgetting& x) const {
+  void operator()(const traffic_reset& x) const {
     past.forgotten[x.node] = x.before;
   }
-  void operator()(const chronicle::finish& x) const {
+  void operator()(const node_done& x) const {
     past.members.ended.insert(x.node);
   }
   template <class T>
@@ -96,7 +82,7 @@ std::pair<nlohmann::json, size_t> chronicle::letter(size_t first) const {
 void chronicle::add(const nlohmann::json& letter) {
   std::lock_guard lock{mutex_};
   for (const auto& x : letter.at("told")) {
-    all_.push_back(thing_from(x));
+    all_.push_back(chronicle_entry_from(x));
     remember(all_.back());
   }
 }
@@ -104,8 +90,8 @@ void chronicle::add(const nlohmann::json& letter) {
 void chronicle::resume(run_observer& next) {
   next_ = &next;
   for (const auto& x : all_)
-    std::visit(teller{next}, x);
-  next.on_taken_over(now());
+    std::visit([&](const auto& y) { next.notify(to_run_event(y)); }, x);
+  next.notify(head_takeover{now()});
 }
 
 run_past chronicle::past() const {
@@ -133,20 +119,22 @@ void chronicle::alert(std::function<void()> f) {
 
 // -- what is new --------------------------------------------------------------
 
-void chronicle::remember(const thing& x) {
+void chronicle::remember(const entry& x) {
   if (auto row = std::get_if<metrics_row>(&x))
     rows_.emplace(row->node, row->epoch);
   else if (auto edge = std::get_if<edge_row>(&x))
     edges_.emplace(edge->epoch, edge->from, edge->to);
   else if (auto round = std::get_if<round_row>(&x))
     round_ = std::max(round_, round->step);
-  else if (auto said = std::get_if<saying>(&x))
-    said_[said->what.stamp.source] = said->what.stamp.sequence;
+  else if (auto line = std::get_if<node_event>(&x))
+    said_[line->stamp.source] = line->stamp.sequence;
+  else if (auto loss = std::get_if<node_loss>(&x))
+    remember(loss->report);
   else if (auto measured = std::get_if<node_metrics>(&x))
     measured_[measured->stamp.source] = measured->stamp.sequence;
-  else if (auto end = std::get_if<finish>(&x))
+  else if (auto end = std::get_if<node_done>(&x))
     finished_.insert(end->node);
-  else if (auto heard = std::get_if<head_heard>(&x))
+  else if (auto heard = std::get_if<reports_complete>(&x))
     heard_.epoch = heard->epoch;
   else if (auto begin = std::get_if<start>(&x))
     started_ = begin->at;
@@ -164,11 +152,11 @@ bool chronicle::is_old(const round_row& x) const {
   return x.step <= round_;
 }
 
-bool chronicle::is_old(const saying& x) const {
+bool chronicle::is_old(const node_event& x) const {
   // The coordinator's own words have no number.
-  auto last = said_.find(x.what.stamp.source);
-  return x.what.stamp.sequence > 0 && last != said_.end()
-         && x.what.stamp.sequence <= last->second;
+  auto last = said_.find(x.stamp.source);
+  return x.stamp.sequence > 0 && last != said_.end()
+         && x.stamp.sequence <= last->second;
 }
 
 bool chronicle::is_old(const node_metrics& x) const {
@@ -176,89 +164,46 @@ bool chronicle::is_old(const node_metrics& x) const {
   return last != measured_.end() && x.stamp.sequence <= last->second;
 }
 
-bool chronicle::is_old(const finish& x) const {
+bool chronicle::is_old(const node_done& x) const {
   return finished_.contains(x.node);
 }
 
 template <class T>
 bool chronicle::keep(const T& x) {
-  std::lock_guard lock{mutex_};
   if (is_old(x))
     return false;
-  all_.emplace_back(x);
+  if constexpr (std::convertible_to<T, entry>)
+    all_.emplace_back(x);
   return true;
 }
 
-// -- implementation of run_observer -------------------------------------------
+bool chronicle::keep(const run_started&) {
+  started_ = std::chrono::steady_clock::now().time_since_epoch();
+  return keep(start{started_});
+}
 
-void chronicle::on_start() {
+bool chronicle::keep(const reports_complete& x) {
+  heard_.round = std::max(heard_.round, x.round);
+  // Completed rounds need no entry: their rows imply them.
+  if (x.epoch > heard_.epoch) {
+    heard_.epoch = x.epoch;
+    all_.emplace_back(reports_complete{heard_.epoch, heard_.round});
+  }
+  return true;
+}
+
+void chronicle::notify(const run_event& event) {
+  std::function<void()> replicate_now;
   {
     std::lock_guard lock{mutex_};
-    started_ = std::chrono::steady_clock::now().time_since_epoch();
-    all_.emplace_back(start{started_});
+    if (!std::visit([this](const auto& x) { return this->keep(x); }, event))
+      return;
+    if (std::holds_alternative<view_row>(event))
+      replicate_now = alert_;
   }
-  next_->on_start();
-}
-
-void chronicle::on_finished(node_id node) {
-  if (keep(finish{node}))
-    next_->on_finished(node);
-}
-
-void chronicle::on_row(const metrics_row& x) {
-  if (keep(x))
-    next_->on_row(x);
-}
-
-void chronicle::on_edge(const edge_row& x) {
-  if (keep(x))
-    next_->on_edge(x);
-}
-
-void chronicle::on_round(const round_row& x) {
-  if (keep(x))
-    next_->on_round(x);
-}
-
-void chronicle::on_closed(int64_t epoch, int64_t round) {
-  std::lock_guard lock{mutex_};
-  heard_.round = std::max(heard_.round, round);
-  // Of rounds, their own lines tell.
-  if (epoch <= heard_.epoch)
-    return;
-  heard_.epoch = epoch;
-  all_.emplace_back(heard_);
-}
-
-void chronicle::on_forgotten(node_id node, const traffic_counters& x) {
-  keep(forgetting{node, x});
-}
-
-void chronicle::on_view(const view_row& x) {
-  keep(x);
-  std::function<void()> tell;
-  {
-    std::lock_guard lock{mutex_};
-    tell = alert_;
-  }
-  if (tell)
-    tell();
-  next_->on_view(x);
-}
-
-void chronicle::on_event(const node_event& x) {
-  if (keep(saying{x, false}))
-    next_->on_event(x);
-}
-
-void chronicle::on_lost(const node_event& x) {
-  if (keep(saying{x, true}))
-    next_->on_lost(x);
-}
-
-void chronicle::on_metrics(const node_metrics& x) {
-  if (keep(x))
-    next_->on_metrics(x);
+  if (replicate_now)
+    replicate_now();
+  next_->notify(event);
 }
 
 } // namespace caps

@@ -32,9 +32,9 @@ struct run_past {
   std::map<node_id, traffic_counters> forgotten;
 };
 
-/// All that the head of a run has told those who look on, in its order: whoever
-/// takes its place tells it again, and goes on from there. Passes everything on
-/// to another observer, and nothing twice. Any thread may call.
+/// The head's event log, replicated to a standby that replays it on failover.
+/// Forwards events to another observer, except those that the previous head has
+/// already reported. Thread-safe.
 class chronicle final : public run_observer {
 public:
   /// Of a run that begins.
@@ -69,72 +69,43 @@ public:
   /// process must know before anybody else does.
   void alert(std::function<void()> f);
 
-  // -- implementation of run_observer -----------------------------------------
+  void notify(const run_event& event) override;
 
-  void on_start() override;
-  void on_progress(node_id node, int64_t step) override {
-    next_->on_progress(node, step);
-  }
-  void on_finished(node_id node) override;
-  void on_row(const metrics_row& x) override;
-  void on_edge(const edge_row& x) override;
-  void on_round(const round_row& x) override;
-  void on_closed(int64_t epoch, int64_t round) override;
-  void on_forgotten(node_id node, const traffic_counters& x) override;
-  void on_view(const view_row& x) override;
-  void on_links(const link_report& x) override { next_->on_links(x); }
-  void on_event(const node_event& x) override;
-  void on_lost(const node_event& x) override;
-  void on_failed(const node_event& x) override { next_->on_failed(x); }
-  void on_metrics(const node_metrics& x) override;
-  void on_snapshot(const node_snapshot& x) override { next_->on_snapshot(x); }
-  void on_measured(const node_snapshot& x, const metrics_row& row) override {
-    next_->on_measured(x, row);
-  }
-  void on_end(const run_end& x) override { next_->on_end(x); }
-
-  // -- what can be told -------------------------------------------------------
-
+  /// `run_started` with its time on the steady clock.
   struct start {
     std::chrono::nanoseconds at{0};
   };
-  struct finish {
-    node_id node = no_node;
-  };
-  struct forgetting {
-    node_id node = no_node;
-    traffic_counters before;
-  };
-  struct saying {
-    node_event what;
-    /// Whether the run goes on without the node.
-    bool lost = false;
-  };
-  using thing
-    = std::variant<start, metrics_row, edge_row, round_row, view_row,
-                   head_heard, forgetting, saying, node_metrics, finish>;
+
+  /// The replicated event types.
+  using entry = std::variant<start, metrics_row, edge_row, round_row, view_row,
+                             reports_complete, traffic_reset, node_event,
+                             node_loss, node_metrics, node_done>;
 
 private:
-  /// Keeps it; returns whether it is something new.
+  /// Logs an event if its type is replicated; returns false for a duplicate.
+  /// @pre `mutex_` is locked
   template <class T>
   bool keep(const T& x);
+  bool keep(const run_started&);
+  bool keep(const reports_complete& x);
 
-  /// Whether the head before this one has told it.
+  /// Whether the previous head has already reported the event.
   bool is_old(const metrics_row& x) const;
   bool is_old(const edge_row& x) const;
   bool is_old(const round_row& x) const;
-  bool is_old(const saying& x) const;
+  bool is_old(const node_event& x) const;
+  bool is_old(const node_loss& x) const { return is_old(x.report); }
   bool is_old(const node_metrics& x) const;
-  bool is_old(const finish& x) const;
+  bool is_old(const node_done& x) const;
   template <class T>
   bool is_old(const T&) const {
     return false;
   }
-  void remember(const thing& x);
+  void remember(const entry& x);
 
   run_observer* next_ = nullptr;
   mutable std::mutex mutex_;
-  std::vector<thing> all_;
+  std::vector<entry> all_;
   std::chrono::nanoseconds started_{0};
   head_heard heard_;
   std::function<void()> alert_;

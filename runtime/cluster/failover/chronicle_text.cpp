@@ -71,19 +71,19 @@ void fields(F& f, T& x) {
     x.donors, x.happened, x.after_failure);
 }
 
-template <class F, is<head_heard> T>
+template <class F, is<reports_complete> T>
 void fields(F& f, T& x) {
   f(x.epoch, x.round);
 }
 
-template <class F, is<chronicle::forgetting> T>
+template <class F, is<traffic_reset> T>
 void fields(F& f, T& x) {
   f(x.node, x.before);
 }
 
-template <class F, is<chronicle::saying> T>
+template <class F, is<node_loss> T>
 void fields(F& f, T& x) {
-  f(x.what, x.lost);
+  f(x.report);
 }
 
 template <class F, is<node_metrics> T>
@@ -91,7 +91,7 @@ void fields(F& f, T& x) {
   f(x.stamp, x.epoch, x.time, x.values);
 }
 
-template <class F, is<chronicle::finish> T>
+template <class F, is<node_done> T>
 void fields(F& f, T& x) {
   f(x.node);
 }
@@ -193,30 +193,31 @@ struct reader {
 };
 
 template <class T>
-chronicle::thing make_thing(const nlohmann::json& x) {
+chronicle::entry make_chronicle_entry(const nlohmann::json& x) {
   T result{};
   reader::read(x, result);
   return result;
 }
 
 template <class... Ts>
-chronicle::thing thing_of_kind(size_t kind, const nlohmann::json& content,
+chronicle::entry entry_of_kind(size_t kind, const nlohmann::json& content,
                                const std::variant<Ts...>*) {
-  using maker = chronicle::thing (*)(const nlohmann::json&);
-  static constexpr std::array<maker, sizeof...(Ts)> makers{&make_thing<Ts>...};
+  using maker = chronicle::entry (*)(const nlohmann::json&);
+  static constexpr std::array<maker, sizeof...(Ts)> makers{
+    &make_chronicle_entry<Ts>...};
   return makers.at(kind)(content);
 }
 
 } // namespace
 
-nlohmann::json to_json(const chronicle::thing& x) {
+nlohmann::json to_json(const chronicle::entry& x) {
   return {x.index(),
           std::visit([](const auto& y) { return writer::text_of(y); }, x)};
 }
 
-chronicle::thing thing_from(const nlohmann::json& x) {
-  return thing_of_kind(x.at(0).get<size_t>(), x.at(1),
-                       static_cast<const chronicle::thing*>(nullptr));
+chronicle::entry chronicle_entry_from(const nlohmann::json& x) {
+  return entry_of_kind(x.at(0).get<size_t>(), x.at(1),
+                       static_cast<const chronicle::entry*>(nullptr));
 }
 
 } // namespace caps

@@ -8,9 +8,9 @@ namespace caps {
 
 /// Something that was told of a run, as a list: its kind and its fields. Real
 /// numbers are their bits.
-nlohmann::json to_json(const chronicle::thing& x);
+nlohmann::json to_json(const chronicle::entry& x);
 
 /// Throws an exception for what is no such list.
-chronicle::thing thing_from(const nlohmann::json& x);
+chronicle::entry chronicle_entry_from(const nlohmann::json& x);
 
 } // namespace caps

@@ -63,19 +63,18 @@ public:
 
   // -- implementation of run_observer -----------------------------------------
 
-  void on_round(const round_row& x) override {
-    distances_.push_back(x.consensus_distance);
+  void notify(const run_event& event) override {
+    match(
+      event,
+      [&](const round_row& x) { distances_.push_back(x.consensus_distance); },
+      [&](const view_row& x) {
+        ++result_.views;
+        rounds_before_last_view_ = distances_.size();
+        live_nodes_ = x.live_nodes;
+      },
+      [&](const node_loss& x) { gone_.insert(x.report.stamp.source); },
+      [&](const run_end& x) { end_ = x; });
   }
-
-  void on_view(const view_row& x) override {
-    ++result_.views;
-    rounds_before_last_view_ = distances_.size();
-    live_nodes_ = x.live_nodes;
-  }
-
-  void on_lost(const node_event& x) override { gone_.insert(x.stamp.source); }
-
-  void on_end(const run_end& x) override { end_ = x; }
 
   chaos_result conclude() {
     if (interrupted_)

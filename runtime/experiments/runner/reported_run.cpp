@@ -16,14 +16,11 @@
 #include "runtime/recording/store/recording_shard.hpp"
 #include "runtime/reporting/outputs/checkpoint_files.hpp"
 #include "runtime/reporting/outputs/console.hpp"
-#include "runtime/reporting/outputs/metrics_csv.hpp"
+#include "runtime/reporting/outputs/csv_outputs.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
-#include "runtime/reporting/outputs/protocol_csv.hpp"
-#include "runtime/reporting/outputs/rounds_csv.hpp"
 #include "runtime/reporting/outputs/run_log.hpp"
 #include "runtime/reporting/outputs/status_tracker.hpp"
 #include "runtime/reporting/outputs/summary.hpp"
-#include "runtime/reporting/outputs/views_csv.hpp"
 #include "runtime/reporting/outputs/weights_files.hpp"
 #include "runtime/scenario/writer.hpp"
 
@@ -130,21 +127,23 @@ public:
 
   void watch(const recorder* recording) { recording_ = recording; }
 
-  void on_start() override {
-    if (!resumes_ && !caught_up_)
-      folder_.keep();
-  }
-
-  void on_resumed() override {
-    if (!caught_up_)
-      folder_.keep();
-  }
-
-  void on_progress(node_id, int64_t) override {
-    if (!committed_ && has_caught_up()) {
-      committed_ = true;
-      folder_.commit_carrying(retained_files_);
-    }
+  void notify(const run_event& event) override {
+    match(
+      event,
+      [&](const run_started&) {
+        if (!resumes_ && !caught_up_)
+          folder_.keep();
+      },
+      [&](const run_resumed&) {
+        if (!caught_up_)
+          folder_.keep();
+      },
+      [&](const step_progress&) {
+        if (!committed_ && has_caught_up()) {
+          committed_ = true;
+          folder_.commit_carrying(retained_files_);
+        }
+      });
   }
 
   /// Call after the run has ended and all output is written.
@@ -188,29 +187,21 @@ previous_results_directory(const output_directory& results,
 }
 
 /// Mutes the log and console while a new head replays the history that the
-/// previous head already reported.
-class failover_log_muter final : public run_observer {
-public:
-  /// `terminal` may be null.
-  failover_log_muter(std::shared_ptr<spdlog::logger> log, console* terminal)
-    : log_(std::move(log)), level_(log_->level()), terminal_(terminal) {
-    log_->set_level(spdlog::level::off);
-    if (terminal_ != nullptr)
-      terminal_->mute(true);
-  }
-
-  void on_taken_over(std::chrono::nanoseconds) override {
-    log_->set_level(level_);
-    log_->warn("process {} has taken over as head of the run", ::getpid());
-    if (terminal_ != nullptr)
-      terminal_->mute(false);
-  }
-
-private:
-  std::shared_ptr<spdlog::logger> log_;
-  spdlog::level::level_enum level_;
-  console* terminal_;
-};
+/// previous head already reported. `terminal` may be null.
+void mute_until_takeover(observers& all,
+                         const std::shared_ptr<spdlog::logger>& log,
+                         console* terminal) {
+  auto mute = [log, terminal, level = log->level()](bool muted) {
+    log->set_level(muted ? spdlog::level::off : level);
+    if (terminal != nullptr)
+      terminal->mute(muted);
+  };
+  mute(true);
+  all.subscribe([log, mute](const head_takeover&) {
+    mute(false);
+    log->warn("process {} has taken over as head of the run", ::getpid());
+  });
+}
 
 /// Returns the scenario's recording options, without an output file.
 recorder_options recording_options(const run_plan& plan) {
@@ -344,22 +335,22 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
     = all.add<output_committer>(results, options, plan.nodes.size());
   auto recording = record(plan, settings, options, log, all);
   earlier.watch(recording);
-  all.add<metrics_csv>(out / "metrics.csv");
-  all.add<edges_csv>(out / "edges.csv");
+  add_metrics_csv(all, out / "metrics.csv");
+  add_edges_csv(all, out / "edges.csv");
   if (x.rounds_every > 0)
-    all.add<rounds_csv>(out / "rounds.csv", predicted_contraction(plan));
+    add_rounds_csv(all, out / "rounds.csv", predicted_contraction(plan));
   const availability* availability_stats = nullptr;
   if (plan.membership != nullptr) {
-    all.add<views_csv>(out / "views.csv");
+    add_views_csv(all, out / "views.csv");
     availability_stats = &all.add<availability>(
       x.nodes, plan.membership->absent, !plan.environment->servers.empty());
   }
-  all.add<protocol_csv>(out / "protocol.csv");
+  add_protocol_csv(all, out / "protocol.csv");
   auto events = x.report_tensorboard ? &add_tensorboard_observer(plan, out, all)
                                      : nullptr;
   auto run_metadata = data_metadata(plan);
   run_metadata["scenario"] = x.name;
-  all.add<weights_files>(out, plan.model->layout_ptr(), run_metadata);
+  add_weights_files(all, out, plan.model->layout_ptr(), run_metadata);
   if (checkpoint_options keep{x.checkpoint_every, x.evaluation_every,
                               x.checkpoint_keep, x.checkpoint_best,
                               plan.nodes.size()};
@@ -372,7 +363,7 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
     outcome.attach(*recording);
   if (availability_stats != nullptr)
     outcome.attach(*availability_stats);
-  all.add<run_log>(log);
+  add_run_log(all, log);
   if (options.extra_observer != nullptr)
     all.add(options.extra_observer->observer);
   console* terminal = nullptr;
@@ -384,7 +375,7 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
       terminal->print(header(plan, settings, out));
   }
   if (options.takes_over)
-    all.add<failover_log_muter>(log, terminal);
+    mute_until_takeover(all, log, terminal);
   auto end = all.assess(execute(all));
   if (settings.parts && recording != nullptr)
     outcome.set_merged_recording(merge_run_shards(

@@ -84,7 +84,7 @@ exit_code run_launched_worker(run_plan& plan, const run_settings& settings,
   auto end = run_worker_process(plan, settings, order);
   plan.environment->states.reset(); // the saved states are no longer needed
   if (recording)
-    recording->on_end(end);
+    recording->notify(end);
   if (!end.text.empty()) {
     std::fputs(
       fmt::format("process {}: error: {}\n", order.process, end.text).c_str(),

@@ -26,7 +26,11 @@ epoch_metric_observer::value_of(const metrics_row& row) const {
   return on_validation_ ? row.validation.accuracy : row.test.accuracy;
 }
 
-void epoch_metric_observer::on_row(const metrics_row& row) {
+void epoch_metric_observer::notify(const run_event& event) {
+  match(event, [&](const metrics_row& x) { add_row(x); });
+}
+
+void epoch_metric_observer::add_row(const metrics_row& row) {
   auto value = value_of(row);
   auto is_over = row.epoch < epoch_ || (row.epoch == epoch_ && measured_ == 0);
   if (!value || is_over)

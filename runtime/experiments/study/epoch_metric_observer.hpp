@@ -26,9 +26,10 @@ public:
   /// @param measured number of nodes evaluated per epoch if none is lost
   epoch_metric_observer(std::string_view key, size_t measured, listener tell);
 
-  void on_row(const metrics_row& row) override;
+  void notify(const run_event& event) override;
 
 private:
+  void add_row(const metrics_row& row);
   std::optional<double> value_of(const metrics_row& row) const;
   void close();
 

@@ -103,7 +103,7 @@ bool compare_orders(race& x, const rerun::snapshot& before,
 
 /// Collects a node's losses after a given event and stops the run once it has
 /// enough.
-class race_loss_collector final : public event_sink, public run_observer {
+class race_loss_collector final : public event_sink {
 public:
   /// Also applies the plan's scenario changes at their recorded events.
   race_loss_collector(run_plan& plan, node_id node, int64_t after,
@@ -155,7 +155,8 @@ std::vector<double> losses_after(recording_file& file, run_plan plan,
   settings.interrupted = &watch.over;
   settings.guide = &prefix;
   plan.environment->events = &prefix;
-  run_virtual(plan, settings, watch);
+  null_observer no_outputs;
+  run_virtual(plan, settings, no_outputs);
   throw_if_interrupted(interrupted);
   return watch.losses;
 }

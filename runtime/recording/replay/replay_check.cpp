@@ -85,7 +85,7 @@ private:
 
 /// Compares a running simulation with its recording and stops it once the
 /// result is known.
-class replay_comparator final : public event_sink, public run_observer {
+class replay_comparator final : public event_sink {
 public:
   replay_comparator(recording_file& file, run_plan& plan,
                     const std::atomic<bool>* interrupted)
@@ -176,7 +176,8 @@ replay_report check_by_simulation(recording_file& file, run_plan& plan,
     plan.environment->events = &*prefix;
     own.guide = &*prefix;
   }
-  run_virtual(plan, own, check);
+  null_observer no_outputs;
+  run_virtual(plan, own, no_outputs);
   plan.environment->events = nullptr;
   throw_if_interrupted(settings.interrupted);
   return check.report(!check.over());

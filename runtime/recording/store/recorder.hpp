@@ -117,17 +117,7 @@ public:
 
   // -- implementation of run_observer -----------------------------------------
 
-  void on_resumed() override { in_copied_prefix_ = false; }
-  void on_row(const metrics_row& x) override;
-  void on_edge(const edge_row& x) override;
-  void on_links(const link_report& x) override { links_.take(x); }
-  void on_round(const round_row& x) override;
-  void on_view(const view_row& x) override;
-  void on_event(const node_event& x) override { record_note(x, false); }
-  void on_lost(const node_event& x) override { record_note(x, true); }
-  void on_failed(const node_event& x) override { on_lost(x); }
-  void on_metrics(const node_metrics& x) override;
-  void on_end(const run_end& x) override;
+  void notify(const run_event& event) override;
 
 private:
   using clock = std::chrono::steady_clock;
@@ -155,6 +145,11 @@ private:
   bool reserve_queue_space(std::unique_lock<std::mutex>& lock, size_t bytes);
   void push(item x, size_t bytes);
   void put_metric(metric_row x);
+  void record_row(const metrics_row& x);
+  void record_edge(const edge_row& x);
+  void record_round(const round_row& x);
+  void record_view(const view_row& x);
+  void record_metrics(const node_metrics& x);
   void record_note(const node_event& x, bool failure);
   void put(const std::string& name, std::optional<double> value, node_id node,
            double seconds, std::optional<int64_t> epoch,

@@ -44,7 +44,22 @@ void recorder::put_metric(metric_row x) {
   push(std::move(x), bytes);
 }
 
-void recorder::on_row(const metrics_row& x) {
+void recorder::notify(const run_event& event) {
+  match(
+    event, [&](const run_resumed&) { in_copied_prefix_ = false; },
+    [&](const metrics_row& x) { record_row(x); },
+    [&](const edge_row& x) { record_edge(x); },
+    [&](const link_report& x) { links_.take(x); },
+    [&](const round_row& x) { record_round(x); },
+    [&](const view_row& x) { record_view(x); },
+    [&](const node_event& x) { record_note(x, false); },
+    [&](const node_loss& x) { record_note(x.report, true); },
+    [&](const node_failure& x) { record_note(x.report, true); },
+    [&](const node_metrics& x) { record_metrics(x); },
+    [&](const run_end& x) { close(&x); });
+}
+
+void recorder::record_row(const metrics_row& x) {
   row_seconds_ = x.time;
   auto add = [&](const char* name, std::optional<double> value) {
     put(name, value, x.node, x.time, x.epoch, x.step);
@@ -63,7 +78,7 @@ void recorder::on_row(const metrics_row& x) {
   add("messages_sent", static_cast<double>(x.messages_sent));
 }
 
-void recorder::on_edge(const edge_row& x) {
+void recorder::record_edge(const edge_row& x) {
   auto add = [&](const char* name, std::optional<double> value) {
     put(fmt::format("edge.{}.{}", name, x.to), value, x.from, row_seconds_,
         x.epoch, std::nullopt);
@@ -84,12 +99,12 @@ void recorder::on_edge(const edge_row& x) {
   }
 }
 
-void recorder::on_round(const round_row& x) {
+void recorder::record_round(const round_row& x) {
   put("consensus_distance", x.consensus_distance, no_node, x.time, std::nullopt,
       x.step);
 }
 
-void recorder::on_view(const view_row& x) {
+void recorder::record_view(const view_row& x) {
   put("members", static_cast<double>(x.live_nodes.size()), no_node,
       to_seconds(x.time), std::nullopt, x.from_step);
   if (!wants_events())
@@ -116,7 +131,7 @@ void recorder::record_note(const node_event& x, bool failure) {
          sizeof(note_row) + x.text.size());
 }
 
-void recorder::on_metrics(const node_metrics& x) {
+void recorder::record_metrics(const node_metrics& x) {
   for (const auto& y : x.values) {
     auto name = y.name;
     if (!y.of.empty())
@@ -130,10 +145,6 @@ void recorder::on_metrics(const node_metrics& x) {
     put_metric(
       {0, x.time, x.stamp.source, x.epoch, x.stamp.step, name, y.value});
   }
-}
-
-void recorder::on_end(const run_end& x) {
-  close(&x);
 }
 
 } // namespace caps

@@ -41,69 +41,36 @@ live_status live_status_tracker::current_status() const {
   return result;
 }
 
-void live_status_tracker::on_start() {
-  {
-    std::lock_guard lock{mutex_};
-    started_ = clock::now();
-  }
-  next_.on_start();
+void live_status_tracker::notify(const run_event& event) {
+  update(event);
+  next_.notify(event);
 }
 
-void live_status_tracker::on_taken_over(std::chrono::nanoseconds since_start) {
-  {
-    std::lock_guard lock{mutex_};
-    started_ = clock::now() - since_start;
-  }
-  next_.on_taken_over(since_start);
-}
-
-void live_status_tracker::on_progress(node_id node, int64_t step) {
-  {
-    std::lock_guard lock{mutex_};
-    if (auto x = find(node))
-      x->step = std::max(x->step, step);
-  }
-  next_.on_progress(node, step);
-}
-
-void live_status_tracker::on_links(const link_report& x) {
-  {
-    std::lock_guard lock{mutex_};
-    status_.links.take(x);
-  }
-  next_.on_links(x);
-}
-
-void live_status_tracker::on_finished(node_id node) {
-  {
-    std::lock_guard lock{mutex_};
-    if (auto x = find(node))
-      x->finished = true;
-  }
-  next_.on_finished(node);
-}
-
-void live_status_tracker::on_row(const metrics_row& row) {
-  {
-    std::lock_guard lock{mutex_};
-    if (auto x = find(row.node)) {
-      x->step = std::max(x->step, row.step);
-      x->epoch = row.epoch;
-      x->train_loss = row.train.loss;
-      x->test_accuracy = row.test.accuracy;
-      x->bytes_sent = row.bytes_sent;
-      x->messages_sent = row.messages_sent;
-    }
-  }
-  next_.on_row(row);
-}
-
-void live_status_tracker::on_end(const run_end& x) {
-  {
-    std::lock_guard lock{mutex_};
-    ended_ = clock::now();
-  }
-  next_.on_end(x);
+void live_status_tracker::update(const run_event& event) {
+  std::lock_guard lock{mutex_};
+  match(
+    event, [&](const run_started&) { started_ = clock::now(); },
+    [&](const head_takeover& x) { started_ = clock::now() - x.since_start; },
+    [&](const step_progress& x) {
+      if (auto status = find(x.node))
+        status->step = std::max(status->step, x.step);
+    },
+    [&](const link_report& x) { status_.links.take(x); },
+    [&](const node_done& x) {
+      if (auto status = find(x.node))
+        status->finished = true;
+    },
+    [&](const metrics_row& x) {
+      if (auto status = find(x.node)) {
+        status->step = std::max(status->step, x.step);
+        status->epoch = x.epoch;
+        status->train_loss = x.train.loss;
+        status->test_accuracy = x.test.accuracy;
+        status->bytes_sent = x.bytes_sent;
+        status->messages_sent = x.messages_sent;
+      }
+    },
+    [&](const run_end&) { ended_ = clock::now(); });
 }
 
 } // namespace caps

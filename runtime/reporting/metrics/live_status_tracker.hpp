@@ -51,28 +51,12 @@ public:
 
   live_status current_status() const;
 
-  void on_start() override;
-  void on_resumed() override { next_.on_resumed(); }
-  void on_taken_over(std::chrono::nanoseconds since_start) override;
-  void on_progress(node_id node, int64_t step) override;
-  void on_finished(node_id node) override;
-  void on_row(const metrics_row& x) override;
-  void on_edge(const edge_row& x) override { next_.on_edge(x); }
-  void on_round(const round_row& x) override { next_.on_round(x); }
-  void on_links(const link_report& x) override;
-  void on_event(const node_event& x) override { next_.on_event(x); }
-  void on_view(const view_row& x) override { next_.on_view(x); }
-  void on_lost(const node_event& x) override { next_.on_lost(x); }
-  void on_failed(const node_event& x) override { next_.on_failed(x); }
-  void on_metrics(const node_metrics& x) override { next_.on_metrics(x); }
-  void on_snapshot(const node_snapshot& x) override { next_.on_snapshot(x); }
-  void on_measured(const node_snapshot& x, const metrics_row& row) override {
-    next_.on_measured(x, row);
-  }
-  void on_end(const run_end& x) override;
+  void notify(const run_event& event) override;
 
 private:
   using clock = std::chrono::steady_clock;
+
+  void update(const run_event& event);
 
   /// Returns null for an invalid id.
   node_status* find(node_id node);

@@ -9,7 +9,14 @@
 
 namespace caps {
 
-void availability::on_row(const metrics_row& x) {
+void availability::notify(const run_event& event) {
+  match(
+    event, [&](const metrics_row& x) { add_row(x); },
+    [&](const view_row& x) { views_.push_back(x); },
+    [&](const node_metrics& x) { add_metrics(x); });
+}
+
+void availability::add_row(const metrics_row& x) {
   if (x.node >= nodes_)
     return;
   auto& last = last_[x.node];
@@ -19,11 +26,7 @@ void availability::on_row(const metrics_row& x) {
   last = {x.time, x.step};
 }
 
-void availability::on_view(const view_row& x) {
-  views_.push_back(x);
-}
-
-void availability::on_metrics(const node_metrics& x) {
+void availability::add_metrics(const node_metrics& x) {
   if (x.stamp.source >= nodes_)
     return;
   for (const auto& y : x.values) {

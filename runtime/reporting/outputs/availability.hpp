@@ -34,9 +34,7 @@ public:
   availability(int64_t nodes, std::set<node_id> absent, bool served)
     : nodes_(nodes), absent_(std::move(absent)), has_servers_(served) {}
 
-  void on_row(const metrics_row& x) override;
-  void on_view(const view_row& x) override;
-  void on_metrics(const node_metrics& x) override;
+  void notify(const run_event& event) override;
 
   /// Computes the totals after the run has ended.
   costs conclude() const;
@@ -53,6 +51,9 @@ private:
     double time = 0;
     int64_t step = 0;
   };
+
+  void add_row(const metrics_row& x);
+  void add_metrics(const node_metrics& x);
 
   /// Median seconds per update over intervals without a view change, if any.
   std::optional<double> median_step_time() const;

@@ -80,17 +80,22 @@ checkpoint_files::checkpoint_files(
     earlier_ /= folder_name;
 }
 
-void checkpoint_files::on_progress(node_id node, int64_t step) {
-  if (!earlier_.empty())
-    steps_[node] = step;
+void checkpoint_files::notify(const run_event& event) {
+  match(
+    event, [&](const run_resumed&) { copy_earlier(); },
+    [&](const head_takeover&) { scan_existing(); },
+    [&](const step_progress& x) {
+      if (!earlier_.empty())
+        steps_[x.node] = x.step;
+    },
+    [&](const node_snapshot& x) {
+      if (!earlier_.empty() && x.final)
+        ended_.insert(x.stamp.source);
+    },
+    [&](const snapshot_evaluated& x) { save(x.snapshot, x.row); });
 }
 
-void checkpoint_files::on_snapshot(const node_snapshot& x) {
-  if (!earlier_.empty() && x.final)
-    ended_.insert(x.stamp.source);
-}
-
-void checkpoint_files::on_resumed() {
+void checkpoint_files::copy_earlier() {
   if (auto earlier = std::exchange(earlier_, {}); fs::exists(earlier))
     for (const auto& folder : fs::directory_iterator{earlier})
       for (const auto& file : files_in(folder)) {
@@ -134,8 +139,7 @@ bool checkpoint_files::is_due(int64_t epoch) const {
   return options_.every > 0 && epoch / options_.every > before / options_.every;
 }
 
-void checkpoint_files::on_measured(const node_snapshot& x,
-                                   const metrics_row& row) {
+void checkpoint_files::save(const node_snapshot& x, const metrics_row& row) {
   // Workers keep no parameters of their own.
   if (x.weights.empty())
     return;

@@ -49,15 +49,13 @@ public:
                    std::shared_ptr<const parameter_layout> layout,
                    std::map<std::string, std::string> run_metadata);
 
-  void on_resumed() override;
-  void on_taken_over(std::chrono::nanoseconds) override { scan_existing(); }
-  void on_progress(node_id node, int64_t step) override;
-  void on_snapshot(const node_snapshot& x) override;
-  void on_measured(const node_snapshot& x, const metrics_row& row) override;
+  void notify(const run_event& event) override;
 
 private:
   using metadata = std::map<std::string, std::string>;
 
+  void copy_earlier();
+  void save(const node_snapshot& x, const metrics_row& row);
   bool is_due(int64_t epoch) const;
   /// Whether a checkpoint of the earlier run predates the resume point.
   bool precedes_resume(const metadata& x) const;

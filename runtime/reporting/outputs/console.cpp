@@ -62,12 +62,20 @@ void console::print(std::string_view text) {
   std::fflush(out_);
 }
 
-void console::on_start() {
-  watch_ = {};
-  draw_bar();
+void console::notify(const run_event& event) {
+  match(
+    event,
+    [&](const run_started&) {
+      watch_ = {};
+      draw_bar();
+    },
+    [&](const head_takeover& x) { watch_ = stopwatch{x.since_start}; },
+    [&](const step_progress& x) { count_steps(x.node, x.step); },
+    [&](const metrics_row& x) { add_row(x); },
+    [&](const run_end& x) { finish(x); });
 }
 
-void console::on_progress(node_id node, int64_t step) {
+void console::count_steps(node_id node, int64_t step) {
   if (node >= run_.nodes)
     return; // server versions do not count as steps
   auto& last = steps_[node];
@@ -76,8 +84,8 @@ void console::on_progress(node_id node, int64_t step) {
   draw_bar();
 }
 
-void console::on_row(const metrics_row& row) {
-  on_progress(row.node, row.step);
+void console::add_row(const metrics_row& row) {
+  count_steps(row.node, row.step);
   last_[row.node] = row;
   if (!run_.served)
     collect(row);
@@ -103,7 +111,7 @@ void console::end_epoch() {
   epoch_rows_.clear();
 }
 
-void console::on_end(const run_end& end) {
+void console::finish(const run_end& end) {
   end_epoch();
   clear_bar();
   if (!last_.empty())

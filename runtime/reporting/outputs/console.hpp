@@ -42,15 +42,12 @@ public:
   /// Suppresses or restores all output.
   void mute(bool muted) { muted_ = muted; }
 
-  void on_start() override;
-  void on_taken_over(std::chrono::nanoseconds since_start) override {
-    watch_ = stopwatch{since_start};
-  }
-  void on_progress(node_id node, int64_t step) override;
-  void on_row(const metrics_row& row) override;
-  void on_end(const run_end& end) override;
+  void notify(const run_event& event) override;
 
 private:
+  void count_steps(node_id node, int64_t step);
+  void add_row(const metrics_row& row);
+  void finish(const run_end& end);
   void draw_bar();
   void clear_bar();
   void print_epoch(const std::vector<metrics_row>& rows);

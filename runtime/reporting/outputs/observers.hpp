@@ -25,79 +25,17 @@ public:
   /// Adds a shared observer.
   void add(std::shared_ptr<run_observer> x) { all_.push_back(std::move(x)); }
 
-  void on_start() override {
-    each([&](run_observer& x) { x.on_start(); });
+  /// Adds handlers as for `match`.
+  template <class... Handlers>
+  void subscribe(Handlers... handlers) {
+    add<lambda_observer<Handlers...>>(std::move(handlers)...);
   }
 
-  void on_resumed() override {
-    each([](run_observer& x) { x.on_resumed(); });
-  }
-
-  void on_taken_over(std::chrono::nanoseconds since_start) override {
-    each([&](run_observer& x) { x.on_taken_over(since_start); });
-  }
-
-  void on_progress(node_id node, int64_t step) override {
-    each([&](run_observer& x) { x.on_progress(node, step); });
-  }
-
-  void on_row(const metrics_row& row) override {
-    each([&](run_observer& x) { x.on_row(row); });
-  }
-
-  void on_edge(const edge_row& row) override {
-    each([&](run_observer& x) { x.on_edge(row); });
-  }
-
-  void on_round(const round_row& row) override {
-    each([&](run_observer& x) { x.on_round(row); });
-  }
-
-  void on_view(const view_row& row) override {
-    each([&](run_observer& x) { x.on_view(row); });
-  }
-
-  void on_links(const link_report& x) override {
-    each([&](run_observer& y) { y.on_links(x); });
-  }
-
-  void on_event(const node_event& event) override {
-    each([&](run_observer& x) { x.on_event(event); });
-  }
-
-  void on_lost(const node_event& x) override {
-    each([&](run_observer& y) { y.on_lost(x); });
-  }
-
-  void on_failed(const node_event& x) override {
-    each([&](run_observer& y) { y.on_failed(x); });
-  }
-
-  void on_metrics(const node_metrics& x) override {
-    each([&](run_observer& y) { y.on_metrics(x); });
-  }
-
-  void on_snapshot(const node_snapshot& snapshot) override {
-    each([&](run_observer& x) { x.on_snapshot(snapshot); });
-  }
-
-  void on_measured(const node_snapshot& snapshot,
-                   const metrics_row& row) override {
-    each([&](run_observer& x) { x.on_measured(snapshot, row); });
-  }
-
-  void on_end(const run_end& end) override {
-    each([&](run_observer& x) { x.on_end(end); });
-  }
-
-private:
-  /// Calls `f` for every observer, even if some throw.
-  template <class F>
-  void each(F f) {
+  void notify(const run_event& event) override {
     std::exception_ptr failure;
     for (auto& x : all_) {
       try {
-        f(*x);
+        x->notify(event);
       } catch (...) {
         if (!failure)
           failure = std::current_exception();
@@ -107,6 +45,7 @@ private:
       std::rethrow_exception(failure);
   }
 
+private:
   std::vector<std::shared_ptr<run_observer>> all_;
 };
 

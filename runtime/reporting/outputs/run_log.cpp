@@ -31,41 +31,39 @@ std::shared_ptr<spdlog::logger> open_log(const std::filesystem::path& file,
   }
 }
 
-void run_log::on_start() {
-  log_->info("all nodes start");
-}
-
-void run_log::on_progress(node_id node, int64_t step) {
-  log_->debug("node {} completed {} steps", node, step);
-}
-
-void run_log::on_row(const metrics_row& x) {
-  if (x.crashed)
-    return; // the crash was already logged
-  log_->info("node {} finished epoch {} at step {}, {:.3f} s: train loss {}, "
-             "test loss {}, test accuracy {}, consensus distance {}",
-             x.node, x.epoch, x.step, x.time, x.train.loss.value_or(NAN),
-             x.test.loss.value_or(NAN), x.test.accuracy.value_or(NAN),
-             x.consensus_distance.value_or(NAN));
-}
-
-void run_log::on_event(const node_event& event) {
-  log_->warn("{} (step {}, {:.3f} s)", event.text, event.stamp.step,
-             static_cast<double>(event.time) / 1e9);
-}
-
-void run_log::on_view(const view_row& x) {
-  log_->warn("view {} from step {}: {} nodes; {} ({:.3f} s)", x.number,
-             x.from_step, x.live_nodes.size(), x.cause,
-             static_cast<double>(x.time.count()) / 1e9);
-}
-
-void run_log::on_end(const run_end& end) {
-  if (end.code == exit_code::success)
-    log_->info("the run ends");
-  else
-    log_->error("the run ends with code {}: {}", static_cast<int>(end.code),
-                end.text);
+void add_run_log(observers& all, const std::shared_ptr<spdlog::logger>& log) {
+  auto log_line = [log](const node_event& x) {
+    log->warn("{} (step {}, {:.3f} s)", x.text, x.stamp.step,
+              static_cast<double>(x.time) / 1e9);
+  };
+  all.subscribe(
+    log_line, [log](const run_started&) { log->info("all nodes start"); },
+    [log](const step_progress& x) {
+      log->debug("node {} completed {} steps", x.node, x.step);
+    },
+    [log](const metrics_row& x) {
+      if (x.crashed)
+        return; // the crash was already logged
+      log->info(
+        "node {} finished epoch {} at step {}, {:.3f} s: train loss {}, "
+        "test loss {}, test accuracy {}, consensus distance {}",
+        x.node, x.epoch, x.step, x.time, x.train.loss.value_or(NAN),
+        x.test.loss.value_or(NAN), x.test.accuracy.value_or(NAN),
+        x.consensus_distance.value_or(NAN));
+    },
+    [log_line](const node_loss& x) { log_line(x.report); },
+    [log](const view_row& x) {
+      log->warn("view {} from step {}: {} nodes; {} ({:.3f} s)", x.number,
+                x.from_step, x.live_nodes.size(), x.cause,
+                static_cast<double>(x.time.count()) / 1e9);
+    },
+    [log](const run_end& end) {
+      if (end.code == exit_code::success)
+        log->info("the run ends");
+      else
+        log->error("the run ends with code {}: {}", static_cast<int>(end.code),
+                   end.text);
+    });
 }
 
 } // namespace caps

@@ -79,12 +79,37 @@ run_end status_tracker::assess(run_end end) const {
   return end;
 }
 
-void status_tracker::on_taken_over(std::chrono::nanoseconds since_start) {
-  warn("the head of the run was lost, and a standby took over");
-  observers::on_taken_over(since_start);
+void status_tracker::notify(const run_event& event) {
+  match(
+    event,
+    [&](const head_takeover&) {
+      warn("the head of the run was lost, and a standby took over");
+    },
+    [&](const metrics_row& x) { check_row(x); },
+    [&](const view_row& view) {
+      if (view.after_failure)
+        record(event_severity::degraded,
+               fmt::format("view {}: {}", view.number, view.cause));
+    },
+    [&](const link_report& x) { check_links(x); },
+    [&](const node_event& x) { record(x.severity, x.text); },
+    [&](const node_loss& x) {
+      record(event_severity::degraded, x.report.text);
+    },
+    [&](const node_snapshot& snapshot) {
+      if (snapshot.final) {
+        auto weights = to_tensor(snapshot.weights);
+        final_norm_
+          = std::max(final_norm_, caps::norm(weights, {0, weights.numel()}));
+      }
+    });
+  if (auto end = std::get_if<run_end>(&event))
+    observers::notify(assess(*end));
+  else
+    observers::notify(event);
 }
 
-void status_tracker::on_row(const metrics_row& row) {
+void status_tracker::check_row(const metrics_row& row) {
   auto check = [&](const char* split, std::optional<double> loss) {
     if (divergence_.empty() && loss && !std::isfinite(*loss))
       divergence_ = fmt::format(
@@ -95,46 +120,14 @@ void status_tracker::on_row(const metrics_row& row) {
   check("validation", row.validation.loss);
   check("test", row.test.loss);
   consensus_distance_ = row.consensus_distance.value_or(consensus_distance_);
-  observers::on_row(row);
 }
 
-void status_tracker::on_view(const view_row& view) {
-  if (view.after_failure)
-    record(event_severity::degraded,
-           fmt::format("view {}: {}", view.number, view.cause));
-  observers::on_view(view);
-}
-
-void status_tracker::on_links(const link_report& report) {
+void status_tracker::check_links(const link_report& report) {
   for (const auto& edge : report.sent)
     if (edge.replaced > 0 && !std::exchange(messages_replaced_, true))
       warn(fmt::format("messages were dropped from a full send queue, first "
                        "from node {} to node {}",
                        edge.from, edge.to));
-  observers::on_links(report);
-}
-
-void status_tracker::on_event(const node_event& event) {
-  record(event.severity, event.text);
-  observers::on_event(event);
-}
-
-void status_tracker::on_lost(const node_event& event) {
-  record(event_severity::degraded, event.text);
-  observers::on_lost(event);
-}
-
-void status_tracker::on_snapshot(const node_snapshot& snapshot) {
-  if (snapshot.final) {
-    auto weights = to_tensor(snapshot.weights);
-    final_norm_
-      = std::max(final_norm_, caps::norm(weights, {0, weights.numel()}));
-  }
-  observers::on_snapshot(snapshot);
-}
-
-void status_tracker::on_end(const run_end& end) {
-  observers::on_end(assess(end));
 }
 
 } // namespace caps

@@ -2,7 +2,6 @@
 
 #include "runtime/reporting/outputs/observers.hpp"
 
-#include <chrono>
 #include <cstddef>
 #include <functional>
 #include <optional>
@@ -27,16 +26,11 @@ public:
   /// if any evaluation loss was not finite.
   run_end assess(run_end end) const;
 
-  void on_taken_over(std::chrono::nanoseconds since_start) override;
-  void on_row(const metrics_row& row) override;
-  void on_view(const view_row& view) override;
-  void on_links(const link_report& report) override;
-  void on_event(const node_event& event) override;
-  void on_lost(const node_event& event) override;
-  void on_snapshot(const node_snapshot& snapshot) override;
-  void on_end(const run_end& end) override;
+  void notify(const run_event& event) override;
 
 private:
+  void check_row(const metrics_row& row);
+  void check_links(const link_report& report);
   void record(event_severity severity, std::string text);
   std::optional<std::string> consensus_warning() const;
 

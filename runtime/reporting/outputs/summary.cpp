@@ -110,13 +110,21 @@ json_object to_json(const std::map<node_id, node_metrics>& metrics) {
 summary::summary(std::filesystem::path file, summary_metadata facts)
   : file_(std::move(file)), facts_(std::move(facts)) {}
 
-void summary::on_start() {
-  startup_seconds_ = process_age_seconds();
-  since_start_ = {};
-}
-
-void summary::on_resumed() {
-  steps_before_ = steps();
+void summary::notify(const run_event& event) {
+  match(
+    event,
+    [&](const run_started&) {
+      startup_seconds_ = process_age_seconds();
+      since_start_ = {};
+    },
+    [&](const run_resumed&) { steps_before_ = steps(); },
+    [&](const head_takeover& x) { since_start_ = stopwatch{x.since_start}; },
+    [&](const step_progress& x) { count_steps(x.node, x.step); },
+    [&](const metrics_row& x) { add_row(x); },
+    [&](const node_loss& x) { lost_.push_back(x.report); },
+    [&](const node_metrics& x) { metrics_[x.stamp.source] = x; },
+    [&](const view_row& x) { views_.push_back(x); },
+    [&](const run_end& x) { finish(x); });
 }
 
 int64_t summary::steps() const {
@@ -126,35 +134,23 @@ int64_t summary::steps() const {
   return result;
 }
 
-void summary::on_lost(const node_event& x) {
-  lost_.push_back(x);
-}
-
-void summary::on_metrics(const node_metrics& x) {
-  metrics_[x.stamp.source] = x;
-}
-
-void summary::on_view(const view_row& x) {
-  views_.push_back(x);
-}
-
-void summary::on_progress(node_id node, int64_t step) {
+void summary::count_steps(node_id node, int64_t step) {
   if (node >= facts_.training_nodes)
     return; // server versions do not count as steps
   auto& last = steps_[node];
   last = std::max(last, step);
 }
 
-void summary::on_row(const metrics_row& row) {
+void summary::add_row(const metrics_row& row) {
   last_[row.node] = row;
   if (row.consensus_distance)
     consensus_distance_ = row.consensus_distance;
   if (row.mean_model_accuracy)
     mean_model_accuracy_ = row.mean_model_accuracy;
-  on_progress(row.node, row.step);
+  count_steps(row.node, row.step);
 }
 
-void summary::on_end(const run_end& end) {
+void summary::finish(const run_end& end) {
   auto seconds = since_start_.seconds();
   double accuracy_sum = 0, accuracy_min = 1, virtual_seconds = 0;
   double validation_sum = 0;

@@ -45,22 +45,15 @@ public:
   /// Updates the finished summary after the recording shards were merged.
   void set_merged_recording(const recording_outcome& x);
 
-  void on_start() override;
-  void on_resumed() override;
-  void on_taken_over(std::chrono::nanoseconds since_start) override {
-    since_start_ = stopwatch{since_start};
-  }
-  void on_progress(node_id node, int64_t step) override;
-  void on_row(const metrics_row& row) override;
-  void on_lost(const node_event& x) override;
-  void on_metrics(const node_metrics& x) override;
-  void on_view(const view_row& x) override;
-  void on_end(const run_end& end) override;
+  void notify(const run_event& event) override;
 
   /// The summary as JSON, complete once the run has ended.
   const std::string& json() const noexcept { return json_; }
 
 private:
+  void count_steps(node_id node, int64_t step);
+  void add_row(const metrics_row& row);
+  void finish(const run_end& end);
   void write(const std::string& text);
 
   /// Steps of all nodes so far.

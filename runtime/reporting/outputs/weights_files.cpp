@@ -21,13 +21,15 @@ void write_weights(const std::filesystem::path& folder,
                     contents, when);
 }
 
-void weights_files::on_snapshot(const node_snapshot& x) {
-  if (x.final)
-    write_weights(folder_, *layout_, x, run_metadata_, fsync_mode::later);
-}
-
-void weights_files::on_end(const run_end&) {
-  sync_file_system(folder_);
+void add_weights_files(observers& all, const std::filesystem::path& folder,
+                       const std::shared_ptr<const parameter_layout>& layout,
+                       const std::map<std::string, std::string>& run_metadata) {
+  all.subscribe(
+    [=](const node_snapshot& x) {
+      if (x.final)
+        write_weights(folder, *layout, x, run_metadata, fsync_mode::later);
+    },
+    [folder](const run_end&) { sync_file_system(folder); });
 }
 
 } // namespace caps

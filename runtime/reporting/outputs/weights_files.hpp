@@ -1,8 +1,8 @@
 #pragma once
 
-#include "actors/observation/run_observer.hpp"
 #include "models/io/atomic_file.hpp"
 #include "models/tensor/parameter_layout.hpp"
+#include "runtime/reporting/outputs/observers.hpp"
 
 #include <filesystem>
 #include <map>
@@ -19,22 +19,9 @@ void write_weights(const std::filesystem::path& folder,
                    fsync_mode when = fsync_mode::now);
 
 /// Writes each node's final parameters and buffers to "<node>.safetensors".
-class weights_files final : public run_observer {
-public:
-  /// @param run_metadata saved in every file
-  weights_files(std::filesystem::path folder,
-                std::shared_ptr<const parameter_layout> layout,
-                std::map<std::string, std::string> run_metadata)
-    : folder_(std::move(folder)), layout_(std::move(layout)),
-      run_metadata_(std::move(run_metadata)) {}
-
-  void on_snapshot(const node_snapshot& x) override;
-  void on_end(const run_end&) override;
-
-private:
-  std::filesystem::path folder_;
-  std::shared_ptr<const parameter_layout> layout_;
-  std::map<std::string, std::string> run_metadata_;
-};
+/// @param run_metadata saved in every file
+void add_weights_files(observers& all, const std::filesystem::path& folder,
+                       const std::shared_ptr<const parameter_layout>& layout,
+                       const std::map<std::string, std::string>& run_metadata);
 
 } // namespace caps

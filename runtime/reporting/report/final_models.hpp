@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/observation/run_observer.hpp"
+#include "actors/observation/run_event.hpp"
 #include "runtime/engine/plan.hpp"
 #include "runtime/recording/format/recording_file.hpp"
 #include "runtime/reporting/report/finished_run.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/observation/run_observer.hpp"
+#include "actors/observation/run_event.hpp"
 
 #include <cstdint>
 #include <filesystem>

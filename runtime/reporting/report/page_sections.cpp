@@ -182,12 +182,12 @@ std::string views_section(const finished_run& run) {
     run.rows, [&](const metrics_row& x) { return run.is_server(x.node); });
   availability all{run.nodes, run.joining, served};
   for (const auto& x : run.views)
-    all.on_view(x);
+    all.notify(x);
   for (const auto& x : run.rows)
-    all.on_row(x);
+    all.notify(x);
   for (const auto& x : run.numbers)
-    all.on_metrics(
-      {{x.node, x.step, 0, 0}, x.epoch, 0, {{x.name, x.of, x.at, x.value}}});
+    all.notify(node_metrics{
+      {x.node, x.step, 0, 0}, x.epoch, 0, {{x.name, x.of, x.at, x.value}}});
   return titled_table(table) + "<p>" + escaped(to_text(all.conclude()))
          + ".</p>\n";
 }

@@ -29,16 +29,24 @@ tensorboard_session& tensorboard_observer::events() {
   return *events_;
 }
 
-void tensorboard_observer::on_metrics(const node_metrics& x) {
-  events().add(protocol_metrics_row{
-    x.stamp.source, x.stamp.step, static_cast<double>(x.time) / 1e9, x.values});
-}
-
-void tensorboard_observer::on_end(const run_end& x) {
-  if (!events_)
-    return;
-  events_->write_means();
-  events_->end(x.code == exit_code::success, unix_time_seconds());
+void tensorboard_observer::notify(const run_event& event) {
+  match(
+    event, [&](const run_started&) { events(); },
+    [&](const metrics_row& x) { events().add(x); },
+    [&](const round_row& x) { events().add(x); },
+    [&](const node_metrics& x) {
+      events().add(protocol_metrics_row{x.stamp.source, x.stamp.step,
+                                        static_cast<double>(x.time) / 1e9,
+                                        x.values});
+    },
+    [&](const view_row& x) { events().wait_for(x.live_nodes); },
+    [&](const node_loss& x) { events().lose(x.report.stamp.source); },
+    [&](const run_end& x) {
+      if (!events_)
+        return;
+      events_->write_means();
+      events_->end(x.code == exit_code::success, unix_time_seconds());
+    });
 }
 
 } // namespace caps

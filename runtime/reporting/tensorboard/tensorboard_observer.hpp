@@ -15,13 +15,7 @@ public:
   tensorboard_observer(std::filesystem::path folder,
                        tensorboard_run_info about);
 
-  void on_start() override { events(); }
-  void on_row(const metrics_row& x) override { events().add(x); }
-  void on_round(const round_row& x) override { events().add(x); }
-  void on_metrics(const node_metrics& x) override;
-  void on_view(const view_row& x) override { events().wait_for(x.live_nodes); }
-  void on_lost(const node_event& x) override { events().lose(x.stamp.source); }
-  void on_end(const run_end& x) override;
+  void notify(const run_event& event) override;
 
   /// Adds the staleness histogram from the recording after the run has ended.
   void add_staleness(const std::map<int64_t, int64_t>& counts) {

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/observation/run_observer.hpp"
+#include "actors/observation/run_event.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/tensorboard/event_file.hpp"
 #include "runtime/reporting/tensorboard/hyperparameters.hpp"

@@ -31,14 +31,13 @@ public:
   std::optional<run_end> end;
 
 private:
-  void on_progress(node_id node, int64_t step) override {
-    counted[node] = step;
+  void notify(const run_event& event) override {
+    match(
+      event, [&](const step_progress& x) { counted[x.node] = x.step; },
+      [&](const metrics_row& x) { measured[x.node] = x.step; },
+      [&](const node_snapshot& x) { kept[x.stamp.source] = x.stamp.step; },
+      [&](const run_end& x) { end = x; });
   }
-  void on_row(const metrics_row& x) override { measured[x.node] = x.step; }
-  void on_snapshot(const node_snapshot& x) override {
-    kept[x.stamp.source] = x.stamp.step;
-  }
-  void on_end(const run_end& x) override { end = x; }
 };
 
 caf::behavior discarding_actor(caf::event_based_actor* self) {

@@ -20,9 +20,11 @@ public:
   std::map<std::pair<node_id, node_id>, edge_row> edges;
 
 private:
-  void on_row(const metrics_row& x) override { rows[x.node] = x; }
-
-  void on_edge(const edge_row& x) override { edges[{x.from, x.to}] = x; }
+  void notify(const run_event& event) override {
+    match(
+      event, [&](const metrics_row& x) { rows[x.node] = x; },
+      [&](const edge_row& x) { edges[{x.from, x.to}] = x; });
+  }
 };
 
 /// Returns the snapshot of a node that sends its peer one 100-byte message per

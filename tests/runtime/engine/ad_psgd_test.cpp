@@ -25,16 +25,18 @@ using list = std::vector<std::string>;
 /// Collects the final parameters and metrics of all nodes.
 class result_collector final : public run_observer {
 public:
-  void on_snapshot(const node_snapshot& x) override {
-    weights[x.stamp.source] = to_tensor(x.weights).clone();
-    steps[x.stamp.source] = x.stamp.step;
-  }
-
-  void on_row(const metrics_row& x) override { ends[x.node] = x.time; }
-
-  void on_metrics(const node_metrics& x) override {
-    for (const auto& y : x.values)
-      metrics[{x.stamp.source, y.name}] = y.value;
+  void notify(const run_event& event) override {
+    match(
+      event,
+      [&](const node_snapshot& x) {
+        weights[x.stamp.source] = to_tensor(x.weights).clone();
+        steps[x.stamp.source] = x.stamp.step;
+      },
+      [&](const metrics_row& x) { ends[x.node] = x.time; },
+      [&](const node_metrics& x) {
+        for (const auto& y : x.values)
+          metrics[{x.stamp.source, y.name}] = y.value;
+      });
   }
 
   /// Returns the sum of a metric over all nodes.

@@ -43,13 +43,15 @@ run_plan plan_with(const words& settings) {
 
 /// The final state of a run.
 struct result final : run_observer {
-  void on_snapshot(const node_snapshot& x) override {
-    if (!x.final)
-      return;
-    weights.push_back(to_tensor(x.weights).clone());
-    buffers.push_back(to_tensor(x.buffers).clone());
-    messages += x.messages_sent;
-    bytes += x.bytes_sent;
+  void notify(const run_event& event) override {
+    match(event, [&](const node_snapshot& x) {
+      if (!x.final)
+        return;
+      weights.push_back(to_tensor(x.weights).clone());
+      buffers.push_back(to_tensor(x.buffers).clone());
+      messages += x.messages_sent;
+      bytes += x.bytes_sent;
+    });
   }
 
   /// Returns the spread of the statistics across nodes.

@@ -49,16 +49,17 @@ protocol.name = "dsgd"
 
 class recorder final : public run_observer {
 public:
-  void on_metrics(const node_metrics& x) override {
-    metrics[x.stamp.source] = x;
-  }
-  void on_snapshot(const node_snapshot& x) override {
-    if (x.final)
-      weights[x.stamp.source] = to_tensor(x.weights).clone();
-  }
-  void on_row(const metrics_row& x) override {
-    bytes[x.node] = x.bytes_sent;
-    loss[x.node] = x.train.loss.value_or(0);
+  void notify(const run_event& event) override {
+    match(
+      event, [&](const node_metrics& x) { metrics[x.stamp.source] = x; },
+      [&](const node_snapshot& x) {
+        if (x.final)
+          weights[x.stamp.source] = to_tensor(x.weights).clone();
+      },
+      [&](const metrics_row& x) {
+        bytes[x.node] = x.bytes_sent;
+        loss[x.node] = x.train.loss.value_or(0);
+      });
   }
 
   /// Returns a metric's values, keyed by their `of` label.

@@ -101,11 +101,13 @@ public:
   std::string log;
 
 private:
-  void on_event(const node_event& x) override { log += x.text + '\n'; }
-
-  void on_snapshot(const node_snapshot& x) override {
-    if (x.final)
-      weights_[x.stamp.source] = to_tensor(x.weights).clone();
+  void notify(const run_event& event) override {
+    match(
+      event, [&](const node_event& x) { log += x.text + '\n'; },
+      [&](const node_snapshot& x) {
+        if (x.final)
+          weights_[x.stamp.source] = to_tensor(x.weights).clone();
+      });
   }
 
   std::shared_ptr<const dataset> data_;

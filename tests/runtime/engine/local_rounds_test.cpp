@@ -32,12 +32,15 @@ list operator+(list x, const list& y) {
 /// parameters are stored under the first server's ID.
 class result_collector final : public run_observer {
 public:
-  void on_snapshot(const node_snapshot& x) override {
-    if (x.final)
-      weights[x.stamp.source] = to_tensor(x.weights).clone();
+  void notify(const run_event& event) override {
+    match(
+      event,
+      [&](const node_snapshot& x) {
+        if (x.final)
+          weights[x.stamp.source] = to_tensor(x.weights).clone();
+      },
+      [&](const metrics_row& x) { sent[x.node] = x.messages_sent; });
   }
-
-  void on_row(const metrics_row& x) override { sent[x.node] = x.messages_sent; }
 
   uint64_t messages() const {
     uint64_t result = 0;

@@ -31,12 +31,14 @@ list five_nodes(const list& more) {
 /// Collects the membership views of a run.
 class view_collector final : public run_observer {
 public:
-  void on_view(const view_row& x) override { views.push_back(x); }
-
-  void on_snapshot(const node_snapshot& x) override {
-    if (x.final)
-      steps[x.stamp.source] = x.stamp.step;
-    last = std::max(last, std::chrono::nanoseconds{x.time});
+  void notify(const run_event& event) override {
+    match(
+      event, [&](const view_row& x) { views.push_back(x); },
+      [&](const node_snapshot& x) {
+        if (x.final)
+          steps[x.stamp.source] = x.stamp.step;
+        last = std::max(last, std::chrono::nanoseconds{x.time});
+      });
   }
 
   std::vector<view_row> views;

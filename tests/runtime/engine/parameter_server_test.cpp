@@ -52,14 +52,15 @@ protocol.name = "sync_sgd"
 
 class recorder final : public run_observer {
 public:
-  void on_row(const metrics_row& x) override { rows.push_back(x); }
-  void on_event(const node_event& x) override { events.push_back(x.text); }
-  void on_metrics(const node_metrics& x) override {
-    metrics[x.stamp.source] = x;
-  }
-  void on_snapshot(const node_snapshot& x) override {
-    weights = to_tensor(x.weights).clone();
-    versions.push_back(x.stamp.step);
+  void notify(const run_event& event) override {
+    match(
+      event, [&](const metrics_row& x) { rows.push_back(x); },
+      [&](const node_event& x) { events.push_back(x.text); },
+      [&](const node_metrics& x) { metrics[x.stamp.source] = x; },
+      [&](const node_snapshot& x) {
+        weights = to_tensor(x.weights).clone();
+        versions.push_back(x.stamp.step);
+      });
   }
 
   bool logged(const std::string& part) const {

@@ -24,15 +24,7 @@ list operator+(list x, const list& y) {
   return x;
 }
 
-struct final_model final : run_observer {
-  void on_snapshot(const node_snapshot& x) override {
-    if (!x.final)
-      return;
-    weights = to_tensor(x.weights).clone();
-    if (!x.buffers.empty())
-      buffers = to_tensor(x.buffers).clone();
-  }
-
+struct final_model {
   at::Tensor weights;
   at::Tensor buffers;
 };
@@ -40,7 +32,14 @@ struct final_model final : run_observer {
 final_model train(const list& settings) {
   auto plan = small_plan(settings);
   final_model result;
-  REQUIRE(run_virtual(plan, {}, result).text == "");
+  lambda_observer collect{[&](const node_snapshot& x) {
+    if (!x.final)
+      return;
+    result.weights = to_tensor(x.weights).clone();
+    if (!x.buffers.empty())
+      result.buffers = to_tensor(x.buffers).clone();
+  }};
+  REQUIRE(run_virtual(plan, {}, collect).text == "");
   return result;
 }
 

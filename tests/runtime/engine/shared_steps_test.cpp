@@ -33,13 +33,14 @@ constexpr node_id server = 3;
 /// Collects the steps per node and the server's parameters per epoch.
 class run_history final : public run_observer {
 public:
-  void on_row(const metrics_row& x) override { steps[x.node] = x.step; }
-
-  void on_snapshot(const node_snapshot& x) override {
-    weights[x.epoch] = to_tensor(x.weights).clone();
+  void notify(const run_event& event) override {
+    match(
+      event, [&](const metrics_row& x) { steps[x.node] = x.step; },
+      [&](const node_snapshot& x) {
+        weights[x.epoch] = to_tensor(x.weights).clone();
+      },
+      [&](const run_end& x) { end = x; });
   }
-
-  void on_end(const run_end& x) override { end = x; }
 
   std::map<node_id, int64_t> steps;
   std::map<int64_t, at::Tensor> weights;

@@ -41,14 +41,15 @@ compute.step_time = "10ms"
 
 class recorder final : public run_observer {
 public:
-  void on_row(const metrics_row& x) override { rows.push_back(x); }
-  void on_edge(const edge_row& x) override {
-    missed[{x.from, x.to}] = x.missed;
-  }
-  void on_event(const node_event& x) override { events.push_back(x.text); }
-  void on_snapshot(const node_snapshot& x) override {
-    if (x.final)
-      weights[x.stamp.source] = to_tensor(x.weights).clone();
+  void notify(const run_event& event) override {
+    match(
+      event, [&](const metrics_row& x) { rows.push_back(x); },
+      [&](const edge_row& x) { missed[{x.from, x.to}] = x.missed; },
+      [&](const node_event& x) { events.push_back(x.text); },
+      [&](const node_snapshot& x) {
+        if (x.final)
+          weights[x.stamp.source] = to_tensor(x.weights).clone();
+      });
   }
 
   bool logged(const std::string& part) const {

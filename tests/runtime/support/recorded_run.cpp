@@ -42,25 +42,6 @@ compute.step_time = "10ms"
 recording.snapshot_steps = 0
 )";
 
-/// Collects the results that recording must not affect.
-class final_weights_collector final : public run_observer {
-public:
-  explicit final_weights_collector(recorded_run& result) : result_(result) {}
-
-  void on_snapshot(const node_snapshot& x) override {
-    if (!x.final)
-      return;
-    auto& bytes = result_.weights[x.stamp.source];
-    bytes.resize(x.weights.size_bytes());
-    if (!bytes.empty())
-      x.weights.storage()->copy_to(reinterpret_cast<std::byte*>(bytes.data()));
-    result_.bytes_sent += x.bytes_sent;
-  }
-
-private:
-  recorded_run& result_;
-};
-
 } // namespace
 
 run_plan small_plan(const std::vector<std::string>& settings) {
@@ -105,7 +86,16 @@ recorded_run record_as(const std::filesystem::path& file, run_plan& plan,
     if (recording->wants_events())
       plan.environment->events = recording;
   }
-  all.add<final_weights_collector>(result);
+  // Collect the results that recording must not affect.
+  all.subscribe([&](const node_snapshot& x) {
+    if (!x.final)
+      return;
+    auto& bytes = result.weights[x.stamp.source];
+    bytes.resize(x.weights.size_bytes());
+    if (!bytes.empty())
+      x.weights.storage()->copy_to(reinterpret_cast<std::byte*>(bytes.data()));
+    result.bytes_sent += x.bytes_sent;
+  });
   result.end = execute(all);
   if (recording != nullptr)
     result.outcome = recording->outcome();

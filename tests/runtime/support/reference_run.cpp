@@ -231,26 +231,6 @@ void inject_neighbor_order(const reference& x, run_plan& plan) {
     plan.content.protocol.factory()->local_steps());
 }
 
-class trajectory_recorder final : public run_observer {
-public:
-  explicit trajectory_recorder(size_t nodes) : nodes_(nodes) {}
-
-  void on_snapshot(const node_snapshot& x) override {
-    auto step = static_cast<size_t>(x.stamp.step);
-    if (steps.size() < step)
-      steps.resize(step, std::vector<vector>(nodes_));
-    auto weights = to_tensor(x.weights).contiguous();
-    auto data = weights.data_ptr<double>();
-    steps[step - 1][static_cast<size_t>(x.stamp.source)].assign(
-      data, data + weights.numel());
-  }
-
-  std::vector<std::vector<vector>> steps;
-
-private:
-  size_t nodes_;
-};
-
 } // namespace
 
 run_plan plan_of(const reference& x, int64_t steps,
@@ -278,13 +258,22 @@ run_plan plan_of(const reference& x, int64_t steps,
 }
 
 std::vector<std::vector<vector>> trajectory_of(run_plan& plan, size_t threads) {
-  trajectory_recorder recorder{plan.nodes.size()};
+  std::vector<std::vector<vector>> steps;
+  lambda_observer recorder{[&](const node_snapshot& x) {
+    auto step = static_cast<size_t>(x.stamp.step);
+    if (steps.size() < step)
+      steps.resize(step, std::vector<vector>(plan.nodes.size()));
+    auto weights = to_tensor(x.weights).contiguous();
+    auto data = weights.data_ptr<double>();
+    steps[step - 1][static_cast<size_t>(x.stamp.source)].assign(
+      data, data + weights.numel());
+  }};
   run_settings settings;
   settings.threads = threads;
   auto end = run_virtual(plan, settings, recorder);
   INFO(end.text);
   REQUIRE(end.code == exit_code::success);
-  return std::move(recorder.steps);
+  return steps;
 }
 
 } // namespace caps::test

@@ -19,16 +19,16 @@ public:
       lost = 0, metrics = 0, finished = 0, taken_over = 0;
 
 private:
-  void on_start() override { ++started; }
-  void on_row(const metrics_row&) override { ++rows; }
-  void on_edge(const edge_row&) override { ++edges; }
-  void on_round(const round_row&) override { ++rounds; }
-  void on_view(const view_row&) override { ++views; }
-  void on_event(const node_event&) override { ++said; }
-  void on_lost(const node_event&) override { ++lost; }
-  void on_metrics(const node_metrics&) override { ++metrics; }
-  void on_finished(node_id) override { ++finished; }
-  void on_taken_over(std::chrono::nanoseconds) override { ++taken_over; }
+  void notify(const run_event& event) override {
+    match(
+      event, [&](const run_started&) { ++started; },
+      [&](const metrics_row&) { ++rows; }, [&](const edge_row&) { ++edges; },
+      [&](const round_row&) { ++rounds; }, [&](const view_row&) { ++views; },
+      [&](const node_event&) { ++said; }, [&](const node_loss&) { ++lost; },
+      [&](const node_metrics&) { ++metrics; },
+      [&](const node_done&) { ++finished; },
+      [&](const head_takeover&) { ++taken_over; });
+  }
 };
 
 metrics_row row_of(node_id node, int64_t epoch) {
@@ -44,12 +44,13 @@ metrics_row row_of(node_id node, int64_t epoch) {
 void report_epoch(run_observer& to, int64_t epoch) {
   auto number = static_cast<uint64_t>(10 * epoch);
   for (node_id node : {0, 1})
-    to.on_row(row_of(node, epoch));
-  to.on_edge({epoch, 0, 1, 0.5, 70, 7, 2});
-  to.on_round({5 * epoch, 0.1, 0.25});
-  to.on_event({{0, 5, number, 0}, 8, "a word"});
-  to.on_metrics({{1, 5, number + 1, 0}, epoch, 8, {{"waited", "2", 3, 0.5}}});
-  to.on_closed(epoch, 5 * epoch);
+    to.notify(row_of(node, epoch));
+  to.notify(edge_row{epoch, 0, 1, 0.5, 70, 7, 2});
+  to.notify(round_row{5 * epoch, 0.1, 0.25});
+  to.notify(node_event{{0, 5, number, 0}, 8, "a word"});
+  to.notify(
+    node_metrics{{1, 5, number + 1, 0}, epoch, 8, {{"waited", "2", 3, 0.5}}});
+  to.notify(reports_complete{epoch, 5 * epoch});
 }
 
 } // namespace
@@ -57,15 +58,15 @@ void report_epoch(run_observer& to, int64_t epoch) {
 TEST_CASE("a new head replays the log without duplicates", "[chronicle]") {
   counter first;
   chronicle before{first};
-  before.on_start();
+  before.notify(run_started{});
   report_epoch(before, 1);
   view_row view{3, 2s, 1s, 17, {0, 1}, "node 1 is back"};
   view.begun = {1};
   view.donors = {{1, 0}};
-  before.on_view(view);
-  before.on_forgotten(1, {40, 4, {{0, 40, 4, 1}}});
+  before.notify(view);
+  before.notify(traffic_reset{1, {40, 4, {{0, 40, 4, 1}}}});
   auto [some, told] = before.letter(0);
-  before.on_finished(0);
+  before.notify(node_done{0});
   auto [rest, all] = before.letter(told);
 
   chronicle after;
@@ -88,7 +89,7 @@ TEST_CASE("a new head replays the log without duplicates", "[chronicle]") {
 
   // Resent observations are dropped; new ones are forwarded.
   report_epoch(after, 1);
-  after.on_finished(0);
+  after.notify(node_done{0});
   CHECK(second.rows == 2);
   CHECK(second.edges == 1);
   CHECK(second.rounds == 1);
@@ -101,14 +102,14 @@ TEST_CASE("a new head replays the log without duplicates", "[chronicle]") {
 }
 
 TEST_CASE("a new head recovers the progress of the run", "[chronicle]") {
-  run_observer nobody;
+  null_observer nobody;
   chronicle all{nobody};
-  all.on_start();
+  all.notify(run_started{});
   report_epoch(all, 1);
   report_epoch(all, 2);
-  all.on_forgotten(1, {40, 4, {}});
-  all.on_view({1, 2s, 1s, 17, {0}, "node 1 gone"});
-  all.on_finished(0);
+  all.notify(traffic_reset{1, {40, 4, {}}});
+  all.notify(view_row{1, 2s, 1s, 17, {0}, "node 1 gone"});
+  all.notify(node_done{0});
   auto past = all.past();
   CHECK(past.started > 0s);
   CHECK(past.epoch == 2);

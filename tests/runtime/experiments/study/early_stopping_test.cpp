@@ -128,19 +128,19 @@ TEST_CASE("an epoch metric is reported once all nodes are evaluated",
   auto tell
     = [&](int64_t epoch, double value) { reported.emplace_back(epoch, value); };
   epoch_metric_observer mean{"mean_test_acc", 2, tell};
-  mean.on_row(row(1, 0.5));
+  mean.notify(row(1, 0.5));
   CHECK(reported.empty());
-  mean.on_row(row(1, 0.7));
+  mean.notify(row(1, 0.7));
   REQUIRE(reported.size() == 1);
   CHECK(reported[0].second == Approx(0.6));
   // One node is lost.
-  mean.on_row(row(2, 0.8));
-  mean.on_row(row(3, 0.9));
+  mean.notify(row(2, 0.8));
+  mean.notify(row(3, 0.9));
   REQUIRE(reported.size() == 2);
   CHECK(reported[1] == std::pair<int64_t, double>{2, 0.8});
   epoch_metric_observer worst{"worst_test_acc", 2, tell};
-  worst.on_row(row(1, 0.5));
-  worst.on_row(row(1, 0.4));
+  worst.notify(row(1, 0.5));
+  worst.notify(row(1, 0.4));
   CHECK(reported.back().second == 0.4);
   CHECK(epoch_metric_observer::knows("mean_val_acc"));
   CHECK_FALSE(epoch_metric_observer::knows("steps"));

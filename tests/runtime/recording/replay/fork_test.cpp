@@ -194,7 +194,7 @@ TEST_CASE("a run snapshot from another configuration is rejected", "[fork]") {
   settings.from = &*state;
   auto refusal = [&](const std::vector<std::string>& other) -> std::string {
     auto plan = small_plan(other);
-    run_observer nobody;
+    null_observer nobody;
     try {
       run_virtual(plan, settings, nobody);
     } catch (const input_error& e) {

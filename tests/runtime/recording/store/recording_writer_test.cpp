@@ -57,12 +57,12 @@ TEST_CASE("resuming a real-clock run does not duplicate metrics",
   options.after = 1;
   recorder again{options, facts};
   // The snapshot predates the first evaluation, which is therefore repeated.
-  again.on_resumed();
+  again.notify(run_resumed{});
   metrics_row row;
   row.node = 0;
   for (row.epoch = 1, row.step = 5; row.epoch <= 2; ++row.epoch, row.step += 5)
-    again.on_row(row);
-  again.on_end({});
+    again.notify(row);
+  again.notify(run_end{});
   recording_file whole{options.file};
   query rows{whole, "SELECT epoch FROM metric WHERE name = 'bytes_sent' ORDER "
                     "BY id"};

@@ -22,8 +22,6 @@ using namespace std::chrono_literals;
 
 namespace {
 
-struct no_observer final : run_observer {};
-
 /// Sends a raw request and returns the response.
 std::string response_to(uint16_t port, const std::string& bytes) {
   auto deadline = std::chrono::steady_clock::now() + 10s;
@@ -60,25 +58,25 @@ metrics_row row(node_id node, int64_t step) {
 } // namespace
 
 TEST_CASE("the status tracker follows the progress of a run", "[metrics]") {
-  no_observer next;
+  null_observer next;
   live_status_tracker board{next, "ring", 3};
   CHECK(board.current_status().phase == "setting up");
-  board.on_start();
-  board.on_progress(0, 5);
-  board.on_progress(1, 3);
-  board.on_progress(2, 7);
-  board.on_progress(7, 7); // unknown node
+  board.notify(run_started{});
+  board.notify(step_progress{0, 5});
+  board.notify(step_progress{1, 3});
+  board.notify(step_progress{2, 7});
+  board.notify(step_progress{7, 7}); // unknown node
   auto x = board.current_status();
   CHECK(x.phase == "running");
   CHECK(x.behind == std::vector<node_id>{1});
   CHECK(x.nodes[2].step == 7);
-  board.on_row(row(1, 4));
-  board.on_finished(1);
+  board.notify(row(1, 4));
+  board.notify(node_done{1});
   x = board.current_status();
   CHECK(x.nodes[1].step == 4);
   CHECK(x.nodes[1].finished);
   CHECK(x.behind == std::vector<node_id>{0});
-  board.on_end({});
+  board.notify(run_end{});
   CHECK(board.current_status().phase == "over");
   auto text = status_text(to_json(board.current_status()));
   CHECK_THAT(text, contains("ring: over"));
@@ -87,13 +85,14 @@ TEST_CASE("the status tracker follows the progress of a run", "[metrics]") {
 }
 
 TEST_CASE("link statistics combine both endpoints", "[metrics]") {
-  no_observer next;
+  null_observer next;
   live_status_tracker board{next, "ring", 2};
   auto before = to_json(board.current_status());
   CHECK(before["links"].empty());
   CHECK_THAT(status_text(before), !contains("waiting"));
-  board.on_links({0, {{0, 1, 5'000'000, 10, 1, 2, 0}}, {{1, 0, 0.002, 0.1}}});
-  board.on_links({0, {{0, 1, 7'000'000, 12, 3, 2, 1}}, {}});
+  board.notify(
+    link_report{0, {{0, 1, 5'000'000, 10, 1, 2, 0}}, {{1, 0, 0.002, 0.1}}});
+  board.notify(link_report{0, {{0, 1, 7'000'000, 12, 3, 2, 1}}, {}});
   auto links = to_json(board.current_status())["links"];
   REQUIRE(links.size() == 2);
   CHECK(links[0]
@@ -116,12 +115,12 @@ TEST_CASE("link statistics combine both endpoints", "[metrics]") {
 }
 
 TEST_CASE("metrics use the Prometheus text format", "[metrics]") {
-  no_observer next;
+  null_observer next;
   live_status_tracker board{next, "ring", 2};
-  board.on_start();
-  board.on_row(row(1, 4));
-  board.on_links({0, {{0, 1, 5'000'000, 10, 1, 2, 0}}, {}});
-  board.on_links({1, {}, {{0, 1, 0.002, 0.1}}});
+  board.notify(run_started{});
+  board.notify(row(1, 4));
+  board.notify(link_report{0, {{0, 1, 5'000'000, 10, 1, 2, 0}}, {}});
+  board.notify(link_report{1, {}, {{0, 1, 0.002, 0.1}}});
   metrics_server server{0, [&] { return board.current_status(); }};
   auto response = response_to(server.port(), get("/metrics"));
   auto text = response.substr(response.find("\r\n\r\n") + 4);

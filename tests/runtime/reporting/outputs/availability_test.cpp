@@ -19,7 +19,7 @@ void report_progress(availability& to, node_id node, int64_t from,
     x.node = node;
     x.step = step;
     x.time = static_cast<double>(step) / 100;
-    to.on_row(x);
+    to.notify(x);
   }
 }
 
@@ -36,8 +36,8 @@ TEST_CASE("the updates of an absent node count as missed", "[availability]") {
   // Absent for 100 updates, or from 1 s to 2 s if the view has no step.
   auto steps = GENERATE(std::pair{100, 200}, std::pair{-1, -1});
   availability all{4, {}, false};
-  all.on_view(view(1, 1s, steps.first, {0, 1, 2}));
-  all.on_view(view(2, 2s, steps.second, {0, 1, 2, 3}));
+  all.notify(view(1, 1s, steps.first, {0, 1, 2}));
+  all.notify(view(2, 2s, steps.second, {0, 1, 2, 3}));
   for (node_id node = 0; node < 3; ++node)
     report_progress(all, node, 10, 1000);
   report_progress(all, 3, 10, 90);
@@ -54,7 +54,7 @@ TEST_CASE("the updates of an absent node count as missed", "[availability]") {
 TEST_CASE("a permanently lost node misses all remaining updates",
           "[availability]") {
   availability all{4, {}, false};
-  all.on_view(view(1, 5s, 500, {0, 1, 2}));
+  all.notify(view(1, 5s, 500, {0, 1, 2}));
   for (node_id node = 0; node < 3; ++node)
     report_progress(all, node, 10, 1000);
   report_progress(all, 3, 10, 500);
@@ -65,7 +65,7 @@ TEST_CASE("a permanently lost node misses all remaining updates",
 
 TEST_CASE("a late joiner misses no updates", "[availability]") {
   availability all{4, {3}, false};
-  all.on_view(view(1, 5s, 500, {0, 1, 2, 3}));
+  all.notify(view(1, 5s, 500, {0, 1, 2, 3}));
   for (node_id node = 0; node < 3; ++node)
     report_progress(all, node, 10, 1000);
   report_progress(all, 3, 510, 1000);
@@ -76,8 +76,8 @@ TEST_CASE("a late joiner misses no updates", "[availability]") {
 
 TEST_CASE("workers of a parameter server miss no updates", "[availability]") {
   availability all{2, {}, true};
-  all.on_view(view(1, 1s, -1, {0, 2}));
-  all.on_view(view(2, 3s, -1, {0, 1, 2}));
+  all.notify(view(1, 1s, -1, {0, 2}));
+  all.notify(view(2, 3s, -1, {0, 1, 2}));
   report_progress(all, 0, 10, 1000);
   report_progress(all, 2, 10, 3000); // the server's versions
   for (int64_t step = 10; step <= 1000; step += 10) {
@@ -85,7 +85,7 @@ TEST_CASE("workers of a parameter server miss no updates", "[availability]") {
     x.node = 1;
     x.step = step;
     x.time = static_cast<double>(step) / 100 + (step > 100 ? 2 : 0);
-    all.on_row(x);
+    all.notify(x);
   }
   auto x = all.conclude();
   CHECK(x.missed_updates == 0);
@@ -96,7 +96,7 @@ TEST_CASE("workers of a parameter server miss no updates", "[availability]") {
 TEST_CASE("only stalls of training nodes count", "[availability]") {
   availability all{2, {}, true};
   auto say = [&](node_id node, const char* name, double value) {
-    all.on_metrics({{node, 0, 0, 0}, 1, 0, {{name, "", 0, value}}});
+    all.notify(node_metrics{{node, 0, 0, 0}, 1, 0, {{name, "", 0, value}}});
   };
   say(0, "stall_seconds", 0.25);
   say(1, "stall_seconds", 0.5);

@@ -1,0 +1,196 @@
+#pragma once
+
+#include "messages/run_control.hpp"
+#include "messages/types.hpp"
+#include "models/base/errors.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+namespace caps {
+
+/// Loss and accuracy on a set of samples. The accuracy is empty for regression;
+/// both are empty for an empty set.
+struct quality {
+  std::optional<double> loss;
+  std::optional<double> accuracy;
+};
+
+/// A node's metrics at the end of an epoch or of its training: a line of
+/// metrics.csv.
+struct metrics_row {
+  node_id node = no_node;
+  /// Starts at 1; unique among a node's rows.
+  int64_t epoch = 0;
+  int64_t step = 0;
+  /// Simulated or elapsed time in seconds.
+  double time = 0;
+  quality train;
+  quality validation;
+  quality test;
+  /// Mean distance of the live nodes' parameters from their average; empty if
+  /// no node completed the epoch.
+  std::optional<double> consensus_distance;
+  /// Test accuracy of the average model; empty if disabled.
+  std::optional<double> mean_model_accuracy;
+  /// Learning rate of the last step; empty if the node applies no optimizer.
+  std::optional<double> learning_rate;
+  uint64_t bytes_sent = 0;
+  uint64_t messages_sent = 0;
+  /// Whether the node crashed here and lost its parameters.
+  bool crashed = false;
+  /// Number of samples that `train` averages over; 0 in results of versions
+  /// that did not record it.
+  int64_t train_samples = 0;
+};
+
+/// One edge in one direction at the end of one epoch: a line of edges.csv.
+struct edge_row {
+  int64_t epoch = 0;
+  node_id from = no_node;
+  node_id to = no_node;
+  /// Distance between the endpoints' parameters; empty if either is a worker or
+  /// has crashed.
+  std::optional<double> distance;
+  uint64_t bytes_sent = 0;
+  uint64_t messages_sent = 0;
+  /// Messages on this edge that timed out.
+  uint64_t missed = 0;
+};
+
+/// All nodes after one round: a line of rounds.csv.
+struct round_row {
+  int64_t step = 0;
+  /// Simulated or elapsed seconds when the last node completed the round.
+  double time = 0;
+  double consensus_distance = 0;
+};
+
+/// A membership view: a line of views.csv.
+struct view_row {
+  int64_t number = 0;
+  /// When the view was committed and when its first cause was detected, since
+  /// training started.
+  std::chrono::nanoseconds time{0};
+  std::chrono::nanoseconds caused{0};
+  /// The step at which the view takes effect; -1 for immediately.
+  int64_t from_step = -1;
+  std::vector<node_id> live_nodes;
+  /// One-line reason for the view change.
+  std::string cause;
+  /// Members that join or rejoin in this view.
+  std::vector<node_id> begun{};
+  /// The state donor of each joining node.
+  std::map<node_id, node_id> donors{};
+  /// When the first cause occurred; for a failure, the last time the node was
+  /// known to be alive.
+  std::chrono::nanoseconds happened{0};
+  /// Whether a failure is among the causes, not only planned joins and leaves.
+  bool after_failure = false;
+};
+
+/// A node's cumulative outgoing traffic.
+struct traffic_counters {
+  uint64_t bytes = 0;
+  uint64_t messages = 0;
+  std::vector<edge_record> edges;
+};
+
+/// How a run ended.
+struct run_end {
+  exit_code code = exit_code::success;
+  /// One line for the user; empty on success.
+  std::string text;
+  /// Whether a node was lost or given up, or the peers failed to agree.
+  bool degraded = false;
+  /// One line each.
+  std::vector<std::string> warnings{};
+};
+
+/// The `status` of a run in summary.json.
+constexpr const char* run_status(exit_code code, bool degraded = false) {
+  switch (code) {
+    case exit_code::success:
+      return degraded ? "degraded" : "ok";
+    case exit_code::diverged:
+      return "diverged";
+    case exit_code::interrupted:
+      return "interrupted";
+    default:
+      return "failed";
+  }
+}
+
+/// Training has begun.
+struct run_started {};
+
+/// The run resumes from a snapshot; all earlier events replayed the original
+/// run.
+struct run_resumed {};
+
+/// This process became the head; all earlier events replayed the previous
+/// head's reports.
+struct head_takeover {
+  std::chrono::nanoseconds since_start{0};
+};
+
+/// A node has made `step` steps.
+struct step_progress {
+  node_id node = no_node;
+  int64_t step = 0;
+};
+
+/// A node will make no more steps: it has made its last, failed, crashed or was
+/// lost.
+struct node_done {
+  node_id node = no_node;
+};
+
+/// A node crashed or lost its process, and the run continues without it.
+struct node_loss {
+  /// `stamp.step` is the node's last known step.
+  node_event report;
+};
+
+/// A node failed, which ends the run.
+struct node_failure {
+  /// `stamp.step` is the node's last known step.
+  node_event report;
+};
+
+/// Epochs and rounds up to these are complete, except for late reports.
+struct reports_complete {
+  int64_t epoch = 0;
+  int64_t round = -1;
+};
+
+/// A node's traffic counters were reset.
+struct traffic_reset {
+  node_id node = no_node;
+  traffic_counters before;
+};
+
+/// A snapshot has been evaluated. Not replayed on resume.
+struct snapshot_evaluated {
+  node_snapshot snapshot;
+  /// Lacks the cross-node columns. The complete row follows as its own event
+  /// once the other nodes have reported.
+  metrics_row row;
+};
+
+/// Anything that a run reports to its observer; `run_end` comes last. The
+/// snapshots of parameter server shards are merged and attributed to the first
+/// server.
+using run_event
+  = std::variant<run_started, run_resumed, head_takeover, step_progress,
+                 node_done, node_loss, node_failure, node_event, node_metrics,
+                 node_snapshot, snapshot_evaluated, metrics_row, edge_row,
+                 round_row, view_row, link_report, reports_complete,
+                 traffic_reset, run_end>;
+
+} // namespace caps

@@ -1,0 +1,101 @@
+#include "runtime/reporting/outputs/csv_outputs.hpp"
+
+#include "actors/node/node_context.hpp"
+#include "actors/observation/link_table.hpp"
+#include "models/base/options.hpp"
+#include "runtime/reporting/outputs/csv_file.hpp"
+#include "runtime/reporting/outputs/stopwatch.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <memory>
+#include <string>
+
+namespace caps {
+
+void add_metrics_csv(observers& all, const std::filesystem::path& file) {
+  auto out = std::make_shared<csv_file>(
+    file, "node,epoch,step,virtual_time,wall_time,train_loss,val_loss,"
+          "test_loss,train_acc,val_acc,test_acc,consensus_distance,"
+          "bytes_sent,lr,mean_model_test_acc,train_samples");
+  auto watch = std::make_shared<stopwatch>();
+  all.subscribe([watch](const run_started&) { *watch = {}; },
+                [out, watch](const metrics_row& x) {
+                  out->append(fmt::format(
+                    "{},{},{},{},{:.3f},{},{},{},{},{},{},{},{},{},{},{}\n",
+                    x.node, x.epoch, x.step, to_text(x.time), watch->seconds(),
+                    csv_field(x.train.loss), csv_field(x.validation.loss),
+                    csv_field(x.test.loss), csv_field(x.train.accuracy),
+                    csv_field(x.validation.accuracy),
+                    csv_field(x.test.accuracy), csv_field(x.consensus_distance),
+                    x.bytes_sent, csv_field(x.learning_rate),
+                    csv_field(x.mean_model_accuracy), x.train_samples));
+                });
+}
+
+void add_edges_csv(observers& all, const std::filesystem::path& file) {
+  auto out = std::make_shared<csv_file>(
+    file, "epoch,from,to,distance,bytes_sent,messages_sent,missed,"
+          "waiting,replaced,retransmissions,latency_median,latency_p99");
+  auto links = std::make_shared<link_table>();
+  all.subscribe(
+    [links](const link_report& x) { links->take(x); },
+    [out, links](const edge_row& x) {
+      auto [sent, received] = links->of(x.from, x.to);
+      out->append(fmt::format(
+        "{},{},{},{},{},{},{},{},{}\n", x.epoch, x.from, x.to,
+        csv_field(x.distance), x.bytes_sent, x.messages_sent, x.missed,
+        sent ? fmt::format("{},{},{}", sent->waiting, sent->replaced,
+                           sent->retransmissions)
+             : ",,",
+        received ? fmt::format("{:.3g},{:.3g}", received->latency_median,
+                               received->latency_p99)
+                 : ","));
+    });
+}
+
+void add_rounds_csv(observers& all, const std::filesystem::path& file,
+                    std::optional<double> predicted) {
+  auto out = std::make_shared<csv_file>(
+    file, "step,virtual_time,consensus_distance,contraction,"
+          "predicted_contraction");
+  double last = 0;
+  all.subscribe([out, predicted, last](const round_row& x) mutable {
+    auto contraction
+      = last > 0 ? std::optional{x.consensus_distance / last} : std::nullopt;
+    out->append(fmt::format("{},{},{},{},{}\n", x.step, to_text(x.time),
+                            to_text(x.consensus_distance),
+                            csv_field(contraction), csv_field(predicted)));
+    last = x.consensus_distance;
+  });
+}
+
+void add_views_csv(observers& all, const std::filesystem::path& file) {
+  auto out = std::make_shared<csv_file>(
+    file, "view,virtual_time,happened,noticed,from_step,members,living,cause");
+  all.subscribe([out](const view_row& x) {
+    out->append(fmt::format(
+      "{},{},{},{},{},{},{},\"{}\"\n", x.number, to_text(to_seconds(x.time)),
+      to_text(to_seconds(x.happened)), to_text(to_seconds(x.caused)),
+      x.from_step, x.live_nodes.size(), fmt::join(x.live_nodes, " "), x.cause));
+  });
+}
+
+void add_protocol_csv(observers& all, const std::filesystem::path& file) {
+  std::shared_ptr<csv_file> out;
+  all.subscribe([file, out](const node_metrics& x) mutable {
+    if (!out)
+      out = std::make_shared<csv_file>(
+        file, "node,epoch,step,virtual_time,name,of,at,value");
+    auto time = static_cast<double>(x.time) / 1e9;
+    std::string lines;
+    for (const auto& y : x.values)
+      lines += fmt::format("{},{},{},{},{},{},{},{}\n", x.stamp.source, x.epoch,
+                           x.stamp.step, to_text(time), y.name, y.of, y.at,
+                           to_text(y.value));
+    out->append(lines);
+  });
+}
+
+} // namespace caps

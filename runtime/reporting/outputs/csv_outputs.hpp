@@ -1,0 +1,39 @@
+#pragma once
+
+#include "runtime/reporting/outputs/observers.hpp"
+
+#include <filesystem>
+#include <optional>
+
+namespace caps {
+
+// Each function adds the writer of one CSV file to `all`. Failing to create or
+// write the file throws `error`.
+
+/// Writes metrics.csv incrementally, with one row per node and epoch. Times are
+/// in seconds and accuracies in [0, 1]. Undefined values, such as accuracy in
+/// regression, are empty fields.
+void add_metrics_csv(observers& all, const std::filesystem::path& file);
+
+/// Writes edges.csv, with one row per directed edge and epoch. Inter-process
+/// edges include their latest link statistics.
+void add_edges_csv(observers& all, const std::filesystem::path& file);
+
+/// Writes rounds.csv: the consensus distance per round, its observed
+/// contraction since the previous row, and the predicted contraction (1 -
+/// spectral gap)^k for k mixing steps.
+/// @param predicted predicted contraction between two rows, if known
+void add_rounds_csv(observers& all, const std::filesystem::path& file,
+                    std::optional<double> predicted);
+
+/// Writes views.csv: the members, start and cause of each membership view.
+void add_views_csv(observers& all, const std::filesystem::path& file);
+
+/// Writes protocol.csv with protocol-specific metrics, such as staleness, wait
+/// time and skipped layers. There is one row per metric and epoch, cumulative
+/// since the start. Column `of` is the subject (a worker or layer), and `at`
+/// the histogram bucket. The file is created only if the protocol reports
+/// metrics.
+void add_protocol_csv(observers& all, const std::filesystem::path& file);
+
+} // namespace caps
