@@ -450,7 +450,7 @@ void peer_protocol::detect_silence(inbox& x) {
   if (verdict == silence_detector::verdict::alive)
     return;
   if (!std::exchange(x.dropped, true))
-    context_.degrade(
+    context_.note(
       fmt::format("node {} excludes silent node {} from its updates",
                   context_.id(), x.from.id()));
   if (verdict == silence_detector::verdict::failed && x.from.give_up())

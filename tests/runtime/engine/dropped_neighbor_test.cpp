@@ -99,11 +99,17 @@ public:
   }
 
   std::string log;
+  /// The highest severity in `log`.
+  event_severity severity = event_severity::info;
 
 private:
   void notify(const run_event& event) override {
     match(
-      event, [&](const node_event& x) { log += x.text + '\n'; },
+      event,
+      [&](const node_event& x) {
+        log += x.text + '\n';
+        severity = std::max(severity, x.severity);
+      },
       [&](const node_snapshot& x) {
         if (x.final)
           weights_[x.stamp.source] = to_tensor(x.weights).clone();
@@ -225,6 +231,21 @@ TEST_CASE("slow and finished neighbors are not dropped", "[dropped_neighbor]") {
               {"communication.mode=" + mode, "communication.timeout=2s", delay}}
           .log
         == "");
+}
+
+TEST_CASE("a late neighbor degrades a run only if it is given up",
+          "[dropped_neighbor]") {
+  auto pause_with = [](const std::string& timeout) {
+    return trial{{"dsgd"},
+                 {"communication.mode=overlap",
+                  "communication.timeout=" + timeout,
+                  "fault=[{kind='pause', nodes=[2], at='45ms', for='600ms'}]",
+                  "membership.deadline=1000s"}};
+  };
+  auto late = pause_with("2s");
+  CHECK_THAT(late.log, contains("node 3 excludes silent node 2"));
+  CHECK(late.severity == event_severity::warning);
+  CHECK(pause_with("300ms").severity == event_severity::degraded);
 }
 
 TEST_CASE("snapshots restore dropped edges and pending repairs",
