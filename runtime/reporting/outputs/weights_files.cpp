@@ -14,7 +14,7 @@ void write_weights(const std::filesystem::path& folder,
                    std::map<std::string, std::string> more, fsync_mode when) {
   auto contents = export_weights(layout, to_tensor(x.weights).cpu(),
                                  to_tensor(x.buffers).cpu());
-  contents.metadata = std::move(more);
+  contents.metadata.merge(std::move(more));
   contents.metadata["node"] = std::to_string(x.stamp.source);
   contents.metadata["step"] = std::to_string(x.stamp.step);
   write_safetensors(folder / fmt::format("{}.safetensors", x.stamp.source),

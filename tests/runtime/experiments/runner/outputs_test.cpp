@@ -174,6 +174,7 @@ TEST_CASE("weights are saved under the model's parameter names", "[outputs]") {
   for (auto node : {"0", "1", "2"}) {
     auto x = caps::read_safetensors(sandbox / "out"
                                     / (std::string{node} + ".safetensors"));
+    CHECK(x.metadata.at("format") == "pt");
     CHECK(x.metadata.at("scenario") == "tiny");
     CHECK(x.metadata.at("node") == node);
     CHECK(x.metadata.at("step") == "10");
