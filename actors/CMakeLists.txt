@@ -61,14 +61,11 @@ caps_sources(actors GROUP node
   node/event_tracer.cpp
   node/gradient_runner.cpp
   node/initial_weights.cpp
+  node/join_state.cpp
   node/message_digest.cpp
   node/node.cpp
   node/node_config.cpp
-  node/node_end.cpp
-  node/node_join.cpp
-  node/node_membership.cpp
-  node/node_messages.cpp
-  node/node_reports.cpp
+  node/node_reporter.cpp
   node/outbox.cpp
   node/payload_tensor.cpp
   node/running_protocol.cpp
@@ -82,11 +79,7 @@ caps_sources(actors GROUP coordination
   coordination/host.cpp
   coordination/hub.cpp
   evaluation/evaluator.cpp
-  evaluation/evaluator_membership.cpp
-  evaluation/evaluator_snapshot.cpp
   membership/fault_schedule.cpp
   membership/membership.cpp
-  membership/membership_faults.cpp
-  membership/membership_partitions.cpp
-  membership/membership_views.cpp
+  membership/partition_set.cpp
   membership/view_graph.cpp)

@@ -1,8 +1,11 @@
 #include "actors/evaluation/evaluator.hpp"
 
 #include "actors/node/payload_tensor.hpp"
+#include "actors/node/serialized_state.hpp"
+#include "actors/observation/row_state.hpp"
 #include "models/consensus/distance.hpp"
 #include "models/kernels/device/thread_stream.hpp"
+#include "models/tensor/state_values.hpp"
 #include "models/training/evaluation.hpp"
 
 #include <ATen/ops/cat.h>
@@ -291,6 +294,15 @@ void evaluator_state::report_edges(const epoch_record& record,
   }
 }
 
+void evaluator_state::take(const node_report& x) {
+  if (x.stamp.step <= closed_round)
+    return;
+  auto& record = rounds[x.stamp.step];
+  record.time = std::max(record.time, x.time);
+  record.nodes[x.stamp.source] = {x.weights, {}};
+  close_complete_rounds();
+}
+
 void evaluator_state::close_complete_rounds() {
   while (!rounds.empty()) {
     auto& [step, record] = *rounds.begin();
@@ -315,6 +327,102 @@ void evaluator_state::close_complete_rounds() {
     rounds.erase(rounds.begin());
     config.observer->notify(reports_complete{closed_epoch, closed_round});
   }
+}
+
+// -- offline nodes and restarts -----------------------------------------------
+
+void evaluator_state::count(const node_snapshot& x) {
+  auto& last = reported[x.stamp.source];
+  if (away.erase(x.stamp.source) == 0 && --live_count_by_epoch[last] == 0)
+    live_count_by_epoch.erase(last);
+  last = x.epoch;
+  if (!x.final)
+    ++live_count_by_epoch[last];
+}
+
+void evaluator_state::complete(node_snapshot& x) {
+  if (!config.tracks_counter_resets)
+    return;
+  if (auto i = forgotten.find(x.stamp.source); i != forgotten.end()) {
+    x.bytes_sent += i->second.bytes;
+    x.messages_sent += i->second.messages;
+    for (const auto& before : i->second.edges) {
+      auto edge = std::ranges::find(x.edges, before.peer, &edge_record::peer);
+      if (edge == x.edges.end()) {
+        x.edges.push_back(before);
+        continue;
+      }
+      edge->bytes_sent += before.bytes_sent;
+      edge->messages_sent += before.messages_sent;
+      edge->missed += before.missed;
+    }
+    std::ranges::sort(x.edges, {}, &edge_record::peer);
+  }
+  last_sent[x.stamp.source] = {x.bytes_sent, x.messages_sent, x.edges};
+}
+
+void evaluator_state::take(const node_away& x) {
+  if (x.counters_reset) {
+    auto& before = forgotten[x.stamp.source] = last_sent[x.stamp.source];
+    config.observer->notify(traffic_reset{x.stamp.source, before});
+  }
+  auto last = reported[x.stamp.source];
+  if (!config.servers.empty() || !away.insert(x.stamp.source).second)
+    return;
+  if (--live_count_by_epoch[last] == 0)
+    live_count_by_epoch.erase(last);
+  close_complete_epochs();
+  close_complete_rounds();
+}
+
+void evaluator_state::take(const node_back& x) {
+  if (!config.servers.empty() || away.erase(x.stamp.source) == 0)
+    return;
+  reported[x.stamp.source] = x.epoch;
+  ++live_count_by_epoch[x.epoch];
+}
+
+// -- run snapshots ------------------------------------------------------------
+
+void evaluator_state::visit_state(state_visitor& visitor,
+                                  caf::actor_system& system) {
+  auto sent = [&](const char* what, auto& x) {
+    visit_serialized(system, visitor, what, x);
+  };
+  auto visit_vectors = [&](vectors& x) {
+    sent("weights", x.weights);
+    sent("buffers", x.buffers);
+  };
+  auto visit_edges = [&](std::vector<edge_record>& x) { sent("edges", x); };
+  visit_map(visitor, "epochs", open, [&](epoch_record& x) {
+    visit_map(visitor, "rows", x.rows,
+              [&](metrics_row& row) { visit_value(visitor, "row", row); });
+    visit_map(visitor, "parameters", x.parameters, visit_vectors);
+    visit_map(visitor, "edges", x.edges, visit_edges);
+  });
+  visit_map(visitor, "rounds", rounds, [&](round_record& x) {
+    visit_value(visitor, "time", x.time);
+    visit_map(visitor, "nodes", x.nodes, visit_vectors);
+  });
+  visit_map(visitor, "parts", parts, [&](std::map<node_id, node_snapshot>& x) {
+    visit_map(visitor, "servers", x,
+              [&](node_snapshot& part) { sent("part", part); });
+  });
+  visit_map(visitor, "ended", ended, [&](ended_node& x) {
+    visit_value(visitor, "epoch", x.epoch);
+    auto lives = x.last.has_value();
+    visit_value(visitor, "lives", lives);
+    if (lives && !x.last)
+      x.last.emplace();
+    if (lives)
+      visit_vectors(*x.last);
+    visit_edges(x.edges);
+  });
+  visit_value(visitor, "reported", reported);
+  visit_value(visitor, "living_at", live_count_by_epoch);
+  visit_value(visitor, "closed_epoch", closed_epoch);
+  visit_value(visitor, "closed_round", closed_round);
+  visit_map(visitor, "accounts", edge_counters, visit_edges);
 }
 
 // -- flushing and barrier alignment -------------------------------------------

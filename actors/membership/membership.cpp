@@ -1,8 +1,17 @@
 #include "actors/membership/membership.hpp"
 
+#include "messages/error_code.hpp"
+#include "models/base/options.hpp"
+
 #include <caf/send.hpp>
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
+#include <iterator>
+#include <optional>
+#include <string>
 #include <utility>
 
 namespace caps {
@@ -71,6 +80,699 @@ void membership_state::start(caf::actor head, duration elapsed) {
   started = self->clock().now().time_since_epoch() - elapsed;
   faults.emplace(config.rules->faults, config.seed);
   arm();
+}
+
+// -- faults -------------------------------------------------------------------
+
+void membership_state::inject_fault(const fault& x) {
+  if (x.kind == fault_kind::partition) {
+    part(x);
+    return;
+  }
+  if (x.kind == fault_kind::heal) {
+    while (auto id = partitions.oldest())
+      heal_partition(*id);
+    return;
+  }
+  for (auto id : x.nodes)
+    inject_fault(x, id);
+}
+
+void membership_state::inject_fault(const fault& x, node_id id) {
+  auto& status = nodes[static_cast<size_t>(id)];
+  if (x.kind == fault_kind::join) {
+    if (status == member_status::away)
+      readmit(id);
+    return;
+  }
+  // Faults apply only to active or joining nodes.
+  if (status != member_status::member && status != member_status::beginning)
+    return;
+  switch (x.kind) {
+    case fault_kind::crash:
+    case fault_kind::restart: {
+      auto returns = x.kind == fault_kind::restart;
+      paused.erase(id);
+      caf::anon_send(handle_of(id), crash_now{returns});
+      lose(id, returns ? member_status::away : member_status::gone,
+           fmt::format("node {} crashed", id));
+      if (returns)
+        later(*x.lasts, [this, id] { readmit(id); });
+      return;
+    }
+    case fault_kind::pause:
+      if (!paused.emplace(id, ++pauses).second)
+        return;
+      caf::anon_send(handle_of(id), pause_node{});
+      later(*x.lasts, [this, id, pause = pauses] {
+        if (auto i = paused.find(id); i != paused.end() && i->second != pause)
+          return; // superseded by a later pause
+        paused.erase(id);
+        caf::anon_send(handle_of(id), resume_node{});
+      });
+      later(config.rules->deadline, [this, id, pause = pauses] {
+        if (auto i = paused.find(id); i != paused.end() && i->second == pause)
+          evict_unresponsive(id, config.rules->deadline);
+      });
+      return;
+    case fault_kind::leave:
+      status = member_status::leaving;
+      if (check_min_nodes())
+        change(fmt::format("node {} leaves", id));
+      return;
+    default:
+      return;
+  }
+}
+
+// -- leaving and rejoining ----------------------------------------------------
+
+std::set<node_id> membership_state::live_nodes() const {
+  std::set<node_id> result;
+  for (size_t i = 0; i < nodes.size(); ++i)
+    if (nodes[i] == member_status::member
+        || nodes[i] == member_status::beginning
+        || nodes[i] == member_status::finished)
+      result.insert(static_cast<node_id>(i));
+  return result;
+}
+
+void membership_state::lose(node_id id, member_status to,
+                            const std::string& why, duration silent) {
+  auto& it = nodes[static_cast<size_t>(id)];
+  if (it == member_status::gone || it == member_status::finished
+      || it == member_status::away)
+    return;
+  it = to;
+  if (check_min_nodes())
+    change_after_failure(why, silent);
+}
+
+void membership_state::readmit(node_id id) {
+  auto& it = nodes[static_cast<size_t>(id)];
+  if (it != member_status::away)
+    return;
+  if (auto i = unreachable.find(id); i != unreachable.end()) {
+    i->second.returns = true;
+    return;
+  }
+  it = member_status::returning;
+  change(fmt::format(
+    "node {} is {}", id,
+    began.contains(id) || !config.rules->absent.contains(id) ? "back" : "new"));
+}
+
+void membership_state::handle_rejoin_request(node_id id) {
+  suspected.erase(id);
+  auto& it = nodes[static_cast<size_t>(id)];
+  auto donor = donors.find(id);
+  if (it != member_status::beginning || donor == donors.end()
+      || donor->second != id) {
+    readmit(id);
+    return;
+  }
+  stateless.insert(id);
+  it = member_status::returning;
+  change(fmt::format("node {} has no saved state", id));
+}
+
+void membership_state::lose(const process_gone& x) {
+  std::vector<node_id> lost;
+  for (auto id : x.nodes) {
+    auto& it = nodes[static_cast<size_t>(id)];
+    if (it == member_status::gone || it == member_status::finished)
+      continue;
+    // A node that was already offline keeps its scheduled rejoin time.
+    auto& lost_node = unreachable[id];
+    lost_node = {x.text, lost_node.returns || it != member_status::away};
+    paused.erase(id);
+    suspected.erase(id);
+    caf::anon_send(config.evaluator, node_away{{id, 0, 0, 0}, true});
+    if (it == member_status::leaving)
+      declare_dead(id, x.text);
+    else if (it != member_status::away)
+      lost.push_back(id);
+    it = it == member_status::leaving ? member_status::gone
+                                      : member_status::away;
+  }
+  if (!lost.empty() && check_min_nodes())
+    change_after_failure(fmt::format("{}: node{} {} lost", x.text,
+                                     lost.size() > 1 ? "s" : "",
+                                     fmt::join(lost, ", ")),
+                         duration{x.silent});
+  abandon_offline_nodes();
+}
+
+void membership_state::readmit(const process_returned& x) {
+  std::vector<node_id> back;
+  for (auto id : x.nodes) {
+    auto was = unreachable.extract(id);
+    if (over || was.empty())
+      continue;
+    caf::anon_send(handle_of(id), start_training{now().count(), steps[id]});
+    if (!was.mapped().returns)
+      continue;
+    nodes[static_cast<size_t>(id)] = member_status::returning;
+    back.push_back(id);
+  }
+  if (!back.empty())
+    change(fmt::format("node{} {} rejoining", back.size() > 1 ? "s" : "",
+                       fmt::join(back, ", ")));
+}
+
+bool membership_state::is_draining(node_id id) const {
+  return std::ranges::any_of(draining, [id](const auto& x) {
+    return std::ranges::find(x.second, id) != x.second.end();
+  });
+}
+
+void membership_state::drain(const process_leaves& x) {
+  if (draining.contains(x.process))
+    return; // duplicate request
+  std::vector<node_id> leaving;
+  for (auto id : x.nodes)
+    if (auto& it = nodes[static_cast<size_t>(id)];
+        it == member_status::member) {
+      it = member_status::leaving;
+      leaving.push_back(id);
+    }
+  if (leaving.empty()) {
+    if (config.released)
+      config.released(x.process);
+    return;
+  }
+  draining[x.process] = leaving;
+  if (check_min_nodes())
+    change(fmt::format("process {} is draining: node{} {} leaving", x.process,
+                       leaving.size() > 1 ? "s" : "",
+                       fmt::join(leaving, ", ")));
+}
+
+void membership_state::release() {
+  if (draining.empty())
+    return;
+  for (const auto& [process, its] : std::exchange(draining, {})) {
+    for (auto id : its) {
+      nodes[static_cast<size_t>(id)] = member_status::away;
+      // The nodes rejoin when their process does.
+      unreachable[id] = {fmt::format("process {} has left", process), true};
+    }
+    if (config.released)
+      config.released(process);
+  }
+  // Other nodes may not have entered the view that excludes them yet.
+  if (config.waits)
+    send_proposals(number);
+}
+
+/// Allows one minute for a process to start, counted from the end of the last
+/// one-time fault in the scenario.
+membership_state::duration membership_state::rejoin_timeout() const {
+  auto last = now();
+  for (const auto& x : config.rules->faults)
+    if (!x.gap)
+      last = std::max(last, x.at + x.lasts.value_or(duration{0}));
+  return last - now() + std::chrono::minutes{1};
+}
+
+void membership_state::await_server(node_id id) {
+  auto patience = rejoin_timeout();
+  later(patience, [this, id, patience] {
+    if (nodes[static_cast<size_t>(id)] == member_status::away)
+      fail(id, fmt::format("parameter server {} did not rejoin within {}", id,
+                           to_text(patience)));
+  });
+}
+
+void membership_state::declare_dead(node_id id, const std::string& text) {
+  unreachable.erase(id);
+  nodes[static_cast<size_t>(id)] = member_status::gone;
+  caf::anon_send(coordinator,
+                 node_failed{{id, 0, 0, 0},
+                             static_cast<uint8_t>(error_code::node_crashed),
+                             text});
+}
+
+void membership_state::stop() {
+  over = true;
+  for (const auto& [id, x] : std::exchange(unreachable, {}))
+    declare_dead(id, x.text);
+}
+
+/// An unresponsive node may resume later, unaware of its eviction.
+void membership_state::evict_unresponsive(node_id id, duration silent) {
+  suspected.insert(id);
+  lose(id, member_status::away,
+       fmt::format("node {} has not responded for {}", id, to_text(silent)),
+       silent);
+}
+
+/// Ends the run.
+void membership_state::fail(node_id id, const std::string& text) {
+  over = true;
+  caf::anon_send(coordinator,
+                 node_failed{{id, 0, 0, 0},
+                             static_cast<uint8_t>(error_code::node_lost),
+                             text});
+}
+
+bool membership_state::any_offline() const {
+  return std::ranges::any_of(nodes, [](member_status x) {
+    return x == member_status::away || x == member_status::returning;
+  });
+}
+
+/// Returns whether enough nodes remain to continue; fails the run otherwise.
+bool membership_state::check_min_nodes() {
+  for (auto id : config.servers) {
+    auto it = nodes[static_cast<size_t>(id)];
+    if (it == member_status::away)
+      await_server(id);
+    if (it != member_status::gone && it != member_status::leaving)
+      continue;
+    fail(id,
+         fmt::format("parameter server {} is lost and has no replacement", id));
+    return false;
+  }
+  // Every node has already reported its own end.
+  if (std::ranges::count(nodes, member_status::gone) == std::ssize(nodes))
+    return false;
+  int64_t left = 0;
+  for (size_t i = 0; i < nodes.size(); ++i)
+    if (nodes[i] == member_status::member
+        || nodes[i] == member_status::finished)
+      left += config.servers.contains(static_cast<node_id>(i)) ? 0 : 1;
+  auto least = config.rules->min_nodes;
+  // Servers hold the training state, so they can wait for workers to rejoin.
+  if (left >= least || (least == 1 && !config.servers.empty() && any_offline()))
+    return true;
+  if (!config.servers.empty())
+    fail(no_node, fmt::format("{} workers are left, but {} are required "
+                              "(protocol.min_workers, membership.min_nodes)",
+                              left, least));
+  else if (left == 0)
+    fail(no_node, "no node is left that holds the training state");
+  else
+    fail(no_node, fmt::format("{} nodes are left, membership.min_nodes is {}",
+                              left, least));
+  return false;
+}
+
+/// Terminates offline nodes once all others have finished.
+void membership_state::abandon_offline_nodes() {
+  auto trains = [](member_status x) {
+    return x == member_status::member || x == member_status::leaving;
+  };
+  if (over || std::ranges::any_of(nodes, trains))
+    return;
+  stop();
+  for (size_t i = 0; i < nodes.size(); ++i)
+    if (nodes[i] == member_status::away || nodes[i] == member_status::returning
+        || nodes[i] == member_status::beginning)
+      caf::anon_send(config.nodes[i].handle, give_up{});
+  // Resume after sending `give_up`, so that paused nodes process it.
+  for (auto [id, pause] : std::exchange(paused, {}))
+    caf::anon_send(handle_of(id), resume_node{});
+}
+
+// -- network partitions -------------------------------------------------------
+
+void membership_state::broadcast_partition(const network_partition& x,
+                                           bool cut) {
+  for (const auto& node : config.nodes) {
+    std::vector<node_id> peers;
+    for (const auto& other : config.nodes)
+      if (x.separates(node.id, other.id))
+        peers.push_back(other.id);
+    if (peers.empty())
+      continue;
+    if (cut)
+      caf::anon_send(node.handle, part_links{std::move(peers)});
+    else
+      caf::anon_send(node.handle, join_links{std::move(peers)});
+  }
+}
+
+void membership_state::part(const fault& x) {
+  network_partition added{x.nodes, x.edge};
+  auto id = partitions.add(added);
+  broadcast_partition(added, true);
+  later(config.rules->deadline, [this, id] {
+    if (auto detected = partitions.detect(id))
+      change_after_failure(detected->describe("lost contact"),
+                           config.rules->deadline);
+  });
+  if (x.lasts)
+    later(*x.lasts, [this, id] { heal_partition(id); });
+}
+
+void membership_state::heal_partition(int64_t id) {
+  auto healed = partitions.heal(id);
+  if (!healed)
+    return;
+  const auto& ended = *healed;
+  broadcast_partition(ended, false);
+  // The partition may have dropped a state transfer to a joining node.
+  std::vector<node_id> waiting;
+  for (const auto& [to, from] : donors)
+    if (nodes[static_cast<size_t>(to)] == member_status::beginning
+        && ended.separates(to, from))
+      waiting.push_back(to);
+  for (auto to : waiting)
+    nodes[static_cast<size_t>(to)] = member_status::returning;
+  if (!waiting.empty())
+    change(fmt::format("node{} {} may have missed a state transfer",
+                       waiting.size() > 1 ? "s" : "",
+                       fmt::join(waiting, ", ")));
+  if (ended.detected)
+    change(ended.describe("contact") + " again");
+  else if (config.waits || !config.tolerates_drops)
+    recover_from_drops(ended);
+}
+
+void membership_state::recover_from_drops(const network_partition& ended) {
+  auto lost_some = [&](const std::set<node_id>& from) {
+    auto to = static_cast<node_id>(&from - senders.data());
+    return std::ranges::any_of(
+      from, [&](node_id x) { return ended.separates(x, to); });
+  };
+  if (!std::ranges::any_of(senders, lost_some))
+    return;
+  partitions.record_drops(ended);
+  change_after_failure(ended.describe("briefly lost contact"));
+}
+
+std::optional<node_id> membership_state::isolated_server() const {
+  for (auto server : config.servers) {
+    auto reaches = [&](const member_status& x) {
+      auto id = static_cast<node_id>(&x - nodes.data());
+      return (x == member_status::member || x == member_status::finished)
+             && !config.servers.contains(id)
+             && !partitions.detected_between(id, server);
+    };
+    if (std::ranges::none_of(nodes, reaches))
+      return server;
+  }
+  return std::nullopt;
+}
+
+void membership_state::watch_isolated_server() {
+  auto server = isolated_server();
+  if (!server)
+    isolated_since.reset();
+  if (!server || isolated_since)
+    return;
+  isolated_since = number;
+  auto patience = rejoin_timeout();
+  later(patience, [this, patience, since = number, id = *server] {
+    if (isolated_since == since)
+      fail(id,
+           fmt::format("parameter server {} has had no reachable worker for {}",
+                       id, to_text(patience)));
+  });
+}
+
+void membership_state::stop_partitioned_workers(node_id server) {
+  for (size_t i = 0; i < nodes.size(); ++i)
+    if (auto id = static_cast<node_id>(i);
+        nodes[i] == member_status::member && partitions.separates(id, server))
+      caf::anon_send(handle_of(id), give_up{});
+}
+
+// -- view agreement -----------------------------------------------------------
+
+void membership_state::change(const std::string& cause, duration ago) {
+  if (over)
+    return;
+  auto then = std::max(duration{0}, now() - ago);
+  if (causes.empty()) {
+    caused = now();
+    happened = then;
+  }
+  happened = std::min(happened, then);
+  causes.push_back(cause);
+  if (!listening)
+    propose();
+}
+
+void membership_state::change_after_failure(const std::string& cause,
+                                            duration ago) {
+  after_failure = true;
+  change(cause, ago);
+}
+
+void membership_state::record_senders() {
+  for (size_t i = 0; i < edges.size(); ++i)
+    for (const auto& peer : edges[i].in)
+      senders[i].insert(peer.id);
+}
+
+void membership_state::propose() {
+  proposing = true;
+  bound = 0;
+  awaited.clear();
+  for (size_t i = 0; i < nodes.size(); ++i)
+    if (nodes[i] == member_status::member || nodes[i] == member_status::leaving)
+      awaited.insert(static_cast<node_id>(i));
+  if (!config.waits || awaited.empty()) {
+    commit();
+    return;
+  }
+  send_proposals(number + 1);
+  auto patience = config.patience.value_or(config.rules->deadline);
+  later(patience, [this, patience, this_attempt = ++attempt] {
+    if (!proposing || attempt != this_attempt)
+      return;
+    for (auto id : std::exchange(awaited, {}))
+      evict_unresponsive(id, patience);
+  });
+}
+
+/// Lists all lost nodes, since a node that lags a view behind may wait for a
+/// former neighbor. Joining and leaving nodes also wait for others, so they are
+/// notified too.
+void membership_state::send_proposals(int64_t view) {
+  auto recipients = ending;
+  std::vector<node_id> missing;
+  for (size_t i = 0; i < nodes.size(); ++i) {
+    auto id = static_cast<node_id>(i);
+    if (is_missing(id))
+      missing.push_back(id);
+    if (nodes[i] == member_status::member || nodes[i] == member_status::leaving
+        || (donors.contains(id)
+            && (nodes[i] == member_status::beginning
+                || nodes[i] == member_status::returning)))
+      recipients.insert(id);
+  }
+  for (auto id : recipients) {
+    view_proposal x;
+    x.number = view;
+    x.gone = missing;
+    for (auto peer : senders[static_cast<size_t>(id)])
+      if (partitions.detected_between(id, peer)
+          || partitions.dropped_messages(id, peer))
+        x.gone.push_back(peer);
+    caf::anon_send(handle_of(id), std::move(x));
+  }
+}
+
+void membership_state::take(const view_bound& x) {
+  if (x.finished)
+    nodes[static_cast<size_t>(x.stamp.source)] = member_status::finished;
+  if (!proposing || x.number != number + 1)
+    return;
+  auto begins_now
+    = nodes[static_cast<size_t>(x.stamp.source)] == member_status::beginning;
+  auto asked = awaited.erase(x.stamp.source) != 0;
+  if (!x.finished && (asked || begins_now))
+    bound = std::max(bound, x.step);
+  if (asked && awaited.empty())
+    commit();
+}
+
+/// Selects the state donor of a joining node: the node itself if it has saved
+/// state, else the neighbor with the fewest transfers, else any reachable
+/// member.
+node_id membership_state::donor_of(node_id id) const {
+  if (config.rules->restore_own_state && !stateless.contains(id)
+      && !config.rules->absent.contains(id))
+    return id;
+  std::optional<std::pair<int64_t, node_id>> best;
+  auto consider = [&](node_id x) {
+    if (nodes[static_cast<size_t>(x)] != member_status::member
+        || partitions.detected_between(id, x))
+      return;
+    int64_t others = std::ranges::count_if(
+      donors, [x](const auto& y) { return y.second == x; });
+    if (!best || others < best->first)
+      best = {others, x};
+  };
+  for (auto x : config.rules->graph.in[static_cast<size_t>(id)])
+    consider(static_cast<node_id>(x));
+  if (!best)
+    for (size_t i = 0; i < nodes.size(); ++i)
+      consider(static_cast<node_id>(i));
+  return best ? best->second : no_node;
+}
+
+bool membership_state::is_missing(node_id id) const {
+  switch (nodes[static_cast<size_t>(id)]) {
+    case member_status::gone:
+    case member_status::away:
+    case member_status::returning:
+      return true;
+    case member_status::beginning:
+      return !has_reachable_donor(id);
+    case member_status::leaving: // missing if it never finished joining
+      return donors.contains(id);
+    default:
+      return false;
+  }
+}
+
+bool membership_state::has_reachable_donor(node_id id) const {
+  auto donor = donors.at(id);
+  return donor == id
+         || (nodes[static_cast<size_t>(donor)] == member_status::member
+             && !partitions.detected_between(id, donor));
+}
+
+bool membership_state::servers_have_finished() const {
+  return std::ranges::any_of(config.servers, [this](node_id id) {
+    return nodes[static_cast<size_t>(id)] == member_status::finished;
+  });
+}
+
+/// Admits every rejoining node that has a donor, and replaces donors that have
+/// been lost.
+void membership_state::admit_joiners() {
+  std::erase_if(donors, [this](const auto& x) {
+    return nodes[static_cast<size_t>(x.first)] != member_status::beginning;
+  });
+  for (size_t i = 0; i < nodes.size(); ++i) {
+    auto id = static_cast<node_id>(i);
+    if (nodes[i] == member_status::beginning) {
+      if (has_reachable_donor(id))
+        continue;
+      donors.erase(id);
+    } else if (nodes[i] != member_status::returning) {
+      continue;
+    }
+    nodes[i] = member_status::returning;
+    if (servers_have_finished()) {
+      nodes[i] = member_status::gone;
+      caf::anon_send(handle_of(id), give_up{});
+    } else if (!config.servers.empty()) { // servers hold the parameters
+      nodes[i] = member_status::member;
+      began[id] = number;
+    } else if (auto donor = donor_of(id); donor != no_node) {
+      nodes[i] = member_status::beginning;
+      began[id] = number;
+      donors[id] = donor;
+    } else if (began.contains(id)) {
+      suspected.insert(id); // it may still join an earlier view
+    }
+  }
+}
+
+bool membership_state::begins(node_id id) const {
+  auto i = began.find(id);
+  return i != began.end() && i->second == number;
+}
+
+node_view membership_state::view_of(node_id id,
+                                    const std::vector<node_id>& live_nodes,
+                                    const node_edges& before) const {
+  const auto& own = edges[static_cast<size_t>(id)];
+  node_view x;
+  x.number = number;
+  x.from_step = from_step;
+  x.live_nodes = live_nodes;
+  x.in = own.in;
+  x.out = own.out;
+  x.self_weight = own.self_weight;
+  x.begins = begins(id);
+  x.ends = nodes[static_cast<size_t>(id)] == member_status::leaving
+           && !is_draining(id);
+  for (const auto& [to, from] : donors) {
+    if (to == id && x.begins)
+      x.donor = from;
+    if (from == id && to != id && begins(to))
+      x.receivers.push_back(to);
+  }
+  auto needs_reset = [&](node_id peer) {
+    return !config.tolerates_drops && partitions.dropped_messages(id, peer);
+  };
+  std::set<node_id> reset_peers;
+  for (const auto& peer : own.in)
+    if (begins(peer.id) || needs_reset(peer.id)
+        || std::ranges::find(before.in, peer.id, &weighted_peer::id)
+             == before.in.end())
+      reset_peers.insert(peer.id);
+  for (auto to : own.out)
+    if (needs_reset(to)
+        || std::ranges::find(before.out, to) == before.out.end())
+      reset_peers.insert(to);
+  x.reset_peers.assign(reset_peers.begin(), reset_peers.end());
+  return x;
+}
+
+/// Returns the members that may still send. Asynchronous decentralized runs
+/// exclude finished nodes, which may finish long before others; in synchronous
+/// runs their last messages are still in flight.
+std::set<node_id> membership_state::active_senders() const {
+  auto result = live_nodes();
+  if (!config.waits && config.servers.empty())
+    std::erase_if(result, [this](node_id id) {
+      return nodes[static_cast<size_t>(id)] == member_status::finished;
+    });
+  return result;
+}
+
+void membership_state::commit() {
+  proposing = false;
+  ++number;
+  from_step = config.waits ? std::max(from_step, bound + 1) : -1;
+  admit_joiners();
+  auto participants = live_nodes();
+  auto before = std::exchange(
+    edges, edges_among(config.rules->graph, active_senders(),
+                       [this](node_id a, node_id b) {
+                         return partitions.detected_between(a, b);
+                       }));
+  record_senders();
+  std::vector<node_id> members{participants.begin(), participants.end()};
+  // Report before sending: after a failover, the new head must know every view
+  // that any node knows.
+  report_view(members);
+  for (size_t i = 0; i < nodes.size(); ++i) {
+    auto id = static_cast<node_id>(i);
+    if (!participants.contains(id) && nodes[i] != member_status::leaving
+        && !suspected.contains(id))
+      continue;
+    caf::anon_send(handle_of(id), view_of(id, members, before[i]));
+    if (nodes[i] == member_status::leaving && !is_draining(id)) {
+      nodes[i] = member_status::gone;
+      ending.insert(id);
+    }
+  }
+  partitions.clear_drops();
+  watch_isolated_server();
+  release();
+  abandon_offline_nodes();
+}
+
+void membership_state::report_view(const std::vector<node_id>& members) {
+  view_row x{
+    number,  now(),
+    caused,  from_step,
+    members, fmt::format("{}", fmt::join(std::exchange(causes, {}), "; "))};
+  std::ranges::copy_if(members, std::back_inserter(x.begun),
+                       [this](node_id id) { return begins(id); });
+  x.donors = donors;
+  x.happened = happened;
+  x.after_failure = std::exchange(after_failure, false);
+  config.observer->notify(x);
 }
 
 // -- failover -----------------------------------------------------------------

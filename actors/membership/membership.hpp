@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/membership/fault_schedule.hpp"
+#include "actors/membership/partition_set.hpp"
 #include "actors/membership/view_graph.hpp"
 #include "actors/observation/run_observer.hpp"
 #include "messages/actors.hpp"
@@ -98,17 +99,6 @@ struct membership_state {
 
   using duration = std::chrono::nanoseconds;
 
-  /// A network partition: a set of nodes cut off from the rest, or one cut
-  /// edge.
-  struct partition {
-    std::vector<node_id> nodes;
-    std::optional<std::pair<node_id, node_id>> edge;
-    /// Whether it has been detected and is reflected in views.
-    bool detected = false;
-
-    bool parts(node_id a, node_id b) const;
-  };
-
   /// A node whose process has exited or is lost.
   struct unreachable_node {
     /// Why the process ended.
@@ -136,13 +126,13 @@ struct membership_state {
   void heal_partition(int64_t number);
   /// Triggers a view change so that no node waits for messages dropped by the
   /// partition.
-  void recover_from_drops(const partition& ended);
+  void recover_from_drops(const network_partition& ended);
   /// A parameter server that no worker can reach.
   std::optional<node_id> isolated_server() const;
   /// Fails the run if a server stays isolated for too long.
   void watch_isolated_server();
   /// Notifies the affected nodes that their links are cut or restored.
-  void broadcast_partition(const partition& x, bool parted);
+  void broadcast_partition(const network_partition& x, bool cut);
 
   // -- leaving and rejoining --------------------------------------------------
 
@@ -190,9 +180,6 @@ struct membership_state {
   void take(const view_bound& x);
   void commit();
   void report_view(const std::vector<node_id>& members);
-  bool parted(node_id a, node_id b) const;
-  /// Whether an undetected partition has cut this edge since the last view.
-  bool dropped_messages(node_id a, node_id b) const;
   node_id donor_of(node_id id) const;
   /// Whether the node sends nothing until the next view.
   bool is_missing(node_id id) const;
@@ -244,10 +231,7 @@ struct membership_state {
   std::map<uint32_t, std::vector<node_id>> draining;
   /// The last reported step of each worker.
   std::map<node_id, int64_t> steps;
-  std::map<int64_t, partition> partitions;
-  /// Partitions that healed before detection, since the last view.
-  std::vector<partition> undetected_partitions;
-  int64_t next_partition = 0;
+  partition_set partitions;
   /// The view since which a server has had no reachable worker.
   std::optional<int64_t> isolated_since;
 

@@ -1,21 +1,28 @@
 #include "actors/node/node.hpp"
 
-#include "actors/node/node_events.hpp"
 #include "actors/node/payload_tensor.hpp"
 #include "actors/observation/start_sequence.hpp"
 #include "messages/error_code.hpp"
 #include "models/base/errors.hpp"
+#include "models/base/exception_message.hpp"
+#include "models/base/options.hpp"
+#include "models/io/state_archive.hpp"
 #include "models/tensor/random_state.hpp"
 #include "models/tensor/state_values.hpp"
+#include "models/training/finite.hpp"
 
 #include <caf/actor_clock.hpp>
-#include <caf/actor_ostream.hpp>
+#include <caf/send.hpp>
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cmath>
+#include <exception>
+#include <iterator>
+#include <limits>
 #include <utility>
+#include <vector>
 
 namespace caps {
 
@@ -23,6 +30,12 @@ namespace {
 
 /// Progress messages per node and run.
 constexpr int64_t progress_reports = 100;
+
+/// Placeholder origin for untraced events.
+const event_origin unknown_origin;
+
+/// Placeholder content for events that are not messages from other nodes.
+const caf::message no_message;
 
 /// Whether a paused node defers this message.
 bool waits_for_resume(const caf::type_erased_tuple& content) {
@@ -33,7 +46,56 @@ bool waits_for_resume(const caf::type_erased_tuple& content) {
          && !content.match_elements<stop_training>();
 }
 
+bool is_view_member(const node_view& x, node_id id) {
+  return std::ranges::binary_search(x.live_nodes, id);
+}
+
+event_origin origin_of(std::string_view kind, int64_t number) {
+  event_origin result;
+  result.kind = kind;
+  result.stamp.source = no_node;
+  result.stamp.sequence = static_cast<uint64_t>(number);
+  return result;
+}
+
 } // namespace
+
+template <class F>
+void node::handle(const event_origin& origin, const caf::message& content,
+                  F f) {
+  events_.begin(origin, content, clock().now().time_since_epoch(), step());
+  if (auto state = events_.pending_snapshot())
+    save_for_run_snapshot(state);
+  const auto& weights = parameters().weights();
+  auto version = weights.version();
+  if (applied_config_ != environment_->changed)
+    apply_config_change();
+  if (phase_ != phase::finished)
+    f();
+  if (std::exchange(ends_, false))
+    report_end();
+  lent_.reset();
+  events_.end(origin, content, step(), weights, weights.version() != version);
+  if (entered_)
+    process_deferred();
+}
+
+template <class F>
+void node::guarded(F f) {
+  auto fail_with = [this](error_code code, const std::exception& e) {
+    fail(code, fmt::format("node {} at step {}: {}", id(), step() + 1,
+                           message_of(e)));
+  };
+  try {
+    f();
+  } catch (const error& e) {
+    fail_with(e.code() == exit_code::diverged ? error_code::diverged
+                                              : error_code::fault,
+              e);
+  } catch (const std::exception& e) {
+    fail_with(error_code::fault, e);
+  }
+}
 
 node::node(caf::actor_config& config,
            std::shared_ptr<const node_environment> environment, node_config own)
@@ -42,6 +104,9 @@ node::node(caf::actor_config& config,
     gradients_(environment_, own_.id, own_.role, std::move(own_.shard)),
     outbox_(*this, own_.id, environment_->seed),
     events_(environment_->events, own_.id, own_.role),
+    reporter_(*environment_, *this, trained_, events_,
+              [this] { return next_stamp(); }),
+    join_state_(*this, trained_, protocol_, device()),
     stream_(environment_->seed, own_.id, "protocol") {}
 
 caf::behavior node::make_behavior() {
@@ -88,8 +153,7 @@ caf::behavior node::make_behavior() {
 
 void node::on_exit() {
   outbox_.close();
-  coordinator_ = nullptr;
-  evaluator_ = nullptr;
+  reporter_.close();
   membership_ = nullptr;
   resolve_peer_ = nullptr;
   protocol_.close();
@@ -106,7 +170,7 @@ bool node::visit_state(state_visitor& visitor) {
   visit_value(visitor, "phase", phase_);
   visit_value(visitor, "sequence", sequence_);
   visit_value(visitor, "started", started_);
-  visit_value(visitor, "reported", reported_);
+  reporter_.visit_state(visitor);
   events_.visit_state(visitor);
   trained_.visit_state(visitor);
   visit_random(visitor, "protocol stream", stream_);
@@ -126,8 +190,7 @@ bool node::is_config_current() const noexcept {
 // -- lifecycle ----------------------------------------------------------------
 
 void node::introduce(const peer_table& x) {
-  coordinator_ = x.coordinator;
-  evaluator_ = x.evaluator;
+  reporter_.open(x);
   membership_ = x.membership;
   resolve_peer_ = x.way;
   outbox_.open(x.neighbors, own_.links);
@@ -144,13 +207,13 @@ void node::start(const start_training& x) {
     started_ = events_.time() - duration{x.elapsed};
     if (x.step > 0) {
       trained_.set_step(x.step);
-      reported_ = trained_.epoch();
+      reporter_.skip_completed_epochs();
     }
     if (own_.absent) {
       go_offline({});
       return;
     }
-    record_weights(snapshot_reason::start);
+    reporter_.record_weights(snapshot_reason::start);
     auto content = caf::make_message(start_training{});
     guarded([&] { protocol_.handle_local(content); });
   });
@@ -206,6 +269,12 @@ void node::receive(const observed_message& x) {
     return;
   }
   handle(x);
+}
+
+void node::handle(const observed_message& x) {
+  auto own = x.origin.stamp.source == id();
+  auto msg = x.content; // the protocol may move from it
+  handle(x.origin, own ? no_message : x.content, [&] { dispatch(msg); });
 }
 
 void node::handle_protocol_message(caf::message msg) {
@@ -291,7 +360,7 @@ bool node::finish_step() {
   trained_.count_step();
   if (environment_->has_views)
     stalls_.updated(now());
-  report_round();
+  reporter_.send_round_if_due();
   if (step() == steps_total()) {
     end_training();
     return false;
@@ -300,16 +369,16 @@ bool node::finish_step() {
   if (measured) {
     if (!ensure_finite(fmt::format("after step {}", step())))
       return false;
-    send_snapshot(moment::end_of_epoch);
+    report_epoch(node_reporter::trigger::end_of_epoch);
   }
-  record_weights_if_due();
+  reporter_.record_weights_if_due();
   if (environment_->states && trained_.ends_epoch(1))
-    save_own_state();
+    join_state_.save_checkpoint(*environment_->states);
   // A worker restarts from its last reported step and must not report an epoch
   // twice.
   if (step() % std::max<int64_t>(1, steps_total() / progress_reports) == 0
       || (measured && role() == node_role::worker))
-    caf::anon_send(coordinator_, progress{next_stamp()});
+    reporter_.send_progress();
   enter_views();
   return phase_ == phase::training;
 }
@@ -318,6 +387,486 @@ void node::count_gradient(const gradient& x) {
   if (events_.is_traced())
     events_.add_loss(x.loss);
   batch_metrics_.add(x.loss, x.correct, x.samples);
+}
+
+// -- sending and payload validation -------------------------------------------
+
+message_stamp node::next_stamp() {
+  return {id(), step(), ++sequence_, static_cast<uint64_t>(step())};
+}
+
+void node::route(node_id to, outgoing x) {
+  auto way = outbox_.find(to);
+  if (way == nullptr) {
+    fail(
+      error_code::unknown_sender,
+      fmt::format("node {} cannot send to node {}, which is not its neighbor",
+                  id(), to));
+    return;
+  }
+  outbox_.count(*way, x.bytes);
+  if (events_.pass(to, x.stamp, x.versioned, x.bytes, x.content))
+    return;
+  // The receiver needs to know the view in which the message was sent.
+  if (environment_->has_views && !events_.is_traced())
+    x.content = caf::make_message(sent_in_view{x.stamp, std::move(x.content)});
+  outbox_.deliver(*way, std::move(x.content), x.bytes);
+}
+
+void node::schedule(duration delay, caf::message content) {
+  if (!events_.trace_timer(step(), delay, content))
+    send_after(delay, std::move(content));
+}
+
+void node::send_after(duration delay, caf::message content) {
+  clock().schedule_message(clock().now() + delay, caf::strong_actor_ptr{ctrl()},
+                           caf::make_mailbox_element(ctrl(),
+                                                     caf::make_message_id(), {},
+                                                     std::move(content)));
+}
+
+at::Tensor node::accept(const message_stamp& from, const tensor_payload& x) {
+  return accept(from, x, parameters().layout().numel());
+}
+
+at::Tensor node::accept(const message_stamp& from, const tensor_payload& x,
+                        int64_t numel) {
+  const auto& own = parameters().weights().read();
+  auto problem = check_payload(x, to_element_type(own.scalar_type()),
+                               static_cast<size_t>(numel));
+  if (problem) {
+    fail(error_code::mismatched_payload,
+         fmt::format("node {} cannot use the parameters of node {} at step "
+                     "{}: {}",
+                     id(), from.source, from.step,
+                     describe(home_system(), problem)));
+    return {};
+  }
+  auto result = to_tensor(x);
+  if (result.device() != own.device())
+    result = result.to(own.device());
+  return result;
+}
+
+tensor_payload node::weights_payload() {
+  const auto& weights = parameters().weights();
+  if (!lent_ || lent_version_ != weights.version()) {
+    lent_ = to_payload(weights.read());
+    lent_version_ = weights.version();
+  }
+  return *lent_;
+}
+
+// -- reports and run snapshots ------------------------------------------------
+
+void node::report_epoch(node_reporter::trigger when) {
+  reporter_.send_epoch(when, batch_metrics_, outbox_);
+  auto metrics = protocol_.metrics();
+  // Stall metrics are reported only after a membership change.
+  if (auto stalls = stalls_.take(); views_.number() > 0)
+    std::ranges::move(stalls, std::back_inserter(metrics));
+  reporter_.send_metrics(std::move(metrics));
+}
+
+std::string node::serialize_state() {
+  state_writer writer;
+  return visit_state(writer) ? to_safetensors(writer.contents())
+                             : std::string{};
+}
+
+void node::save_for_run_snapshot(int64_t number) {
+  events_.save_node(serialize_state(), gradients_.in_progress() != nullptr);
+  reporter_.send_marker({{id(), step(), sequence_, 0}, number});
+}
+
+void node::save_after_finish(int64_t number) {
+  if (phase_ == phase::finished)
+    events_.save_finished_node(number, [this] { return serialize_state(); });
+}
+
+void node::announce_end() {
+  if (environment_->events != nullptr && environment_->events->end_node(id()))
+    outbox_.broadcast_control(
+      caf::make_message(node_finished{{id(), step(), 0, 0}}));
+}
+
+void node::note(const std::string& text) {
+  reporter_.log(event_severity::warning, text);
+}
+
+void node::degrade(const std::string& text) {
+  reporter_.log(event_severity::degraded, text);
+}
+
+// -- termination --------------------------------------------------------------
+
+void node::stop() {
+  if (phase_ == phase::away)
+    crash_permanently(
+      fmt::format("node {} was offline when the run was stopped", id()));
+  else if (phase_ != phase::finished)
+    handle({.kind = event_kind::stop}, {}, [this] { conclude(); });
+}
+
+void node::end_training() {
+  // No later loss would reveal divergence in the last updates.
+  if (ensure_finite("after its last step"))
+    conclude();
+}
+
+bool node::ensure_finite(const std::string& when) {
+  if (!trained_.are_finite()) {
+    diverge("parameters are not finite " + when);
+    return false;
+  }
+  // The training loss does not depend on running statistics.
+  if (!buffers_are_finite(*environment_->model,
+                          parameters().buffers().read())) {
+    diverge("buffers are not finite " + when);
+    return false;
+  }
+  return true;
+}
+
+void node::fail(error_code code, const std::string& text) {
+  if (phase_ == phase::finished)
+    return;
+  if (events_.is_traced())
+    events_.note(true, text);
+  conclude();
+  failure_ = node_failed{{}, static_cast<uint8_t>(code), text};
+}
+
+void node::diverge(const std::string& how) {
+  fail(error_code::diverged,
+       fmt::format("node {} diverged: its {}; a smaller optimizer.lr usually "
+                   "helps",
+                   id(), how));
+}
+
+void node::conclude() {
+  if (phase_ == phase::finished)
+    return;
+  phase_ = phase::finished;
+  ends_ = true;
+}
+
+void node::report_end() {
+  report_epoch(node_reporter::trigger::end_of_training);
+  reporter_.record_weights(snapshot_reason::end);
+  announce_end();
+  reporter_.send_end(std::move(failure_));
+}
+
+void node::schedule_crash() {
+  send_after(std::max(duration{0}, *own_.crash_at - now()),
+             caf::make_message(crash_due{*own_.crash_at}));
+}
+
+const std::optional<node::duration>& node::crash_time() const {
+  const auto& next = environment_->changed;
+  return applied_config_ == next
+           ? own_.crash_at
+           : next->at(static_cast<size_t>(own_.id)).crash_at;
+}
+
+void node::crash(const crash_due& x) {
+  if (phase_ == phase::training && crash_time() == x.at)
+    crash_permanently(
+      fmt::format("node {} crashes at {} after {} steps, injected by [[fault]]",
+                  id(), to_text(x.at), step()));
+}
+
+std::string node::crash_text() const {
+  return fmt::format("node {} crashes at {} after {} steps", id(),
+                     to_text(now()), step());
+}
+
+void node::crash_permanently(const std::string& why) {
+  if (phase_ == phase::finished)
+    return;
+  // The other nodes' protocols are not notified: they must detect the crash.
+  handle({.kind = event_kind::crash}, {}, [&] {
+    auto text = why.empty() ? crash_text() : why;
+    if (events_.is_traced())
+      events_.note(true, text);
+    report_epoch(node_reporter::trigger::crash);
+    reporter_.record_weights(snapshot_reason::end);
+    phase_ = phase::finished;
+    announce_end();
+    reporter_.send_end(
+      node_failed{{}, static_cast<uint8_t>(error_code::node_crashed), text});
+  });
+}
+
+// -- membership ---------------------------------------------------------------
+
+caf::message_handler node::membership_messages() {
+  return {
+    [this](const view_proposal& x) { handle_proposal(x); },
+    [this](const node_view& x) { handle_view(x); },
+    [this](const crash_now& x) { crash(x); },
+    [this](pause_node) {
+      paused_ = phase_ == phase::training || phase_ == phase::away;
+    },
+    [this](resume_node) { end_pause(); },
+    [this](give_up) {
+      if (phase_ == phase::away)
+        crash_permanently(fmt::format(
+          "node {} cannot rejoin: the other nodes have finished", id()));
+      else if (phase_ == phase::training && !servers().empty())
+        handle({.kind = event_kind::stop}, {}, [&] {
+          degrade(fmt::format("node {} stops after {} steps: its server "
+                              "finished while unreachable",
+                              id(), step()));
+          conclude();
+        });
+    },
+    [this](const part_links& x) { outbox_.part(x.peers, 1); },
+    [this](const join_links& x) { outbox_.part(x.peers, -1); },
+  };
+}
+
+void node::handle_proposal(const view_proposal& x) {
+  view_bound answer;
+  answer.number = x.number;
+  answer.finished = phase_ == phase::finished;
+  if (!answer.finished)
+    handle(origin_of(event_kind::proposal, x.number), caf::make_message(x),
+           [&] {
+             views_.lose(x.number, x.gone);
+             if (phase_ == phase::away) // still joining the previous view
+               return;
+             if (!views_.ends() && !views_.knows(x.number))
+               answer.step = views_.promise(x.number, step() + 1);
+             guarded([&] { stop_waiting(); });
+           });
+  answer.stamp = next_stamp();
+  caf::anon_send(membership_, answer);
+}
+
+void node::stop_waiting() {
+  for (auto id : views_.lost())
+    protocol_.stop_waiting_for(id);
+}
+
+void node::handle_view(const node_view& x) {
+  if (phase_ == phase::away && x.ends)
+    crash_permanently(
+      fmt::format("node {} leaves before it has finished joining", id()));
+  if (phase_ == phase::finished || views_.knows(x.number))
+    return;
+  handle(origin_of(event_kind::view, x.number), caf::make_message(x), [&] {
+    auto in = is_view_member(x, id());
+    if (phase_ == phase::away) {
+      if (!in) {
+        // The node was joining, but the others timed out waiting for it.
+        if (views_.beginning() != nullptr)
+          request_rejoin();
+        return;
+      }
+      if (x.begins) // earlier views are obsolete
+        views_.clear();
+      views_.add(x);
+      if (x.begins)
+        stalls_.awaits_state(now());
+      if (x.begins && x.donor == no_node)
+        begin({}, {});
+      else if (x.begins && x.donor == id())
+        guarded([&] { join_with_own_state(); });
+      return;
+    }
+    if (!in && !x.ends) {
+      // The node was evicted.
+      go_offline(fmt::format(
+        "node {} was evicted from view {} and asks to rejoin", id(), x.number));
+      request_rejoin();
+      return;
+    }
+    views_.add(x);
+    enter_views();
+    compute_if_held();
+  });
+}
+
+void node::request_rejoin() {
+  views_.clear();
+  caf::anon_send(membership_, node_returns{next_stamp()});
+}
+
+void node::enter_views() {
+  if (!environment_->has_views)
+    return;
+  while (phase_ == phase::training)
+    if (auto next = views_.take_next(step()))
+      enter(*next);
+    else
+      return;
+}
+
+void node::enter(const node_view& x) {
+  if (x.ends) {
+    reporter_.send_offline();
+    end_training();
+    return;
+  }
+  auto changes = install_view(x);
+  guarded([&] {
+    if (!protocol_.neighbors_changed(changes))
+      throw input_error("this protocol does not support membership changes; "
+                        "implement protocol::neighbors_changed");
+    stop_waiting();
+    for (auto to : x.receivers)
+      node_context::send(to, join_state_.make_transfer(x.number));
+  });
+  // A state transfer that was presumed lost has arrived after all.
+  if (x.begins)
+    caf::anon_send(membership_, node_begun{next_stamp(), x.number});
+}
+
+edge_changes node::install_view(const node_view& x) {
+  entered_ = true;
+  for (const auto* named : {&x.out, &x.receivers})
+    outbox_.extend(*named, resolve_peer_, own_.links, own_.new_link);
+  sequence_ = std::max(sequence_, static_cast<uint64_t>(x.number)
+                                    * view_tracker::sequences_per_view);
+  if (auto samples = gradients_.inherit(x.number, x.live_nodes))
+    reporter_.log(event_severity::info,
+                  fmt::format("node {} trains on {} samples of absent nodes, "
+                              "starting with its next pass",
+                              id(), *samples));
+  return views_.enter(x, own_);
+}
+
+void node::receive_in_view(const observed_message& x) {
+  if (x.origin.stamp.source == id()) { // a timer
+    if (phase_ == phase::training)
+      handle(x);
+    return;
+  }
+  if (x.content.match_elements<state_transfer>()) {
+    join_with(x);
+    return;
+  }
+  switch (views_.classify(x.origin.stamp, own_, phase_ == phase::away)) {
+    case view_tracker::verdict::take:
+      handle(x);
+      return;
+    case view_tracker::verdict::keep:
+      deferred_.push_back(x);
+      return;
+    case view_tracker::verdict::drop:
+      return;
+  }
+}
+
+void node::process_deferred() {
+  entered_ = false;
+  for (const auto& x : std::exchange(deferred_, {}))
+    if (phase_ != phase::finished)
+      receive_in_view(x);
+}
+
+// -- going offline and rejoining ----------------------------------------------
+
+void node::go_offline(const std::string& text) {
+  phase_ = phase::away;
+  compute_held_ = false;
+  gradients_.abandon();
+  views_.clear();
+  deferred_.clear();
+  if (!text.empty())
+    degrade(text);
+  reporter_.send_offline();
+}
+
+void node::crash(const crash_now& x) {
+  paused_ = false;
+  auto held = std::exchange(held_, {});
+  views_.clear();
+  deferred_.clear();
+  lost_state_ = x.returns;
+  if (!x.returns)
+    crash_permanently();
+  else if (phase_ == phase::training)
+    handle({.kind = event_kind::down}, {}, [&] { go_offline(crash_text()); });
+  // A crash drops messages, but computation completions must still be handled.
+  for (auto& y : held)
+    if (y.match_elements<computed>())
+      process_held(y);
+}
+
+void node::end_pause() {
+  if (!std::exchange(paused_, false))
+    return;
+  for (auto& x : std::exchange(held_, {}))
+    process_held(x);
+}
+
+void node::process_held(caf::message& content) {
+  if (content.match_elements<computed>())
+    handle_computed();
+  else if (!own_messages_(content) && phase_ != phase::finished)
+    receive(content);
+}
+
+// -- joining ------------------------------------------------------------------
+
+void node::join_with(const observed_message& x) {
+  const auto& shared = x.content.get_as<state_transfer>(0);
+  auto first = views_.beginning();
+  if (phase_ != phase::away || first == nullptr || first->number != shared.view
+      || first->donor != shared.stamp.source)
+    return;
+  handle(x.origin, x.content, [&] {
+    guarded([&] {
+      begin(
+        fmt::format("the state of node {}", shared.stamp.source),
+        [&](const node_view&) { return join_state_.load_transfer(shared); });
+    });
+  });
+}
+
+void node::join_with_own_state() {
+  auto checkpoint = join_state_.open_checkpoint(*environment_->states);
+  if (!checkpoint) {
+    request_rejoin();
+    return;
+  }
+  begin("its own saved state", [&](const node_view& view) {
+    // The other nodes expect it at the view's first step.
+    join_state_.load_checkpoint(*checkpoint, view.from_step);
+    return true;
+  });
+}
+
+void node::begin(const std::string& origin,
+                 const std::function<bool(const node_view&)>& take) {
+  auto view = *views_.take_next(std::numeric_limits<int64_t>::max());
+  install_view(view);
+  // Use the last view that takes effect at this step: the neighbors in that
+  // view wait for the node's first message.
+  while (auto next = views_.take_next(view.from_step))
+    install_view(*next);
+  phase_ = phase::training;
+  // Other roles are sent their state; a server resets and then requests it.
+  if (std::exchange(lost_state_, false)
+      && role() == node_role::parameter_server)
+    trained_ = training_state{environment_, own_};
+  protocol_.make(environment_->protocol, *this);
+  if (take && !take(view))
+    return;
+  stalls_.begins(now());
+  reporter_.log(event_severity::info,
+                fmt::format("node {} begins in view {} at step {}{}{}", id(),
+                            view.number, step(), origin.empty() ? "" : " with ",
+                            origin));
+  caf::anon_send(membership_, node_begun{next_stamp(), view.number});
+  reporter_.send_online();
+  auto content = caf::make_message(start_training{now().count()});
+  protocol_.handle_local(content);
+  stop_waiting();
+  enter_views();
 }
 
 } // namespace caps

@@ -3,8 +3,10 @@
 #include "actors/node/batch_metrics.hpp"
 #include "actors/node/event_tracer.hpp"
 #include "actors/node/gradient_runner.hpp"
+#include "actors/node/join_state.hpp"
 #include "actors/node/node_config.hpp"
 #include "actors/node/node_context.hpp"
+#include "actors/node/node_reporter.hpp"
 #include "actors/node/outbox.hpp"
 #include "actors/node/running_protocol.hpp"
 #include "actors/node/stall_tracker.hpp"
@@ -38,9 +40,10 @@ struct node_visit {
 /// It handles lifecycle and membership messages, forwards all others to its
 /// protocol, and serves as the protocol's `node_context`.
 ///
-/// Its components are independent of each other: `training_state` (parameters
-/// and optimizer), `gradient_runner`, `outbox`, `event_tracer`, `view_tracker`
-/// (membership) and `running_protocol`.
+/// The class is the lifecycle state machine and event loop. It delegates to
+/// `training_state` (parameters and optimizer), `gradient_runner`,
+/// `running_protocol`, `outbox` (links), `view_tracker` (membership views),
+/// `join_state` (state transfer), `node_reporter` and `event_tracer`.
 class node final : public caf::event_based_actor, public node_context {
 public:
   node(caf::actor_config& config,
@@ -204,13 +207,7 @@ private:
 
   // -- joining ----------------------------------------------------------------
 
-  /// Visits the state that a joining node receives besides parameters and
-  /// buffers.
-  void visit_shared(state_visitor& visitor);
-  void send_state(node_id to, int64_t view);
-  void save_own_state();
   void join_with(const observed_message& x);
-  bool load_donor_state(const state_transfer& x);
   /// Joins with the node's own saved state, or requests a donor if there is
   /// none.
   void join_with_own_state();
@@ -246,18 +243,8 @@ private:
 
   // -- reports ----------------------------------------------------------------
 
-  /// The occasion of a snapshot.
-  enum class moment : uint8_t { end_of_epoch, end_of_training, crash };
-
-  bool updates() const;
-  void send_snapshot(moment when);
-  void send_metrics();
-  void report_event(event_severity severity, const std::string& text);
-  /// Sends the parameters to the evaluator every `report_every` rounds.
-  void report_round();
-  /// Adds the parameters and buffers after this event to the recording.
-  void record_weights(snapshot_reason reason, int64_t round = 0);
-  void record_weights_if_due();
+  /// Reports the model and the training, traffic and protocol metrics.
+  void report_epoch(node_reporter::trigger when);
   /// Saves the node's state before the current event for a run snapshot, and
   /// sends markers to the coordinator and evaluator.
   void save_for_run_snapshot(int64_t state);
@@ -282,6 +269,8 @@ private:
   outbox outbox_;
   event_tracer events_;
   running_protocol protocol_;
+  node_reporter reporter_;
+  join_state join_state_;
   /// The node's own handlers, except for the frequent `computed`: CAF finds a
   /// handler by comparing type names, which is slow.
   caf::message_handler own_messages_;
@@ -289,8 +278,6 @@ private:
   const std::type_info* protocol_type_ = nullptr;
   /// For the protocol's own decisions.
   random_stream stream_;
-  caf::actor coordinator_;
-  caf::actor evaluator_;
   view_tracker views_;
   caf::actor membership_;
   std::function<caf::actor(node_id)> resolve_peer_;
@@ -310,8 +297,6 @@ private:
   /// Whether training ends with the current event, and the failure, if any.
   bool ends_ = false;
   std::optional<node_failed> failure_;
-  /// The epoch of the last snapshot.
-  int64_t reported_ = 0;
   uint64_t sequence_ = 0;
   /// The payload for parameter version `lent_version_`, cached for the current
   /// event because most protocols send it to all neighbors.

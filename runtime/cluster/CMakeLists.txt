@@ -23,8 +23,7 @@ caps_sources(cluster GROUP transport
   transport/tls_context.cpp
   transport/tls_stream.cpp
   transport/wire_frame.cpp
-  transport/wire_link.cpp
-  transport/wire_link_receive.cpp)
+  transport/wire_link.cpp)
 
 caps_sources(cluster GROUP control
   control/adopted_member.cpp

@@ -1,0 +1,110 @@
+#include "actors/node/join_state.hpp"
+
+#include "actors/node/payload_tensor.hpp"
+#include "messages/payload_chunks.hpp"
+#include "models/base/checksums.hpp"
+#include "models/base/errors.hpp"
+#include "models/tensor/state_values.hpp"
+
+#include <fmt/format.h>
+
+#include <array>
+#include <span>
+#include <vector>
+
+namespace caps {
+
+namespace {
+
+uint64_t checksum_of(const tensor_payload& x) {
+  if (x.empty())
+    return 0;
+  if (auto data = x.storage()->host_data())
+    return checksum({data, x.size_bytes()});
+  std::vector<std::byte> copy(x.size_bytes());
+  x.storage()->copy_to(copy.data());
+  return checksum(copy);
+}
+
+/// Covers weights and buffers; `rest` has its own checksums.
+uint64_t digest_of(const state_transfer& x) {
+  std::array both{checksum_of(x.weights), checksum_of(x.buffers)};
+  return checksum(std::as_bytes(std::span{both}));
+}
+
+} // namespace
+
+void join_state::visit_shared(state_visitor& visitor) {
+  visit_nested(visitor, "optimizer", context_.optimizer());
+  visitor.enter("protocol");
+  protocol_.share_state(visitor);
+  visitor.leave();
+}
+
+state_transfer join_state::make_transfer(int64_t view) {
+  state_transfer x;
+  x.view = view;
+  x.weights = context_.weights_payload();
+  x.buffers = to_payload(context_.parameters().buffers().read());
+  state_writer rest;
+  visit_shared(rest);
+  x.rest = to_payload_chunks(to_safetensors(rest.contents()));
+  x.digest = digest_of(x);
+  return x;
+}
+
+bool join_state::load_transfer(const state_transfer& x) {
+  if (x.digest != digest_of(x))
+    throw input_error(
+      fmt::format("the state transfer from node {} is corrupt: digest mismatch",
+                  x.stamp.source));
+  auto weights = context_.accept(x.stamp, x.weights);
+  auto buffers = context_.accept(x.stamp, x.buffers,
+                                 context_.parameters().layout().buffer_numel());
+  if (!weights.defined() || !buffers.defined())
+    return false;
+  auto name = fmt::format("the state of node {}", x.stamp.source);
+  state_reader rest{from_safetensors(bytes_in(x.rest), name), name, device_};
+  visit_shared(rest);
+  rest.finish();
+  training_.resume_from(x.stamp.step, weights, buffers);
+  return true;
+}
+
+void join_state::save_checkpoint(state_store& store) {
+  state_writer all;
+  auto step = context_.step();
+  visit_value(all, "step", step);
+  auto weights = context_.parameters().weights().read();
+  visit_value(all, "weights", weights);
+  auto buffers = context_.parameters().buffers().read();
+  visit_value(all, "buffers", buffers);
+  visit_shared(all);
+  store.keep(context_.id(), to_safetensors(all.contents()));
+}
+
+std::optional<state_reader>
+join_state::open_checkpoint(const state_store& store) const {
+  auto file = store.find(context_.id());
+  if (!file)
+    return std::nullopt;
+  auto name = fmt::format("the saved state of node {}", context_.id());
+  try {
+    return state_reader{from_safetensors(*file, name), name, device_};
+  } catch (const error&) {
+    return std::nullopt;
+  }
+}
+
+void join_state::load_checkpoint(state_reader& reader, int64_t from_step) {
+  int64_t step = 0;
+  at::Tensor weights, buffers;
+  visit_value(reader, "step", step);
+  visit_value(reader, "weights", weights);
+  visit_value(reader, "buffers", buffers);
+  visit_shared(reader);
+  reader.finish();
+  training_.resume_from(from_step < 0 ? step : from_step, weights, buffers);
+}
+
+} // namespace caps

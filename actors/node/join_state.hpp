@@ -1,0 +1,56 @@
+#pragma once
+
+#include "actors/node/node_context.hpp"
+#include "actors/node/running_protocol.hpp"
+#include "actors/node/training_state.hpp"
+#include "messages/membership.hpp"
+#include "models/io/state_archive.hpp"
+
+#include <c10/core/Device.h>
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+namespace caps {
+
+/// Serializes and loads the state that a node needs to join a run in progress:
+/// step, parameters, buffers, optimizer state and shared protocol state. It
+/// comes from a donor node or from the node's own checkpoint.
+class join_state {
+public:
+  /// The referenced objects must outlive this one.
+  join_state(node_context& context, training_state& training,
+             running_protocol& running, c10::Device device)
+    : context_(context), training_(training), protocol_(running),
+      device_(device) {}
+
+  /// Returns an unstamped message for a node that joins in `view`.
+  state_transfer make_transfer(int64_t view);
+
+  /// Loads a donor's state. If shape or dtype differ, fails the node and
+  /// returns false.
+  /// @throws input_error if the transfer is corrupt
+  bool load_transfer(const state_transfer& x);
+
+  /// Replaces the node's checkpoint in `store`.
+  void save_checkpoint(state_store& store);
+
+  /// Opens the node's checkpoint; empty if it is missing or corrupt.
+  std::optional<state_reader> open_checkpoint(const state_store& store) const;
+
+  /// Loads an open checkpoint.
+  /// @param from_step the step to resume at; negative for the saved step
+  void load_checkpoint(state_reader& reader, int64_t from_step);
+
+private:
+  /// Visits the optimizer state and the shared protocol state.
+  void visit_shared(state_visitor& visitor);
+
+  node_context& context_;
+  training_state& training_;
+  running_protocol& protocol_;
+  c10::Device device_;
+};
+
+} // namespace caps

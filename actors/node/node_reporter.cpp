@@ -1,0 +1,142 @@
+#include "actors/node/node_reporter.hpp"
+
+#include "actors/node/payload_tensor.hpp"
+#include "messages/membership.hpp"
+#include "models/tensor/state_values.hpp"
+
+#include <caf/send.hpp>
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+namespace caps {
+
+node_reporter::node_reporter(const node_environment& environment,
+                             node_context& context,
+                             const training_state& training,
+                             event_tracer& events,
+                             std::function<message_stamp()> next_stamp)
+  : environment_(environment), context_(context), training_(training),
+    events_(events), next_stamp_(std::move(next_stamp)) {}
+
+void node_reporter::open(const peer_table& peers) {
+  coordinator_ = peers.coordinator;
+  evaluator_ = peers.evaluator;
+}
+
+void node_reporter::close() {
+  coordinator_ = nullptr;
+  evaluator_ = nullptr;
+}
+
+void node_reporter::visit_state(state_visitor& visitor) {
+  visit_value(visitor, "reported", reported_);
+}
+
+void node_reporter::send_marker(const state_mark& x) {
+  caf::anon_send(coordinator_, x);
+  caf::anon_send(evaluator_, x);
+}
+
+bool node_reporter::applies_optimizer() const {
+  return context_.role() == node_role::peer
+         || (context_.role() == node_role::worker)
+              == environment_.protocol->servers().workers_update;
+}
+
+void node_reporter::send_epoch(trigger when, batch_metrics& batches,
+                               const outbox& links) {
+  node_snapshot x;
+  x.stamp = next_stamp_();
+  reported_ = std::max(training_.epochs_begun(), reported_ + 1);
+  x.epoch = reported_;
+  x.final = when != trigger::end_of_epoch;
+  x.crashed = when == trigger::crash;
+  x.time = context_.now().count();
+  batches.move_to(x, environment_.train->shape().classes);
+  x.bytes_sent = links.bytes_sent();
+  x.messages_sent = links.messages_sent();
+  x.edges = links.records();
+  x.learning_rate = applies_optimizer()
+                      ? training_.last_rate()
+                      : std::numeric_limits<double>::quiet_NaN();
+  // A worker holds only a stale copy of the servers' parameters.
+  if (context_.role() != node_role::worker && !x.crashed) {
+    x.weights = context_.weights_payload();
+    x.buffers = to_payload(context_.parameters().buffers().read());
+  }
+  caf::anon_send(evaluator_, std::move(x));
+}
+
+void node_reporter::send_round_if_due() {
+  if (environment_.report_every == 0 || context_.role() != node_role::peer)
+    return;
+  if (context_.step()
+        % (environment_.report_every
+           * context_.communication().schedule->round())
+      == 0)
+    caf::anon_send(evaluator_,
+                   node_report{next_stamp_(), context_.now().count(),
+                               context_.weights_payload()});
+}
+
+void node_reporter::send_offline() {
+  caf::anon_send(evaluator_, node_away{next_stamp_()});
+}
+
+void node_reporter::send_online() {
+  caf::anon_send(evaluator_, node_back{next_stamp_(), training_.epoch()});
+}
+
+void node_reporter::send_metrics(std::vector<metric_value> values) {
+  if (values.empty())
+    return;
+  node_metrics x;
+  x.values = std::move(values);
+  x.stamp = next_stamp_();
+  x.epoch = reported_;
+  x.time = context_.now().count();
+  caf::anon_send(coordinator_, std::move(x));
+}
+
+void node_reporter::send_progress() {
+  caf::anon_send(coordinator_, progress{next_stamp_()});
+}
+
+void node_reporter::send_end(std::optional<node_failed> failure) {
+  if (!failure) {
+    caf::anon_send(coordinator_, node_finished{next_stamp_()});
+    return;
+  }
+  failure->stamp = next_stamp_();
+  caf::anon_send(coordinator_, std::move(*failure));
+}
+
+void node_reporter::log(event_severity severity, const std::string& text) {
+  if (events_.is_traced())
+    events_.note(false, text);
+  caf::anon_send(coordinator_, node_event{next_stamp_(), context_.now().count(),
+                                          text, severity});
+}
+
+void node_reporter::record_weights(snapshot_reason reason, int64_t round) {
+  // A worker holds only a stale copy of the servers' parameters.
+  if (events_.is_traced() && events_.snapshots()
+      && context_.role() != node_role::worker)
+    events_.keep({reason, training_.epoch(), round, {}, {}},
+                 context_.parameters().buffers());
+}
+
+void node_reporter::record_weights_if_due() {
+  auto frequency = events_.snapshots().value_or(snapshot_frequency{0, 0});
+  if (frequency.per_epoch > 0) {
+    if (training_.ends_epoch_fraction(frequency.per_epoch))
+      record_weights(snapshot_reason::epoch,
+                     training_.parts(frequency.per_epoch));
+  } else if (frequency.every > 0 && training_.ends_epoch(frequency.every)) {
+    record_weights(snapshot_reason::epoch, training_.epoch() / frequency.every);
+  }
+}
+
+} // namespace caps

@@ -1,0 +1,94 @@
+#pragma once
+
+#include "actors/node/batch_metrics.hpp"
+#include "actors/node/event_tracer.hpp"
+#include "actors/node/node_config.hpp"
+#include "actors/node/node_context.hpp"
+#include "actors/node/outbox.hpp"
+#include "actors/node/training_state.hpp"
+
+#include <caf/actor.hpp>
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// Sends a node's results and status to the evaluator and the coordinator, and
+/// adds its weights to the recording. Call it during an event of the node.
+class node_reporter {
+public:
+  /// The reason for an epoch report.
+  enum class trigger : uint8_t { end_of_epoch, end_of_training, crash };
+
+  /// The referenced objects must outlive this one.
+  /// @param next_stamp returns the stamp for the node's next message
+  node_reporter(const node_environment& environment, node_context& context,
+                const training_state& training, event_tracer& events,
+                std::function<message_stamp()> next_stamp);
+
+  /// Sets the recipients.
+  void open(const peer_table& peers);
+
+  /// Releases the recipients' handles to break reference cycles.
+  void close();
+
+  /// Treats all completed epochs as reported; call after a restart.
+  void skip_completed_epochs() { reported_ = training_.epoch(); }
+
+  void visit_state(state_visitor& visitor);
+
+  /// Sends a snapshot marker to both recipients.
+  void send_marker(const state_mark& x);
+
+  // -- to the evaluator -------------------------------------------------------
+
+  /// Sends the model, training metrics and traffic counters. Resets `batches`.
+  void send_epoch(trigger when, batch_metrics& batches, const outbox& links);
+
+  /// Sends the parameters every `node_environment::report_every` rounds.
+  void send_round_if_due();
+
+  void send_offline();
+  void send_online();
+
+  // -- to the coordinator -----------------------------------------------------
+
+  /// Sends metrics, if there are any, for the last reported epoch.
+  void send_metrics(std::vector<metric_value> values);
+
+  void send_progress();
+
+  /// Sends `failure`, or `node_finished` if there is none.
+  void send_end(std::optional<node_failed> failure);
+
+  /// Adds one line to the run's log and to the recording.
+  void log(event_severity severity, const std::string& text);
+
+  // -- to the recording -------------------------------------------------------
+
+  /// Records the parameters and buffers after the current event.
+  void record_weights(snapshot_reason reason, int64_t round = 0);
+
+  /// Calls `record_weights` at the recording's snapshot frequency.
+  void record_weights_if_due();
+
+private:
+  /// Whether the node applies the scenario's optimizer.
+  bool applies_optimizer() const;
+
+  const node_environment& environment_;
+  node_context& context_;
+  const training_state& training_;
+  event_tracer& events_;
+  std::function<message_stamp()> next_stamp_;
+  caf::actor coordinator_;
+  caf::actor evaluator_;
+  /// The last reported epoch.
+  int64_t reported_ = 0;
+};
+
+} // namespace caps
