@@ -297,8 +297,10 @@ membership_state::duration membership_state::rejoin_timeout() const {
 
 void membership_state::await_server(node_id id) {
   auto patience = rejoin_timeout();
-  later(patience, [this, id, patience] {
-    if (nodes[static_cast<size_t>(id)] == member_status::away)
+  later(patience, [this, id, patience, lost_in = number] {
+    // A later outage has its own timer.
+    auto rejoined = began.contains(id) && began.at(id) > lost_in;
+    if (!rejoined && nodes[static_cast<size_t>(id)] == member_status::away)
       fail(id, fmt::format("parameter server {} did not rejoin within {}", id,
                            to_text(patience)));
   });

@@ -225,7 +225,9 @@ void node::apply_config_change() {
   applied_config_ = environment_->changed;
   const auto& next = applied_config_->at(static_cast<size_t>(own_.id));
   own_.compute = next.compute;
-  outbox_.change(next.links);
+  own_.links = next.links;
+  own_.new_link = next.new_link;
+  outbox_.change(own_.links, own_.new_link);
   trained_.change_optimizer();
   guarded(
     [this] { protocol_.change(environment_->protocol, *this, device()); });

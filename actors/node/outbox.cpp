@@ -27,7 +27,7 @@ void outbox::open(const std::vector<node_handle>& neighbors,
   links_.clear();
   for (const auto& other : neighbors)
     links_.push_back({other.id, other.handle});
-  change(models);
+  change(models, {});
 }
 
 void outbox::extend(const std::vector<node_id>& neighbors,
@@ -37,7 +37,7 @@ void outbox::extend(const std::vector<node_id>& neighbors,
   for (auto id : neighbors) {
     if (id == id_ || find(id) != nullptr)
       continue;
-    links_.push_back({id, way(id)});
+    links_.push_back({.to = id, .handle = way(id), .added = true});
     auto own = models.find(id);
     const auto& model = own != models.end() ? own->second : usual;
     if (!model.ideal())
@@ -73,10 +73,11 @@ void outbox::broadcast_control(const caf::message& content) const {
                         owner_.context());
 }
 
-void outbox::change(const std::map<node_id, link_model>& models) {
+void outbox::change(const std::map<node_id, link_model>& models,
+                    const link_model& usual) {
   for (auto& x : links_) {
     auto i = models.find(x.to);
-    auto next = i != models.end() ? i->second : link_model{};
+    auto next = i != models.end() ? i->second : x.added ? usual : link_model{};
     // Keep an existing injector so that in-flight messages are unaffected.
     if (x.injector)
       caf::anon_send(x.injector, std::move(next));

@@ -31,6 +31,8 @@ public:
     caf::actor injector{};
     uint64_t bytes_sent = 0;
     uint64_t messages_sent = 0;
+    /// Whether `extend` added the link.
+    bool added = false;
   };
 
   /// @param owner the node; must outlive this object
@@ -79,9 +81,10 @@ public:
   /// Counts a neighbor's message that timed out.
   void count_missed(node_id from) { ++missed_[from]; }
 
-  /// Replaces the link models; links not in `models` become ideal. In-flight
-  /// messages are unaffected.
-  void change(const std::map<node_id, link_model>& models);
+  /// Replaces the link models. Links not in `models` get `usual` if `extend`
+  /// added them, and become ideal otherwise. In-flight messages are unaffected.
+  void change(const std::map<node_id, link_model>& models,
+              const link_model& usual);
 
   uint64_t bytes_sent() const noexcept { return bytes_sent_; }
   uint64_t messages_sent() const noexcept { return messages_sent_; }
