@@ -31,7 +31,7 @@ using coordinator_actor = caf::typed_actor<
   // Forwards protocol metrics to the observer.
   caf::reacts_to<node_metrics>,
   // Receives a node's snapshot marker.
-  caf::reacts_to<state_mark>,
+  caf::reacts_to<snapshot_marker>,
   // Stops the run with an error.
   caf::reacts_to<node_failed>,
   // Stops the run early, keeping the results so far.
@@ -47,11 +47,11 @@ using evaluator_actor = caf::typed_actor<
   // Computes the consensus distance once all nodes have reported the round.
   caf::reacts_to<node_report>,
   // Receives a node's snapshot marker.
-  caf::reacts_to<state_mark>,
+  caf::reacts_to<snapshot_marker>,
   // Stops waiting for an offline node.
-  caf::reacts_to<node_away>,
+  caf::reacts_to<node_offline>,
   // Resumes waiting for a node that has rejoined.
-  caf::reacts_to<node_back>,
+  caf::reacts_to<node_online>,
   // Reports the rows that still wait for other nodes.
   caf::replies_to<caf::flush_atom>::with<caf::ok_atom>>;
 
@@ -64,15 +64,15 @@ using membership_actor = caf::typed_actor<
   // A node replies to a proposal with its step bound.
   caf::reacts_to<view_bound>,
   // A node has finished joining.
-  caf::reacts_to<node_begun>,
+  caf::reacts_to<node_joined>,
   // A node asks to rejoin.
-  caf::reacts_to<node_returns>,
+  caf::reacts_to<rejoin_request>,
   // A process is lost.
-  caf::reacts_to<process_gone>,
+  caf::reacts_to<nodes_lost>,
   // A process has rejoined.
-  caf::reacts_to<process_returned>,
+  caf::reacts_to<process_rejoined>,
   // A process is draining; its nodes leave in the next view.
-  caf::reacts_to<process_leaves>,
+  caf::reacts_to<drain_request>,
   // A node reports its step count.
   caf::reacts_to<progress>,
   // All processes have resent their reports after a failover.
@@ -87,7 +87,7 @@ using host_actor = caf::typed_actor<
   // Sends the local nodes their peer tables.
   caf::reacts_to<all_joined>,
   // Discards acknowledged reports.
-  caf::reacts_to<head_heard>,
+  caf::reacts_to<commit_ack>,
   // Resends unacknowledged reports to a new head.
   caf::reacts_to<head_changed>,
   // The run is over; the process may end.
@@ -98,17 +98,17 @@ using hub_actor = caf::typed_actor<
   // Registers a process; sends `all_joined` after the last one.
   caf::reacts_to<process_joined>,
   // Marks a process as connected; starts the run after the last one.
-  caf::reacts_to<process_wired>,
+  caf::reacts_to<process_connected>,
   // Forwards a process's traffic statistics to the observer.
   caf::reacts_to<link_report>,
   // A process is lost: the run stops or continues without its nodes.
   caf::reacts_to<process_lost>,
   // A process asks to leave or is released.
-  caf::reacts_to<process_leaves>,
+  caf::reacts_to<drain_request>,
   // Stops the run early, keeping the results so far.
   caf::reacts_to<stop_training>,
   // Broadcasts the head's commit acknowledgment.
-  caf::reacts_to<head_heard>,
+  caf::reacts_to<commit_ack>,
   // Asks all processes to resend unacknowledged reports.
   caf::reacts_to<head_changed>,
   // Broadcasts the end of the run.

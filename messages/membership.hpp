@@ -91,7 +91,7 @@ struct state_transfer {
 };
 
 /// Injects a crash into the receiving node.
-struct crash_now {
+struct inject_crash {
   /// Whether the node may restart, retaining only its id.
   bool returns = false;
 };
@@ -101,19 +101,19 @@ struct pause_node {};
 struct resume_node {};
 
 /// Terminates a node that cannot reach the others after they have finished.
-struct give_up {};
+struct abandon_training {};
 
 /// Starts a partition: the node drops its messages to `peers` until each
-/// `part_links` is matched by a `join_links`.
-struct part_links {
+/// `partition_links` is matched by a `heal_links`.
+struct partition_links {
   std::vector<node_id> peers;
 };
-struct join_links {
+struct heal_links {
   std::vector<node_id> peers;
 };
 
 /// The process of these nodes is lost, along with their state.
-struct process_gone {
+struct nodes_lost {
   std::vector<node_id> nodes;
   /// Names the process and how it ended.
   std::string text;
@@ -122,13 +122,13 @@ struct process_gone {
 };
 
 /// A process is available again, so its nodes can rejoin.
-struct process_returned {
+struct process_rejoined {
   std::vector<node_id> nodes;
 };
 
 /// Requests a graceful drain: the process's nodes leave the view, and others
 /// stop waiting for them.
-struct process_leaves {
+struct drain_request {
   uint32_t process = 0;
   std::vector<node_id> nodes;
   /// Whether the nodes have left, so that the process may exit.
@@ -136,26 +136,26 @@ struct process_leaves {
 };
 
 /// A node has loaded its state and joined the view.
-struct node_begun {
+struct node_joined {
   message_stamp stamp;
   int64_t view = 0;
 };
 
 /// An evicted node asks to rejoin.
-struct node_returns {
+struct rejoin_request {
   message_stamp stamp;
 };
 
 /// A node is offline, possibly temporarily; the evaluator stops waiting for its
 /// results.
-struct node_away {
+struct node_offline {
   message_stamp stamp;
   /// Whether the node lost its traffic counters, which restart from zero.
   bool counters_reset = false;
 };
 
 /// A node has rejoined with `epoch` completed epochs.
-struct node_back {
+struct node_online {
   message_stamp stamp;
   int64_t epoch = 0;
 };
@@ -197,8 +197,8 @@ typename Inspector::result_type inspect(Inspector& f, sent_in_view& x) {
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, crash_now& x) {
-  return f(caf::meta::type_name("crash_now"), x.returns);
+typename Inspector::result_type inspect(Inspector& f, inject_crash& x) {
+  return f(caf::meta::type_name("inject_crash"), x.returns);
 }
 
 template <class Inspector>
@@ -212,54 +212,54 @@ typename Inspector::result_type inspect(Inspector& f, resume_node&) {
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, give_up&) {
-  return f(caf::meta::type_name("give_up"));
+typename Inspector::result_type inspect(Inspector& f, abandon_training&) {
+  return f(caf::meta::type_name("abandon_training"));
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, part_links& x) {
-  return f(caf::meta::type_name("part_links"), x.peers);
+typename Inspector::result_type inspect(Inspector& f, partition_links& x) {
+  return f(caf::meta::type_name("partition_links"), x.peers);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, join_links& x) {
-  return f(caf::meta::type_name("join_links"), x.peers);
+typename Inspector::result_type inspect(Inspector& f, heal_links& x) {
+  return f(caf::meta::type_name("heal_links"), x.peers);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, process_gone& x) {
-  return f(caf::meta::type_name("process_gone"), x.nodes, x.text, x.silent);
+typename Inspector::result_type inspect(Inspector& f, nodes_lost& x) {
+  return f(caf::meta::type_name("nodes_lost"), x.nodes, x.text, x.silent);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, process_returned& x) {
-  return f(caf::meta::type_name("process_returned"), x.nodes);
+typename Inspector::result_type inspect(Inspector& f, process_rejoined& x) {
+  return f(caf::meta::type_name("process_rejoined"), x.nodes);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, process_leaves& x) {
-  return f(caf::meta::type_name("process_leaves"), x.process, x.nodes,
+typename Inspector::result_type inspect(Inspector& f, drain_request& x) {
+  return f(caf::meta::type_name("drain_request"), x.process, x.nodes,
            x.released);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, node_begun& x) {
-  return f(caf::meta::type_name("node_begun"), x.stamp, x.view);
+typename Inspector::result_type inspect(Inspector& f, node_joined& x) {
+  return f(caf::meta::type_name("node_joined"), x.stamp, x.view);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, node_returns& x) {
-  return f(caf::meta::type_name("node_returns"), x.stamp);
+typename Inspector::result_type inspect(Inspector& f, rejoin_request& x) {
+  return f(caf::meta::type_name("rejoin_request"), x.stamp);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, node_away& x) {
-  return f(caf::meta::type_name("node_away"), x.stamp, x.counters_reset);
+typename Inspector::result_type inspect(Inspector& f, node_offline& x) {
+  return f(caf::meta::type_name("node_offline"), x.stamp, x.counters_reset);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, node_back& x) {
-  return f(caf::meta::type_name("node_back"), x.stamp, x.epoch);
+typename Inspector::result_type inspect(Inspector& f, node_online& x) {
+  return f(caf::meta::type_name("node_online"), x.stamp, x.epoch);
 }
 
 } // namespace caps

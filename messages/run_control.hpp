@@ -40,7 +40,7 @@ struct process_joined {
 struct all_joined {};
 
 /// The nodes of a process have been sent their peer tables.
-struct process_wired {
+struct process_connected {
   uint32_t process = 0;
 };
 
@@ -99,7 +99,7 @@ struct link_report {
 
 /// Commit acknowledgment: the head has received all reports up to this epoch
 /// and round, and replicated them to its standby.
-struct head_heard {
+struct commit_ack {
   int64_t epoch = 0;
   /// Identified by the step count at its end.
   int64_t round = -1;
@@ -145,8 +145,8 @@ typename Inspector::result_type inspect(Inspector& f, all_joined&) {
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, process_wired& x) {
-  return f(caf::meta::type_name("process_wired"), x.process);
+typename Inspector::result_type inspect(Inspector& f, process_connected& x) {
+  return f(caf::meta::type_name("process_connected"), x.process);
 }
 
 template <class Inspector>
@@ -160,8 +160,8 @@ typename Inspector::result_type inspect(Inspector& f, run_over& x) {
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, head_heard& x) {
-  return f(caf::meta::type_name("head_heard"), x.epoch, x.round);
+typename Inspector::result_type inspect(Inspector& f, commit_ack& x) {
+  return f(caf::meta::type_name("commit_ack"), x.epoch, x.round);
 }
 
 template <class Inspector>

@@ -210,7 +210,7 @@ struct progress {
 
 /// A snapshot marker: the node's later reports are not part of this run
 /// snapshot. Markers do not count as messages of the node.
-struct state_mark {
+struct snapshot_marker {
   message_stamp stamp;
   /// Snapshot number, from 1.
   int64_t number = 0;
@@ -353,8 +353,8 @@ typename Inspector::result_type inspect(Inspector& f, progress& x) {
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, state_mark& x) {
-  return f(caf::meta::type_name("state_mark"), x.stamp, x.number);
+typename Inspector::result_type inspect(Inspector& f, snapshot_marker& x) {
+  return f(caf::meta::type_name("snapshot_marker"), x.stamp, x.number);
 }
 
 template <class Inspector>

@@ -101,7 +101,7 @@ void lose_worker(coordinator_pointer self, const node_failed& x) {
   for (const auto& node : st.config.nodes)
     if (is_server(st, node.id))
       caf::anon_send(node.handle, worker_lost{x.stamp.source, x.text});
-  caf::anon_send(st.config.evaluator, node_away{x.stamp});
+  caf::anon_send(st.config.evaluator, node_offline{x.stamp});
 }
 
 void finished(coordinator_pointer self, node_id id) {
@@ -151,7 +151,7 @@ void send_marker_to_finished(coordinator_pointer self, int64_t state) {
   st.states = state;
   for (const auto& node : st.config.nodes)
     if (!st.running.contains(node.id))
-      caf::anon_send(node.handle, state_mark{{}, state});
+      caf::anon_send(node.handle, snapshot_marker{{}, state});
 }
 
 /// Handles a node's final message.
@@ -162,7 +162,7 @@ void leave(coordinator_pointer self, node_id id) {
   if (st.states > 0)
     for (const auto& node : st.config.nodes)
       if (node.id == id)
-        caf::anon_send(node.handle, state_mark{{}, st.states});
+        caf::anon_send(node.handle, snapshot_marker{{}, st.states});
   open_if_complete(st);
 }
 
@@ -237,7 +237,7 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
         self->state.config.observer->notify(metrics);
       });
     },
-    [self](const state_mark& x) {
+    [self](const snapshot_marker& x) {
       self->state.gate.mark(x);
       send_marker_to_finished(self, x.number);
       open_if_complete(self->state);

@@ -40,9 +40,9 @@ host_actor::behavior_type host(host_pointer self, host_config config) {
       const auto& own = self->state.config;
       if (!std::exchange(self->state.introduced, true))
         send_peer_tables(own);
-      caf::anon_send(own.hub, process_wired{own.process});
+      caf::anon_send(own.hub, process_connected{own.process});
     },
-    [self](const head_heard& x) {
+    [self](const commit_ack& x) {
       if (const auto& forget = self->state.config.forget)
         forget(x);
     },
@@ -52,7 +52,7 @@ host_actor::behavior_type host(host_pointer self, host_config config) {
         own.resend_reports();
       // A process without peer tables has just resent its join request.
       if (self->state.introduced)
-        caf::anon_send(own.hub, process_wired{own.process});
+        caf::anon_send(own.hub, process_connected{own.process});
     },
     [self](const run_over& x) {
       auto& st = self->state;

@@ -30,7 +30,7 @@ struct host_config {
   std::function<void(const run_over&)> on_over;
   /// Head failover hooks: discard acknowledged reports, and resend the
   /// unacknowledged ones.
-  std::function<void(const head_heard&)> forget{};
+  std::function<void(const commit_ack&)> forget{};
   std::function<void()> resend_reports{};
 };
 

@@ -73,7 +73,7 @@ void note_wired(hub_pointer self, uint32_t process) {
   if (st.started) {
     if (st.config.membership)
       self->send(st.config.membership,
-                 process_returned{st.config.processes[process].nodes});
+                 process_rejoined{st.config.processes[process].nodes});
     mark_resynced(self, process);
     return;
   }
@@ -95,7 +95,7 @@ void lose(hub_pointer self, const process_lost& x) {
   }
   const auto& ids = st.config.processes[x.process].nodes;
   if (st.config.membership) {
-    self->send(st.config.membership, process_gone{ids, text, x.silent});
+    self->send(st.config.membership, nodes_lost{ids, text, x.silent});
     mark_resynced(self, x.process);
     return;
   }
@@ -158,17 +158,17 @@ hub_actor::behavior_type hub(hub_pointer self, hub_config config) {
                      caf::timeout_atom::value);
   return {
     [self](const process_joined& x) { admit_process(self, x); },
-    [self](process_wired x) { note_wired(self, x.process); },
+    [self](process_connected x) { note_wired(self, x.process); },
     [self](const link_report& x) { self->state.config.observer->notify(x); },
     [self](const process_lost& x) { lose(self, x); },
-    [self](const process_leaves& x) {
+    [self](const drain_request& x) {
       const auto& st = self->state;
       const auto& process = st.config.processes.at(x.process);
       if (x.released)
         caf::anon_send(process.host, run_over{});
       else if (st.config.membership)
         self->send(st.config.membership,
-                   process_leaves{x.process, process.nodes, false});
+                   drain_request{x.process, process.nodes, false});
     },
     [self](stop_training) {
       auto& st = self->state;
@@ -178,7 +178,7 @@ hub_actor::behavior_type hub(hub_pointer self, hub_config config) {
         st.config.observer->notify(
           run_end{exit_code::interrupted, "interrupted"});
     },
-    [self](const head_heard& x) {
+    [self](const commit_ack& x) {
       for (const auto& process : self->state.config.processes)
         caf::anon_send(process.host, x);
     },

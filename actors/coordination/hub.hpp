@@ -60,7 +60,7 @@ struct hub_state {
 
 /// The actor that waits for all processes to join and then starts the run:
 ///
-///   joining ──all process_joined──> wiring ──all process_wired──> running
+///   joining ──all process_joined──> wiring ──all process_connected──> running
 ///      │                               │                             │
 ///      └──timeout, process_lost────────┴────────── run ends ─────────┘
 ///

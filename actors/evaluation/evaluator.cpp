@@ -361,7 +361,7 @@ void evaluator_state::complete(node_snapshot& x) {
   last_sent[x.stamp.source] = {x.bytes_sent, x.messages_sent, x.edges};
 }
 
-void evaluator_state::take(const node_away& x) {
+void evaluator_state::take(const node_offline& x) {
   if (x.counters_reset) {
     auto& before = forgotten[x.stamp.source] = last_sent[x.stamp.source];
     config.observer->notify(traffic_reset{x.stamp.source, before});
@@ -375,7 +375,7 @@ void evaluator_state::take(const node_away& x) {
   close_complete_rounds();
 }
 
-void evaluator_state::take(const node_back& x) {
+void evaluator_state::take(const node_online& x) {
   if (!config.servers.empty() || away.erase(x.stamp.source) == 0)
     return;
   reported[x.stamp.source] = x.epoch;
@@ -489,16 +489,16 @@ evaluator_actor::behavior_type evaluator(evaluator_pointer self,
   return {
     [self](const node_snapshot& x) { receive_report(self, x); },
     [self](const node_report& x) { receive_report(self, x); },
-    [self](const state_mark& x) {
+    [self](const snapshot_marker& x) {
       self->state.gate.mark(x);
       open_if_complete(self->state);
     },
-    [self](const node_away& x) {
+    [self](const node_offline& x) {
       self->state.take(x);
       self->state.gate.leave(x.stamp.source);
       open_if_complete(self->state);
     },
-    [self](const node_back& x) { self->state.take(x); },
+    [self](const node_online& x) { self->state.take(x); },
     [self](caf::flush_atom) -> caf::ok_atom {
       self->state.gate.open();
       self->state.flush();

@@ -140,8 +140,8 @@ struct evaluator_state {
   quality measure(const sample_set& samples, const at::Tensor& weights,
                   const at::Tensor& buffers) const;
   void take(const node_report& x);
-  void take(const node_away& x);
-  void take(const node_back& x);
+  void take(const node_offline& x);
+  void take(const node_online& x);
   void flush();
 
   // -- decentralized runs -----------------------------------------------------

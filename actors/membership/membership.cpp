@@ -113,7 +113,7 @@ void membership_state::inject_fault(const fault& x, node_id id) {
     case fault_kind::restart: {
       auto returns = x.kind == fault_kind::restart;
       paused.erase(id);
-      caf::anon_send(handle_of(id), crash_now{returns});
+      caf::anon_send(handle_of(id), inject_crash{returns});
       lose(id, returns ? member_status::away : member_status::gone,
            fmt::format("node {} crashed", id));
       if (returns)
@@ -196,7 +196,7 @@ void membership_state::handle_rejoin_request(node_id id) {
   change(fmt::format("node {} has no saved state", id));
 }
 
-void membership_state::lose(const process_gone& x) {
+void membership_state::lose(const nodes_lost& x) {
   std::vector<node_id> lost;
   for (auto id : x.nodes) {
     auto& it = nodes[static_cast<size_t>(id)];
@@ -207,7 +207,7 @@ void membership_state::lose(const process_gone& x) {
     lost_node = {x.text, lost_node.returns || it != member_status::away};
     paused.erase(id);
     suspected.erase(id);
-    caf::anon_send(config.evaluator, node_away{{id, 0, 0, 0}, true});
+    caf::anon_send(config.evaluator, node_offline{{id, 0, 0, 0}, true});
     if (it == member_status::leaving)
       declare_dead(id, x.text);
     else if (it != member_status::away)
@@ -223,7 +223,7 @@ void membership_state::lose(const process_gone& x) {
   abandon_offline_nodes();
 }
 
-void membership_state::readmit(const process_returned& x) {
+void membership_state::readmit(const process_rejoined& x) {
   std::vector<node_id> back;
   for (auto id : x.nodes) {
     auto was = unreachable.extract(id);
@@ -246,7 +246,7 @@ bool membership_state::is_draining(node_id id) const {
   });
 }
 
-void membership_state::drain(const process_leaves& x) {
+void membership_state::drain(const drain_request& x) {
   if (draining.contains(x.process))
     return; // duplicate request
   std::vector<node_id> leaving;
@@ -391,8 +391,8 @@ void membership_state::abandon_offline_nodes() {
   for (size_t i = 0; i < nodes.size(); ++i)
     if (nodes[i] == member_status::away || nodes[i] == member_status::returning
         || nodes[i] == member_status::beginning)
-      caf::anon_send(config.nodes[i].handle, give_up{});
-  // Resume after sending `give_up`, so that paused nodes process it.
+      caf::anon_send(config.nodes[i].handle, abandon_training{});
+  // Resume after sending `abandon_training`, so that paused nodes process it.
   for (auto [id, pause] : std::exchange(paused, {}))
     caf::anon_send(handle_of(id), resume_node{});
 }
@@ -409,9 +409,9 @@ void membership_state::broadcast_partition(const network_partition& x,
     if (peers.empty())
       continue;
     if (cut)
-      caf::anon_send(node.handle, part_links{std::move(peers)});
+      caf::anon_send(node.handle, partition_links{std::move(peers)});
     else
-      caf::anon_send(node.handle, join_links{std::move(peers)});
+      caf::anon_send(node.handle, heal_links{std::move(peers)});
   }
 }
 
@@ -498,7 +498,7 @@ void membership_state::stop_partitioned_workers(node_id server) {
   for (size_t i = 0; i < nodes.size(); ++i)
     if (auto id = static_cast<node_id>(i);
         nodes[i] == member_status::member && partitions.separates(id, server))
-      caf::anon_send(handle_of(id), give_up{});
+      caf::anon_send(handle_of(id), abandon_training{});
 }
 
 // -- view agreement -----------------------------------------------------------
@@ -663,7 +663,7 @@ void membership_state::admit_joiners() {
     nodes[i] = member_status::returning;
     if (servers_have_finished()) {
       nodes[i] = member_status::gone;
-      caf::anon_send(handle_of(id), give_up{});
+      caf::anon_send(handle_of(id), abandon_training{});
     } else if (!config.servers.empty()) { // servers hold the parameters
       nodes[i] = member_status::member;
       began[id] = number;
@@ -839,7 +839,7 @@ membership(membership_actor::stateful_pointer<membership_state> self,
       self->state.abandon_offline_nodes();
     },
     [self](const view_bound& x) { self->state.take(x); },
-    [self](const node_begun& x) {
+    [self](const node_joined& x) {
       auto& st = self->state;
       auto& it = st.nodes[static_cast<size_t>(x.stamp.source)];
       if (it != member_status::beginning || st.began[x.stamp.source] != x.view)
@@ -847,12 +847,12 @@ membership(membership_actor::stateful_pointer<membership_state> self,
       it = member_status::member;
       st.donors.erase(x.stamp.source);
     },
-    [self](const node_returns& x) {
+    [self](const rejoin_request& x) {
       self->state.handle_rejoin_request(x.stamp.source);
     },
-    [self](const process_gone& x) { self->state.lose(x); },
-    [self](const process_returned& x) { self->state.readmit(x); },
-    [self](const process_leaves& x) { self->state.drain(x); },
+    [self](const nodes_lost& x) { self->state.lose(x); },
+    [self](const process_rejoined& x) { self->state.readmit(x); },
+    [self](const drain_request& x) { self->state.drain(x); },
     [self](const progress& x) {
       auto& step = self->state.steps[x.stamp.source];
       step = std::max(step, x.stamp.step);

@@ -64,7 +64,7 @@ struct membership_config {
   /// Timeout for replies to a proposal; defaults to
   /// `membership_rules::deadline`. Set when failures are detected elsewhere.
   std::optional<std::chrono::nanoseconds> patience{};
-  /// Receives `node_away` on behalf of nodes that cannot send it.
+  /// Receives `node_offline` on behalf of nodes that cannot send it.
   caf::actor evaluator{};
   /// Called once the nodes of a draining process have left the view.
   std::function<void(uint32_t process)> released{};
@@ -139,9 +139,9 @@ struct membership_state {
   void lose(node_id id, member_status to, const std::string& why,
             duration silent = {});
   /// Removes all nodes of a failed process; their state is lost.
-  void lose(const process_gone& x);
-  void readmit(const process_returned& x);
-  void drain(const process_leaves& x);
+  void lose(const nodes_lost& x);
+  void readmit(const process_rejoined& x);
+  void drain(const drain_request& x);
   /// Marks the nodes of draining processes offline and releases the processes.
   void release();
   /// How long to wait for nodes that may still join.

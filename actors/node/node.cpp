@@ -40,9 +40,9 @@ const caf::message no_message;
 /// Whether a paused node defers this message.
 bool waits_for_resume(const caf::type_erased_tuple& content) {
   return !content.match_elements<resume_node>()
-         && !content.match_elements<crash_now>()
-         && !content.match_elements<part_links>()
-         && !content.match_elements<join_links>()
+         && !content.match_elements<inject_crash>()
+         && !content.match_elements<partition_links>()
+         && !content.match_elements<heal_links>()
          && !content.match_elements<stop_training>();
 }
 
@@ -121,7 +121,7 @@ caf::behavior node::make_behavior() {
       if (environment_->events != nullptr)
         environment_->events->end_edge(x.stamp.source, id());
     },
-    [this](const state_mark& x) { save_after_finish(x.number); },
+    [this](const snapshot_marker& x) { save_after_finish(x.number); },
   };
   if (environment_->has_views)
     own_messages_ = own_messages_.or_else(membership_messages());
@@ -607,12 +607,12 @@ caf::message_handler node::membership_messages() {
   return {
     [this](const view_proposal& x) { handle_proposal(x); },
     [this](const node_view& x) { handle_view(x); },
-    [this](const crash_now& x) { crash(x); },
+    [this](const inject_crash& x) { crash(x); },
     [this](pause_node) {
       paused_ = phase_ == phase::training || phase_ == phase::away;
     },
     [this](resume_node) { end_pause(); },
-    [this](give_up) {
+    [this](abandon_training) {
       if (phase_ == phase::away)
         crash_permanently(fmt::format(
           "node {} cannot rejoin: the other nodes have finished", id()));
@@ -624,8 +624,8 @@ caf::message_handler node::membership_messages() {
           conclude();
         });
     },
-    [this](const part_links& x) { outbox_.part(x.peers, 1); },
-    [this](const join_links& x) { outbox_.part(x.peers, -1); },
+    [this](const partition_links& x) { outbox_.part(x.peers, 1); },
+    [this](const heal_links& x) { outbox_.part(x.peers, -1); },
   };
 }
 
@@ -693,7 +693,7 @@ void node::handle_view(const node_view& x) {
 
 void node::request_rejoin() {
   views_.clear();
-  caf::anon_send(membership_, node_returns{next_stamp()});
+  caf::anon_send(membership_, rejoin_request{next_stamp()});
 }
 
 void node::enter_views() {
@@ -723,7 +723,7 @@ void node::enter(const node_view& x) {
   });
   // A state transfer that was presumed lost has arrived after all.
   if (x.begins)
-    caf::anon_send(membership_, node_begun{next_stamp(), x.number});
+    caf::anon_send(membership_, node_joined{next_stamp(), x.number});
 }
 
 edge_changes node::install_view(const node_view& x) {
@@ -782,7 +782,7 @@ void node::go_offline(const std::string& text) {
   reporter_.send_offline();
 }
 
-void node::crash(const crash_now& x) {
+void node::crash(const inject_crash& x) {
   paused_ = false;
   auto held = std::exchange(held_, {});
   views_.clear();
@@ -863,7 +863,7 @@ void node::begin(const std::string& origin,
                 fmt::format("node {} begins in view {} at step {}{}{}", id(),
                             view.number, step(), origin.empty() ? "" : " with ",
                             origin));
-  caf::anon_send(membership_, node_begun{next_stamp(), view.number});
+  caf::anon_send(membership_, node_joined{next_stamp(), view.number});
   reporter_.send_online();
   auto content = caf::make_message(start_training{now().count()});
   protocol_.handle_local(content);

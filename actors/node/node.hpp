@@ -191,7 +191,7 @@ private:
   edge_changes install_view(const node_view& x);
   /// Takes the node offline; call during an event.
   void go_offline(const std::string& text);
-  void crash(const crash_now& x);
+  void crash(const inject_crash& x);
   /// Asks to be admitted to a future view.
   void request_rejoin();
   /// Terminates an offline or crashing node. An empty `why` selects

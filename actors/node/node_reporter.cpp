@@ -34,7 +34,7 @@ void node_reporter::visit_state(state_visitor& visitor) {
   visit_value(visitor, "reported", reported_);
 }
 
-void node_reporter::send_marker(const state_mark& x) {
+void node_reporter::send_marker(const snapshot_marker& x) {
   caf::anon_send(coordinator_, x);
   caf::anon_send(evaluator_, x);
 }
@@ -82,11 +82,11 @@ void node_reporter::send_round_if_due() {
 }
 
 void node_reporter::send_offline() {
-  caf::anon_send(evaluator_, node_away{next_stamp_()});
+  caf::anon_send(evaluator_, node_offline{next_stamp_()});
 }
 
 void node_reporter::send_online() {
-  caf::anon_send(evaluator_, node_back{next_stamp_(), training_.epoch()});
+  caf::anon_send(evaluator_, node_online{next_stamp_(), training_.epoch()});
 }
 
 void node_reporter::send_metrics(std::vector<metric_value> values) {

@@ -42,7 +42,7 @@ public:
   void visit_state(state_visitor& visitor);
 
   /// Sends a snapshot marker to both recipients.
-  void send_marker(const state_mark& x);
+  void send_marker(const snapshot_marker& x);
 
   // -- to the evaluator -------------------------------------------------------
 

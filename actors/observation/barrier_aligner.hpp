@@ -27,7 +27,7 @@ public:
     waiting_.push_back(std::move(report));
   }
 
-  void mark(const state_mark& x) {
+  void mark(const snapshot_marker& x) {
     if (x.number <= opened_)
       return; // that snapshot was abandoned
     number_ = x.number;

@@ -39,13 +39,13 @@ std::string at_process(size_t process, node_id from, node_id to, const T& x) {
 
 TEST_CASE("a process may send only as itself or its nodes", "[authorization]") {
   CHECK(at_head(1, to_hub, process_joined{1, 7, {}}) == "");
-  CHECK(at_head(1, to_hub, process_wired{1}) == "");
+  CHECK(at_head(1, to_hub, process_connected{1}) == "");
   CHECK(at_head(1, to_coordinator, from_node<progress>(3)) == "");
   CHECK(at_head(1, to_coordinator, from_node<node_failed>(1)) == "");
   CHECK(at_head(1, to_evaluator, from_node<node_snapshot>(3)) == "");
-  CHECK(at_head(1, to_evaluator, from_node<node_away>(3)) == "");
+  CHECK(at_head(1, to_evaluator, from_node<node_offline>(3)) == "");
   CHECK(at_head(1, to_membership, from_node<view_bound>(3)) == "");
-  CHECK(at_head(1, to_membership, from_node<node_begun>(1)) == "");
+  CHECK(at_head(1, to_membership, from_node<node_joined>(1)) == "");
   CHECK(at_head(1, to_hub,
                 link_report{1, {{3, 0, 8, 1, 0, 0, 0}}, {{0, 1, 0.1, 0.2}}})
         == "");
@@ -81,8 +81,8 @@ TEST_CASE("only the head may send control messages", "[authorization]") {
     CHECK(at_head(1, to, run_over{}) != "");
     CHECK(at_head(1, to, process_lost{1, ""}) != "");
     CHECK(at_head(1, to, worker_lost{1, ""}) != "");
-    CHECK(at_head(1, to, process_gone{{3}, ""}) != "");
-    CHECK(at_head(1, to, process_returned{{3}}) != "");
+    CHECK(at_head(1, to, nodes_lost{{3}, ""}) != "");
+    CHECK(at_head(1, to, process_rejoined{{3}}) != "");
   }
   CHECK(at_process(head, to_hub, to_host, all_joined{}) == "");
   CHECK(at_process(head, to_hub, to_host, run_over{}) == "");
@@ -93,10 +93,10 @@ TEST_CASE("only the head may send control messages", "[authorization]") {
   CHECK(at_process(1, 1, 0, start_training{}) != "");
   CHECK(at_process(1, 1, 0, worker_lost{1, ""}) != "");
   CHECK(at_process(1, 1, 0, node_view{}) != "");
-  CHECK(at_process(1, 1, 0, crash_now{}) != "");
+  CHECK(at_process(1, 1, 0, inject_crash{}) != "");
   CHECK(at_process(head, to_membership, 0, node_view{}) == "");
-  CHECK(at_process(head, to_membership, 0, give_up{}) == "");
-  CHECK(at_process(head, to_membership, 0, process_gone{}) != "");
+  CHECK(at_process(head, to_membership, 0, abandon_training{}) == "");
+  CHECK(at_process(head, to_membership, 0, nodes_lost{}) != "");
   CHECK(at_process(1, to_hub, to_host, run_over{}) != "");
 }
 

@@ -422,11 +422,11 @@ inline auto fields(const all_joined&) {
   return std::tuple{};
 }
 
-inline process_wired sample(of<process_wired>, const sample_actors&) {
+inline process_connected sample(of<process_connected>, const sample_actors&) {
   return {3};
 }
 
-inline auto fields(const process_wired& x) {
+inline auto fields(const process_connected& x) {
   const auto& [process] = x;
   return std::tuple{process};
 }
@@ -461,20 +461,20 @@ inline auto fields(const run_over& x) {
   return std::tuple{code, text};
 }
 
-inline process_leaves sample(of<process_leaves>, const sample_actors&) {
+inline drain_request sample(of<drain_request>, const sample_actors&) {
   return {2, {1, 4}, true};
 }
 
-inline auto fields(const process_leaves& x) {
+inline auto fields(const drain_request& x) {
   const auto& [process, nodes, released] = x;
   return std::tuple{process, nodes, released};
 }
 
-inline head_heard sample(of<head_heard>, const sample_actors&) {
+inline commit_ack sample(of<commit_ack>, const sample_actors&) {
   return {7, 350};
 }
 
-inline auto fields(const head_heard& x) {
+inline auto fields(const commit_ack& x) {
   const auto& [epoch, round] = x;
   return std::tuple{epoch, round};
 }
@@ -598,20 +598,21 @@ inline auto fields(const traced_message& x) {
                     fields(content.get_as<parameters>(0))};
 }
 
-inline state_mark sample(of<state_mark>, const sample_actors& actors) {
+inline snapshot_marker sample(of<snapshot_marker>,
+                              const sample_actors& actors) {
   return {sample(of<message_stamp>{}, actors), 5};
 }
 
-inline auto fields(const state_mark& x) {
+inline auto fields(const snapshot_marker& x) {
   const auto& [stamp, number] = x;
   return std::tuple{fields(stamp), number};
 }
 
-inline crash_now sample(of<crash_now>, const sample_actors&) {
+inline inject_crash sample(of<inject_crash>, const sample_actors&) {
   return {true};
 }
 
-inline auto fields(const crash_now& x) {
+inline auto fields(const inject_crash& x) {
   const auto& [returns] = x;
   return std::tuple{returns};
 }
@@ -632,82 +633,82 @@ inline auto fields(const resume_node&) {
   return std::tuple{};
 }
 
-inline give_up sample(of<give_up>, const sample_actors&) {
+inline abandon_training sample(of<abandon_training>, const sample_actors&) {
   return {};
 }
 
-inline auto fields(const give_up&) {
+inline auto fields(const abandon_training&) {
   return std::tuple{};
 }
 
-inline part_links sample(of<part_links>, const sample_actors&) {
+inline partition_links sample(of<partition_links>, const sample_actors&) {
   return {{1, 7}};
 }
 
-inline auto fields(const part_links& x) {
+inline auto fields(const partition_links& x) {
   const auto& [peers] = x;
   return std::tuple{peers};
 }
 
-inline join_links sample(of<join_links>, const sample_actors&) {
+inline heal_links sample(of<heal_links>, const sample_actors&) {
   return {{1, 7}};
 }
 
-inline auto fields(const join_links& x) {
+inline auto fields(const heal_links& x) {
   const auto& [peers] = x;
   return std::tuple{peers};
 }
 
-inline process_gone sample(of<process_gone>, const sample_actors&) {
+inline nodes_lost sample(of<nodes_lost>, const sample_actors&) {
   return {{1, 7}, "process 1 was killed", 12'000'000};
 }
 
-inline auto fields(const process_gone& x) {
+inline auto fields(const nodes_lost& x) {
   const auto& [nodes, text, silent] = x;
   return std::tuple{nodes, text, silent};
 }
 
-inline process_returned sample(of<process_returned>, const sample_actors&) {
+inline process_rejoined sample(of<process_rejoined>, const sample_actors&) {
   return {{1, 7}};
 }
 
-inline auto fields(const process_returned& x) {
+inline auto fields(const process_rejoined& x) {
   const auto& [nodes] = x;
   return std::tuple{nodes};
 }
 
-inline node_begun sample(of<node_begun>, const sample_actors& actors) {
+inline node_joined sample(of<node_joined>, const sample_actors& actors) {
   return {sample(of<message_stamp>{}, actors), 7};
 }
 
-inline auto fields(const node_begun& x) {
+inline auto fields(const node_joined& x) {
   const auto& [stamp, view] = x;
   return std::tuple{fields(stamp), view};
 }
 
-inline node_returns sample(of<node_returns>, const sample_actors& actors) {
+inline rejoin_request sample(of<rejoin_request>, const sample_actors& actors) {
   return {sample(of<message_stamp>{}, actors)};
 }
 
-inline auto fields(const node_returns& x) {
+inline auto fields(const rejoin_request& x) {
   const auto& [stamp] = x;
   return std::tuple{fields(stamp)};
 }
 
-inline node_away sample(of<node_away>, const sample_actors& actors) {
+inline node_offline sample(of<node_offline>, const sample_actors& actors) {
   return {sample(of<message_stamp>{}, actors), true};
 }
 
-inline auto fields(const node_away& x) {
+inline auto fields(const node_offline& x) {
   const auto& [stamp, counters_reset] = x;
   return std::tuple{fields(stamp), counters_reset};
 }
 
-inline node_back sample(of<node_back>, const sample_actors& actors) {
+inline node_online sample(of<node_online>, const sample_actors& actors) {
   return {sample(of<message_stamp>{}, actors), 7};
 }
 
-inline auto fields(const node_back& x) {
+inline auto fields(const node_online& x) {
   const auto& [stamp, epoch] = x;
   return std::tuple{fields(stamp), epoch};
 }

@@ -46,8 +46,8 @@ std::optional<node_id> claimed_source_of(const caf::message& x) {
 std::optional<uint32_t> process_of(const caf::message& x) {
   if (x.match_elements<process_joined>())
     return x.get_as<process_joined>(0).process;
-  if (x.match_elements<process_wired>())
-    return x.get_as<process_wired>(0).process;
+  if (x.match_elements<process_connected>())
+    return x.get_as<process_connected>(0).process;
   if (x.match_elements<link_report>())
     return x.get_as<link_report>(0).process;
   return std::nullopt;
@@ -81,21 +81,21 @@ std::pair<const char*, std::optional<node_id>>
 receiver_and_claimed_source(node_id receiver, const caf::message& x) {
   if (receiver == to_evaluator)
     return {"evaluator",
-            claimed_source_of<node_snapshot, node_report, state_mark, node_away,
-                              node_back>(x)};
+            claimed_source_of<node_snapshot, node_report, snapshot_marker,
+                              node_offline, node_online>(x)};
   if (receiver == to_membership)
     return {"membership",
-            claimed_source_of<view_bound, node_begun, node_returns>(x)};
+            claimed_source_of<view_bound, node_joined, rejoin_request>(x)};
   return {"coordinator",
-          claimed_source_of<progress, node_event, node_metrics, state_mark,
+          claimed_source_of<progress, node_event, node_metrics, snapshot_marker,
                             node_finished, node_failed>(x)};
 }
 
 /// Whether `x` is a command to nodes that only the head may send.
 bool is_head_command(const caf::message& x) {
   return is_any<start_training, stop_training, worker_lost, view_proposal,
-                node_view, crash_now, pause_node, resume_node, give_up,
-                part_links, join_links>(x);
+                node_view, inject_crash, pause_node, resume_node,
+                abandon_training, partition_links, heal_links>(x);
 }
 
 /// Returns a node in a link report that `process` may not report on, if any.
@@ -150,8 +150,8 @@ std::string authorization_error_at_worker(const placement& where,
   if (from_head) {
     auto known
       = to == to_host
-          ? is_any<all_joined, head_heard, head_changed, run_over>(content)
-          : is_head_command(content) || is_any<state_mark>(content);
+          ? is_any<all_joined, commit_ack, head_changed, run_over>(content)
+          : is_head_command(content) || is_any<snapshot_marker>(content);
     return known ? "" : wrong_receiver_error(to == to_host ? "host" : "node");
   }
   if (to == to_host)
@@ -162,8 +162,8 @@ std::string authorization_error_at_worker(const placement& where,
     return spoofed_node_error(claimed_source);
   if (is_head_command(content)
       || is_any<deadline_tick, all_joined, run_over, process_joined,
-                process_wired, process_lost, link_report, state_mark,
-                head_heard, head_changed>(content))
+                process_connected, process_lost, link_report, snapshot_marker,
+                commit_ack, head_changed>(content))
     return "a message that only the head of the run may send";
   if (auto inner = wrapped_message(content))
     return authorization_error_at_worker(where, process, from, to, *inner);

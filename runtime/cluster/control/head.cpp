@@ -106,10 +106,10 @@ void handle_leave_requests(process_group& all, released_processes& released,
     return;
   while (auto process = all.next_leave())
     caf::anon_send(hub,
-                   process_leaves{static_cast<uint32_t>(*process), {}, false});
+                   drain_request{static_cast<uint32_t>(*process), {}, false});
   for (auto process : released.take()) {
     all.dismiss(all, process);
-    caf::anon_send(hub, process_leaves{process, {}, true});
+    caf::anon_send(hub, drain_request{process, {}, true});
   }
 }
 
@@ -211,7 +211,7 @@ run_end supervise_run(completion_observer& watch, const run_settings& settings,
   if (told != nullptr && all.start_standby)
     standby.emplace(all, *told,
                     standby_watch::events{
-                      [&](const head_heard& x) { caf::anon_send(hub.hub, x); },
+                      [&](const commit_ack& x) { caf::anon_send(hub.hub, x); },
                       [&](event_severity severity, const std::string& text) {
                         watch.notify(
                           node_event{{}, told->now().count(), text, severity});

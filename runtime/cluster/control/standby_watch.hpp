@@ -17,7 +17,7 @@ class standby_watch {
 public:
   struct events {
     /// Up to where the processes need not tell anything again.
-    std::function<void(const head_heard&)> heard;
+    std::function<void(const commit_ack&)> heard;
     /// For people.
     std::function<void(event_severity, const std::string& text)> note;
   };
@@ -44,7 +44,7 @@ private:
   /// Before then, no other one is started.
   clock::time_point again_;
   clock::time_point acknowledged_;
-  head_heard last_;
+  commit_ack last_;
   /// Whether the one that is there could take over at once.
   bool ready_ = false;
 };

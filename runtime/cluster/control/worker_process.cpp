@@ -185,7 +185,7 @@ run_end run_worker_process(run_plan& plan, const run_settings& settings,
     if (order.head_failover) {
       auto mail = std::make_shared<unheard_mail>();
       plane->place_of(head).post(mail);
-      own.forget = [plane, head, mail](const head_heard& x) {
+      own.forget = [plane, head, mail](const commit_ack& x) {
         plane->place_of(head).hold([&](wire_link*) { mail->forget(x); });
       };
       own.resend_reports = [plane, head, mail] {

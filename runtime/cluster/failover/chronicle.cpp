@@ -107,7 +107,7 @@ std::chrono::nanoseconds chronicle::now() const {
   return std::chrono::steady_clock::now().time_since_epoch() - started_;
 }
 
-head_heard chronicle::heard() const {
+commit_ack chronicle::heard() const {
   std::lock_guard lock{mutex_};
   return heard_;
 }

@@ -63,7 +63,7 @@ public:
   std::chrono::nanoseconds now() const;
 
   /// Up to which epochs and rounds all has been told.
-  head_heard heard() const;
+  commit_ack heard() const;
 
   /// Called at once after something that whoever takes the place of this
   /// process must know before anybody else does.
@@ -107,7 +107,7 @@ private:
   mutable std::mutex mutex_;
   std::vector<entry> all_;
   std::chrono::nanoseconds started_{0};
-  head_heard heard_;
+  commit_ack heard_;
   std::function<void()> alert_;
 
   // Of what another head has told: rows and edges by epoch, the last round, and

@@ -17,12 +17,12 @@ bool is_any(const caf::message& x) {
 
 /// What is said again soon, or was an answer to a head that is gone.
 bool is_of_the_moment(const caf::message& x) {
-  return is_any<progress, link_report, state_mark, view_bound>(x);
+  return is_any<progress, link_report, snapshot_marker, view_bound>(x);
 }
 
 /// What another head has to know as long as the run goes on.
 bool stays(const caf::message& x) {
-  return is_any<node_finished, node_failed, node_begun>(x)
+  return is_any<node_finished, node_failed, node_joined>(x)
          || (x.match_elements<node_snapshot>()
              && x.get_as<node_snapshot>(0).final);
 }
@@ -33,7 +33,7 @@ bool is_measured(const caf::message& x) {
   return is_any<node_snapshot, node_report>(x);
 }
 
-bool is_heard(const caf::message& x, const head_heard& last) {
+bool is_heard(const caf::message& x, const commit_ack& last) {
   if (x.match_elements<node_snapshot>())
     return x.get_as<node_snapshot>(0).epoch <= last.epoch;
   return x.match_elements<node_report>()
@@ -49,7 +49,7 @@ bool unheard_mail::passes(node_id from, node_id to,
   return !waits_;
 }
 
-void unheard_mail::forget(const head_heard& x) {
+void unheard_mail::forget(const commit_ack& x) {
   auto end = letters_.begin()
              + static_cast<std::ptrdiff_t>(std::min(older_, letters_.size()));
   // Whoever has heard of an epoch has heard all that was said before.

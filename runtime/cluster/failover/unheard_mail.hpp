@@ -34,7 +34,7 @@ public:
 
   /// The head has heard of epochs and rounds up to these. What was sent since
   /// it said so the last time is kept: it may be on its way.
-  void forget(const head_heard& x);
+  void forget(const commit_ack& x);
 
   size_t size() const noexcept { return letters_.size(); }
 

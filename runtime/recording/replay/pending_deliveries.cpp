@@ -33,7 +33,7 @@ std::string deliver_control_event(const event_row& x, const rerun_inputs& facts,
     return {};
   }
   if (x.kind == event_kind::crash || x.kind == event_kind::down) {
-    caf::anon_send(to, crash_now{x.kind == event_kind::down});
+    caf::anon_send(to, inject_crash{x.kind == event_kind::down});
     return {};
   }
   auto order = decode_membership_message(x, facts.messages,

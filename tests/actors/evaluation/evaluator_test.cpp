@@ -53,7 +53,7 @@ TEST_CASE("a late snapshot updates both node and edge metrics", "[evaluator]") {
   state.live_count_by_epoch[0] = 2;
   state.take(end_of_epoch(0, 1));
   CHECK(seen.rows.empty()); // node 1 has not finished epoch 1
-  node_away away;
+  node_offline away;
   away.stamp.source = 1;
   state.take(away);
   state.take(end_of_epoch(0, 2));

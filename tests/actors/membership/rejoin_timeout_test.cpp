@@ -34,9 +34,9 @@ TEST_CASE("each outage of a parameter server gets the full rejoin timeout") {
   std::chrono::nanoseconds failed_at{0};
   auto head = system.spawn([&](caf::event_based_actor* self) -> caf::behavior {
     self->send(service, start_training{});
-    self->send(service, process_gone{{1}, "killed"});
-    self->delayed_send(service, 10s, process_returned{{1}});
-    self->delayed_send(service, 50s, process_gone{{1}, "killed"});
+    self->send(service, nodes_lost{{1}, "killed"});
+    self->delayed_send(service, 10s, process_rejoined{{1}});
+    self->delayed_send(service, 50s, nodes_lost{{1}, "killed"});
     return {
       [&](const node_failed&) { failed_at = scheduler.clock().now() - start; }};
   });

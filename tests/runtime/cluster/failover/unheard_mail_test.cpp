@@ -46,7 +46,7 @@ std::string kept(unheard_mail& mail) {
 TEST_CASE("unacknowledged messages are buffered for the next head",
           "[unheard_mail]") {
   unheard_mail mail;
-  CHECK(post(mail, caf::make_message(process_wired{0})));
+  CHECK(post(mail, caf::make_message(process_connected{0})));
   CHECK(post(mail, snapshot(1)));
   CHECK(post(mail, caf::make_message(node_event{{}, 0, "between"})));
   CHECK(post(mail, snapshot(2)));
@@ -73,7 +73,7 @@ TEST_CASE("final messages are buffered, transient ones are not",
   unheard_mail mail;
   post(mail, snapshot(4, true));
   post(mail, caf::make_message(node_finished{}));
-  post(mail, caf::make_message(node_begun{}));
+  post(mail, caf::make_message(node_joined{}));
   post(mail, caf::make_message(progress{}));
   post(mail, caf::make_message(view_bound{}));
   post(mail, snapshot(5));
