@@ -129,8 +129,8 @@ caf::error inspect(caf::serializer& sink, tensor_payload& x) {
   // Computing the size must not trigger a device-to-host copy.
   if (dynamic_cast<caf::detail::serialized_size_inspector*>(&sink) != nullptr)
     return sink.apply_raw(bytes, nullptr);
-  if (auto apart = out_of_band_payloads::here()) {
-    apart->leave({x.storage_, bytes});
+  if (auto out_of_band = out_of_band_payloads::here()) {
+    out_of_band->leave({x.storage_, bytes});
     return caf::none;
   }
   if (auto data = x.storage_->host_data())
@@ -186,9 +186,9 @@ caf::error inspect(caf::deserializer& source, tensor_payload& x) {
     return make_error(
       error_code::oversized_payload,
       fmt::format("payload of {} bytes exceeds the limit of {}", bytes, limit));
-  if (auto apart = out_of_band_payloads::here();
-      apart != nullptr && bytes > 0) {
-    auto storage = apart->take(bytes);
+  if (auto out_of_band = out_of_band_payloads::here();
+      out_of_band != nullptr && bytes > 0) {
+    auto storage = out_of_band->take(bytes);
     if (storage == nullptr)
       return make_error(
         error_code::truncated_payload,

@@ -247,7 +247,7 @@ struct peer_table {
   /// With elastic membership: the membership actor, and a function that
   /// resolves the handles of future neighbors.
   caf::actor membership{};
-  std::function<caf::actor(node_id)> way{};
+  std::function<caf::actor(node_id)> resolve_peer{};
 };
 
 template <class Inspector>

@@ -15,15 +15,16 @@ void send_peer_tables(const host_config& own) {
     return i != nodes.end() && i->id == id ? i->handle : caf::actor{};
   };
   for (size_t i = 0; i < own.nodes.size(); ++i) {
-    auto way = [here, from = own.nodes[i].id, out = own.way](node_id id) {
-      auto handle = here(id);
-      return handle ? handle : out(from, id);
-    };
+    auto resolve_peer
+      = [here, from = own.nodes[i].id, out = own.resolve_peer](node_id id) {
+          auto handle = here(id);
+          return handle ? handle : out(from, id);
+        };
     peer_table content;
     for (auto id : own.out_neighbors[i])
-      content.neighbors.push_back({id, way(id)});
+      content.neighbors.push_back({id, resolve_peer(id)});
     if (own.membership)
-      content.way = way;
+      content.resolve_peer = resolve_peer;
     content.coordinator = own.coordinator;
     content.evaluator = own.evaluator;
     content.membership = own.membership;

@@ -24,7 +24,7 @@ struct host_config {
   caf::actor membership{};
   /// Returns the proxy through which local node `from` reaches remote node
   /// `to`.
-  std::function<caf::actor(node_id from, node_id to)> way;
+  std::function<caf::actor(node_id from, node_id to)> resolve_peer;
   /// Called once, from the actor, when the run ends for this process. The text
   /// is set only if no other process can report the reason.
   std::function<void(const run_over&)> on_over;

@@ -66,7 +66,7 @@ void request_resend(hub_pointer self) {
     caf::anon_send(process.host, head_changed{});
 }
 
-void note_wired(hub_pointer self, uint32_t process) {
+void mark_connected(hub_pointer self, uint32_t process) {
   auto& st = self->state;
   if (st.joined.count(process) == 0)
     return;
@@ -158,7 +158,7 @@ hub_actor::behavior_type hub(hub_pointer self, hub_config config) {
                      caf::timeout_atom::value);
   return {
     [self](const process_joined& x) { admit_process(self, x); },
-    [self](process_connected x) { note_wired(self, x.process); },
+    [self](process_connected x) { mark_connected(self, x.process); },
     [self](const link_report& x) { self->state.config.observer->notify(x); },
     [self](const process_lost& x) { lose(self, x); },
     [self](const drain_request& x) {

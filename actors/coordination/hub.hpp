@@ -61,8 +61,8 @@ struct hub_state {
 /// The actor that waits for all processes to join and then starts the run:
 ///
 ///   joining ──all process_joined──> wiring ──all process_connected──> running
-///      │                               │                             │
-///      └──timeout, process_lost────────┴────────── run ends ─────────┘
+///      │                               │                                 │
+///      └──timeout, process_lost────────┴──────────── run ends ───────────┘
 ///
 /// The coordinator takes over once all nodes can reach each other. With elastic
 /// membership, processes may then leave and rejoin. If processes already joined

@@ -88,7 +88,7 @@ constexpr auto final_shards_key = std::numeric_limits<int64_t>::max();
 } // namespace
 
 void evaluator_state::take(node_snapshot x) {
-  complete(x);
+  add_earlier_traffic(x);
   if (config.servers.empty())
     handle_peer_snapshot(x);
   else
@@ -194,7 +194,7 @@ void evaluator_state::handle_peer_snapshot(const node_snapshot& x) {
   if (x.final) {
     auto& last = ended[id] = {x.epoch, std::nullopt, x.edges};
     // Exclude a node that has left from later averages.
-    if (!x.crashed && !away.contains(id))
+    if (!x.crashed && !offline.contains(id))
       last.last = {x.weights, x.buffers};
   }
   if (!x.crashed) {
@@ -238,16 +238,16 @@ void evaluator_state::close(int64_t epoch, epoch_record& record) {
   for (const auto& [id, x] : ended)
     if (x.epoch < epoch && x.last)
       nodes.emplace(id, *x.last);
-  std::optional<double> apart, mean_accuracy;
+  std::optional<double> disagreement, mean_accuracy;
   if (!nodes.empty()) {
     auto weights = tensors(nodes, &vectors::weights, config.options.device());
     auto mean = mean_of(weights);
-    apart = consensus_distance(weights, mean);
+    disagreement = consensus_distance(weights, mean);
     if (config.mean_model)
       mean_accuracy = evaluate_mean_model(nodes, record, mean);
   }
   for (auto& [id, row] : record.rows) {
-    row.consensus_distance = apart;
+    row.consensus_distance = disagreement;
     row.mean_model_accuracy = mean_accuracy;
     config.observer->notify(row);
   }
@@ -309,20 +309,21 @@ void evaluator_state::close_complete_rounds() {
     auto nodes = record.nodes;
     auto missing = static_cast<size_t>(config.nodes) - nodes.size();
     // Nodes that finished before this round contribute their final parameters.
-    if (missing > 0 && missing <= ended.size() + away.size()) {
+    if (missing > 0 && missing <= ended.size() + offline.size()) {
       for (const auto& [id, x] : ended) {
         missing -= record.nodes.count(id) == 0 ? 1 : 0;
         if (x.last)
           nodes.emplace(id, *x.last);
       }
-      for (auto id : away)
+      for (auto id : offline)
         missing -= record.nodes.count(id) == 0 ? 1 : 0;
     }
     if (missing > 0)
       return;
-    auto apart = consensus_distance(
+    auto disagreement = consensus_distance(
       tensors(nodes, &vectors::weights, config.options.device()));
-    config.observer->notify(round_row{step, seconds(record.time), apart});
+    config.observer->notify(
+      round_row{step, seconds(record.time), disagreement});
     closed_round = step;
     rounds.erase(rounds.begin());
     config.observer->notify(reports_complete{closed_epoch, closed_round});
@@ -333,17 +334,18 @@ void evaluator_state::close_complete_rounds() {
 
 void evaluator_state::count(const node_snapshot& x) {
   auto& last = reported[x.stamp.source];
-  if (away.erase(x.stamp.source) == 0 && --live_count_by_epoch[last] == 0)
+  if (offline.erase(x.stamp.source) == 0 && --live_count_by_epoch[last] == 0)
     live_count_by_epoch.erase(last);
   last = x.epoch;
   if (!x.final)
     ++live_count_by_epoch[last];
 }
 
-void evaluator_state::complete(node_snapshot& x) {
+void evaluator_state::add_earlier_traffic(node_snapshot& x) {
   if (!config.tracks_counter_resets)
     return;
-  if (auto i = forgotten.find(x.stamp.source); i != forgotten.end()) {
+  if (auto i = sent_before_reset.find(x.stamp.source);
+      i != sent_before_reset.end()) {
     x.bytes_sent += i->second.bytes;
     x.messages_sent += i->second.messages;
     for (const auto& before : i->second.edges) {
@@ -363,11 +365,12 @@ void evaluator_state::complete(node_snapshot& x) {
 
 void evaluator_state::take(const node_offline& x) {
   if (x.counters_reset) {
-    auto& before = forgotten[x.stamp.source] = last_sent[x.stamp.source];
+    auto& before = sent_before_reset[x.stamp.source]
+      = last_sent[x.stamp.source];
     config.observer->notify(traffic_reset{x.stamp.source, before});
   }
   auto last = reported[x.stamp.source];
-  if (!config.servers.empty() || !away.insert(x.stamp.source).second)
+  if (!config.servers.empty() || !offline.insert(x.stamp.source).second)
     return;
   if (--live_count_by_epoch[last] == 0)
     live_count_by_epoch.erase(last);
@@ -376,7 +379,7 @@ void evaluator_state::take(const node_offline& x) {
 }
 
 void evaluator_state::take(const node_online& x) {
-  if (!config.servers.empty() || away.erase(x.stamp.source) == 0)
+  if (!config.servers.empty() || offline.erase(x.stamp.source) == 0)
     return;
   reported[x.stamp.source] = x.epoch;
   ++live_count_by_epoch[x.epoch];
@@ -410,11 +413,11 @@ void evaluator_state::visit_state(state_visitor& visitor,
   });
   visit_map(visitor, "ended", ended, [&](ended_node& x) {
     visit_value(visitor, "epoch", x.epoch);
-    auto lives = x.last.has_value();
-    visit_value(visitor, "lives", lives);
-    if (lives && !x.last)
+    auto has_model = x.last.has_value();
+    visit_value(visitor, "lives", has_model);
+    if (has_model && !x.last)
       x.last.emplace();
-    if (lives)
+    if (has_model)
       visit_vectors(*x.last);
     visit_edges(x.edges);
   });

@@ -111,7 +111,7 @@ struct evaluator_state {
 
   /// Decentralized runs: the offline nodes, and the last epoch and round that
   /// were closed. Further reports up to these are late.
-  std::set<node_id> away;
+  std::set<node_id> offline;
   int64_t closed_epoch = 0;
   int64_t closed_round = -1;
 
@@ -121,7 +121,7 @@ struct evaluator_state {
   /// Each node's latest traffic counters, and its totals before the last
   /// counter reset, which are added to all later reports.
   std::map<node_id, traffic_counters> last_sent;
-  std::map<node_id, traffic_counters> forgotten;
+  std::map<node_id, traffic_counters> sent_before_reset;
 
   /// With parameter servers: the latest edge counters of each node.
   std::map<node_id, std::vector<edge_record>> edge_counters;
@@ -132,7 +132,7 @@ struct evaluator_state {
   void take(node_snapshot x);
   /// Adds the node's traffic from before a counter reset to `x` and stores the
   /// totals.
-  void complete(node_snapshot& x);
+  void add_earlier_traffic(node_snapshot& x);
   void handle_peer_snapshot(const node_snapshot& x);
   void handle_centralized_snapshot(const node_snapshot& x);
   void handle_server_shard(const node_snapshot& x);

@@ -12,14 +12,14 @@ using injector_pointer = caf::stateful_actor<delay_injector_state>*;
 void deliver(injector_pointer self, const envelope& x,
              link_traffic::duration delay) {
   auto destination = caf::actor_cast<caf::strong_actor_ptr>(x.destination);
-  auto letter = caf::make_mailbox_element(
+  auto element = caf::make_mailbox_element(
     self->current_sender(), caf::make_message_id(), {}, x.content);
   // A zero-delay timer would let later messages overtake this one.
   if (delay.count() == 0)
-    destination->enqueue(std::move(letter), self->context());
+    destination->enqueue(std::move(element), self->context());
   else
     self->clock().schedule_message(self->clock().now() + delay,
-                                   std::move(destination), std::move(letter));
+                                   std::move(destination), std::move(element));
 }
 
 } // namespace

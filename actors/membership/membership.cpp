@@ -26,7 +26,7 @@ const caf::actor& membership_state::handle_of(node_id id) const {
   return config.nodes[static_cast<size_t>(id)].handle;
 }
 
-void membership_state::later(duration delay, std::function<void()> f) {
+void membership_state::run_after(duration delay, std::function<void()> f) {
   timers.emplace(now() + delay, std::move(f));
   arm();
 }
@@ -44,7 +44,7 @@ void membership_state::arm() {
 
 void membership_state::tick() {
   armed.reset();
-  while (!over) {
+  while (!stopped) {
     auto at = faults->next();
     if (!timers.empty() && timers.begin()->first <= now()
         && (!at || timers.begin()->first <= *at)) {
@@ -57,22 +57,22 @@ void membership_state::tick() {
       break;
     }
   }
-  if (!over)
+  if (!stopped)
     arm();
 }
 
-void membership_state::begin(membership_config wanted) {
-  config = std::move(wanted);
+void membership_state::initialize(membership_config settings) {
+  config = std::move(settings);
   const auto& rules = *config.rules;
   nodes.assign(config.nodes.size(), member_status::member);
   for (auto id : rules.absent)
-    nodes[static_cast<size_t>(id)] = member_status::away;
+    nodes[static_cast<size_t>(id)] = member_status::offline;
   edges = edges_among(rules.graph, live_nodes(),
                       [](node_id, node_id) { return false; });
   senders.resize(nodes.size());
   record_senders();
   if (config.past)
-    follow(*config.past);
+    restore(*config.past);
 }
 
 void membership_state::start(caf::actor head, duration elapsed) {
@@ -86,7 +86,7 @@ void membership_state::start(caf::actor head, duration elapsed) {
 
 void membership_state::inject_fault(const fault& x) {
   if (x.kind == fault_kind::partition) {
-    part(x);
+    start_partition(x);
     return;
   }
   if (x.kind == fault_kind::heal) {
@@ -101,12 +101,12 @@ void membership_state::inject_fault(const fault& x) {
 void membership_state::inject_fault(const fault& x, node_id id) {
   auto& status = nodes[static_cast<size_t>(id)];
   if (x.kind == fault_kind::join) {
-    if (status == member_status::away)
+    if (status == member_status::offline)
       readmit(id);
     return;
   }
   // Faults apply only to active or joining nodes.
-  if (status != member_status::member && status != member_status::beginning)
+  if (status != member_status::member && status != member_status::joining)
     return;
   switch (x.kind) {
     case fault_kind::crash:
@@ -114,23 +114,23 @@ void membership_state::inject_fault(const fault& x, node_id id) {
       auto returns = x.kind == fault_kind::restart;
       paused.erase(id);
       caf::anon_send(handle_of(id), inject_crash{returns});
-      lose(id, returns ? member_status::away : member_status::gone,
+      lose(id, returns ? member_status::offline : member_status::gone,
            fmt::format("node {} crashed", id));
       if (returns)
-        later(*x.lasts, [this, id] { readmit(id); });
+        run_after(*x.lasts, [this, id] { readmit(id); });
       return;
     }
     case fault_kind::pause:
       if (!paused.emplace(id, ++pauses).second)
         return;
       caf::anon_send(handle_of(id), pause_node{});
-      later(*x.lasts, [this, id, pause = pauses] {
+      run_after(*x.lasts, [this, id, pause = pauses] {
         if (auto i = paused.find(id); i != paused.end() && i->second != pause)
           return; // superseded by a later pause
         paused.erase(id);
         caf::anon_send(handle_of(id), resume_node{});
       });
-      later(config.rules->deadline, [this, id, pause = pauses] {
+      run_after(config.rules->deadline, [this, id, pause = pauses] {
         if (auto i = paused.find(id); i != paused.end() && i->second == pause)
           evict_unresponsive(id, config.rules->deadline);
       });
@@ -150,8 +150,7 @@ void membership_state::inject_fault(const fault& x, node_id id) {
 std::set<node_id> membership_state::live_nodes() const {
   std::set<node_id> result;
   for (size_t i = 0; i < nodes.size(); ++i)
-    if (nodes[i] == member_status::member
-        || nodes[i] == member_status::beginning
+    if (nodes[i] == member_status::member || nodes[i] == member_status::joining
         || nodes[i] == member_status::finished)
       result.insert(static_cast<node_id>(i));
   return result;
@@ -161,7 +160,7 @@ void membership_state::lose(node_id id, member_status to,
                             const std::string& why, duration silent) {
   auto& it = nodes[static_cast<size_t>(id)];
   if (it == member_status::gone || it == member_status::finished
-      || it == member_status::away)
+      || it == member_status::offline)
     return;
   it = to;
   if (check_min_nodes())
@@ -170,29 +169,30 @@ void membership_state::lose(node_id id, member_status to,
 
 void membership_state::readmit(node_id id) {
   auto& it = nodes[static_cast<size_t>(id)];
-  if (it != member_status::away)
+  if (it != member_status::offline)
     return;
   if (auto i = unreachable.find(id); i != unreachable.end()) {
     i->second.returns = true;
     return;
   }
-  it = member_status::returning;
+  it = member_status::rejoining;
   change(fmt::format(
     "node {} is {}", id,
-    began.contains(id) || !config.rules->absent.contains(id) ? "back" : "new"));
+    joined_in.contains(id) || !config.rules->absent.contains(id) ? "back"
+                                                                 : "new"));
 }
 
 void membership_state::handle_rejoin_request(node_id id) {
   suspected.erase(id);
   auto& it = nodes[static_cast<size_t>(id)];
   auto donor = donors.find(id);
-  if (it != member_status::beginning || donor == donors.end()
+  if (it != member_status::joining || donor == donors.end()
       || donor->second != id) {
     readmit(id);
     return;
   }
   stateless.insert(id);
-  it = member_status::returning;
+  it = member_status::rejoining;
   change(fmt::format("node {} has no saved state", id));
 }
 
@@ -204,16 +204,16 @@ void membership_state::lose(const nodes_lost& x) {
       continue;
     // A node that was already offline keeps its scheduled rejoin time.
     auto& lost_node = unreachable[id];
-    lost_node = {x.text, lost_node.returns || it != member_status::away};
+    lost_node = {x.text, lost_node.returns || it != member_status::offline};
     paused.erase(id);
     suspected.erase(id);
     caf::anon_send(config.evaluator, node_offline{{id, 0, 0, 0}, true});
     if (it == member_status::leaving)
       declare_dead(id, x.text);
-    else if (it != member_status::away)
+    else if (it != member_status::offline)
       lost.push_back(id);
     it = it == member_status::leaving ? member_status::gone
-                                      : member_status::away;
+                                      : member_status::offline;
   }
   if (!lost.empty() && check_min_nodes())
     change_after_failure(fmt::format("{}: node{} {} lost", x.text,
@@ -227,12 +227,12 @@ void membership_state::readmit(const process_rejoined& x) {
   std::vector<node_id> back;
   for (auto id : x.nodes) {
     auto was = unreachable.extract(id);
-    if (over || was.empty())
+    if (stopped || was.empty())
       continue;
     caf::anon_send(handle_of(id), start_training{now().count(), steps[id]});
     if (!was.mapped().returns)
       continue;
-    nodes[static_cast<size_t>(id)] = member_status::returning;
+    nodes[static_cast<size_t>(id)] = member_status::rejoining;
     back.push_back(id);
   }
   if (!back.empty())
@@ -273,7 +273,7 @@ void membership_state::release() {
     return;
   for (const auto& [process, its] : std::exchange(draining, {})) {
     for (auto id : its) {
-      nodes[static_cast<size_t>(id)] = member_status::away;
+      nodes[static_cast<size_t>(id)] = member_status::offline;
       // The nodes rejoin when their process does.
       unreachable[id] = {fmt::format("process {} has left", process), true};
     }
@@ -281,7 +281,7 @@ void membership_state::release() {
       config.released(process);
   }
   // Other nodes may not have entered the view that excludes them yet.
-  if (config.waits)
+  if (config.synchronous)
     send_proposals(number);
 }
 
@@ -296,13 +296,13 @@ membership_state::duration membership_state::rejoin_timeout() const {
 }
 
 void membership_state::await_server(node_id id) {
-  auto patience = rejoin_timeout();
-  later(patience, [this, id, patience, lost_in = number] {
+  auto timeout = rejoin_timeout();
+  run_after(timeout, [this, id, timeout, lost_in = number] {
     // A later outage has its own timer.
-    auto rejoined = began.contains(id) && began.at(id) > lost_in;
-    if (!rejoined && nodes[static_cast<size_t>(id)] == member_status::away)
+    auto rejoined = joined_in.contains(id) && joined_in.at(id) > lost_in;
+    if (!rejoined && nodes[static_cast<size_t>(id)] == member_status::offline)
       fail(id, fmt::format("parameter server {} did not rejoin within {}", id,
-                           to_text(patience)));
+                           to_text(timeout)));
   });
 }
 
@@ -316,7 +316,7 @@ void membership_state::declare_dead(node_id id, const std::string& text) {
 }
 
 void membership_state::stop() {
-  over = true;
+  stopped = true;
   for (const auto& [id, x] : std::exchange(unreachable, {}))
     declare_dead(id, x.text);
 }
@@ -324,14 +324,14 @@ void membership_state::stop() {
 /// An unresponsive node may resume later, unaware of its eviction.
 void membership_state::evict_unresponsive(node_id id, duration silent) {
   suspected.insert(id);
-  lose(id, member_status::away,
+  lose(id, member_status::offline,
        fmt::format("node {} has not responded for {}", id, to_text(silent)),
        silent);
 }
 
 /// Ends the run.
 void membership_state::fail(node_id id, const std::string& text) {
-  over = true;
+  stopped = true;
   caf::anon_send(coordinator,
                  node_failed{{id, 0, 0, 0},
                              static_cast<uint8_t>(error_code::node_lost),
@@ -340,7 +340,7 @@ void membership_state::fail(node_id id, const std::string& text) {
 
 bool membership_state::any_offline() const {
   return std::ranges::any_of(nodes, [](member_status x) {
-    return x == member_status::away || x == member_status::returning;
+    return x == member_status::offline || x == member_status::rejoining;
   });
 }
 
@@ -348,7 +348,7 @@ bool membership_state::any_offline() const {
 bool membership_state::check_min_nodes() {
   for (auto id : config.servers) {
     auto it = nodes[static_cast<size_t>(id)];
-    if (it == member_status::away)
+    if (it == member_status::offline)
       await_server(id);
     if (it != member_status::gone && it != member_status::leaving)
       continue;
@@ -385,12 +385,13 @@ void membership_state::abandon_offline_nodes() {
   auto trains = [](member_status x) {
     return x == member_status::member || x == member_status::leaving;
   };
-  if (over || std::ranges::any_of(nodes, trains))
+  if (stopped || std::ranges::any_of(nodes, trains))
     return;
   stop();
   for (size_t i = 0; i < nodes.size(); ++i)
-    if (nodes[i] == member_status::away || nodes[i] == member_status::returning
-        || nodes[i] == member_status::beginning)
+    if (nodes[i] == member_status::offline
+        || nodes[i] == member_status::rejoining
+        || nodes[i] == member_status::joining)
       caf::anon_send(config.nodes[i].handle, abandon_training{});
   // Resume after sending `abandon_training`, so that paused nodes process it.
   for (auto [id, pause] : std::exchange(paused, {}))
@@ -415,17 +416,17 @@ void membership_state::broadcast_partition(const network_partition& x,
   }
 }
 
-void membership_state::part(const fault& x) {
+void membership_state::start_partition(const fault& x) {
   network_partition added{x.nodes, x.edge};
   auto id = partitions.add(added);
   broadcast_partition(added, true);
-  later(config.rules->deadline, [this, id] {
+  run_after(config.rules->deadline, [this, id] {
     if (auto detected = partitions.detect(id))
       change_after_failure(detected->describe("lost contact"),
                            config.rules->deadline);
   });
   if (x.lasts)
-    later(*x.lasts, [this, id] { heal_partition(id); });
+    run_after(*x.lasts, [this, id] { heal_partition(id); });
 }
 
 void membership_state::heal_partition(int64_t id) {
@@ -437,18 +438,18 @@ void membership_state::heal_partition(int64_t id) {
   // The partition may have dropped a state transfer to a joining node.
   std::vector<node_id> waiting;
   for (const auto& [to, from] : donors)
-    if (nodes[static_cast<size_t>(to)] == member_status::beginning
+    if (nodes[static_cast<size_t>(to)] == member_status::joining
         && ended.separates(to, from))
       waiting.push_back(to);
   for (auto to : waiting)
-    nodes[static_cast<size_t>(to)] = member_status::returning;
+    nodes[static_cast<size_t>(to)] = member_status::rejoining;
   if (!waiting.empty())
     change(fmt::format("node{} {} may have missed a state transfer",
                        waiting.size() > 1 ? "s" : "",
                        fmt::join(waiting, ", ")));
   if (ended.detected)
     change(ended.describe("contact") + " again");
-  else if (config.waits || !config.tolerates_drops)
+  else if (config.synchronous || !config.tolerates_drops)
     recover_from_drops(ended);
 }
 
@@ -485,12 +486,12 @@ void membership_state::watch_isolated_server() {
   if (!server || isolated_since)
     return;
   isolated_since = number;
-  auto patience = rejoin_timeout();
-  later(patience, [this, patience, since = number, id = *server] {
+  auto timeout = rejoin_timeout();
+  run_after(timeout, [this, timeout, since = number, id = *server] {
     if (isolated_since == since)
       fail(id,
            fmt::format("parameter server {} has had no reachable worker for {}",
-                       id, to_text(patience)));
+                       id, to_text(timeout)));
   });
 }
 
@@ -504,16 +505,16 @@ void membership_state::stop_partitioned_workers(node_id server) {
 // -- view agreement -----------------------------------------------------------
 
 void membership_state::change(const std::string& cause, duration ago) {
-  if (over)
+  if (stopped)
     return;
   auto then = std::max(duration{0}, now() - ago);
   if (causes.empty()) {
-    caused = now();
+    detected_at = now();
     happened = then;
   }
   happened = std::min(happened, then);
   causes.push_back(cause);
-  if (!listening)
+  if (!awaiting_reports)
     propose();
 }
 
@@ -536,17 +537,17 @@ void membership_state::propose() {
   for (size_t i = 0; i < nodes.size(); ++i)
     if (nodes[i] == member_status::member || nodes[i] == member_status::leaving)
       awaited.insert(static_cast<node_id>(i));
-  if (!config.waits || awaited.empty()) {
+  if (!config.synchronous || awaited.empty()) {
     commit();
     return;
   }
   send_proposals(number + 1);
-  auto patience = config.patience.value_or(config.rules->deadline);
-  later(patience, [this, patience, this_attempt = ++attempt] {
+  auto timeout = config.proposal_timeout.value_or(config.rules->deadline);
+  run_after(timeout, [this, timeout, this_attempt = ++attempt] {
     if (!proposing || attempt != this_attempt)
       return;
     for (auto id : std::exchange(awaited, {}))
-      evict_unresponsive(id, patience);
+      evict_unresponsive(id, timeout);
   });
 }
 
@@ -562,8 +563,8 @@ void membership_state::send_proposals(int64_t view) {
       missing.push_back(id);
     if (nodes[i] == member_status::member || nodes[i] == member_status::leaving
         || (donors.contains(id)
-            && (nodes[i] == member_status::beginning
-                || nodes[i] == member_status::returning)))
+            && (nodes[i] == member_status::joining
+                || nodes[i] == member_status::rejoining)))
       recipients.insert(id);
   }
   for (auto id : recipients) {
@@ -578,13 +579,13 @@ void membership_state::send_proposals(int64_t view) {
   }
 }
 
-void membership_state::take(const view_bound& x) {
+void membership_state::handle_bound(const view_bound& x) {
   if (x.finished)
     nodes[static_cast<size_t>(x.stamp.source)] = member_status::finished;
   if (!proposing || x.number != number + 1)
     return;
   auto begins_now
-    = nodes[static_cast<size_t>(x.stamp.source)] == member_status::beginning;
+    = nodes[static_cast<size_t>(x.stamp.source)] == member_status::joining;
   auto asked = awaited.erase(x.stamp.source) != 0;
   if (!x.finished && (asked || begins_now))
     bound = std::max(bound, x.step);
@@ -620,10 +621,10 @@ node_id membership_state::donor_of(node_id id) const {
 bool membership_state::is_missing(node_id id) const {
   switch (nodes[static_cast<size_t>(id)]) {
     case member_status::gone:
-    case member_status::away:
-    case member_status::returning:
+    case member_status::offline:
+    case member_status::rejoining:
       return true;
-    case member_status::beginning:
+    case member_status::joining:
       return !has_reachable_donor(id);
     case member_status::leaving: // missing if it never finished joining
       return donors.contains(id);
@@ -649,37 +650,37 @@ bool membership_state::servers_have_finished() const {
 /// been lost.
 void membership_state::admit_joiners() {
   std::erase_if(donors, [this](const auto& x) {
-    return nodes[static_cast<size_t>(x.first)] != member_status::beginning;
+    return nodes[static_cast<size_t>(x.first)] != member_status::joining;
   });
   for (size_t i = 0; i < nodes.size(); ++i) {
     auto id = static_cast<node_id>(i);
-    if (nodes[i] == member_status::beginning) {
+    if (nodes[i] == member_status::joining) {
       if (has_reachable_donor(id))
         continue;
       donors.erase(id);
-    } else if (nodes[i] != member_status::returning) {
+    } else if (nodes[i] != member_status::rejoining) {
       continue;
     }
-    nodes[i] = member_status::returning;
+    nodes[i] = member_status::rejoining;
     if (servers_have_finished()) {
       nodes[i] = member_status::gone;
       caf::anon_send(handle_of(id), abandon_training{});
     } else if (!config.servers.empty()) { // servers hold the parameters
       nodes[i] = member_status::member;
-      began[id] = number;
+      joined_in[id] = number;
     } else if (auto donor = donor_of(id); donor != no_node) {
-      nodes[i] = member_status::beginning;
-      began[id] = number;
+      nodes[i] = member_status::joining;
+      joined_in[id] = number;
       donors[id] = donor;
-    } else if (began.contains(id)) {
+    } else if (joined_in.contains(id)) {
       suspected.insert(id); // it may still join an earlier view
     }
   }
 }
 
 bool membership_state::begins(node_id id) const {
-  auto i = began.find(id);
-  return i != began.end() && i->second == number;
+  auto i = joined_in.find(id);
+  return i != joined_in.end() && i->second == number;
 }
 
 node_view membership_state::view_of(node_id id,
@@ -724,7 +725,7 @@ node_view membership_state::view_of(node_id id,
 /// runs their last messages are still in flight.
 std::set<node_id> membership_state::active_senders() const {
   auto result = live_nodes();
-  if (!config.waits && config.servers.empty())
+  if (!config.synchronous && config.servers.empty())
     std::erase_if(result, [this](node_id id) {
       return nodes[static_cast<size_t>(id)] == member_status::finished;
     });
@@ -734,7 +735,7 @@ std::set<node_id> membership_state::active_senders() const {
 void membership_state::commit() {
   proposing = false;
   ++number;
-  from_step = config.waits ? std::max(from_step, bound + 1) : -1;
+  from_step = config.synchronous ? std::max(from_step, bound + 1) : -1;
   admit_joiners();
   auto participants = live_nodes();
   auto before = std::exchange(
@@ -766,9 +767,9 @@ void membership_state::commit() {
 
 void membership_state::report_view(const std::vector<node_id>& members) {
   view_row x{
-    number,  now(),
-    caused,  from_step,
-    members, fmt::format("{}", fmt::join(std::exchange(causes, {}), "; "))};
+    number,      now(),
+    detected_at, from_step,
+    members,     fmt::format("{}", fmt::join(std::exchange(causes, {}), "; "))};
   std::ranges::copy_if(members, std::back_inserter(x.begun),
                        [this](node_id id) { return begins(id); });
   x.donors = donors;
@@ -779,14 +780,14 @@ void membership_state::report_view(const std::vector<node_id>& members) {
 
 // -- failover -----------------------------------------------------------------
 
-void membership_state::follow(const membership_history& x) {
-  listening = true;
+void membership_state::restore(const membership_history& x) {
+  awaiting_reports = true;
   edges_before = edges;
   for (const auto& view : x.views) {
     number = view.number;
     from_step = view.from_step;
     for (auto id : view.begun)
-      began[id] = number;
+      joined_in[id] = number;
     donors = view.donors;
     edges_before = std::exchange(
       edges, edges_among(config.rules->graph,
@@ -799,16 +800,16 @@ void membership_state::follow(const membership_history& x) {
       nodes[i] = member_status::finished;
     } else if (!x.views.empty()
                && std::ranges::count(x.views.back().live_nodes, id) == 0) {
-      nodes[i] = member_status::away;
+      nodes[i] = member_status::offline;
       unreachable[id] = {"", true};
     } else if (donors.contains(id)) {
-      nodes[i] = member_status::beginning;
+      nodes[i] = member_status::joining;
     }
   }
 }
 
 void membership_state::take_over() {
-  if (!std::exchange(listening, false))
+  if (!std::exchange(awaiting_reports, false))
     return;
   if (const auto& views = config.past->views; !views.empty())
     for (const auto& members = views.back().live_nodes; auto id : members)
@@ -823,7 +824,7 @@ void membership_state::take_over() {
 membership_actor::behavior_type
 membership(membership_actor::stateful_pointer<membership_state> self,
            membership_config config) {
-  self->state.begin(std::move(config));
+  self->state.initialize(std::move(config));
   return {
     [self](const start_training& x) {
       self->state.start(caf::actor_cast<caf::actor>(self->current_sender()),
@@ -838,11 +839,12 @@ membership(membership_actor::stateful_pointer<membership_state> self,
         self->state.stop_partitioned_workers(x.stamp.source);
       self->state.abandon_offline_nodes();
     },
-    [self](const view_bound& x) { self->state.take(x); },
+    [self](const view_bound& x) { self->state.handle_bound(x); },
     [self](const node_joined& x) {
       auto& st = self->state;
       auto& it = st.nodes[static_cast<size_t>(x.stamp.source)];
-      if (it != member_status::beginning || st.began[x.stamp.source] != x.view)
+      if (it != member_status::joining
+          || st.joined_in[x.stamp.source] != x.view)
         return;
       it = member_status::member;
       st.donors.erase(x.stamp.source);

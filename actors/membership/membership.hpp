@@ -58,12 +58,12 @@ struct membership_config {
   std::set<node_id> servers;
   /// Whether training is synchronous, so that nodes must agree on the step at
   /// which a view takes effect.
-  bool waits = false;
+  bool synchronous = false;
   /// Whether the protocol tolerates dropped messages.
   bool tolerates_drops = true;
   /// Timeout for replies to a proposal; defaults to
   /// `membership_rules::deadline`. Set when failures are detected elsewhere.
-  std::optional<std::chrono::nanoseconds> patience{};
+  std::optional<std::chrono::nanoseconds> proposal_timeout{};
   /// Receives `node_offline` on behalf of nodes that cannot send it.
   caf::actor evaluator{};
   /// Called once the nodes of a draining process have left the view.
@@ -79,11 +79,11 @@ enum class member_status : uint8_t {
   /// An active member.
   member,
   /// In the latest view, but waiting for its donor's state.
-  beginning,
+  joining,
   /// Offline; may rejoin.
-  away,
+  offline,
   /// Online again and waiting for admission.
-  returning,
+  rejoining,
   /// A member until the next view takes effect.
   leaving,
   /// Has made its last step, or has left.
@@ -107,9 +107,9 @@ struct membership_state {
     bool returns = false;
   };
 
-  void begin(membership_config wanted);
+  void initialize(membership_config settings);
   /// Rebuilds the state of the previous head's membership actor.
-  void follow(const membership_history& x);
+  void restore(const membership_history& x);
   /// Called when the coordinator starts the run, or takes it over `elapsed`
   /// after its start.
   void start(caf::actor head, duration elapsed);
@@ -122,7 +122,7 @@ struct membership_state {
 
   void inject_fault(const fault& x);
   void inject_fault(const fault& x, node_id node);
-  void part(const fault& x);
+  void start_partition(const fault& x);
   void heal_partition(int64_t number);
   /// Triggers a view change so that no node waits for messages dropped by the
   /// partition.
@@ -177,7 +177,7 @@ struct membership_state {
   /// Proposes `view`, listing the lost nodes so that members stop waiting for
   /// them before it takes effect.
   void send_proposals(int64_t view);
-  void take(const view_bound& x);
+  void handle_bound(const view_bound& x);
   void commit();
   void report_view(const std::vector<node_id>& members);
   node_id donor_of(node_id id) const;
@@ -196,7 +196,7 @@ struct membership_state {
                     const node_edges& before) const;
 
   /// Runs `f` once, `delay` after now.
-  void later(duration delay, std::function<void()> f);
+  void run_after(duration delay, std::function<void()> f);
   void arm();
   duration now() const;
   const caf::actor& handle_of(node_id id) const;
@@ -214,7 +214,7 @@ struct membership_state {
   /// leaving.
   std::set<node_id> ending;
   /// The view in which each node last joined.
-  std::map<node_id, int64_t> began;
+  std::map<node_id, int64_t> joined_in;
   /// The state donor of each joining node; the node itself if it restores its
   /// own state.
   std::map<node_id, node_id> donors;
@@ -241,14 +241,14 @@ struct membership_state {
   /// Changes since the latest view, and when the first was detected and
   /// occurred.
   std::vector<std::string> causes;
-  duration caused{0};
+  duration detected_at{0};
   duration happened{0};
   /// Whether a failure is among `causes`.
   bool after_failure = false;
   /// The edges of the previous view.
   std::vector<node_edges> edges_before;
   /// Whether processes are still resending reports after a failover.
-  bool listening = false;
+  bool awaiting_reports = false;
   /// The proposal in progress: its attempt number, the outstanding replies and
   /// the largest step bound so far.
   bool proposing = false;
@@ -259,7 +259,7 @@ struct membership_state {
   duration started{0};
   std::multimap<duration, std::function<void()>> timers;
   std::optional<duration> armed;
-  bool over = false;
+  bool stopped = false;
 };
 
 /// The actor that manages elastic membership. It injects faults, detects nodes

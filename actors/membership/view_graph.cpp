@@ -12,12 +12,12 @@ namespace {
 using graph_component = std::vector<node_id>;
 
 adjacency edges_left(const adjacency& all, const std::set<node_id>& live_nodes,
-                     const partition_predicate& parted) {
+                     const partition_predicate& partitioned) {
   adjacency result(all.size());
   for (auto from : live_nodes)
     for (auto to : all[static_cast<size_t>(from)])
       if (live_nodes.contains(static_cast<node_id>(to))
-          && !parted(from, static_cast<node_id>(to)))
+          && !partitioned(from, static_cast<node_id>(to)))
         result[static_cast<size_t>(from)].push_back(to);
   return result;
 }
@@ -44,14 +44,14 @@ std::vector<graph_component> strong_components(const adjacency& out,
 /// allow one.
 std::optional<std::pair<node_id, node_id>>
 bridge_endpoints(const graph_component& a, const graph_component& b,
-                 const adjacency& out, const partition_predicate& parted) {
+                 const adjacency& out, const partition_predicate& partitioned) {
   std::optional<std::pair<node_id, node_id>> result;
   auto least = std::numeric_limits<size_t>::max();
   for (auto i : a)
     for (auto j : b) {
       auto edges = out[static_cast<size_t>(i)].size()
                    + out[static_cast<size_t>(j)].size();
-      if (edges < least && !parted(i, j)) {
+      if (edges < least && !partitioned(i, j)) {
         least = edges;
         result = {i, j};
       }
@@ -67,13 +67,13 @@ void add_sorted(std::vector<int64_t>& xs, node_id x) {
 }
 
 void heal(adjacency& out, adjacency& in, const std::set<node_id>& live_nodes,
-          const partition_predicate& parted) {
+          const partition_predicate& partitioned) {
   auto parts = strong_components(out, in, live_nodes);
   for (size_t i = 1; i < parts.size(); ++i)
     // Linking each component to its nearest reachable predecessor connects the
     // graph.
     for (size_t k = i; k-- > 0;) {
-      auto ends = bridge_endpoints(parts[k], parts[i], out, parted);
+      auto ends = bridge_endpoints(parts[k], parts[i], out, partitioned);
       if (!ends)
         continue;
       auto [a, b] = *ends;
@@ -95,13 +95,13 @@ mixing_matrix view_mixing_matrix(const full_graph& all, const adjacency& in) {
 
 std::vector<node_edges> edges_among(const full_graph& all,
                                     const std::set<node_id>& live_nodes,
-                                    const partition_predicate& parted) {
-  auto out = edges_left(all.out, live_nodes, parted);
+                                    const partition_predicate& partitioned) {
+  auto out = edges_left(all.out, live_nodes, partitioned);
   auto in = edges_left(all.in, live_nodes, [&](node_id to, node_id from) {
-    return parted(from, to);
+    return partitioned(from, to);
   });
   if (all.heals)
-    heal(out, in, live_nodes, parted);
+    heal(out, in, live_nodes, partitioned);
   auto weights = view_mixing_matrix(all, in);
   std::vector<node_edges> result(out.size());
   for (size_t i = 0; i < out.size(); ++i) {

@@ -47,6 +47,6 @@ using partition_predicate = std::function<bool(node_id, node_id)>;
 /// side. Fully partitioned components stay disconnected.
 std::vector<node_edges> edges_among(const full_graph& all,
                                     const std::set<node_id>& live_nodes,
-                                    const partition_predicate& parted);
+                                    const partition_predicate& partitioned);
 
 } // namespace caps

@@ -12,17 +12,17 @@
 
 namespace caps {
 
-void event_tracer::watch(const event_origin& origin,
-                         const caf::message& content, int64_t step) {
+void event_tracer::begin_traced(const event_origin& origin,
+                                const caf::message& content, int64_t step) {
   event_.emplace(sink_->begin({id_, origin, content, time_.count(), step}));
   event_->staleness = staleness_of(origin, step);
   time_ = duration{event_->ticket.time};
   digest_.forget(origin.pieces);
 }
 
-void event_tracer::tell(const event_origin& origin, const caf::message& content,
-                        int64_t step, const flat_buffer& weights,
-                        bool replaced) {
+void event_tracer::end_traced(const event_origin& origin,
+                              const caf::message& content, int64_t step,
+                              const flat_buffer& weights, bool replaced) {
   auto& x = *event_;
   std::optional<uint64_t> state;
   if (replaced)

@@ -36,7 +36,7 @@ public:
              duration now, int64_t step) {
     time_ = now;
     if (sink_ != nullptr)
-      watch(origin, content, step);
+      begin_traced(origin, content, step);
   }
 
   /// Ends the current event.
@@ -46,7 +46,7 @@ public:
   void end(const event_origin& origin, const caf::message& content,
            int64_t step, const flat_buffer& weights, bool replaced) {
     if (event_)
-      tell(origin, content, step, weights, replaced);
+      end_traced(origin, content, step, weights, replaced);
   }
 
   /// Whether the current event is traced.
@@ -135,10 +135,10 @@ private:
     std::optional<model_snapshot> snapshot;
   };
 
-  void watch(const event_origin& origin, const caf::message& content,
-             int64_t step);
-  void tell(const event_origin& origin, const caf::message& content,
-            int64_t step, const flat_buffer& weights, bool replaced);
+  void begin_traced(const event_origin& origin, const caf::message& content,
+                    int64_t step);
+  void end_traced(const event_origin& origin, const caf::message& content,
+                  int64_t step, const flat_buffer& weights, bool replaced);
   bool pass(node_id to, observed_message&& msg, caf::message& content,
             duration delay);
   std::optional<int64_t> staleness_of(const event_origin& origin,

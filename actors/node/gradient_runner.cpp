@@ -133,10 +133,10 @@ gradient_job& gradient_runner::start(caf::event_based_actor* self,
   // Draw all random values here, in the node's own order, so that the result
   // does not depend on when or where the job runs.
   auto samples = sampler_->next();
-  compute_service::cost price;
-  price.step_time = speed.draw_step_time(time_stream_, begun_++);
-  price.delay = speed.draw_delay(time_stream_);
-  price.factor = speed.factor;
+  compute_service::cost step_cost;
+  step_cost.step_time = speed.draw_step_time(time_stream_, begun_++);
+  step_cost.delay = speed.draw_delay(time_stream_);
+  step_cost.factor = speed.factor;
   pending_ = acquire_job();
   const auto& job = pending_;
   job->tensors.weights = parameters.weights().read();
@@ -156,7 +156,7 @@ gradient_job& gradient_runner::start(caf::event_based_actor* self,
   auto work = compute_work::running(job);
   if (!device.is_cpu())
     work = on_thread_stream(device, std::move(work));
-  ticket_ = environment_->compute->compute(self, std::move(work), price);
+  ticket_ = environment_->compute->compute(self, std::move(work), step_cost);
   return *job;
 }
 

@@ -74,7 +74,7 @@ void node::handle(const event_origin& origin, const caf::message& content,
     f();
   if (std::exchange(ends_, false))
     report_end();
-  lent_.reset();
+  cached_payload_.reset();
   events_.end(origin, content, step(), weights, weights.version() != version);
   if (entered_)
     process_deferred();
@@ -100,19 +100,21 @@ void node::guarded(F f) {
 node::node(caf::actor_config& config,
            std::shared_ptr<const node_environment> environment, node_config own)
   : caf::event_based_actor(config), environment_(std::move(environment)),
-    own_(complete(std::move(own), *environment_)), trained_(environment_, own_),
-    gradients_(environment_, own_.id, own_.role, std::move(own_.shard)),
-    outbox_(*this, own_.id, environment_->seed),
-    events_(environment_->events, own_.id, own_.role),
-    reporter_(*environment_, *this, trained_, events_,
+    node_config_(complete(std::move(own), *environment_)),
+    training_(environment_, node_config_),
+    gradients_(environment_, node_config_.id, node_config_.role,
+               std::move(node_config_.shard)),
+    outbox_(*this, node_config_.id, environment_->seed),
+    events_(environment_->events, node_config_.id, node_config_.role),
+    reporter_(*environment_, *this, training_, events_,
               [this] { return next_stamp(); }),
-    join_state_(*this, trained_, protocol_, device()),
-    stream_(environment_->seed, own_.id, "protocol") {}
+    join_state_(*this, training_, protocol_, device()),
+    stream_(environment_->seed, node_config_.id, "protocol") {}
 
 caf::behavior node::make_behavior() {
   protocol_.make(environment_->protocol, *this);
   own_messages_ = {
-    [this](const peer_table& x) { introduce(x); },
+    [this](const peer_table& x) { connect_peers(x); },
     [this](const start_training& x) { start(x); },
     [this](stop_training) { stop(); },
     [this](const crash_due& x) { crash(x); },
@@ -172,7 +174,7 @@ bool node::visit_state(state_visitor& visitor) {
   visit_value(visitor, "started", started_);
   reporter_.visit_state(visitor);
   events_.visit_state(visitor);
-  trained_.visit_state(visitor);
+  training_.visit_state(visitor);
   visit_random(visitor, "protocol stream", stream_);
   gradients_.visit_state(visitor, home_system(), parameters());
   outbox_.visit_state(visitor);
@@ -189,11 +191,11 @@ bool node::is_config_current() const noexcept {
 
 // -- lifecycle ----------------------------------------------------------------
 
-void node::introduce(const peer_table& x) {
+void node::connect_peers(const peer_table& x) {
   reporter_.open(x);
   membership_ = x.membership;
-  resolve_peer_ = x.way;
-  outbox_.open(x.neighbors, own_.links);
+  resolve_peer_ = x.resolve_peer;
+  outbox_.open(x.neighbors, node_config_.links);
 }
 
 void node::start(const start_training& x) {
@@ -201,15 +203,15 @@ void node::start(const start_training& x) {
     return;
   phase_ = phase::training;
   event_origin order{.kind = event_kind::start};
-  order.stamp.sequence = own_.absent ? offline_start_sequence : 0;
+  order.stamp.sequence = node_config_.absent ? offline_start_sequence : 0;
   order.stamp.step = x.step;
   handle(order, {}, [&] {
     started_ = events_.time() - duration{x.elapsed};
     if (x.step > 0) {
-      trained_.set_step(x.step);
+      training_.set_step(x.step);
       reporter_.skip_completed_epochs();
     }
-    if (own_.absent) {
+    if (node_config_.absent) {
       go_offline({});
       return;
     }
@@ -217,23 +219,23 @@ void node::start(const start_training& x) {
     auto content = caf::make_message(start_training{});
     guarded([&] { protocol_.handle_local(content); });
   });
-  if (own_.crash_at)
+  if (node_config_.crash_at)
     schedule_crash();
 }
 
 void node::apply_config_change() {
   applied_config_ = environment_->changed;
-  const auto& next = applied_config_->at(static_cast<size_t>(own_.id));
-  own_.compute = next.compute;
-  own_.links = next.links;
-  own_.new_link = next.new_link;
-  outbox_.change(own_.links, own_.new_link);
-  trained_.change_optimizer();
+  const auto& next = applied_config_->at(static_cast<size_t>(node_config_.id));
+  node_config_.compute = next.compute;
+  node_config_.links = next.links;
+  node_config_.new_link = next.new_link;
+  outbox_.change(node_config_.links, node_config_.new_link);
+  training_.change_optimizer();
   guarded(
     [this] { protocol_.change(environment_->protocol, *this, device()); });
-  if (next.crash_at != own_.crash_at) {
-    own_.crash_at = next.crash_at;
-    if (own_.crash_at)
+  if (next.crash_at != node_config_.crash_at) {
+    node_config_.crash_at = next.crash_at;
+    if (node_config_.crash_at)
       schedule_crash();
   }
 }
@@ -345,12 +347,12 @@ void node::compute() {
   compute_held_ = views_.holds(step()) || gradients_.in_progress() != nullptr;
   if (compute_held_)
     return;
-  auto& job = gradients_.start(this, parameters(), own_.compute);
+  auto& job = gradients_.start(this, parameters(), node_config_.compute);
   events_.begin_computation(step(), job.origin);
 }
 
 void node::recover(int64_t step, const at::Tensor& weights) {
-  trained_.resume_from(step, weights, parameters().buffers().read());
+  training_.resume_from(step, weights, parameters().buffers().read());
 }
 
 void node::compute_if_held() {
@@ -359,7 +361,7 @@ void node::compute_if_held() {
 }
 
 bool node::finish_step() {
-  trained_.count_step();
+  training_.count_step();
   if (environment_->has_views)
     stalls_.updated(now());
   reporter_.send_round_if_due();
@@ -367,14 +369,14 @@ bool node::finish_step() {
     end_training();
     return false;
   }
-  auto measured = trained_.ends_epoch(environment_->snapshot_every);
+  auto measured = training_.ends_epoch(environment_->snapshot_every);
   if (measured) {
     if (!ensure_finite(fmt::format("after step {}", step())))
       return false;
     report_epoch(node_reporter::trigger::end_of_epoch);
   }
   reporter_.record_weights_if_due();
-  if (environment_->states && trained_.ends_epoch(1))
+  if (environment_->states && training_.ends_epoch(1))
     join_state_.save_checkpoint(*environment_->states);
   // A worker restarts from its last reported step and must not report an epoch
   // twice.
@@ -398,21 +400,21 @@ message_stamp node::next_stamp() {
 }
 
 void node::route(node_id to, outgoing x) {
-  auto way = outbox_.find(to);
-  if (way == nullptr) {
+  auto link = outbox_.find(to);
+  if (link == nullptr) {
     fail(
       error_code::unknown_sender,
       fmt::format("node {} cannot send to node {}, which is not its neighbor",
                   id(), to));
     return;
   }
-  outbox_.count(*way, x.bytes);
+  outbox_.count(*link, x.bytes);
   if (events_.pass(to, x.stamp, x.versioned, x.bytes, x.content))
     return;
   // The receiver needs to know the view in which the message was sent.
   if (environment_->has_views && !events_.is_traced())
     x.content = caf::make_message(sent_in_view{x.stamp, std::move(x.content)});
-  outbox_.deliver(*way, std::move(x.content), x.bytes);
+  outbox_.deliver(*link, std::move(x.content), x.bytes);
 }
 
 void node::schedule(duration delay, caf::message content) {
@@ -452,11 +454,11 @@ at::Tensor node::accept(const message_stamp& from, const tensor_payload& x,
 
 tensor_payload node::weights_payload() {
   const auto& weights = parameters().weights();
-  if (!lent_ || lent_version_ != weights.version()) {
-    lent_ = to_payload(weights.read());
-    lent_version_ = weights.version();
+  if (!cached_payload_ || cached_version_ != weights.version()) {
+    cached_payload_ = to_payload(weights.read());
+    cached_version_ = weights.version();
   }
-  return *lent_;
+  return *cached_payload_;
 }
 
 // -- reports and run snapshots ------------------------------------------------
@@ -503,7 +505,7 @@ void node::degrade(const std::string& text) {
 // -- termination --------------------------------------------------------------
 
 void node::stop() {
-  if (phase_ == phase::away)
+  if (phase_ == phase::offline)
     crash_permanently(
       fmt::format("node {} was offline when the run was stopped", id()));
   else if (phase_ != phase::finished)
@@ -517,7 +519,7 @@ void node::end_training() {
 }
 
 bool node::ensure_finite(const std::string& when) {
-  if (!trained_.are_finite()) {
+  if (!training_.are_finite()) {
     diverge("parameters are not finite " + when);
     return false;
   }
@@ -561,15 +563,15 @@ void node::report_end() {
 }
 
 void node::schedule_crash() {
-  send_after(std::max(duration{0}, *own_.crash_at - now()),
-             caf::make_message(crash_due{*own_.crash_at}));
+  send_after(std::max(duration{0}, *node_config_.crash_at - now()),
+             caf::make_message(crash_due{*node_config_.crash_at}));
 }
 
 const std::optional<node::duration>& node::crash_time() const {
   const auto& next = environment_->changed;
   return applied_config_ == next
-           ? own_.crash_at
-           : next->at(static_cast<size_t>(own_.id)).crash_at;
+           ? node_config_.crash_at
+           : next->at(static_cast<size_t>(node_config_.id)).crash_at;
 }
 
 void node::crash(const crash_due& x) {
@@ -609,11 +611,11 @@ caf::message_handler node::membership_messages() {
     [this](const node_view& x) { handle_view(x); },
     [this](const inject_crash& x) { crash(x); },
     [this](pause_node) {
-      paused_ = phase_ == phase::training || phase_ == phase::away;
+      paused_ = phase_ == phase::training || phase_ == phase::offline;
     },
     [this](resume_node) { end_pause(); },
     [this](abandon_training) {
-      if (phase_ == phase::away)
+      if (phase_ == phase::offline)
         crash_permanently(fmt::format(
           "node {} cannot rejoin: the other nodes have finished", id()));
       else if (phase_ == phase::training && !servers().empty())
@@ -624,8 +626,8 @@ caf::message_handler node::membership_messages() {
           conclude();
         });
     },
-    [this](const partition_links& x) { outbox_.part(x.peers, 1); },
-    [this](const heal_links& x) { outbox_.part(x.peers, -1); },
+    [this](const partition_links& x) { outbox_.adjust_partitions(x.peers, 1); },
+    [this](const heal_links& x) { outbox_.adjust_partitions(x.peers, -1); },
   };
 }
 
@@ -637,7 +639,7 @@ void node::handle_proposal(const view_proposal& x) {
     handle(origin_of(event_kind::proposal, x.number), caf::make_message(x),
            [&] {
              views_.lose(x.number, x.gone);
-             if (phase_ == phase::away) // still joining the previous view
+             if (phase_ == phase::offline) // still joining the previous view
                return;
              if (!views_.ends() && !views_.knows(x.number))
                answer.step = views_.promise(x.number, step() + 1);
@@ -653,17 +655,17 @@ void node::stop_waiting() {
 }
 
 void node::handle_view(const node_view& x) {
-  if (phase_ == phase::away && x.ends)
+  if (phase_ == phase::offline && x.ends)
     crash_permanently(
       fmt::format("node {} leaves before it has finished joining", id()));
   if (phase_ == phase::finished || views_.knows(x.number))
     return;
   handle(origin_of(event_kind::view, x.number), caf::make_message(x), [&] {
     auto in = is_view_member(x, id());
-    if (phase_ == phase::away) {
+    if (phase_ == phase::offline) {
       if (!in) {
         // The node was joining, but the others timed out waiting for it.
-        if (views_.beginning() != nullptr)
+        if (views_.joining_view() != nullptr)
           request_rejoin();
         return;
       }
@@ -673,7 +675,7 @@ void node::handle_view(const node_view& x) {
       if (x.begins)
         stalls_.awaits_state(now());
       if (x.begins && x.donor == no_node)
-        begin({}, {});
+        join_view({}, {});
       else if (x.begins && x.donor == id())
         guarded([&] { join_with_own_state(); });
       return;
@@ -729,7 +731,8 @@ void node::enter(const node_view& x) {
 edge_changes node::install_view(const node_view& x) {
   entered_ = true;
   for (const auto* named : {&x.out, &x.receivers})
-    outbox_.extend(*named, resolve_peer_, own_.links, own_.new_link);
+    outbox_.extend(*named, resolve_peer_, node_config_.links,
+                   node_config_.new_link);
   sequence_ = std::max(sequence_, static_cast<uint64_t>(x.number)
                                     * view_tracker::sequences_per_view);
   if (auto samples = gradients_.inherit(x.number, x.live_nodes))
@@ -737,7 +740,7 @@ edge_changes node::install_view(const node_view& x) {
                   fmt::format("node {} trains on {} samples of absent nodes, "
                               "starting with its next pass",
                               id(), *samples));
-  return views_.enter(x, own_);
+  return views_.enter(x, node_config_);
 }
 
 void node::receive_in_view(const observed_message& x) {
@@ -750,11 +753,12 @@ void node::receive_in_view(const observed_message& x) {
     join_with(x);
     return;
   }
-  switch (views_.classify(x.origin.stamp, own_, phase_ == phase::away)) {
-    case view_tracker::verdict::take:
+  switch (
+    views_.classify(x.origin.stamp, node_config_, phase_ == phase::offline)) {
+    case view_tracker::verdict::deliver:
       handle(x);
       return;
-    case view_tracker::verdict::keep:
+    case view_tracker::verdict::defer:
       deferred_.push_back(x);
       return;
     case view_tracker::verdict::drop:
@@ -772,7 +776,7 @@ void node::process_deferred() {
 // -- going offline and rejoining ----------------------------------------------
 
 void node::go_offline(const std::string& text) {
-  phase_ = phase::away;
+  phase_ = phase::offline;
   compute_held_ = false;
   gradients_.abandon();
   views_.clear();
@@ -816,13 +820,13 @@ void node::process_held(caf::message& content) {
 
 void node::join_with(const observed_message& x) {
   const auto& shared = x.content.get_as<state_transfer>(0);
-  auto first = views_.beginning();
-  if (phase_ != phase::away || first == nullptr || first->number != shared.view
-      || first->donor != shared.stamp.source)
+  auto first = views_.joining_view();
+  if (phase_ != phase::offline || first == nullptr
+      || first->number != shared.view || first->donor != shared.stamp.source)
     return;
   handle(x.origin, x.content, [&] {
     guarded([&] {
-      begin(
+      join_view(
         fmt::format("the state of node {}", shared.stamp.source),
         [&](const node_view&) { return join_state_.load_transfer(shared); });
     });
@@ -835,15 +839,15 @@ void node::join_with_own_state() {
     request_rejoin();
     return;
   }
-  begin("its own saved state", [&](const node_view& view) {
+  join_view("its own saved state", [&](const node_view& view) {
     // The other nodes expect it at the view's first step.
     join_state_.load_checkpoint(*checkpoint, view.from_step);
     return true;
   });
 }
 
-void node::begin(const std::string& origin,
-                 const std::function<bool(const node_view&)>& take) {
+void node::join_view(const std::string& origin,
+                     const std::function<bool(const node_view&)>& take) {
   auto view = *views_.take_next(std::numeric_limits<int64_t>::max());
   install_view(view);
   // Use the last view that takes effect at this step: the neighbors in that
@@ -854,11 +858,11 @@ void node::begin(const std::string& origin,
   // Other roles are sent their state; a server resets and then requests it.
   if (std::exchange(lost_state_, false)
       && role() == node_role::parameter_server)
-    trained_ = training_state{environment_, own_};
+    training_ = training_state{environment_, node_config_};
   protocol_.make(environment_->protocol, *this);
   if (take && !take(view))
     return;
-  stalls_.begins(now());
+  stalls_.joined(now());
   reporter_.log(event_severity::info,
                 fmt::format("node {} begins in view {} at step {}{}{}", id(),
                             view.number, step(), origin.empty() ? "" : " with ",

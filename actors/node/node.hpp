@@ -73,19 +73,19 @@ public:
   bool is_config_current() const noexcept;
 
   /// Marks mid-run changes as already included in the node's configuration.
-  void settle() { applied_config_ = environment_->changed; }
+  void mark_config_applied() { applied_config_ = environment_->changed; }
 
   /// The currently scheduled crash time since training started, if any.
   const std::optional<duration>& crash_time() const;
 
   /// The device of the node's tensors.
-  c10::Device device() const noexcept { return *own_.device; }
+  c10::Device device() const noexcept { return *node_config_.device; }
 
   // -- implementation of node_context -----------------------------------------
 
-  node_id id() const noexcept override { return own_.id; }
+  node_id id() const noexcept override { return node_config_.id; }
   node_id nodes() const noexcept override { return environment_->nodes; }
-  node_role role() const noexcept override { return own_.role; }
+  node_role role() const noexcept override { return node_config_.role; }
   const std::vector<server_shard>& servers() const noexcept override {
     return environment_->servers;
   }
@@ -93,12 +93,14 @@ public:
     return gradients_.shard_weights();
   }
   const std::vector<neighbor>& in_neighbors() const noexcept override {
-    return own_.in_neighbors;
+    return node_config_.in_neighbors;
   }
   const std::vector<node_id>& out_neighbors() const noexcept override {
-    return own_.out_neighbors;
+    return node_config_.out_neighbors;
   }
-  double self_weight() const noexcept override { return own_.self_weight; }
+  double self_weight() const noexcept override {
+    return node_config_.self_weight;
+  }
   const exchange_plan& communication() const noexcept override {
     return environment_->communication;
   }
@@ -108,21 +110,21 @@ public:
     return environment_->averages_buffers;
   }
   parameter_vector& parameters() noexcept override {
-    return trained_.vectors();
+    return training_.vectors();
   }
   caps::optimizer& optimizer() noexcept override {
-    return trained_.optimizer();
+    return training_.optimizer();
   }
   random_stream& stream() noexcept override { return stream_; }
   uint64_t shared_seed(std::string_view purpose) const override {
     return derive_seed(environment_->seed, no_node, purpose);
   }
-  int64_t step() const noexcept override { return trained_.step(); }
+  int64_t step() const noexcept override { return training_.step(); }
   int64_t steps_total() const noexcept override {
-    return trained_.steps_total();
+    return training_.steps_total();
   }
   void set_global_step(int64_t step) override {
-    trained_.set_global_step(step);
+    training_.set_global_step(step);
   }
   void recover(int64_t step, const at::Tensor& weights) override;
   void compute() override;
@@ -150,11 +152,11 @@ protected:
 private:
   /// Lifecycle phase. A node that is away (offline) or finished handles no
   /// messages from other nodes.
-  enum class phase : uint8_t { idle, training, away, finished };
+  enum class phase : uint8_t { idle, training, offline, finished };
 
   // -- lifecycle --------------------------------------------------------------
 
-  void introduce(const peer_table& x);
+  void connect_peers(const peer_table& x);
   void start(const start_training& x);
   /// Applies a mid-run configuration change (`node_environment::changed`).
   void apply_config_change();
@@ -215,8 +217,8 @@ private:
   /// @param origin describes the source of the state, for the log
   /// @param take loads the state and returns false on failure; null if no state
   ///   is needed
-  void begin(const std::string& origin,
-             const std::function<bool(const node_view&)>& take);
+  void join_view(const std::string& origin,
+                 const std::function<bool(const node_view&)>& take);
 
   // -- events -----------------------------------------------------------------
 
@@ -260,10 +262,10 @@ private:
   void send_after(duration delay, caf::message content);
 
   std::shared_ptr<const node_environment> environment_;
-  node_config own_;
+  node_config node_config_;
   /// The last configuration change applied.
   std::shared_ptr<const std::vector<node_config>> applied_config_;
-  training_state trained_;
+  training_state training_;
   gradient_runner gradients_;
   batch_metrics batch_metrics_;
   outbox outbox_;
@@ -298,10 +300,10 @@ private:
   bool ends_ = false;
   std::optional<node_failed> failure_;
   uint64_t sequence_ = 0;
-  /// The payload for parameter version `lent_version_`, cached for the current
-  /// event because most protocols send it to all neighbors.
-  std::optional<tensor_payload> lent_;
-  uint64_t lent_version_ = 0;
+  /// The payload for parameter version `cached_version_`, cached for the
+  /// current event because most protocols send it to all neighbors.
+  std::optional<tensor_payload> cached_payload_;
+  uint64_t cached_version_ = 0;
   /// Clock time at which the node started.
   duration started_{0};
 };

@@ -31,21 +31,21 @@ void outbox::open(const std::vector<node_handle>& neighbors,
 }
 
 void outbox::extend(const std::vector<node_id>& neighbors,
-                    const std::function<caf::actor(node_id)>& way,
+                    const std::function<caf::actor(node_id)>& resolve_peer,
                     const std::map<node_id, link_model>& models,
-                    const link_model& usual) {
+                    const link_model& default_model) {
   for (auto id : neighbors) {
     if (id == id_ || find(id) != nullptr)
       continue;
-    links_.push_back({.to = id, .handle = way(id), .added = true});
+    links_.push_back({.to = id, .handle = resolve_peer(id), .added = true});
     auto own = models.find(id);
-    const auto& model = own != models.end() ? own->second : usual;
+    const auto& model = own != models.end() ? own->second : default_model;
     if (!model.ideal())
       links_.back().injector = make_injector(id, model);
   }
 }
 
-void outbox::part(const std::vector<node_id>& peers, int64_t by) {
+void outbox::adjust_partitions(const std::vector<node_id>& peers, int64_t by) {
   for (auto id : peers)
     if ((partitioned_[id] += by) == 0)
       partitioned_.erase(id);
@@ -56,14 +56,15 @@ outbox::link* outbox::find(node_id to) {
   return i != links_.end() ? &*i : nullptr;
 }
 
-void outbox::deliver(const link& way, caf::message&& content, size_t bytes) {
-  if (!partitioned_.empty() && partitioned_.contains(way.to))
+void outbox::deliver(const link& target, caf::message&& content, size_t bytes) {
+  if (!partitioned_.empty() && partitioned_.contains(target.to))
     return;
-  if (way.injector)
-    owner_.send(way.injector, envelope{way.handle, std::move(content), bytes});
+  if (target.injector)
+    owner_.send(target.injector,
+                envelope{target.handle, std::move(content), bytes});
   else // the stamp identifies the sender
-    way.handle->enqueue(nullptr, caf::make_message_id(), std::move(content),
-                        owner_.context());
+    target.handle->enqueue(nullptr, caf::make_message_id(), std::move(content),
+                           owner_.context());
 }
 
 void outbox::broadcast_control(const caf::message& content) const {
@@ -74,10 +75,12 @@ void outbox::broadcast_control(const caf::message& content) const {
 }
 
 void outbox::change(const std::map<node_id, link_model>& models,
-                    const link_model& usual) {
+                    const link_model& default_model) {
   for (auto& x : links_) {
     auto i = models.find(x.to);
-    auto next = i != models.end() ? i->second : x.added ? usual : link_model{};
+    auto next = i != models.end() ? i->second
+                : x.added         ? default_model
+                                  : link_model{};
     // Keep an existing injector so that in-flight messages are unaffected.
     if (x.injector)
       caf::anon_send(x.injector, std::move(next));

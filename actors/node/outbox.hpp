@@ -46,16 +46,16 @@ public:
             const std::map<node_id, link_model>& models);
 
   /// Adds the missing links to `neighbors`.
-  /// @param way resolves a node id to its handle
-  /// @param usual the model for links not in `models`
+  /// @param resolve_peer resolves a node id to its handle
+  /// @param default_model the model for links not in `models`
   void extend(const std::vector<node_id>& neighbors,
-              const std::function<caf::actor(node_id)>& way,
+              const std::function<caf::actor(node_id)>& resolve_peer,
               const std::map<node_id, link_model>& models,
-              const link_model& usual);
+              const link_model& default_model);
 
   /// Adds (`by` = 1) or removes (`by` = -1) a partition from `peers`. Messages
   /// to a peer are dropped while its partition count is nonzero.
-  void part(const std::vector<node_id>& peers, int64_t by);
+  void adjust_partitions(const std::vector<node_id>& peers, int64_t by);
 
   /// Releases all handles to break reference cycles between neighbors.
   void close() { links_.clear(); }
@@ -64,15 +64,15 @@ public:
   link* find(node_id to);
 
   /// Adds a message to the traffic counters.
-  void count(link& way, size_t bytes) {
+  void count(link& target, size_t bytes) {
     bytes_sent_ += bytes;
     ++messages_sent_;
-    way.bytes_sent += bytes;
-    ++way.messages_sent;
+    target.bytes_sent += bytes;
+    ++target.messages_sent;
   }
 
   /// Sends an already counted message. Its stamp identifies the sender.
-  void deliver(const link& way, caf::message&& content, size_t bytes);
+  void deliver(const link& target, caf::message&& content, size_t bytes);
 
   /// Sends an uncounted control message over all ideal links, ordered after
   /// earlier messages.
@@ -81,10 +81,11 @@ public:
   /// Counts a neighbor's message that timed out.
   void count_missed(node_id from) { ++missed_[from]; }
 
-  /// Replaces the link models. Links not in `models` get `usual` if `extend`
-  /// added them, and become ideal otherwise. In-flight messages are unaffected.
+  /// Replaces the link models. Links not in `models` get `default_model` if
+  /// `extend` added them, and become ideal otherwise. In-flight messages are
+  /// unaffected.
   void change(const std::map<node_id, link_model>& models,
-              const link_model& usual);
+              const link_model& default_model);
 
   uint64_t bytes_sent() const noexcept { return bytes_sent_; }
   uint64_t messages_sent() const noexcept { return messages_sent_; }

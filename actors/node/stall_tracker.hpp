@@ -26,7 +26,7 @@ public:
   void awaits_state(duration now) { transfer_start_ = now; }
 
   /// Records that the node has joined; earlier time does not count as a stall.
-  void begins(duration now) {
+  void joined(duration now) {
     if (transfer_start_)
       transfer_ = now - *std::exchange(transfer_start_, std::nullopt);
     last_ = now;

@@ -13,9 +13,9 @@ edge_changes::positions positions_of(const std::vector<node_id>& now,
   edge_changes::positions result;
   for (auto id : now) {
     auto i = std::ranges::find(before, id);
-    auto anew = x.begins || std::ranges::binary_search(x.reset_peers, id);
+    auto is_reset = x.begins || std::ranges::binary_search(x.reset_peers, id);
     result.push_back(
-      i == before.end() || anew
+      i == before.end() || is_reset
         ? std::nullopt
         : std::optional{static_cast<size_t>(i - before.begin())});
   }
@@ -35,17 +35,17 @@ view_tracker::verdict view_tracker::classify(const message_stamp& stamp,
                                              bool begins) const {
   auto sent_in = static_cast<int64_t>(stamp.sequence / sequences_per_view);
   if (begins) {
-    auto first = beginning();
-    return first != nullptr && sent_in >= first->number ? verdict::keep
+    auto first = joining_view();
+    return first != nullptr && sent_in >= first->number ? verdict::defer
                                                         : verdict::drop;
   }
   if (sent_in > number_)
-    return verdict::keep;
+    return verdict::defer;
   if (!has_neighbor(own.in_neighbors, stamp.source))
     return verdict::drop;
   auto since = since_.find(stamp.source);
   return since != since_.end() && sent_in < since->second ? verdict::drop
-                                                          : verdict::take;
+                                                          : verdict::deliver;
 }
 
 void view_tracker::add(node_view x) {
@@ -63,7 +63,7 @@ std::optional<node_view> view_tracker::take_next(int64_t step) {
   return result;
 }
 
-const node_view* view_tracker::beginning() const {
+const node_view* view_tracker::joining_view() const {
   return !next_.empty() && next_.front().begins ? &next_.front() : nullptr;
 }
 

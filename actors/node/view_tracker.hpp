@@ -26,9 +26,9 @@ public:
 
   /// How to treat a received message.
   enum class verdict : uint8_t {
-    take,
+    deliver,
     /// Defer: it belongs to a future view.
-    keep,
+    defer,
     /// Discard: its edge was removed or reset.
     drop,
   };
@@ -73,7 +73,7 @@ public:
 
   /// Returns the next view if the node joins in it, else null. Does not dequeue
   /// it.
-  const node_view* beginning() const;
+  const node_view* joining_view() const;
 
   /// Whether the node leaves in the last view received.
   bool ends() const noexcept { return !next_.empty() && next_.back().ends; }

@@ -17,10 +17,10 @@ std::chrono::nanoseconds median_of(std::vector<std::chrono::nanoseconds>& x) {
 std::chrono::nanoseconds
 median_plus_mad(std::vector<std::chrono::nanoseconds> seen,
                 int64_t deviations) {
-  auto usual = median_of(seen);
+  auto median = median_of(seen);
   for (auto& x : seen)
-    x = std::chrono::abs(x - usual);
-  return usual + deviations * median_of(seen);
+    x = std::chrono::abs(x - median);
+  return median + deviations * median_of(seen);
 }
 
 } // namespace caps

@@ -19,7 +19,7 @@ struct filter_state {
   const T* values;
   int64_t n;
   key_range<magnitude_key_of<T>> keys;
-  size_t room;
+  size_t max_count;
   int32_t* picked_indices;
   T* picked_values;
   int64_t next = 0;
@@ -29,7 +29,7 @@ struct filter_state {
 /// Filters the remaining elements without data-dependent branches.
 template <class T>
 void filter_scalar(filter_state<T>& x) {
-  for (; x.next < x.n && x.count <= x.room; ++x.next) {
+  for (; x.next < x.n && x.count <= x.max_count; ++x.next) {
     auto value = x.values[x.next];
     auto key = magnitude_key(value);
     x.picked_indices[x.count]
@@ -80,10 +80,11 @@ filter_avx2(filter_state<float> x) {
     static_cast<int32_t>(x.keys.high - x.keys.low + 1 + least));
   auto place = _mm256_setzero_si256();
   // Copy to locals: the compiler must assume that stores alias `x`.
-  auto [indices, values, n, keys, room, to_indices, to_values, next, count] = x;
+  auto [indices, values, n, keys, max_count, to_indices, to_values, next, count]
+    = x;
   std::array<uint32_t, 4> sets;
   constexpr auto block = static_cast<int64_t>(sets.size()) * lanes;
-  while (next + block <= n && count <= room) {
+  while (next + block <= n && count <= max_count) {
     read_ahead(values, next, next + block);
     if constexpr (HasIndices)
       read_ahead(indices, next, next + block);
@@ -96,7 +97,8 @@ filter_avx2(filter_state<float> x) {
         _mm256_movemask_ps(_mm256_castsi256_ps(inside)));
       from += lanes;
     }
-    for (size_t i = 0; i < sets.size() && count <= room; ++i, next += lanes) {
+    for (size_t i = 0; i < sets.size() && count <= max_count;
+         ++i, next += lanes) {
       auto order = _mm256_loadu_si256(lanes_at(lane_rows[sets[i]].data()));
       auto value = _mm256_loadu_si256(lanes_at(values + next));
       auto index = HasIndices
@@ -124,7 +126,7 @@ filter_avx512(filter_state<float> x) {
     = _mm512_set1_epi32(static_cast<int32_t>(x.keys.high - x.keys.low));
   auto places
     = _mm512_setr_epi32(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15);
-  for (; x.next + wide_lanes <= x.n && x.count <= x.room;
+  for (; x.next + wide_lanes <= x.n && x.count <= x.max_count;
        x.next += wide_lanes) {
     read_ahead(x.values, x.next, x.next + wide_lanes);
     auto value = _mm512_loadu_si512(x.values + x.next);
@@ -149,9 +151,10 @@ filter_avx512(filter_state<float> x) {
 } // namespace
 
 size_t filter_by_magnitude(const int32_t* indices, const float* values,
-                           int64_t n, key_range<uint32_t> keys, size_t room,
-                           int32_t* picked_indices, float* picked_values) {
-  filter_state<float> x{indices,        values,       n, keys, room,
+                           int64_t n, key_range<uint32_t> keys,
+                           size_t max_count, int32_t* picked_indices,
+                           float* picked_values) {
+  filter_state<float> x{indices,        values,       n, keys, max_count,
                         picked_indices, picked_values};
 #ifdef __x86_64__
   switch (fused::best_instruction_set()) {
@@ -170,9 +173,10 @@ size_t filter_by_magnitude(const int32_t* indices, const float* values,
 }
 
 size_t filter_by_magnitude(const int32_t* indices, const double* values,
-                           int64_t n, key_range<uint64_t> keys, size_t room,
-                           int32_t* picked_indices, double* picked_values) {
-  filter_state<double> x{indices,        values,       n, keys, room,
+                           int64_t n, key_range<uint64_t> keys,
+                           size_t max_count, int32_t* picked_indices,
+                           double* picked_values) {
+  filter_state<double> x{indices,        values,       n, keys, max_count,
                          picked_indices, picked_values};
   filter_scalar(x);
   return x.count;

@@ -19,15 +19,17 @@ constexpr size_t filter_padding = 16;
 
 /// Copies the elements whose magnitude is within `keys`, and their indices, in
 /// order (SIMD stream compaction). Returns their count, and stops early once it
-/// exceeds `room`. If `indices` is null, positions in `values` are used.
+/// exceeds `max_count`. If `indices` is null, positions in `values` are used.
 ///
-/// The inputs have `n` elements. The outputs need capacity for `room +
+/// The inputs have `n` elements. The outputs need capacity for `max_count +
 /// filter_padding` and may alias the inputs.
 size_t filter_by_magnitude(const int32_t* indices, const float* values,
-                           int64_t n, key_range<uint32_t> keys, size_t room,
-                           int32_t* picked_indices, float* picked_values);
+                           int64_t n, key_range<uint32_t> keys,
+                           size_t max_count, int32_t* picked_indices,
+                           float* picked_values);
 size_t filter_by_magnitude(const int32_t* indices, const double* values,
-                           int64_t n, key_range<uint64_t> keys, size_t room,
-                           int32_t* picked_indices, double* picked_values);
+                           int64_t n, key_range<uint64_t> keys,
+                           size_t max_count, int32_t* picked_indices,
+                           double* picked_values);
 
 } // namespace caps

@@ -78,19 +78,19 @@ class picked_elements {
 public:
   using key = magnitude_key_of<T>;
 
-  explicit picked_elements(size_t room)
-    : room_(room), indices_(std::make_unique_for_overwrite<int32_t[]>(
-                     room + filter_padding)),
-      values_(at::empty({static_cast<int64_t>(room + filter_padding)},
+  explicit picked_elements(size_t max_count)
+    : max_count_(max_count), indices_(std::make_unique_for_overwrite<int32_t[]>(
+                               max_count + filter_padding)),
+      values_(at::empty({static_cast<int64_t>(max_count + filter_padding)},
                         c10::CppTypeToScalarType<T>::value)) {}
 
   /// Selects the elements with a magnitude within `keys`. Returns false if they
   /// exceed the capacity.
   bool take(std::span<const T> x, key_range<key> keys) {
     count_
-      = filter_by_magnitude(nullptr, x.data(), std::ssize(x), keys, room_,
+      = filter_by_magnitude(nullptr, x.data(), std::ssize(x), keys, max_count_,
                             indices_.get(), values_.template data_ptr<T>());
-    return count_ <= room_;
+    return count_ <= max_count_;
   }
 
   /// Overload for device tensors.
@@ -102,7 +102,7 @@ public:
                     .nonzero()
                     .view({-1});
     count_ = static_cast<size_t>(places.numel());
-    if (count_ > room_)
+    if (count_ > max_count_)
       return false;
     auto values = x.all.index_select(0, places).cpu();
     places = places.to(at::kInt).cpu();
@@ -122,7 +122,7 @@ public:
   const at::Tensor& tensor() const { return values_; }
 
 private:
-  size_t room_;
+  size_t max_count_;
   size_t count_ = 0;
   std::unique_ptr<int32_t[]> indices_;
   at::Tensor values_;
@@ -221,9 +221,9 @@ candidates<T> candidates_of(const Vector& x, size_t count) {
   };
   auto ceiling = key_at(rank - slack);
   auto reach = rank + slack;
-  for (auto room = 2 * reach;; room = size) {
-    picked_elements<T> result{static_cast<size_t>(
-      std::ceil(std::min(room / size, 1.0) * static_cast<double>(x.size())))};
+  for (auto max_count = 2 * reach;; max_count = size) {
+    picked_elements<T> result{static_cast<size_t>(std::ceil(
+      std::min(max_count / size, 1.0) * static_cast<double>(x.size())))};
     if (!result.take(x, {key_at(reach), top}))
       continue; // too many candidates: retry with full capacity
     if (result.size() < count) {

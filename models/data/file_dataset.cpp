@@ -133,10 +133,10 @@ std::vector<channel_summary> summarize_channels(const sample_source& source,
   auto channel_count = static_cast<size_t>(walk.channels);
   auto most = static_cast<size_t>(source.statistics_samples_max());
   auto stride = std::max<size_t>(1, (rows.size() + most - 1) / most);
-  std::vector<std::byte> room;
+  std::vector<std::byte> scratch;
   auto for_each_number = [&](auto type, auto&& f) {
     for (size_t i = 0; i < rows.size(); i += stride) {
-      auto begin = source.read(rows[i], room);
+      auto begin = source.read(rows[i], scratch);
       for (int64_t c = 0; c < walk.channels; ++c)
         for (int64_t k = 0; k < walk.plane; ++k)
           f(static_cast<size_t>(c),
@@ -235,7 +235,7 @@ void file_dataset::gather_into(Real* out, std::span<const int64_t> indices,
   channel_strides walk{*source_};
   auto height = shape_.sample.size() == 3 ? shape_.sample[1] : 1;
   auto width = shape_.sample.size() == 3 ? shape_.sample[2] : walk.plane;
-  std::vector<std::byte> room;
+  std::vector<std::byte> scratch;
   auto fill
     = [&](int64_t c, Real black, const crop_flip& where, const auto& value) {
         auto first = walk.first(c);
@@ -253,7 +253,7 @@ void file_dataset::gather_into(Real* out, std::span<const int64_t> indices,
         out += walk.plane;
       };
   for (auto i : indices) {
-    auto begin = source_->read(rows_[static_cast<size_t>(i)], room);
+    auto begin = source_->read(rows_[static_cast<size_t>(i)], scratch);
     auto where = change.enabled() ? draw(change, *stream) : crop_flip{};
     if (!tables.empty()) {
       auto bytes = reinterpret_cast<const uint8_t*>(begin);

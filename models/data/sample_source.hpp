@@ -20,9 +20,9 @@ public:
   bool channels_last() const noexcept { return channels_last_; }
 
   /// Returns the bytes of a sample. They may be stored in the scratch buffer
-  /// `room`, and then stay valid until it is reused.
+  /// `scratch`, and then stay valid until it is reused.
   virtual const std::byte* read(int64_t sample,
-                                std::vector<std::byte>& room) const
+                                std::vector<std::byte>& scratch) const
     = 0;
 
   /// See `dataset::is_decoded`.

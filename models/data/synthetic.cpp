@@ -9,7 +9,7 @@ namespace caps {
 
 namespace {
 
-constexpr double grey = 127.5;
+constexpr double gray = 127.5;
 /// Pixel standard deviation in gray levels; four standard deviations fit in a
 /// byte.
 constexpr double contrast = 31;
@@ -106,7 +106,7 @@ private:
     for (auto label : result.labels) {
       auto mean = means.data() + static_cast<size_t>(label) * pixels();
       for (size_t k = 0; k < pixels(); ++k) {
-        auto x = grey + level * (mean[k] + noise_ * stream.normal());
+        auto x = gray + level * (mean[k] + noise_ * stream.normal());
         result.pixels.push_back(
           static_cast<uint8_t>(std::clamp(std::round(x), 0.0, 255.0)));
       }

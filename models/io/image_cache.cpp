@@ -85,7 +85,7 @@ void image_cache::write(int64_t slot, std::span<const std::byte> data) const {
   auto sum = checksum(data);
   iovec parts[]
     = {{&sum, sizeof sum}, {const_cast<std::byte*>(data.data()), data.size()}};
-  // What is not written, on a full disk for example, is decoded again.
+  // If writing fails, such as on a full disk, the next run decodes again.
   [[maybe_unused]] auto count = ::pwritev(file_, parts, 2, offset_of(slot));
 }
 

@@ -23,12 +23,12 @@ mapped_file::mapped_file(const std::string& path) {
   auto file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
   if (file < 0)
     throw problem(errno);
-  struct stat facts{};
-  auto code = ::fstat(file, &facts) != 0 ? errno
-              : S_ISDIR(facts.st_mode)   ? EISDIR
-              : !S_ISREG(facts.st_mode)  ? EINVAL
-                                         : 0;
-  auto size = static_cast<size_t>(facts.st_size);
+  struct stat info{};
+  auto code = ::fstat(file, &info) != 0 ? errno
+              : S_ISDIR(info.st_mode)   ? EISDIR
+              : !S_ISREG(info.st_mode)  ? EINVAL
+                                        : 0;
+  auto size = static_cast<size_t>(info.st_size);
   if (code == 0 && size > 0) {
     auto begin = ::mmap(nullptr, size, PROT_READ, MAP_SHARED, file, 0);
     if (begin == MAP_FAILED)

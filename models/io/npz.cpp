@@ -41,18 +41,18 @@ public:
     for (auto code = unzGoToFirstFile(archive_);
          code != UNZ_END_OF_LIST_OF_FILE; code = unzGoToNextFile(archive_)) {
       std::array<char, 256> text{};
-      unz_file_info64 facts{};
+      unz_file_info64 info{};
       if (code != UNZ_OK
-          || unzGetCurrentFileInfo64(archive_, &facts, text.data(),
+          || unzGetCurrentFileInfo64(archive_, &info, text.data(),
                                      text.size() - 1, nullptr, 0, nullptr, 0)
                != UNZ_OK)
         fail("is corrupt: cannot read the ZIP directory");
       std::string name = text.data();
       if (name.ends_with(npy_suffix))
         name.resize(name.size() - npy_suffix.size());
-      auto load = [self = shared_from_this(), name, facts,
+      auto load = [self = shared_from_this(), name, info,
                    offset = unzGetOffset64(archive_)] {
-        return self->read_member(name, facts, offset);
+        return self->read_member(name, info, offset);
       };
       if (!result.emplace(name, std::move(load)).second)
         fail(fmt::format("has two arrays named '{}'", name));
@@ -65,40 +65,40 @@ private:
     throw data_error(fmt::format("{}: {}", path_, what));
   }
 
-  file_array read_member(const std::string& name, const unz_file_info64& facts,
+  file_array read_member(const std::string& name, const unz_file_info64& info,
                          ZPOS64_T offset) {
     auto origin = fmt::format("{}: {}", path_, name);
-    auto damaged = [&] {
+    auto corrupt = [&] {
       return data_error(fmt::format("{}: is corrupt or truncated", origin));
     };
     if (unzSetOffset64(archive_, offset) != UNZ_OK)
-      throw damaged();
-    if (facts.compression_method != 0)
-      return inflate_member(origin, facts);
+      throw corrupt();
+    if (info.compression_method != 0)
+      return inflate_member(origin, info);
     int method = 0;
     if (unzOpenCurrentFile2(archive_, &method, nullptr, 1) != UNZ_OK)
-      throw damaged();
+      throw corrupt();
     auto begin = unzGetCurrentFileZStreamPos64(archive_);
     unzCloseCurrentFile(archive_);
     auto all = map_->bytes();
-    if (begin > all.size() || facts.uncompressed_size > all.size() - begin)
-      throw damaged();
-    auto content = all.subspan(begin, facts.uncompressed_size);
+    if (begin > all.size() || info.uncompressed_size > all.size() - begin)
+      throw corrupt();
+    auto content = all.subspan(begin, info.uncompressed_size);
     if (crc32_z(0, reinterpret_cast<const Bytef*>(content.data()),
                 content.size())
-        != facts.crc)
-      throw damaged();
+        != info.crc)
+      throw corrupt();
     return parse_npy(content, origin, map_);
   }
 
   file_array inflate_member(const std::string& origin,
-                            const unz_file_info64& facts) {
-    if (facts.uncompressed_size / deflate_ratio_max > facts.compressed_size)
+                            const unz_file_info64& info) {
+    if (info.uncompressed_size / deflate_ratio_max > info.compressed_size)
       throw data_error(
         fmt::format("{}: is corrupt: impossible uncompressed size of {} bytes",
-                    origin, facts.uncompressed_size));
+                    origin, info.uncompressed_size));
     auto content
-      = std::make_shared<std::vector<std::byte>>(facts.uncompressed_size);
+      = std::make_shared<std::vector<std::byte>>(info.uncompressed_size);
     auto good = unzOpenCurrentFile(archive_) == UNZ_OK;
     size_t done = 0;
     while (good && done < content->size()) {

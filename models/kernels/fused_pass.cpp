@@ -30,7 +30,7 @@ void refuse(element_range range, const flat_view& first, const flat_view* begin,
                        x.tensor().device().str());
   };
   auto other = std::find_if(
-    begin, end, [&](const flat_view& x) { return !first.alike(x); });
+    begin, end, [&](const flat_view& x) { return !first.is_compatible(x); });
   auto last = range.offset + range.numel;
   if (range.offset < 0 || range.numel < 0 || last > first.numel()
       || other == end)

@@ -35,7 +35,7 @@ public:
   const at::Tensor& tensor() const noexcept { return *tensor_; }
 
   /// Whether length, dtype and device match.
-  bool alike(const flat_view& other) const noexcept {
+  bool is_compatible(const flat_view& other) const noexcept {
     return numel_ == other.numel_ && dtype_ == other.dtype_
            && device_ == other.device_;
   }
@@ -87,7 +87,7 @@ inline void check(element_range range, const flat_view& first,
   auto fits = range.offset >= 0 && range.numel >= 0
               && range.offset + range.numel <= first.numel();
   for (auto x = begin; x != end; ++x)
-    fits = fits && first.alike(*x);
+    fits = fits && first.is_compatible(*x);
   if (!fits)
     refuse(range, first, begin, end);
 }

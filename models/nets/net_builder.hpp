@@ -19,7 +19,7 @@ public:
   /// Builds one branch of a residual sum.
   using branch = std::function<void(net_builder&)>;
 
-  /// Starts from samples as the data has them. `model` names the net in
+  /// Starts with the data's sample shape. `model` is the name used in error
   /// messages. Throws `input_error` for data without classes, unless the model
   /// `supports_regression`.
   net_builder(std::string model, const data_shape& data,

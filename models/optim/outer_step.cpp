@@ -11,8 +11,8 @@ void outer_step::begin(const at::Tensor& start) {
 }
 
 void outer_step::step(flat_buffer& weights, flat_buffer& delta, double scale) {
-  delta.renew([&](const at::Tensor& way) {
-    fused_pass(into(way), from(anchor_, weights.read()),
+  delta.renew([&](const at::Tensor& pseudo_gradient) {
+    fused_pass(into(pseudo_gradient), from(anchor_, weights.read()),
                [c = coefficient{scale}](auto theta, auto mean) {
                  return c * (theta - mean);
                });

@@ -21,8 +21,8 @@ void pin_math_to_one_thread() {
   // function up dynamically, because another BLAS may be installed. Call it
   // only once: after a fork, it would start one thread per core, each spinning
   // for 0.1 s.
-  static std::once_flag told;
-  std::call_once(told, [] {
+  static std::once_flag initialized;
+  std::call_once(initialized, [] {
     if (auto set = dlsym(RTLD_DEFAULT, "openblas_set_num_threads"))
       reinterpret_cast<void (*)(int)>(set)(1);
   });

@@ -16,11 +16,11 @@ namespace caps {
 
 namespace {
 
-int64_t count_correct(const at::Tensor& scores, const at::Tensor& target,
+int64_t count_correct(const at::Tensor& logits, const at::Tensor& target,
                       int64_t top) {
   if (top == 1)
-    return at::eq(scores.argmax(1), target).sum().item().toLong();
-  auto best = std::get<1>(scores.topk(std::min(top, scores.size(1)), 1));
+    return at::eq(logits.argmax(1), target).sum().item().toLong();
+  auto best = std::get<1>(logits.topk(std::min(top, logits.size(1)), 1));
   return at::eq(best, target.unsqueeze(1)).sum().item().toLong();
 }
 

@@ -55,15 +55,15 @@ gradient_summary compute_gradient(const net& model,
                                   const gradient_tensors& tensors,
                                   const batch& data,
                                   const at::Generator& generator) {
-  auto quick = try_analytic_gradient(model, tensors, data);
-  return quick ? *quick : by_autograd(model, tensors, data, generator);
+  auto analytic = try_analytic_gradient(model, tensors, data);
+  return analytic ? *analytic : by_autograd(model, tensors, data, generator);
 }
 
 gradient_summary compute_gradient(const net& model,
                                   const gradient_tensors& tensors,
                                   const batch& data, uint64_t seed) {
-  if (auto quick = try_analytic_gradient(model, tensors, data))
-    return *quick;
+  if (auto analytic = try_analytic_gradient(model, tensors, data))
+    return *analytic;
   // Creating a generator costs more than seeding one.
   thread_local auto generator = at::detail::createCPUGenerator();
   generator.set_current_seed(seed);

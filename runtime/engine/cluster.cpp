@@ -33,21 +33,21 @@ sample_set test_samples(const run_plan& plan) {
 }
 
 membership_config make_membership_config(const run_plan& plan,
-                                         const coordinator_config& everybody) {
+                                         const coordinator_config& all_nodes) {
   membership_config result;
   result.rules = plan.membership;
   result.seed = plan.environment->seed;
-  result.nodes = everybody.nodes;
-  result.servers = {everybody.servers.begin(), everybody.servers.end()};
-  result.waits
+  result.nodes = all_nodes.nodes;
+  result.servers = {all_nodes.servers.begin(), all_nodes.servers.end()};
+  result.synchronous
     = result.servers.empty()
       && plan.environment->communication.mode == communication_mode::sync;
   // Workers block on replies, so they do not tolerate drops.
   result.tolerates_drops
     = result.servers.empty()
       && plan.content.protocol.factory()->tolerates_drops();
-  result.observer = everybody.observer;
-  result.evaluator = everybody.evaluator;
+  result.observer = all_nodes.observer;
+  result.evaluator = all_nodes.evaluator;
   return result;
 }
 
@@ -116,34 +116,34 @@ cluster start_cluster(caf::actor_system& system, run_plan& plan,
   result.evaluator = caf::actor_cast<caf::actor>(rows);
   for (const auto& own : plan.nodes)
     result.nodes.push_back(system.spawn<node>(plan.environment, own));
-  coordinator_config everybody;
+  coordinator_config all_nodes;
   for (size_t i = 0; i < result.nodes.size(); ++i)
-    everybody.nodes.push_back({static_cast<node_id>(i), result.nodes[i]});
-  everybody.evaluator = result.evaluator;
+    all_nodes.nodes.push_back({static_cast<node_id>(i), result.nodes[i]});
+  all_nodes.evaluator = result.evaluator;
   for (const auto& x : plan.environment->servers)
-    everybody.servers.push_back(x.server);
-  everybody.shared_steps = plan.environment->protocol->servers().shared_steps;
-  everybody.observer = services.observer;
+    all_nodes.servers.push_back(x.server);
+  all_nodes.shared_steps = plan.environment->protocol->servers().shared_steps;
+  all_nodes.observer = services.observer;
   if (plan.membership != nullptr)
-    everybody.membership
-      = system.spawn(membership, make_membership_config(plan, everybody));
-  result.membership = caf::actor_cast<caf::actor>(everybody.membership);
-  install_snapshot_hooks(services, everybody);
-  auto head = system.spawn(coordinator, everybody);
+    all_nodes.membership
+      = system.spawn(membership, make_membership_config(plan, all_nodes));
+  result.membership = caf::actor_cast<caf::actor>(all_nodes.membership);
+  install_snapshot_hooks(services, all_nodes);
+  auto head = system.spawn(coordinator, all_nodes);
   result.coordinator = caf::actor_cast<caf::actor>(head);
-  std::function<caf::actor(node_id)> way;
+  std::function<caf::actor(node_id)> resolve_peer;
   if (plan.membership != nullptr)
-    way
+    resolve_peer
       = [nodes = std::make_shared<const std::vector<caf::actor>>(result.nodes)](
           node_id id) { return (*nodes)[static_cast<size_t>(id)]; };
   for (size_t i = 0; i < result.nodes.size(); ++i) {
     peer_table x;
     for (auto id : plan.nodes[i].out_neighbors)
-      x.neighbors.push_back(everybody.nodes[static_cast<size_t>(id)]);
+      x.neighbors.push_back(all_nodes.nodes[static_cast<size_t>(id)]);
     x.coordinator = result.coordinator;
     x.evaluator = result.evaluator;
     x.membership = result.membership;
-    x.way = way;
+    x.resolve_peer = resolve_peer;
     caf::anon_send(result.nodes[i], std::move(x));
   }
   if (services.start)

@@ -53,7 +53,7 @@ void install_snapshot_hooks(const cluster_services& services,
 
 /// Builds the membership configuration for the coordinator's nodes.
 membership_config make_membership_config(const run_plan& plan,
-                                         const coordinator_config& everybody);
+                                         const coordinator_config& all_nodes);
 
 /// Returns the test samples used for evaluation, in ascending order.
 sample_set test_samples(const run_plan& plan);

@@ -81,7 +81,7 @@ void restore(node& x, const run_snapshot& state) {
     x.device()};
   x.visit_state(reader);
   reader.finish();
-  x.settle();
+  x.mark_config_applied();
 }
 
 void check_nodes(const run_snapshot& state, size_t nodes) {

@@ -30,10 +30,10 @@ void adaptive_timeout::add_sample(duration late) {
 adaptive_timeout::duration adaptive_timeout::limit(duration allowance) const {
   if (seen_.empty())
     return plan_->timeout;
-  auto usual = seen_.size() < samples_min
-                 ? 4 * (std::ranges::max(seen_) + allowance)
-                 : median_plus_mad(seen_, deviations) + allowance;
-  return std::min(usual, plan_->timeout);
+  auto estimate = seen_.size() < samples_min
+                    ? 4 * (std::ranges::max(seen_) + allowance)
+                    : median_plus_mad(seen_, deviations) + allowance;
+  return std::min(estimate, plan_->timeout);
 }
 
 void adaptive_timeout::visit_state(state_visitor& visitor) {

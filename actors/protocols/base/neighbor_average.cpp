@@ -52,26 +52,26 @@ void average_received(const node_context& context, int64_t step,
   auto averages_in_groups
     = context.communication().schedule->averages_in_groups();
   group_mixing_weights of_group{context, step};
-  std::vector<at::Tensor> heard;
+  std::vector<at::Tensor> inputs;
   std::vector<double> shares;
   size_t place = 0;
   for (size_t i = 0; i < all.size(); ++i) {
     if (!fresh[i])
       continue;
-    heard.push_back(received[i]);
+    inputs.push_back(received[i]);
     if (averages_in_groups)
       of_group.add(i);
     else
       shares.push_back(all[i].weight);
     if (all[i].id < context.id())
-      place = heard.size();
+      place = inputs.size();
   }
   if (averages_in_groups)
     shares = of_group.take();
-  auto kept = !averages_in_groups && heard.size() == all.size()
+  auto kept = !averages_in_groups && inputs.size() == all.size()
                 ? context.self_weight()
                 : 1 - std::accumulate(shares.begin(), shares.end(), 0.0);
-  average_in_order(own, kept, heard, shares, place, next);
+  average_in_order(own, kept, inputs, shares, place, next);
 }
 
 } // namespace caps

@@ -208,7 +208,7 @@ void peer_protocol::receive(const message_stamp& stamp, caf::message&& content,
                               context_.id(), stamp.source));
   if (mode() != communication_mode::async)
     record_wait_time(x, stamp.step);
-  x.silence.heard();
+  x.silence.record_message();
   auto& kept = x.arrivals.emplace_back();
   kept.stamp = stamp;
   kept.content = std::move(content);
@@ -394,9 +394,10 @@ tensor_payload peer_protocol::buffers_for(size_t) {
 }
 
 void peer_protocol::average_buffers(const at::Tensor& own,
-                                    const received_buffers& heard,
+                                    const received_buffers& neighbor_buffers,
                                     const at::Tensor& next) {
-  average_fresh(own, heard.last, heard.fresh, mixing_, next);
+  average_fresh(own, neighbor_buffers.last, neighbor_buffers.fresh, mixing_,
+                next);
 }
 
 void peer_protocol::send_due(int64_t step) {

@@ -38,8 +38,8 @@ struct received_buffers {
   std::vector<bool> fresh;
 };
 
-/// The common part of all protocols in which peers swap messages along edges
-/// as the run's swap plan says. In the order `update_then_exchange`:
+/// Base class of protocols in which peers exchange messages along edges
+/// according to the exchange schedule. In the order `update_then_exchange`:
 ///
 ///   compute(k) ──gradient_ready──┐
 ///                                ├─> update(k), send what is due, compute(k+1)
@@ -51,11 +51,10 @@ struct received_buffers {
 ///                  messages due in step k ────────────────────────┴─>
 ///                                          update(k), compute(k + 1)
 ///
-/// A synchronous plan waits for the messages due, each wait at most for the
-/// plan's timeout, or, with adaptive deadlines, a gradient's time longer than
-/// its partners usually take. A message that misses it costs that wait; a
-/// partner that misses several in a row is not waited for until it answers
-/// again. In `overlap` mode a node never waits.
+/// In `sync` mode a node waits for the messages due until a fixed timeout, or
+/// an adaptive one: the neighbor's typical delay plus one gradient computation.
+/// After several consecutive timeouts, it stops waiting for that neighbor until
+/// its next message. In `overlap` mode a node never waits.
 ///
 /// In `async` mode a node sends requests for the exchanges that it initiates
 /// and waits only for their replies, with the same timeouts. It answers a
@@ -193,7 +192,7 @@ protected:
   /// alias `own`. The default applies the mixing weights to the fresh buffers;
   /// override it if parameters are averaged differently.
   virtual void average_buffers(const at::Tensor& own,
-                               const received_buffers& heard,
+                               const received_buffers& neighbor_buffers,
                                const at::Tensor& next);
 
   /// Remaps per-neighbor state after a membership change. State for a new or

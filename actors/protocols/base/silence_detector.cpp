@@ -6,7 +6,7 @@
 
 namespace caps {
 
-void silence_detector::heard() noexcept {
+void silence_detector::record_message() noexcept {
   // Taking an outage for the neighbor's pace would hide the next one.
   longest_
     = knows_pace() && overdue() ? 2 * longest_ : std::max(longest_, silence_);

@@ -28,7 +28,7 @@ public:
   static constexpr int64_t tolerance = 16;
 
   /// Records a message from the neighbor.
-  void heard() noexcept;
+  void record_message() noexcept;
 
   /// Records an exchange that was due at time `now`.
   verdict exchange_due(duration now, duration timeout) noexcept;

@@ -170,9 +170,9 @@ private:
     ++tries_;
     timeouts_ = 0;
     since_ = context_.now();
-    auto usual = to.reply_timeout.limit({});
+    auto estimate = to.reply_timeout.limit({});
     deadline_.arm(
-      std::min(usual + usual / 2, context_.communication().timeout));
+      std::min(estimate + estimate / 2, context_.communication().timeout));
     send_request();
   }
 

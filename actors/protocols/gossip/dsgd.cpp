@@ -183,9 +183,10 @@ private:
     fresh_.assign(fresh_.size(), false);
   }
 
-  void average_buffers(const at::Tensor& own, const received_buffers& heard,
+  void average_buffers(const at::Tensor& own,
+                       const received_buffers& neighbor_buffers,
                        const at::Tensor& next) override {
-    mix(own, heard.last, heard.fresh, next);
+    mix(own, neighbor_buffers.last, neighbor_buffers.fresh, next);
   }
 
   void local_update() {

@@ -84,9 +84,10 @@ private:
     return to_payload(buffers_sent_[index].read());
   }
 
-  void average_buffers(const at::Tensor& own, const received_buffers& heard,
+  void average_buffers(const at::Tensor& own,
+                       const received_buffers& neighbor_buffers,
                        const at::Tensor& next) override {
-    mix(own, heard.last, buffers_sent_, next);
+    mix(own, neighbor_buffers.last, buffers_sent_, next);
   }
 
   void mix(const at::Tensor& own, const std::vector<at::Tensor>& received,

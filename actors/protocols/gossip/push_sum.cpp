@@ -185,10 +185,11 @@ private:
   }
 
   /// Weights each neighbor's buffers by the mass that arrived with them.
-  void average_buffers(const at::Tensor& own, const received_buffers& heard,
+  void average_buffers(const at::Tensor& own,
+                       const received_buffers& neighbor_buffers,
                        const at::Tensor& next) override {
-    average_masses(own, kept_.y, heard.last, heard.fresh, neighbor_masses_,
-                   next);
+    average_masses(own, kept_.y, neighbor_buffers.last, neighbor_buffers.fresh,
+                   neighbor_masses_, next);
   }
 
   bool steps_on_ratio_;

@@ -151,8 +151,8 @@ private:
     auto share = own.speed / fastest;
     auto length = std::max<int64_t>(
       1, std::llround(share * static_cast<double>(options_.local_steps)));
-    auto told = std::exchange(own.length, length);
-    if (told != length || made != told)
+    auto announced = std::exchange(own.length, length);
+    if (announced != length || made != announced)
       context().send(to.from.id(), round_length{{}, length});
   }
 

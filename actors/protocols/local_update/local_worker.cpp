@@ -14,7 +14,7 @@ local_worker::local_worker(node_context& context,
 
 bool local_worker::visit_state(state_visitor& visitor) {
   gradient_worker::visit_state(visitor);
-  tally_.visit_state(visitor);
+  round_metrics_.visit_state(visitor);
   return true;
 }
 
@@ -25,8 +25,9 @@ void local_worker::update() {
 
 std::optional<gradient_ready>
 local_worker::process_gradient(const gradient_ready& x) {
-  tally_.add(x);
-  if (!ends_round(tally_.updates()) && tally_.updates() < share()
+  round_metrics_.add(x);
+  if (!ends_round(round_metrics_.updates())
+      && round_metrics_.updates() < share()
       && context().step() + 1 < context().steps_total()) {
     update();
     if (context().finish_step())
@@ -34,7 +35,7 @@ local_worker::process_gradient(const gradient_ready& x) {
     return std::nullopt;
   }
   end_round();
-  return tally_.take();
+  return round_metrics_.take();
 }
 
 int64_t local_worker::share() {

@@ -45,7 +45,7 @@ private:
 
   int64_t steps_;
   bool shared_steps_;
-  round_metrics tally_;
+  round_metrics round_metrics_;
 };
 
 } // namespace caps

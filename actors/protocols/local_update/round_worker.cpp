@@ -16,8 +16,8 @@ bool round_worker::visit_state(state_visitor& visitor) {
 void round_worker::end_round() {
   update();
   auto& own = context().parameters();
-  own.gradient().renew([&](const at::Tensor& way) {
-    difference(start_, own.weights().read(), way);
+  own.gradient().renew([&](const at::Tensor& pseudo_gradient) {
+    difference(start_, own.weights().read(), pseudo_gradient);
   });
 }
 

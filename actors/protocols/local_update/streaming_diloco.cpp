@@ -55,7 +55,7 @@ public:
       visitor.enter(fmt::format("fragment {}", i));
       visit_value(visitor, "push_at", fragments_[i].push_at);
       visit_value(visitor, "mix_at", fragments_[i].mix_at);
-      fragments_[i].tally.visit_state(visitor);
+      fragments_[i].round_totals.visit_state(visitor);
       visitor.leave();
     }
     return true;
@@ -67,7 +67,7 @@ private:
     int64_t push_at = 0;
     /// Update count at which to merge the reply; unset if no push is pending.
     std::optional<int64_t> mix_at;
-    round_metrics tally;
+    round_metrics round_totals;
   };
 
   element_range part(size_t i) { return context().servers()[i].part; }
@@ -95,7 +95,7 @@ private:
     ++updates_;
     for (size_t i = 0; i < fragments_.size(); ++i) {
       auto& own_part = fragments_[i];
-      own_part.tally.add(x);
+      own_part.round_totals.add(x);
       if (!own_part.mix_at && updates_ >= own_part.push_at
           && version(i) != final_version)
         push(i);
@@ -106,12 +106,13 @@ private:
 
   void push(size_t i) {
     auto [offset, numel] = part(i);
-    auto way = at::empty_like(newest(i));
+    auto pseudo_gradient = at::empty_like(newest(i));
     difference(newest(i),
                context().parameters().weights().read().narrow(0, offset, numel),
-               way);
+               pseudo_gradient);
     fragments_[i].mix_at = std::min(updates_ + options_.overlap, rounds_.total);
-    push_async(i, fragments_[i].tally.take(), std::move(way));
+    push_async(i, fragments_[i].round_totals.take(),
+               std::move(pseudo_gradient));
   }
 
   void on_reply(size_t i) override {

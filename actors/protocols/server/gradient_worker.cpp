@@ -146,10 +146,11 @@ void gradient_worker::begin_wait() {
   }
 }
 
-void gradient_worker::push_async(size_t index, const gradient_ready& told,
+void gradient_worker::push_async(size_t index,
+                                 const gradient_ready& batch_summary,
                                  at::Tensor values) {
   auto& to = sources_[index];
-  to.ahead = {told, std::move(values), context_.now(), context_.now()};
+  to.ahead = {batch_summary, std::move(values), context_.now(), context_.now()};
   if (to.compression)
     reduce(to);
   // Keep the timeout of earlier pending pushes.
@@ -170,12 +171,12 @@ node_context::duration gradient_worker::wait_timeout() const {
   for (const auto& x : sources_) {
     if (has_async_push && !x.ahead)
       continue; // no pending request
-    auto usual = x.reply_timeout.lacks_samples() ? longest / 128
-                                                 : x.reply_timeout.limit({});
+    auto estimate = x.reply_timeout.lacks_samples() ? longest / 128
+                                                    : x.reply_timeout.limit({});
     // Leave time for several retries before the server drops this worker.
     if (x.ahead && !x.reply_timeout.is_calibrated())
-      usual = std::min(usual, longest / 16);
-    result = std::max(result, usual + usual / 2);
+      estimate = std::min(estimate, longest / 16);
+    result = std::max(result, estimate + estimate / 2);
   }
   return std::min(result, longest);
 }
@@ -210,10 +211,10 @@ void gradient_worker::send_request(const source& from) {
 /// Adds batch metrics and buffers to a gradient message and sends it.
 template <class Gradient>
 void gradient_worker::push(const source& to, Gradient content) {
-  const auto& told = to.ahead ? to.ahead->told : *pushed_;
-  content.loss = told.loss;
-  content.correct = told.correct;
-  content.samples = told.samples;
+  const auto& batch_summary = to.ahead ? to.ahead->batch_summary : *pushed_;
+  content.loss = batch_summary.loss;
+  content.correct = batch_summary.correct;
+  content.samples = batch_summary.samples;
   const auto& buffers = context_.parameters().buffers().read();
   if (to.part.offset == 0 && buffers.numel() > 0)
     content.buffers = to_payload(buffers);
@@ -225,8 +226,9 @@ void gradient_worker::reduce(source& to) {
   auto values = values_for(to);
   auto weights = context_.parameters().weights().read().narrow(
     0, to.part.offset, to.part.numel);
-  const auto& told = to.ahead ? to.ahead->told : *pushed_;
-  to.compression->observe(told.loss, accuracy(told.correct, told.samples));
+  const auto& batch_summary = to.ahead ? to.ahead->batch_summary : *pushed_;
+  to.compression->observe(
+    batch_summary.loss, accuracy(batch_summary.correct, batch_summary.samples));
   to.reduced = to_payload(to.compression->encode_gradient(
     {values, weights, server_learning_rate()}, context_.stream()));
 }
@@ -386,7 +388,7 @@ void visit_value(state_visitor& visitor, std::string_view name,
 void visit_value(state_visitor& visitor, std::string_view name,
                  pending_push& x) {
   visitor.enter(name);
-  visit_value(visitor, "told", x.told);
+  visit_value(visitor, "told", x.batch_summary);
   visit_value(visitor, "values", x.values);
   visit_value(visitor, "since", x.since);
   visit_value(visitor, "sent", x.sent);

@@ -17,7 +17,7 @@ namespace caps {
 
 /// A non-blocking push to one server that awaits its reply.
 struct pending_push {
-  gradient_ready told;
+  gradient_ready batch_summary;
   at::Tensor values;
   node_context::duration since{0};
   /// Time of the latest transmission.
@@ -82,7 +82,8 @@ protected:
 
   /// Pushes `values` to server `index` without blocking. `on_reply` is called
   /// when the reply arrives.
-  void push_async(size_t index, const gradient_ready& told, at::Tensor values);
+  void push_async(size_t index, const gradient_ready& batch_summary,
+                  at::Tensor values);
 
   /// Whether server `index` has replied to all requests.
   bool answered(size_t index) const { return sources_[index].answered; }

@@ -4,10 +4,9 @@
 
 namespace caps {
 
-/// The server of protocols in which an update takes the weighted mean of what
-/// all workers sent, or of the first of them: with `backup_workers` = b of n
-/// workers the first n - b make the update, and what comes later is of an older
-/// version then and dropped.
+/// A synchronous parameter server: each update applies the weighted mean of the
+/// workers' contributions. With b backup workers out of n, it uses the first
+/// n - b contributions and drops the rest as stale.
 class sync_server : public parameter_server {
 public:
   sync_server(node_context& context, const parameter_server_options& options,

@@ -107,13 +107,13 @@ at::Tensor point_of(const parameter_plane& plane, double a, double b) {
 }
 
 plane_point project(const parameter_plane& plane, const at::Tensor& weights) {
-  auto way = at::empty_like(weights);
-  difference(weights, plane.origin, way);
+  auto displacement = at::empty_like(weights);
+  difference(weights, plane.origin, displacement);
   auto xx = inner_product(plane.first, plane.first);
   auto xy = inner_product(plane.first, plane.second);
   auto yy = inner_product(plane.second, plane.second);
-  auto x = inner_product(plane.first, way);
-  auto y = inner_product(plane.second, way);
+  auto x = inner_product(plane.first, displacement);
+  auto y = inner_product(plane.second, displacement);
   auto determinant = xx * yy - xy * xy;
   plane_point result;
   if (determinant > rank_tolerance * xx * yy) {
@@ -125,8 +125,8 @@ plane_point project(const parameter_plane& plane, const at::Tensor& weights) {
     result.b = y / yy;
   }
   auto on_plane = point_of(plane, result.a, result.b);
-  difference(weights, on_plane, way);
-  result.distance = std::sqrt(inner_product(way, way));
+  difference(weights, on_plane, displacement);
+  result.distance = std::sqrt(inner_product(displacement, displacement));
   return result;
 }
 

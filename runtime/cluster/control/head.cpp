@@ -166,7 +166,7 @@ head_actors spawn_actors(caf::actor_system& system, const run_plan& plan,
   everybody.observer = services.observer;
   if (plan.membership != nullptr) {
     auto rules = make_membership_config(plan, everybody);
-    rules.patience = std::max<std::chrono::nanoseconds>(
+    rules.proposal_timeout = std::max<std::chrono::nanoseconds>(
       plan.membership->deadline, failure_detector::adaptive_max);
     rules.released = [&released](uint32_t x) { released.add(x); };
     if (past)

@@ -179,7 +179,7 @@ run_end run_worker_process(run_plan& plan, const run_settings& settings,
     if (plan.membership != nullptr)
       own.membership = plane->make_proxy(to_host, to_membership, head);
     own.on_over = [over](const run_over& x) { over->set(x); };
-    own.way = [plane, where = order.where](node_id from, node_id to) {
+    own.resolve_peer = [plane, where = order.where](node_id from, node_id to) {
       return plane->make_proxy(from, to, where.process_of(to));
     };
     if (order.head_failover) {

@@ -257,7 +257,7 @@ private:
     x.evaluator = discard_;
     x.membership = discard_;
     // Never used for delivery: `take` intercepts all messages first.
-    x.way = [here = discard_](node_id) { return here; };
+    x.resolve_peer = [here = discard_](node_id) { return here; };
     caf::anon_send(nodes_[static_cast<size_t>(own.id)], std::move(x));
   }
 

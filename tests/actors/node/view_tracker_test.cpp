@@ -58,12 +58,12 @@ TEST_CASE("a message is classified by the view it was sent in",
           "[view_tracker]") {
   view_tracker views;
   auto own = middle();
-  CHECK(views.classify(sent_by(0, 0), own, false) == verdict::take);
-  CHECK(views.classify(sent_by(0, 1), own, false) == verdict::keep);
+  CHECK(views.classify(sent_by(0, 0), own, false) == verdict::deliver);
+  CHECK(views.classify(sent_by(0, 1), own, false) == verdict::defer);
   // Node 2 leaves and rejoins.
   auto lost = views.enter(view(1, 3, {0}), own);
   CHECK((lost.in == edge_changes::positions{0}));
-  CHECK(views.classify(sent_by(0, 0), own, false) == verdict::take);
+  CHECK(views.classify(sent_by(0, 0), own, false) == verdict::deliver);
   CHECK(views.classify(sent_by(2, 0), own, false) == verdict::drop);
   auto back = views.enter(view(2, 9, {0, 2}), own);
   CHECK((back.in == edge_changes::positions{0, std::nullopt}));
@@ -72,8 +72,8 @@ TEST_CASE("a message is classified by the view it was sent in",
   CHECK(own.in_neighbors[1].weight == 0.5);
   // Messages that it sent before leaving are dropped.
   CHECK(views.classify(sent_by(2, 0), own, false) == verdict::drop);
-  CHECK(views.classify(sent_by(2, 2), own, false) == verdict::take);
-  CHECK(views.classify(sent_by(0, 0), own, false) == verdict::take);
+  CHECK(views.classify(sent_by(2, 2), own, false) == verdict::deliver);
+  CHECK(views.classify(sent_by(0, 0), own, false) == verdict::deliver);
 }
 
 TEST_CASE("an edge to a rejoining node is reset", "[view_tracker]") {
@@ -92,12 +92,12 @@ TEST_CASE("a joining node buffers messages for its first view",
   auto first = view(3, 7, {0, 2});
   first.begins = true;
   views.add(first);
-  REQUIRE(views.beginning() != nullptr);
-  CHECK(views.beginning()->number == 3);
+  REQUIRE(views.joining_view() != nullptr);
+  CHECK(views.joining_view()->number == 3);
   CHECK(views.classify(sent_by(0, 2), own, true) == verdict::drop);
-  CHECK(views.classify(sent_by(0, 3), own, true) == verdict::keep);
+  CHECK(views.classify(sent_by(0, 3), own, true) == verdict::defer);
   views.clear();
-  CHECK(views.beginning() == nullptr);
+  CHECK(views.joining_view() == nullptr);
 }
 
 TEST_CASE("nodes are marked lost until the view that removes them",
