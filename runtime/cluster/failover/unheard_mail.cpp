@@ -11,18 +11,18 @@ namespace caps {
 namespace {
 
 template <class... Ts>
-bool is_any(const caf::message& x) {
+bool has_any_type(const caf::message& x) {
   return (x.match_elements<Ts>() || ...);
 }
 
 /// What is said again soon, or was an answer to a head that is gone.
 bool is_of_the_moment(const caf::message& x) {
-  return is_any<progress, link_report, snapshot_marker, view_bound>(x);
+  return has_any_type<progress, link_report, snapshot_marker, view_bound>(x);
 }
 
 /// What another head has to know as long as the run goes on.
 bool stays(const caf::message& x) {
-  return is_any<node_finished, node_failed, node_joined>(x)
+  return has_any_type<node_finished, node_failed, node_joined>(x)
          || (x.match_elements<node_snapshot>()
              && x.get_as<node_snapshot>(0).final);
 }
@@ -30,7 +30,7 @@ bool stays(const caf::message& x) {
 /// Whether it tells of an epoch or a round that is measured once all have
 /// reached it.
 bool is_measured(const caf::message& x) {
-  return is_any<node_snapshot, node_report>(x);
+  return has_any_type<node_snapshot, node_report>(x);
 }
 
 bool is_heard(const caf::message& x, const commit_ack& last) {
