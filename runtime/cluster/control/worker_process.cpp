@@ -77,22 +77,21 @@ std::vector<T> take_report_batch(std::vector<T>& all) {
 /// with the number of edges.
 run_over report_links(run_outcome_latch& over, data_plane& plane,
                       const launch_spec& order, const caf::actor& hub) {
-  using clock = std::chrono::steady_clock;
   constexpr std::chrono::milliseconds interval{250};
   auto head = order.where.processes();
-  auto pause = interval;
-  auto heard = clock::now();
+  auto delay = interval;
+  auto heard = std::chrono::steady_clock::now();
   for (;;) {
-    if (auto end = over.wait_for(pause))
+    if (auto end = over.wait_for(delay))
       return *end;
     if (plane.is_open(head) || plane.is_opening(head))
-      heard = clock::now();
-    else if (clock::now() - heard > failover_timeout)
+      heard = std::chrono::steady_clock::now();
+    else if (std::chrono::steady_clock::now() - heard > failover_timeout)
       return {static_cast<int32_t>(exit_code::lost),
               "lost the head of the run, and no standby took over"};
     auto all = plane.traffic();
     auto edges = std::max(all.sent.size(), all.received.size());
-    pause = interval * (1 + edges / report_edges_max);
+    delay = interval * (1 + edges / report_edges_max);
     while (!all.sent.empty() || !all.received.empty())
       caf::anon_send(
         hub, link_report{order.process, take_report_batch(all.sent),

@@ -23,7 +23,7 @@ evaluator_after(const run_past& past, const std::set<node_id>& gone,
                 const run_plan& plan) {
   auto result = std::make_shared<evaluator_state>();
   result->last_sent = past.sent;
-  result->forgotten = past.forgotten;
+  result->sent_before_reset = past.forgotten;
   if (!plan.environment->servers.empty())
     return result;
   result->closed_epoch = past.epoch;
@@ -36,7 +36,7 @@ evaluator_after(const run_past& past, const std::set<node_id>& gone,
                        && std::ranges::count(views.back().live_nodes, x.id) == 0
                        && !past.members.ended.contains(x.id));
     if (is_away)
-      result->away.insert(x.id);
+      result->offline.insert(x.id);
     else
       ++result->live_count_by_epoch[past.epoch];
   }

@@ -12,7 +12,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto beat_interval = 250ms;
+constexpr auto session_heartbeat_interval = 250ms;
 
 /// A longer gap between two polls means that this process was suspended.
 constexpr std::chrono::steady_clock::duration session_poll_gap_max = 1s;
@@ -29,7 +29,7 @@ std::optional<nlohmann::json> control_session::take() {
   auto now = clock::now();
   silent_ += std::min(now - last_poll_, session_poll_gap_max);
   last_poll_ = now;
-  if (now - last_beat_ >= beat_interval) {
+  if (now - last_beat_ >= session_heartbeat_interval) {
     last_beat_ = now;
     box_.post({{"beat", true}});
   }
