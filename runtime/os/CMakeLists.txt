@@ -15,6 +15,7 @@ caps_sources(os GROUP os
   setup_phase.cpp
   shutdown_watchdog.cpp
   standard_streams.cpp
+  subprocess.cpp
   suspend_forwarder.cpp
   version.cpp)
 

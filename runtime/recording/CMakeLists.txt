@@ -77,7 +77,6 @@ caps_sources(recording GROUP debugger
   debugger/snapshot_states.cpp
   debugger/sql_text.cpp
   debugger/state_condition.cpp
-  debugger/subprocess.cpp
   debugger/table.cpp
   debugger/text_plot.cpp
   debugger/trace_export.cpp

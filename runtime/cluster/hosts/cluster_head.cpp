@@ -17,6 +17,7 @@
 #include "runtime/cluster/hosts/rendezvous.hpp"
 #include "runtime/cluster/hosts/ssh_launch.hpp"
 #include "runtime/os/setup_phase.hpp"
+#include "runtime/os/subprocess.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -382,7 +383,7 @@ private:
   /// process group takes it.
   int own_listener_ = -1;
   std::unique_ptr<byte_stream> own_stream_;
-  std::vector<background_command> ssh_commands_;
+  std::vector<subprocess> ssh_commands_;
 };
 
 } // namespace

@@ -1,7 +1,7 @@
 #include "runtime/recording/debugger/gnuplot.hpp"
 
 #include "models/base/options.hpp"
-#include "runtime/recording/debugger/subprocess.hpp"
+#include "runtime/os/subprocess.hpp"
 #include "runtime/recording/format/printable.hpp"
 
 #include <fmt/format.h>
@@ -50,7 +50,7 @@ std::string gnuplot_script(const std::vector<series>& all,
 }
 
 void run_gnuplot(const std::string& script) {
-  run_subprocess("gnuplot", "gnuplot-nox", script);
+  run_subprocess({"gnuplot", "--default-settings"}, "gnuplot-nox", script);
 }
 
 } // namespace caps

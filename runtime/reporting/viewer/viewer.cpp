@@ -4,6 +4,7 @@
 #include "runtime/cluster/hosts/cluster_admin.hpp"
 #include "runtime/os/scratch_directory.hpp"
 #include "runtime/os/standard_streams.hpp"
+#include "runtime/os/subprocess.hpp"
 #include "runtime/recording/replay/kernel_selection.hpp"
 #include "runtime/recording/replay/states_on_demand.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
@@ -16,7 +17,6 @@
 
 #include <fmt/format.h>
 
-#include <spawn.h>
 #include <unistd.h>
 
 #include <chrono>
@@ -43,15 +43,13 @@ public:
     write_file(file, fmt::format("<!doctype html><meta http-equiv=\"refresh\" "
                                  "content=\"0;url={}\">\n",
                                  address));
-    std::string program = "xdg-open";
-    char* arguments[] = {program.data(), file.data(), nullptr};
-    pid_t child = 0;
-    if (posix_spawnp(&child, program.c_str(), nullptr, nullptr, arguments,
-                     environ)
-        != 0)
+    try {
+      subprocess{{"xdg-open", file}}.detach();
+    } catch (const error&) {
       std::fputs("warning: --open: xdg-open not found (Debian package "
                  "xdg-utils); open the URL manually\n",
                  stderr);
+    }
   }
 
 private:

@@ -1,0 +1,40 @@
+// Tests running external programs.
+
+#include "tests/support/catch.hpp"
+
+#include "models/base/errors.hpp"
+#include "runtime/os/subprocess.hpp"
+#include "runtime/os/unique_fd.hpp"
+
+namespace subprocess_test {
+
+using namespace caps;
+
+TEST_CASE("a subprocess gets its input and arguments verbatim",
+          "[subprocess]") {
+  std::string input(1 << 20, '\0');
+  CHECK((run_subprocess({"cat"}, "coreutils", input) == input));
+  CHECK(run_subprocess({"echo", "$(id); 'x'"}, "coreutils", input)
+        == "$(id); 'x'\n");
+}
+
+TEST_CASE("a subprocess inherits only the standard streams", "[subprocess]") {
+  std::vector<unique_fd> files;
+  for (int i = 0; i < 12; ++i)
+    files.emplace_back(::dup(STDERR_FILENO));
+  // Descriptor 3 is the directory being listed.
+  CHECK(run_subprocess({"ls", "/proc/self/fd"}, "coreutils", "")
+        == "0\n1\n2\n3\n");
+}
+
+TEST_CASE("subprocess errors name the cause", "[subprocess]") {
+  CHECK_THROWS_AS(run_subprocess({"/missing"}, "tools", ""), input_error);
+  CHECK_THROWS_WITH(run_subprocess({"/missing"}, "tools", ""),
+                    "/missing is not installed (Debian package tools)");
+  CHECK_THROWS_WITH(run_subprocess({"sh"}, "dash", "echo why >&2; exit 3"),
+                    "sh failed with exit code 3: why");
+  CHECK_THROWS_WITH(run_subprocess({"sh"}, "dash", "kill -9 $$"),
+                    "sh was killed by signal 9");
+}
+
+} // namespace subprocess_test
