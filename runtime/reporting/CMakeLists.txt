@@ -94,5 +94,5 @@ add_subdirectory(tensorboard)
 # The viewer's bundle is embedded in the program; see viewer/README.md.
 set(page ${CMAKE_CURRENT_SOURCE_DIR}/viewer/ui/page)
 set_source_files_properties(viewer/embedded_assets.cpp PROPERTIES
-  OBJECT_DEPENDS "${page}/page.html;${page}/page.css;${page}/page.js;${page}/licences.txt"
+  OBJECT_DEPENDS "${page}/page.html;${page}/page.css;${page}/page.js;${page}/licenses.txt"
   COMPILE_DEFINITIONS "CAPS_PAGE=\"${page}\"")

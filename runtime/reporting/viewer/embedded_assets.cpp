@@ -17,7 +17,7 @@
 CAPS_EMBED(page_html, "page.html");
 CAPS_EMBED(page_css, "page.css");
 CAPS_EMBED(page_js, "page.js");
-CAPS_EMBED(licences, "licences.txt");
+CAPS_EMBED(licenses, "licenses.txt");
 
 namespace caps {
 
@@ -33,9 +33,9 @@ const embedded_asset* find_embedded_asset(std::string_view target) {
                    "text/javascript; charset=utf-8",
                    {caps_page_js_begin, caps_page_js_end}},
     // License notices that the bundled packages require.
-    embedded_asset{"/licences.txt",
+    embedded_asset{"/licenses.txt",
                    "text/plain; charset=utf-8",
-                   {caps_licences_begin, caps_licences_end}}};
+                   {caps_licenses_begin, caps_licenses_end}}};
   auto i = std::ranges::find(files, target, &embedded_asset::target);
   return i == files.end() ? nullptr : &*i;
 }

@@ -1,5 +1,4 @@
-// Makes the page of src/: node build.mjs FOLDER. The same sources and packages
-// (package-lock.json) give the same bytes.
+// Bundles src/ reproducibly. Usage: node build.mjs [OUTPUT_DIRECTORY]
 import { build } from "esbuild";
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -12,7 +11,7 @@ mkdirSync(folder, { recursive: true });
 const result = await build({
   absWorkingDir: here,
   entryPoints: { page: "src/main.tsx" },
-  outdir: "nowhere",
+  outdir: "unused",
   write: false,
   metafile: true,
   bundle: true,
@@ -22,18 +21,18 @@ const result = await build({
   jsx: "automatic",
   jsxImportSource: "preact",
   legalComments: "none",
-  // Lines that a difference between two versions can be read by.
+  // Short lines keep diffs of the bundle readable.
   lineLimit: 160,
   logLevel: "warning",
 });
 
-// Whoever gives the page away gives these along.
+// Collect the license notices that must ship with the bundle.
 const packages = new Set();
 for (const file of Object.keys(result.metafile.inputs)) {
   const name = /node_modules\/((?:@[^/]+\/)?[^/]+)\//.exec(file)?.[1];
   if (name) packages.add(name);
 }
-const licences = [...packages].sort().map((name) => {
+const licenses = [...packages].sort().map((name) => {
   const root = join(here, "node_modules", name);
   const { version } = JSON.parse(readFileSync(join(root, "package.json")));
   return `${name} ${version}\n\n${readFileSync(join(root, "LICENSE"), "utf8").trim()}`;
@@ -43,5 +42,5 @@ for (const file of result.outputFiles) {
   const kind = file.path.split(".").pop();
   writeFileSync(join(folder, `page.${kind}`), file.text);
 }
-writeFileSync(join(folder, "licences.txt"), `${licences.join("\n\n\n")}\n`);
+writeFileSync(join(folder, "licenses.txt"), `${licenses.join("\n\n\n")}\n`);
 copyFileSync(join(here, "src/page.html"), join(folder, "page.html"));

@@ -5,16 +5,16 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { chromium } from "playwright-core";
 
-export const [program, browser_path, tree, ...rest] = process.argv.slice(2);
+export const [program, browserPath, sourceDir, ...rest] = process.argv.slice(2);
 export const folder = dirname(fileURLToPath(import.meta.url));
 
-function arguments_of(name, scenario, settings) {
+function runArguments(name, scenario, settings) {
   const set = settings.flatMap((x) => ["--set", x]);
   const out = join(folder, "runs", name);
   mkdirSync(dirname(out), { recursive: true });
   return [
     "--scenario",
-    join(tree, "scenarios", `${scenario}.toml`),
+    join(sourceDir, "scenarios", `${scenario}.toml`),
     "--quiet",
     "--threads",
     "1",
@@ -29,27 +29,29 @@ function arguments_of(name, scenario, settings) {
 export function recording(name, scenario, settings = []) {
   const file = join(folder, "runs", name, "run.caps");
   if (!existsSync(file))
-    execFileSync(program, arguments_of(name, scenario, settings));
+    execFileSync(program, runArguments(name, scenario, settings));
   return file;
 }
 
 /** The recording of a run that is killed after its first epoch. */
-export async function cut_off(name, scenario, settings) {
+export async function killedRecording(name, scenario, settings) {
   const file = join(folder, "runs", name, "run.caps");
   if (existsSync(file)) return file;
   const run = spawn(
     program,
-    arguments_of(name, scenario, ["training.epochs=100000", ...settings]),
+    runArguments(name, scenario, ["training.epochs=100000", ...settings]),
   );
   const log = join(folder, "runs", name, "log.txt");
-  const begun = () =>
+  const started = () =>
     existsSync(log) && readFileSync(log, "utf8").includes("epoch 2");
-  for (const end = Date.now() + 60_000; !begun();) {
+  for (const end = Date.now() + 60_000; !started();) {
     if (Date.now() > end || run.exitCode !== null)
-      throw new Error(`${name} does not run`);
-    await new Promise((done) => setTimeout(done, 20));
+      throw new Error(`${name} did not reach epoch 2`);
+    await new Promise((resolve) => setTimeout(resolve, 20));
   }
-  await new Promise((done) => run.once("exit", done) && run.kill("SIGKILL"));
+  await new Promise(
+    (resolve) => run.once("exit", resolve) && run.kill("SIGKILL"),
+  );
   return file;
 }
 
@@ -58,38 +60,38 @@ export const view = (recordings) => serve(["view", ...recordings], 1);
 
 /** Starts a run with a live viewer. */
 export const live = (name, scenario, settings) =>
-  serve([...arguments_of(name, scenario, settings), "--view"], 2);
+  serve([...runArguments(name, scenario, settings), "--view"], 2);
 
 /** Starts a server that exits cleanly after the given number of signals. */
-async function serve(all, signals) {
+async function serve(args, signals) {
   // Runs started from the viewer also write to this directory.
-  const server = spawn(program, all, { cwd: folder });
+  const server = spawn(program, args, { cwd: folder });
   process.once("exit", () => server.kill("SIGKILL")); // if a test failed
-  let told = "";
-  server.stderr.on("data", (text) => (told += text));
-  const address = await new Promise((done, fail) => {
-    let said = "";
+  let stderr = "";
+  server.stderr.on("data", (text) => (stderr += text));
+  const address = await new Promise((resolve, reject) => {
+    let stdout = "";
     server.stdout.on("data", (text) => {
-      said += text;
-      const found = /^http:\S+$/m.exec(said);
-      if (found) done(found[0]);
+      stdout += text;
+      const found = /^http:\S+$/m.exec(stdout);
+      if (found) resolve(found[0]);
     });
     server.once("close", (code) =>
-      fail(Object.assign(new Error(told), { code })),
+      reject(Object.assign(new Error(stderr), { code })),
     );
   });
   // The first signal stops the run, and the second the viewer.
   const end = () =>
-    new Promise((done) => {
+    new Promise((resolve) => {
       const interrupt = () => signals-- > 0 && server.kill("SIGINT");
-      const again = setInterval(interrupt, 1000);
+      const timer = setInterval(interrupt, 1000);
       server.once("exit", (code, signal) => {
-        clearInterval(again);
-        done(code ?? signal);
+        clearInterval(timer);
+        resolve(code ?? signal);
       });
       interrupt();
     });
-  return { address, end, pid: server.pid, told: () => told };
+  return { address, end, pid: server.pid, stderr: () => stderr };
 }
 
 export function launch() {
@@ -102,7 +104,7 @@ export function launch() {
     "--disable-sync",
   ];
   return chromium.launch({
-    executablePath: browser_path,
+    executablePath: browserPath,
     headless: true,
     chromiumSandbox: process.getuid() !== 0,
     args,

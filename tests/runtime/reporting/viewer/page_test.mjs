@@ -11,7 +11,7 @@ import {
   writeSync,
 } from "node:fs";
 import {
-  cut_off,
+  killedRecording,
   folder,
   launch,
   live,
@@ -26,21 +26,21 @@ const servers = recording("async", "async_sgd", [
   "training.epochs=1",
   "data.train_length=640",
 ]);
-const cut = await cut_off("cut", "ring3", ["data.train_length=64"]);
-mkdirSync(`${folder}/pictures`, { recursive: true });
+const killed = await killedRecording("cut", "ring3", ["data.train_length=64"]);
+mkdirSync(`${folder}/screenshots`, { recursive: true });
 
-const server = await view([ring, servers, cut]);
+const server = await view([ring, servers, killed]);
 const browser = await launch();
-const wrong = [];
+const failures = [];
 let passed = 0;
 
 async function open(
-  link = "#event=0",
-  { from = server, toured = true, ...more } = {},
+  urlState = "#event=0",
+  { from = server, toured = true, ...options } = {},
 ) {
   const context = await browser.newContext({
     viewport: { width: 1280, height: 800 },
-    ...more,
+    ...options,
   });
   if (toured)
     await context.addCookies([
@@ -54,33 +54,33 @@ async function open(
     (x) =>
       x.type() === "error" &&
       !x.text().includes("status of 400") &&
-      wrong.push(x.text()),
+      failures.push(x.text()),
   );
-  page.on("pageerror", (x) => wrong.push(String(x)));
+  page.on("pageerror", (x) => failures.push(String(x)));
   page.on(
     "request",
     (x) =>
       /^(http:\/\/127\.0\.0\.1:|data:|blob:)/.test(x.url()) ||
-      wrong.push(`asks ${x.url()}`),
+      failures.push(`external request: ${x.url()}`),
   );
-  await page.goto(from.address + link);
+  await page.goto(from.address + urlState);
   await page.waitForSelector(".timeline canvas");
   return page;
 }
 
-async function test(name, what) {
+async function test(name, body) {
   try {
-    await what();
+    await body();
     ++passed;
     console.log(`ok: ${name}`);
-  } catch (problem) {
-    wrong.push(`${name}: ${problem.stack}`);
+  } catch (error) {
+    failures.push(`${name}: ${error.stack}`);
     console.log(`failed: ${name}`);
   }
 }
 
 /** Runs debugger commands in the CLI and returns the last result. */
-const prompt = (file, ...lines) =>
+const replay = (file, ...lines) =>
   JSON.parse(
     execFileSync(program, [
       "replay",
@@ -94,18 +94,19 @@ const prompt = (file, ...lines) =>
       .at(-1),
   );
 
-const said = (page, text) => page.waitForSelector(`aside :text("${text}")`);
-const link = (page) =>
+const waitForText = (page, text) =>
+  page.waitForSelector(`aside :text("${text}")`);
+const urlState = (page) =>
   page.evaluate(() =>
     Object.fromEntries(new URLSearchParams(location.hash.slice(1))),
   );
 /** Waits until a parameter of the URL fragment has the given value. */
-const linked = (page, name, value) =>
+const waitForUrlState = (page, name, value) =>
   page.waitForFunction(
     ([key, x]) => new URLSearchParams(location.hash.slice(1)).get(key) === x,
     [name, String(value)],
   );
-const box = async (page, what) => page.locator(what).boundingBox();
+const box = async (page, selector) => page.locator(selector).boundingBox();
 
 await test("autoplays and pauses on Space", async () => {
   const page = await open("");
@@ -116,7 +117,7 @@ await test("autoplays and pauses on Space", async () => {
     (text) => document.querySelector(".clock").textContent !== text,
     before,
   );
-  await page.screenshot({ path: `${folder}/pictures/playing.png` });
+  await page.screenshot({ path: `${folder}/screenshots/playing.png` });
   await page.keyboard.press("Space");
   await page.waitForSelector('button:text("Play")');
   await page.context().close();
@@ -130,27 +131,27 @@ await test("steps like the CLI debugger", async () => {
     ["ArrowLeft", ["step", "step round", "back"]],
     ["End", ["goto end"]],
   ]) {
-    const { event } = prompt(ring, ...lines);
+    const { event } = replay(ring, ...lines);
     await page.keyboard.press(key);
-    await said(page, `event ${event.sequence} of`);
-    await linked(page, "event", event.sequence);
+    await waitForText(page, `event ${event.sequence} of`);
+    await waitForUrlState(page, "event", event.sequence);
   }
   await page.context().close();
 });
 
 await test("shows the causal chain", async () => {
   const page = await open("#event=100");
-  await said(page, "event 100 of");
+  await waitForText(page, "event 100 of");
   await page.keyboard.press("w");
-  const { chain } = prompt(ring, "why 100");
+  const { chain } = replay(ring, "why 100");
   await page.waitForSelector(".chain .row");
   assert.equal(
     await page.locator(".chain .row").count(),
     Math.min(30, chain.length),
   );
-  await page.screenshot({ path: `${folder}/pictures/why.png` });
+  await page.screenshot({ path: `${folder}/screenshots/why.png` });
   await page.locator(".chain .row").nth(1).click();
-  await linked(page, "event", chain.at(-2).sequence);
+  await waitForUrlState(page, "event", chain.at(-2).sequence);
   await page.context().close();
 });
 
@@ -170,17 +171,17 @@ await test("scrubs and zooms on the timeline", async () => {
       Number(new URLSearchParams(location.hash.slice(1)).get("to")) <
       90_000_000,
   );
-  const { from, to } = await link(page);
+  const { from, to } = await urlState(page);
   assert.ok(Number(from) > 0 && Number(to) - Number(from) < 50_000_000);
   await page.keyboard.press("0");
-  await linked(page, "from", 0);
+  await waitForUrlState(page, "from", 0);
   await page.context().close();
 });
 
-await test("brushes the curve", async () => {
+await test("selects a range on the chart", async () => {
   const page = await open();
-  await page.selectOption('[aria-label="Curve"]', "loss");
-  await linked(page, "metric", "loss");
+  await page.selectOption('[aria-label="Metric"]', "loss");
+  await waitForUrlState(page, "metric", "loss");
   await page.waitForSelector(".u-over");
   const { x, y, width, height } = await box(page, ".u-over");
   await page.mouse.move(x + width * 0.5, y + height / 2);
@@ -190,8 +191,8 @@ await test("brushes the curve", async () => {
   await page.waitForFunction(
     () => Number(new URLSearchParams(location.hash.slice(1)).get("from")) > 0,
   );
-  const { from, to } = await link(page);
-  const end = prompt(ring, "goto end").event.time;
+  const { from, to } = await urlState(page);
+  const end = replay(ring, "goto end").event.time;
   assert.ok(
     Math.abs(from / end - 0.5) < 0.02 && Math.abs(to / end - 0.75) < 0.02,
     `${from} ${to} of ${end}`,
@@ -199,10 +200,54 @@ await test("brushes the curve", async () => {
   await page.context().close();
 });
 
+await test("redraws every canvas in the same frame as a resize", async () => {
+  const page = await open("#event=100", { deviceScaleFactor: 2 });
+  await waitForText(page, "event 100 of");
+  // Resize observers run in creation order just before painting, so this one
+  // sees the first frame that the viewer shows at the new size.
+  await page.evaluate(() => {
+    const canvases = [
+      ...document.querySelectorAll(".graph canvas, .timeline canvas"),
+    ];
+    const pixels = (x) =>
+      x.getContext("2d").getImageData(0, 0, x.width, x.height).data;
+    window.firstFrames = {};
+    new ResizeObserver(() => {
+      const [edges, nodes] = canvases.map(pixels);
+      // The topmost edge pixel is a vertex, which its node must cover.
+      const vertex = edges.findIndex((x, i) => i % 4 === 3 && x > 0);
+      window.firstFrames[innerWidth] ??= {
+        scales: canvases.flatMap((x) => [
+          x.width / x.clientWidth,
+          x.height / x.clientHeight,
+        ]),
+        vertexAlpha: nodes[vertex],
+      };
+    }).observe(document.body);
+  });
+  // 700 px selects the single-column layout.
+  for (const [width, height] of [
+    [1500, 600],
+    [700, 900],
+    [1000, 900],
+  ]) {
+    await page.setViewportSize({ width, height });
+    const frame = await page.waitForFunction(
+      (x) => window.firstFrames[x],
+      width,
+    );
+    assert.deepEqual(await frame.jsonValue(), {
+      scales: [2, 2, 2, 2, 2, 2],
+      vertexAlpha: 255,
+    });
+  }
+  await page.context().close();
+});
+
 await test("inspects a node", async () => {
   const page = await open("#event=500");
   const { x, y, width } = await box(page, ".graph .front");
-  // The first node of a ring stands on top.
+  // The first node of a ring is at the top.
   for (let down = 5; down < 90; down += 8) {
     await page.mouse.move(x + width / 2, y + down);
     if (
@@ -215,8 +260,8 @@ await test("inspects a node", async () => {
   }
   await page.mouse.down();
   await page.mouse.up();
-  await linked(page, "node", 0);
-  const { layers } = prompt(ring, "goto 500", "show 0 weights");
+  await waitForUrlState(page, "node", 0);
+  const { layers } = replay(ring, "goto 500", "show 0 weights");
   await page.waitForSelector('td :text("conv1.weight")');
   assert.equal(await page.locator("aside tbody tr").count(), layers.length);
   const norm = await page.locator("td.number").first().textContent();
@@ -228,15 +273,15 @@ await test("inspects a node", async () => {
   await page.click('button:text("conv1.weight")');
   await page.waitForSelector(".layer .pixels");
   assert.equal(await page.locator(".layer .pixels").count(), 6);
-  await page.screenshot({ path: `${folder}/pictures/node.png` });
-  await page.click('[role=tab]:text("Sight")');
+  await page.screenshot({ path: `${folder}/screenshots/node.png` });
+  await page.click('[role=tab]:text("Predictions")');
   await page.waitForSelector(".samples li");
   assert.equal(await page.locator(".samples li").count(), 12);
-  await page.screenshot({ path: `${folder}/pictures/sight.png` });
+  await page.screenshot({ path: `${folder}/screenshots/predictions.png` });
   await page.click('[role=tab]:text("Links")');
   await page.waitForSelector('button:text("to 2")');
   await page.click('[role=tab]:text("Options")');
-  await said(page, "momentum");
+  await waitForText(page, "momentum");
   await page.keyboard.press("Escape");
   await page.waitForSelector("[role=tab]", { state: "detached" });
   await page.context().close();
@@ -252,23 +297,23 @@ await test("completes and evaluates conditions", async () => {
   );
   await page.keyboard.type(" > 2");
   await page.keyboard.press("Enter");
-  const { event } = prompt(servers, "until staleness > 2");
-  await linked(page, "event", event.sequence);
+  const { event } = replay(servers, "until staleness > 2");
+  await waitForUrlState(page, "event", event.sequence);
   await page.fill("#prompt", "until (");
   await page.keyboard.press("Enter");
-  await page.waitForSelector("pre.problem");
-  await page.screenshot({ path: `${folder}/pictures/server.png` });
+  await page.waitForSelector("pre.error");
+  await page.screenshot({ path: `${folder}/screenshots/server.png` });
   await page.context().close();
 });
 
 await test("restores state from the URL and supports dark mode", async () => {
-  const page = await open("#event=200&node=2&metric=loss&colour=loss", {
+  const page = await open("#event=200&node=2&metric=loss&colorMetric=loss", {
     colorScheme: "dark",
   });
-  await said(page, "event 200 of");
-  await said(page, "Node 2");
+  await waitForText(page, "event 200 of");
+  await waitForText(page, "Node 2");
   assert.equal(
-    await page.locator('[aria-label="Colour of nodes"]').inputValue(),
+    await page.locator('[aria-label="Node color"]').inputValue(),
     "loss",
   );
   assert.equal(
@@ -277,7 +322,7 @@ await test("restores state from the URL and supports dark mode", async () => {
     ),
     "dark",
   );
-  await page.screenshot({ path: `${folder}/pictures/dark.png` });
+  await page.screenshot({ path: `${folder}/screenshots/dark.png` });
   await page.keyboard.press("t");
   assert.equal(
     await page.evaluate(
@@ -290,7 +335,7 @@ await test("restores state from the URL and supports dark mode", async () => {
 
 await test("compares and bookmarks positions", async () => {
   const page = await open("#event=9&node=0");
-  await said(page, "event 9 of");
+  await waitForText(page, "event 9 of");
   await page.keyboard.press("p");
   await page.keyboard.press("m");
   await page.keyboard.type("early");
@@ -299,39 +344,39 @@ await test("compares and bookmarks positions", async () => {
   await page.keyboard.press("Escape");
   await page.keyboard.press("End");
   await page.selectOption('[aria-label="Compared with"]', "pinned");
-  const far = () =>
+  const differs = () =>
     Number(document.querySelector("td.number").textContent) > 0.001;
-  await page.waitForFunction(far);
+  await page.waitForFunction(differs);
   await page.click('.marks :text("early")');
-  await linked(page, "event", 9);
+  await waitForUrlState(page, "event", 9);
   await page.context().close();
 });
 
 await test("re-executes the run for exact states", async () => {
   const page = await open("#event=100&node=1");
   await page.selectOption('[aria-label="State"]', "grad");
-  await page.click(':text("Run it again")');
+  await page.click(':text("Re-execute")');
   await page.waitForSelector('td :text("conv1.weight")');
   await page.context().close();
 });
 
 await test("forks a run and shows the divergence", async () => {
   const page = await open("#event=300&node=0");
-  await said(page, "event 300 of");
+  await waitForText(page, "event 300 of");
   await page.keyboard.press("f");
-  await page.click('.ideas :text("four times slower")');
+  await page.click('.presets :text("four times slower")');
   await page.fill(
     "textarea",
     `${await page.inputValue("textarea")}\nnodes.count=5`,
   );
   await page.click("[role=dialog] .play");
-  await page.waitForSelector('.problem:has-text("cannot change")');
+  await page.waitForSelector('.error:has-text("cannot change")');
   await page.fill("textarea", "node=[{id=0, factor=4}]");
   await page.click("[role=dialog] .play");
-  await linked(page, "recording", 3);
-  await page.waitForSelector(':text("parts from ring3")');
-  await page.screenshot({ path: `${folder}/pictures/fork.png` });
-  await page.click(':text("parts from ring3")');
+  await waitForUrlState(page, "recording", 3);
+  await page.waitForSelector(':text("diverges from ring3")');
+  await page.screenshot({ path: `${folder}/screenshots/fork.png` });
+  await page.click(':text("diverges from ring3")');
   await page.waitForFunction(
     () =>
       Number(new URLSearchParams(location.hash.slice(1)).get("event")) > 300,
@@ -347,7 +392,7 @@ await test("exports curves as CSV and SVG", async () => {
     ["SVG", "<svg "],
   ]) {
     const file = page.waitForEvent("download");
-    await page.click(`.curve-bar :text("${name}")`);
+    await page.click(`.chart-toolbar :text("${name}")`);
     assert.ok(
       readFileSync(await (await file).path(), "utf8").startsWith(begin),
     );
@@ -367,7 +412,7 @@ await test("follows a run to its end", async () => {
   await page.waitForFunction(
     () => document.querySelector(".clock").textContent > "0",
   );
-  await page.screenshot({ path: `${folder}/pictures/live.png` });
+  await page.screenshot({ path: `${folder}/screenshots/live.png` });
   const before = await page.evaluate(event);
   // The recording is finalized to one file although the viewer has it open.
   await page.waitForSelector(".live", { state: "detached", timeout: 60_000 });
@@ -377,20 +422,20 @@ await test("follows a run to its end", async () => {
   );
   const file = `${folder}/runs/live/run.caps`;
   assert.ok(!existsSync(`${file}-wal`));
-  const { event: last } = prompt(file, "goto end");
+  const { event: last } = replay(file, "goto end");
   await page.keyboard.press("End");
-  await linked(page, "event", last.sequence);
+  await waitForUrlState(page, "event", last.sequence);
   await page.context().close();
   await run.end();
 });
 
 await test("shows the tour on the first visit", async () => {
-  const alone = await view([]);
-  const page = await open("", { from: alone, toured: false });
+  const tourServer = await view([]);
+  const page = await open("", { from: tourServer, toured: false });
   for (let step = 1; step <= 7; ++step) {
     await page.waitForSelector(`.tour :text("${step} of 7")`);
     await page.waitForTimeout(400);
-    await page.screenshot({ path: `${folder}/pictures/tour-${step}.png` });
+    await page.screenshot({ path: `${folder}/screenshots/tour-${step}.png` });
     if (step === 4) await page.waitForSelector(".chain .row");
     await page.click(".tour .play");
   }
@@ -399,26 +444,26 @@ await test("shows the tour on the first visit", async () => {
   await page.waitForSelector('button:text("Play")');
   assert.equal(await page.locator(".tour").count(), 0);
   await page.context().close();
-  await alone.end();
+  await tourServer.end();
 });
 
 await test("shows a thousand nodes as groups", async () => {
   const many = await view([
-    recording("crowd", "bench/ring1000", ["training.epochs=4"]),
+    recording("ring1000", "bench/ring1000", ["training.epochs=4"]),
   ]);
   const page = await open("#event=5000", { from: many });
   const groups = page.locator('.legend [type="checkbox"]');
   assert.ok(await groups.isChecked());
-  await page.screenshot({ path: `${folder}/pictures/groups.png` });
+  await page.screenshot({ path: `${folder}/screenshots/groups.png` });
   const { x, y, width } = await box(page, ".graph .front");
   for (let down = 5; down < 90; down += 6) {
     await page.mouse.click(x + width / 2, y + down);
   }
-  await page.screenshot({ path: `${folder}/pictures/group.png` });
+  await page.screenshot({ path: `${folder}/screenshots/group.png` });
   await page.fill('[aria-label="Find a node"]', "700");
-  await said(page, "Node 700");
+  await waitForText(page, "Node 700");
   await groups.uncheck();
-  await page.screenshot({ path: `${folder}/pictures/crowd.png` });
+  await page.screenshot({ path: `${folder}/screenshots/ungrouped.png` });
   await page.context().close();
   await many.end();
 });
@@ -428,7 +473,7 @@ await test("shows the curves of a recording without events", async () => {
     recording("curves", "ring3", ["recording.level=metrics", ...small]),
   ]);
   const page = await open("", { from: curves });
-  await said(page, "holds no events, only curves");
+  await waitForText(page, "contains only metrics");
   await page.waitForSelector(".u-over");
   await page.context().close();
   await curves.end();
@@ -437,9 +482,9 @@ await test("shows the curves of a recording without events", async () => {
 await test("flags an incomplete run", async () => {
   const page = await open();
   await page.selectOption('[aria-label="Recording"]', "2");
-  await page.waitForSelector(':text("was cut off")');
+  await page.waitForSelector(':text("Incomplete recording")');
   await page.keyboard.press("End");
-  await said(page, "event ");
+  await waitForText(page, "event ");
   await page.context().close();
 });
 
@@ -448,16 +493,16 @@ await test("reports a corrupt recording", async () => {
   copyFileSync(ring, file);
   // Corrupt a database page in the middle of the event table.
   const bytes = readFileSync(file);
-  const places = [];
+  const offsets = [];
   for (
     let i = bytes.indexOf("gradient_ready");
     i >= 0;
     i = bytes.indexOf("gradient_ready", i + 1)
   )
-    places.push(i);
-  const place = places[places.length >> 1];
+    offsets.push(i);
+  const offset = offsets[offsets.length >> 1];
   const out = openSync(file, "r+");
-  writeSync(out, Buffer.alloc(64, 0xff), 0, 64, place - (place % 4096));
+  writeSync(out, Buffer.alloc(64, 0xff), 0, 64, offset - (offset % 4096));
   closeSync(out);
   try {
     const other = await view([file]);
@@ -465,16 +510,16 @@ await test("reports a corrupt recording", async () => {
     await page.goto(other.address);
     await page.waitForSelector('header :text("damaged")');
     await other.end();
-  } catch (refused) {
-    assert.equal(refused.code, 3, refused.stack);
-    assert.match(refused.message, /damaged\.caps: damaged/);
+  } catch (error) {
+    assert.equal(error.code, 3, error.stack);
+    assert.match(error.message, /damaged\.caps: damaged/);
   }
 });
 
 await browser.close();
 const code = await server.end();
 if (code !== 0)
-  wrong.push(`Ctrl-C ends the program with ${code}: ${server.told()}`);
-for (const x of wrong) console.log(x);
-console.log(`${passed} passed, ${wrong.length} failed`);
-process.exit(wrong.length === 0 ? 0 : 1);
+  failures.push(`the viewer exited on SIGINT with ${code}: ${server.stderr()}`);
+for (const x of failures) console.log(x);
+console.log(`${passed} passed, ${failures.length} failed`);
+process.exit(failures.length === 0 ? 0 : 1);

@@ -9,7 +9,7 @@
 set -euo pipefail
 
 here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
-ui=$(readlink -f "$here/../../../runtime/reporting/viewer/ui")
+ui=$(readlink -f "$here/../../../../runtime/reporting/viewer/ui")
 program=$(readlink -f "$1")
 mkdir -p "$2"
 folder=$(readlink -f "$2")
@@ -32,7 +32,7 @@ cp -r "$ui/src" "$folder/"
 cd "$folder"
 if ! cmp -s package-lock.json installed.json; then
   timeout 120 npm ci --ignore-scripts --no-audit --no-fund >npm.log 2>&1 \
-    || skip "npm cannot install the page's packages (see $folder/npm.log)"
+    || skip "npm cannot install the viewer's packages (see $folder/npm.log)"
   cp package-lock.json installed.json
 fi
 node_modules/.bin/tsc --noEmit
@@ -48,4 +48,4 @@ chromium=$(command -v chromium || command -v chromium-browser) \
   || skip "Chromium is missing (Debian: chromium)"
 cp "$here"/*.mjs .
 exec timeout --kill-after=10 420 node "$script" "$program" "$chromium" \
-  "$(readlink -f "$here/../../..")" "$@"
+  "$(readlink -f "$here/../../../..")" "$@"

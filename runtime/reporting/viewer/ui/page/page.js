@@ -1,869 +1,869 @@
-"use strict";(()=>{var ir,ut,ol,Lc,sn,Xs,rl,il,bi,Xo,ko,sl,yi,_i,wi,Nc,nr={},or=[],Rc=/acit|ex(?:s|g|n|p|$)|rph|grid|ows|mnc|ntw|ine[ch]|zoo|^ord|itera/i,sr=Array.isArray;function Je(t,e){
-for(var n in e)t[n]=e[n];return t}function xi(t){t&&t.parentNode&&t.parentNode.removeChild(t)}function Dc(t,e,n){var o,r,i,s={};for(i in e)i=="key"?o=e[i]:i=="r\
-ef"?r=e[i]:s[i]=e[i];if(arguments.length>2&&(s.children=arguments.length>3?ir.call(arguments,2):n),typeof t=="function"&&t.defaultProps!=null)for(i in t.defaultProps)
-s[i]===void 0&&(s[i]=t.defaultProps[i]);return tr(t,s,o,r,null)}function tr(t,e,n,o,r){var i={type:t,props:e,key:n,ref:o,__k:null,__:null,__b:0,__e:null,__c:null,
-constructor:void 0,__v:r??++ol,__i:-1,__u:0};return r==null&&ut.vnode!=null&&ut.vnode(i),i}function Jt(t){return t.children}function er(t,e){this.props=t,this.context=e}function wn(t,e){if(e==null)return t.__?wn(t.__,t.__i+1):null;for(var n;e<t.__k.length;e++)
-if((n=t.__k[e])!=null&&n.__e!=null)return n.__e;return typeof t.type=="function"?wn(t):null}function $c(t){if(t.__P&&t.__d){var e=t.__v,n=e.__e,o=[],r=[],i=Je({},
-e);i.__v=e.__v+1,ut.vnode&&ut.vnode(i),ki(t.__P,i,e,t.__n,t.__P.namespaceURI,32&e.__u?[n]:null,o,n??wn(e),!!(32&e.__u),r),i.__v=e.__v,i.__.__k[i.__i]=i,fl(o,i,r),
-e.__e=e.__=null,i.__e!=n&&ll(i)}}function ll(t){if((t=t.__)!=null&&t.__c!=null)return t.__e=t.__c.base=null,t.__k.some(function(e){if(e!=null&&e.__e!=null)return t.
-__e=t.__c.base=e.__e}),ll(t)}function tl(t){(!t.__d&&(t.__d=!0)&&sn.push(t)&&!rr.__r++||Xs!=ut.debounceRendering)&&((Xs=ut.debounceRendering)||rl)(rr)}function rr(){
-try{for(var t,e=1;sn.length;)sn.length>e&&sn.sort(il),t=sn.shift(),e=sn.length,$c(t)}finally{sn.length=rr.__r=0}}function al(t,e,n,o,r,i,s,l,a,c,h){var p,d,b,_,
-y,x,S=o&&o.__k||or,k=e.length;for(a=Ic(n,e,S,a,k),p=0;p<k;p++)(b=n.__k[p])!=null&&(d=b.__i!=-1&&S[b.__i]||nr,b.__i=p,x=ki(t,b,d,r,i,s,l,a,c,h),_=b.__e,b.ref&&d.
-ref!=b.ref&&(d.ref&&Si(d.ref,null,b),h.push(b.ref,b.__c||_,b)),y==null&&_!=null&&(y=_),4&b.__u?(a=ul(b,a,t),d.__e&&(d.__e=null)):typeof b.type=="function"&&x!==
-void 0?a=x:_&&(a=_.nextSibling),b.__u&=-7);return n.__e=y,a}function Ic(t,e,n,o,r){var i,s,l,a,c,h=n.length,p=h,d=0;for(t.__k=new Array(r),i=0;i<r;i++)(s=e[i])!=
-null&&typeof s!="boolean"&&typeof s!="function"?(typeof s=="string"||typeof s=="number"||typeof s=="bigint"||s.constructor==String?s=t.__k[i]=tr(null,s,null,null,
-null):sr(s)?s=t.__k[i]=tr(Jt,{children:s},null,null,null):s.constructor===void 0&&s.__b>0?s=t.__k[i]=tr(s.type,s.props,s.key,s.ref?s.ref:null,s.__v):t.__k[i]=s,
-a=i+d,s.__=t,s.__b=t.__b+1,l=null,(c=s.__i=Wc(s,n,a,p))!=-1&&(p--,(l=n[c])&&(l.__u|=2)),l==null||l.__v==null?(c==-1&&(r>h?d--:r<h&&d++),typeof s.type!="function"&&
-(s.__u|=4)):c!=a&&(c==a-1?d--:c==a+1?d++:(c>a?d--:d++,s.__u|=4))):t.__k[i]=null;if(p)for(i=0;i<h;i++)(l=n[i])!=null&&(2&l.__u)==0&&(l.__e==o&&(o=wn(l)),dl(l,l));
-return o}function ul(t,e,n){var o,r;if(typeof t.type=="function"){for(o=t.__k,r=0;o&&r<o.length;r++)o[r]&&(o[r].__=t,e=ul(o[r],e,n));return e}t.__e!=e&&(e&&t.type&&
-!e.parentNode&&(e=wn(t)),e=n.insertBefore(t.__e,e||null));do e=e&&e.nextSibling;while(e!=null&&e.nodeType==8);return e}function Wc(t,e,n,o){var r,i,s,l=t.key,a=t.type,c=e[n],h=c!=null&&(2&c.__u)==0;if(c===null&&l==null||h&&l==c.key&&a==c.type)return n;if(o>(h?1:0)){for(r=n-1,i=n+
-1;r>=0||i<e.length;)if((c=e[s=r>=0?r--:i++])!=null&&(2&c.__u)==0&&l==c.key&&a==c.type)return s}return-1}function el(t,e,n){e[0]=="-"?t.setProperty(e,n??""):t[e]=
-n==null?"":typeof n!="number"||Rc.test(e)?n:n+"px"}function Qo(t,e,n,o,r){var i,s;t:if(e=="style")if(typeof n=="string")t.style.cssText=n;else{if(typeof o=="str\
-ing"&&(t.style.cssText=o=""),o)for(e in o)n&&e in n||el(t.style,e,"");if(n)for(e in n)o&&n[e]==o[e]||el(t.style,e,n[e])}else if(e[0]=="o"&&e[1]=="n")i=e!=(e=e.replace(
-sl,"$1")),s=e.toLowerCase(),e=s in t||e=="onFocusOut"||e=="onFocusIn"?s.slice(2):e.slice(2),t.l||(t.l={}),t.l[e+i]=n,n?o?n[ko]=o[ko]:(n[ko]=yi,t.addEventListener(
-e,i?wi:_i,i)):t.removeEventListener(e,i?wi:_i,i);else{if(r=="http://www.w3.org/2000/svg")e=e.replace(/xlink(H|:h)/,"h").replace(/sName$/,"s");else if(e!="width"&&
-e!="height"&&e!="href"&&e!="list"&&e!="form"&&e!="tabIndex"&&e!="download"&&e!="rowSpan"&&e!="colSpan"&&e!="role"&&e!="popover"&&e in t)try{t[e]=n??"";break t}catch{}
-typeof n=="function"||(n==null||n===!1&&e[4]!="-"?t.removeAttribute(e):t.setAttribute(e,e=="popover"&&n==1?"":n))}}function nl(t){return function(e){if(this.l){
-var n=this.l[e.type+t];if(e[Xo]==null)e[Xo]=yi++;else if(e[Xo]<n[ko])return;return n(ut.event?ut.event(e):e)}}}function ki(t,e,n,o,r,i,s,l,a,c){var h,p,d,b,_,y,
-x,S,k,P,T,D,C,V,R,O,H=e.type;if(e.constructor!==void 0)return null;128&n.__u&&(a=!!(32&n.__u),i=[l=e.__e=n.__e]),(h=ut.__b)&&h(e);t:if(typeof H=="function"){p=s.
-length;try{if(k=e.props,P=H.prototype&&H.prototype.render,T=(h=H.contextType)&&o[h.__c],D=h?T?T.props.value:h.__:o,n.__c?S=(d=e.__c=n.__c).__=d.__E:(P?e.__c=d=new H(
-k,D):(e.__c=d=new er(k,D),d.constructor=H,d.render=Fc),T&&T.sub(d),d.state||(d.state={}),d.__n=o,b=d.__d=!0,d.__h=[],d._sb=[]),P&&d.__s==null&&(d.__s=d.state),P&&
-H.getDerivedStateFromProps!=null&&(d.__s==d.state&&(d.__s=Je({},d.__s)),Je(d.__s,H.getDerivedStateFromProps(k,d.__s))),_=d.props,y=d.state,d.__v=e,b)P&&H.getDerivedStateFromProps==
-null&&d.componentWillMount!=null&&d.componentWillMount(),P&&d.componentDidMount!=null&&d.__h.push(d.componentDidMount);else{if(P&&H.getDerivedStateFromProps==null&&
-k!==_&&d.componentWillReceiveProps!=null&&d.componentWillReceiveProps(k,D),e.__v==n.__v||!d.__e&&d.shouldComponentUpdate!=null&&d.shouldComponentUpdate(k,d.__s,
-D)===!1){e.__v!=n.__v&&(d.props=k,d.state=d.__s,d.__d=!1),e.__e=n.__e,e.__k=n.__k,e.__k.some(function(N){N&&(N.__=e)}),or.push.apply(d.__h,d._sb),d._sb=[],d.__h.
-length&&s.push(d),l=wn(n);break t}d.componentWillUpdate!=null&&d.componentWillUpdate(k,d.__s,D),P&&d.componentDidUpdate!=null&&d.__h.push(function(){d.componentDidUpdate(
-_,y,x)})}if(d.context=D,d.props=k,d.__P=t,d.__e=!1,C=ut.__r,V=0,P)d.state=d.__s,d.__d=!1,C&&C(e),h=d.render(d.props,d.state,d.context),or.push.apply(d.__h,d._sb),
-d._sb=[];else do d.__d=!1,C&&C(e),h=d.render(d.props,d.state,d.context),d.state=d.__s;while(d.__d&&++V<25);d.state=d.__s,d.getChildContext!=null&&(o=Je(Je({},o),
-d.getChildContext())),P&&!b&&d.getSnapshotBeforeUpdate!=null&&(x=d.getSnapshotBeforeUpdate(_,y)),R=h!=null&&h.type===Jt&&h.key==null?hl(h.props.children):h,l=al(
-t,sr(R)?R:[R],e,n,o,r,i,s,l,a,c),d.base=e.__e,e.__u&=-161,d.__h.length&&s.push(d),S&&(d.__E=d.__=null)}catch(N){if(s.length=p,e.__v=null,a||i!=null){if(N.then){
-for(e.__u|=a?160:128;l&&l.nodeType==8&&l.nextSibling;)l=l.nextSibling;i!=null&&(i[i.indexOf(l)]=null),e.__e=l}else if(i!=null)for(O=i.length;O--;)xi(i[O])}else e.
-__e=n.__e;e.__k==null&&(e.__k=n.__k||[]),N.then||cl(e),ut.__e(N,e,n)}}else i==null&&e.__v==n.__v?(e.__k=n.__k,e.__e=n.__e):l=e.__e=zc(n.__e,e,n,o,r,i,s,a,c);return(h=
-ut.diffed)&&h(e),128&e.__u?void 0:l}function cl(t){t&&(t.__c&&(t.__c.__e=!0),t.__k&&t.__k.some(cl))}function fl(t,e,n){for(var o=0;o<n.length;o++)Si(n[o],n[++o],
-n[++o]);ut.__c&&ut.__c(e,t),t.some(function(r){try{t=r.__h,r.__h=[],t.some(function(i){i.call(r)})}catch(i){ut.__e(i,r.__v)}})}function hl(t){return typeof t!="\
-object"||t==null||t.__b>0?t:sr(t)?t.map(hl):t.constructor!==void 0?null:Je({},t)}function zc(t,e,n,o,r,i,s,l,a){var c,h,p,d,b,_,y,x=n.props||nr,S=e.props,k=e.type;
+"use strict";(()=>{var ir,ue,ol,Rc,sn,Xs,rl,il,bi,Xo,So,sl,wi,_i,yi,Lc,nr={},or=[],Nc=/acit|ex(?:s|g|n|p|$)|rph|grid|ows|mnc|ntw|ine[ch]|zoo|^ord|itera/i,sr=Array.isArray;function Jt(e,t){
+for(var n in t)e[n]=t[n];return e}function xi(e){e&&e.parentNode&&e.parentNode.removeChild(e)}function Dc(e,t,n){var o,r,i,s={};for(i in t)i=="key"?o=t[i]:i=="r\
+ef"?r=t[i]:s[i]=t[i];if(arguments.length>2&&(s.children=arguments.length>3?ir.call(arguments,2):n),typeof e=="function"&&e.defaultProps!=null)for(i in e.defaultProps)
+s[i]===void 0&&(s[i]=e.defaultProps[i]);return er(e,s,o,r,null)}function er(e,t,n,o,r){var i={type:e,props:t,key:n,ref:o,__k:null,__:null,__b:0,__e:null,__c:null,
+constructor:void 0,__v:r??++ol,__i:-1,__u:0};return r==null&&ue.vnode!=null&&ue.vnode(i),i}function Je(e){return e.children}function tr(e,t){this.props=e,this.context=t}function yn(e,t){if(t==null)return e.__?yn(e.__,e.__i+1):null;for(var n;t<e.__k.length;t++)
+if((n=e.__k[t])!=null&&n.__e!=null)return n.__e;return typeof e.type=="function"?yn(e):null}function $c(e){if(e.__P&&e.__d){var t=e.__v,n=t.__e,o=[],r=[],i=Jt({},
+t);i.__v=t.__v+1,ue.vnode&&ue.vnode(i),ki(e.__P,i,t,e.__n,e.__P.namespaceURI,32&t.__u?[n]:null,o,n??yn(t),!!(32&t.__u),r),i.__v=t.__v,i.__.__k[i.__i]=i,fl(o,i,r),
+t.__e=t.__=null,i.__e!=n&&ll(i)}}function ll(e){if((e=e.__)!=null&&e.__c!=null)return e.__e=e.__c.base=null,e.__k.some(function(t){if(t!=null&&t.__e!=null)return e.
+__e=e.__c.base=t.__e}),ll(e)}function el(e){(!e.__d&&(e.__d=!0)&&sn.push(e)&&!rr.__r++||Xs!=ue.debounceRendering)&&((Xs=ue.debounceRendering)||rl)(rr)}function rr(){
+try{for(var e,t=1;sn.length;)sn.length>t&&sn.sort(il),e=sn.shift(),t=sn.length,$c(e)}finally{sn.length=rr.__r=0}}function al(e,t,n,o,r,i,s,l,a,c,h){var p,d,b,_,
+w,x,S=o&&o.__k||or,k=t.length;for(a=Ic(n,t,S,a,k),p=0;p<k;p++)(b=n.__k[p])!=null&&(d=b.__i!=-1&&S[b.__i]||nr,b.__i=p,x=ki(e,b,d,r,i,s,l,a,c,h),_=b.__e,b.ref&&d.
+ref!=b.ref&&(d.ref&&Si(d.ref,null,b),h.push(b.ref,b.__c||_,b)),w==null&&_!=null&&(w=_),4&b.__u?(a=ul(b,a,e),d.__e&&(d.__e=null)):typeof b.type=="function"&&x!==
+void 0?a=x:_&&(a=_.nextSibling),b.__u&=-7);return n.__e=w,a}function Ic(e,t,n,o,r){var i,s,l,a,c,h=n.length,p=h,d=0;for(e.__k=new Array(r),i=0;i<r;i++)(s=t[i])!=
+null&&typeof s!="boolean"&&typeof s!="function"?(typeof s=="string"||typeof s=="number"||typeof s=="bigint"||s.constructor==String?s=e.__k[i]=er(null,s,null,null,
+null):sr(s)?s=e.__k[i]=er(Je,{children:s},null,null,null):s.constructor===void 0&&s.__b>0?s=e.__k[i]=er(s.type,s.props,s.key,s.ref?s.ref:null,s.__v):e.__k[i]=s,
+a=i+d,s.__=e,s.__b=e.__b+1,l=null,(c=s.__i=zc(s,n,a,p))!=-1&&(p--,(l=n[c])&&(l.__u|=2)),l==null||l.__v==null?(c==-1&&(r>h?d--:r<h&&d++),typeof s.type!="function"&&
+(s.__u|=4)):c!=a&&(c==a-1?d--:c==a+1?d++:(c>a?d--:d++,s.__u|=4))):e.__k[i]=null;if(p)for(i=0;i<h;i++)(l=n[i])!=null&&(2&l.__u)==0&&(l.__e==o&&(o=yn(l)),dl(l,l));
+return o}function ul(e,t,n){var o,r;if(typeof e.type=="function"){for(o=e.__k,r=0;o&&r<o.length;r++)o[r]&&(o[r].__=e,t=ul(o[r],t,n));return t}e.__e!=t&&(t&&e.type&&
+!t.parentNode&&(t=yn(e)),t=n.insertBefore(e.__e,t||null));do t=t&&t.nextSibling;while(t!=null&&t.nodeType==8);return t}function zc(e,t,n,o){var r,i,s,l=e.key,a=e.type,c=t[n],h=c!=null&&(2&c.__u)==0;if(c===null&&l==null||h&&l==c.key&&a==c.type)return n;if(o>(h?1:0)){for(r=n-1,i=n+
+1;r>=0||i<t.length;)if((c=t[s=r>=0?r--:i++])!=null&&(2&c.__u)==0&&l==c.key&&a==c.type)return s}return-1}function tl(e,t,n){t[0]=="-"?e.setProperty(t,n??""):e[t]=
+n==null?"":typeof n!="number"||Nc.test(t)?n:n+"px"}function Zo(e,t,n,o,r){var i,s;e:if(t=="style")if(typeof n=="string")e.style.cssText=n;else{if(typeof o=="str\
+ing"&&(e.style.cssText=o=""),o)for(t in o)n&&t in n||tl(e.style,t,"");if(n)for(t in n)o&&n[t]==o[t]||tl(e.style,t,n[t])}else if(t[0]=="o"&&t[1]=="n")i=t!=(t=t.replace(
+sl,"$1")),s=t.toLowerCase(),t=s in e||t=="onFocusOut"||t=="onFocusIn"?s.slice(2):t.slice(2),e.l||(e.l={}),e.l[t+i]=n,n?o?n[So]=o[So]:(n[So]=wi,e.addEventListener(
+t,i?yi:_i,i)):e.removeEventListener(t,i?yi:_i,i);else{if(r=="http://www.w3.org/2000/svg")t=t.replace(/xlink(H|:h)/,"h").replace(/sName$/,"s");else if(t!="width"&&
+t!="height"&&t!="href"&&t!="list"&&t!="form"&&t!="tabIndex"&&t!="download"&&t!="rowSpan"&&t!="colSpan"&&t!="role"&&t!="popover"&&t in e)try{e[t]=n??"";break e}catch{}
+typeof n=="function"||(n==null||n===!1&&t[4]!="-"?e.removeAttribute(t):e.setAttribute(t,t=="popover"&&n==1?"":n))}}function nl(e){return function(t){if(this.l){
+var n=this.l[t.type+e];if(t[Xo]==null)t[Xo]=wi++;else if(t[Xo]<n[So])return;return n(ue.event?ue.event(t):t)}}}function ki(e,t,n,o,r,i,s,l,a,c){var h,p,d,b,_,w,
+x,S,k,T,C,D,A,W,N,V,O=t.type;if(t.constructor!==void 0)return null;128&n.__u&&(a=!!(32&n.__u),i=[l=t.__e=n.__e]),(h=ue.__b)&&h(t);e:if(typeof O=="function"){p=s.
+length;try{if(k=t.props,T=O.prototype&&O.prototype.render,C=(h=O.contextType)&&o[h.__c],D=h?C?C.props.value:h.__:o,n.__c?S=(d=t.__c=n.__c).__=d.__E:(T?t.__c=d=new O(
+k,D):(t.__c=d=new tr(k,D),d.constructor=O,d.render=Hc),C&&C.sub(d),d.state||(d.state={}),d.__n=o,b=d.__d=!0,d.__h=[],d._sb=[]),T&&d.__s==null&&(d.__s=d.state),T&&
+O.getDerivedStateFromProps!=null&&(d.__s==d.state&&(d.__s=Jt({},d.__s)),Jt(d.__s,O.getDerivedStateFromProps(k,d.__s))),_=d.props,w=d.state,d.__v=t,b)T&&O.getDerivedStateFromProps==
+null&&d.componentWillMount!=null&&d.componentWillMount(),T&&d.componentDidMount!=null&&d.__h.push(d.componentDidMount);else{if(T&&O.getDerivedStateFromProps==null&&
+k!==_&&d.componentWillReceiveProps!=null&&d.componentWillReceiveProps(k,D),t.__v==n.__v||!d.__e&&d.shouldComponentUpdate!=null&&d.shouldComponentUpdate(k,d.__s,
+D)===!1){t.__v!=n.__v&&(d.props=k,d.state=d.__s,d.__d=!1),t.__e=n.__e,t.__k=n.__k,t.__k.some(function(L){L&&(L.__=t)}),or.push.apply(d.__h,d._sb),d._sb=[],d.__h.
+length&&s.push(d),l=yn(n);break e}d.componentWillUpdate!=null&&d.componentWillUpdate(k,d.__s,D),T&&d.componentDidUpdate!=null&&d.__h.push(function(){d.componentDidUpdate(
+_,w,x)})}if(d.context=D,d.props=k,d.__P=e,d.__e=!1,A=ue.__r,W=0,T)d.state=d.__s,d.__d=!1,A&&A(t),h=d.render(d.props,d.state,d.context),or.push.apply(d.__h,d._sb),
+d._sb=[];else do d.__d=!1,A&&A(t),h=d.render(d.props,d.state,d.context),d.state=d.__s;while(d.__d&&++W<25);d.state=d.__s,d.getChildContext!=null&&(o=Jt(Jt({},o),
+d.getChildContext())),T&&!b&&d.getSnapshotBeforeUpdate!=null&&(x=d.getSnapshotBeforeUpdate(_,w)),N=h!=null&&h.type===Je&&h.key==null?hl(h.props.children):h,l=al(
+e,sr(N)?N:[N],t,n,o,r,i,s,l,a,c),d.base=t.__e,t.__u&=-161,d.__h.length&&s.push(d),S&&(d.__E=d.__=null)}catch(L){if(s.length=p,t.__v=null,a||i!=null){if(L.then){
+for(t.__u|=a?160:128;l&&l.nodeType==8&&l.nextSibling;)l=l.nextSibling;i!=null&&(i[i.indexOf(l)]=null),t.__e=l}else if(i!=null)for(V=i.length;V--;)xi(i[V])}else t.
+__e=n.__e;t.__k==null&&(t.__k=n.__k||[]),L.then||cl(t),ue.__e(L,t,n)}}else i==null&&t.__v==n.__v?(t.__k=n.__k,t.__e=n.__e):l=t.__e=Fc(n.__e,t,n,o,r,i,s,a,c);return(h=
+ue.diffed)&&h(t),128&t.__u?void 0:l}function cl(e){e&&(e.__c&&(e.__c.__e=!0),e.__k&&e.__k.some(cl))}function fl(e,t,n){for(var o=0;o<n.length;o++)Si(n[o],n[++o],
+n[++o]);ue.__c&&ue.__c(t,e),e.some(function(r){try{e=r.__h,r.__h=[],e.some(function(i){i.call(r)})}catch(i){ue.__e(i,r.__v)}})}function hl(e){return typeof e!="\
+object"||e==null||e.__b>0?e:sr(e)?e.map(hl):e.constructor!==void 0?null:Jt({},e)}function Fc(e,t,n,o,r,i,s,l,a){var c,h,p,d,b,_,w,x=n.props||nr,S=t.props,k=t.type;
 if(k=="svg"?r="http://www.w3.org/2000/svg":k=="math"?r="http://www.w3.org/1998/Math/MathML":r||(r="http://www.w3.org/1999/xhtml"),i!=null){for(c=0;c<i.length;c++)
-if((b=i[c])&&"setAttribute"in b==!!k&&(k?b.localName==k:b.nodeType==3)){t=b,i[c]=null;break}}if(t==null){if(k==null)return document.createTextNode(S);t=document.
-createElementNS(r,k,S.is&&S),l&&(ut.__m&&ut.__m(e,i),l=!1),i=null}if(k==null)x===S||l&&t.data==S||(t.data=S);else{if(i=k=="textarea"&&S.defaultValue!=null?null:
-i&&ir.call(t.childNodes),!l&&i!=null)for(x={},c=0;c<t.attributes.length;c++)x[(b=t.attributes[c]).name]=b.value;for(c in x)b=x[c],c=="dangerouslySetInnerHTML"?p=
-b:c=="children"||c in S||c=="value"&&"defaultValue"in S||c=="checked"&&"defaultChecked"in S||Qo(t,c,null,b,r);for(c in S)b=S[c],c=="children"?d=b:c=="dangerousl\
-ySetInnerHTML"?h=b:c=="value"?_=b:c=="checked"?y=b:l&&typeof b!="function"||x[c]===b||Qo(t,c,b,x[c],r);if(h)l||p&&(h.__html==p.__html||h.__html==t.innerHTML)||(t.
-innerHTML=h.__html),e.__k=[];else if(p&&(t.innerHTML=""),al(e.type=="template"?t.content:t,sr(d)?d:[d],e,n,o,k=="foreignObject"?"http://www.w3.org/1999/xhtml":r,
-i,s,i?i[0]:n.__k&&wn(n,0),l,a),i!=null)for(c=i.length;c--;)xi(i[c]);l&&k!="textarea"||(c="value",k=="progress"&&_==null?t.removeAttribute("value"):_!=null&&(_!==
-t[c]||k=="progress"&&!_||k=="option"&&_!=x[c])&&Qo(t,c,_,x[c],r),c="checked",y!=null&&y!=t[c]&&Qo(t,c,y,x[c],r))}return t}function Si(t,e,n){try{if(typeof t=="f\
-unction"){var o=typeof t.__u=="function";o&&t.__u(),o&&e==null||(t.__u=t(e))}else t.current=e}catch(r){ut.__e(r,n)}}function dl(t,e,n){var o,r;if(ut.unmount&&ut.
-unmount(t),(o=t.ref)&&(o.current&&o.current!=t.__e||Si(o,null,e)),(o=t.__c)!=null){if(o.componentWillUnmount)try{o.componentWillUnmount()}catch(i){ut.__e(i,e)}o.
-base=o.__P=o.__n=null}if(o=t.__k)for(r=0;r<o.length;r++)o[r]&&dl(o[r],e,n||typeof t.type!="function");n||xi(t.__e),t.__c=t.__=t.__e=void 0}function Fc(t,e,n){return this.
-constructor(t,n)}function yn(t,e,n){var o,r,i,s;e==document&&(e=document.documentElement),ut.__&&ut.__(t,e),r=(o=typeof n=="function")?null:n&&n.__k||e.__k,i=[],
-s=[],ki(e,t=(!o&&n||e).__k=Dc(Jt,null,[t]),r||nr,nr,e.namespaceURI,!o&&n?[n]:r?null:e.firstChild?ir.call(e.childNodes):null,i,!o&&n?n:r?r.__e:e.firstChild,o,s),
-fl(i,t,s),t.props.children=null}ir=or.slice,ut={__e:function(t,e,n,o){for(var r,i,s;e=e.__;)if((r=e.__c)&&!r.__)try{if((i=r.constructor)&&i.getDerivedStateFromError!=null&&(r.setState(i.getDerivedStateFromError(
-t)),s=r.__d),r.componentDidCatch!=null&&(r.componentDidCatch(t,o||{}),s=r.__d),s)return r.__E=r}catch(l){t=l}throw t}},ol=0,Lc=function(t){return t!=null&&t.constructor===
-void 0},er.prototype.setState=function(t,e){var n;n=this.__s!=null&&this.__s!=this.state?this.__s:this.__s=Je({},this.state),typeof t=="function"&&(t=t(Je({},n),
-this.props)),t&&Je(n,t),t!=null&&this.__v&&(e&&this._sb.push(e),tl(this))},er.prototype.forceUpdate=function(t){this.__v&&(this.__e=!0,t&&this.__h.push(t),tl(this))},
-er.prototype.render=Jt,sn=[],rl=typeof Promise=="function"?Promise.prototype.then.bind(Promise.resolve()):setTimeout,il=function(t,e){return t.__v.__b-e.__v.__b},
-rr.__r=0,bi=Math.random().toString(8),Xo="__d"+bi,ko="__a"+bi,sl=/(PointerCapture)$|Capture$/i,yi=0,_i=nl(!1),wi=nl(!0),Nc=0;var Oc=new URLSearchParams(location.search).get("token")??"",Mi=class extends Error{};async function ct(t,e){let n;try{n=await fetch(`/api/1/${t}`,{method:"POST",
-headers:{authorization:`Bearer ${Oc}`},body:JSON.stringify(e)})}catch{throw new Mi("The program has ended; start it again.")}if(n.ok)return await n.json();let o=await n.
-text(),r=o.trim();try{r=JSON.parse(o).error}catch{}throw new Error(r)}var ue=class{constructor(e,n,o){this.view=e;this.take=n;this.fail=o}#t=!1;#n;ask(e){this.#n=
-e,this.#t||this.#e()}async#e(){for(this.#t=!0;this.#n;){let e=this.#n;this.#n=void 0;try{let n=await ct(this.view,e);this.take(n,e)}catch(n){this.fail(n)}}this.#t=
-!1}};var Hc=12,Vc=1.5;function ar(t){let e=t.pace*Hc,n=t.state===2?Math.min(t.end*1.02,e):e;return{window:[Math.floor(-t.pace/4),Math.max(Math.ceil(n),1e3)],speed:t.
-pace/Vc}}function ur(t){return["loss","test_loss","train_loss","steps"].find(n=>t.metrics.includes(n))??t.metrics[0]??""}var lr=class{constructor(e){this.state=
-e}#t=new Set;set(e){let n=new Set;for(let o of Object.keys(e))this.state[o]!==e[o]&&n.add(o);if(n.size!==0){this.state={...this.state,...e};for(let o of[...this.#t])
-o(n)}}listen(e){return this.#t.add(e),()=>this.#t.delete(e)}redraw(e,n){let o=!1,r=()=>{o||(o=!0,requestAnimationFrame(()=>{o=!1,n()}))};return this.listen(i=>{
-e.some(s=>i.has(s))&&r()}),r(),r}};var pl={reading:250,growing:1500};function fr(t){let{run:e,following:n}=t.state;t.set({following:!n&&e.state===1,playing:!1})}var cr=class{constructor(e,n){this.
-store=e;this.walk=n;e.listen(o=>{o.has("run")&&this.#n()}),this.#n(),e.state.following&&this.#r()}#t=!1;async arrive(e){let{recording:n}=this.store.state,o=()=>{
-let{run:r}=this.store.state;return r.first+r.events>e||r.state===2};for(;this.store.state.recording===n&&!o();)await new Promise(r=>setTimeout(r,100));this.store.
-state.recording===n&&await this.walk.go(`goto ${e}`)}#n(){let{state:e}=this.store.state.run;this.#t||e===2||(this.#t=!0,setTimeout(()=>{this.#e().catch(this.walk.
-fail).finally(()=>{this.#t=!1,this.#n()})},e===0?pl.reading:pl.growing))}async#e(){let{recording:e,run:n}=this.store.state,o=await ct("growth",{recording:e}),i=o.
-state===2||o.edition!==n.edition?await ct("run",{recording:e}):null,{state:s}=this.store;if(!(s.recording!==e||s.run!==n)){if(i)this.store.set({run:i,grown:s.grown+
-1});else{let l=n.events===0&&o.events>0,a=o.events===n.events&&o.end===n.end;Object.assign(n,o),s.metric||this.store.set({metric:ur(n)}),l&&this.store.set(ar(n)),
-a||this.store.set({grown:s.grown+1})}s.following&&this.#r()}}#r(){let{run:e,window:n,following:o}=this.store.state,r=n[1]-n[0];this.walk.scrub(e.end),this.store.
-set({following:o&&e.state!==2}),(e.end>n[1]-r/10||e.end<n[0])&&this.walk.window([e.end-r*.85,e.end+r*.15])}};var So,Ct,Ti,ml,dr=0,kl=[],Nt=ut,gl=Nt.__b,vl=Nt.__r,bl=Nt.diffed,_l=Nt.__c,wl=Nt.unmount,yl=Nt.__;function Ei(t,e){Nt.__h&&Nt.__h(Ct,t,dr||e),dr=0;var n=Ct.__H||
-(Ct.__H={__:[],__h:[]});return t>=n.__.length&&n.__.push({}),n.__[t]}function Tt(t){return dr=1,Ai(Ml,t)}function Ai(t,e,n){var o=Ei(So++,2);if(o.t=t,!o.__c&&(o.
-__=[n?n(e):Ml(void 0,e),function(l){var a=o.__N?o.__N[0]:o.__[0],c=o.t(a,l);a!==c&&(o.__N=[c,o.__[1]],o.__c.setState({}))}],o.__c=Ct,!Ct.__f)){var r=function(l,a,c){
+if((b=i[c])&&"setAttribute"in b==!!k&&(k?b.localName==k:b.nodeType==3)){e=b,i[c]=null;break}}if(e==null){if(k==null)return document.createTextNode(S);e=document.
+createElementNS(r,k,S.is&&S),l&&(ue.__m&&ue.__m(t,i),l=!1),i=null}if(k==null)x===S||l&&e.data==S||(e.data=S);else{if(i=k=="textarea"&&S.defaultValue!=null?null:
+i&&ir.call(e.childNodes),!l&&i!=null)for(x={},c=0;c<e.attributes.length;c++)x[(b=e.attributes[c]).name]=b.value;for(c in x)b=x[c],c=="dangerouslySetInnerHTML"?p=
+b:c=="children"||c in S||c=="value"&&"defaultValue"in S||c=="checked"&&"defaultChecked"in S||Zo(e,c,null,b,r);for(c in S)b=S[c],c=="children"?d=b:c=="dangerousl\
+ySetInnerHTML"?h=b:c=="value"?_=b:c=="checked"?w=b:l&&typeof b!="function"||x[c]===b||Zo(e,c,b,x[c],r);if(h)l||p&&(h.__html==p.__html||h.__html==e.innerHTML)||(e.
+innerHTML=h.__html),t.__k=[];else if(p&&(e.innerHTML=""),al(t.type=="template"?e.content:e,sr(d)?d:[d],t,n,o,k=="foreignObject"?"http://www.w3.org/1999/xhtml":r,
+i,s,i?i[0]:n.__k&&yn(n,0),l,a),i!=null)for(c=i.length;c--;)xi(i[c]);l&&k!="textarea"||(c="value",k=="progress"&&_==null?e.removeAttribute("value"):_!=null&&(_!==
+e[c]||k=="progress"&&!_||k=="option"&&_!=x[c])&&Zo(e,c,_,x[c],r),c="checked",w!=null&&w!=e[c]&&Zo(e,c,w,x[c],r))}return e}function Si(e,t,n){try{if(typeof e=="f\
+unction"){var o=typeof e.__u=="function";o&&e.__u(),o&&t==null||(e.__u=e(t))}else e.current=t}catch(r){ue.__e(r,n)}}function dl(e,t,n){var o,r;if(ue.unmount&&ue.
+unmount(e),(o=e.ref)&&(o.current&&o.current!=e.__e||Si(o,null,t)),(o=e.__c)!=null){if(o.componentWillUnmount)try{o.componentWillUnmount()}catch(i){ue.__e(i,t)}o.
+base=o.__P=o.__n=null}if(o=e.__k)for(r=0;r<o.length;r++)o[r]&&dl(o[r],t,n||typeof e.type!="function");n||xi(e.__e),e.__c=e.__=e.__e=void 0}function Hc(e,t,n){return this.
+constructor(e,n)}function wn(e,t,n){var o,r,i,s;t==document&&(t=document.documentElement),ue.__&&ue.__(e,t),r=(o=typeof n=="function")?null:n&&n.__k||t.__k,i=[],
+s=[],ki(t,e=(!o&&n||t).__k=Dc(Je,null,[e]),r||nr,nr,t.namespaceURI,!o&&n?[n]:r?null:t.firstChild?ir.call(t.childNodes):null,i,!o&&n?n:r?r.__e:t.firstChild,o,s),
+fl(i,e,s),e.props.children=null}ir=or.slice,ue={__e:function(e,t,n,o){for(var r,i,s;t=t.__;)if((r=t.__c)&&!r.__)try{if((i=r.constructor)&&i.getDerivedStateFromError!=null&&(r.setState(i.getDerivedStateFromError(
+e)),s=r.__d),r.componentDidCatch!=null&&(r.componentDidCatch(e,o||{}),s=r.__d),s)return r.__E=r}catch(l){e=l}throw e}},ol=0,Rc=function(e){return e!=null&&e.constructor===
+void 0},tr.prototype.setState=function(e,t){var n;n=this.__s!=null&&this.__s!=this.state?this.__s:this.__s=Jt({},this.state),typeof e=="function"&&(e=e(Jt({},n),
+this.props)),e&&Jt(n,e),e!=null&&this.__v&&(t&&this._sb.push(t),el(this))},tr.prototype.forceUpdate=function(e){this.__v&&(this.__e=!0,e&&this.__h.push(e),el(this))},
+tr.prototype.render=Je,sn=[],rl=typeof Promise=="function"?Promise.prototype.then.bind(Promise.resolve()):setTimeout,il=function(e,t){return e.__v.__b-t.__v.__b},
+rr.__r=0,bi=Math.random().toString(8),Xo="__d"+bi,So="__a"+bi,sl=/(PointerCapture)$|Capture$/i,wi=0,_i=nl(!1),yi=nl(!0),Lc=0;var Vc=new URLSearchParams(location.search).get("token")??"",Mi=class extends Error{};async function ce(e,t){let n;try{n=await fetch(`/api/1/${e}`,{method:"POST",
+headers:{authorization:`Bearer ${Vc}`},body:JSON.stringify(t)})}catch{throw new Mi("Cannot reach the server. Restart caps_runtime view.")}if(n.ok)return await n.
+json();let o=await n.text(),r=o.trim();try{r=JSON.parse(o).error}catch{}throw new Error(r)}var ut=class{constructor(t,n,o){this.view=t;this.onResponse=n;this.onError=
+o}#e=!1;#n;request(t){this.#n=t,this.#e||this.#t()}async#t(){for(this.#e=!0;this.#n;){let t=this.#n;this.#n=void 0;try{let n=await ce(this.view,t);this.onResponse(
+n,t)}catch(n){this.onError(n)}}this.#e=!1}};var Oc=12,Wc=1.5;function ar(e){let t=e.pace*Oc,n=e.state===2?Math.min(e.end*1.02,t):t;return{window:[Math.floor(-e.pace/4),Math.max(Math.ceil(n),1e3)],speed:e.
+pace/Wc}}function ur(e){return["loss","test_loss","train_loss","steps"].find(n=>e.metrics.includes(n))??e.metrics[0]??""}var lr=class{constructor(t){this.state=
+t}#e=new Set;set(t){let n=new Set;for(let o of Object.keys(t))this.state[o]!==t[o]&&n.add(o);if(n.size!==0){this.state={...this.state,...t};for(let o of[...this.#e])
+o(n)}}subscribe(t){return this.#e.add(t),()=>this.#e.delete(t)}redraw(t,n){let o=!1,r=()=>{o||(o=!0,requestAnimationFrame(()=>{o=!1,n()}))};return this.subscribe(
+i=>{t.some(s=>i.has(s))&&r()}),r(),r}};var pl={reading:250,growing:1500};function fr(e){let{run:t,following:n}=e.state;e.set({following:!n&&t.state===1,playing:!1})}var cr=class{constructor(t,n){this.
+store=t;this.cursor=n;t.subscribe(o=>{o.has("run")&&this.#n()}),this.#n(),t.state.following&&this.#r()}#e=!1;async seekWhenAvailable(t){let{recording:n}=this.store.
+state,o=()=>{let{run:r}=this.store.state;return r.first+r.events>t||r.state===2};for(;this.store.state.recording===n&&!o();)await new Promise(r=>setTimeout(r,100));
+this.store.state.recording===n&&await this.cursor.go(`goto ${t}`)}#n(){let{state:t}=this.store.state.run;this.#e||t===2||(this.#e=!0,setTimeout(()=>{this.#t().catch(
+this.cursor.onError).finally(()=>{this.#e=!1,this.#n()})},t===0?pl.reading:pl.growing))}async#t(){let{recording:t,run:n}=this.store.state,o=await ce("growth",{recording:t}),
+i=o.state===2||o.edition!==n.edition?await ce("run",{recording:t}):null,{state:s}=this.store;if(!(s.recording!==t||s.run!==n)){if(i)this.store.set({run:i,revision:s.
+revision+1});else{let l=n.events===0&&o.events>0,a=o.events===n.events&&o.end===n.end;Object.assign(n,o),s.metric||this.store.set({metric:ur(n)}),l&&this.store.
+set(ar(n)),a||this.store.set({revision:s.revision+1})}s.following&&this.#r()}}#r(){let{run:t,window:n,following:o}=this.store.state,r=n[1]-n[0];this.cursor.scrub(
+t.end),this.store.set({following:o&&t.state!==2}),(t.end>n[1]-r/10||t.end<n[0])&&this.cursor.window([t.end-r*.85,t.end+r*.15])}};var Mo,Ae,Ci,ml,dr=0,kl=[],Le=ue,gl=Le.__b,vl=Le.__r,bl=Le.diffed,_l=Le.__c,yl=Le.unmount,wl=Le.__;function Ei(e,t){Le.__h&&Le.__h(Ae,e,dr||t),dr=0;var n=Ae.__H||
+(Ae.__H={__:[],__h:[]});return e>=n.__.length&&n.__.push({}),n.__[e]}function Ce(e){return dr=1,Pi(Ml,e)}function Pi(e,t,n){var o=Ei(Mo++,2);if(o.t=e,!o.__c&&(o.
+__=[n?n(t):Ml(void 0,t),function(l){var a=o.__N?o.__N[0]:o.__[0],c=o.t(a,l);a!==c&&(o.__N=[c,o.__[1]],o.__c.setState({}))}],o.__c=Ae,!Ae.__f)){var r=function(l,a,c){
 if(!o.__c.__H)return!0;var h=!1,p=o.__c.props!==l;if(o.__c.__H.__.some(function(b){if(b.__N){h=!0;var _=b.__[0];b.__=b.__N,b.__N=void 0,_!==b.__[0]&&(p=!0)}}),i){
-var d=i.call(this,l,a,c);return h?d||p:d}return!h||p};Ct.__f=!0;var i=Ct.shouldComponentUpdate,s=Ct.componentWillUpdate;Ct.componentWillUpdate=function(l,a,c){if(this.
-__e){var h=i;i=void 0,r(l,a,c),i=h}s&&s.call(this,l,a,c)},Ct.shouldComponentUpdate=r}return o.__N||o.__}function ce(t,e){var n=Ei(So++,3);!Nt.__s&&Sl(n.__H,e)&&
-(n.__=t,n.u=e,Ct.__H.__h.push(n))}function Xn(t){return dr=5,qc(function(){return{current:t}},[])}function qc(t,e){var n=Ei(So++,7);return Sl(n.__H,e)&&(n.__=t(),n.__H=e,n.__h=t),n.__}function Bc(){for(var t;t=kl.shift();){var e=t.__H;if(t.__P&&e)try{e.__h.some(hr),e.__h.some(Pi),e.__h=[]}catch(n){e.__h=[],Nt.__e(n,t.__v)}}}Nt.__b=function(t){
-Ct=null,gl&&gl(t)},Nt.__=function(t,e){t&&e.__k&&e.__k.__m&&(t.__m=e.__k.__m),yl&&yl(t,e)},Nt.__r=function(t){vl&&vl(t),So=0;var e=(Ct=t.__c).__H;e&&(Ti===Ct?(e.
-__h=[],Ct.__h=[],e.__.some(function(n){n.__N&&(n.__=n.__N),n.u=n.__N=void 0})):(e.__h.some(hr),e.__h.some(Pi),e.__h=[],So=0)),Ti=Ct},Nt.diffed=function(t){bl&&bl(
-t);var e=t.__c;e&&e.__H&&(e.__H.__h.length&&(kl.push(e)!==1&&ml===Nt.requestAnimationFrame||((ml=Nt.requestAnimationFrame)||Gc)(Bc)),e.__H.__.some(function(n){n.
-u&&(n.__H=n.u,n.u=void 0)})),Ti=Ct=null},Nt.__c=function(t,e){e.some(function(n){try{n.__h.some(hr),n.__h=n.__h.filter(function(o){return!o.__||Pi(o)})}catch(o){
-e.some(function(r){r.__h&&(r.__h=[])}),e=[],Nt.__e(o,n.__v)}}),_l&&_l(t,e)},Nt.unmount=function(t){wl&&wl(t);var e,n=t.__c;n&&n.__H&&(n.__H.__.some(function(o){
-try{hr(o)}catch(r){e=r}}),n.__H=void 0,e&&Nt.__e(e,n.__v))};var xl=typeof requestAnimationFrame=="function";function Gc(t){var e,n=function(){clearTimeout(o),xl&&
-cancelAnimationFrame(e),setTimeout(t)},o=setTimeout(n,35);xl&&(e=requestAnimationFrame(n))}function hr(t){var e=Ct,n=t.__c;typeof n=="function"&&(t.__c=void 0,n()),
-Ct=e}function Pi(t){var e=Ct;t.__c=t.__(),Ct=e}function Sl(t,e){return!t||t.length!==e.length||e.some(function(n,o){return n!==t[o]})}function Ml(t,e){return typeof e==
-"function"?e(t):e}function Pt(t,...e){let[,n]=Ai(r=>r+1,0),o=t.state;return ce(()=>(t.state!==o&&n(0),t.listen(r=>e.some(i=>r.has(i))&&n(0))),[t]),t.state}function Mo(t,e,n){let[
-o,r]=Tt({told:null,problem:""});return ce(()=>{let i=!0;if(!n)return;let s=setTimeout(()=>{ct("command",{recording:t,event:e,line:n}).then(l=>i&&r({told:l,problem:""}),
-l=>i&&r({told:null,problem:l.message}))},80);return()=>{i=!1,clearTimeout(s)}},[t,e,n]),n?o:{told:null,problem:""}}function pr(t,e){let{recording:n,event:o,playing:r}=Pt(
-t,"recording","event","playing"),[i,s]=Tt(o);return!r&&i!==o&&s(o),Mo(n,r?i:o,e)}function mr(t,e,n){let{recording:o,event:r,playing:i}=Pt(t,"recording","event",
-"playing","pinned"),[s,l]=Tt({answer:null,problem:""});return ce(()=>{if(i)return;let a=!0,c=setTimeout(()=>{n(t.state,r).then(h=>a&&l({answer:h,problem:""}),h=>a&&
-l({answer:null,problem:h.message}))},80);return()=>{a=!1,clearTimeout(c)}},[o,r,i,e]),s}function gr(t,e){document.cookie=`caps_${t}=${e}; max-age=31536000; samesite=strict`}function To(t){let e=`caps_${t}=`;return document.cookie.split("; ").find(n=>n.
-startsWith(e))?.slice(e.length)}function kn(t,e){let n=0;for(let o=0;o<e;++o)Tl.has(t.kinds[o]??"")||++n;return Tl.has(t.kinds[e]??"")?-1:n%6}var Tl=new Set(["start","stop","gradient_ready","t\
-imer","crash","down","proposal","view"]),Ci,Pl=[];function jc(){let t=getComputedStyle(document.documentElement),e=n=>t.getPropertyValue(`--${n}`).trim();return{
-ink:e("ink"),quiet:e("quiet"),faint:e("faint"),line:e("line"),edge:e("edge"),paper:e("paper"),accent:e("accent"),computing:e("computing"),waiting:e("waiting"),idle:e(
-"idle"),down:e("down"),kinds:[1,2,3,4,5,6].map(n=>e(`kind-${n}`)),font:t.fontFamily}}function St(){return Ci??=jc(),Ci}function Po(t){Pl.push(t)}function El(){Ci=
-void 0;for(let t of Pl)t()}matchMedia("(prefers-color-scheme: dark)").addEventListener("change",El);function br(){let t=document.documentElement,e=getComputedStyle(
-t).colorScheme==="dark";t.dataset.theme=e?"light":"dark",gr("theme",t.dataset.theme),El()}function Al(){let t=To("theme");t&&(document.documentElement.dataset.theme=
-t)}var _r=matchMedia("(prefers-reduced-motion: reduce)"),vr=[[0,34,78],[50,65,109],[87,93,109],[112,113,115],[138,134,120],[165,156,116],[195,179,105],[225,204,
-85],[254,232,56]];function Eo(t){let e=Math.min(Math.max(t,0),1)*(vr.length-1),n=Math.min(Math.floor(e),vr.length-2),o=vr[n],r=vr[n+1];return`rgb(${o.map((s,l)=>Math.
-round(s+(r[l]-s)*(e-n))).join(",")})`}function wr(t){let e=Number.POSITIVE_INFINITY,n=Number.NEGATIVE_INFINITY;for(let o of t)o!==null&&(e=Math.min(e,o),n=Math.
-max(n,o));return[e,n]}var xn=class{canvas=document.createElement("canvas");width=0;height=0;#t;constructor(e,n){e.append(this.canvas),this.#t=this.canvas.getContext(
-"2d"),new ResizeObserver(()=>{this.width=e.clientWidth,this.height=e.clientHeight,n()}).observe(e),Po(n)}clear(){let e=devicePixelRatio,n=Math.round(this.width*
-e),o=Math.round(this.height*e);return(this.canvas.width!==n||this.canvas.height!==o)&&(this.canvas.width=n,this.canvas.height=o),this.#t.setTransform(e,0,0,e,0,
-0),this.#t.clearRect(0,0,this.width,this.height),this.#t}};var Uc=[["s",1e9],["ms",1e6],["\xB5s",1e3],["ns",1]];function dt(t,e=0){let n=Math.abs(t),[o,r]=Uc.find(([,a])=>n>=a)??["ns",1],i=e>0?Math.min(6,Math.max(0,Math.
-ceil(Math.log10(r/e)))):-1,s=t/r,l=i<0?String(Number(s.toPrecision(4))):s.toFixed(i);return t===0?"0":`${l} ${o}`}function Gt(t){if(t==null)return"\u2013";if(Number.
-isInteger(t)&&Math.abs(t)<1e6)return String(t);let e=Math.abs(t);return e>=1e6||e<.001&&e>0?t.toExponential(2):String(Number(t.toPrecision(4)))}function yr(t){for(let[
-e,n]of[["GB",1e9],["MB",1e6],["kB",1e3]])if(t>=n)return`${(t/n).toPrecision(3)} ${e}`;return`${t} B`}function Rt(t){return t.replaceAll("_"," ")}function xr(t){
-if(t.kind==="gradient_ready")return"finished a gradient";if(t.kind==="start")return"started";if(t.kind==="stop")return"stopped";if(t.kind==="crash"||t.kind==="d\
-own")return"went down";if(t.kind==="timer")return"was woken by its timer";let e=t.kind.endsWith("s")?Rt(t.kind):`a ${Rt(t.kind)}`,n=t.source>=0&&t.source!==t.destination;
-return`took ${e}${n?` from node ${t.source}`:""}`}function Cl(t){let{protocol:e,model:n,data:o}=t.scenario,r=new Map;for(let l of t.nodes)r.set(l.role,(r.get(l.
-role)??0)+1);let i=[...r].map(([l,a])=>`${a} ${Rt(l)}${a===1?"":"s"}`).join(", "),s=[e&&`by ${Rt(e)}`,n&&`${Rt(n)}${o?` on ${Rt(o)}`:""}`];return[i,...s,`${t.clock}\
- clock`,dt(t.end)].filter(Boolean).join(" \xB7 ")}function Sn(t,e){let n=t[e];return n?t.filter(r=>r.name===n.name).length===1?n.name:n.file.split("/").at(-2)??
-n.file:""}var Kc=0;function v(t,e,n,o,r,i){e||(e={});var s,l,a=e;if("ref"in a)for(l in a={},e)l=="ref"?s=e[l]:a[l]=e[l];var c={type:t,props:a,key:n,ref:s,__k:null,__:null,__b:0,__e:null,
-__c:null,constructor:void 0,__v:--Kc,__i:-1,__u:0,__source:r,__self:i};if(typeof t=="function"&&(s=t.defaultProps))for(l in s)a[l]===void 0&&(a[l]=s[l]);return ut.
-vnode&&ut.vnode(c),c}function Yc(t){return t.problem?t.problem:t.state===0?`Reading: ${t.events} events so far\u2026`:t.state===1?"":t.ended?t.ended.text:"This run was cut off."}function Nl({
-store:t,open:e,tour:n}){let{run:o,recordings:r,recording:i,problem:s,tour:l}=Pt(t,"run","grown","recording","recordings","problem","help","tour"),a=s||Yc(o);return v(
-"header",{children:[r.length>1?v("select",{"aria-label":"Recording",value:i,onChange:c=>e(Number(c.currentTarget.value)),children:r.map((c,h)=>v("option",{value:h,
-title:c.file,children:Sn(r,h)}))}):v("h1",{title:o.file,children:o.name}),v("p",{class:"quiet",children:Cl(o)}),a&&v("p",{class:"told",role:"status",title:a,children:a}),
-n&&l===null&&v("button",{type:"button",onClick:n,children:"New here? A tour of one minute"}),v("button",{type:"button",class:"plain","aria-label":"Light or dark",
-title:"Light or dark",onClick:br,children:"\u25D0"}),v("button",{type:"button",class:"plain","aria-label":"Keys",title:"Keys (?)",onClick:()=>t.set({help:!t.state.
-help}),children:"?"})]})}var Jc=1.5;function Ao(t,e){let{speed:n,run:o}=t.state,r=n*Jc**e;t.set({speed:Math.min(Math.max(r,o.pace/1e3),Math.max(o.end,1))})}function Rl({
-store:t,walk:e,player:n}){let{playing:o,speed:r,run:i,following:s}=Pt(t,"playing","speed","run","grown","following"),l=(a,c,h,p="plain")=>v("button",{type:"butt\
-on",class:p,"aria-label":a,title:a,onClick:h,children:c});return v("div",{class:"transport",role:"toolbar","aria-label":"Time",children:[l("Back one round (shif\
-t \u2190)","\xAB",()=>void e.go("back round")),l("Back one event (\u2190)","\u2039",()=>void e.go("back")),v("button",{type:"button",class:"play",title:"space",
-disabled:i.events===0,onClick:()=>n.toggle(),children:o?"Pause":"Play"}),l("Next event (\u2192)","\u203A",()=>void e.go("step")),l("Next round (shift \u2192)","\
-\xBB",()=>void e.go("step round")),v("span",{class:"speed",children:[l("Slower (,)","\u2212",()=>Ao(t,-1)),v("output",{"aria-label":"Speed",children:[dt(Number(
-r.toPrecision(2)))," a second"]}),l("Faster (.)","+",()=>Ao(t,1))]}),v("span",{class:"space"}),i.state===1&&v("button",{type:"button",class:"live","aria-pressed":s,
-title:"Stay with the run (l)",onClick:()=>fr(t),children:"live"}),v(Zc,{store:t})]})}function Zc({store:t}){let{time:e,run:n}=Pt(t,"time","run","grown");return v(
-"output",{class:"clock","aria-label":"Time of the run",children:[dt(e,n.pace/10)," ",v("span",{class:"quiet",children:["/ ",dt(n.end)]})]})}var Ll=16;function Dl({
-store:t}){let{colour:e,run:n,moment:o,edges:r,grouped:i}=Pt(t,"colour","run","grown","moment","edges","grouped"),[s,l]=wr(o?.values??[]),a=n.kinds.map((h,p)=>[h,
-kn(n,p)]).filter(([,h])=>h>=0).slice(0,6),c=h=>{let p=n.nodes.findIndex(d=>d.id===h);p>=0&&t.set({node:p})};return v("div",{class:"legend",children:[v("select",
-{"aria-label":"Colour of nodes",value:e,onChange:h=>t.set({colour:h.currentTarget.value}),children:[v("option",{value:"",children:"what nodes do"}),n.metrics.map(
-h=>v("option",{value:h,children:Rt(h)}))]}),e?v("span",{class:"scale",children:[Number.isFinite(s)?Gt(s):"no value yet"," ",v("i",{class:"ramp"})," ",Number.isFinite(
-l)?Gt(l):""]}):["computing","waiting","idle","down"].map(h=>v("span",{children:[v("i",{class:h})," ",h]})),a.map(([h,p])=>v("span",{children:[v("i",{class:`mess\
-age kind-${p+1}`})," ",Rt(h)]})),v("select",{"aria-label":"Width of edges",value:r,onChange:h=>t.set({edges:h.currentTarget.value}),children:[v("option",{value:"\
-bytes",children:"edges by bytes"}),v("option",{value:"way",children:"edges by delay"})]}),n.nodes.length>Ll&&v("label",{children:[v("input",{type:"checkbox",checked:i,
-onChange:h=>t.set({grouped:h.currentTarget.checked})})," ","in groups"]}),n.nodes.length>Ll&&v("input",{type:"number","aria-label":"Find a node",placeholder:"fi\
-nd node",onInput:h=>c(h.currentTarget.valueAsNumber)})]})}var Qc="uplot",Xc="u-hz",tf="u-vt",ef="u-title",nf="u-wrap",of="u-under",rf="u-over",sf="u-axis",Pn="u-off",lf="u-select",af="u-cursor-x",uf="u-cursor-y",cf="u-\
-cursor-pt",ff="u-legend",hf="u-live",df="u-inline",pf="u-series",mf="u-marker",$l="u-label",gf="u-value",Lo="width",No="height";var Il="bottom",to="left",Li="right",Ki="#000",Wl=Ki+"0",Ni="mousemove",zl="mousedown",Ri="mouseup",Fl="mouseenter",Ol="mouseleave",Hl="dblclick",vf="resize",bf="\
-scroll",Vl="change",Pr="dppxchange",Yi="--",lo=typeof window<"u",zi=lo?document:null,no=lo?window:null,_f=lo?navigator:null,st,kr;function Fi(){let t=devicePixelRatio;
-st!=t&&(st=t,kr&&Hi(Vl,kr,Fi),kr=matchMedia(`(min-resolution: ${st-.001}dppx) and (max-resolution: ${st+.001}dppx)`),En(Vl,kr,Fi),no.dispatchEvent(new CustomEvent(
-Pr)))}function ge(t,e){if(e!=null){let n=t.classList;!n.contains(e)&&n.add(e)}}function Oi(t,e){let n=t.classList;n.contains(e)&&n.remove(e)}function wt(t,e,n){
-t.style[e]=n+"px"}function De(t,e,n,o){let r=zi.createElement(t);return e!=null&&ge(r,e),n?.insertBefore(r,o),r}function Pe(t,e){return De("div",t,e)}var ql=new WeakMap;
-function Ge(t,e,n,o,r){let i="translate("+e+"px,"+n+"px)",s=ql.get(t);i!=s&&(t.style.transform=i,ql.set(t,i),e<0||n<0||e>o||n>r?ge(t,Pn):Oi(t,Pn))}var Bl=new WeakMap;
-function Gl(t,e,n){let o=e+n,r=Bl.get(t);o!=r&&(Bl.set(t,o),t.style.background=e,t.style.borderColor=n)}var jl=new WeakMap;function Ul(t,e,n,o){let r=e+""+n,i=jl.
-get(t);r!=i&&(jl.set(t,r),t.style.height=n+"px",t.style.width=e+"px",t.style.marginLeft=o?-e/2+"px":0,t.style.marginTop=o?-n/2+"px":0)}var Ji={passive:!0},wf={...Ji,
-capture:!0};function En(t,e,n,o){e.addEventListener(t,n,o?wf:Ji)}function Hi(t,e,n,o){e.removeEventListener(t,n,Ji)}lo&&Fi();function $e(t,e,n,o){let r;n=n||0,o=
-o||e.length-1;let i=o<=2147483647;for(;o-n>1;)r=i?n+o>>1:ve((n+o)/2),e[r]<t?n=r:o=r;return t-e[n]<=e[o]-t?n:o}function ya(t){return(n,o,r)=>{let i=-1,s=-1;for(let l=o;l<=
-r;l++)if(t(n[l])){i=l;break}for(let l=r;l>=o;l--)if(t(n[l])){s=l;break}return[i,s]}}var xa=t=>t!=null,ka=t=>t!=null&&t>0,Cr=ya(xa),yf=ya(ka);function xf(t,e,n,o=0,r=!1){
-let i=r?yf:Cr,s=r?ka:xa;[e,n]=i(t,e,n);let l=t[e],a=t[e];if(e>-1)if(o==1)l=t[e],a=t[n];else if(o==-1)l=t[n],a=t[e];else for(let c=e;c<=n;c++){let h=t[c];s(h)&&(h<
-l?l=h:h>a&&(a=h))}return[l??pt,a??-pt]}function Lr(t,e,n,o){let r=Jl(t),i=Jl(e);t==e&&(r==-1?(t*=n,e/=n):(t/=n,e*=n));let s=n==10?Ze:Sa,l=r==1?ve:Ee,a=i==1?Ee:ve,
-c=l(s(zt(t))),h=a(s(zt(e))),p=oo(n,c),d=oo(n,h);return n==10&&(c<0&&(p=mt(p,-c)),h<0&&(d=mt(d,-h))),o||n==2?(t=p*r,e=d*i):(t=Ea(t,p),e=Nr(e,d)),[t,e]}function Zi(t,e,n,o){
-let r=Lr(t,e,n,o);return t==0&&(r[0]=0),e==0&&(r[1]=0),r}var Qi=.1,Kl={mode:3,pad:Qi},Do={pad:0,soft:null,mode:0},kf={min:Do,max:Do};function Er(t,e,n,o){return Rr(
-n)?Yl(t,e,n):(Do.pad=n,Do.soft=o?0:null,Do.mode=o?3:0,Yl(t,e,kf))}function rt(t,e){return t??e}function Sf(t,e,n){for(e=rt(e,0),n=rt(n,t.length-1);e<=n;){if(t[e]!=
-null)return!0;e++}return!1}function Yl(t,e,n){let o=n.min,r=n.max,i=rt(o.pad,0),s=rt(r.pad,0),l=rt(o.hard,-pt),a=rt(r.hard,pt),c=rt(o.soft,pt),h=rt(r.soft,-pt),
-p=rt(o.mode,0),d=rt(r.mode,0),b=e-t,_=Ze(b),y=ne(zt(t),zt(e)),x=Ze(y),S=zt(x-_);(b<1e-24||S>10)&&(b=0,(t==0||e==0)&&(b=1e-24,p==2&&c!=pt&&(i=0),d==2&&h!=-pt&&(s=
-0)));let k=b||y||1e3,P=Ze(k),T=oo(10,ve(P)),D=k*(b==0?t==0?.1:1:i),C=mt(Ea(t-D,T/10),24),V=t>=c&&(p==1||p==3&&C<=c||p==2&&C>=c)?c:pt,R=ne(l,C<V&&t>=V?V:Ie(V,C)),
-O=k*(b==0?e==0?.1:1:s),H=mt(Nr(e+O,T/10),24),N=e<=h&&(d==1||d==3&&H>=h||d==2&&H<=h)?h:-pt,J=Ie(a,H>N&&e<=N?N:ne(N,H));return R==J&&R==0&&(J=100),[R,J]}var Mf=new Intl.
-NumberFormat(lo?_f.language:"en-US"),Xi=t=>Mf.format(t),be=Math,Tr=be.PI,zt=be.abs,ve=be.floor,Wt=be.round,Ee=be.ceil,Ie=be.min,ne=be.max,oo=be.pow,Jl=be.sign,Ze=be.
-log10,Sa=be.log2,Tf=(t,e=1)=>be.sinh(t)*e,Di=(t,e=1)=>be.asinh(t/e),pt=1/0;function Zl(t){return(Ze((t^t>>31)-(t>>31))|0)+1}function Vi(t,e,n){return Ie(ne(t,e),
-n)}function Ma(t){return typeof t=="function"}function tt(t){return Ma(t)?t:()=>t}var Pf=()=>{},Ta=t=>t,Pa=(t,e)=>e,Ef=t=>null,Ql=t=>!0,Xl=(t,e)=>t==e,Af=/\.\d*?(?=9{6,}|0{6,})/gm,
-An=t=>{if(Ca(t)||an.has(t))return t;let e=`${t}`,n=e.match(Af);if(n==null)return t;let o=n[0].length-1;if(e.indexOf("e-")!=-1){let[r,i]=e.split("e");return+`${An(
-r)}e${i}`}return mt(t,o)};function Mn(t,e){return An(mt(An(t/e))*e)}function Nr(t,e){return An(Ee(An(t/e))*e)}function Ea(t,e){return An(ve(An(t/e))*e)}function mt(t,e=0){
-if(Ca(t))return t;let n=10**e,o=t*n*(1+Number.EPSILON);return Wt(o)/n}var an=new Map;function Aa(t){return((""+t).split(".")[1]||"").length}function Io(t,e,n,o){
-let r=[],i=o.map(Aa);for(let s=e;s<n;s++){let l=zt(s),a=mt(oo(t,s),l);for(let c=0;c<o.length;c++){let h=t==10?+`${o[c]}e${s}`:o[c]*a,p=(s>=0?0:l)+(s>=i[c]?0:i[c]),
-d=t==10?h:mt(h,p);r.push(d),an.set(d,p)}}return r}var $o={},ts=[],ro=[null,null],ln=Array.isArray,Ca=Number.isInteger,Cf=t=>t===void 0;function ta(t){return typeof t==
-"string"}function Rr(t){let e=!1;if(t!=null){let n=t.constructor;e=n==null||n==Object}return e}function Lf(t){return t!=null&&typeof t=="object"}var Nf=Object.getPrototypeOf(
-Uint8Array),La="__proto__";function io(t,e=Rr){let n;if(ln(t)){let o=t.find(r=>r!=null);if(ln(o)||e(o)){n=Array(t.length);for(let r=0;r<t.length;r++)n[r]=io(t[r],
-e)}else n=t.slice()}else if(t instanceof Nf)n=t.slice();else if(e(t)){n={};for(let o in t)o!=La&&(n[o]=io(t[o],e))}else n=t;return n}function Dt(t){let e=arguments;
-for(let n=1;n<e.length;n++){let o=e[n];for(let r in o)r!=La&&(Rr(t[r])?Dt(t[r],io(o[r])):t[r]=io(o[r]))}return t}var Rf=0,Df=1,$f=2;function If(t,e,n){for(let o=0,
-r,i=-1;o<e.length;o++){let s=e[o];if(s>i){for(r=s-1;r>=0&&t[r]==null;)t[r--]=null;for(r=s+1;r<n&&t[r]==null;)t[i=r++]=null}}}function Wf(t,e){if(Of(t)){let s=t[0].
-slice();for(let l=1;l<t.length;l++)s.push(...t[l].slice(1));return Hf(s[0])||(s=Ff(s)),s}let n=new Set;for(let s=0;s<t.length;s++){let a=t[s][0],c=a.length;for(let h=0;h<
-c;h++)n.add(a[h])}let o=[Array.from(n).sort((s,l)=>s-l)],r=o[0].length,i=new Map;for(let s=0;s<r;s++)i.set(o[0][s],s);for(let s=0;s<t.length;s++){let l=t[s],a=l[0];
-for(let c=1;c<l.length;c++){let h=l[c],p=Array(r).fill(void 0),d=e?e[s][c]:Df,b=[];for(let _=0;_<h.length;_++){let y=h[_],x=i.get(a[_]);y===null?d!=Rf&&(p[x]=y,
-d==$f&&b.push(x)):p[x]=y}If(p,b,r),o.push(p)}}return o}var zf=typeof queueMicrotask>"u"?t=>Promise.resolve().then(t):queueMicrotask;function Ff(t){let e=t[0],n=e.
-length,o=Array(n);for(let i=0;i<o.length;i++)o[i]=i;o.sort((i,s)=>e[i]-e[s]);let r=[];for(let i=0;i<t.length;i++){let s=t[i],l=Array(n);for(let a=0;a<n;a++)l[a]=
-s[o[a]];r.push(l)}return r}function Of(t){let e=t[0][0],n=e.length;for(let o=1;o<t.length;o++){let r=t[o][0];if(r.length!=n)return!1;if(r!=e){for(let i=0;i<n;i++)
-if(r[i]!=e[i])return!1}}return!0}function Hf(t,e=100){let n=t.length;if(n<=1)return!0;let o=0,r=n-1;for(;o<=r&&t[o]==null;)o++;for(;r>=o&&t[r]==null;)r--;if(r<=
-o)return!0;let i=ne(1,ve((r-o+1)/e));for(let s=t[o],l=o+i;l<=r;l+=i){let a=t[l];if(a!=null){if(a<=s)return!1;s=a}}return!0}var Na=["January","February","March",
-"April","May","June","July","August","September","October","November","December"],Ra=["Sunday","Monday","Tuesday","Wednesday","Thursday","Friday","Saturday"];function Da(t){
-return t.slice(0,3)}var Vf=Ra.map(Da),qf=Na.map(Da),Bf={MMMM:Na,MMM:qf,WWWW:Ra,WWW:Vf};function Co(t){return(t<10?"0":"")+t}function Gf(t){return(t<10?"00":t<100?
-"0":"")+t}var jf={YYYY:t=>t.getFullYear(),YY:t=>(t.getFullYear()+"").slice(2),MMMM:(t,e)=>e.MMMM[t.getMonth()],MMM:(t,e)=>e.MMM[t.getMonth()],MM:t=>Co(t.getMonth()+
-1),M:t=>t.getMonth()+1,DD:t=>Co(t.getDate()),D:t=>t.getDate(),WWWW:(t,e)=>e.WWWW[t.getDay()],WWW:(t,e)=>e.WWW[t.getDay()],HH:t=>Co(t.getHours()),H:t=>t.getHours(),
-h:t=>{let e=t.getHours();return e==0?12:e>12?e-12:e},AA:t=>t.getHours()>=12?"PM":"AM",aa:t=>t.getHours()>=12?"pm":"am",a:t=>t.getHours()>=12?"p":"a",mm:t=>Co(t.
-getMinutes()),m:t=>t.getMinutes(),ss:t=>Co(t.getSeconds()),s:t=>t.getSeconds(),fff:t=>Gf(t.getMilliseconds())};function es(t,e){e=e||Bf;let n=[],o=/\{([a-z]+)\}|[^{]+/gi,
-r;for(;r=o.exec(t);)n.push(r[0][0]=="{"?jf[r[1]]:r[0]);return i=>{let s="";for(let l=0;l<n.length;l++)s+=typeof n[l]=="string"?n[l]:n[l](i,e);return s}}var Uf=new Intl.
-DateTimeFormat().resolvedOptions().timeZone;function Kf(t,e){let n;return e=="UTC"||e=="Etc/UTC"?n=new Date(+t+t.getTimezoneOffset()*6e4):e==Uf?n=t:(n=new Date(
-t.toLocaleString("en-US",{timeZone:e})),n.setMilliseconds(t.getMilliseconds())),n}var $a=t=>t%1==0,Ar=[1,2,2.5,5],Yf=Io(10,-32,0,Ar),Ia=Io(10,0,32,Ar),Jf=Ia.filter(
-$a),Tn=Yf.concat(Ia),ns=`
-`,Wa="{YYYY}",ea=ns+Wa,za="{M}/{D}",Ro=ns+za,Sr=Ro+"/{YY}",Fa="{aa}",Zf="{h}:{mm}",eo=Zf+Fa,na=ns+eo,oa=":{ss}",at=null;function Oa(t){let e=t*1e3,n=e*60,o=n*60,
-r=o*24,i=r*30,s=r*365,a=(t==1?Io(10,0,3,Ar).filter($a):Io(10,-3,0,Ar)).concat([e,e*5,e*10,e*15,e*30,n,n*5,n*10,n*15,n*30,o,o*2,o*3,o*4,o*6,o*8,o*12,r,r*2,r*3,r*
-4,r*5,r*6,r*7,r*8,r*9,r*10,r*15,i,i*2,i*3,i*4,i*6,s,s*2,s*5,s*10,s*25,s*50,s*100]),c=[[s,Wa,at,at,at,at,at,at,1],[r*28,"{MMM}",ea,at,at,at,at,at,1],[r,za,ea,at,
-at,at,at,at,1],[o,"{h}"+Fa,Sr,at,Ro,at,at,at,1],[n,eo,Sr,at,Ro,at,at,at,1],[e,oa,Sr+" "+eo,at,Ro+" "+eo,at,na,at,1],[t,oa+".{fff}",Sr+" "+eo,at,Ro+" "+eo,at,na,
-at,1]];function h(p){return(d,b,_,y,x,S)=>{let k=[],P=x>=s,T=x>=i&&x<s,D=p(_),C=mt(D*t,3),V=$i(D.getFullYear(),P?0:D.getMonth(),T||P?1:D.getDate()),R=mt(V*t,3);
-if(T||P){let O=T?x/i:0,H=P?x/s:0,N=C==R?C:mt($i(V.getFullYear()+H,V.getMonth()+O,1)*t,3),J=new Date(Wt(N/t)),W=J.getFullYear(),U=J.getMonth();for(let q=0;N<=y;q++){
-let et=$i(W+H*q,U+O*q,1),j=et-p(mt(et*t,3));N=mt((+et+j)*t,3),N<=y&&k.push(N)}}else{let O=x>=r?r:x,H=ve(_)-ve(C),N=R+H+Nr(C-R,O);k.push(N);let J=p(N),W=J.getHours()+
-J.getMinutes()/n+J.getSeconds()/o,U=x/o,q=d.axes[b]._space,et=S/q;for(;N=mt(N+x,t==1?0:3),!(N>y);)if(U>1){let j=ve(mt(W+U,6))%24,nt=p(N).getHours()-j;nt>1&&(nt=
--1),N-=nt*o,W=(W+U)%24;let ft=k[k.length-1];mt((N-ft)/x,3)*et>=.7&&k.push(N)}else k.push(N)}return k}}return[a,c,h]}var[Qf,Xf,th]=Oa(1),[eh,nh,oh]=Oa(.001);Io(2,
--53,53,[1]);function ra(t,e){return t.map(n=>n.map((o,r)=>r==0||r==8||o==null?o:e(r==1||n[8]==0?o:n[1]+o)))}function ia(t,e){return(n,o,r,i,s)=>{let l=e.find(_=>s>=
-_[0])||e[e.length-1],a,c,h,p,d,b;return o.map(_=>{let y=t(_),x=y.getFullYear(),S=y.getMonth(),k=y.getDate(),P=y.getHours(),T=y.getMinutes(),D=y.getSeconds(),C=x!=
-a&&l[2]||S!=c&&l[3]||k!=h&&l[4]||P!=p&&l[5]||T!=d&&l[6]||D!=b&&l[7]||l[1];return a=x,c=S,h=k,p=P,d=T,b=D,C(y)})}}function rh(t,e){let n=es(e);return(o,r,i,s,l)=>r.
-map(a=>n(t(a)))}function $i(t,e,n){return new Date(t,e,n)}function sa(t,e){return e(t)}var ih="{YYYY}-{MM}-{DD} {h}:{mm}{aa}";function la(t,e){return(n,o,r,i)=>i==
-null?Yi:e(t(o))}function sh(t,e){let n=t.series[e];return n.width?n.stroke(t,e):n.points.width?n.points.stroke(t,e):null}function lh(t,e){return t.series[e].fill(
-t,e)}var ah={show:!0,live:!0,isolate:!1,mount:Pf,markers:{show:!0,width:2,stroke:sh,fill:lh,dash:"solid"},idx:null,idxs:null,values:[]};function uh(t,e){let n=t.
-cursor.points,o=Pe(),r=n.size(t,e);wt(o,Lo,r),wt(o,No,r);let i=r/-2;wt(o,"marginLeft",i),wt(o,"marginTop",i);let s=n.width(t,e,r);return s&&wt(o,"borderWidth",s),
-o}function ch(t,e){let n=t.series[e].points;return n._fill||n._stroke}function fh(t,e){let n=t.series[e].points;return n._stroke||n._fill}function hh(t,e){return t.
-series[e].points.size}var Ii=[0,0];function dh(t,e,n){return Ii[0]=e,Ii[1]=n,Ii}function Mr(t,e,n,o=!0){return r=>{r.button==0&&(!o||r.target==e)&&n(r)}}function Wi(t,e,n,o=!0){
-return r=>{(!o||r.target==e)&&n(r)}}var ph={show:!0,x:!0,y:!0,lock:!1,move:dh,points:{one:!1,show:uh,size:hh,width:0,stroke:fh,fill:ch},bind:{mousedown:Mr,mouseup:Mr,
-click:Mr,dblclick:Mr,mousemove:Wi,mouseleave:Wi,mouseenter:Wi},drag:{setScale:!0,x:!0,y:!1,dist:0,uni:null,click:(t,e)=>{e.stopPropagation(),e.stopImmediatePropagation()},
-_x:!1,_y:!1},focus:{dist:(t,e,n,o,r)=>o-r,prox:-1,bias:0},hover:{skip:[void 0],prox:null,bias:0},left:-10,top:-10,idx:null,dataIdx:null,idxs:null,event:null},Ha={
-show:!0,stroke:"rgba(0,0,0,0.07)",width:2},os=Dt({},Ha,{filter:Pa}),Va=Dt({},os,{size:10}),qa=Dt({},Ha,{show:!1}),rs='12px system-ui, -apple-system, "Segoe UI",\
- Roboto, "Helvetica Neue", Arial, "Noto Sans", sans-serif, "Apple Color Emoji", "Segoe UI Emoji", "Segoe UI Symbol", "Noto Color Emoji"',Ba="bold "+rs,Ga=1.5,aa={
-show:!0,scale:"x",stroke:Ki,space:50,gap:5,alignTo:1,size:50,labelGap:0,labelSize:30,labelFont:Ba,side:2,grid:os,ticks:Va,border:qa,font:rs,lineGap:Ga,rotate:0},
-mh="Value",gh="Time",ua={show:!0,scale:"x",auto:!1,sorted:1,min:pt,max:-pt,idxs:[]};function vh(t,e,n,o,r){return e.map(i=>i==null?"":Xi(i))}function bh(t,e,n,o,r,i,s){
-let l=[],a=an.get(r)||0;n=s?n:mt(Nr(n,r),a);for(let c=n;c<=o;c=mt(c+r,a))l.push(Object.is(c,-0)?0:c);return l}function qi(t,e,n,o,r,i,s){let l=[],a=t.scales[t.axes[e].
-scale].log,c=a==10?Ze:Sa,h=ve(c(n));r=oo(a,h),a==10&&(r=Tn[$e(r,Tn)]);let p=n,d=r*a;a==10&&(d=Tn[$e(d,Tn)]);do l.push(p),p=p+r,a==10&&!an.has(p)&&(p=mt(p,an.get(
-r))),p>=d&&(r=p,d=r*a,a==10&&(d=Tn[$e(d,Tn)]));while(p<=o);return l}function _h(t,e,n,o,r,i,s){let a=t.scales[t.axes[e].scale].asinh,c=o>a?qi(t,e,ne(a,n),o,r):[
-a],h=o>=0&&n<=0?[0]:[];return(n<-a?qi(t,e,ne(a,-o),-n,r):[a]).reverse().map(d=>-d).concat(h,c)}var ja=/./,wh=/[12357]/,yh=/[125]/,ca=/1/,Bi=(t,e,n,o)=>t.map((r,i)=>e==
-4&&r==0||i%o==0&&n.test(r.toExponential()[r<0?1:0])?r:null);function xh(t,e,n,o,r){let i=t.axes[n],s=i.scale,l=t.scales[s],a=t.valToPos,c=i._space,h=a(10,s),p=a(
-9,s)-h>=c?ja:a(7,s)-h>=c?wh:a(5,s)-h>=c?yh:ca;if(p==ca){let d=zt(a(1,s)-h);if(d<c)return Bi(e.slice().reverse(),l.distr,p,Ee(c/d)).reverse()}return Bi(e,l.distr,
-p,1)}function kh(t,e,n,o,r){let i=t.axes[n],s=i.scale,l=i._space,a=t.valToPos,c=zt(a(1,s)-a(2,s));return c<l?Bi(e.slice().reverse(),3,ja,Ee(l/c)).reverse():e}function Sh(t,e,n,o){
-return o==null?Yi:e==null?"":Xi(e)}var fa={show:!0,scale:"y",stroke:Ki,space:30,gap:5,alignTo:1,size:50,labelGap:0,labelSize:30,labelFont:Ba,side:3,grid:os,ticks:Va,
-border:qa,font:rs,lineGap:Ga,rotate:0};function Mh(t,e){let n=3+(t||1)*2;return mt(n*e,3)}function Th(t,e){let{scale:n,idxs:o}=t.series[0],r=t._data[0],i=t.valToPos(
-r[o[0]],n,!0),s=t.valToPos(r[o[1]],n,!0),l=zt(s-i),a=t.series[e],c=l/(a.points.space*st);return o[1]-o[0]<=c}var ha={scale:null,auto:!0,sorted:0,min:pt,max:-pt},
-Ua=(t,e,n,o,r)=>r,da={show:!0,auto:!0,sorted:0,gaps:Ua,alpha:1,facets:[Dt({},ha,{scale:"x"}),Dt({},ha,{scale:"y"})]},pa={scale:"y",auto:!0,sorted:0,show:!0,spanGaps:!1,
-gaps:Ua,alpha:1,points:{show:Th,filter:null},values:null,min:pt,max:-pt,idxs:[],path:null,clip:null};function Ph(t,e,n,o,r){return n/10}var Ka={time:!0,auto:!0,
-distr:1,log:10,asinh:1,min:null,max:null,dir:1,ori:0},Eh=Dt({},Ka,{time:!1,ori:1}),ma={};function Ya(t,e){let n=ma[t];return n||(n={key:t,plots:[],sub(o){n.plots.
-push(o)},unsub(o){n.plots=n.plots.filter(r=>r!=o)},pub(o,r,i,s,l,a,c){for(let h=0;h<n.plots.length;h++)n.plots[h]!=r&&n.plots[h].pub(o,r,i,s,l,a,c)}},t!=null&&(ma[t]=
-n)),n}var so=1,Gi=2;function Cn(t,e,n){let o=t.mode,r=t.series[e],i=o==2?t._data[e]:t._data,s=t.scales,l=t.bbox,a=i[0],c=o==2?i[1]:i[e],h=o==2?s[r.facets[0].scale]:
-s[t.series[0].scale],p=o==2?s[r.facets[1].scale]:s[r.scale],d=l.left,b=l.top,_=l.width,y=l.height,x=t.valToPosH,S=t.valToPosV;return h.ori==0?n(r,a,c,h,p,x,S,d,
-b,_,y,$r,ao,Wr,Za,Xa):n(r,a,c,h,p,S,x,b,d,y,_,Ir,uo,ls,Qa,tu)}function is(t,e){let n=0,o=0,r=rt(t.bands,ts);for(let i=0;i<r.length;i++){let s=r[i];s.series[0]==
-e?n=s.dir:s.series[1]==e&&(s.dir==1?o|=1:o|=2)}return[n,o==1?-1:o==2?1:o==3?2:0]}function Ah(t,e,n,o,r){let i=t.mode,s=t.series[e],l=i==2?s.facets[1].scale:s.scale,
-a=t.scales[l];return r==-1?a.min:r==1?a.max:a.distr==3?a.dir==1?a.min:a.max:0}function Qe(t,e,n,o,r,i){return Cn(t,e,(s,l,a,c,h,p,d,b,_,y,x)=>{let S=s.pxRound,k=c.
-dir*(c.ori==0?1:-1),P=c.ori==0?ao:uo,T,D;k==1?(T=n,D=o):(T=o,D=n);let C=S(p(l[T],c,y,b)),V=S(d(a[T],h,x,_)),R=S(p(l[D],c,y,b)),O=S(d(i==1?h.max:h.min,h,x,_)),H=new Path2D(
-r);return P(H,R,O),P(H,C,O),P(H,C,V),H})}function Dr(t,e,n,o,r,i){let s=null;if(t.length>0){s=new Path2D;let l=e==0?Wr:ls,a=n;for(let p=0;p<t.length;p++){let d=t[p];
-if(d[1]>d[0]){let b=d[0]-a;b>0&&l(s,a,o,b,o+i),a=d[1]}}let c=n+r-a,h=10;c>0&&l(s,a,o-h/2,c,o+i+h)}return s}function Ch(t,e,n){let o=t[t.length-1];o&&o[0]==e?o[1]=
-n:t.push([e,n])}function ss(t,e,n,o,r,i,s){let l=[],a=t.length;for(let c=r==1?n:o;c>=n&&c<=o;c+=r)if(e[c]===null){let p=c,d=c;if(r==1)for(;++c<=o&&e[c]===null;)
-d=c;else for(;--c>=n&&e[c]===null;)d=c;let b=i(t[p]),_=d==p?b:i(t[d]),y=p-r;b=s<=0&&y>=0&&y<a?i(t[y]):b;let S=d+r;_=s>=0&&S>=0&&S<a?i(t[S]):_,_>=b&&l.push([b,_])}
-return l}function ga(t){return t==0?Ta:t==1?Wt:e=>Mn(e,t)}function Ja(t){let e=t==0?$r:Ir,n=t==0?(r,i,s,l,a,c)=>{r.arcTo(i,s,l,a,c)}:(r,i,s,l,a,c)=>{r.arcTo(s,i,
-a,l,c)},o=t==0?(r,i,s,l,a)=>{r.rect(i,s,l,a)}:(r,i,s,l,a)=>{r.rect(s,i,a,l)};return(r,i,s,l,a,c=0,h=0)=>{c==0&&h==0?o(r,i,s,l,a):(c=Ie(c,l/2,a/2),h=Ie(h,l/2,a/2),
-e(r,i+c,s),n(r,i+l,s,i+l,s+a,c),n(r,i+l,s+a,i,s+a,h),n(r,i,s+a,i,s,h),n(r,i,s,i+l,s,c),r.closePath())}}var $r=(t,e,n)=>{t.moveTo(e,n)},Ir=(t,e,n)=>{t.moveTo(n,e)},
-ao=(t,e,n)=>{t.lineTo(e,n)},uo=(t,e,n)=>{t.lineTo(n,e)},Wr=Ja(0),ls=Ja(1),Za=(t,e,n,o,r,i)=>{t.arc(e,n,o,r,i)},Qa=(t,e,n,o,r,i)=>{t.arc(n,e,o,r,i)},Xa=(t,e,n,o,r,i,s)=>{
-t.bezierCurveTo(e,n,o,r,i,s)},tu=(t,e,n,o,r,i,s)=>{t.bezierCurveTo(n,e,r,o,s,i)};function eu(t){return(e,n,o,r,i)=>Cn(e,n,(s,l,a,c,h,p,d,b,_,y,x)=>{let{pxRound:S,
-points:k}=s,P,T;c.ori==0?(P=$r,T=Za):(P=Ir,T=Qa);let D=mt(k.width*st,3),C=(k.size-k.width)/2*st,V=mt(C*2,3),R=new Path2D,O=new Path2D,{left:H,top:N,width:J,height:W}=e.
-bbox;Wr(O,H-V,N-V,J+V*2,W+V*2);let U=q=>{if(a[q]!=null){let et=S(p(l[q],c,y,b)),j=S(d(a[q],h,x,_));P(R,et+C,j),T(R,et,j,C,0,Tr*2)}};if(i)i.forEach(U);else for(let q=o;q<=
-r;q++)U(q);return{stroke:D>0?R:null,fill:R,clip:O,flags:so|Gi}})}function nu(t){return(e,n,o,r,i,s)=>{o!=r&&(i!=o&&s!=o&&t(e,n,o),i!=r&&s!=r&&t(e,n,r),t(e,n,s))}}
-var Lh=nu(ao),Nh=nu(uo);function ou(t){let e=rt(t?.alignGaps,0);return(n,o,r,i)=>Cn(n,o,(s,l,a,c,h,p,d,b,_,y,x)=>{[r,i]=Cr(a,r,i);let S=s.pxRound,k=W=>S(p(W,c,y,
-b)),P=W=>S(d(W,h,x,_)),T,D;c.ori==0?(T=ao,D=Lh):(T=uo,D=Nh);let C=c.dir*(c.ori==0?1:-1),V={stroke:new Path2D,fill:null,clip:null,band:null,gaps:null,flags:so},R=V.
-stroke,O=!1;if(i-r>=y*4){let W=B=>n.posToVal(B,c.key,!0),U=null,q=null,et,j,se,yt=k(l[C==1?r:i]),nt=k(l[r]),ft=k(l[i]),Q=W(C==1?nt+1:ft-1);for(let B=C==1?r:i;B>=
-r&&B<=i;B+=C){let $t=l[B],xt=(C==1?$t<Q:$t>Q)?yt:k($t),lt=a[B];xt==yt?lt!=null?(j=lt,U==null?(T(R,xt,P(j)),et=U=q=j):j<U?U=j:j>q&&(q=j)):lt===null&&(O=!0):(U!=null&&
-D(R,yt,P(U),P(q),P(et),P(j)),lt!=null?(j=lt,T(R,xt,P(j)),U=q=et=j):(U=q=null,lt===null&&(O=!0)),yt=xt,Q=W(yt+C))}U!=null&&U!=q&&se!=yt&&D(R,yt,P(U),P(q),P(et),P(
-j))}else for(let W=C==1?r:i;W>=r&&W<=i;W+=C){let U=a[W];U===null?O=!0:U!=null&&T(R,k(l[W]),P(U))}let[N,J]=is(n,o);if(s.fill!=null||N!=0){let W=V.fill=new Path2D(
-R),U=s.fillTo(n,o,s.min,s.max,N),q=P(U),et=k(l[r]),j=k(l[i]);C==-1&&([j,et]=[et,j]),T(W,j,q),T(W,et,q)}if(!s.spanGaps){let W=[];O&&W.push(...ss(l,a,r,i,C,k,e)),
-V.gaps=W=s.gaps(n,o,r,i,W),V.clip=Dr(W,c.ori,b,_,y,x)}return J!=0&&(V.band=J==2?[Qe(n,o,r,i,R,-1),Qe(n,o,r,i,R,1)]:Qe(n,o,r,i,R,J)),V})}function Rh(t){let e=rt(
-t.align,1),n=rt(t.ascDesc,!1),o=rt(t.alignGaps,0),r=rt(t.extend,!1);return(i,s,l,a)=>Cn(i,s,(c,h,p,d,b,_,y,x,S,k,P)=>{[l,a]=Cr(p,l,a);let T=c.pxRound,{left:D,width:C}=i.
-bbox,V=nt=>T(_(nt,d,k,x)),R=nt=>T(y(nt,b,P,S)),O=d.ori==0?ao:uo,H={stroke:new Path2D,fill:null,clip:null,band:null,gaps:null,flags:so},N=H.stroke,J=d.dir*(d.ori==
-0?1:-1),W=R(p[J==1?l:a]),U=V(h[J==1?l:a]),q=U,et=U;r&&e==-1&&(et=D,O(N,et,W)),O(N,U,W);for(let nt=J==1?l:a;nt>=l&&nt<=a;nt+=J){let ft=p[nt];if(ft==null)continue;
-let Q=V(h[nt]),B=R(ft);e==1?O(N,Q,W):O(N,q,B),O(N,Q,B),W=B,q=Q}let j=q;r&&e==1&&(j=D+C,O(N,j,W));let[se,yt]=is(i,s);if(c.fill!=null||se!=0){let nt=H.fill=new Path2D(
-N),ft=c.fillTo(i,s,c.min,c.max,se),Q=R(ft);O(nt,j,Q),O(nt,et,Q)}if(!c.spanGaps){let nt=[];nt.push(...ss(h,p,l,a,J,V,o));let ft=c.width*st/2,Q=n||e==1?ft:-ft,B=n||
-e==-1?-ft:ft;nt.forEach($t=>{$t[0]+=Q,$t[1]+=B}),H.gaps=nt=c.gaps(i,s,l,a,nt),H.clip=Dr(nt,d.ori,x,S,k,P)}return yt!=0&&(H.band=yt==2?[Qe(i,s,l,a,N,-1),Qe(i,s,l,
-a,N,1)]:Qe(i,s,l,a,N,yt)),H})}function va(t,e,n,o,r,i,s=pt){if(t.length>1){let l=null;for(let a=0,c=1/0;a<t.length;a++)if(e[a]!==void 0){if(l!=null){let h=zt(t[a]-
-t[l]);h<c&&(c=h,s=zt(n(t[a],o,r,i)-n(t[l],o,r,i)))}l=a}}return s}function Dh(t){t=t||$o;let e=rt(t.size,[.6,pt,1]),n=t.align||0,o=t.gap||0,r=t.radius;r=r==null?
-[0,0]:typeof r=="number"?[r,0]:r;let i=tt(r),s=1-e[0],l=rt(e[1],pt),a=rt(e[2],1),c=rt(t.disp,$o),h=rt(t.each,b=>{}),{fill:p,stroke:d}=c;return(b,_,y,x)=>Cn(b,_,
-(S,k,P,T,D,C,V,R,O,H,N)=>{let J=S.pxRound,W=n,U=o*st,q=l*st,et=a*st,j,se;T.ori==0?[j,se]=i(b,_):[se,j]=i(b,_);let yt=T.dir*(T.ori==0?1:-1),nt=T.ori==0?Wr:ls,ft=T.
-ori==0?h:(z,gt,It,In,hn,Fe,dn)=>{h(z,gt,It,hn,In,dn,Fe)},Q=rt(b.bands,ts).find(z=>z.series[0]==_),B=Q!=null?Q.dir:0,$t=S.fillTo(b,_,S.min,S.max,B),Zt=J(V($t,D,N,
-O)),xt,lt,Ae,fe=H,Mt=J(S.width*st),ze=!1,Ue=null,ye=null,Xe=null,Rn=null;p!=null&&(Mt==0||d!=null)&&(ze=!0,Ue=p.values(b,_,y,x),ye=new Map,new Set(Ue).forEach(z=>{
-z!=null&&ye.set(z,new Path2D)}),Mt>0&&(Xe=d.values(b,_,y,x),Rn=new Map,new Set(Xe).forEach(z=>{z!=null&&Rn.set(z,new Path2D)})));let{x0:Dn,size:mo}=c;if(Dn!=null&&
-mo!=null){W=1,k=Dn.values(b,_,y,x),Dn.unit==2&&(k=k.map(It=>b.posToVal(R+It*H,T.key,!0)));let z=mo.values(b,_,y,x);mo.unit==2?lt=z[0]*H:lt=C(z[0],T,H,R)-C(0,T,H,
-R),fe=va(k,P,C,T,H,R,fe),Ae=fe-lt+U}else fe=va(k,P,C,T,H,R,fe),Ae=fe*s+U,lt=fe-Ae;Ae<1&&(Ae=0),Mt>=lt/2&&(Mt=0),Ae<5&&(J=Ta);let Vo=Ae>0,cn=fe-Ae-(Vo?Mt:0);lt=J(
-Vi(cn,et,q)),xt=(W==0?lt/2:W==yt?0:lt)-W*yt*((W==0?U/2:0)+(Vo?Mt/2:0));let Qt={stroke:null,fill:null,clip:null,band:null,gaps:null,flags:0},$n=ze?null:new Path2D,
-Ke=null;if(Q!=null)Ke=b.data[Q.series[1]];else{let{y0:z,y1:gt}=c;z!=null&&gt!=null&&(P=gt.values(b,_,y,x),Ke=z.values(b,_,y,x))}let fn=j*lt,Z=se*lt;for(let z=yt==
-1?y:x;z>=y&&z<=x;z+=yt){let gt=P[z];if(gt==null)continue;if(Ke!=null){let le=Ke[z]??0;if(gt-le==0)continue;Zt=V(le,D,N,O)}let It=T.distr!=2||c!=null?k[z]:z,In=C(
-It,T,H,R),hn=V(rt(gt,$t),D,N,O),Fe=J(In-xt),dn=J(ne(hn,Zt)),he=J(Ie(hn,Zt)),xe=dn-he;if(gt!=null){let le=gt<0?Z:fn,Ce=gt<0?fn:Z;ze?(Mt>0&&Xe[z]!=null&&nt(Rn.get(
-Xe[z]),Fe,he+ve(Mt/2),lt,ne(0,xe-Mt),le,Ce),Ue[z]!=null&&nt(ye.get(Ue[z]),Fe,he+ve(Mt/2),lt,ne(0,xe-Mt),le,Ce)):nt($n,Fe,he+ve(Mt/2),lt,ne(0,xe-Mt),le,Ce),ft(b,
-_,z,Fe-Mt/2,he,lt+Mt,xe)}}return Mt>0?Qt.stroke=ze?Rn:$n:ze||(Qt._fill=S.width==0?S._fill:S._stroke??S._fill,Qt.width=0),Qt.fill=ze?ye:$n,Qt})}function $h(t,e){
-let n=rt(e?.alignGaps,0);return(o,r,i,s)=>Cn(o,r,(l,a,c,h,p,d,b,_,y,x,S)=>{[i,s]=Cr(c,i,s);let k=l.pxRound,P=j=>k(d(j,h,x,_)),T=j=>k(b(j,p,S,y)),D,C,V;h.ori==0?
-(D=$r,V=ao,C=Xa):(D=Ir,V=uo,C=tu);let R=h.dir*(h.ori==0?1:-1),O=P(a[R==1?i:s]),H=O,N=[],J=[];for(let j=R==1?i:s;j>=i&&j<=s;j+=R)if(c[j]!=null){let yt=a[j],nt=P(
-yt);N.push(H=nt),J.push(T(c[j]))}let W={stroke:t(N,J,D,V,C,k),fill:null,clip:null,band:null,gaps:null,flags:so},U=W.stroke,[q,et]=is(o,r);if(l.fill!=null||q!=0){
-let j=W.fill=new Path2D(U),se=l.fillTo(o,r,l.min,l.max,q),yt=T(se);V(j,H,yt),V(j,O,yt)}if(!l.spanGaps){let j=[];j.push(...ss(a,c,i,s,R,P,n)),W.gaps=j=l.gaps(o,r,
-i,s,j),W.clip=Dr(j,h.ori,_,y,x,S)}return et!=0&&(W.band=et==2?[Qe(o,r,i,s,U,-1),Qe(o,r,i,s,U,1)]:Qe(o,r,i,s,U,et)),W})}function Ih(t){return $h(Wh,t)}function Wh(t,e,n,o,r,i){
-let s=t.length;if(s<2)return null;let l=new Path2D;if(n(l,t[0],e[0]),s==2)o(l,t[1],e[1]);else{let a=Array(s),c=Array(s-1),h=Array(s-1),p=Array(s-1);for(let d=0;d<
-s-1;d++)h[d]=e[d+1]-e[d],p[d]=t[d+1]-t[d],c[d]=h[d]/p[d];a[0]=c[0];for(let d=1;d<s-1;d++)c[d]===0||c[d-1]===0||c[d-1]>0!=c[d]>0?a[d]=0:(a[d]=3*(p[d-1]+p[d])/((2*
-p[d]+p[d-1])/c[d-1]+(p[d]+2*p[d-1])/c[d]),isFinite(a[d])||(a[d]=0));a[s-1]=c[s-2];for(let d=0;d<s-1;d++)r(l,t[d]+p[d]/3,e[d]+a[d]*p[d]/3,t[d+1]-p[d]/3,e[d+1]-a[d+
-1]*p[d]/3,t[d+1],e[d+1])}return l}var ji=new Set;function ba(){for(let t of ji)t.syncRect(!0)}lo&&(En(vf,no,ba),En(bf,no,ba,!0),En(Pr,no,()=>{jt.pxRatio=st}));var zh=ou(),
-Fh=eu();function _a(t,e,n,o){return(o?[t[0],t[1]].concat(t.slice(2)):[t[0]].concat(t.slice(1))).map((i,s)=>Ui(i,s,e,n))}function Oh(t,e){return t.map((n,o)=>o==
-0?{}:Dt({},e,n))}function Ui(t,e,n,o){return Dt({},e==0?n:o,t)}function ru(t,e,n){return e==null?ro:[e,n]}var Hh=ru;function Vh(t,e,n){return e==null?ro:Er(e,n,
-Qi,!0)}function iu(t,e,n,o){return e==null?ro:Lr(e,n,t.scales[o].log,!1)}var qh=iu;function su(t,e,n,o){return e==null?ro:Zi(e,n,t.scales[o].log,!1)}var Bh=su;function Gh(t,e,n,o,r){
-let i=ne(Zl(t),Zl(e)),s=e-t,l=$e(r/o*s,n);do{let a=n[l],c=o*a/s;if(c>=r&&i+(a<5?an.get(a):0)<=17)return[a,c]}while(++l<n.length);return[0,0]}function wa(t){let e,
-n;return t=t.replace(/(\d+)px/,(o,r)=>(e=Wt((n=+r)*st))+"px"),[t,e,n]}function jh(t){t.show&&[t.font,t.labelFont].forEach(e=>{let n=mt(e[2]*st,1);e[0]=e[0].replace(
-/[0-9.]+px/,n+"px"),e[1]=n})}function jt(t,e,n){let o={mode:rt(t.mode,1)},r=o.mode;function i(u,f,m,g){let w=f.valToPct(u);return g+m*(f.dir==-1?1-w:w)}function s(u,f,m,g){
-let w=f.valToPct(u);return g+m*(f.dir==-1?w:1-w)}function l(u,f,m,g){return f.ori==0?i(u,f,m,g):s(u,f,m,g)}o.valToPosH=i,o.valToPosV=s;let a=!1;o.status=0;let c=o.
-root=Pe(Qc);if(t.id!=null&&(c.id=t.id),ge(c,t.class),t.title){let u=Pe(ef,c);u.textContent=t.title}let h=De("canvas"),p=o.ctx=h.getContext("2d"),d=Pe(nf,c);En("\
-click",d,u=>{u.target===_&&(vt!=Un||kt!=Kn)&&Kt.click(o,u)},!0);let b=o.under=Pe(of,d);d.appendChild(h);let _=o.over=Pe(rf,d);t=io(t);let y=+rt(t.pxAlign,1),x=ga(
-y);(t.plugins||[]).forEach(u=>{u.opts&&(t=u.opts(o,t)||t)});let S=t.ms||.001,k=o.series=r==1?_a(t.series||[],ua,pa,!1):Oh(t.series||[null],da),P=o.axes=_a(t.axes||
-[],aa,fa,!0),T=o.scales={},D=o.bands=t.bands||[];D.forEach(u=>{u.fill=tt(u.fill||null),u.dir=rt(u.dir,-1)});let C=r==2?k[1].facets[0].scale:k[0].scale,V={axes:gc,
-series:fc},R=(t.drawOrder||["axes","series"]).map(u=>V[u]);function O(u){let f=u.distr==3?m=>Ze(m>0?m:u.clamp(o,m,u.min,u.max,u.key)):u.distr==4?m=>Di(m,u.asinh):
-u.distr==100?m=>u.fwd(m):m=>m;return m=>{let g=f(m),{_min:w,_max:M}=u,E=M-w;return(g-w)/E}}function H(u){let f=T[u];if(f==null){let m=(t.scales||$o)[u]||$o;if(m.
-from!=null){H(m.from);let g=Dt({},T[m.from],m,{key:u});g.valToPct=O(g),T[u]=g}else{f=T[u]=Dt({},u==C?Ka:Eh,m),f.key=u;let g=f.time,w=f.range,M=ln(w);if((u!=C||r==
-2&&!g)&&(M&&(w[0]==null||w[1]==null)&&(w={min:w[0]==null?Kl:{mode:1,hard:w[0],soft:w[0]},max:w[1]==null?Kl:{mode:1,hard:w[1],soft:w[1]}},M=!1),!M&&Rr(w))){let E=w;
-w=(A,L,$)=>L==null?ro:Er(L,$,E)}f.range=tt(w||(g?Hh:u==C?f.distr==3?qh:f.distr==4?Bh:ru:f.distr==3?iu:f.distr==4?su:Vh)),f.auto=tt(M?!1:f.auto),f.clamp=tt(f.clamp||
-Ph),f._min=f._max=null,f.valToPct=O(f)}}}H("x"),H("y"),r==1&&k.forEach(u=>{H(u.scale)}),P.forEach(u=>{H(u.scale)});for(let u in t.scales)H(u);let N=T[C],J=N.distr,
-W,U;N.ori==0?(ge(c,Xc),W=i,U=s):(ge(c,tf),W=s,U=i);let q={};for(let u in T){let f=T[u];(f.min!=null||f.max!=null)&&(q[u]={min:f.min,max:f.max},f.min=f.max=null)}
-let et=t.tzDate||(u=>new Date(Wt(u/S))),j=t.fmtDate||es,se=S==1?th(et):oh(et),yt=ia(et,ra(S==1?Xf:nh,j)),nt=la(et,sa(ih,j)),ft=[],Q=o.legend=Dt({},ah,t.legend),
-B=o.cursor=Dt({},ph,{drag:{y:r==2}},t.cursor),$t=Q.show,Zt=B.show,xt=Q.markers;Q.idxs=ft,xt.width=tt(xt.width),xt.dash=tt(xt.dash),xt.stroke=tt(xt.stroke),xt.fill=
-tt(xt.fill);let lt,Ae,fe,Mt=[],ze=[],Ue,ye=!1,Xe={};if(Q.live){let u=k[1]?k[1].values:null;ye=u!=null,Ue=ye?u(o,1,0):{_:0};for(let f in Ue)Xe[f]=Yi}if($t)if(lt=
-De("table",ff,c),fe=De("tbody",null,lt),Q.mount(o,lt),ye){Ae=De("thead",null,lt,fe);let u=De("tr",null,Ae);De("th",null,u);for(var Rn in Ue)De("th",$l,u).textContent=
-Rn}else ge(lt,df),Q.live&&ge(lt,hf);let Dn={show:!0},mo={show:!1};function Vo(u,f){if(f==0&&(ye||!Q.live||r==2))return ro;let m=[],g=De("tr",pf,fe,fe.childNodes[f]);
-ge(g,u.class),u.show||ge(g,Pn);let w=De("th",null,g);if(xt.show){let A=Pe(mf,w);if(f>0){let L=xt.width(o,f);L&&(A.style.border=L+"px "+xt.dash(o,f)+" "+xt.stroke(
-o,f)),A.style.background=xt.fill(o,f)}}let M=Pe($l,w);u.label instanceof HTMLElement?M.appendChild(u.label):M.textContent=u.label,f>0&&(xt.show||(M.style.color=
-u.width>0?xt.stroke(o,f):xt.fill(o,f)),Qt("click",w,A=>{if(B._lock)return;mn(A);let L=k.indexOf(u);if((A.ctrlKey||A.metaKey)!=Q.isolate){let $=k.some((I,F)=>F>0&&
-F!=L&&I.show);k.forEach((I,F)=>{F>0&&He(F,$?F==L?Dn:mo:Dn,!0,Lt.setSeries)})}else He(L,{show:!u.show},!0,Lt.setSeries)},!1),zn&&Qt(Fl,w,A=>{B._lock||(mn(A),He(k.
-indexOf(u),Jn,!0,Lt.setSeries))},!1));for(var E in Ue){let A=De("td",gf,g);A.textContent="--",m.push(A)}return[g,m]}let cn=new Map;function Qt(u,f,m,g=!0){let w=cn.
-get(f)||{},M=B.bind[u](o,f,m,g);M&&(En(u,f,w[u]=M),cn.set(f,w))}function $n(u,f,m){let g=cn.get(f)||{};for(let w in g)(u==null||w==u)&&(Hi(w,f,g[w]),delete g[w]);
-u==null&&cn.delete(f)}let Ke=0,fn=0,Z=0,z=0,gt=0,It=0,In=gt,hn=It,Fe=Z,dn=z,he=0,xe=0,le=0,Ce=0;o.bbox={};let Yr=!1,qo=!1,Wn=!1,pn=!1,Bo=!1,ke=!1;function Jr(u,f,m){
-(m||u!=o.width||f!=o.height)&&ks(u,f),qn(!1),Wn=!0,qo=!0,Bn()}function ks(u,f){o.width=Ke=Z=u,o.height=fn=z=f,gt=It=0,rc(),ic();let m=o.bbox;he=m.left=Mn(gt*st,
-.5),xe=m.top=Mn(It*st,.5),le=m.width=Mn(Z*st,.5),Ce=m.height=Mn(z*st,.5)}let ec=3;function nc(){let u=!1,f=0;for(;!u;){f++;let m=pc(f),g=mc(f);u=f==ec||m&&g,u||
-(ks(o.width,o.height),qo=!0)}}function oc({width:u,height:f}){Jr(u,f)}o.setSize=oc;function rc(){let u=!1,f=!1,m=!1,g=!1;P.forEach((w,M)=>{if(w.show&&w._show){let{
-side:E,_size:A}=w,L=E%2,$=w.label!=null?w.labelSize:0,I=A+$;I>0&&(L?(Z-=I,E==3?(gt+=I,g=!0):m=!0):(z-=I,E==0?(It+=I,u=!0):f=!0))}}),gn[0]=u,gn[1]=m,gn[2]=f,gn[3]=
-g,Z-=tn[1]+tn[3],gt+=tn[3],z-=tn[2]+tn[0],It+=tn[0]}function ic(){let u=gt+Z,f=It+z,m=gt,g=It;function w(M,E){switch(M){case 1:return u+=E,u-E;case 2:return f+=
-E,f-E;case 3:return m-=E,m+E;case 0:return g-=E,g+E}}P.forEach((M,E)=>{if(M.show&&M._show){let A=M.side;M._pos=w(A,M._size),M.label!=null&&(M._lpos=w(A,M.labelSize))}})}
-if(B.dataIdx==null){let u=B.hover,f=u.skip=new Set(u.skip??[]);f.add(void 0);let m=u.prox=tt(u.prox),g=u.bias??=0;B.dataIdx=(w,M,E,A)=>{if(M==0)return E;let L=E,
-$=m(w,M,E,A)??pt,I=$>=0&&$<pt,F=N.ori==0?Z:z,Y=B.left,it=e[0],ot=e[M];if(f.has(ot[E])){L=null;let X=null,K=null,G;if(g==0||g==-1)for(G=E;X==null&&G-- >0;)f.has(
-ot[G])||(X=G);if(g==0||g==1)for(G=E;K==null&&G++<ot.length;)f.has(ot[G])||(K=G);if(X!=null||K!=null)if(I){let _t=X==null?-1/0:W(it[X],N,F,0),Et=K==null?1/0:W(it[K],
-N,F,0),Bt=Y-_t,ht=Et-Y;Bt<=ht?Bt<=$&&(L=X):ht<=$&&(L=K)}else L=K==null?X:X==null?K:E-X<=K-E?X:K}else I&&zt(Y-W(it[E],N,F,0))>$&&(L=null);return L}}let mn=u=>{B.
-event=u};B.idxs=ft,B._lock=!1;let Yt=B.points;Yt.show=tt(Yt.show),Yt.size=tt(Yt.size),Yt.stroke=tt(Yt.stroke),Yt.width=tt(Yt.width),Yt.fill=tt(Yt.fill);let Oe=o.
-focus=Dt({},t.focus||{alpha:.3},B.focus),zn=Oe.prox>=0,Fn=zn&&Yt.one,Se=[],On=[],Hn=[];function Ss(u,f){let m=Yt.show(o,f);if(m instanceof HTMLElement)return ge(
-m,cf),ge(m,u.class),Ge(m,-10,-10,Z,z),_.insertBefore(m,Se[f]),m}function Ms(u,f){if(r==1||f>0){let m=r==1&&T[u.scale].time,g=u.value;u.value=m?ta(g)?la(et,sa(g,
-j)):g||nt:g||Sh,u.label=u.label||(m?gh:mh)}if(Fn||f>0){u.width=u.width==null?1:u.width,u.paths=u.paths||zh||Ef,u.fillTo=tt(u.fillTo||Ah),u.pxAlign=+rt(u.pxAlign,
-y),u.pxRound=ga(u.pxAlign),u.stroke=tt(u.stroke||null),u.fill=tt(u.fill||null),u._stroke=u._fill=u._paths=u._focus=null;let m=Mh(ne(1,u.width),1),g=u.points=Dt(
-{},{size:m,width:ne(1,m*.2),stroke:u.stroke,space:m*2,paths:Fh,_stroke:null,_fill:null},u.points);g.show=tt(g.show),g.filter=tt(g.filter),g.fill=tt(g.fill),g.stroke=
-tt(g.stroke),g.paths=tt(g.paths),g.pxAlign=u.pxAlign}if($t){let m=Vo(u,f);Mt.splice(f,0,m[0]),ze.splice(f,0,m[1]),Q.values.push(null)}if(Zt){ft.splice(f,0,null);
-let m=null;Fn?f==0&&(m=Ss(u,f)):f>0&&(m=Ss(u,f)),Se.splice(f,0,m),On.splice(f,0,0),Hn.splice(f,0,0)}qt("addSeries",f)}function sc(u,f){f=f??k.length,u=r==1?Ui(u,
-f,ua,pa):Ui(u,f,{},da),k.splice(f,0,u),Ms(k[f],f)}o.addSeries=sc;function lc(u){if(k.splice(u,1),$t){Q.values.splice(u,1),ze.splice(u,1);let f=Mt.splice(u,1)[0];
-$n(null,f.firstChild),f.remove()}Zt&&(ft.splice(u,1),Se.splice(u,1)[0].remove(),On.splice(u,1),Hn.splice(u,1)),qt("delSeries",u)}o.delSeries=lc;let gn=[!1,!1,!1,
-!1];function ac(u,f){if(u._show=u.show,u.show){let m=u.side%2,g=T[u.scale];g==null&&(u.scale=m?k[1].scale:C,g=T[u.scale]);let w=g.time;u.size=tt(u.size),u.space=
-tt(u.space),u.rotate=tt(u.rotate),ln(u.incrs)&&u.incrs.forEach(E=>{!an.has(E)&&an.set(E,Aa(E))}),u.incrs=tt(u.incrs||(g.distr==2?Jf:w?S==1?Qf:eh:Tn)),u.splits=tt(
-u.splits||(w&&g.distr==1?se:g.distr==3?qi:g.distr==4?_h:bh)),u.stroke=tt(u.stroke),u.grid.stroke=tt(u.grid.stroke),u.ticks.stroke=tt(u.ticks.stroke),u.border.stroke=
-tt(u.border.stroke);let M=u.values;u.values=ln(M)&&!ln(M[0])?tt(M):w?ln(M)?ia(et,ra(M,j)):ta(M)?rh(et,M):M||yt:M||vh,u.filter=tt(u.filter||(g.distr>=3&&g.log==10?
-xh:g.distr==3&&g.log==2?kh:Pa)),u.font=wa(u.font),u.labelFont=wa(u.labelFont),u._size=u.size(o,null,f,0),u._space=u._rotate=u._incrs=u._found=u._splits=u._values=
-null,u._size>0&&(gn[f]=!0,u._el=Pe(sf,d))}}function go(u,f,m,g){let[w,M,E,A]=m,L=f%2,$=0;return L==0&&(A||M)&&($=f==0&&!w||f==2&&!E?Wt(aa.size/3):0),L==1&&(w||E)&&
-($=f==1&&!M||f==3&&!A?Wt(fa.size/2):0),$}let Ts=o.padding=(t.padding||[go,go,go,go]).map(u=>tt(rt(u,go))),tn=o._padding=Ts.map((u,f)=>u(o,f,gn,0)),Ut,Ft=null,Ot=null,
-Go=r==1?k[0].idxs:null,Le=null,vo=!1;function Ps(u,f){if(e=u??[],o.data=o._data=e,r==2){Ut=0;for(let m=1;m<k.length;m++)Ut+=e[m][0].length}else{e.length==0&&(o.
-data=o._data=e=[[]]),Le=e[0],Ut=Le.length;let m=e;if(J==2){m=e.slice();let g=m[0]=Array(Ut);for(let w=0;w<Ut;w++)g[w]=w}o._data=e=m}if(qn(!0),qt("setData"),J==2&&
-(Wn=!0),f!==!1){let m=N;m.auto(o,vo)?Zr():nn(C,m.min,m.max),pn=pn||B.left>=0,ke=!0,Bn()}}o.setData=Ps;function Zr(){vo=!0;let u,f;r==1&&(Ut>0?(Ft=Go[0]=0,Ot=Go[1]=
-Ut-1,u=e[0][Ft],f=e[0][Ot],J==2?(u=Ft,f=Ot):u==f&&(J==3?[u,f]=Lr(u,u,N.log,!1):J==4?[u,f]=Zi(u,u,N.log,!1):N.time?f=u+Wt(86400/S):[u,f]=Er(u,f,Qi,!0))):(Ft=Go[0]=
-u=null,Ot=Go[1]=f=null)),nn(C,u,f)}let jo,Vn,Qr,Xr,ti,ei,ni,oi,ri,ae;function Es(u,f,m,g,w,M){u??=Wl,m??=ts,g??="butt",w??=Wl,M??="round",u!=jo&&(p.strokeStyle=
-jo=u),w!=Vn&&(p.fillStyle=Vn=w),f!=Qr&&(p.lineWidth=Qr=f),M!=ti&&(p.lineJoin=ti=M),g!=ei&&(p.lineCap=ei=g),m!=Xr&&p.setLineDash(Xr=m)}function As(u,f,m,g){f!=Vn&&
-(p.fillStyle=Vn=f),u!=ni&&(p.font=ni=u),m!=oi&&(p.textAlign=oi=m),g!=ri&&(p.textBaseline=ri=g)}function ii(u,f,m,g,w=0){if(g.length>0&&u.auto(o,vo)&&(f==null||f.
-min==null)){let M=rt(Ft,0),E=rt(Ot,g.length-1),A=m.min==null?xf(g,M,E,w,u.distr==3):[m.min,m.max];u.min=Ie(u.min,m.min=A[0]),u.max=ne(u.max,m.max=A[1])}}let Cs={
-min:null,max:null};function uc(){for(let g in T){let w=T[g];q[g]==null&&(w.min==null||q[C]!=null&&w.auto(o,vo))&&(q[g]=Cs)}for(let g in T){let w=T[g];q[g]==null&&
-w.from!=null&&q[w.from]!=null&&(q[g]=Cs)}q[C]!=null&&qn(!0);let u={};for(let g in q){let w=q[g];if(w!=null){let M=u[g]=io(T[g],Lf);if(w.min!=null)Dt(M,w);else if(g!=
-C||r==2)if(Ut==0&&M.from==null){let E=M.range(o,null,null,g);M.min=E[0],M.max=E[1]}else M.min=pt,M.max=-pt}}if(Ut>0){k.forEach((g,w)=>{if(r==1){let M=g.scale,E=q[M];
-if(E==null)return;let A=u[M];if(w==0){let L=A.range(o,A.min,A.max,M);A.min=L[0],A.max=L[1],Ft=$e(A.min,e[0]),Ot=$e(A.max,e[0]),Ot-Ft>1&&(e[0][Ft]<A.min&&Ft++,e[0][Ot]>
-A.max&&Ot--),g.min=Le[Ft],g.max=Le[Ot]}else g.show&&g.auto&&ii(A,E,g,e[w],g.sorted);g.idxs[0]=Ft,g.idxs[1]=Ot}else if(w>0&&g.show&&g.auto){let[M,E]=g.facets,A=M.
-scale,L=E.scale,[$,I]=e[w],F=u[A],Y=u[L];F!=null&&ii(F,q[A],M,$,M.sorted),Y!=null&&ii(Y,q[L],E,I,E.sorted),g.min=E.min,g.max=E.max}});for(let g in u){let w=u[g],
-M=q[g];if(w.from==null&&(M==null||M.min==null)){let E=w.range(o,w.min==pt?null:w.min,w.max==-pt?null:w.max,g);w.min=E[0],w.max=E[1]}}}for(let g in u){let w=u[g];
-if(w.from!=null){let M=u[w.from];if(M.min==null)w.min=w.max=null;else{let E=w.range(o,M.min,M.max,g);w.min=E[0],w.max=E[1]}}}let f={},m=!1;for(let g in u){let w=u[g],
-M=T[g];if(M.min!=w.min||M.max!=w.max){M.min=w.min,M.max=w.max;let E=M.distr;M._min=E==3?Ze(M.min):E==4?Di(M.min,M.asinh):E==100?M.fwd(M.min):M.min,M._max=E==3?Ze(
-M.max):E==4?Di(M.max,M.asinh):E==100?M.fwd(M.max):M.max,f[g]=m=!0}}if(m){k.forEach((g,w)=>{r==2?w>0&&f.y&&(g._paths=null):f[g.scale]&&(g._paths=null)});for(let g in f)
-Wn=!0,qt("setScale",g);Zt&&B.left>=0&&(pn=ke=!0)}for(let g in q)q[g]=null}function cc(u){let f=Vi(Ft-1,0,Ut-1),m=Vi(Ot+1,0,Ut-1);for(;u[f]==null&&f>0;)f--;for(;u[m]==
-null&&m<Ut-1;)m++;return[f,m]}function fc(){if(Ut>0){let u=k.some(f=>f._focus)&&ae!=Oe.alpha;u&&(p.globalAlpha=ae=Oe.alpha),k.forEach((f,m)=>{if(m>0&&f.show&&(Ls(
-m,!1),Ls(m,!0),f._paths==null)){let g=ae;ae!=f.alpha&&(p.globalAlpha=ae=f.alpha);let w=r==2?[0,e[m][0].length-1]:cc(e[m]);f._paths=f.paths(o,m,w[0],w[1]),ae!=g&&
-(p.globalAlpha=ae=g)}}),k.forEach((f,m)=>{if(m>0&&f.show){let g=ae;ae!=f.alpha&&(p.globalAlpha=ae=f.alpha),f._paths!=null&&Ns(m,!1);{let w=f._paths!=null?f._paths.
-gaps:null,M=f.points.show(o,m,Ft,Ot,w),E=f.points.filter(o,m,M,w);(M||E)&&(f.points._paths=f.points.paths(o,m,Ft,Ot,E),Ns(m,!0))}ae!=g&&(p.globalAlpha=ae=g),qt(
-"drawSeries",m)}}),u&&(p.globalAlpha=ae=1)}}function Ls(u,f){let m=f?k[u].points:k[u];m._stroke=m.stroke(o,u),m._fill=m.fill(o,u)}function Ns(u,f){let m=f?k[u].
-points:k[u],{stroke:g,fill:w,clip:M,flags:E,_stroke:A=m._stroke,_fill:L=m._fill,_width:$=m.width}=m._paths;$=mt($*st,3);let I=null,F=$%2/2;f&&L==null&&(L=$>0?"#\
-fff":A);let Y=m.pxAlign==1&&F>0;if(Y&&p.translate(F,F),!f){let it=he-$/2,ot=xe-$/2,X=le+$,K=Ce+$;I=new Path2D,I.rect(it,ot,X,K)}f?si(A,$,m.dash,m.cap,L,g,w,E,M):
-hc(u,A,$,m.dash,m.cap,L,g,w,E,I,M),Y&&p.translate(-F,-F)}function hc(u,f,m,g,w,M,E,A,L,$,I){let F=!1;L!=0&&D.forEach((Y,it)=>{if(Y.series[0]==u){let ot=k[Y.series[1]],
-X=e[Y.series[1]],K=(ot._paths||$o).band;ln(K)&&(K=Y.dir==1?K[0]:K[1]);let G,_t=null;ot.show&&K&&Sf(X,Ft,Ot)?(_t=Y.fill(o,it)||M,G=ot._paths.clip):K=null,si(f,m,
-g,w,_t,E,A,L,$,I,G,K),F=!0}}),F||si(f,m,g,w,M,E,A,L,$,I)}let Rs=so|Gi;function si(u,f,m,g,w,M,E,A,L,$,I,F){Es(u,f,m,g,w),(L||$||F)&&(p.save(),L&&p.clip(L),$&&p.
-clip($)),F?(A&Rs)==Rs?(p.clip(F),I&&p.clip(I),Ko(w,E),Uo(u,M,f)):A&Gi?(Ko(w,E),p.clip(F),Uo(u,M,f)):A&so&&(p.save(),p.clip(F),I&&p.clip(I),Ko(w,E),p.restore(),Uo(
-u,M,f)):(Ko(w,E),Uo(u,M,f)),(L||$||F)&&p.restore()}function Uo(u,f,m){m>0&&(f instanceof Map?f.forEach((g,w)=>{p.strokeStyle=jo=w,p.stroke(g)}):f!=null&&u&&p.stroke(
-f))}function Ko(u,f){f instanceof Map?f.forEach((m,g)=>{p.fillStyle=Vn=g,p.fill(m)}):f!=null&&u&&p.fill(f)}function dc(u,f,m,g){let w=P[u],M;if(g<=0)M=[0,0];else{
-let E=w._space=w.space(o,u,f,m,g),A=w._incrs=w.incrs(o,u,f,m,g,E);M=Gh(f,m,A,g,E)}return w._found=M}function li(u,f,m,g,w,M,E,A,L,$){let I=E%2/2;y==1&&p.translate(
-I,I),Es(A,E,L,$,A),p.beginPath();let F,Y,it,ot,X=w+(g==0||g==3?-M:M);m==0?(Y=w,ot=X):(F=w,it=X);for(let K=0;K<u.length;K++)f[K]!=null&&(m==0?F=it=u[K]:Y=ot=u[K],
-p.moveTo(F,Y),p.lineTo(it,ot));p.stroke(),y==1&&p.translate(-I,-I)}function pc(u){let f=!0;return P.forEach((m,g)=>{if(!m.show)return;let w=T[m.scale];if(w.min==
-null){m._show&&(f=!1,m._show=!1,qn(!1));return}else m._show||(f=!1,m._show=!0,qn(!1));let M=m.side,E=M%2,{min:A,max:L}=w,[$,I]=dc(g,A,L,E==0?Z:z);if(I==0)return;
-let F=w.distr==2,Y=m._splits=m.splits(o,g,A,L,$,I,F),it=w.distr==2?Y.map(G=>Le[G]):Y,ot=w.distr==2?Le[Y[1]]-Le[Y[0]]:$,X=m._values=m.values(o,m.filter(o,it,g,I,
-ot),g,I,ot);m._rotate=M==2?m.rotate(o,X,g,I):0;let K=m._size;m._size=Ee(m.size(o,X,g,u)),K!=null&&m._size!=K&&(f=!1)}),f}function mc(u){let f=!0;return Ts.forEach(
-(m,g)=>{let w=m(o,g,gn,u);w!=tn[g]&&(f=!1),tn[g]=w}),f}function gc(){for(let u=0;u<P.length;u++){let f=P[u];if(!f.show||!f._show)continue;let m=f.side,g=m%2,w,M,
-E=f.stroke(o,u),A=m==0||m==3?-1:1,[L,$]=f._found;if(f.label!=null){let te=f.labelGap*A,me=Wt((f._lpos+te)*st);As(f.labelFont[0],E,"center",m==2?"top":Il),p.save(),
-g==1?(w=M=0,p.translate(me,Wt(xe+Ce/2)),p.rotate((m==3?-Tr:Tr)/2)):(w=Wt(he+le/2),M=me);let _n=Ma(f.label)?f.label(o,u,L,$):f.label;p.fillText(_n,w,M),p.restore()}
-if($==0)continue;let I=T[f.scale],F=g==0?le:Ce,Y=g==0?he:xe,it=f._splits,ot=I.distr==2?it.map(te=>Le[te]):it,X=I.distr==2?Le[it[1]]-Le[it[0]]:L,K=f.ticks,G=f.border,
-_t=K.show?K.size:0,Et=Wt(_t*st),Bt=Wt((f.alignTo==2?f._size-_t-f.gap:f.gap)*st),ht=f._rotate*-Tr/180,At=x(f._pos*st),de=(Et+Bt)*A,Xt=At+de;M=g==0?Xt:0,w=g==1?Xt:
-0;let Me=f.font[0],Ne=f.align==1?to:f.align==2?Li:ht>0?to:ht<0?Li:g==0?"center":m==3?Li:to,qe=ht||g==1?"middle":m==2?"top":Il;As(Me,E,Ne,qe);let pe=f.font[1]*f.
-lineGap,Te=it.map(te=>x(l(te,I,F,Y))),Re=f._values;for(let te=0;te<Re.length;te++){let me=Re[te];if(me!=null){g==0?w=Te[te]:M=Te[te],me=""+me;let _n=me.indexOf(
+var d=i.call(this,l,a,c);return h?d||p:d}return!h||p};Ae.__f=!0;var i=Ae.shouldComponentUpdate,s=Ae.componentWillUpdate;Ae.componentWillUpdate=function(l,a,c){if(this.
+__e){var h=i;i=void 0,r(l,a,c),i=h}s&&s.call(this,l,a,c)},Ae.shouldComponentUpdate=r}return o.__N||o.__}function ct(e,t){var n=Ei(Mo++,3);!Le.__s&&Sl(n.__H,t)&&
+(n.__=e,n.u=t,Ae.__H.__h.push(n))}function Xn(e){return dr=5,Gc(function(){return{current:e}},[])}function Gc(e,t){var n=Ei(Mo++,7);return Sl(n.__H,t)&&(n.__=e(),n.__H=t,n.__h=e),n.__}function Uc(){for(var e;e=kl.shift();){var t=e.__H;if(e.__P&&t)try{t.__h.some(hr),t.__h.some(Ti),t.__h=[]}catch(n){t.__h=[],Le.__e(n,e.__v)}}}Le.__b=function(e){
+Ae=null,gl&&gl(e)},Le.__=function(e,t){e&&t.__k&&t.__k.__m&&(e.__m=t.__k.__m),wl&&wl(e,t)},Le.__r=function(e){vl&&vl(e),Mo=0;var t=(Ae=e.__c).__H;t&&(Ci===Ae?(t.
+__h=[],Ae.__h=[],t.__.some(function(n){n.__N&&(n.__=n.__N),n.u=n.__N=void 0})):(t.__h.some(hr),t.__h.some(Ti),t.__h=[],Mo=0)),Ci=Ae},Le.diffed=function(e){bl&&bl(
+e);var t=e.__c;t&&t.__H&&(t.__H.__h.length&&(kl.push(t)!==1&&ml===Le.requestAnimationFrame||((ml=Le.requestAnimationFrame)||Bc)(Uc)),t.__H.__.some(function(n){n.
+u&&(n.__H=n.u,n.u=void 0)})),Ci=Ae=null},Le.__c=function(e,t){t.some(function(n){try{n.__h.some(hr),n.__h=n.__h.filter(function(o){return!o.__||Ti(o)})}catch(o){
+t.some(function(r){r.__h&&(r.__h=[])}),t=[],Le.__e(o,n.__v)}}),_l&&_l(e,t)},Le.unmount=function(e){yl&&yl(e);var t,n=e.__c;n&&n.__H&&(n.__H.__.some(function(o){
+try{hr(o)}catch(r){t=r}}),n.__H=void 0,t&&Le.__e(t,n.__v))};var xl=typeof requestAnimationFrame=="function";function Bc(e){var t,n=function(){clearTimeout(o),xl&&
+cancelAnimationFrame(t),setTimeout(e)},o=setTimeout(n,35);xl&&(t=requestAnimationFrame(n))}function hr(e){var t=Ae,n=e.__c;typeof n=="function"&&(e.__c=void 0,n()),
+Ae=t}function Ti(e){var t=Ae;e.__c=e.__(),Ae=t}function Sl(e,t){return!e||e.length!==t.length||t.some(function(n,o){return n!==e[o]})}function Ml(e,t){return typeof t==
+"function"?t(e):t}function Te(e,...t){let[,n]=Pi(r=>r+1,0),o=e.state;return ct(()=>(e.state!==o&&n(0),e.subscribe(r=>t.some(i=>r.has(i))&&n(0))),[e]),e.state}function Co(e,t,n){let[
+o,r]=Ce({result:null,error:""});return ct(()=>{let i=!0;if(!n)return;let s=setTimeout(()=>{ce("command",{recording:e,event:t,line:n}).then(l=>i&&r({result:l,error:""}),
+l=>i&&r({result:null,error:l.message}))},80);return()=>{i=!1,clearTimeout(s)}},[e,t,n]),n?o:{result:null,error:""}}function pr(e,t){let{recording:n,event:o,playing:r}=Te(
+e,"recording","event","playing"),[i,s]=Ce(o);return!r&&i!==o&&s(o),Co(n,r?i:o,t)}function mr(e,t,n){let{recording:o,event:r,playing:i}=Te(e,"recording","event",
+"playing","pinned"),[s,l]=Ce({response:null,error:""});return ct(()=>{if(i)return;let a=!0,c=setTimeout(()=>{n(e.state,r).then(h=>a&&l({response:h,error:""}),h=>a&&
+l({response:null,error:h.message}))},80);return()=>{a=!1,clearTimeout(c)}},[o,r,i,t]),s}function gr(e,t){document.cookie=`caps_${e}=${t}; max-age=31536000; samesite=strict`}function To(e){let t=`caps_${e}=`;return document.cookie.split("; ").find(n=>n.
+startsWith(t))?.slice(t.length)}function xn(e,t){let n=0;for(let o=0;o<t;++o)Cl.has(e.kinds[o]??"")||++n;return Cl.has(e.kinds[t]??"")?-1:n%6}var Cl=new Set(["start","stop","gradient_ready","t\
+imer","crash","down","proposal","view"]),Ai,Tl=[];function jc(){let e=getComputedStyle(document.documentElement),t=n=>e.getPropertyValue(`--${n}`).trim();return{
+text:t("text"),muted:t("muted"),faint:t("faint"),line:t("line"),edge:t("edge"),background:t("background"),accent:t("accent"),computing:t("computing"),waiting:t(
+"waiting"),idle:t("idle"),down:t("down"),kinds:[1,2,3,4,5,6].map(n=>t(`kind-${n}`)),font:e.fontFamily}}function Se(){return Ai??=jc(),Ai}function eo(e){Tl.push(
+e)}function El(){Ai=void 0;for(let e of Tl)e()}matchMedia("(prefers-color-scheme: dark)").addEventListener("change",El);function br(){let e=document.documentElement,
+t=getComputedStyle(e).colorScheme==="dark";e.dataset.theme=t?"light":"dark",gr("theme",e.dataset.theme),El()}function Pl(){let e=To("theme");e&&(document.documentElement.
+dataset.theme=e)}var _r=matchMedia("(prefers-reduced-motion: reduce)"),vr=[[0,34,78],[50,65,109],[87,93,109],[112,113,115],[138,134,120],[165,156,116],[195,179,
+105],[225,204,85],[254,232,56]];function Eo(e){let t=Math.min(Math.max(e,0),1)*(vr.length-1),n=Math.min(Math.floor(t),vr.length-2),o=vr[n],r=vr[n+1];return`rgb(${o.
+map((s,l)=>Math.round(s+(r[l]-s)*(t-n))).join(",")})`}function yr(e){let t=Number.POSITIVE_INFINITY,n=Number.NEGATIVE_INFINITY;for(let o of e)o!==null&&(t=Math.
+min(t,o),n=Math.max(n,o));return[t,n]}var qc=[["s",1e9],["ms",1e6],["\xB5s",1e3],["ns",1]];function de(e,t=0){let n=Math.abs(e),[o,r]=qc.find(([,a])=>n>=a)??["ns",1],i=t>0?Math.min(6,Math.max(0,Math.
+ceil(Math.log10(r/t)))):-1,s=e/r,l=i<0?String(Number(s.toPrecision(4))):s.toFixed(i);return e===0?"0":`${l} ${o}`}function Be(e){if(e==null)return"\u2013";if(Number.
+isInteger(e)&&Math.abs(e)<1e6)return String(e);let t=Math.abs(e);return t>=1e6||t<.001&&t>0?e.toExponential(2):String(Number(e.toPrecision(4)))}function wr(e){for(let[
+t,n]of[["GB",1e9],["MB",1e6],["kB",1e3]])if(e>=n)return`${(e/n).toPrecision(3)} ${t}`;return`${e} B`}function Ne(e){return e.replaceAll("_"," ")}function xr(e){
+if(e.kind==="gradient_ready")return"computed a gradient";if(e.kind==="start")return"started";if(e.kind==="stop")return"stopped";if(e.kind==="crash"||e.kind==="d\
+own")return"went down";if(e.kind==="timer")return"handled a timer";let t=e.kind.endsWith("s")?Ne(e.kind):`a ${Ne(e.kind)}`,n=e.source>=0&&e.source!==e.destination;
+return`received ${t}${n?` from node ${e.source}`:""}`}function Al(e){let{protocol:t,model:n,data:o}=e.scenario,r=new Map;for(let l of e.nodes)r.set(l.role,(r.get(
+l.role)??0)+1);let i=[...r].map(([l,a])=>`${a} ${Ne(l)}${a===1?"":"s"}`).join(", "),s=[t&&Ne(t),n&&`${Ne(n)}${o?` on ${Ne(o)}`:""}`];return[i,...s,`${e.clock} c\
+lock`,de(e.end)].filter(Boolean).join(" \xB7 ")}function kn(e,t){let n=e[t];return n?e.filter(r=>r.name===n.name).length===1?n.name:n.file.split("/").at(-2)??n.
+file:""}var Yc=0;function v(e,t,n,o,r,i){t||(t={});var s,l,a=t;if("ref"in a)for(l in a={},t)l=="ref"?s=t[l]:a[l]=t[l];var c={type:e,props:a,key:n,ref:s,__k:null,__:null,__b:0,__e:null,
+__c:null,constructor:void 0,__v:--Yc,__i:-1,__u:0,__source:r,__self:i};if(typeof e=="function"&&(s=e.defaultProps))for(l in s)a[l]===void 0&&(a[l]=s[l]);return ue.
+vnode&&ue.vnode(c),c}function Kc(e){return e.problem?e.problem:e.state===0?`Loading: ${e.events} events so far\u2026`:e.state===1?"":e.ended?e.ended.text:"Incomplete recording: the \
+run did not finish."}function Ll({store:e,open:t,tour:n}){let{run:o,recordings:r,recording:i,error:s,tour:l}=Te(e,"run","revision","recording","recordings","err\
+or","help","tour"),a=s||Kc(o);return v("header",{children:[r.length>1?v("select",{"aria-label":"Recording",value:i,onChange:c=>t(Number(c.currentTarget.value)),
+children:r.map((c,h)=>v("option",{value:h,title:c.file,children:kn(r,h)}))}):v("h1",{title:o.file,children:o.name}),v("p",{class:"muted",children:Al(o)}),a&&v("\
+p",{class:"status",role:"status",title:a,children:a}),n&&l===null&&v("button",{type:"button",onClick:n,children:"Take a one-minute tour"}),v("button",{type:"but\
+ton",class:"plain","aria-label":"Toggle dark mode",title:"Toggle dark mode",onClick:br,children:"\u25D0"}),v("button",{type:"button",class:"plain","aria-label":"\
+Help",title:"Help (?)",onClick:()=>e.set({help:!e.state.help}),children:"?"})]})}var Jc=1.5;function Po(e,t){let{speed:n,run:o}=e.state,r=n*Jc**t;e.set({speed:Math.
+min(Math.max(r,o.pace/1e3),Math.max(o.end,1))})}function Nl({store:e,cursor:t,player:n}){let{playing:o,speed:r,run:i,following:s}=Te(e,"playing","speed","run","\
+revision","following"),l=(a,c,h,p="plain")=>v("button",{type:"button",class:p,"aria-label":a,title:a,onClick:h,children:c});return v("div",{class:"playback",role:"\
+toolbar","aria-label":"Playback",children:[l("Previous round (shift \u2190)","\xAB",()=>void t.go("back round")),l("Previous event (\u2190)","\u2039",()=>void t.
+go("back")),v("button",{type:"button",class:"play",title:"space",disabled:i.events===0,onClick:()=>n.toggle(),children:o?"Pause":"Play"}),l("Next event (\u2192)",
+"\u203A",()=>void t.go("step")),l("Next round (shift \u2192)","\xBB",()=>void t.go("step round")),v("span",{class:"speed",children:[l("Slower (,)","\u2212",()=>Po(
+e,-1)),v("output",{"aria-label":"Speed",children:[de(Number(r.toPrecision(2))),"/s"]}),l("Faster (.)","+",()=>Po(e,1))]}),v("span",{class:"space"}),i.state===1&&
+v("button",{type:"button",class:"live","aria-pressed":s,title:"Follow the live run (l)",onClick:()=>fr(e),children:"live"}),v(Qc,{store:e})]})}function Qc({store:e}){
+let{time:t,run:n}=Te(e,"time","run","revision");return v("output",{class:"clock","aria-label":"Run time",children:[de(t,n.pace/10)," ",v("span",{class:"muted",children:[
+"/ ",de(n.end)]})]})}var Rl=16;function Dl({store:e}){let{colorMetric:t,run:n,moment:o,edges:r,grouped:i}=Te(e,"colorMetric","run","revision","moment","edges","\
+grouped"),[s,l]=yr(o?.values??[]),a=n.kinds.map((h,p)=>[h,xn(n,p)]).filter(([,h])=>h>=0).slice(0,6),c=h=>{let p=n.nodes.findIndex(d=>d.id===h);p>=0&&e.set({node:p})};
+return v("div",{class:"legend",children:[v("select",{"aria-label":"Node color",value:t,onChange:h=>e.set({colorMetric:h.currentTarget.value}),children:[v("optio\
+n",{value:"",children:"activity"}),n.metrics.map(h=>v("option",{value:h,children:Ne(h)}))]}),t?v("span",{class:"scale",children:[Number.isFinite(s)?Be(s):"no va\
+lue yet"," ",v("i",{class:"ramp"})," ",Number.isFinite(l)?Be(l):""]}):["computing","waiting","idle","down"].map(h=>v("span",{children:[v("i",{class:h})," ",h]})),
+a.map(([h,p])=>v("span",{children:[v("i",{class:`message kind-${p+1}`})," ",Ne(h)]})),v("select",{"aria-label":"Edge width",value:r,onChange:h=>e.set({edges:h.currentTarget.
+value}),children:[v("option",{value:"bytes",children:"edges by bytes"}),v("option",{value:"latency",children:"edges by latency"})]}),n.nodes.length>Rl&&v("label",
+{children:[v("input",{type:"checkbox",checked:i,onChange:h=>e.set({grouped:h.currentTarget.checked})})," ","group nodes"]}),n.nodes.length>Rl&&v("input",{type:"\
+number","aria-label":"Find a node",placeholder:"find node",onInput:h=>c(h.currentTarget.valueAsNumber)})]})}var Zc="uplot",Xc="u-hz",ef="u-vt",tf="u-title",nf="u-wrap",of="u-under",rf="u-over",sf="u-axis",Cn="u-off",lf="u-select",af="u-cursor-x",uf="u-cursor-y",cf="u-\
+cursor-pt",ff="u-legend",hf="u-live",df="u-inline",pf="u-series",mf="u-marker",$l="u-label",gf="u-value",Ro="width",Lo="height";var Il="bottom",to="left",Ri="right",Yi="#000",zl=Yi+"0",Li="mousemove",Fl="mousedown",Ni="mouseup",Hl="mouseenter",Vl="mouseleave",Ol="dblclick",vf="resize",bf="\
+scroll",Wl="change",Tr="dppxchange",Ki="--",ao=typeof window<"u",Fi=ao?document:null,oo=ao?window:null,_f=ao?navigator:null,se,kr;function Hi(){let e=devicePixelRatio;
+se!=e&&(se=e,kr&&Oi(Wl,kr,Hi),kr=matchMedia(`(min-resolution: ${se-.001}dppx) and (max-resolution: ${se+.001}dppx)`),Tn(Wl,kr,Hi),oo.dispatchEvent(new CustomEvent(
+Tr)))}function gt(e,t){if(t!=null){let n=e.classList;!n.contains(t)&&n.add(t)}}function Vi(e,t){let n=e.classList;n.contains(t)&&n.remove(t)}function ye(e,t,n){
+e.style[t]=n+"px"}function Dt(e,t,n,o){let r=Fi.createElement(e);return t!=null&&gt(r,t),n?.insertBefore(r,o),r}function Tt(e,t){return Dt("div",e,t)}var Gl=new WeakMap;
+function Bt(e,t,n,o,r){let i="translate("+t+"px,"+n+"px)",s=Gl.get(e);i!=s&&(e.style.transform=i,Gl.set(e,i),t<0||n<0||t>o||n>r?gt(e,Cn):Vi(e,Cn))}var Ul=new WeakMap;
+function Bl(e,t,n){let o=t+n,r=Ul.get(e);o!=r&&(Ul.set(e,o),e.style.background=t,e.style.borderColor=n)}var jl=new WeakMap;function ql(e,t,n,o){let r=t+""+n,i=jl.
+get(e);r!=i&&(jl.set(e,r),e.style.height=n+"px",e.style.width=t+"px",e.style.marginLeft=o?-t/2+"px":0,e.style.marginTop=o?-n/2+"px":0)}var Ji={passive:!0},yf={...Ji,
+capture:!0};function Tn(e,t,n,o){t.addEventListener(e,n,o?yf:Ji)}function Oi(e,t,n,o){t.removeEventListener(e,n,Ji)}ao&&Hi();function $t(e,t,n,o){let r;n=n||0,o=
+o||t.length-1;let i=o<=2147483647;for(;o-n>1;)r=i?n+o>>1:vt((n+o)/2),t[r]<e?n=r:o=r;return e-t[n]<=t[o]-e?n:o}function wa(e){return(n,o,r)=>{let i=-1,s=-1;for(let l=o;l<=
+r;l++)if(e(n[l])){i=l;break}for(let l=r;l>=o;l--)if(e(n[l])){s=l;break}return[i,s]}}var xa=e=>e!=null,ka=e=>e!=null&&e>0,Ar=wa(xa),wf=wa(ka);function xf(e,t,n,o=0,r=!1){
+let i=r?wf:Ar,s=r?ka:xa;[t,n]=i(e,t,n);let l=e[t],a=e[t];if(t>-1)if(o==1)l=e[t],a=e[n];else if(o==-1)l=e[n],a=e[t];else for(let c=t;c<=n;c++){let h=e[c];s(h)&&(h<
+l?l=h:h>a&&(a=h))}return[l??pe,a??-pe]}function Rr(e,t,n,o){let r=Jl(e),i=Jl(t);e==t&&(r==-1?(e*=n,t/=n):(e/=n,t*=n));let s=n==10?Qt:Sa,l=r==1?vt:Et,a=i==1?Et:vt,
+c=l(s(Fe(e))),h=a(s(Fe(t))),p=ro(n,c),d=ro(n,h);return n==10&&(c<0&&(p=me(p,-c)),h<0&&(d=me(d,-h))),o||n==2?(e=p*r,t=d*i):(e=Ea(e,p),t=Lr(t,d)),[e,t]}function Qi(e,t,n,o){
+let r=Rr(e,t,n,o);return e==0&&(r[0]=0),t==0&&(r[1]=0),r}var Zi=.1,Yl={mode:3,pad:Zi},Do={pad:0,soft:null,mode:0},kf={min:Do,max:Do};function Er(e,t,n,o){return Nr(
+n)?Kl(e,t,n):(Do.pad=n,Do.soft=o?0:null,Do.mode=o?3:0,Kl(e,t,kf))}function re(e,t){return e??t}function Sf(e,t,n){for(t=re(t,0),n=re(n,e.length-1);t<=n;){if(e[t]!=
+null)return!0;t++}return!1}function Kl(e,t,n){let o=n.min,r=n.max,i=re(o.pad,0),s=re(r.pad,0),l=re(o.hard,-pe),a=re(r.hard,pe),c=re(o.soft,pe),h=re(r.soft,-pe),
+p=re(o.mode,0),d=re(r.mode,0),b=t-e,_=Qt(b),w=nt(Fe(e),Fe(t)),x=Qt(w),S=Fe(x-_);(b<1e-24||S>10)&&(b=0,(e==0||t==0)&&(b=1e-24,p==2&&c!=pe&&(i=0),d==2&&h!=-pe&&(s=
+0)));let k=b||w||1e3,T=Qt(k),C=ro(10,vt(T)),D=k*(b==0?e==0?.1:1:i),A=me(Ea(e-D,C/10),24),W=e>=c&&(p==1||p==3&&A<=c||p==2&&A>=c)?c:pe,N=nt(l,A<W&&e>=W?W:It(W,A)),
+V=k*(b==0?t==0?.1:1:s),O=me(Lr(t+V,C/10),24),L=t<=h&&(d==1||d==3&&O>=h||d==2&&O<=h)?h:-pe,J=It(a,O>L&&t<=L?L:nt(L,O));return N==J&&N==0&&(J=100),[N,J]}var Mf=new Intl.
+NumberFormat(ao?_f.language:"en-US"),Xi=e=>Mf.format(e),bt=Math,Cr=bt.PI,Fe=bt.abs,vt=bt.floor,ze=bt.round,Et=bt.ceil,It=bt.min,nt=bt.max,ro=bt.pow,Jl=bt.sign,Qt=bt.
+log10,Sa=bt.log2,Cf=(e,t=1)=>bt.sinh(e)*t,Di=(e,t=1)=>bt.asinh(e/t),pe=1/0;function Ql(e){return(Qt((e^e>>31)-(e>>31))|0)+1}function Wi(e,t,n){return It(nt(e,t),
+n)}function Ma(e){return typeof e=="function"}function ee(e){return Ma(e)?e:()=>e}var Tf=()=>{},Ca=e=>e,Ta=(e,t)=>t,Ef=e=>null,Zl=e=>!0,Xl=(e,t)=>e==t,Pf=/\.\d*?(?=9{6,}|0{6,})/gm,
+En=e=>{if(Aa(e)||an.has(e))return e;let t=`${e}`,n=t.match(Pf);if(n==null)return e;let o=n[0].length-1;if(t.indexOf("e-")!=-1){let[r,i]=t.split("e");return+`${En(
+r)}e${i}`}return me(e,o)};function Sn(e,t){return En(me(En(e/t))*t)}function Lr(e,t){return En(Et(En(e/t))*t)}function Ea(e,t){return En(vt(En(e/t))*t)}function me(e,t=0){
+if(Aa(e))return e;let n=10**t,o=e*n*(1+Number.EPSILON);return ze(o)/n}var an=new Map;function Pa(e){return((""+e).split(".")[1]||"").length}function Io(e,t,n,o){
+let r=[],i=o.map(Pa);for(let s=t;s<n;s++){let l=Fe(s),a=me(ro(e,s),l);for(let c=0;c<o.length;c++){let h=e==10?+`${o[c]}e${s}`:o[c]*a,p=(s>=0?0:l)+(s>=i[c]?0:i[c]),
+d=e==10?h:me(h,p);r.push(d),an.set(d,p)}}return r}var $o={},es=[],io=[null,null],ln=Array.isArray,Aa=Number.isInteger,Af=e=>e===void 0;function ea(e){return typeof e==
+"string"}function Nr(e){let t=!1;if(e!=null){let n=e.constructor;t=n==null||n==Object}return t}function Rf(e){return e!=null&&typeof e=="object"}var Lf=Object.getPrototypeOf(
+Uint8Array),Ra="__proto__";function so(e,t=Nr){let n;if(ln(e)){let o=e.find(r=>r!=null);if(ln(o)||t(o)){n=Array(e.length);for(let r=0;r<e.length;r++)n[r]=so(e[r],
+t)}else n=e.slice()}else if(e instanceof Lf)n=e.slice();else if(t(e)){n={};for(let o in e)o!=Ra&&(n[o]=so(e[o],t))}else n=e;return n}function De(e){let t=arguments;
+for(let n=1;n<t.length;n++){let o=t[n];for(let r in o)r!=Ra&&(Nr(e[r])?De(e[r],so(o[r])):e[r]=so(o[r]))}return e}var Nf=0,Df=1,$f=2;function If(e,t,n){for(let o=0,
+r,i=-1;o<t.length;o++){let s=t[o];if(s>i){for(r=s-1;r>=0&&e[r]==null;)e[r--]=null;for(r=s+1;r<n&&e[r]==null;)e[i=r++]=null}}}function zf(e,t){if(Vf(e)){let s=e[0].
+slice();for(let l=1;l<e.length;l++)s.push(...e[l].slice(1));return Of(s[0])||(s=Hf(s)),s}let n=new Set;for(let s=0;s<e.length;s++){let a=e[s][0],c=a.length;for(let h=0;h<
+c;h++)n.add(a[h])}let o=[Array.from(n).sort((s,l)=>s-l)],r=o[0].length,i=new Map;for(let s=0;s<r;s++)i.set(o[0][s],s);for(let s=0;s<e.length;s++){let l=e[s],a=l[0];
+for(let c=1;c<l.length;c++){let h=l[c],p=Array(r).fill(void 0),d=t?t[s][c]:Df,b=[];for(let _=0;_<h.length;_++){let w=h[_],x=i.get(a[_]);w===null?d!=Nf&&(p[x]=w,
+d==$f&&b.push(x)):p[x]=w}If(p,b,r),o.push(p)}}return o}var Ff=typeof queueMicrotask>"u"?e=>Promise.resolve().then(e):queueMicrotask;function Hf(e){let t=e[0],n=t.
+length,o=Array(n);for(let i=0;i<o.length;i++)o[i]=i;o.sort((i,s)=>t[i]-t[s]);let r=[];for(let i=0;i<e.length;i++){let s=e[i],l=Array(n);for(let a=0;a<n;a++)l[a]=
+s[o[a]];r.push(l)}return r}function Vf(e){let t=e[0][0],n=t.length;for(let o=1;o<e.length;o++){let r=e[o][0];if(r.length!=n)return!1;if(r!=t){for(let i=0;i<n;i++)
+if(r[i]!=t[i])return!1}}return!0}function Of(e,t=100){let n=e.length;if(n<=1)return!0;let o=0,r=n-1;for(;o<=r&&e[o]==null;)o++;for(;r>=o&&e[r]==null;)r--;if(r<=
+o)return!0;let i=nt(1,vt((r-o+1)/t));for(let s=e[o],l=o+i;l<=r;l+=i){let a=e[l];if(a!=null){if(a<=s)return!1;s=a}}return!0}var La=["January","February","March",
+"April","May","June","July","August","September","October","November","December"],Na=["Sunday","Monday","Tuesday","Wednesday","Thursday","Friday","Saturday"];function Da(e){
+return e.slice(0,3)}var Wf=Na.map(Da),Gf=La.map(Da),Uf={MMMM:La,MMM:Gf,WWWW:Na,WWW:Wf};function Ao(e){return(e<10?"0":"")+e}function Bf(e){return(e<10?"00":e<100?
+"0":"")+e}var jf={YYYY:e=>e.getFullYear(),YY:e=>(e.getFullYear()+"").slice(2),MMMM:(e,t)=>t.MMMM[e.getMonth()],MMM:(e,t)=>t.MMM[e.getMonth()],MM:e=>Ao(e.getMonth()+
+1),M:e=>e.getMonth()+1,DD:e=>Ao(e.getDate()),D:e=>e.getDate(),WWWW:(e,t)=>t.WWWW[e.getDay()],WWW:(e,t)=>t.WWW[e.getDay()],HH:e=>Ao(e.getHours()),H:e=>e.getHours(),
+h:e=>{let t=e.getHours();return t==0?12:t>12?t-12:t},AA:e=>e.getHours()>=12?"PM":"AM",aa:e=>e.getHours()>=12?"pm":"am",a:e=>e.getHours()>=12?"p":"a",mm:e=>Ao(e.
+getMinutes()),m:e=>e.getMinutes(),ss:e=>Ao(e.getSeconds()),s:e=>e.getSeconds(),fff:e=>Bf(e.getMilliseconds())};function ts(e,t){t=t||Uf;let n=[],o=/\{([a-z]+)\}|[^{]+/gi,
+r;for(;r=o.exec(e);)n.push(r[0][0]=="{"?jf[r[1]]:r[0]);return i=>{let s="";for(let l=0;l<n.length;l++)s+=typeof n[l]=="string"?n[l]:n[l](i,t);return s}}var qf=new Intl.
+DateTimeFormat().resolvedOptions().timeZone;function Yf(e,t){let n;return t=="UTC"||t=="Etc/UTC"?n=new Date(+e+e.getTimezoneOffset()*6e4):t==qf?n=e:(n=new Date(
+e.toLocaleString("en-US",{timeZone:t})),n.setMilliseconds(e.getMilliseconds())),n}var $a=e=>e%1==0,Pr=[1,2,2.5,5],Kf=Io(10,-32,0,Pr),Ia=Io(10,0,32,Pr),Jf=Ia.filter(
+$a),Mn=Kf.concat(Ia),ns=`
+`,za="{YYYY}",ta=ns+za,Fa="{M}/{D}",No=ns+Fa,Sr=No+"/{YY}",Ha="{aa}",Qf="{h}:{mm}",no=Qf+Ha,na=ns+no,oa=":{ss}",ae=null;function Va(e){let t=e*1e3,n=t*60,o=n*60,
+r=o*24,i=r*30,s=r*365,a=(e==1?Io(10,0,3,Pr).filter($a):Io(10,-3,0,Pr)).concat([t,t*5,t*10,t*15,t*30,n,n*5,n*10,n*15,n*30,o,o*2,o*3,o*4,o*6,o*8,o*12,r,r*2,r*3,r*
+4,r*5,r*6,r*7,r*8,r*9,r*10,r*15,i,i*2,i*3,i*4,i*6,s,s*2,s*5,s*10,s*25,s*50,s*100]),c=[[s,za,ae,ae,ae,ae,ae,ae,1],[r*28,"{MMM}",ta,ae,ae,ae,ae,ae,1],[r,Fa,ta,ae,
+ae,ae,ae,ae,1],[o,"{h}"+Ha,Sr,ae,No,ae,ae,ae,1],[n,no,Sr,ae,No,ae,ae,ae,1],[t,oa,Sr+" "+no,ae,No+" "+no,ae,na,ae,1],[e,oa+".{fff}",Sr+" "+no,ae,No+" "+no,ae,na,
+ae,1]];function h(p){return(d,b,_,w,x,S)=>{let k=[],T=x>=s,C=x>=i&&x<s,D=p(_),A=me(D*e,3),W=$i(D.getFullYear(),T?0:D.getMonth(),C||T?1:D.getDate()),N=me(W*e,3);
+if(C||T){let V=C?x/i:0,O=T?x/s:0,L=A==N?A:me($i(W.getFullYear()+O,W.getMonth()+V,1)*e,3),J=new Date(ze(L/e)),z=J.getFullYear(),q=J.getMonth();for(let G=0;L<=w;G++){
+let te=$i(z+O*G,q+V*G,1),j=te-p(me(te*e,3));L=me((+te+j)*e,3),L<=w&&k.push(L)}}else{let V=x>=r?r:x,O=vt(_)-vt(A),L=N+O+Lr(A-N,V);k.push(L);let J=p(L),z=J.getHours()+
+J.getMinutes()/n+J.getSeconds()/o,q=x/o,G=d.axes[b]._space,te=S/G;for(;L=me(L+x,e==1?0:3),!(L>w);)if(q>1){let j=vt(me(z+q,6))%24,ne=p(L).getHours()-j;ne>1&&(ne=
+-1),L-=ne*o,z=(z+q)%24;let fe=k[k.length-1];me((L-fe)/x,3)*te>=.7&&k.push(L)}else k.push(L)}return k}}return[a,c,h]}var[Zf,Xf,eh]=Va(1),[th,nh,oh]=Va(.001);Io(2,
+-53,53,[1]);function ra(e,t){return e.map(n=>n.map((o,r)=>r==0||r==8||o==null?o:t(r==1||n[8]==0?o:n[1]+o)))}function ia(e,t){return(n,o,r,i,s)=>{let l=t.find(_=>s>=
+_[0])||t[t.length-1],a,c,h,p,d,b;return o.map(_=>{let w=e(_),x=w.getFullYear(),S=w.getMonth(),k=w.getDate(),T=w.getHours(),C=w.getMinutes(),D=w.getSeconds(),A=x!=
+a&&l[2]||S!=c&&l[3]||k!=h&&l[4]||T!=p&&l[5]||C!=d&&l[6]||D!=b&&l[7]||l[1];return a=x,c=S,h=k,p=T,d=C,b=D,A(w)})}}function rh(e,t){let n=ts(t);return(o,r,i,s,l)=>r.
+map(a=>n(e(a)))}function $i(e,t,n){return new Date(e,t,n)}function sa(e,t){return t(e)}var ih="{YYYY}-{MM}-{DD} {h}:{mm}{aa}";function la(e,t){return(n,o,r,i)=>i==
+null?Ki:t(e(o))}function sh(e,t){let n=e.series[t];return n.width?n.stroke(e,t):n.points.width?n.points.stroke(e,t):null}function lh(e,t){return e.series[t].fill(
+e,t)}var ah={show:!0,live:!0,isolate:!1,mount:Tf,markers:{show:!0,width:2,stroke:sh,fill:lh,dash:"solid"},idx:null,idxs:null,values:[]};function uh(e,t){let n=e.
+cursor.points,o=Tt(),r=n.size(e,t);ye(o,Ro,r),ye(o,Lo,r);let i=r/-2;ye(o,"marginLeft",i),ye(o,"marginTop",i);let s=n.width(e,t,r);return s&&ye(o,"borderWidth",s),
+o}function ch(e,t){let n=e.series[t].points;return n._fill||n._stroke}function fh(e,t){let n=e.series[t].points;return n._stroke||n._fill}function hh(e,t){return e.
+series[t].points.size}var Ii=[0,0];function dh(e,t,n){return Ii[0]=t,Ii[1]=n,Ii}function Mr(e,t,n,o=!0){return r=>{r.button==0&&(!o||r.target==t)&&n(r)}}function zi(e,t,n,o=!0){
+return r=>{(!o||r.target==t)&&n(r)}}var ph={show:!0,x:!0,y:!0,lock:!1,move:dh,points:{one:!1,show:uh,size:hh,width:0,stroke:fh,fill:ch},bind:{mousedown:Mr,mouseup:Mr,
+click:Mr,dblclick:Mr,mousemove:zi,mouseleave:zi,mouseenter:zi},drag:{setScale:!0,x:!0,y:!1,dist:0,uni:null,click:(e,t)=>{t.stopPropagation(),t.stopImmediatePropagation()},
+_x:!1,_y:!1},focus:{dist:(e,t,n,o,r)=>o-r,prox:-1,bias:0},hover:{skip:[void 0],prox:null,bias:0},left:-10,top:-10,idx:null,dataIdx:null,idxs:null,event:null},Oa={
+show:!0,stroke:"rgba(0,0,0,0.07)",width:2},os=De({},Oa,{filter:Ta}),Wa=De({},os,{size:10}),Ga=De({},Oa,{show:!1}),rs='12px system-ui, -apple-system, "Segoe UI",\
+ Roboto, "Helvetica Neue", Arial, "Noto Sans", sans-serif, "Apple Color Emoji", "Segoe UI Emoji", "Segoe UI Symbol", "Noto Color Emoji"',Ua="bold "+rs,Ba=1.5,aa={
+show:!0,scale:"x",stroke:Yi,space:50,gap:5,alignTo:1,size:50,labelGap:0,labelSize:30,labelFont:Ua,side:2,grid:os,ticks:Wa,border:Ga,font:rs,lineGap:Ba,rotate:0},
+mh="Value",gh="Time",ua={show:!0,scale:"x",auto:!1,sorted:1,min:pe,max:-pe,idxs:[]};function vh(e,t,n,o,r){return t.map(i=>i==null?"":Xi(i))}function bh(e,t,n,o,r,i,s){
+let l=[],a=an.get(r)||0;n=s?n:me(Lr(n,r),a);for(let c=n;c<=o;c=me(c+r,a))l.push(Object.is(c,-0)?0:c);return l}function Gi(e,t,n,o,r,i,s){let l=[],a=e.scales[e.axes[t].
+scale].log,c=a==10?Qt:Sa,h=vt(c(n));r=ro(a,h),a==10&&(r=Mn[$t(r,Mn)]);let p=n,d=r*a;a==10&&(d=Mn[$t(d,Mn)]);do l.push(p),p=p+r,a==10&&!an.has(p)&&(p=me(p,an.get(
+r))),p>=d&&(r=p,d=r*a,a==10&&(d=Mn[$t(d,Mn)]));while(p<=o);return l}function _h(e,t,n,o,r,i,s){let a=e.scales[e.axes[t].scale].asinh,c=o>a?Gi(e,t,nt(a,n),o,r):[
+a],h=o>=0&&n<=0?[0]:[];return(n<-a?Gi(e,t,nt(a,-o),-n,r):[a]).reverse().map(d=>-d).concat(h,c)}var ja=/./,yh=/[12357]/,wh=/[125]/,ca=/1/,Ui=(e,t,n,o)=>e.map((r,i)=>t==
+4&&r==0||i%o==0&&n.test(r.toExponential()[r<0?1:0])?r:null);function xh(e,t,n,o,r){let i=e.axes[n],s=i.scale,l=e.scales[s],a=e.valToPos,c=i._space,h=a(10,s),p=a(
+9,s)-h>=c?ja:a(7,s)-h>=c?yh:a(5,s)-h>=c?wh:ca;if(p==ca){let d=Fe(a(1,s)-h);if(d<c)return Ui(t.slice().reverse(),l.distr,p,Et(c/d)).reverse()}return Ui(t,l.distr,
+p,1)}function kh(e,t,n,o,r){let i=e.axes[n],s=i.scale,l=i._space,a=e.valToPos,c=Fe(a(1,s)-a(2,s));return c<l?Ui(t.slice().reverse(),3,ja,Et(l/c)).reverse():t}function Sh(e,t,n,o){
+return o==null?Ki:t==null?"":Xi(t)}var fa={show:!0,scale:"y",stroke:Yi,space:30,gap:5,alignTo:1,size:50,labelGap:0,labelSize:30,labelFont:Ua,side:3,grid:os,ticks:Wa,
+border:Ga,font:rs,lineGap:Ba,rotate:0};function Mh(e,t){let n=3+(e||1)*2;return me(n*t,3)}function Ch(e,t){let{scale:n,idxs:o}=e.series[0],r=e._data[0],i=e.valToPos(
+r[o[0]],n,!0),s=e.valToPos(r[o[1]],n,!0),l=Fe(s-i),a=e.series[t],c=l/(a.points.space*se);return o[1]-o[0]<=c}var ha={scale:null,auto:!0,sorted:0,min:pe,max:-pe},
+qa=(e,t,n,o,r)=>r,da={show:!0,auto:!0,sorted:0,gaps:qa,alpha:1,facets:[De({},ha,{scale:"x"}),De({},ha,{scale:"y"})]},pa={scale:"y",auto:!0,sorted:0,show:!0,spanGaps:!1,
+gaps:qa,alpha:1,points:{show:Ch,filter:null},values:null,min:pe,max:-pe,idxs:[],path:null,clip:null};function Th(e,t,n,o,r){return n/10}var Ya={time:!0,auto:!0,
+distr:1,log:10,asinh:1,min:null,max:null,dir:1,ori:0},Eh=De({},Ya,{time:!1,ori:1}),ma={};function Ka(e,t){let n=ma[e];return n||(n={key:e,plots:[],sub(o){n.plots.
+push(o)},unsub(o){n.plots=n.plots.filter(r=>r!=o)},pub(o,r,i,s,l,a,c){for(let h=0;h<n.plots.length;h++)n.plots[h]!=r&&n.plots[h].pub(o,r,i,s,l,a,c)}},e!=null&&(ma[e]=
+n)),n}var lo=1,Bi=2;function Pn(e,t,n){let o=e.mode,r=e.series[t],i=o==2?e._data[t]:e._data,s=e.scales,l=e.bbox,a=i[0],c=o==2?i[1]:i[t],h=o==2?s[r.facets[0].scale]:
+s[e.series[0].scale],p=o==2?s[r.facets[1].scale]:s[r.scale],d=l.left,b=l.top,_=l.width,w=l.height,x=e.valToPosH,S=e.valToPosV;return h.ori==0?n(r,a,c,h,p,x,S,d,
+b,_,w,$r,uo,zr,Qa,Xa):n(r,a,c,h,p,S,x,b,d,w,_,Ir,co,ls,Za,eu)}function is(e,t){let n=0,o=0,r=re(e.bands,es);for(let i=0;i<r.length;i++){let s=r[i];s.series[0]==
+t?n=s.dir:s.series[1]==t&&(s.dir==1?o|=1:o|=2)}return[n,o==1?-1:o==2?1:o==3?2:0]}function Ph(e,t,n,o,r){let i=e.mode,s=e.series[t],l=i==2?s.facets[1].scale:s.scale,
+a=e.scales[l];return r==-1?a.min:r==1?a.max:a.distr==3?a.dir==1?a.min:a.max:0}function Zt(e,t,n,o,r,i){return Pn(e,t,(s,l,a,c,h,p,d,b,_,w,x)=>{let S=s.pxRound,k=c.
+dir*(c.ori==0?1:-1),T=c.ori==0?uo:co,C,D;k==1?(C=n,D=o):(C=o,D=n);let A=S(p(l[C],c,w,b)),W=S(d(a[C],h,x,_)),N=S(p(l[D],c,w,b)),V=S(d(i==1?h.max:h.min,h,x,_)),O=new Path2D(
+r);return T(O,N,V),T(O,A,V),T(O,A,W),O})}function Dr(e,t,n,o,r,i){let s=null;if(e.length>0){s=new Path2D;let l=t==0?zr:ls,a=n;for(let p=0;p<e.length;p++){let d=e[p];
+if(d[1]>d[0]){let b=d[0]-a;b>0&&l(s,a,o,b,o+i),a=d[1]}}let c=n+r-a,h=10;c>0&&l(s,a,o-h/2,c,o+i+h)}return s}function Ah(e,t,n){let o=e[e.length-1];o&&o[0]==t?o[1]=
+n:e.push([t,n])}function ss(e,t,n,o,r,i,s){let l=[],a=e.length;for(let c=r==1?n:o;c>=n&&c<=o;c+=r)if(t[c]===null){let p=c,d=c;if(r==1)for(;++c<=o&&t[c]===null;)
+d=c;else for(;--c>=n&&t[c]===null;)d=c;let b=i(e[p]),_=d==p?b:i(e[d]),w=p-r;b=s<=0&&w>=0&&w<a?i(e[w]):b;let S=d+r;_=s>=0&&S>=0&&S<a?i(e[S]):_,_>=b&&l.push([b,_])}
+return l}function ga(e){return e==0?Ca:e==1?ze:t=>Sn(t,e)}function Ja(e){let t=e==0?$r:Ir,n=e==0?(r,i,s,l,a,c)=>{r.arcTo(i,s,l,a,c)}:(r,i,s,l,a,c)=>{r.arcTo(s,i,
+a,l,c)},o=e==0?(r,i,s,l,a)=>{r.rect(i,s,l,a)}:(r,i,s,l,a)=>{r.rect(s,i,a,l)};return(r,i,s,l,a,c=0,h=0)=>{c==0&&h==0?o(r,i,s,l,a):(c=It(c,l/2,a/2),h=It(h,l/2,a/2),
+t(r,i+c,s),n(r,i+l,s,i+l,s+a,c),n(r,i+l,s+a,i,s+a,h),n(r,i,s+a,i,s,h),n(r,i,s,i+l,s,c),r.closePath())}}var $r=(e,t,n)=>{e.moveTo(t,n)},Ir=(e,t,n)=>{e.moveTo(n,t)},
+uo=(e,t,n)=>{e.lineTo(t,n)},co=(e,t,n)=>{e.lineTo(n,t)},zr=Ja(0),ls=Ja(1),Qa=(e,t,n,o,r,i)=>{e.arc(t,n,o,r,i)},Za=(e,t,n,o,r,i)=>{e.arc(n,t,o,r,i)},Xa=(e,t,n,o,r,i,s)=>{
+e.bezierCurveTo(t,n,o,r,i,s)},eu=(e,t,n,o,r,i,s)=>{e.bezierCurveTo(n,t,r,o,s,i)};function tu(e){return(t,n,o,r,i)=>Pn(t,n,(s,l,a,c,h,p,d,b,_,w,x)=>{let{pxRound:S,
+points:k}=s,T,C;c.ori==0?(T=$r,C=Qa):(T=Ir,C=Za);let D=me(k.width*se,3),A=(k.size-k.width)/2*se,W=me(A*2,3),N=new Path2D,V=new Path2D,{left:O,top:L,width:J,height:z}=t.
+bbox;zr(V,O-W,L-W,J+W*2,z+W*2);let q=G=>{if(a[G]!=null){let te=S(p(l[G],c,w,b)),j=S(d(a[G],h,x,_));T(N,te+A,j),C(N,te,j,A,0,Cr*2)}};if(i)i.forEach(q);else for(let G=o;G<=
+r;G++)q(G);return{stroke:D>0?N:null,fill:N,clip:V,flags:lo|Bi}})}function nu(e){return(t,n,o,r,i,s)=>{o!=r&&(i!=o&&s!=o&&e(t,n,o),i!=r&&s!=r&&e(t,n,r),e(t,n,s))}}
+var Rh=nu(uo),Lh=nu(co);function ou(e){let t=re(e?.alignGaps,0);return(n,o,r,i)=>Pn(n,o,(s,l,a,c,h,p,d,b,_,w,x)=>{[r,i]=Ar(a,r,i);let S=s.pxRound,k=z=>S(p(z,c,w,
+b)),T=z=>S(d(z,h,x,_)),C,D;c.ori==0?(C=uo,D=Rh):(C=co,D=Lh);let A=c.dir*(c.ori==0?1:-1),W={stroke:new Path2D,fill:null,clip:null,band:null,gaps:null,flags:lo},N=W.
+stroke,V=!1;if(i-r>=w*4){let z=U=>n.posToVal(U,c.key,!0),q=null,G=null,te,j,st,we=k(l[A==1?r:i]),ne=k(l[r]),fe=k(l[i]),Z=z(A==1?ne+1:fe-1);for(let U=A==1?r:i;U>=
+r&&U<=i;U+=A){let $e=l[U],xe=(A==1?$e<Z:$e>Z)?we:k($e),le=a[U];xe==we?le!=null?(j=le,q==null?(C(N,xe,T(j)),te=q=G=j):j<q?q=j:j>G&&(G=j)):le===null&&(V=!0):(q!=null&&
+D(N,we,T(q),T(G),T(te),T(j)),le!=null?(j=le,C(N,xe,T(j)),q=G=te=j):(q=G=null,le===null&&(V=!0)),we=xe,Z=z(we+A))}q!=null&&q!=G&&st!=we&&D(N,we,T(q),T(G),T(te),T(
+j))}else for(let z=A==1?r:i;z>=r&&z<=i;z+=A){let q=a[z];q===null?V=!0:q!=null&&C(N,k(l[z]),T(q))}let[L,J]=is(n,o);if(s.fill!=null||L!=0){let z=W.fill=new Path2D(
+N),q=s.fillTo(n,o,s.min,s.max,L),G=T(q),te=k(l[r]),j=k(l[i]);A==-1&&([j,te]=[te,j]),C(z,j,G),C(z,te,G)}if(!s.spanGaps){let z=[];V&&z.push(...ss(l,a,r,i,A,k,t)),
+W.gaps=z=s.gaps(n,o,r,i,z),W.clip=Dr(z,c.ori,b,_,w,x)}return J!=0&&(W.band=J==2?[Zt(n,o,r,i,N,-1),Zt(n,o,r,i,N,1)]:Zt(n,o,r,i,N,J)),W})}function Nh(e){let t=re(
+e.align,1),n=re(e.ascDesc,!1),o=re(e.alignGaps,0),r=re(e.extend,!1);return(i,s,l,a)=>Pn(i,s,(c,h,p,d,b,_,w,x,S,k,T)=>{[l,a]=Ar(p,l,a);let C=c.pxRound,{left:D,width:A}=i.
+bbox,W=ne=>C(_(ne,d,k,x)),N=ne=>C(w(ne,b,T,S)),V=d.ori==0?uo:co,O={stroke:new Path2D,fill:null,clip:null,band:null,gaps:null,flags:lo},L=O.stroke,J=d.dir*(d.ori==
+0?1:-1),z=N(p[J==1?l:a]),q=W(h[J==1?l:a]),G=q,te=q;r&&t==-1&&(te=D,V(L,te,z)),V(L,q,z);for(let ne=J==1?l:a;ne>=l&&ne<=a;ne+=J){let fe=p[ne];if(fe==null)continue;
+let Z=W(h[ne]),U=N(fe);t==1?V(L,Z,z):V(L,G,U),V(L,Z,U),z=U,G=Z}let j=G;r&&t==1&&(j=D+A,V(L,j,z));let[st,we]=is(i,s);if(c.fill!=null||st!=0){let ne=O.fill=new Path2D(
+L),fe=c.fillTo(i,s,c.min,c.max,st),Z=N(fe);V(ne,j,Z),V(ne,te,Z)}if(!c.spanGaps){let ne=[];ne.push(...ss(h,p,l,a,J,W,o));let fe=c.width*se/2,Z=n||t==1?fe:-fe,U=n||
+t==-1?-fe:fe;ne.forEach($e=>{$e[0]+=Z,$e[1]+=U}),O.gaps=ne=c.gaps(i,s,l,a,ne),O.clip=Dr(ne,d.ori,x,S,k,T)}return we!=0&&(O.band=we==2?[Zt(i,s,l,a,L,-1),Zt(i,s,l,
+a,L,1)]:Zt(i,s,l,a,L,we)),O})}function va(e,t,n,o,r,i,s=pe){if(e.length>1){let l=null;for(let a=0,c=1/0;a<e.length;a++)if(t[a]!==void 0){if(l!=null){let h=Fe(e[a]-
+e[l]);h<c&&(c=h,s=Fe(n(e[a],o,r,i)-n(e[l],o,r,i)))}l=a}}return s}function Dh(e){e=e||$o;let t=re(e.size,[.6,pe,1]),n=e.align||0,o=e.gap||0,r=e.radius;r=r==null?
+[0,0]:typeof r=="number"?[r,0]:r;let i=ee(r),s=1-t[0],l=re(t[1],pe),a=re(t[2],1),c=re(e.disp,$o),h=re(e.each,b=>{}),{fill:p,stroke:d}=c;return(b,_,w,x)=>Pn(b,_,
+(S,k,T,C,D,A,W,N,V,O,L)=>{let J=S.pxRound,z=n,q=o*se,G=l*se,te=a*se,j,st;C.ori==0?[j,st]=i(b,_):[st,j]=i(b,_);let we=C.dir*(C.ori==0?1:-1),ne=C.ori==0?zr:ls,fe=C.
+ori==0?h:(F,ge,Ie,In,hn,Ht,dn)=>{h(F,ge,Ie,hn,In,dn,Ht)},Z=re(b.bands,es).find(F=>F.series[0]==_),U=Z!=null?Z.dir:0,$e=S.fillTo(b,_,S.min,S.max,U),Qe=J(W($e,D,L,
+V)),xe,le,Pt,ft=O,Me=J(S.width*se),Ft=!1,qt=null,wt=null,Xt=null,Nn=null;p!=null&&(Me==0||d!=null)&&(Ft=!0,qt=p.values(b,_,w,x),wt=new Map,new Set(qt).forEach(F=>{
+F!=null&&wt.set(F,new Path2D)}),Me>0&&(Xt=d.values(b,_,w,x),Nn=new Map,new Set(Xt).forEach(F=>{F!=null&&Nn.set(F,new Path2D)})));let{x0:Dn,size:go}=c;if(Dn!=null&&
+go!=null){z=1,k=Dn.values(b,_,w,x),Dn.unit==2&&(k=k.map(Ie=>b.posToVal(N+Ie*O,C.key,!0)));let F=go.values(b,_,w,x);go.unit==2?le=F[0]*O:le=A(F[0],C,O,N)-A(0,C,O,
+N),ft=va(k,T,A,C,O,N,ft),Pt=ft-le+q}else ft=va(k,T,A,C,O,N,ft),Pt=ft*s+q,le=ft-Pt;Pt<1&&(Pt=0),Me>=le/2&&(Me=0),Pt<5&&(J=Ca);let Wo=Pt>0,cn=ft-Pt-(Wo?Me:0);le=J(
+Wi(cn,te,G)),xe=(z==0?le/2:z==we?0:le)-z*we*((z==0?q/2:0)+(Wo?Me/2:0));let Ze={stroke:null,fill:null,clip:null,band:null,gaps:null,flags:0},$n=Ft?null:new Path2D,
+Yt=null;if(Z!=null)Yt=b.data[Z.series[1]];else{let{y0:F,y1:ge}=c;F!=null&&ge!=null&&(T=ge.values(b,_,w,x),Yt=F.values(b,_,w,x))}let fn=j*le,Q=st*le;for(let F=we==
+1?w:x;F>=w&&F<=x;F+=we){let ge=T[F];if(ge==null)continue;if(Yt!=null){let lt=Yt[F]??0;if(ge-lt==0)continue;Qe=W(lt,D,L,V)}let Ie=C.distr!=2||c!=null?k[F]:F,In=A(
+Ie,C,O,N),hn=W(re(ge,$e),D,L,V),Ht=J(In-xe),dn=J(nt(hn,Qe)),ht=J(It(hn,Qe)),xt=dn-ht;if(ge!=null){let lt=ge<0?Q:fn,At=ge<0?fn:Q;Ft?(Me>0&&Xt[F]!=null&&ne(Nn.get(
+Xt[F]),Ht,ht+vt(Me/2),le,nt(0,xt-Me),lt,At),qt[F]!=null&&ne(wt.get(qt[F]),Ht,ht+vt(Me/2),le,nt(0,xt-Me),lt,At)):ne($n,Ht,ht+vt(Me/2),le,nt(0,xt-Me),lt,At),fe(b,
+_,F,Ht-Me/2,ht,le+Me,xt)}}return Me>0?Ze.stroke=Ft?Nn:$n:Ft||(Ze._fill=S.width==0?S._fill:S._stroke??S._fill,Ze.width=0),Ze.fill=Ft?wt:$n,Ze})}function $h(e,t){
+let n=re(t?.alignGaps,0);return(o,r,i,s)=>Pn(o,r,(l,a,c,h,p,d,b,_,w,x,S)=>{[i,s]=Ar(c,i,s);let k=l.pxRound,T=j=>k(d(j,h,x,_)),C=j=>k(b(j,p,S,w)),D,A,W;h.ori==0?
+(D=$r,W=uo,A=Xa):(D=Ir,W=co,A=eu);let N=h.dir*(h.ori==0?1:-1),V=T(a[N==1?i:s]),O=V,L=[],J=[];for(let j=N==1?i:s;j>=i&&j<=s;j+=N)if(c[j]!=null){let we=a[j],ne=T(
+we);L.push(O=ne),J.push(C(c[j]))}let z={stroke:e(L,J,D,W,A,k),fill:null,clip:null,band:null,gaps:null,flags:lo},q=z.stroke,[G,te]=is(o,r);if(l.fill!=null||G!=0){
+let j=z.fill=new Path2D(q),st=l.fillTo(o,r,l.min,l.max,G),we=C(st);W(j,O,we),W(j,V,we)}if(!l.spanGaps){let j=[];j.push(...ss(a,c,i,s,N,T,n)),z.gaps=j=l.gaps(o,r,
+i,s,j),z.clip=Dr(j,h.ori,_,w,x,S)}return te!=0&&(z.band=te==2?[Zt(o,r,i,s,q,-1),Zt(o,r,i,s,q,1)]:Zt(o,r,i,s,q,te)),z})}function Ih(e){return $h(zh,e)}function zh(e,t,n,o,r,i){
+let s=e.length;if(s<2)return null;let l=new Path2D;if(n(l,e[0],t[0]),s==2)o(l,e[1],t[1]);else{let a=Array(s),c=Array(s-1),h=Array(s-1),p=Array(s-1);for(let d=0;d<
+s-1;d++)h[d]=t[d+1]-t[d],p[d]=e[d+1]-e[d],c[d]=h[d]/p[d];a[0]=c[0];for(let d=1;d<s-1;d++)c[d]===0||c[d-1]===0||c[d-1]>0!=c[d]>0?a[d]=0:(a[d]=3*(p[d-1]+p[d])/((2*
+p[d]+p[d-1])/c[d-1]+(p[d]+2*p[d-1])/c[d]),isFinite(a[d])||(a[d]=0));a[s-1]=c[s-2];for(let d=0;d<s-1;d++)r(l,e[d]+p[d]/3,t[d]+a[d]*p[d]/3,e[d+1]-p[d]/3,t[d+1]-a[d+
+1]*p[d]/3,e[d+1],t[d+1])}return l}var ji=new Set;function ba(){for(let e of ji)e.syncRect(!0)}ao&&(Tn(vf,oo,ba),Tn(bf,oo,ba,!0),Tn(Tr,oo,()=>{je.pxRatio=se}));var Fh=ou(),
+Hh=tu();function _a(e,t,n,o){return(o?[e[0],e[1]].concat(e.slice(2)):[e[0]].concat(e.slice(1))).map((i,s)=>qi(i,s,t,n))}function Vh(e,t){return e.map((n,o)=>o==
+0?{}:De({},t,n))}function qi(e,t,n,o){return De({},t==0?n:o,e)}function ru(e,t,n){return t==null?io:[t,n]}var Oh=ru;function Wh(e,t,n){return t==null?io:Er(t,n,
+Zi,!0)}function iu(e,t,n,o){return t==null?io:Rr(t,n,e.scales[o].log,!1)}var Gh=iu;function su(e,t,n,o){return t==null?io:Qi(t,n,e.scales[o].log,!1)}var Uh=su;function Bh(e,t,n,o,r){
+let i=nt(Ql(e),Ql(t)),s=t-e,l=$t(r/o*s,n);do{let a=n[l],c=o*a/s;if(c>=r&&i+(a<5?an.get(a):0)<=17)return[a,c]}while(++l<n.length);return[0,0]}function ya(e){let t,
+n;return e=e.replace(/(\d+)px/,(o,r)=>(t=ze((n=+r)*se))+"px"),[e,t,n]}function jh(e){e.show&&[e.font,e.labelFont].forEach(t=>{let n=me(t[2]*se,1);t[0]=t[0].replace(
+/[0-9.]+px/,n+"px"),t[1]=n})}function je(e,t,n){let o={mode:re(e.mode,1)},r=o.mode;function i(u,f,m,g){let y=f.valToPct(u);return g+m*(f.dir==-1?1-y:y)}function s(u,f,m,g){
+let y=f.valToPct(u);return g+m*(f.dir==-1?y:1-y)}function l(u,f,m,g){return f.ori==0?i(u,f,m,g):s(u,f,m,g)}o.valToPosH=i,o.valToPosV=s;let a=!1;o.status=0;let c=o.
+root=Tt(Zc);if(e.id!=null&&(c.id=e.id),gt(c,e.class),e.title){let u=Tt(tf,c);u.textContent=e.title}let h=Dt("canvas"),p=o.ctx=h.getContext("2d"),d=Tt(nf,c);Tn("\
+click",d,u=>{u.target===_&&(ve!=qn||ke!=Yn)&&Ye.click(o,u)},!0);let b=o.under=Tt(of,d);d.appendChild(h);let _=o.over=Tt(rf,d);e=so(e);let w=+re(e.pxAlign,1),x=ga(
+w);(e.plugins||[]).forEach(u=>{u.opts&&(e=u.opts(o,e)||e)});let S=e.ms||.001,k=o.series=r==1?_a(e.series||[],ua,pa,!1):Vh(e.series||[null],da),T=o.axes=_a(e.axes||
+[],aa,fa,!0),C=o.scales={},D=o.bands=e.bands||[];D.forEach(u=>{u.fill=ee(u.fill||null),u.dir=re(u.dir,-1)});let A=r==2?k[1].facets[0].scale:k[0].scale,W={axes:gc,
+series:fc},N=(e.drawOrder||["axes","series"]).map(u=>W[u]);function V(u){let f=u.distr==3?m=>Qt(m>0?m:u.clamp(o,m,u.min,u.max,u.key)):u.distr==4?m=>Di(m,u.asinh):
+u.distr==100?m=>u.fwd(m):m=>m;return m=>{let g=f(m),{_min:y,_max:M}=u,E=M-y;return(g-y)/E}}function O(u){let f=C[u];if(f==null){let m=(e.scales||$o)[u]||$o;if(m.
+from!=null){O(m.from);let g=De({},C[m.from],m,{key:u});g.valToPct=V(g),C[u]=g}else{f=C[u]=De({},u==A?Ya:Eh,m),f.key=u;let g=f.time,y=f.range,M=ln(y);if((u!=A||r==
+2&&!g)&&(M&&(y[0]==null||y[1]==null)&&(y={min:y[0]==null?Yl:{mode:1,hard:y[0],soft:y[0]},max:y[1]==null?Yl:{mode:1,hard:y[1],soft:y[1]}},M=!1),!M&&Nr(y))){let E=y;
+y=(P,R,$)=>R==null?io:Er(R,$,E)}f.range=ee(y||(g?Oh:u==A?f.distr==3?Gh:f.distr==4?Uh:ru:f.distr==3?iu:f.distr==4?su:Wh)),f.auto=ee(M?!1:f.auto),f.clamp=ee(f.clamp||
+Th),f._min=f._max=null,f.valToPct=V(f)}}}O("x"),O("y"),r==1&&k.forEach(u=>{O(u.scale)}),T.forEach(u=>{O(u.scale)});for(let u in e.scales)O(u);let L=C[A],J=L.distr,
+z,q;L.ori==0?(gt(c,Xc),z=i,q=s):(gt(c,ef),z=s,q=i);let G={};for(let u in C){let f=C[u];(f.min!=null||f.max!=null)&&(G[u]={min:f.min,max:f.max},f.min=f.max=null)}
+let te=e.tzDate||(u=>new Date(ze(u/S))),j=e.fmtDate||ts,st=S==1?eh(te):oh(te),we=ia(te,ra(S==1?Xf:nh,j)),ne=la(te,sa(ih,j)),fe=[],Z=o.legend=De({},ah,e.legend),
+U=o.cursor=De({},ph,{drag:{y:r==2}},e.cursor),$e=Z.show,Qe=U.show,xe=Z.markers;Z.idxs=fe,xe.width=ee(xe.width),xe.dash=ee(xe.dash),xe.stroke=ee(xe.stroke),xe.fill=
+ee(xe.fill);let le,Pt,ft,Me=[],Ft=[],qt,wt=!1,Xt={};if(Z.live){let u=k[1]?k[1].values:null;wt=u!=null,qt=wt?u(o,1,0):{_:0};for(let f in qt)Xt[f]=Ki}if($e)if(le=
+Dt("table",ff,c),ft=Dt("tbody",null,le),Z.mount(o,le),wt){Pt=Dt("thead",null,le,ft);let u=Dt("tr",null,Pt);Dt("th",null,u);for(var Nn in qt)Dt("th",$l,u).textContent=
+Nn}else gt(le,df),Z.live&&gt(le,hf);let Dn={show:!0},go={show:!1};function Wo(u,f){if(f==0&&(wt||!Z.live||r==2))return io;let m=[],g=Dt("tr",pf,ft,ft.childNodes[f]);
+gt(g,u.class),u.show||gt(g,Cn);let y=Dt("th",null,g);if(xe.show){let P=Tt(mf,y);if(f>0){let R=xe.width(o,f);R&&(P.style.border=R+"px "+xe.dash(o,f)+" "+xe.stroke(
+o,f)),P.style.background=xe.fill(o,f)}}let M=Tt($l,y);u.label instanceof HTMLElement?M.appendChild(u.label):M.textContent=u.label,f>0&&(xe.show||(M.style.color=
+u.width>0?xe.stroke(o,f):xe.fill(o,f)),Ze("click",y,P=>{if(U._lock)return;mn(P);let R=k.indexOf(u);if((P.ctrlKey||P.metaKey)!=Z.isolate){let $=k.some((I,H)=>H>0&&
+H!=R&&I.show);k.forEach((I,H)=>{H>0&&Ot(H,$?H==R?Dn:go:Dn,!0,Re.setSeries)})}else Ot(R,{show:!u.show},!0,Re.setSeries)},!1),Fn&&Ze(Hl,y,P=>{U._lock||(mn(P),Ot(k.
+indexOf(u),Jn,!0,Re.setSeries))},!1));for(var E in qt){let P=Dt("td",gf,g);P.textContent="--",m.push(P)}return[g,m]}let cn=new Map;function Ze(u,f,m,g=!0){let y=cn.
+get(f)||{},M=U.bind[u](o,f,m,g);M&&(Tn(u,f,y[u]=M),cn.set(f,y))}function $n(u,f,m){let g=cn.get(f)||{};for(let y in g)(u==null||y==u)&&(Oi(y,f,g[y]),delete g[y]);
+u==null&&cn.delete(f)}let Yt=0,fn=0,Q=0,F=0,ge=0,Ie=0,In=ge,hn=Ie,Ht=Q,dn=F,ht=0,xt=0,lt=0,At=0;o.bbox={};let Kr=!1,Go=!1,zn=!1,pn=!1,Uo=!1,kt=!1;function Jr(u,f,m){
+(m||u!=o.width||f!=o.height)&&ks(u,f),Gn(!1),zn=!0,Go=!0,Un()}function ks(u,f){o.width=Yt=Q=u,o.height=fn=F=f,ge=Ie=0,rc(),ic();let m=o.bbox;ht=m.left=Sn(ge*se,
+.5),xt=m.top=Sn(Ie*se,.5),lt=m.width=Sn(Q*se,.5),At=m.height=Sn(F*se,.5)}let tc=3;function nc(){let u=!1,f=0;for(;!u;){f++;let m=pc(f),g=mc(f);u=f==tc||m&&g,u||
+(ks(o.width,o.height),Go=!0)}}function oc({width:u,height:f}){Jr(u,f)}o.setSize=oc;function rc(){let u=!1,f=!1,m=!1,g=!1;T.forEach((y,M)=>{if(y.show&&y._show){let{
+side:E,_size:P}=y,R=E%2,$=y.label!=null?y.labelSize:0,I=P+$;I>0&&(R?(Q-=I,E==3?(ge+=I,g=!0):m=!0):(F-=I,E==0?(Ie+=I,u=!0):f=!0))}}),gn[0]=u,gn[1]=m,gn[2]=f,gn[3]=
+g,Q-=en[1]+en[3],ge+=en[3],F-=en[2]+en[0],Ie+=en[0]}function ic(){let u=ge+Q,f=Ie+F,m=ge,g=Ie;function y(M,E){switch(M){case 1:return u+=E,u-E;case 2:return f+=
+E,f-E;case 3:return m-=E,m+E;case 0:return g-=E,g+E}}T.forEach((M,E)=>{if(M.show&&M._show){let P=M.side;M._pos=y(P,M._size),M.label!=null&&(M._lpos=y(P,M.labelSize))}})}
+if(U.dataIdx==null){let u=U.hover,f=u.skip=new Set(u.skip??[]);f.add(void 0);let m=u.prox=ee(u.prox),g=u.bias??=0;U.dataIdx=(y,M,E,P)=>{if(M==0)return E;let R=E,
+$=m(y,M,E,P)??pe,I=$>=0&&$<pe,H=L.ori==0?Q:F,K=U.left,ie=t[0],oe=t[M];if(f.has(oe[E])){R=null;let X=null,Y=null,B;if(g==0||g==-1)for(B=E;X==null&&B-- >0;)f.has(
+oe[B])||(X=B);if(g==0||g==1)for(B=E;Y==null&&B++<oe.length;)f.has(oe[B])||(Y=B);if(X!=null||Y!=null)if(I){let _e=X==null?-1/0:z(ie[X],L,H,0),Ee=Y==null?1/0:z(ie[Y],
+L,H,0),Ue=K-_e,he=Ee-K;Ue<=he?Ue<=$&&(R=X):he<=$&&(R=Y)}else R=Y==null?X:X==null?Y:E-X<=Y-E?X:Y}else I&&Fe(K-z(ie[E],L,H,0))>$&&(R=null);return R}}let mn=u=>{U.
+event=u};U.idxs=fe,U._lock=!1;let Ke=U.points;Ke.show=ee(Ke.show),Ke.size=ee(Ke.size),Ke.stroke=ee(Ke.stroke),Ke.width=ee(Ke.width),Ke.fill=ee(Ke.fill);let Vt=o.
+focus=De({},e.focus||{alpha:.3},U.focus),Fn=Vt.prox>=0,Hn=Fn&&Ke.one,St=[],Vn=[],On=[];function Ss(u,f){let m=Ke.show(o,f);if(m instanceof HTMLElement)return gt(
+m,cf),gt(m,u.class),Bt(m,-10,-10,Q,F),_.insertBefore(m,St[f]),m}function Ms(u,f){if(r==1||f>0){let m=r==1&&C[u.scale].time,g=u.value;u.value=m?ea(g)?la(te,sa(g,
+j)):g||ne:g||Sh,u.label=u.label||(m?gh:mh)}if(Hn||f>0){u.width=u.width==null?1:u.width,u.paths=u.paths||Fh||Ef,u.fillTo=ee(u.fillTo||Ph),u.pxAlign=+re(u.pxAlign,
+w),u.pxRound=ga(u.pxAlign),u.stroke=ee(u.stroke||null),u.fill=ee(u.fill||null),u._stroke=u._fill=u._paths=u._focus=null;let m=Mh(nt(1,u.width),1),g=u.points=De(
+{},{size:m,width:nt(1,m*.2),stroke:u.stroke,space:m*2,paths:Hh,_stroke:null,_fill:null},u.points);g.show=ee(g.show),g.filter=ee(g.filter),g.fill=ee(g.fill),g.stroke=
+ee(g.stroke),g.paths=ee(g.paths),g.pxAlign=u.pxAlign}if($e){let m=Wo(u,f);Me.splice(f,0,m[0]),Ft.splice(f,0,m[1]),Z.values.push(null)}if(Qe){fe.splice(f,0,null);
+let m=null;Hn?f==0&&(m=Ss(u,f)):f>0&&(m=Ss(u,f)),St.splice(f,0,m),Vn.splice(f,0,0),On.splice(f,0,0)}Ge("addSeries",f)}function sc(u,f){f=f??k.length,u=r==1?qi(u,
+f,ua,pa):qi(u,f,{},da),k.splice(f,0,u),Ms(k[f],f)}o.addSeries=sc;function lc(u){if(k.splice(u,1),$e){Z.values.splice(u,1),Ft.splice(u,1);let f=Me.splice(u,1)[0];
+$n(null,f.firstChild),f.remove()}Qe&&(fe.splice(u,1),St.splice(u,1)[0].remove(),Vn.splice(u,1),On.splice(u,1)),Ge("delSeries",u)}o.delSeries=lc;let gn=[!1,!1,!1,
+!1];function ac(u,f){if(u._show=u.show,u.show){let m=u.side%2,g=C[u.scale];g==null&&(u.scale=m?k[1].scale:A,g=C[u.scale]);let y=g.time;u.size=ee(u.size),u.space=
+ee(u.space),u.rotate=ee(u.rotate),ln(u.incrs)&&u.incrs.forEach(E=>{!an.has(E)&&an.set(E,Pa(E))}),u.incrs=ee(u.incrs||(g.distr==2?Jf:y?S==1?Zf:th:Mn)),u.splits=ee(
+u.splits||(y&&g.distr==1?st:g.distr==3?Gi:g.distr==4?_h:bh)),u.stroke=ee(u.stroke),u.grid.stroke=ee(u.grid.stroke),u.ticks.stroke=ee(u.ticks.stroke),u.border.stroke=
+ee(u.border.stroke);let M=u.values;u.values=ln(M)&&!ln(M[0])?ee(M):y?ln(M)?ia(te,ra(M,j)):ea(M)?rh(te,M):M||we:M||vh,u.filter=ee(u.filter||(g.distr>=3&&g.log==10?
+xh:g.distr==3&&g.log==2?kh:Ta)),u.font=ya(u.font),u.labelFont=ya(u.labelFont),u._size=u.size(o,null,f,0),u._space=u._rotate=u._incrs=u._found=u._splits=u._values=
+null,u._size>0&&(gn[f]=!0,u._el=Tt(sf,d))}}function vo(u,f,m,g){let[y,M,E,P]=m,R=f%2,$=0;return R==0&&(P||M)&&($=f==0&&!y||f==2&&!E?ze(aa.size/3):0),R==1&&(y||E)&&
+($=f==1&&!M||f==3&&!P?ze(fa.size/2):0),$}let Cs=o.padding=(e.padding||[vo,vo,vo,vo]).map(u=>ee(re(u,vo))),en=o._padding=Cs.map((u,f)=>u(o,f,gn,0)),qe,He=null,Ve=null,
+Bo=r==1?k[0].idxs:null,Rt=null,bo=!1;function Ts(u,f){if(t=u??[],o.data=o._data=t,r==2){qe=0;for(let m=1;m<k.length;m++)qe+=t[m][0].length}else{t.length==0&&(o.
+data=o._data=t=[[]]),Rt=t[0],qe=Rt.length;let m=t;if(J==2){m=t.slice();let g=m[0]=Array(qe);for(let y=0;y<qe;y++)g[y]=y}o._data=t=m}if(Gn(!0),Ge("setData"),J==2&&
+(zn=!0),f!==!1){let m=L;m.auto(o,bo)?Qr():nn(A,m.min,m.max),pn=pn||U.left>=0,kt=!0,Un()}}o.setData=Ts;function Qr(){bo=!0;let u,f;r==1&&(qe>0?(He=Bo[0]=0,Ve=Bo[1]=
+qe-1,u=t[0][He],f=t[0][Ve],J==2?(u=He,f=Ve):u==f&&(J==3?[u,f]=Rr(u,u,L.log,!1):J==4?[u,f]=Qi(u,u,L.log,!1):L.time?f=u+ze(86400/S):[u,f]=Er(u,f,Zi,!0))):(He=Bo[0]=
+u=null,Ve=Bo[1]=f=null)),nn(A,u,f)}let jo,Wn,Zr,Xr,ei,ti,ni,oi,ri,at;function Es(u,f,m,g,y,M){u??=zl,m??=es,g??="butt",y??=zl,M??="round",u!=jo&&(p.strokeStyle=
+jo=u),y!=Wn&&(p.fillStyle=Wn=y),f!=Zr&&(p.lineWidth=Zr=f),M!=ei&&(p.lineJoin=ei=M),g!=ti&&(p.lineCap=ti=g),m!=Xr&&p.setLineDash(Xr=m)}function Ps(u,f,m,g){f!=Wn&&
+(p.fillStyle=Wn=f),u!=ni&&(p.font=ni=u),m!=oi&&(p.textAlign=oi=m),g!=ri&&(p.textBaseline=ri=g)}function ii(u,f,m,g,y=0){if(g.length>0&&u.auto(o,bo)&&(f==null||f.
+min==null)){let M=re(He,0),E=re(Ve,g.length-1),P=m.min==null?xf(g,M,E,y,u.distr==3):[m.min,m.max];u.min=It(u.min,m.min=P[0]),u.max=nt(u.max,m.max=P[1])}}let As={
+min:null,max:null};function uc(){for(let g in C){let y=C[g];G[g]==null&&(y.min==null||G[A]!=null&&y.auto(o,bo))&&(G[g]=As)}for(let g in C){let y=C[g];G[g]==null&&
+y.from!=null&&G[y.from]!=null&&(G[g]=As)}G[A]!=null&&Gn(!0);let u={};for(let g in G){let y=G[g];if(y!=null){let M=u[g]=so(C[g],Rf);if(y.min!=null)De(M,y);else if(g!=
+A||r==2)if(qe==0&&M.from==null){let E=M.range(o,null,null,g);M.min=E[0],M.max=E[1]}else M.min=pe,M.max=-pe}}if(qe>0){k.forEach((g,y)=>{if(r==1){let M=g.scale,E=G[M];
+if(E==null)return;let P=u[M];if(y==0){let R=P.range(o,P.min,P.max,M);P.min=R[0],P.max=R[1],He=$t(P.min,t[0]),Ve=$t(P.max,t[0]),Ve-He>1&&(t[0][He]<P.min&&He++,t[0][Ve]>
+P.max&&Ve--),g.min=Rt[He],g.max=Rt[Ve]}else g.show&&g.auto&&ii(P,E,g,t[y],g.sorted);g.idxs[0]=He,g.idxs[1]=Ve}else if(y>0&&g.show&&g.auto){let[M,E]=g.facets,P=M.
+scale,R=E.scale,[$,I]=t[y],H=u[P],K=u[R];H!=null&&ii(H,G[P],M,$,M.sorted),K!=null&&ii(K,G[R],E,I,E.sorted),g.min=E.min,g.max=E.max}});for(let g in u){let y=u[g],
+M=G[g];if(y.from==null&&(M==null||M.min==null)){let E=y.range(o,y.min==pe?null:y.min,y.max==-pe?null:y.max,g);y.min=E[0],y.max=E[1]}}}for(let g in u){let y=u[g];
+if(y.from!=null){let M=u[y.from];if(M.min==null)y.min=y.max=null;else{let E=y.range(o,M.min,M.max,g);y.min=E[0],y.max=E[1]}}}let f={},m=!1;for(let g in u){let y=u[g],
+M=C[g];if(M.min!=y.min||M.max!=y.max){M.min=y.min,M.max=y.max;let E=M.distr;M._min=E==3?Qt(M.min):E==4?Di(M.min,M.asinh):E==100?M.fwd(M.min):M.min,M._max=E==3?Qt(
+M.max):E==4?Di(M.max,M.asinh):E==100?M.fwd(M.max):M.max,f[g]=m=!0}}if(m){k.forEach((g,y)=>{r==2?y>0&&f.y&&(g._paths=null):f[g.scale]&&(g._paths=null)});for(let g in f)
+zn=!0,Ge("setScale",g);Qe&&U.left>=0&&(pn=kt=!0)}for(let g in G)G[g]=null}function cc(u){let f=Wi(He-1,0,qe-1),m=Wi(Ve+1,0,qe-1);for(;u[f]==null&&f>0;)f--;for(;u[m]==
+null&&m<qe-1;)m++;return[f,m]}function fc(){if(qe>0){let u=k.some(f=>f._focus)&&at!=Vt.alpha;u&&(p.globalAlpha=at=Vt.alpha),k.forEach((f,m)=>{if(m>0&&f.show&&(Rs(
+m,!1),Rs(m,!0),f._paths==null)){let g=at;at!=f.alpha&&(p.globalAlpha=at=f.alpha);let y=r==2?[0,t[m][0].length-1]:cc(t[m]);f._paths=f.paths(o,m,y[0],y[1]),at!=g&&
+(p.globalAlpha=at=g)}}),k.forEach((f,m)=>{if(m>0&&f.show){let g=at;at!=f.alpha&&(p.globalAlpha=at=f.alpha),f._paths!=null&&Ls(m,!1);{let y=f._paths!=null?f._paths.
+gaps:null,M=f.points.show(o,m,He,Ve,y),E=f.points.filter(o,m,M,y);(M||E)&&(f.points._paths=f.points.paths(o,m,He,Ve,E),Ls(m,!0))}at!=g&&(p.globalAlpha=at=g),Ge(
+"drawSeries",m)}}),u&&(p.globalAlpha=at=1)}}function Rs(u,f){let m=f?k[u].points:k[u];m._stroke=m.stroke(o,u),m._fill=m.fill(o,u)}function Ls(u,f){let m=f?k[u].
+points:k[u],{stroke:g,fill:y,clip:M,flags:E,_stroke:P=m._stroke,_fill:R=m._fill,_width:$=m.width}=m._paths;$=me($*se,3);let I=null,H=$%2/2;f&&R==null&&(R=$>0?"#\
+fff":P);let K=m.pxAlign==1&&H>0;if(K&&p.translate(H,H),!f){let ie=ht-$/2,oe=xt-$/2,X=lt+$,Y=At+$;I=new Path2D,I.rect(ie,oe,X,Y)}f?si(P,$,m.dash,m.cap,R,g,y,E,M):
+hc(u,P,$,m.dash,m.cap,R,g,y,E,I,M),K&&p.translate(-H,-H)}function hc(u,f,m,g,y,M,E,P,R,$,I){let H=!1;R!=0&&D.forEach((K,ie)=>{if(K.series[0]==u){let oe=k[K.series[1]],
+X=t[K.series[1]],Y=(oe._paths||$o).band;ln(Y)&&(Y=K.dir==1?Y[0]:Y[1]);let B,_e=null;oe.show&&Y&&Sf(X,He,Ve)?(_e=K.fill(o,ie)||M,B=oe._paths.clip):Y=null,si(f,m,
+g,y,_e,E,P,R,$,I,B,Y),H=!0}}),H||si(f,m,g,y,M,E,P,R,$,I)}let Ns=lo|Bi;function si(u,f,m,g,y,M,E,P,R,$,I,H){Es(u,f,m,g,y),(R||$||H)&&(p.save(),R&&p.clip(R),$&&p.
+clip($)),H?(P&Ns)==Ns?(p.clip(H),I&&p.clip(I),Yo(y,E),qo(u,M,f)):P&Bi?(Yo(y,E),p.clip(H),qo(u,M,f)):P&lo&&(p.save(),p.clip(H),I&&p.clip(I),Yo(y,E),p.restore(),qo(
+u,M,f)):(Yo(y,E),qo(u,M,f)),(R||$||H)&&p.restore()}function qo(u,f,m){m>0&&(f instanceof Map?f.forEach((g,y)=>{p.strokeStyle=jo=y,p.stroke(g)}):f!=null&&u&&p.stroke(
+f))}function Yo(u,f){f instanceof Map?f.forEach((m,g)=>{p.fillStyle=Wn=g,p.fill(m)}):f!=null&&u&&p.fill(f)}function dc(u,f,m,g){let y=T[u],M;if(g<=0)M=[0,0];else{
+let E=y._space=y.space(o,u,f,m,g),P=y._incrs=y.incrs(o,u,f,m,g,E);M=Bh(f,m,P,g,E)}return y._found=M}function li(u,f,m,g,y,M,E,P,R,$){let I=E%2/2;w==1&&p.translate(
+I,I),Es(P,E,R,$,P),p.beginPath();let H,K,ie,oe,X=y+(g==0||g==3?-M:M);m==0?(K=y,oe=X):(H=y,ie=X);for(let Y=0;Y<u.length;Y++)f[Y]!=null&&(m==0?H=ie=u[Y]:K=oe=u[Y],
+p.moveTo(H,K),p.lineTo(ie,oe));p.stroke(),w==1&&p.translate(-I,-I)}function pc(u){let f=!0;return T.forEach((m,g)=>{if(!m.show)return;let y=C[m.scale];if(y.min==
+null){m._show&&(f=!1,m._show=!1,Gn(!1));return}else m._show||(f=!1,m._show=!0,Gn(!1));let M=m.side,E=M%2,{min:P,max:R}=y,[$,I]=dc(g,P,R,E==0?Q:F);if(I==0)return;
+let H=y.distr==2,K=m._splits=m.splits(o,g,P,R,$,I,H),ie=y.distr==2?K.map(B=>Rt[B]):K,oe=y.distr==2?Rt[K[1]]-Rt[K[0]]:$,X=m._values=m.values(o,m.filter(o,ie,g,I,
+oe),g,I,oe);m._rotate=M==2?m.rotate(o,X,g,I):0;let Y=m._size;m._size=Et(m.size(o,X,g,u)),Y!=null&&m._size!=Y&&(f=!1)}),f}function mc(u){let f=!0;return Cs.forEach(
+(m,g)=>{let y=m(o,g,gn,u);y!=en[g]&&(f=!1),en[g]=y}),f}function gc(){for(let u=0;u<T.length;u++){let f=T[u];if(!f.show||!f._show)continue;let m=f.side,g=m%2,y,M,
+E=f.stroke(o,u),P=m==0||m==3?-1:1,[R,$]=f._found;if(f.label!=null){let et=f.labelGap*P,mt=ze((f._lpos+et)*se);Ps(f.labelFont[0],E,"center",m==2?"top":Il),p.save(),
+g==1?(y=M=0,p.translate(mt,ze(xt+At/2)),p.rotate((m==3?-Cr:Cr)/2)):(y=ze(ht+lt/2),M=mt);let _n=Ma(f.label)?f.label(o,u,R,$):f.label;p.fillText(_n,y,M),p.restore()}
+if($==0)continue;let I=C[f.scale],H=g==0?lt:At,K=g==0?ht:xt,ie=f._splits,oe=I.distr==2?ie.map(et=>Rt[et]):ie,X=I.distr==2?Rt[ie[1]]-Rt[ie[0]]:R,Y=f.ticks,B=f.border,
+_e=Y.show?Y.size:0,Ee=ze(_e*se),Ue=ze((f.alignTo==2?f._size-_e-f.gap:f.gap)*se),he=f._rotate*-Cr/180,Pe=x(f._pos*se),dt=(Ee+Ue)*P,Xe=Pe+dt;M=g==0?Xe:0,y=g==1?Xe:
+0;let Mt=f.font[0],Lt=f.align==1?to:f.align==2?Ri:he>0?to:he<0?Ri:g==0?"center":m==3?Ri:to,Gt=he||g==1?"middle":m==2?"top":Il;Ps(Mt,E,Lt,Gt);let pt=f.font[1]*f.
+lineGap,Ct=ie.map(et=>x(l(et,I,H,K))),Nt=f._values;for(let et=0;et<Nt.length;et++){let mt=Nt[et];if(mt!=null){g==0?y=Ct[et]:M=Ct[et],mt=""+mt;let _n=mt.indexOf(
 `
-`)==-1?[me]:me.split(/\n/gm);for(let ee=0;ee<_n.length;ee++){let Qs=_n[ee];ht?(p.save(),p.translate(w,M+ee*pe),p.rotate(ht),p.fillText(Qs,0,0),p.restore()):p.fillText(
-Qs,w,M+ee*pe)}}}K.show&&li(Te,K.filter(o,ot,u,$,X),g,m,At,Et,mt(K.width*st,3),K.stroke(o,u),K.dash,K.cap);let Be=f.grid;Be.show&&li(Te,Be.filter(o,ot,u,$,X),g,g==
-0?2:1,g==0?xe:he,g==0?Ce:le,mt(Be.width*st,3),Be.stroke(o,u),Be.dash,Be.cap),G.show&&li([At],[1],g==0?1:0,g==0?1:2,g==1?xe:he,g==1?Ce:le,mt(G.width*st,3),G.stroke(
-o,u),G.dash,G.cap)}qt("drawAxes")}function qn(u){k.forEach((f,m)=>{m>0&&(f._paths=null,u&&(r==1?(f.min=null,f.max=null):f.facets.forEach(g=>{g.min=null,g.max=null})))})}
-let Yo=!1,ai=!1,bo=[];function vc(){ai=!1;for(let u=0;u<bo.length;u++)qt(...bo[u]);bo.length=0}function Bn(){Yo||(zf(Ds),Yo=!0)}function bc(u,f=!1){Yo=!0,ai=f,u(
-o),Ds(),f&&bo.length>0&&queueMicrotask(vc)}o.batch=bc;function Ds(){if(Yr&&(uc(),Yr=!1),Wn&&(nc(),Wn=!1),qo){if(wt(b,to,gt),wt(b,"top",It),wt(b,Lo,Z),wt(b,No,z),
-wt(_,to,gt),wt(_,"top",It),wt(_,Lo,Z),wt(_,No,z),wt(d,Lo,Ke),wt(d,No,fn),h.width=Wt(Ke*st),h.height=Wt(fn*st),P.forEach(({_el:u,_show:f,_size:m,_pos:g,side:w})=>{
-if(u!=null)if(f){let M=w===3||w===0?m:0,E=w%2==1;wt(u,E?"left":"top",g-M),wt(u,E?"width":"height",m),wt(u,E?"top":"left",E?It:gt),wt(u,E?"height":"width",E?z:Z),
-Oi(u,Pn)}else ge(u,Pn)}),jo=Vn=Qr=ti=ei=ni=oi=ri=Xr=null,ae=1,yo(!0),gt!=In||It!=hn||Z!=Fe||z!=dn){qn(!1);let u=Z/Fe,f=z/dn;if(Zt&&!pn&&B.left>=0){B.left*=u,B.top*=
-f,Gn&&Ge(Gn,Wt(B.left),0,Z,z),jn&&Ge(jn,0,Wt(B.top),Z,z);for(let m=0;m<Se.length;m++){let g=Se[m];g!=null&&(On[m]*=u,Hn[m]*=f,Ge(g,Ee(On[m]),Ee(Hn[m]),Z,z))}}if(bt.
-show&&!Bo&&bt.left>=0&&bt.width>0){bt.left*=u,bt.width*=u,bt.top*=f,bt.height*=f;for(let m in pi)wt(Yn,m,bt[m])}In=gt,hn=It,Fe=Z,dn=z}qt("setSize"),qo=!1}Ke>0&&
-fn>0&&(p.clearRect(0,0,h.width,h.height),qt("drawClear"),R.forEach(u=>u()),qt("draw")),bt.show&&Bo&&(Jo(bt),Bo=!1),Zt&&pn&&(bn(null,!0,!1),pn=!1),Q.show&&Q.live&&
-ke&&(hi(),ke=!1),a||(a=!0,o.status=1,qt("ready")),vo=!1,Yo=!1}o.redraw=(u,f)=>{Wn=f||!1,u!==!1?nn(C,N.min,N.max):Bn()};function ui(u,f){let m=T[u];if(m.from==null){
-if(Ut==0){let g=m.range(o,f.min,f.max,u);f.min=g[0],f.max=g[1]}if(f.min>f.max){let g=f.min;f.min=f.max,f.max=g}if(Ut>1&&f.min!=null&&f.max!=null&&f.max-f.min<1e-16)
-return;u==C&&m.distr==2&&Ut>0&&(f.min=$e(f.min,e[0]),f.max=$e(f.max,e[0]),f.min==f.max&&f.max++),q[u]=f,Yr=!0,Bn()}}o.setScale=ui;let ci,fi,Gn,jn,$s,Is,Un,Kn,Ws,
-zs,vt,kt,en=!1,Kt=B.drag,Ht=Kt.x,Vt=Kt.y;Zt&&(B.x&&(ci=Pe(af,_)),B.y&&(fi=Pe(uf,_)),N.ori==0?(Gn=ci,jn=fi):(Gn=fi,jn=ci),vt=B.left,kt=B.top);let bt=o.select=Dt(
-{show:!0,over:!0,left:0,width:0,top:0,height:0},t.select),Yn=bt.show?Pe(lf,bt.over?_:b):null;function Jo(u,f){if(bt.show){for(let m in u)bt[m]=u[m],m in pi&&wt(
-Yn,m,u[m]);f!==!1&&qt("setSelect")}}o.setSelect=Jo;function _c(u){if(k[u].show)$t&&Oi(Mt[u],Pn);else if($t&&ge(Mt[u],Pn),Zt){let m=Fn?Se[0]:Se[u];m!=null&&Ge(m,
--10,-10,Z,z)}}function nn(u,f,m){ui(u,{min:f,max:m})}function He(u,f,m,g){f.focus!=null&&Sc(u),f.show!=null&&k.forEach((w,M)=>{M>0&&(u==M||u==null)&&(w.show=f.show,
-_c(M),r==2?(nn(w.facets[0].scale,null,null),nn(w.facets[1].scale,null,null)):nn(w.scale,null,null),Bn())}),m!==!1&&qt("setSeries",u,f),g&&xo("setSeries",o,u,f)}
-o.setSeries=He;function wc(u,f){Dt(D[u],f)}function yc(u,f){u.fill=tt(u.fill||null),u.dir=rt(u.dir,-1),f=f??D.length,D.splice(f,0,u)}function xc(u){u==null?D.length=
-0:D.splice(u,1)}o.addBand=yc,o.setBand=wc,o.delBand=xc;function kc(u,f){k[u].alpha=f,Zt&&Se[u]!=null&&(Se[u].style.opacity=f),$t&&Mt[u]&&(Mt[u].style.opacity=f)}
-let Ye,on,vn,Jn={focus:!0};function Sc(u){if(u!=vn){let f=u==null,m=Oe.alpha!=1;k.forEach((g,w)=>{if(r==1||w>0){let M=f||w==0||w==u;g._focus=f?null:M,m&&kc(w,M?
-1:Oe.alpha)}}),vn=u,m&&Bn()}}$t&&zn&&Qt(Ol,lt,u=>{B._lock||(mn(u),vn!=null&&He(null,Jn,!0,Lt.setSeries))});function Ve(u,f,m){let g=T[f];m&&(u=u/st-(g.ori==1?It:
-gt));let w=Z;g.ori==1&&(w=z,u=w-u),g.dir==-1&&(u=w-u);let M=g._min,E=g._max,A=u/w,L=M+(E-M)*A,$=g.distr;return $==3?oo(10,L):$==4?Tf(L,g.asinh):$==100?g.bwd(L):
-L}function Mc(u,f){let m=Ve(u,C,f);return $e(m,e[0],Ft,Ot)}o.valToIdx=u=>$e(u,e[0]),o.posToIdx=Mc,o.posToVal=Ve,o.valToPos=(u,f,m)=>T[f].ori==0?i(u,T[f],m?le:Z,
-m?he:0):s(u,T[f],m?Ce:z,m?xe:0),o.setCursor=(u,f,m)=>{vt=u.left,kt=u.top,bn(null,f,m)};function Fs(u,f){wt(Yn,to,bt.left=u),wt(Yn,Lo,bt.width=f)}function Os(u,f){
-wt(Yn,"top",bt.top=u),wt(Yn,No,bt.height=f)}let _o=N.ori==0?Fs:Os,wo=N.ori==1?Fs:Os;function Tc(){if($t&&Q.live)for(let u=r==2?1:0;u<k.length;u++){if(u==0&&ye)continue;
-let f=Q.values[u],m=0;for(let g in f)ze[u][m++].firstChild.nodeValue=f[g]}}function hi(u,f){if(u!=null&&(u.idxs?u.idxs.forEach((m,g)=>{ft[g]=m}):Cf(u.idx)||ft.fill(
-u.idx),Q.idx=ft[0]),$t&&Q.live){for(let m=0;m<k.length;m++)(m>0||r==1&&!ye)&&Pc(m,ft[m]);Tc()}ke=!1,f!==!1&&qt("setLegend")}o.setLegend=hi;function Pc(u,f){let m=k[u],
-g=u==0&&J==2?Le:e[u],w;ye?w=m.values(o,u,f)??Xe:(w=m.value(o,f==null?null:g[f],u,f),w=w==null?Xe:{_:w}),Q.values[u]=w}function bn(u,f,m){Ws=vt,zs=kt,[vt,kt]=B.move(
-o,vt,kt),B.left=vt,B.top=kt,Zt&&(Gn&&Ge(Gn,Wt(vt),0,Z,z),jn&&Ge(jn,0,Wt(kt),Z,z));let g,w=Ft>Ot;Ye=pt,on=null;let M=N.ori==0?Z:z,E=N.ori==1?Z:z;if(vt<0||Ut==0||
-w){g=B.idx=null;for(let A=0;A<k.length;A++){let L=Se[A];L!=null&&Ge(L,-10,-10,Z,z)}zn&&He(null,Jn,!0,u==null&&Lt.setSeries),Q.live&&(ft.fill(g),ke=!0)}else{let A,
-L,$;r==1&&(A=N.ori==0?vt:kt,L=Ve(A,C),g=B.idx=$e(L,e[0],Ft,Ot),$=W(e[0][g],N,M,0));let I=-10,F=-10,Y=0,it=0,ot=!0,X="",K="";for(let G=r==2?1:0;G<k.length;G++){let _t=k[G],
-Et=ft[G],Bt=Et==null?null:r==1?e[G][Et]:e[G][1][Et],ht=B.dataIdx(o,G,g,L),At=ht==null?null:r==1?e[G][ht]:e[G][1][ht];if(ke=ke||At!=Bt||ht!=Et,ft[G]=ht,G>0&&_t.show){
-let de=ht==null?-10:ht==g?$:W(r==1?e[0][ht]:e[G][0][ht],N,M,0),Xt=At==null?-10:U(At,r==1?T[_t.scale]:T[_t.facets[1].scale],E,0);if(zn&&At!=null){let Me=N.ori==1?
-vt:kt,Ne=zt(Oe.dist(o,G,ht,Xt,Me));if(Ne<Ye){let qe=Oe.bias;if(qe!=0){let pe=Ve(Me,_t.scale),Te=At>=0?1:-1,Re=pe>=0?1:-1;Re==Te&&(Re==1?qe==1?At>=pe:At<=pe:qe==
-1?At<=pe:At>=pe)&&(Ye=Ne,on=G)}else Ye=Ne,on=G}}if(ke||Fn){let Me,Ne;N.ori==0?(Me=de,Ne=Xt):(Me=Xt,Ne=de);let qe,pe,Te,Re,Be,te,me=!0,_n=Yt.bbox;if(_n!=null){me=
-!1;let ee=_n(o,G);Te=ee.left,Re=ee.top,qe=ee.width,pe=ee.height}else Te=Me,Re=Ne,qe=pe=Yt.size(o,G);if(te=Yt.fill(o,G),Be=Yt.stroke(o,G),Fn)G==on&&Ye<=Oe.prox&&
-(I=Te,F=Re,Y=qe,it=pe,ot=me,X=te,K=Be);else{let ee=Se[G];ee!=null&&(On[G]=Te,Hn[G]=Re,Ul(ee,qe,pe,me),Gl(ee,te,Be),Ge(ee,Ee(Te),Ee(Re),Z,z))}}}}if(Fn){let G=Oe.
-prox,_t=vn==null?Ye<=G:Ye>G||on!=vn;if(ke||_t){let Et=Se[0];Et!=null&&(On[0]=I,Hn[0]=F,Ul(Et,Y,it,ot),Gl(Et,X,K),Ge(Et,Ee(I),Ee(F),Z,z))}}}if(bt.show&&en)if(u!=
-null){let[A,L]=Lt.scales,[$,I]=Lt.match,[F,Y]=u.cursor.sync.scales,it=u.cursor.drag;if(Ht=it._x,Vt=it._y,Ht||Vt){let{left:ot,top:X,width:K,height:G}=u.select,_t=u.
-scales[F].ori,Et=u.posToVal,Bt,ht,At,de,Xt,Me=A!=null&&$(A,F),Ne=L!=null&&I(L,Y);Me&&Ht?(_t==0?(Bt=ot,ht=K):(Bt=X,ht=G),At=T[A],de=W(Et(Bt,F),At,M,0),Xt=W(Et(Bt+
-ht,F),At,M,0),_o(Ie(de,Xt),zt(Xt-de))):_o(0,M),Ne&&Vt?(_t==1?(Bt=ot,ht=K):(Bt=X,ht=G),At=T[L],de=U(Et(Bt,Y),At,E,0),Xt=U(Et(Bt+ht,Y),At,E,0),wo(Ie(de,Xt),zt(Xt-
-de))):wo(0,E)}else mi()}else{let A=zt(Ws-$s),L=zt(zs-Is);if(N.ori==1){let Y=A;A=L,L=Y}Ht=Kt.x&&A>=Kt.dist,Vt=Kt.y&&L>=Kt.dist;let $=Kt.uni;$!=null?Ht&&Vt&&(Ht=A>=
-$,Vt=L>=$,!Ht&&!Vt&&(L>A?Vt=!0:Ht=!0)):Kt.x&&Kt.y&&(Ht||Vt)&&(Ht=Vt=!0);let I,F;Ht&&(N.ori==0?(I=Un,F=vt):(I=Kn,F=kt),_o(Ie(I,F),zt(F-I)),Vt||wo(0,E)),Vt&&(N.ori==
-1?(I=Un,F=vt):(I=Kn,F=kt),wo(Ie(I,F),zt(F-I)),Ht||_o(0,M)),!Ht&&!Vt&&(_o(0,0),wo(0,0))}if(Kt._x=Ht,Kt._y=Vt,u==null){if(m){if(Zs!=null){let[A,L]=Lt.scales;Lt.values[0]=
-A!=null?Ve(N.ori==0?vt:kt,A):null,Lt.values[1]=L!=null?Ve(N.ori==1?vt:kt,L):null}xo(Ni,o,vt,kt,Z,z,g)}if(zn){let A=m&&Lt.setSeries,L=Oe.prox;vn==null?Ye<=L&&He(
-on,Jn,!0,A):Ye>L?He(null,Jn,!0,A):on!=vn&&He(on,Jn,!0,A)}}ke&&(Q.idx=g,hi()),f!==!1&&qt("setCursor")}let rn=null;Object.defineProperty(o,"rect",{get(){return rn==
-null&&yo(!1),rn}});function yo(u=!1){u?rn=null:(rn=_.getBoundingClientRect(),qt("syncRect",rn))}function Hs(u,f,m,g,w,M,E){B._lock||en&&u!=null&&u.movementX==0&&
-u.movementY==0||(di(u,f,m,g,w,M,E,!1,u!=null),u!=null?bn(null,!0,!0):bn(f,!0,!1))}function di(u,f,m,g,w,M,E,A,L){if(rn==null&&yo(!1),mn(u),u!=null)m=u.clientX-rn.
-left,g=u.clientY-rn.top;else{if(m<0||g<0){vt=-10,kt=-10;return}let[$,I]=Lt.scales,F=f.cursor.sync,[Y,it]=F.values,[ot,X]=F.scales,[K,G]=Lt.match,_t=f.axes[0].side%
-2==1,Et=N.ori==0?Z:z,Bt=N.ori==1?Z:z,ht=_t?M:w,At=_t?w:M,de=_t?g:m,Xt=_t?m:g;if(ot!=null?m=K($,ot)?l(Y,T[$],Et,0):-10:m=Et*(de/ht),X!=null?g=G(I,X)?l(it,T[I],Bt,
-0):-10:g=Bt*(Xt/At),N.ori==1){let Me=m;m=g,g=Me}}L&&(f==null||f.cursor.event.type==Ni)&&((m<=1||m>=Z-1)&&(m=Mn(m,Z)),(g<=1||g>=z-1)&&(g=Mn(g,z))),A?($s=m,Is=g,[
-Un,Kn]=B.move(o,m,g)):(vt=m,kt=g)}let pi={width:0,height:0,left:0,top:0};function mi(){Jo(pi,!1)}let Vs,qs,Bs,Gs;function js(u,f,m,g,w,M,E){en=!0,Ht=Vt=Kt._x=Kt.
-_y=!1,di(u,f,m,g,w,M,E,!0,!1),u!=null&&(Qt(Ri,zi,Us,!1),xo(zl,o,Un,Kn,Z,z,null));let{left:A,top:L,width:$,height:I}=bt;Vs=A,qs=L,Bs=$,Gs=I}function Us(u,f,m,g,w,M,E){
-en=Kt._x=Kt._y=!1,di(u,f,m,g,w,M,E,!1,!0);let{left:A,top:L,width:$,height:I}=bt,F=$>0||I>0,Y=Vs!=A||qs!=L||Bs!=$||Gs!=I;if(F&&Y&&Jo(bt),Kt.setScale&&F&&Y){let it=A,
-ot=$,X=L,K=I;if(N.ori==1&&(it=L,ot=I,X=A,K=$),Ht&&nn(C,Ve(it,C),Ve(it+ot,C)),Vt)for(let G in T){let _t=T[G];G!=C&&_t.from==null&&_t.min!=pt&&nn(G,Ve(X+K,G),Ve(X,
-G))}mi()}else B.lock&&(B._lock=!B._lock,bn(f,!0,u!=null));u!=null&&($n(Ri,zi),xo(Ri,o,vt,kt,Z,z,null))}function Ec(u,f,m,g,w,M,E){if(B._lock)return;mn(u);let A=en;
-if(en){let L=!0,$=!0,I=10,F,Y;N.ori==0?(F=Ht,Y=Vt):(F=Vt,Y=Ht),F&&Y&&(L=vt<=I||vt>=Z-I,$=kt<=I||kt>=z-I),F&&L&&(vt=vt<Un?0:Z),Y&&$&&(kt=kt<Kn?0:z),bn(null,!0,!0),
-en=!1}vt=-10,kt=-10,ft.fill(null),bn(null,!0,!0),A&&(en=A)}function Ks(u,f,m,g,w,M,E){B._lock||(mn(u),Zr(),mi(),u!=null&&xo(Hl,o,vt,kt,Z,z,null))}function Ys(){
-P.forEach(jh),Jr(o.width,o.height,!0)}En(Pr,no,Ys);let Zn={};Zn.mousedown=js,Zn.mousemove=Hs,Zn.mouseup=Us,Zn.dblclick=Ks,Zn.setSeries=(u,f,m,g)=>{let w=Lt.match[2];
-m=w(o,f,m),m!=-1&&He(m,g,!0,!1)},Zt&&(Qt(zl,_,js),Qt(Ni,_,Hs),Qt(Fl,_,u=>{mn(u),yo(!1)}),Qt(Ol,_,Ec),Qt(Hl,_,Ks),ji.add(o),o.syncRect=yo);let Zo=o.hooks=t.hooks||
-{};function qt(u,f,m){ai?bo.push([u,f,m]):u in Zo&&Zo[u].forEach(g=>{g.call(null,o,f,m)})}(t.plugins||[]).forEach(u=>{for(let f in u.hooks)Zo[f]=(Zo[f]||[]).concat(
-u.hooks[f])});let Js=(u,f,m)=>m,Lt=Dt({key:null,setSeries:!1,filters:{pub:Ql,sub:Ql},scales:[C,k[1]?k[1].scale:null],match:[Xl,Xl,Js],values:[null,null]},B.sync);
-Lt.match.length==2&&Lt.match.push(Js),B.sync=Lt;let Zs=Lt.key,gi=Ya(Zs);function xo(u,f,m,g,w,M,E){Lt.filters.pub(u,f,m,g,w,M,E)&&gi.pub(u,f,m,g,w,M,E)}gi.sub(o);
-function Ac(u,f,m,g,w,M,E){Lt.filters.sub(u,f,m,g,w,M,E)&&Zn[u](null,f,m,g,w,M,E)}o.pub=Ac;function Cc(){gi.unsub(o),ji.delete(o),cn.clear(),Hi(Pr,no,Ys),c.remove(),
-lt?.remove(),qt("destroy")}o.destroy=Cc;function vi(){qt("init",t,e),Ps(e||t.data,!1),q[C]?ui(C,q[C]):Zr(),Bo=bt.show&&(bt.width>0||bt.height>0),pn=ke=!0,Jr(t.width,
-t.height)}return k.forEach(Ms),P.forEach(ac),n?n instanceof HTMLElement?(n.appendChild(c),vi()):n(o,vi):vi(),o}jt.assign=Dt;jt.fmtNum=Xi;jt.rangeNum=Er;jt.rangeLog=
-Lr;jt.rangeAsinh=Zi;jt.orient=Cn;jt.pxRatio=st;jt.join=Wf;jt.fmtDate=es,jt.tzDate=Kf;jt.sync=Ya;{jt.addGap=Ch,jt.clipGaps=Dr;let t=jt.paths={points:eu};t.linear=
-ou,t.stepped=Rh,t.bars=Dh,t.spline=Ih}function Wo(t,e,n){let o=(e-t)/Math.max(n,1),r=10**Math.floor(Math.log10(o)),i=([1,2,5].find(l=>l*r>=o)??10)*r,s=[];for(let l=Math.ceil(t/i);l*i<=e;++l)s.push(l*
-i);return{at:s,grain:i}}function au(t,e){return e.curves.map(n=>n.node===null?"all":`node ${t.nodes[n.node]?.id}`)}function uu(t,e){let n=e.times.map((o,r)=>[o/1e9,...e.curves.map(i=>i.
-values[r]??"")].join(","));return[["seconds",...au(t,e)].join(","),...n,""].join(`
-`)}var lu=["#0072b2","#d55e00","#009e73","#cc79a7","#e69f00","#56b4e9","#000000"],Ln={width:720,height:360},je={left:64,right:16,top:16,bottom:44};function cu(t,e,n,o){
-let r=P=>o?Math.log10(P):P,i=e.curves.flatMap(P=>P.values).filter(P=>P!==null&&(!o||P>0)).map(r),s=i.reduce((P,T)=>Math.min(P,T),Number.POSITIVE_INFINITY),l=i.reduce(
-(P,T)=>Math.max(P,T),Number.NEGATIVE_INFINITY),a=l-s||1,c=Math.max(t.end,1),h=Ln.width-je.left-je.right,p=Ln.height-je.top-je.bottom,d=P=>(je.left+P/c*h).toFixed(
-1),b=P=>(je.top+(1-(P-s)/a)*p).toFixed(1),_=Ln.height-je.bottom,y=[],x=Wo(s,l,5);for(let P of x.at)y.push(`<path d="M${je.left} ${b(P)}h${h}" stroke="#ddd"/>`,`\
-<text x="${je.left-8}" y="${b(P)}" text-anchor="end" dominant-baseline="middle">${Gt(Number(o?(10**P).toPrecision(3):P.toPrecision(6)))}</text>`);let S=Wo(0,c,6);
-for(let P of S.at)y.push(`<text x="${d(P)}" y="${_+18}" text-anchor="middle">${dt(P,S.grain)}</text>`);e.curves.forEach(({values:P},T)=>{let D=e.times.map((C,V)=>[
-C,P[V]]).filter(([,C])=>C!=null&&(!o||C>0)).map(([C,V])=>`${d(C)} ${b(r(V))}`);D.length>0&&y.push(`<path d="M${D.join("L")}" fill="none" stroke="${lu[T%lu.length]}\
-" stroke-width="1.5"><title>${au(t,e)[T]}</title></path>`)});let k=P=>P.replaceAll("&","&amp;").replaceAll("<","&lt;");return y.push(`<path d="M${je.left} ${_}h${h}\
-" stroke="#333"/>`,`<text x="${Ln.width/2}" y="${Ln.height-6}" text-anchor="middle">${k(Rt(n))}, ${k(t.name)}</text>`),`<svg xmlns="http://www.w3.org/2000/svg" \
-viewBox="0 0 ${Ln.width} ${Ln.height}" font-family="sans-serif" font-size="12">
+`)==-1?[mt]:mt.split(/\n/gm);for(let tt=0;tt<_n.length;tt++){let Zs=_n[tt];he?(p.save(),p.translate(y,M+tt*pt),p.rotate(he),p.fillText(Zs,0,0),p.restore()):p.fillText(
+Zs,y,M+tt*pt)}}}Y.show&&li(Ct,Y.filter(o,oe,u,$,X),g,m,Pe,Ee,me(Y.width*se,3),Y.stroke(o,u),Y.dash,Y.cap);let Ut=f.grid;Ut.show&&li(Ct,Ut.filter(o,oe,u,$,X),g,g==
+0?2:1,g==0?xt:ht,g==0?At:lt,me(Ut.width*se,3),Ut.stroke(o,u),Ut.dash,Ut.cap),B.show&&li([Pe],[1],g==0?1:0,g==0?1:2,g==1?xt:ht,g==1?At:lt,me(B.width*se,3),B.stroke(
+o,u),B.dash,B.cap)}Ge("drawAxes")}function Gn(u){k.forEach((f,m)=>{m>0&&(f._paths=null,u&&(r==1?(f.min=null,f.max=null):f.facets.forEach(g=>{g.min=null,g.max=null})))})}
+let Ko=!1,ai=!1,_o=[];function vc(){ai=!1;for(let u=0;u<_o.length;u++)Ge(..._o[u]);_o.length=0}function Un(){Ko||(Ff(Ds),Ko=!0)}function bc(u,f=!1){Ko=!0,ai=f,u(
+o),Ds(),f&&_o.length>0&&queueMicrotask(vc)}o.batch=bc;function Ds(){if(Kr&&(uc(),Kr=!1),zn&&(nc(),zn=!1),Go){if(ye(b,to,ge),ye(b,"top",Ie),ye(b,Ro,Q),ye(b,Lo,F),
+ye(_,to,ge),ye(_,"top",Ie),ye(_,Ro,Q),ye(_,Lo,F),ye(d,Ro,Yt),ye(d,Lo,fn),h.width=ze(Yt*se),h.height=ze(fn*se),T.forEach(({_el:u,_show:f,_size:m,_pos:g,side:y})=>{
+if(u!=null)if(f){let M=y===3||y===0?m:0,E=y%2==1;ye(u,E?"left":"top",g-M),ye(u,E?"width":"height",m),ye(u,E?"top":"left",E?Ie:ge),ye(u,E?"height":"width",E?F:Q),
+Vi(u,Cn)}else gt(u,Cn)}),jo=Wn=Zr=ei=ti=ni=oi=ri=Xr=null,at=1,xo(!0),ge!=In||Ie!=hn||Q!=Ht||F!=dn){Gn(!1);let u=Q/Ht,f=F/dn;if(Qe&&!pn&&U.left>=0){U.left*=u,U.top*=
+f,Bn&&Bt(Bn,ze(U.left),0,Q,F),jn&&Bt(jn,0,ze(U.top),Q,F);for(let m=0;m<St.length;m++){let g=St[m];g!=null&&(Vn[m]*=u,On[m]*=f,Bt(g,Et(Vn[m]),Et(On[m]),Q,F))}}if(be.
+show&&!Uo&&be.left>=0&&be.width>0){be.left*=u,be.width*=u,be.top*=f,be.height*=f;for(let m in pi)ye(Kn,m,be[m])}In=ge,hn=Ie,Ht=Q,dn=F}Ge("setSize"),Go=!1}Yt>0&&
+fn>0&&(p.clearRect(0,0,h.width,h.height),Ge("drawClear"),N.forEach(u=>u()),Ge("draw")),be.show&&Uo&&(Jo(be),Uo=!1),Qe&&pn&&(bn(null,!0,!1),pn=!1),Z.show&&Z.live&&
+kt&&(hi(),kt=!1),a||(a=!0,o.status=1,Ge("ready")),bo=!1,Ko=!1}o.redraw=(u,f)=>{zn=f||!1,u!==!1?nn(A,L.min,L.max):Un()};function ui(u,f){let m=C[u];if(m.from==null){
+if(qe==0){let g=m.range(o,f.min,f.max,u);f.min=g[0],f.max=g[1]}if(f.min>f.max){let g=f.min;f.min=f.max,f.max=g}if(qe>1&&f.min!=null&&f.max!=null&&f.max-f.min<1e-16)
+return;u==A&&m.distr==2&&qe>0&&(f.min=$t(f.min,t[0]),f.max=$t(f.max,t[0]),f.min==f.max&&f.max++),G[u]=f,Kr=!0,Un()}}o.setScale=ui;let ci,fi,Bn,jn,$s,Is,qn,Yn,zs,
+Fs,ve,ke,tn=!1,Ye=U.drag,Oe=Ye.x,We=Ye.y;Qe&&(U.x&&(ci=Tt(af,_)),U.y&&(fi=Tt(uf,_)),L.ori==0?(Bn=ci,jn=fi):(Bn=fi,jn=ci),ve=U.left,ke=U.top);let be=o.select=De(
+{show:!0,over:!0,left:0,width:0,top:0,height:0},e.select),Kn=be.show?Tt(lf,be.over?_:b):null;function Jo(u,f){if(be.show){for(let m in u)be[m]=u[m],m in pi&&ye(
+Kn,m,u[m]);f!==!1&&Ge("setSelect")}}o.setSelect=Jo;function _c(u){if(k[u].show)$e&&Vi(Me[u],Cn);else if($e&&gt(Me[u],Cn),Qe){let m=Hn?St[0]:St[u];m!=null&&Bt(m,
+-10,-10,Q,F)}}function nn(u,f,m){ui(u,{min:f,max:m})}function Ot(u,f,m,g){f.focus!=null&&Sc(u),f.show!=null&&k.forEach((y,M)=>{M>0&&(u==M||u==null)&&(y.show=f.show,
+_c(M),r==2?(nn(y.facets[0].scale,null,null),nn(y.facets[1].scale,null,null)):nn(y.scale,null,null),Un())}),m!==!1&&Ge("setSeries",u,f),g&&ko("setSeries",o,u,f)}
+o.setSeries=Ot;function yc(u,f){De(D[u],f)}function wc(u,f){u.fill=ee(u.fill||null),u.dir=re(u.dir,-1),f=f??D.length,D.splice(f,0,u)}function xc(u){u==null?D.length=
+0:D.splice(u,1)}o.addBand=wc,o.setBand=yc,o.delBand=xc;function kc(u,f){k[u].alpha=f,Qe&&St[u]!=null&&(St[u].style.opacity=f),$e&&Me[u]&&(Me[u].style.opacity=f)}
+let Kt,on,vn,Jn={focus:!0};function Sc(u){if(u!=vn){let f=u==null,m=Vt.alpha!=1;k.forEach((g,y)=>{if(r==1||y>0){let M=f||y==0||y==u;g._focus=f?null:M,m&&kc(y,M?
+1:Vt.alpha)}}),vn=u,m&&Un()}}$e&&Fn&&Ze(Vl,le,u=>{U._lock||(mn(u),vn!=null&&Ot(null,Jn,!0,Re.setSeries))});function Wt(u,f,m){let g=C[f];m&&(u=u/se-(g.ori==1?Ie:
+ge));let y=Q;g.ori==1&&(y=F,u=y-u),g.dir==-1&&(u=y-u);let M=g._min,E=g._max,P=u/y,R=M+(E-M)*P,$=g.distr;return $==3?ro(10,R):$==4?Cf(R,g.asinh):$==100?g.bwd(R):
+R}function Mc(u,f){let m=Wt(u,A,f);return $t(m,t[0],He,Ve)}o.valToIdx=u=>$t(u,t[0]),o.posToIdx=Mc,o.posToVal=Wt,o.valToPos=(u,f,m)=>C[f].ori==0?i(u,C[f],m?lt:Q,
+m?ht:0):s(u,C[f],m?At:F,m?xt:0),o.setCursor=(u,f,m)=>{ve=u.left,ke=u.top,bn(null,f,m)};function Hs(u,f){ye(Kn,to,be.left=u),ye(Kn,Ro,be.width=f)}function Vs(u,f){
+ye(Kn,"top",be.top=u),ye(Kn,Lo,be.height=f)}let yo=L.ori==0?Hs:Vs,wo=L.ori==1?Hs:Vs;function Cc(){if($e&&Z.live)for(let u=r==2?1:0;u<k.length;u++){if(u==0&&wt)continue;
+let f=Z.values[u],m=0;for(let g in f)Ft[u][m++].firstChild.nodeValue=f[g]}}function hi(u,f){if(u!=null&&(u.idxs?u.idxs.forEach((m,g)=>{fe[g]=m}):Af(u.idx)||fe.fill(
+u.idx),Z.idx=fe[0]),$e&&Z.live){for(let m=0;m<k.length;m++)(m>0||r==1&&!wt)&&Tc(m,fe[m]);Cc()}kt=!1,f!==!1&&Ge("setLegend")}o.setLegend=hi;function Tc(u,f){let m=k[u],
+g=u==0&&J==2?Rt:t[u],y;wt?y=m.values(o,u,f)??Xt:(y=m.value(o,f==null?null:g[f],u,f),y=y==null?Xt:{_:y}),Z.values[u]=y}function bn(u,f,m){zs=ve,Fs=ke,[ve,ke]=U.move(
+o,ve,ke),U.left=ve,U.top=ke,Qe&&(Bn&&Bt(Bn,ze(ve),0,Q,F),jn&&Bt(jn,0,ze(ke),Q,F));let g,y=He>Ve;Kt=pe,on=null;let M=L.ori==0?Q:F,E=L.ori==1?Q:F;if(ve<0||qe==0||
+y){g=U.idx=null;for(let P=0;P<k.length;P++){let R=St[P];R!=null&&Bt(R,-10,-10,Q,F)}Fn&&Ot(null,Jn,!0,u==null&&Re.setSeries),Z.live&&(fe.fill(g),kt=!0)}else{let P,
+R,$;r==1&&(P=L.ori==0?ve:ke,R=Wt(P,A),g=U.idx=$t(R,t[0],He,Ve),$=z(t[0][g],L,M,0));let I=-10,H=-10,K=0,ie=0,oe=!0,X="",Y="";for(let B=r==2?1:0;B<k.length;B++){let _e=k[B],
+Ee=fe[B],Ue=Ee==null?null:r==1?t[B][Ee]:t[B][1][Ee],he=U.dataIdx(o,B,g,R),Pe=he==null?null:r==1?t[B][he]:t[B][1][he];if(kt=kt||Pe!=Ue||he!=Ee,fe[B]=he,B>0&&_e.show){
+let dt=he==null?-10:he==g?$:z(r==1?t[0][he]:t[B][0][he],L,M,0),Xe=Pe==null?-10:q(Pe,r==1?C[_e.scale]:C[_e.facets[1].scale],E,0);if(Fn&&Pe!=null){let Mt=L.ori==1?
+ve:ke,Lt=Fe(Vt.dist(o,B,he,Xe,Mt));if(Lt<Kt){let Gt=Vt.bias;if(Gt!=0){let pt=Wt(Mt,_e.scale),Ct=Pe>=0?1:-1,Nt=pt>=0?1:-1;Nt==Ct&&(Nt==1?Gt==1?Pe>=pt:Pe<=pt:Gt==
+1?Pe<=pt:Pe>=pt)&&(Kt=Lt,on=B)}else Kt=Lt,on=B}}if(kt||Hn){let Mt,Lt;L.ori==0?(Mt=dt,Lt=Xe):(Mt=Xe,Lt=dt);let Gt,pt,Ct,Nt,Ut,et,mt=!0,_n=Ke.bbox;if(_n!=null){mt=
+!1;let tt=_n(o,B);Ct=tt.left,Nt=tt.top,Gt=tt.width,pt=tt.height}else Ct=Mt,Nt=Lt,Gt=pt=Ke.size(o,B);if(et=Ke.fill(o,B),Ut=Ke.stroke(o,B),Hn)B==on&&Kt<=Vt.prox&&
+(I=Ct,H=Nt,K=Gt,ie=pt,oe=mt,X=et,Y=Ut);else{let tt=St[B];tt!=null&&(Vn[B]=Ct,On[B]=Nt,ql(tt,Gt,pt,mt),Bl(tt,et,Ut),Bt(tt,Et(Ct),Et(Nt),Q,F))}}}}if(Hn){let B=Vt.
+prox,_e=vn==null?Kt<=B:Kt>B||on!=vn;if(kt||_e){let Ee=St[0];Ee!=null&&(Vn[0]=I,On[0]=H,ql(Ee,K,ie,oe),Bl(Ee,X,Y),Bt(Ee,Et(I),Et(H),Q,F))}}}if(be.show&&tn)if(u!=
+null){let[P,R]=Re.scales,[$,I]=Re.match,[H,K]=u.cursor.sync.scales,ie=u.cursor.drag;if(Oe=ie._x,We=ie._y,Oe||We){let{left:oe,top:X,width:Y,height:B}=u.select,_e=u.
+scales[H].ori,Ee=u.posToVal,Ue,he,Pe,dt,Xe,Mt=P!=null&&$(P,H),Lt=R!=null&&I(R,K);Mt&&Oe?(_e==0?(Ue=oe,he=Y):(Ue=X,he=B),Pe=C[P],dt=z(Ee(Ue,H),Pe,M,0),Xe=z(Ee(Ue+
+he,H),Pe,M,0),yo(It(dt,Xe),Fe(Xe-dt))):yo(0,M),Lt&&We?(_e==1?(Ue=oe,he=Y):(Ue=X,he=B),Pe=C[R],dt=q(Ee(Ue,K),Pe,E,0),Xe=q(Ee(Ue+he,K),Pe,E,0),wo(It(dt,Xe),Fe(Xe-
+dt))):wo(0,E)}else mi()}else{let P=Fe(zs-$s),R=Fe(Fs-Is);if(L.ori==1){let K=P;P=R,R=K}Oe=Ye.x&&P>=Ye.dist,We=Ye.y&&R>=Ye.dist;let $=Ye.uni;$!=null?Oe&&We&&(Oe=P>=
+$,We=R>=$,!Oe&&!We&&(R>P?We=!0:Oe=!0)):Ye.x&&Ye.y&&(Oe||We)&&(Oe=We=!0);let I,H;Oe&&(L.ori==0?(I=qn,H=ve):(I=Yn,H=ke),yo(It(I,H),Fe(H-I)),We||wo(0,E)),We&&(L.ori==
+1?(I=qn,H=ve):(I=Yn,H=ke),wo(It(I,H),Fe(H-I)),Oe||yo(0,M)),!Oe&&!We&&(yo(0,0),wo(0,0))}if(Ye._x=Oe,Ye._y=We,u==null){if(m){if(Qs!=null){let[P,R]=Re.scales;Re.values[0]=
+P!=null?Wt(L.ori==0?ve:ke,P):null,Re.values[1]=R!=null?Wt(L.ori==1?ve:ke,R):null}ko(Li,o,ve,ke,Q,F,g)}if(Fn){let P=m&&Re.setSeries,R=Vt.prox;vn==null?Kt<=R&&Ot(
+on,Jn,!0,P):Kt>R?Ot(null,Jn,!0,P):on!=vn&&Ot(on,Jn,!0,P)}}kt&&(Z.idx=g,hi()),f!==!1&&Ge("setCursor")}let rn=null;Object.defineProperty(o,"rect",{get(){return rn==
+null&&xo(!1),rn}});function xo(u=!1){u?rn=null:(rn=_.getBoundingClientRect(),Ge("syncRect",rn))}function Os(u,f,m,g,y,M,E){U._lock||tn&&u!=null&&u.movementX==0&&
+u.movementY==0||(di(u,f,m,g,y,M,E,!1,u!=null),u!=null?bn(null,!0,!0):bn(f,!0,!1))}function di(u,f,m,g,y,M,E,P,R){if(rn==null&&xo(!1),mn(u),u!=null)m=u.clientX-rn.
+left,g=u.clientY-rn.top;else{if(m<0||g<0){ve=-10,ke=-10;return}let[$,I]=Re.scales,H=f.cursor.sync,[K,ie]=H.values,[oe,X]=H.scales,[Y,B]=Re.match,_e=f.axes[0].side%
+2==1,Ee=L.ori==0?Q:F,Ue=L.ori==1?Q:F,he=_e?M:y,Pe=_e?y:M,dt=_e?g:m,Xe=_e?m:g;if(oe!=null?m=Y($,oe)?l(K,C[$],Ee,0):-10:m=Ee*(dt/he),X!=null?g=B(I,X)?l(ie,C[I],Ue,
+0):-10:g=Ue*(Xe/Pe),L.ori==1){let Mt=m;m=g,g=Mt}}R&&(f==null||f.cursor.event.type==Li)&&((m<=1||m>=Q-1)&&(m=Sn(m,Q)),(g<=1||g>=F-1)&&(g=Sn(g,F))),P?($s=m,Is=g,[
+qn,Yn]=U.move(o,m,g)):(ve=m,ke=g)}let pi={width:0,height:0,left:0,top:0};function mi(){Jo(pi,!1)}let Ws,Gs,Us,Bs;function js(u,f,m,g,y,M,E){tn=!0,Oe=We=Ye._x=Ye.
+_y=!1,di(u,f,m,g,y,M,E,!0,!1),u!=null&&(Ze(Ni,Fi,qs,!1),ko(Fl,o,qn,Yn,Q,F,null));let{left:P,top:R,width:$,height:I}=be;Ws=P,Gs=R,Us=$,Bs=I}function qs(u,f,m,g,y,M,E){
+tn=Ye._x=Ye._y=!1,di(u,f,m,g,y,M,E,!1,!0);let{left:P,top:R,width:$,height:I}=be,H=$>0||I>0,K=Ws!=P||Gs!=R||Us!=$||Bs!=I;if(H&&K&&Jo(be),Ye.setScale&&H&&K){let ie=P,
+oe=$,X=R,Y=I;if(L.ori==1&&(ie=R,oe=I,X=P,Y=$),Oe&&nn(A,Wt(ie,A),Wt(ie+oe,A)),We)for(let B in C){let _e=C[B];B!=A&&_e.from==null&&_e.min!=pe&&nn(B,Wt(X+Y,B),Wt(X,
+B))}mi()}else U.lock&&(U._lock=!U._lock,bn(f,!0,u!=null));u!=null&&($n(Ni,Fi),ko(Ni,o,ve,ke,Q,F,null))}function Ec(u,f,m,g,y,M,E){if(U._lock)return;mn(u);let P=tn;
+if(tn){let R=!0,$=!0,I=10,H,K;L.ori==0?(H=Oe,K=We):(H=We,K=Oe),H&&K&&(R=ve<=I||ve>=Q-I,$=ke<=I||ke>=F-I),H&&R&&(ve=ve<qn?0:Q),K&&$&&(ke=ke<Yn?0:F),bn(null,!0,!0),
+tn=!1}ve=-10,ke=-10,fe.fill(null),bn(null,!0,!0),P&&(tn=P)}function Ys(u,f,m,g,y,M,E){U._lock||(mn(u),Qr(),mi(),u!=null&&ko(Ol,o,ve,ke,Q,F,null))}function Ks(){
+T.forEach(jh),Jr(o.width,o.height,!0)}Tn(Tr,oo,Ks);let Qn={};Qn.mousedown=js,Qn.mousemove=Os,Qn.mouseup=qs,Qn.dblclick=Ys,Qn.setSeries=(u,f,m,g)=>{let y=Re.match[2];
+m=y(o,f,m),m!=-1&&Ot(m,g,!0,!1)},Qe&&(Ze(Fl,_,js),Ze(Li,_,Os),Ze(Hl,_,u=>{mn(u),xo(!1)}),Ze(Vl,_,Ec),Ze(Ol,_,Ys),ji.add(o),o.syncRect=xo);let Qo=o.hooks=e.hooks||
+{};function Ge(u,f,m){ai?_o.push([u,f,m]):u in Qo&&Qo[u].forEach(g=>{g.call(null,o,f,m)})}(e.plugins||[]).forEach(u=>{for(let f in u.hooks)Qo[f]=(Qo[f]||[]).concat(
+u.hooks[f])});let Js=(u,f,m)=>m,Re=De({key:null,setSeries:!1,filters:{pub:Zl,sub:Zl},scales:[A,k[1]?k[1].scale:null],match:[Xl,Xl,Js],values:[null,null]},U.sync);
+Re.match.length==2&&Re.match.push(Js),U.sync=Re;let Qs=Re.key,gi=Ka(Qs);function ko(u,f,m,g,y,M,E){Re.filters.pub(u,f,m,g,y,M,E)&&gi.pub(u,f,m,g,y,M,E)}gi.sub(o);
+function Pc(u,f,m,g,y,M,E){Re.filters.sub(u,f,m,g,y,M,E)&&Qn[u](null,f,m,g,y,M,E)}o.pub=Pc;function Ac(){gi.unsub(o),ji.delete(o),cn.clear(),Oi(Tr,oo,Ks),c.remove(),
+le?.remove(),Ge("destroy")}o.destroy=Ac;function vi(){Ge("init",e,t),Ts(t||e.data,!1),G[A]?ui(A,G[A]):Qr(),Uo=be.show&&(be.width>0||be.height>0),pn=kt=!0,Jr(e.width,
+e.height)}return k.forEach(Ms),T.forEach(ac),n?n instanceof HTMLElement?(n.appendChild(c),vi()):n(o,vi):vi(),o}je.assign=De;je.fmtNum=Xi;je.rangeNum=Er;je.rangeLog=
+Rr;je.rangeAsinh=Qi;je.orient=Pn;je.pxRatio=se;je.join=zf;je.fmtDate=ts,je.tzDate=Yf;je.sync=Ka;{je.addGap=Ah,je.clipGaps=Dr;let e=je.paths={points:tu};e.linear=
+ou,e.stepped=Nh,e.bars=Dh,e.spline=Ih}function zo(e,t,n){let o=(t-e)/Math.max(n,1),r=10**Math.floor(Math.log10(o)),i=([1,2,5].find(l=>l*r>=o)??10)*r,s=[];for(let l=Math.ceil(e/i);l*i<=t;++l)s.push(l*
+i);return{at:s,resolution:i}}function au(e,t){return t.curves.map(n=>n.node===null?"all":`node ${e.nodes[n.node]?.id}`)}function uu(e,t){let n=t.times.map((o,r)=>[o/1e9,...t.curves.map(i=>i.
+values[r]??"")].join(","));return[["seconds",...au(e,t)].join(","),...n,""].join(`
+`)}var lu=["#0072b2","#d55e00","#009e73","#cc79a7","#e69f00","#56b4e9","#000000"],An={width:720,height:360},jt={left:64,right:16,top:16,bottom:44};function cu(e,t,n,o){
+let r=T=>o?Math.log10(T):T,i=t.curves.flatMap(T=>T.values).filter(T=>T!==null&&(!o||T>0)).map(r),s=i.reduce((T,C)=>Math.min(T,C),Number.POSITIVE_INFINITY),l=i.reduce(
+(T,C)=>Math.max(T,C),Number.NEGATIVE_INFINITY),a=l-s||1,c=Math.max(e.end,1),h=An.width-jt.left-jt.right,p=An.height-jt.top-jt.bottom,d=T=>(jt.left+T/c*h).toFixed(
+1),b=T=>(jt.top+(1-(T-s)/a)*p).toFixed(1),_=An.height-jt.bottom,w=[],x=zo(s,l,5);for(let T of x.at)w.push(`<path d="M${jt.left} ${b(T)}h${h}" stroke="#ddd"/>`,`\
+<text x="${jt.left-8}" y="${b(T)}" text-anchor="end" dominant-baseline="middle">${Be(Number(o?(10**T).toPrecision(3):T.toPrecision(6)))}</text>`);let S=zo(0,c,6);
+for(let T of S.at)w.push(`<text x="${d(T)}" y="${_+18}" text-anchor="middle">${de(T,S.resolution)}</text>`);t.curves.forEach(({values:T},C)=>{let D=t.times.map(
+(A,W)=>[A,T[W]]).filter(([,A])=>A!=null&&(!o||A>0)).map(([A,W])=>`${d(A)} ${b(r(W))}`);D.length>0&&w.push(`<path d="M${D.join("L")}" fill="none" stroke="${lu[C%
+lu.length]}" stroke-width="1.5"><title>${au(e,t)[C]}</title></path>`)});let k=T=>T.replaceAll("&","&amp;").replaceAll("<","&lt;");return w.push(`<path d="M${jt.
+left} ${_}h${h}" stroke="#333"/>`,`<text x="${An.width/2}" y="${An.height-6}" text-anchor="middle">${k(Ne(n))}, ${k(e.name)}</text>`),`<svg xmlns="http://www.w3\
+.org/2000/svg" viewBox="0 0 ${An.width} ${An.height}" font-family="sans-serif" font-size="12">
 <rect width="100%" height="100%" fill="#fff"/>
-${y.join(`
+${w.join(`
 `)}
 </svg>
-`}function as(t){let e=null;return t.map(n=>n===null?null:(e=e===null?n:.9*e+.1*n,e))}function us(t,e,n){let o=document.createElement("a");o.href=URL.createObjectURL(
-new Blob([t],{type:e})),o.download=n,o.click(),setTimeout(()=>URL.revokeObjectURL(o.href),1e3)}var zr=class{constructor(e){this.store=e;this.#t=new ue("moment",(n,o)=>{let{playing:r,event:i,time:s}=this.store.state,l="time"in o;this.store.set({moment:n}),
-l&&(r||s===o.time)?this.store.set({event:n.event??this.start}):!l&&i!==(n.event??this.start)&&this.look()},this.fail),e.listen(n=>{n.has("colour")&&this.look()})}#t;#n=!1;#e=Promise.
-resolve();get start(){return this.store.state.run.first-1}fail=e=>{this.store.set({problem:e instanceof Error?e.message:String(e),playing:!1})};look(){let{recording:e,
-event:n,colour:o}=this.store.state;this.#t.ask({recording:e,event:n>=this.store.state.run.first?n:-1,metric:o})}scrub(e){let{recording:n,run:o,colour:r}=this.store.
-state,i=Math.round(Math.min(Math.max(e,0),o.end));this.store.set({time:i,following:!1}),this.#t.ask({recording:n,time:i,metric:r})}follow(e){let{recording:n,colour:o}=this.
-store.state;this.store.set({time:e}),this.#t.ask({recording:n,time:Math.floor(e),metric:o})}async visit(e){await this.command(e<=this.start?"goto start":`goto ${e}`)}command(e){
-let n=this.#e.then(()=>this.#r(e));return this.#e=n.then(()=>{},()=>{}),n}async#r(e){let{recording:n,event:o,run:r}=this.store.state;this.#n=!0;try{let i=await ct(
-"command",{recording:n,event:o,line:e}),s=i.answer.event;return(i.position!==o||s?.sequence===o)&&this.#i(i,r),i}finally{this.#n=!1}}async go(e){if(!this.#n)try{
-let n=await this.command(e);n.answer.note?this.store.set({problem:n.answer.note}):this.store.set({problem:""})}catch(n){this.fail(n)}}#i(e,n){let o=e.answer.event?.
-time??0;this.store.set({event:e.position,time:o,playing:!1,following:!1}),this.show(e.position<n.first?0:o),this.look()}show(e){let[n,o]=this.store.state.window;
-if(e>=n&&e<=o)return;let r=o-n;this.window([e-r/4,e+r*3/4])}window([e,n]){let{end:o}=this.store.state.run,r=o/50,i=Math.min(Math.max(n-e,1e3),o+2*r),s=Math.min(
-Math.max(e,-r),o+r-i);this.store.set({window:[Math.floor(s),Math.ceil(s+i)]})}zoom(e,n=this.store.state.time){let[o,r]=this.store.state.window;this.window([n-(n-
-o)*e,n+(r-n)*e])}async why(e=this.store.state.event){let{recording:n,run:o}=this.store.state;if(e===null||e<o.first)return this.store.set({chain:[]});try{let r=await ct(
-"command",{recording:n,event:e,line:`why ${e} 200`}),i=r.answer.chain.map(s=>s.sequence);this.store.set({chain:i}),un.set(e,r.answer.chain)}catch(r){this.fail(r)}}},
-un=new Map;var oe=76,We=22,Uh=400;function fu(t,e,n){let o=St(),{run:r,window:i}=n,[s,l]=i;t.font=`11px ${o.font}`,t.textBaseline="middle",t.textAlign="center";let{at:a,grain:c}=Wo(
-s,l,e.width/110);for(let h of a){if(h<0||h>r.end)continue;let p=e.x(h);t.strokeStyle=o.line,t.lineWidth=1,t.beginPath(),t.moveTo(p,We-4),t.lineTo(p,e.height),t.
-stroke(),!(p<oe+22||p>e.width-22)&&(t.fillStyle=o.quiet,t.fillText(dt(h,c),p,We/2))}}function hu(t,e,n){let o=St(),{node:r,run:i}=n;t.textAlign="right",t.textBaseline=
-"middle";for(let s=e.first;s<i.nodes.length&&e.middle(s)<e.height+10;++s){t.font=`${s===r?600:400} 12px ${o.font}`,t.fillStyle=s===r?o.accent:o.quiet;let l=i.nodes[s];
-t.fillText(`${l?.role==="parameter_server"?"server":"node"} ${l?.id}`,oe-10,e.middle(s))}}function du(t,e,n){let o=St(),r=[o.idle,o.computing,o.waiting,o.down],
-i=Math.max(6,e.lane-6),{from:s,to:l,lanes:a}=n;for(let{node:c,stretches:h,shades:p}of a){let d=e.middle(c)-i/2;for(let[_,y,x]of h??[]){let S=e.x(_);t.fillStyle=
-r[x]??"";let k=x===0||x===2,P=Math.max(e.x(y)-S-(x===1?1:0),.75);t.fillRect(S,k?d+i*.35:d,P,k?i*.3:i)}if(!p)continue;let b=(l-s)/p.length;for(let _=0;_<p.length;++_){
-let y=p[_],x=e.x(s+_*b),S=e.x(s+(_+1)*b)-x+.5,k=y==="-"||y==="!"?0:(y.charCodeAt(0)-65)/25;if(y==="-"){t.fillStyle=o.idle,t.fillRect(x,d+i*.35,S,i*.3);continue}
-t.fillStyle=y==="!"?o.down:o.waiting,t.fillRect(x,d,S,i),t.fillStyle=o.computing,t.fillRect(x,d+i*(1-k),S,i*k)}}}function pu(t,e,n,o){let{whole:r,messages:i,events:s}=n,
-{arrows:l,node:a,run:c}=o,{kinds:h,ink:p}=St(),d=l&&i<=Uh;for(let[,b,_,y,x,S]of s){let k=e.x(S);d&&_>=0&&(t.globalAlpha=a===null||a===_||a===y?.55:.12,t.strokeStyle=
-h[kn(c,b)]??"",t.lineWidth=1,t.beginPath(),t.moveTo(e.x(x),e.middle(_)),t.lineTo(k,e.middle(y)),t.stroke()),r&&(t.globalAlpha=.8,t.fillStyle=_>=0?h[kn(c,b)]??"":
-p,t.beginPath(),t.arc(k,e.middle(y),_>=0?2.5:1.5,0,2*Math.PI),t.fill())}t.globalAlpha=1}function mu(t,e,n){let{chain:o,run:r}=n,i=o.at(-1);if(i===void 0)return;
-let s=new Map(r.nodes.map((h,p)=>[h.id,p])),l=h=>[e.x(h.time),e.middle(s.get(h.destination)??0)],{accent:a,paper:c}=St();t.strokeStyle=a,t.lineWidth=2.5,t.lineJoin=
-"round",t.beginPath();for(let h of un.get(i)??[])t.lineTo(...l(h));t.stroke(),t.lineWidth=1;for(let h of(un.get(i)??[]).slice(-60))t.beginPath(),t.arc(...l(h),4,
-0,2*Math.PI),t.fillStyle=a,t.fill(),t.strokeStyle=c,t.stroke()}var Kh=8,Yh=6,Fr=class{constructor(e,n,o){this.place=e;this.store=n;this.walk=o;this.#s.className="part",this.#l.className="head",this.#f.className="hover",this.#i=
-new ue("curves",r=>{this.#e=r,this.#h()},r=>{this.#e=null,this.#h(),o.fail(r)}),new ResizeObserver(()=>this.#h()).observe(e),Po(()=>this.#h()),n.listen(r=>{r.has(
-"run")||r.has("metric")?this.#a():r.has("grown")&&this.#d(),r.has("node")&&this.#h()}),n.redraw(["time","window","hover","run"],()=>this.#m()),this.#a()}#t=null;#n="";#e=null;#r=[];#i;#s=document.
-createElement("div");#l=document.createElement("div");#f=document.createElement("div");#u={log:!1,smooth:!1};set look(e){this.#u=e,this.#h()}get#c(){let e={low:[],
-middle:[],high:[]};return this.#e??{times:[],curves:[],spread:e}}csv(){return uu(this.store.state.run,this.#c)}svg(){let{run:e,metric:n}=this.store.state,{log:o,
-smooth:r}=this.#u,i=this.#c,s=i.curves.map(l=>r?{...l,values:as(l.values)}:l);return cu(e,{...i,curves:s},n,o)}get#o(){let{run:e,metric:n}=this.store.state;return{
-metric:n,from:0,to:Math.max(e.end,1),columns:700}}#d(){let{recording:e,metric:n}=this.store.state;n&&this.#i.ask({recording:e,...this.#o})}#a(){this.#d(),this.store.
-state.metric&&this.#b(this.#o)}async#b(e){let{recording:n,recordings:o,metric:r}=this.store.state;this.#r=[];for(let i=0;i<Math.min(o.length,Yh);++i){if(i===n)continue;
-let s=await ct("curves",{recording:i,...e}).catch(()=>null),{state:l}=this.store;if(l.recording!==n||l.metric!==r)return;s&&s.times.length>0&&this.#r.push(s)}this.#r.
-length>0&&this.#h()}#g(){let{curves:e,spread:n}=this.#e,{node:o,run:r}=this.store.state,i=St(),s=(h,p,d,b)=>[this.#u.smooth?as(b):b,{label:h,stroke:p,width:d,spanGaps:!0,
-points:{show:b.filter(_=>_!==null).length<25,size:5}}],l=e.filter(h=>o!==null&&h.node===o),a=[],c=[];if(e.length>Kh){for(let[h,p]of[["highest",n.high],["lowest",
-n.low]])a.push([p,{label:h,stroke:i.line,width:1,spanGaps:!0,points:{show:!1}}]);c.push({series:[1,2],fill:i.line}),a.push(s("median",i.quiet,1.5,n.middle))}else
-for(let h of e.filter(p=>!l.includes(p)))a.push(s(h.node===null?"all":`node ${r.nodes[h.node]?.id}`,l.length?i.faint:i.computing,1.25,h.values));for(let h of l)
-a.push(s(`node ${r.nodes[h.node]?.id}`,i.accent,2,h.values));return{data:a.map(h=>h[0]),series:a.map(h=>h[1]),bands:c}}#v(){this.#t?.destroy(),this.#t=null}#h(){
-if(!this.#e||this.#e.times.length===0||this.place.clientWidth===0)return this.place.dataset.empty=this.store.state.metric?"Nothing was recorded of this.":"",this.#v();
-delete this.place.dataset.empty;let e=St(),{data:n,series:o,bands:r}=this.#g(),i=[this.#e.times,...n],s=this.#r.map(({times:d,spread:b})=>[d,b.middle]);for(let d of s)
-o.push({stroke:e.quiet,width:1.25,dash:[5,4],spanGaps:!0,points:{show:!1}});let l=s.length>0?jt.join([i,...s]):i,{clientWidth:a,clientHeight:c}=this.place,h=JSON.
-stringify([a,c,e,this.#u,o]);if(this.#t&&h===this.#n)return this.#t.setData(l),this.#m();this.#n=h,this.#v();let p={stroke:e.quiet,font:`11px ${e.font}`,grid:{stroke:e.
-line,width:1},ticks:{show:!1}};this.#t=new jt({width:a,height:c,padding:[8,0,0,0],legend:{show:!1},cursor:{y:!1,x:!1,points:{show:!1},drag:{setScale:!1,x:!0,y:!1}},
-scales:{x:{time:!1,range:()=>[0,this.store.state.run.end]},y:{distr:this.#u.log?3:1}},axes:[{...p,size:20,gap:2,grid:{show:!1},values:(d,b,_,y,x)=>b.map(S=>S>.97*
-this.store.state.run.end?"":dt(S,x))},{...p,size:oe,gap:10,space:24,values:(d,b)=>b.map(_=>_===null?"":Gt(_))}],series:[{},...o],bands:r,hooks:{ready:[()=>this.#m()],
-setSelect:[d=>this.#_(d)],setCursor:[d=>this.#p(d)]}},l,this.place),this.#t.over.append(this.#s,this.#f,this.#l),this.#t.over.addEventListener("click",d=>{let b=this.#t?.
-posToVal(d.offsetX,"x");b===void 0||d.target!==this.#t?.over||(this.store.set({playing:!1}),this.walk.scrub(b),this.walk.show(b))}),this.#m()}#_(e){let{left:n,width:o}=e.
-select;o<4||(this.walk.window([e.posToVal(n,"x"),e.posToVal(n+o,"x")]),e.setSelect({left:0,width:0,top:0,height:0},!1))}#p(e){let n=e.cursor.left??-1;(n>=0||e.over.
-matches(":hover"))&&this.store.set({hover:n<0?null:e.posToVal(n,"x")})}#m(){if(!this.#t)return;let{time:e,window:n,hover:o,run:r}=this.store.state,i=this.#t.over.
-clientWidth,s=l=>Math.min(Math.max(l,0),r.end)/r.end*i;this.#s.style.left=`${s(n[0])}px`,this.#s.style.width=`${Math.max(2,s(n[1])-s(n[0]))}px`,this.#l.style.left=
-`${s(e)}px`,this.#f.style.left=`${s(o??0)}px`,this.#f.hidden=o===null}};function Jh({store:t,walk:e}){let{recording:n,recordings:o,run:r}=Pt(t,"run","recordings"),[i,s]=Tt(null),l=n===0?1:0,a=r.state===2;ce(()=>{let p=!0;return s(null),
-o.length>1&&a&&ct("apart",{recording:n,other:l}).then(d=>p&&s(d)).catch(()=>{}),()=>{p=!1}},[n,o.length,a,r]);let c=r.first+2*r.nodes.length;if(!i||i.event!==null&&
-i.event<c)return null;let h=Sn(o,l);return i.event===null?v("span",{children:["the same as ",h]}):v("button",{type:"button",class:"plain",title:`The same as ${h}\
- until then`,onClick:()=>void e.go(`goto ${i.event}`),children:["parts from ",h," at ",dt(i.time)]})}function gu({store:t,walk:e,curve:n}){let{run:o,metric:r,recordings:i,
-recording:s}=Pt(t,"run","grown","metric","recordings"),[{log:l,smooth:a},c]=Tt({log:!1,smooth:!1}),h=i.map((b,_)=>Sn(i,_)).filter((b,_)=>_!==s),p=b=>{let _={log:l,
-smooth:a,[b]:b==="log"?!l:!a};c(_),n().look=_},d=`${o.name}-${r}`;return v(Jt,{children:[v(Jh,{store:t,walk:e}),h.length>0&&v("span",{title:h.join(", "),children:[
-"dashed: ",h.join(", ")]}),v("select",{"aria-label":"Curve",value:r,onChange:b=>t.set({metric:b.currentTarget.value}),children:o.metrics.map(b=>v("option",{value:b,
-children:Rt(b)}))}),v("button",{type:"button",class:"plain","aria-pressed":l,onClick:()=>p("log"),children:"log"}),v("button",{type:"button",class:"plain","aria\
--pressed":a,onClick:()=>p("smooth"),children:"smooth"}),v("button",{type:"button",class:"plain",title:"Save the curves as a table",onClick:()=>us(n().csv(),"tex\
-t/csv",`${d}.csv`),children:"CSV"}),v("button",{type:"button",class:"plain",title:"Save the curves as a picture",onClick:()=>us(n().svg(),"image/svg+xml",`${d}.\
-svg`),children:"SVG"})]})}function vu({store:t,walk:e}){let{recording:n,event:o,run:r,playing:i,chain:s,can:l,pinned:a}=Pt(t,"recording","event","run","playing","chain","grown","pinned"),
-{told:c,problem:h}=Mo(n,o,i||r.events===0?"":"where");if(r.events===0)return v("section",{children:v("p",{class:"quiet",children:r.state===2?`This recording hol\
-ds no events, only curves: its level is \u201C${r.level}\u201D.`:"The run has just begun, or its events come when it has ended."})});if(i)return v(Zh,{store:t});
-let p=c?.answer.event;if(o<r.first||c&&!p)return v("section",{children:[v("h2",{children:"Start"}),v("p",{class:"quiet",children:["Nothing has happened yet. ",v(
-"kbd",{children:"space"})," plays, ",v("kbd",{children:"\u2192"})," goes to the first event."]})]});if(h)return v("p",{class:"problem",children:h});if(!p)return null;
-let d=c?.answer.notes??[],b=s.at(-1)===o,_=a?.recording===n&&a.event===o;return v("section",{"aria-live":"polite",children:[v("h2",{children:["Node ",p.destination,
-" ",xr(p)]}),v("p",{class:"quiet",children:["event ",p.sequence," of ",r.events," \xB7 ",dt(p.time)]}),v(Qh,{event:p}),d.map(y=>v("p",{class:"note",children:y.text})),
-v("button",{type:"button",class:b?"on":"","aria-pressed":b,onClick:()=>void e.why(b?null:o),children:["Why? ",v("kbd",{children:"w"})]})," ",l.fork&&v("button",
-{type:"button",onClick:()=>t.set({forking:!0}),children:["What if? ",v("kbd",{children:"f"})]})," ",v("button",{type:"button","aria-pressed":_,title:"Compare ot\
-her moments with this one (p)",onClick:()=>hs(t),children:"Pin"}),s.length>0&&v(Xh,{store:t,walk:e})]})}function hs(t){let{pinned:e,recording:n,event:o}=t.state,
-r=e?.recording===n&&e.event===o;t.set({pinned:r?null:{recording:n,event:o}})}function Zh({store:t}){let{moment:e,run:n}=Pt(t,"moment"),o=r=>e?.nodes.filter(i=>i[0]===
-r).length??0;return v("section",{children:[v("h2",{children:dt(e?.time??0,n.pace/10)}),v("p",{class:"quiet",children:["event ",e?.event??0," of ",n.events]}),v(
-"dl",{children:[v("dt",{children:"computing"}),v("dd",{children:o(1)}),v("dt",{children:"waiting"}),v("dd",{children:o(2)}),v("dt",{children:"idle"}),v("dd",{children:o(
-0)}),v("dt",{children:"down"}),v("dd",{children:o(3)})]})]})}function Qh({event:t}){let e=t.source>=0&&t.source!==t.destination,n=[["on its way",e&&t.sent!==null?
-dt(t.time-t.sent):null],["took",!e&&t.kind==="gradient_ready"&&t.sent!==null?dt(t.time-t.sent):null],["size",e&&t.bytes>0?yr(t.bytes):null],["staleness",t.staleness===
-null?null:String(t.staleness)],["loss",t.loss===null?null:Gt(t.loss)],["gradient norm",t.norm===null?null:Gt(t.norm)],["node\u2019s step",String(t.node_step)]];
-return v("dl",{children:n.map(([o,r])=>r!==null&&[v("dt",{children:o}),v("dd",{children:r})])})}var fs=30;function Xh({store:t,walk:e}){let{chain:n,event:o}=t.state,
-r=n.at(-1),i=un.get(r)??[];return v("ol",{class:"chain","aria-label":"causes, latest first",children:[i.slice(-fs).reverse().map(s=>v("li",{children:v("button",
-{type:"button",class:"row","aria-current":s.sequence===o,onClick:()=>void e.go(`goto ${s.sequence}`),children:[v("span",{class:"time",children:dt(s.time)}),v("s\
-pan",{children:[s.source>=0&&s.source!==s.destination?`${s.source} \u2192 ${s.destination}`:s.destination," ",Rt(s.kind)]})]})})),i.length>fs&&v("li",{class:"qu\
-iet",children:["and ",i.length-fs," before these"]})]})}function Or({label:t,close:e,children:n}){return v("div",{class:"veil",onClick:e,children:v("div",{role:"dialog","aria-modal":"true","aria-label":t,onClick:o=>o.
-stopPropagation(),onKeyDown:o=>{o.key==="Escape"&&(o.stopPropagation(),e())},children:n})})}function td({run:t,node:e,time:n}){let o=l=>t.nodes[l??0]?.id??0,r=o(e??0),i=t.edges.find(([l])=>l===(e??0)),s=Math.ceil(n/1e6)+1;return[{name:"every fifth mess\
-age is lost",setting:"link.drop=0.2"},{name:"all messages take 20 ms",setting:'link.latency="20ms"'},...i?[{name:"one link takes 50 ms",setting:`edge=[{from=${o(
-i[0])}, to=${o(i[1])}, latency="50ms"}]`}]:[],{name:`node ${r} is four times slower`,setting:`node=[{id=${r}, factor=4}]`},{name:`node ${r} dies`,setting:`fault\
-=[{node=${r}, at="${s}ms"}]`},{name:"another learning rate",setting:"optimizer.lr=0.01"}]}function bu({store:t,open:e}){let{forking:n}=Pt(t,"forking"),[o,r]=Tt(
-""),[i,s]=Tt(""),[l,a]=Tt(!1);if(!n)return null;let{recording:c,event:h,time:p}=t.state,d=()=>t.set({forking:!1}),b=async()=>{let _=o.split(`
-`).map(y=>y.trim()).filter(Boolean);a(!0),s("");try{let x=await ct("fork",{recording:c,event:h,settings:_});d(),await e(x.recording,h)}catch(y){s(y.message)}a(!1)};
-return v(Or,{label:"Fork",close:d,children:[v("h2",{children:"What if?"}),v("p",{children:["A new run goes on from event ",h,", at ",dt(p),", with these setting\
-s of its scenario:"]}),v("textarea",{"aria-label":"Settings, one a line",rows:4,autofocus:!0,spellcheck:!1,placeholder:"link.drop=0.2",value:o,onInput:_=>r(_.currentTarget.
-value)}),v("p",{class:"ideas",children:td(t.state).map(({name:_,setting:y})=>v("button",{type:"button",class:"link",title:y,onClick:()=>r(o?`${o}
-${y}`:y),children:_}))}),i&&v("p",{class:"problem",children:i}),v("button",{type:"button",class:"play",disabled:l||!o.trim(),onClick:()=>void b(),children:l?"Go\
-ing there\u2026":"Run"})," ",v("button",{type:"button",onClick:d,children:"Cancel"})]})}function ed(t){let e=+this._x.call(null,t),n=+this._y.call(null,t);return wu(this.cover(e,n),e,n,t)}function wu(t,e,n,o){if(isNaN(e)||isNaN(n))return t;var r,i=t.
-_root,s={data:o},l=t._x0,a=t._y0,c=t._x1,h=t._y1,p,d,b,_,y,x,S,k;if(!i)return t._root=s,t;for(;i.length;)if((y=e>=(p=(l+c)/2))?l=p:c=p,(x=n>=(d=(a+h)/2))?a=d:h=
-d,r=i,!(i=i[S=x<<1|y]))return r[S]=s,t;if(b=+t._x.call(null,i.data),_=+t._y.call(null,i.data),e===b&&n===_)return s.next=i,r?r[S]=s:t._root=s,t;do r=r?r[S]=new Array(
-4):t._root=new Array(4),(y=e>=(p=(l+c)/2))?l=p:c=p,(x=n>=(d=(a+h)/2))?a=d:h=d;while((S=x<<1|y)===(k=(_>=d)<<1|b>=p));return r[k]=i,r[S]=s,t}function nd(t){Array.
-isArray(t)||(t=Array.from(t));let e=t.length,n=new Float64Array(e),o=new Float64Array(e),r=1/0,i=r,s=-r,l=s;for(let a=0,c,h,p;a<e;++a){if(isNaN(h=+this._x.call(
-null,c=t[a]))||isNaN(p=+this._y.call(null,c))){n[a]=NaN;continue}n[a]=h,o[a]=p,h<r&&(r=h),h>s&&(s=h),p<i&&(i=p),p>l&&(l=p)}if(r>s||i>l)return this;this.cover(r,
-i).cover(s,l);for(let a=0;a<e;++a)wu(this,n[a],o[a],t[a]);return this}function od(t,e){if(isNaN(t=+t)||isNaN(e=+e))return this;var n=this._x0,o=this._y0,r=this.
-_x1,i=this._y1;if(isNaN(n))r=(n=Math.floor(t))+1,i=(o=Math.floor(e))+1;else{for(var s=r-n||1,l=this._root,a,c;n>t||t>=r||o>e||e>=i;)switch(c=(e<o)<<1|t<n,a=new Array(
+`}function as(e){let t=null;return e.map(n=>n===null?null:(t=t===null?n:.9*t+.1*n,t))}function us(e,t,n){let o=document.createElement("a");o.href=URL.createObjectURL(
+new Blob([e],{type:t})),o.download=n,o.click(),setTimeout(()=>URL.revokeObjectURL(o.href),1e3)}var Fr=class{constructor(t){this.store=t;this.#e=new ut("moment",(n,o)=>{let{playing:r,event:i,time:s}=this.store.state,l="time"in o;this.store.set({moment:n}),
+l&&(r||s===o.time)?this.store.set({event:n.event??this.start}):!l&&i!==(n.event??this.start)&&this.refresh()},this.onError),t.subscribe(n=>{n.has("colorMetric")&&
+this.refresh()})}#e;#n=!1;#t=Promise.resolve();get start(){return this.store.state.run.first-1}onError=t=>{this.store.set({error:t instanceof Error?t.message:String(
+t),playing:!1})};refresh(){let{recording:t,event:n,colorMetric:o}=this.store.state;this.#e.request({recording:t,event:n>=this.store.state.run.first?n:-1,metric:o})}scrub(t){
+let{recording:n,run:o,colorMetric:r}=this.store.state,i=Math.round(Math.min(Math.max(t,0),o.end));this.store.set({time:i,following:!1}),this.#e.request({recording:n,
+time:i,metric:r})}follow(t){let{recording:n,colorMetric:o}=this.store.state;this.store.set({time:t}),this.#e.request({recording:n,time:Math.floor(t),metric:o})}async visit(t){
+await this.command(t<=this.start?"goto start":`goto ${t}`)}command(t){let n=this.#t.then(()=>this.#r(t));return this.#t=n.then(()=>{},()=>{}),n}async#r(t){let{recording:n,
+event:o,run:r}=this.store.state;this.#n=!0;try{let i=await ce("command",{recording:n,event:o,line:t}),s=i.answer.event;return(i.position!==o||s?.sequence===o)&&
+this.#i(i,r),i}finally{this.#n=!1}}async go(t){if(!this.#n)try{let n=await this.command(t);n.answer.note?this.store.set({error:n.answer.note}):this.store.set({error:""})}catch(n){
+this.onError(n)}}#i(t,n){let o=t.answer.event?.time??0;this.store.set({event:t.position,time:o,playing:!1,following:!1}),this.show(t.position<n.first?0:o),this.
+refresh()}show(t){let[n,o]=this.store.state.window;if(t>=n&&t<=o)return;let r=o-n;this.window([t-r/4,t+r*3/4])}window([t,n]){let{end:o}=this.store.state.run,r=o/
+50,i=Math.min(Math.max(n-t,1e3),o+2*r),s=Math.min(Math.max(t,-r),o+r-i);this.store.set({window:[Math.floor(s),Math.ceil(s+i)]})}zoom(t,n=this.store.state.time){
+let[o,r]=this.store.state.window;this.window([n-(n-o)*t,n+(r-n)*t])}async why(t=this.store.state.event){let{recording:n,run:o}=this.store.state;if(t===null||t<o.
+first)return this.store.set({chain:[]});try{let r=await ce("command",{recording:n,event:t,line:`why ${t} 200`}),i=r.answer.chain.map(s=>s.sequence);this.store.set(
+{chain:i}),un.set(t,r.answer.chain)}catch(r){this.onError(r)}}},un=new Map;var ot=76,zt=22,qh=400;function fu(e,t,n){let o=Se(),{run:r,window:i}=n,[s,l]=i;e.font=`11px ${o.font}`,e.textBaseline="middle",e.textAlign="center";let{at:a,resolution:c}=zo(
+s,l,t.width/110);for(let h of a){if(h<0||h>r.end)continue;let p=t.x(h);e.strokeStyle=o.line,e.lineWidth=1,e.beginPath(),e.moveTo(p,zt-4),e.lineTo(p,t.height),e.
+stroke(),!(p<ot+22||p>t.width-22)&&(e.fillStyle=o.muted,e.fillText(de(h,c),p,zt/2))}}function hu(e,t,n){let o=Se(),{node:r,run:i}=n;e.textAlign="right",e.textBaseline=
+"middle";for(let s=t.first;s<i.nodes.length&&t.y(s)<t.height+10;++s){e.font=`${s===r?600:400} 12px ${o.font}`,e.fillStyle=s===r?o.accent:o.muted;let l=i.nodes[s];
+e.fillText(`${l?.role==="parameter_server"?"server":"node"} ${l?.id}`,ot-10,t.y(s))}}function du(e,t,n){let o=Se(),r=[o.idle,o.computing,o.waiting,o.down],i=Math.
+max(6,t.laneHeight-6),{from:s,to:l,lanes:a}=n;for(let{node:c,stretches:h,shades:p}of a){let d=t.y(c)-i/2;for(let[_,w,x]of h??[]){let S=t.x(_);e.fillStyle=r[x]??
+"";let k=x===0||x===2,T=Math.max(t.x(w)-S-(x===1?1:0),.75);e.fillRect(S,k?d+i*.35:d,T,k?i*.3:i)}if(!p)continue;let b=(l-s)/p.length;for(let _=0;_<p.length;++_){
+let w=p[_],x=t.x(s+_*b),S=t.x(s+(_+1)*b)-x+.5,k=w==="-"||w==="!"?0:(w.charCodeAt(0)-65)/25;if(w==="-"){e.fillStyle=o.idle,e.fillRect(x,d+i*.35,S,i*.3);continue}
+e.fillStyle=w==="!"?o.down:o.waiting,e.fillRect(x,d,S,i),e.fillStyle=o.computing,e.fillRect(x,d+i*(1-k),S,i*k)}}}function pu(e,t,n,o){let{whole:r,messages:i,events:s}=n,
+{arrows:l,node:a,run:c}=o,{kinds:h,text:p}=Se(),d=l&&i<=qh;for(let[,b,_,w,x,S]of s){let k=t.x(S);d&&_>=0&&(e.globalAlpha=a===null||a===_||a===w?.55:.12,e.strokeStyle=
+h[xn(c,b)]??"",e.lineWidth=1,e.beginPath(),e.moveTo(t.x(x),t.y(_)),e.lineTo(k,t.y(w)),e.stroke()),r&&(e.globalAlpha=.8,e.fillStyle=_>=0?h[xn(c,b)]??"":p,e.beginPath(),
+e.arc(k,t.y(w),_>=0?2.5:1.5,0,2*Math.PI),e.fill())}e.globalAlpha=1}function mu(e,t,n){let{chain:o,run:r}=n,i=o.at(-1);if(i===void 0)return;let s=new Map(r.nodes.
+map((h,p)=>[h.id,p])),l=h=>[t.x(h.time),t.y(s.get(h.destination)??0)],{accent:a,background:c}=Se();e.strokeStyle=a,e.lineWidth=2.5,e.lineJoin="round",e.beginPath();
+for(let h of un.get(i)??[])e.lineTo(...l(h));e.stroke(),e.lineWidth=1;for(let h of(un.get(i)??[]).slice(-60))e.beginPath(),e.arc(...l(h),4,0,2*Math.PI),e.fillStyle=
+a,e.fill(),e.strokeStyle=c,e.stroke()}var Yh=8,Kh=6,Hr=class{constructor(t,n,o){this.container=t;this.store=n;this.cursor=o;this.#s.className="window",this.#l.className="playhead",this.#f.className=
+"hover",this.#i=new ut("curves",r=>{this.#t=r,this.#h()},r=>{this.#t=null,this.#h(),o.onError(r)}),new ResizeObserver(()=>this.#h()).observe(t),eo(()=>this.#h()),
+n.subscribe(r=>{r.has("run")||r.has("metric")?this.#a():r.has("revision")&&this.#d(),r.has("node")&&this.#h()}),n.redraw(["time","window","hover","run"],()=>this.#m()),
+this.#a()}#e=null;#n="";#t=null;#r=[];#i;#s=document.createElement("div");#l=document.createElement("div");#f=document.createElement("div");#u={log:!1,smooth:!1};set options(t){
+this.#u=t,this.#h()}get#c(){let t={low:[],middle:[],high:[]};return this.#t??{times:[],curves:[],spread:t}}csv(){return uu(this.store.state.run,this.#c)}svg(){let{
+run:t,metric:n}=this.store.state,{log:o,smooth:r}=this.#u,i=this.#c,s=i.curves.map(l=>r?{...l,values:as(l.values)}:l);return cu(t,{...i,curves:s},n,o)}get#o(){let{
+run:t,metric:n}=this.store.state;return{metric:n,from:0,to:Math.max(t.end,1),columns:700}}#d(){let{recording:t,metric:n}=this.store.state;n&&this.#i.request({recording:t,
+...this.#o})}#a(){this.#d(),this.store.state.metric&&this.#b(this.#o)}async#b(t){let{recording:n,recordings:o,metric:r}=this.store.state;this.#r=[];for(let i=0;i<
+Math.min(o.length,Kh);++i){if(i===n)continue;let s=await ce("curves",{recording:i,...t}).catch(()=>null),{state:l}=this.store;if(l.recording!==n||l.metric!==r)return;
+s&&s.times.length>0&&this.#r.push(s)}this.#r.length>0&&this.#h()}#g(){let{curves:t,spread:n}=this.#t,{node:o,run:r}=this.store.state,i=Se(),s=(h,p,d,b)=>[this.#u.
+smooth?as(b):b,{label:h,stroke:p,width:d,spanGaps:!0,points:{show:b.filter(_=>_!==null).length<25,size:5}}],l=t.filter(h=>o!==null&&h.node===o),a=[],c=[];if(t.length>
+Yh){for(let[h,p]of[["highest",n.high],["lowest",n.low]])a.push([p,{label:h,stroke:i.line,width:1,spanGaps:!0,points:{show:!1}}]);c.push({series:[1,2],fill:i.line}),
+a.push(s("median",i.muted,1.5,n.middle))}else for(let h of t.filter(p=>!l.includes(p)))a.push(s(h.node===null?"all":`node ${r.nodes[h.node]?.id}`,l.length?i.faint:
+i.computing,1.25,h.values));for(let h of l)a.push(s(`node ${r.nodes[h.node]?.id}`,i.accent,2,h.values));return{data:a.map(h=>h[0]),series:a.map(h=>h[1]),bands:c}}#v(){
+this.#e?.destroy(),this.#e=null}#h(){if(!this.#t||this.#t.times.length===0||this.container.clientWidth===0)return this.container.dataset.empty=this.store.state.
+metric?"No data for this metric.":"",this.#v();delete this.container.dataset.empty;let t=Se(),{data:n,series:o,bands:r}=this.#g(),i=[this.#t.times,...n],s=this.#r.
+map(({times:d,spread:b})=>[d,b.middle]);for(let d of s)o.push({stroke:t.muted,width:1.25,dash:[5,4],spanGaps:!0,points:{show:!1}});let l=s.length>0?je.join([i,...s]):
+i,{clientWidth:a,clientHeight:c}=this.container,h=JSON.stringify([a,c,t,this.#u,o]);if(this.#e&&h===this.#n)return this.#e.setData(l),this.#m();this.#n=h,this.#v();
+let p={stroke:t.muted,font:`11px ${t.font}`,grid:{stroke:t.line,width:1},ticks:{show:!1}};this.#e=new je({width:a,height:c,padding:[8,0,0,0],legend:{show:!1},cursor:{
+y:!1,x:!1,points:{show:!1},drag:{setScale:!1,x:!0,y:!1}},scales:{x:{time:!1,range:()=>[0,this.store.state.run.end]},y:{distr:this.#u.log?3:1}},axes:[{...p,size:20,
+gap:2,grid:{show:!1},values:(d,b,_,w,x)=>b.map(S=>S>.97*this.store.state.run.end?"":de(S,x))},{...p,size:ot,gap:10,space:24,values:(d,b)=>b.map(_=>_===null?"":Be(
+_))}],series:[{},...o],bands:r,hooks:{ready:[()=>this.#m()],setSelect:[d=>this.#_(d)],setCursor:[d=>this.#p(d)]}},l,this.container),this.#e.over.append(this.#s,
+this.#f,this.#l),this.#e.over.addEventListener("click",d=>{let b=this.#e?.posToVal(d.offsetX,"x");b===void 0||d.target!==this.#e?.over||(this.store.set({playing:!1}),
+this.cursor.scrub(b),this.cursor.show(b))}),this.#m()}#_(t){let{left:n,width:o}=t.select;o<4||(this.cursor.window([t.posToVal(n,"x"),t.posToVal(n+o,"x")]),t.setSelect(
+{left:0,width:0,top:0,height:0},!1))}#p(t){let n=t.cursor.left??-1;(n>=0||t.over.matches(":hover"))&&this.store.set({hover:n<0?null:t.posToVal(n,"x")})}#m(){if(!this.#e)
+return;let{time:t,window:n,hover:o,run:r}=this.store.state,i=this.#e.over.clientWidth,s=l=>Math.min(Math.max(l,0),r.end)/r.end*i;this.#s.style.left=`${s(n[0])}p\
+x`,this.#s.style.width=`${Math.max(2,s(n[1])-s(n[0]))}px`,this.#l.style.left=`${s(t)}px`,this.#f.style.left=`${s(o??0)}px`,this.#f.hidden=o===null}};function Jh({store:e,cursor:t}){let{recording:n,recordings:o,run:r}=Te(e,"run","recordings"),[i,s]=Ce(null),l=n===0?1:0,a=r.state===2;ct(()=>{let p=!0;return s(
+null),o.length>1&&a&&ce("apart",{recording:n,other:l}).then(d=>p&&s(d)).catch(()=>{}),()=>{p=!1}},[n,o.length,a,r]);let c=r.first+2*r.nodes.length;if(!i||i.event!==
+null&&i.event<c)return null;let h=kn(o,l);return i.event===null?v("span",{children:["identical to ",h]}):v("button",{type:"button",class:"plain",title:`Go to th\
+e first event that differs from ${h}`,onClick:()=>void t.go(`goto ${i.event}`),children:["diverges from ",h," at ",de(i.time)]})}function gu({store:e,cursor:t,chart:n}){
+let{run:o,metric:r,recordings:i,recording:s}=Te(e,"run","revision","metric","recordings"),[{log:l,smooth:a},c]=Ce({log:!1,smooth:!1}),h=i.map((b,_)=>kn(i,_)).filter(
+(b,_)=>_!==s),p=b=>{let _={log:l,smooth:a,[b]:b==="log"?!l:!a};c(_),n().options=_},d=`${o.name}-${r}`;return v(Je,{children:[v(Jh,{store:e,cursor:t}),h.length>0&&
+v("span",{title:h.join(", "),children:["dashed: ",h.join(", ")]}),v("select",{"aria-label":"Metric",value:r,onChange:b=>e.set({metric:b.currentTarget.value}),children:o.
+metrics.map(b=>v("option",{value:b,children:Ne(b)}))}),v("button",{type:"button",class:"plain","aria-pressed":l,onClick:()=>p("log"),children:"log"}),v("button",
+{type:"button",class:"plain","aria-pressed":a,onClick:()=>p("smooth"),children:"smooth"}),v("button",{type:"button",class:"plain",title:"Export the data as CSV",
+onClick:()=>us(n().csv(),"text/csv",`${d}.csv`),children:"CSV"}),v("button",{type:"button",class:"plain",title:"Export the chart as SVG",onClick:()=>us(n().svg(),
+"image/svg+xml",`${d}.svg`),children:"SVG"})]})}function vu({store:e,cursor:t}){let{recording:n,event:o,run:r,playing:i,chain:s,capabilities:l,pinned:a}=Te(e,"recording","event","run","playing","chain","revis\
+ion","pinned"),{result:c,error:h}=Co(n,o,i||r.events===0?"":"where");if(r.events===0)return v("section",{children:v("p",{class:"muted",children:r.state===2?`Thi\
+s recording contains only metrics (recording.level = "${r.level}").`:"No events yet. Events of a multi-process run appear when it finishes."})});if(i)return v(Qh,
+{store:e});let p=c?.answer.event;if(o<r.first||c&&!p)return v("section",{children:[v("h2",{children:"Start"}),v("p",{class:"muted",children:["Press ",v("kbd",{children:"\
+space"})," to play or ",v("kbd",{children:"\u2192"})," to step to the first event."]})]});if(h)return v("p",{class:"error",children:h});if(!p)return null;let d=c?.
+answer.notes??[],b=s.at(-1)===o,_=a?.recording===n&&a.event===o;return v("section",{"aria-live":"polite",children:[v("h2",{children:["Node ",p.destination," ",xr(
+p)]}),v("p",{class:"muted",children:["event ",p.sequence," of ",r.events," \xB7 ",de(p.time)]}),v(Zh,{event:p}),d.map(w=>v("p",{class:"note",children:w.text})),
+v("button",{type:"button",class:b?"on":"","aria-pressed":b,onClick:()=>void t.why(b?null:o),children:["Causes ",v("kbd",{children:"w"})]})," ",l.fork&&v("button",
+{type:"button",onClick:()=>e.set({forking:!0}),children:["Fork ",v("kbd",{children:"f"})]})," ",v("button",{type:"button","aria-pressed":_,title:"Pin this event\
+ as a baseline for comparisons (p)",onClick:()=>hs(e),children:"Pin"}),s.length>0&&v(Xh,{store:e,cursor:t})]})}function hs(e){let{pinned:t,recording:n,event:o}=e.
+state,r=t?.recording===n&&t.event===o;e.set({pinned:r?null:{recording:n,event:o}})}function Qh({store:e}){let{moment:t,run:n}=Te(e,"moment"),o=r=>t?.nodes.filter(
+i=>i[0]===r).length??0;return v("section",{children:[v("h2",{children:de(t?.time??0,n.pace/10)}),v("p",{class:"muted",children:["event ",t?.event??0," of ",n.events]}),
+v("dl",{children:[v("dt",{children:"computing"}),v("dd",{children:o(1)}),v("dt",{children:"waiting"}),v("dd",{children:o(2)}),v("dt",{children:"idle"}),v("dd",{
+children:o(0)}),v("dt",{children:"down"}),v("dd",{children:o(3)})]})]})}function Zh({event:e}){let t=e.source>=0&&e.source!==e.destination,n=[["latency",t&&e.sent!==
+null?de(e.time-e.sent):null],["compute time",!t&&e.kind==="gradient_ready"&&e.sent!==null?de(e.time-e.sent):null],["size",t&&e.bytes>0?wr(e.bytes):null],["stale\
+ness",e.staleness===null?null:String(e.staleness)],["loss",e.loss===null?null:Be(e.loss)],["gradient norm",e.norm===null?null:Be(e.norm)],["local step",String(e.
+node_step)]];return v("dl",{children:n.map(([o,r])=>r!==null&&[v("dt",{children:o}),v("dd",{children:r})])})}var fs=30;function Xh({store:e,cursor:t}){let{chain:n,
+event:o}=e.state,r=n.at(-1),i=un.get(r)??[];return v("ol",{class:"chain","aria-label":"causes, latest first",children:[i.slice(-fs).reverse().map(s=>v("li",{children:v(
+"button",{type:"button",class:"row","aria-current":s.sequence===o,onClick:()=>void t.go(`goto ${s.sequence}`),children:[v("span",{class:"time",children:de(s.time)}),
+v("span",{children:[s.source>=0&&s.source!==s.destination?`${s.source} \u2192 ${s.destination}`:s.destination," ",Ne(s.kind)]})]})})),i.length>fs&&v("li",{class:"\
+muted",children:["and ",i.length-fs," earlier events"]})]})}function Vr({label:e,close:t,children:n}){return v("div",{class:"backdrop",onClick:t,children:v("div",{role:"dialog","aria-modal":"true","aria-label":e,onClick:o=>o.
+stopPropagation(),onKeyDown:o=>{o.key==="Escape"&&(o.stopPropagation(),t())},children:n})})}function ed({run:e,node:t,time:n}){let o=l=>e.nodes[l??0]?.id??0,r=o(t??0),i=e.edges.find(([l])=>l===(t??0)),s=Math.ceil(n/1e6)+1;return[{name:"20% message loss",
+setting:"link.drop=0.2"},{name:"20 ms latency on all links",setting:'link.latency="20ms"'},...i?[{name:"50 ms latency on one link",setting:`edge=[{from=${o(i[0])}\
+, to=${o(i[1])}, latency="50ms"}]`}]:[],{name:`node ${r} is four times slower`,setting:`node=[{id=${r}, factor=4}]`},{name:`node ${r} crashes`,setting:`fault=[{\
+node=${r}, at="${s}ms"}]`},{name:"different learning rate",setting:"optimizer.lr=0.01"}]}function bu({store:e,open:t}){let{forking:n}=Te(e,"forking"),[o,r]=Ce(""),
+[i,s]=Ce(""),[l,a]=Ce(!1);if(!n)return null;let{recording:c,event:h,time:p}=e.state,d=()=>e.set({forking:!1}),b=async()=>{let _=o.split(`
+`).map(w=>w.trim()).filter(Boolean);a(!0),s("");try{let x=await ce("fork",{recording:c,event:h,settings:_});d(),await t(x.recording,h)}catch(w){s(w.message)}a(!1)};
+return v(Vr,{label:"Fork",close:d,children:[v("h2",{children:"Fork this run"}),v("p",{children:["Start a new run from event ",h,", at ",de(p),", with these scen\
+ario overrides:"]}),v("textarea",{"aria-label":"Overrides, one per line",rows:4,autofocus:!0,spellcheck:!1,placeholder:"link.drop=0.2",value:o,onInput:_=>r(_.currentTarget.
+value)}),v("p",{class:"presets",children:ed(e.state).map(({name:_,setting:w})=>v("button",{type:"button",class:"link",title:w,onClick:()=>r(o?`${o}
+${w}`:w),children:_}))}),i&&v("p",{class:"error",children:i}),v("button",{type:"button",class:"play",disabled:l||!o.trim(),onClick:()=>void b(),children:l?"Star\
+ting\u2026":"Run"})," ",v("button",{type:"button",onClick:d,children:"Cancel"})]})}var Rn=class{canvas=document.createElement("canvas");width=0;height=0;#e;constructor(t,n){t.append(this.canvas),this.#e=this.canvas.getContext("2d"),new ResizeObserver(
+()=>{this.width=t.clientWidth,this.height=t.clientHeight,n()}).observe(t),eo(n)}clear(){let t=devicePixelRatio,n=Math.round(this.width*t),o=Math.round(this.height*
+t);return(this.canvas.width!==n||this.canvas.height!==o)&&(this.canvas.width=n,this.canvas.height=o),this.#e.setTransform(t,0,0,t,0,0),this.#e.clearRect(0,0,this.
+width,this.height),this.#e}};function td(e){let t=+this._x.call(null,e),n=+this._y.call(null,e);return yu(this.cover(t,n),t,n,e)}function yu(e,t,n,o){if(isNaN(t)||isNaN(n))return e;var r,i=e.
+_root,s={data:o},l=e._x0,a=e._y0,c=e._x1,h=e._y1,p,d,b,_,w,x,S,k;if(!i)return e._root=s,e;for(;i.length;)if((w=t>=(p=(l+c)/2))?l=p:c=p,(x=n>=(d=(a+h)/2))?a=d:h=
+d,r=i,!(i=i[S=x<<1|w]))return r[S]=s,e;if(b=+e._x.call(null,i.data),_=+e._y.call(null,i.data),t===b&&n===_)return s.next=i,r?r[S]=s:e._root=s,e;do r=r?r[S]=new Array(
+4):e._root=new Array(4),(w=t>=(p=(l+c)/2))?l=p:c=p,(x=n>=(d=(a+h)/2))?a=d:h=d;while((S=x<<1|w)===(k=(_>=d)<<1|b>=p));return r[k]=i,r[S]=s,e}function nd(e){Array.
+isArray(e)||(e=Array.from(e));let t=e.length,n=new Float64Array(t),o=new Float64Array(t),r=1/0,i=r,s=-r,l=s;for(let a=0,c,h,p;a<t;++a){if(isNaN(h=+this._x.call(
+null,c=e[a]))||isNaN(p=+this._y.call(null,c))){n[a]=NaN;continue}n[a]=h,o[a]=p,h<r&&(r=h),h>s&&(s=h),p<i&&(i=p),p>l&&(l=p)}if(r>s||i>l)return this;this.cover(r,
+i).cover(s,l);for(let a=0;a<t;++a)yu(this,n[a],o[a],e[a]);return this}function od(e,t){if(isNaN(e=+e)||isNaN(t=+t))return this;var n=this._x0,o=this._y0,r=this.
+_x1,i=this._y1;if(isNaN(n))r=(n=Math.floor(e))+1,i=(o=Math.floor(t))+1;else{for(var s=r-n||1,l=this._root,a,c;n>e||e>=r||o>t||t>=i;)switch(c=(t<o)<<1|e<n,a=new Array(
 4),a[c]=l,l=a,s*=2,c){case 0:r=n+s,i=o+s;break;case 1:n=r-s,i=o+s;break;case 2:r=n+s,o=i-s;break;case 3:n=r-s,o=i-s;break}this._root&&this._root.length&&(this._root=
-l)}return this._x0=n,this._y0=o,this._x1=r,this._y1=i,this}function rd(){var t=[];return this.visit(function(e){if(!e.length)do t.push(e.data);while(e=e.next)}),
-t}function id(t){return arguments.length?this.cover(+t[0][0],+t[0][1]).cover(+t[1][0],+t[1][1]):isNaN(this._x0)?void 0:[[this._x0,this._y0],[this._x1,this._y1]]}
-function re(t,e,n,o,r){this.node=t,this.x0=e,this.y0=n,this.x1=o,this.y1=r}function sd(t,e,n){var o,r=this._x0,i=this._y0,s,l,a,c,h=this._x1,p=this._y1,d=[],b=this.
-_root,_,y;for(b&&d.push(new re(b,r,i,h,p)),n==null?n=1/0:(r=t-n,i=e-n,h=t+n,p=e+n,n*=n);_=d.pop();)if(!(!(b=_.node)||(s=_.x0)>h||(l=_.y0)>p||(a=_.x1)<r||(c=_.y1)<
-i))if(b.length){var x=(s+a)/2,S=(l+c)/2;d.push(new re(b[3],x,S,a,c),new re(b[2],s,S,x,c),new re(b[1],x,l,a,S),new re(b[0],s,l,x,S)),(y=(e>=S)<<1|t>=x)&&(_=d[d.length-
-1],d[d.length-1]=d[d.length-1-y],d[d.length-1-y]=_)}else{var k=t-+this._x.call(null,b.data),P=e-+this._y.call(null,b.data),T=k*k+P*P;if(T<n){var D=Math.sqrt(n=T);
-r=t-D,i=e-D,h=t+D,p=e+D,o=b.data}}return o}function ld(t){if(isNaN(h=+this._x.call(null,t))||isNaN(p=+this._y.call(null,t)))return this;var e,n=this._root,o,r,i,
-s=this._x0,l=this._y0,a=this._x1,c=this._y1,h,p,d,b,_,y,x,S;if(!n)return this;if(n.length)for(;;){if((_=h>=(d=(s+a)/2))?s=d:a=d,(y=p>=(b=(l+c)/2))?l=b:c=b,e=n,!(n=
-n[x=y<<1|_]))return this;if(!n.length)break;(e[x+1&3]||e[x+2&3]||e[x+3&3])&&(o=e,S=x)}for(;n.data!==t;)if(r=n,!(n=n.next))return this;return(i=n.next)&&delete n.
-next,r?(i?r.next=i:delete r.next,this):e?(i?e[x]=i:delete e[x],(n=e[0]||e[1]||e[2]||e[3])&&n===(e[3]||e[2]||e[1]||e[0])&&!n.length&&(o?o[S]=n:this._root=n),this):
-(this._root=i,this)}function ad(t){for(var e=0,n=t.length;e<n;++e)this.remove(t[e]);return this}function ud(){return this._root}function cd(){var t=0;return this.
-visit(function(e){if(!e.length)do++t;while(e=e.next)}),t}function fd(t){var e=[],n,o=this._root,r,i,s,l,a;for(o&&e.push(new re(o,this._x0,this._y0,this._x1,this.
-_y1));n=e.pop();)if(!t(o=n.node,i=n.x0,s=n.y0,l=n.x1,a=n.y1)&&o.length){var c=(i+l)/2,h=(s+a)/2;(r=o[3])&&e.push(new re(r,c,h,l,a)),(r=o[2])&&e.push(new re(r,i,
-h,c,a)),(r=o[1])&&e.push(new re(r,c,s,l,h)),(r=o[0])&&e.push(new re(r,i,s,c,h))}return this}function hd(t){var e=[],n=[],o;for(this._root&&e.push(new re(this._root,
-this._x0,this._y0,this._x1,this._y1));o=e.pop();){var r=o.node;if(r.length){var i,s=o.x0,l=o.y0,a=o.x1,c=o.y1,h=(s+a)/2,p=(l+c)/2;(i=r[0])&&e.push(new re(i,s,l,
-h,p)),(i=r[1])&&e.push(new re(i,h,l,a,p)),(i=r[2])&&e.push(new re(i,s,p,h,c)),(i=r[3])&&e.push(new re(i,h,p,a,c))}n.push(o)}for(;o=n.pop();)t(o.node,o.x0,o.y0,o.
-x1,o.y1);return this}function dd(t){return t[0]}function pd(t){return arguments.length?(this._x=t,this):this._x}function md(t){return t[1]}function gd(t){return arguments.
-length?(this._y=t,this):this._y}function ds(t,e,n){var o=new ps(e??dd,n??md,NaN,NaN,NaN,NaN);return t==null?o:o.addAll(t)}function ps(t,e,n,o,r,i){this._x=t,this.
-_y=e,this._x0=n,this._y0=o,this._x1=r,this._y1=i,this._root=void 0}function _u(t){for(var e={data:t.data},n=e;t=t.next;)n=n.next={data:t.data};return e}var ie=ds.
-prototype=ps.prototype;ie.copy=function(){var t=new ps(this._x,this._y,this._x0,this._y0,this._x1,this._y1),e=this._root,n,o;if(!e)return t;if(!e.length)return t.
-_root=_u(e),t;for(n=[{source:e,target:t._root=new Array(4)}];e=n.pop();)for(var r=0;r<4;++r)(o=e.source[r])&&(o.length?n.push({source:o,target:e.target[r]=new Array(
-4)}):e.target[r]=_u(o));return t};ie.add=ed;ie.addAll=nd;ie.cover=od;ie.data=rd;ie.extent=id;ie.find=sd;ie.remove=ld;ie.removeAll=ad;ie.root=ud;ie.size=cd;ie.visit=
-fd;ie.visitAfter=hd;ie.x=pd;ie.y=gd;var vd={value:()=>{}};function ms(){for(var t=0,e=arguments.length,n={},o;t<e;++t){if(!(o=arguments[t]+"")||o in n||/[\s.]/.test(o))throw new Error("illegal typ\
-e: "+o);n[o]=[]}return new Hr(n)}function Hr(t){this._=t}function bd(t,e){return t.trim().split(/^|\s+/).map(function(n){var o="",r=n.indexOf(".");if(r>=0&&(o=n.
-slice(r+1),n=n.slice(0,r)),n&&!e.hasOwnProperty(n))throw new Error("unknown type: "+n);return{type:n,name:o}})}Hr.prototype=ms.prototype={constructor:Hr,on:function(t,e){
-var n=this._,o=bd(t+"",n),r,i=-1,s=o.length;if(arguments.length<2){for(;++i<s;)if((r=(t=o[i]).type)&&(r=_d(n[r],t.name)))return r;return}if(e!=null&&typeof e!="\
-function")throw new Error("invalid callback: "+e);for(;++i<s;)if(r=(t=o[i]).type)n[r]=yu(n[r],t.name,e);else if(e==null)for(r in n)n[r]=yu(n[r],t.name,null);return this},
-copy:function(){var t={},e=this._;for(var n in e)t[n]=e[n].slice();return new Hr(t)},call:function(t,e){if((r=arguments.length-2)>0)for(var n=new Array(r),o=0,r,
-i;o<r;++o)n[o]=arguments[o+2];if(!this._.hasOwnProperty(t))throw new Error("unknown type: "+t);for(i=this._[t],o=0,r=i.length;o<r;++o)i[o].value.apply(e,n)},apply:function(t,e,n){
-if(!this._.hasOwnProperty(t))throw new Error("unknown type: "+t);for(var o=this._[t],r=0,i=o.length;r<i;++r)o[r].value.apply(e,n)}};function _d(t,e){for(var n=0,
-o=t.length,r;n<o;++n)if((r=t[n]).name===e)return r.value}function yu(t,e,n){for(var o=0,r=t.length;o<r;++o)if(t[o].name===e){t[o]=vd,t=t.slice(0,o).concat(t.slice(
-o+1));break}return n!=null&&t.push({name:e,value:n}),t}var co=0,Fo=0,zo=0,ku=1e3,Vr,Oo,qr=0,Nn=0,Br=0,Ho=typeof performance=="object"&&performance.now?performance:Date,Su=typeof window=="object"&&window.requestAnimationFrame?
-window.requestAnimationFrame.bind(window):function(t){setTimeout(t,17)};function Mu(){return Nn||(Su(wd),Nn=Ho.now()+Br)}function wd(){Nn=0}function gs(){this._call=
-this._time=this._next=null}gs.prototype=bs.prototype={constructor:gs,restart:function(t,e,n){if(typeof t!="function")throw new TypeError("callback is not a func\
-tion");n=(n==null?Mu():+n)+(e==null?0:+e),!this._next&&Oo!==this&&(Oo?Oo._next=this:Vr=this,Oo=this),this._call=t,this._time=n,vs()},stop:function(){this._call&&
-(this._call=null,this._time=1/0,vs())}};function bs(t,e,n){var o=new gs;return o.restart(t,e,n),o}function yd(){Mu(),++co;for(var t=Vr,e;t;)(e=Nn-t._time)>=0&&t.
-_call.call(void 0,e),t=t._next;--co}function xu(){Nn=(qr=Ho.now())+Br,co=Fo=0;try{yd()}finally{co=0,kd(),Nn=0}}function xd(){var t=Ho.now(),e=t-qr;e>ku&&(Br-=e,
-qr=t)}function kd(){for(var t,e=Vr,n,o=1/0;e;)e._call?(o>e._time&&(o=e._time),t=e,e=e._next):(n=e._next,e._next=null,e=t?t._next=n:Vr=n);Oo=t,vs(o)}function vs(t){
-if(!co){Fo&&(Fo=clearTimeout(Fo));var e=t-Nn;e>24?(t<1/0&&(Fo=setTimeout(xu,Math.ceil(t-Ho.now()-Br)+1)),zo&&(zo=clearInterval(zo))):(zo||(qr=Ho.now(),zo=setInterval(
-xd,ku)),co=1,Su(xu))}}function Eu(t,e){var n,o=1;t==null&&(t=0),e==null&&(e=0);function r(){var i,s=n.length,l,a=0,c=0;for(i=0;i<s;++i)l=n[i],a+=l.x,c+=l.y;for(a=(a/s-t)*o,c=(c/s-e)*
-o,i=0;i<s;++i)l=n[i],l.x-=a,l.y-=c}return r.initialize=function(i){n=i},r.x=function(i){return arguments.length?(t=+i,r):t},r.y=function(i){return arguments.length?
-(e=+i,r):e},r.strength=function(i){return arguments.length?(o=+i,r):o},r}function _e(t){return function(){return t}}function fo(t){return(t()-.5)*1e-6}function Sd(t){return t.index}function Tu(t,e){var n=t.get(e);if(!n)throw new Error("node not found: "+e);return n}function Au(t){var e=Sd,n=p,o,r=_e(30),i,s,l,
-a,c,h=1;t==null&&(t=[]);function p(x){return 1/Math.min(l[x.source.index],l[x.target.index])}function d(x){for(var S=0,k=t.length;S<h;++S)for(var P=0,T,D,C,V,R,
-O,H;P<k;++P)T=t[P],D=T.source,C=T.target,V=C.x+C.vx-D.x-D.vx||fo(c),R=C.y+C.vy-D.y-D.vy||fo(c),O=Math.sqrt(V*V+R*R),O=(O-i[P])/O*x*o[P],V*=O,R*=O,C.vx-=V*(H=a[P]),
-C.vy-=R*H,D.vx+=V*(H=1-H),D.vy+=R*H}function b(){if(s){var x,S=s.length,k=t.length,P=new Map(s.map((D,C)=>[e(D,C,s),D])),T;for(x=0,l=new Array(S);x<k;++x)T=t[x],
-T.index=x,typeof T.source!="object"&&(T.source=Tu(P,T.source)),typeof T.target!="object"&&(T.target=Tu(P,T.target)),l[T.source.index]=(l[T.source.index]||0)+1,l[T.
-target.index]=(l[T.target.index]||0)+1;for(x=0,a=new Array(k);x<k;++x)T=t[x],a[x]=l[T.source.index]/(l[T.source.index]+l[T.target.index]);o=new Array(k),_(),i=new Array(
-k),y()}}function _(){if(s)for(var x=0,S=t.length;x<S;++x)o[x]=+n(t[x],x,t)}function y(){if(s)for(var x=0,S=t.length;x<S;++x)i[x]=+r(t[x],x,t)}return d.initialize=
-function(x,S){s=x,c=S,b()},d.links=function(x){return arguments.length?(t=x,b(),d):t},d.id=function(x){return arguments.length?(e=x,d):e},d.iterations=function(x){
-return arguments.length?(h=+x,d):h},d.strength=function(x){return arguments.length?(n=typeof x=="function"?x:_e(+x),_(),d):n},d.distance=function(x){return arguments.
-length?(r=typeof x=="function"?x:_e(+x),y(),d):r},d}var Md=1664525,Td=1013904223,Pu=4294967296;function Pd(){let t=1;return()=>(t=(Md*t+Td)%Pu)/Pu}function Ed(t){
-return t.x}function Ad(t){return t.y}var Cd=10,Ld=Math.PI*(3-Math.sqrt(5));function Cu(t){var e,n=1,o=.001,r=1-Math.pow(o,1/300),i=0,s=.6,l=new Map,a=bs(p),c=ms(
-"tick","end"),h=Pd();t==null&&(t=[]);function p(){d(),c.call("tick",e),n<o&&(a.stop(),c.call("end",e))}function d(y){var x,S=t.length,k;y===void 0&&(y=1);for(var P=0;P<
-y;++P)for(n+=(i-n)*r,l.forEach(function(T){T(n)}),x=0;x<S;++x)k=t[x],k.fx==null?k.x+=k.vx*=s:(k.x=k.fx,k.vx=0),k.fy==null?k.y+=k.vy*=s:(k.y=k.fy,k.vy=0);return e}
-function b(){for(var y=0,x=t.length,S;y<x;++y){if(S=t[y],S.index=y,S.fx!=null&&(S.x=S.fx),S.fy!=null&&(S.y=S.fy),isNaN(S.x)||isNaN(S.y)){var k=Cd*Math.sqrt(.5+y),
-P=y*Ld;S.x=k*Math.cos(P),S.y=k*Math.sin(P)}(isNaN(S.vx)||isNaN(S.vy))&&(S.vx=S.vy=0)}}function _(y){return y.initialize&&y.initialize(t,h),y}return b(),e={tick:d,
-restart:function(){return a.restart(p),e},stop:function(){return a.stop(),e},nodes:function(y){return arguments.length?(t=y,b(),l.forEach(_),e):t},alpha:function(y){
-return arguments.length?(n=+y,e):n},alphaMin:function(y){return arguments.length?(o=+y,e):o},alphaDecay:function(y){return arguments.length?(r=+y,e):+r},alphaTarget:function(y){
-return arguments.length?(i=+y,e):i},velocityDecay:function(y){return arguments.length?(s=1-y,e):1-s},randomSource:function(y){return arguments.length?(h=y,l.forEach(
-_),e):h},force:function(y,x){return arguments.length>1?(x==null?l.delete(y):l.set(y,_(x)),e):l.get(y)},find:function(y,x,S){var k=0,P=t.length,T,D,C,V,R;for(S==
-null?S=1/0:S*=S,k=0;k<P;++k)V=t[k],T=y-V.x,D=x-V.y,C=T*T+D*D,C<S&&(R=V,S=C);return R},on:function(y,x){return arguments.length>1?(c.on(y,x),e):c.on(y)}}}function Lu(){
-var t,e,n,o,r=_e(-30),i,s=1,l=1/0,a=.81;function c(b){var _,y=t.length,x=ds(t,Ed,Ad).visitAfter(p);for(o=b,_=0;_<y;++_)e=t[_],x.visit(d)}function h(){if(t){var b,
-_=t.length,y;for(i=new Array(_),b=0;b<_;++b)y=t[b],i[y.index]=+r(y,b,t)}}function p(b){var _=0,y,x,S=0,k,P,T;if(b.length){for(k=P=T=0;T<4;++T)(y=b[T])&&(x=Math.
-abs(y.value))&&(_+=y.value,S+=x,k+=x*y.x,P+=x*y.y);b.x=k/S,b.y=P/S}else{y=b,y.x=y.data.x,y.y=y.data.y;do _+=i[y.data.index];while(y=y.next)}b.value=_}function d(b,_,y,x){
-if(!b.value)return!0;var S=b.x-e.x,k=b.y-e.y,P=x-_,T=S*S+k*k;if(P*P/a<T)return T<l&&(S===0&&(S=fo(n),T+=S*S),k===0&&(k=fo(n),T+=k*k),T<s&&(T=Math.sqrt(s*T)),e.vx+=
-S*b.value*o/T,e.vy+=k*b.value*o/T),!0;if(b.length||T>=l)return;(b.data!==e||b.next)&&(S===0&&(S=fo(n),T+=S*S),k===0&&(k=fo(n),T+=k*k),T<s&&(T=Math.sqrt(s*T)));do
-b.data!==e&&(P=i[b.data.index]*o/T,e.vx+=S*P,e.vy+=k*P);while(b=b.next)}return c.initialize=function(b,_){t=b,n=_,h()},c.strength=function(b){return arguments.length?
-(r=typeof b=="function"?b:_e(+b),h(),c):r},c.distanceMin=function(b){return arguments.length?(s=b*b,c):Math.sqrt(s)},c.distanceMax=function(b){return arguments.
-length?(l=b*b,c):Math.sqrt(l)},c.theta=function(b){return arguments.length?(a=b*b,c):Math.sqrt(a)},c}function Nu(t){var e=_e(.1),n,o,r;typeof t!="function"&&(t=_e(t==null?0:+t));function i(l){for(var a=0,c=n.length,h;a<c;++a)h=n[a],h.vx+=(r[a]-h.x)*o[a]*l}function s(){
-if(n){var l,a=n.length;for(o=new Array(a),r=new Array(a),l=0;l<a;++l)o[l]=isNaN(r[l]=+t(n[l],l,n))?0:+e(n[l],l,n)}}return i.initialize=function(l){n=l,s()},i.strength=
-function(l){return arguments.length?(e=typeof l=="function"?l:_e(+l),s(),i):e},i.x=function(l){return arguments.length?(t=typeof l=="function"?l:_e(+l),s(),i):t},
-i}function Ru(t){var e=_e(.1),n,o,r;typeof t!="function"&&(t=_e(t==null?0:+t));function i(l){for(var a=0,c=n.length,h;a<c;++a)h=n[a],h.vy+=(r[a]-h.y)*o[a]*l}function s(){
-if(n){var l,a=n.length;for(o=new Array(a),r=new Array(a),l=0;l<a;++l)o[l]=isNaN(r[l]=+t(n[l],l,n))?0:+e(n[l],l,n)}}return i.initialize=function(l){n=l,s()},i.strength=
-function(l){return arguments.length?(e=typeof l=="function"?l:_e(+l),s(),i):e},i.y=function(l){return arguments.length?(t=typeof l=="function"?l:_e(+l),s(),i):t},
-i}function _s(t){return Nd(Rd(t))}function Nd(t){let e=i=>{let s=i.reduce((a,c)=>Math.min(a,c),Number.POSITIVE_INFINITY),l=i.reduce((a,c)=>Math.max(a,c),Number.NEGATIVE_INFINITY);
-return{middle:(s+l)/2,half:(l-s)/2}},n=e(t.map(i=>i.x)),o=e(t.map(i=>i.y)),r=Math.max(n.half,o.half)||1;return t.map(({x:i,y:s})=>({x:(i-n.middle)/r,y:(s-o.middle)/
-r}))}function Rd(t){let e=t.nodes.length,n=(s,l,a=1)=>({x:a*Math.sin(2*Math.PI*s/l),y:-a*Math.cos(2*Math.PI*s/l)});if(e===1)return[{x:0,y:0}];let o=t.nodes.filter(
-s=>s.role==="parameter_server").length;if(o>0&&o<e){let s=0,l=0;return t.nodes.map(a=>a.role!=="parameter_server"?n(l++,e-o):o===1?{x:0,y:0}:n(s++,o,.4))}let r=t.
-scenario.topology==="ring",i=t.edges.length>=e*(e-1);return r||i||e<6||t.edges.length===0?t.nodes.map((s,l)=>n(l,e)):Dd(t,t.nodes.map((s,l)=>n(l,e)))}function Dd(t,e){
-let n=e.map(({x:i,y:s})=>({x:300*i,y:300*s})),o=t.edges.filter(([i,s])=>i<s).map(([i,s])=>({source:i,target:s})),r=Math.min(300,Math.max(60,Math.round(6e4/n.length)));
-return Cu(n).force("edges",Au(o).distance(40)).force("apart",Lu().strength(-120)).force("x",Nu().strength(.04)).force("y",Ru().strength(.04)).force("middle",Eu()).
-stop().tick(r),n}var Du=36,$d=.16;function $u(t,e,n){if(!e||t.nodes.length<=Du)return{spots:_s(t),groups:[],group_of:[]};let o=Id(t),r=[];o.forEach((c,h)=>{for(let p of c)r[p]=h});
-let i=new Map;for(let[c,h,...p]of t.edges){let[d,b]=[r[c],r[h]];d!==b&&i.set(`${d} ${b}`,[d,b,...p])}let s=_s({...t,nodes:o.map((c,h)=>({id:h,role:"peer",name:"",
-events:0})),edges:[...i.values()]}),l=o.map((c,h)=>({...s[h],members:c,open:h===n})),a=[];for(let{members:c,open:h,x:p,y:d}of l)c.forEach((b,_)=>{let y=2*Math.PI*
-_/c.length,x=h?$d:0;a[b]={x:p+x*Math.sin(y),y:d-x*Math.cos(y)}});return{spots:a,groups:l,group_of:r}}function Id(t){let e=t.nodes.length,n=Math.ceil(e/Du),o=t.nodes.
-map(()=>[]);for(let[s,l]of t.edges)o[s]?.push(l);let r=new Array(e).fill(-1),i=[];for(let s=0;s<e;++s){if(r[s]!==-1)continue;let l=[s];r[s]=i.length;for(let h=0;h<
+l)}return this._x0=n,this._y0=o,this._x1=r,this._y1=i,this}function rd(){var e=[];return this.visit(function(t){if(!t.length)do e.push(t.data);while(t=t.next)}),
+e}function id(e){return arguments.length?this.cover(+e[0][0],+e[0][1]).cover(+e[1][0],+e[1][1]):isNaN(this._x0)?void 0:[[this._x0,this._y0],[this._x1,this._y1]]}
+function rt(e,t,n,o,r){this.node=e,this.x0=t,this.y0=n,this.x1=o,this.y1=r}function sd(e,t,n){var o,r=this._x0,i=this._y0,s,l,a,c,h=this._x1,p=this._y1,d=[],b=this.
+_root,_,w;for(b&&d.push(new rt(b,r,i,h,p)),n==null?n=1/0:(r=e-n,i=t-n,h=e+n,p=t+n,n*=n);_=d.pop();)if(!(!(b=_.node)||(s=_.x0)>h||(l=_.y0)>p||(a=_.x1)<r||(c=_.y1)<
+i))if(b.length){var x=(s+a)/2,S=(l+c)/2;d.push(new rt(b[3],x,S,a,c),new rt(b[2],s,S,x,c),new rt(b[1],x,l,a,S),new rt(b[0],s,l,x,S)),(w=(t>=S)<<1|e>=x)&&(_=d[d.length-
+1],d[d.length-1]=d[d.length-1-w],d[d.length-1-w]=_)}else{var k=e-+this._x.call(null,b.data),T=t-+this._y.call(null,b.data),C=k*k+T*T;if(C<n){var D=Math.sqrt(n=C);
+r=e-D,i=t-D,h=e+D,p=t+D,o=b.data}}return o}function ld(e){if(isNaN(h=+this._x.call(null,e))||isNaN(p=+this._y.call(null,e)))return this;var t,n=this._root,o,r,i,
+s=this._x0,l=this._y0,a=this._x1,c=this._y1,h,p,d,b,_,w,x,S;if(!n)return this;if(n.length)for(;;){if((_=h>=(d=(s+a)/2))?s=d:a=d,(w=p>=(b=(l+c)/2))?l=b:c=b,t=n,!(n=
+n[x=w<<1|_]))return this;if(!n.length)break;(t[x+1&3]||t[x+2&3]||t[x+3&3])&&(o=t,S=x)}for(;n.data!==e;)if(r=n,!(n=n.next))return this;return(i=n.next)&&delete n.
+next,r?(i?r.next=i:delete r.next,this):t?(i?t[x]=i:delete t[x],(n=t[0]||t[1]||t[2]||t[3])&&n===(t[3]||t[2]||t[1]||t[0])&&!n.length&&(o?o[S]=n:this._root=n),this):
+(this._root=i,this)}function ad(e){for(var t=0,n=e.length;t<n;++t)this.remove(e[t]);return this}function ud(){return this._root}function cd(){var e=0;return this.
+visit(function(t){if(!t.length)do++e;while(t=t.next)}),e}function fd(e){var t=[],n,o=this._root,r,i,s,l,a;for(o&&t.push(new rt(o,this._x0,this._y0,this._x1,this.
+_y1));n=t.pop();)if(!e(o=n.node,i=n.x0,s=n.y0,l=n.x1,a=n.y1)&&o.length){var c=(i+l)/2,h=(s+a)/2;(r=o[3])&&t.push(new rt(r,c,h,l,a)),(r=o[2])&&t.push(new rt(r,i,
+h,c,a)),(r=o[1])&&t.push(new rt(r,c,s,l,h)),(r=o[0])&&t.push(new rt(r,i,s,c,h))}return this}function hd(e){var t=[],n=[],o;for(this._root&&t.push(new rt(this._root,
+this._x0,this._y0,this._x1,this._y1));o=t.pop();){var r=o.node;if(r.length){var i,s=o.x0,l=o.y0,a=o.x1,c=o.y1,h=(s+a)/2,p=(l+c)/2;(i=r[0])&&t.push(new rt(i,s,l,
+h,p)),(i=r[1])&&t.push(new rt(i,h,l,a,p)),(i=r[2])&&t.push(new rt(i,s,p,h,c)),(i=r[3])&&t.push(new rt(i,h,p,a,c))}n.push(o)}for(;o=n.pop();)e(o.node,o.x0,o.y0,o.
+x1,o.y1);return this}function dd(e){return e[0]}function pd(e){return arguments.length?(this._x=e,this):this._x}function md(e){return e[1]}function gd(e){return arguments.
+length?(this._y=e,this):this._y}function ds(e,t,n){var o=new ps(t??dd,n??md,NaN,NaN,NaN,NaN);return e==null?o:o.addAll(e)}function ps(e,t,n,o,r,i){this._x=e,this.
+_y=t,this._x0=n,this._y0=o,this._x1=r,this._y1=i,this._root=void 0}function _u(e){for(var t={data:e.data},n=t;e=e.next;)n=n.next={data:e.data};return t}var it=ds.
+prototype=ps.prototype;it.copy=function(){var e=new ps(this._x,this._y,this._x0,this._y0,this._x1,this._y1),t=this._root,n,o;if(!t)return e;if(!t.length)return e.
+_root=_u(t),e;for(n=[{source:t,target:e._root=new Array(4)}];t=n.pop();)for(var r=0;r<4;++r)(o=t.source[r])&&(o.length?n.push({source:o,target:t.target[r]=new Array(
+4)}):t.target[r]=_u(o));return e};it.add=td;it.addAll=nd;it.cover=od;it.data=rd;it.extent=id;it.find=sd;it.remove=ld;it.removeAll=ad;it.root=ud;it.size=cd;it.visit=
+fd;it.visitAfter=hd;it.x=pd;it.y=gd;var vd={value:()=>{}};function ms(){for(var e=0,t=arguments.length,n={},o;e<t;++e){if(!(o=arguments[e]+"")||o in n||/[\s.]/.test(o))throw new Error("illegal typ\
+e: "+o);n[o]=[]}return new Or(n)}function Or(e){this._=e}function bd(e,t){return e.trim().split(/^|\s+/).map(function(n){var o="",r=n.indexOf(".");if(r>=0&&(o=n.
+slice(r+1),n=n.slice(0,r)),n&&!t.hasOwnProperty(n))throw new Error("unknown type: "+n);return{type:n,name:o}})}Or.prototype=ms.prototype={constructor:Or,on:function(e,t){
+var n=this._,o=bd(e+"",n),r,i=-1,s=o.length;if(arguments.length<2){for(;++i<s;)if((r=(e=o[i]).type)&&(r=_d(n[r],e.name)))return r;return}if(t!=null&&typeof t!="\
+function")throw new Error("invalid callback: "+t);for(;++i<s;)if(r=(e=o[i]).type)n[r]=wu(n[r],e.name,t);else if(t==null)for(r in n)n[r]=wu(n[r],e.name,null);return this},
+copy:function(){var e={},t=this._;for(var n in t)e[n]=t[n].slice();return new Or(e)},call:function(e,t){if((r=arguments.length-2)>0)for(var n=new Array(r),o=0,r,
+i;o<r;++o)n[o]=arguments[o+2];if(!this._.hasOwnProperty(e))throw new Error("unknown type: "+e);for(i=this._[e],o=0,r=i.length;o<r;++o)i[o].value.apply(t,n)},apply:function(e,t,n){
+if(!this._.hasOwnProperty(e))throw new Error("unknown type: "+e);for(var o=this._[e],r=0,i=o.length;r<i;++r)o[r].value.apply(t,n)}};function _d(e,t){for(var n=0,
+o=e.length,r;n<o;++n)if((r=e[n]).name===t)return r.value}function wu(e,t,n){for(var o=0,r=e.length;o<r;++o)if(e[o].name===t){e[o]=vd,e=e.slice(0,o).concat(e.slice(
+o+1));break}return n!=null&&e.push({name:t,value:n}),e}var fo=0,Ho=0,Fo=0,ku=1e3,Wr,Vo,Gr=0,Ln=0,Ur=0,Oo=typeof performance=="object"&&performance.now?performance:Date,Su=typeof window=="object"&&window.requestAnimationFrame?
+window.requestAnimationFrame.bind(window):function(e){setTimeout(e,17)};function Mu(){return Ln||(Su(yd),Ln=Oo.now()+Ur)}function yd(){Ln=0}function gs(){this._call=
+this._time=this._next=null}gs.prototype=bs.prototype={constructor:gs,restart:function(e,t,n){if(typeof e!="function")throw new TypeError("callback is not a func\
+tion");n=(n==null?Mu():+n)+(t==null?0:+t),!this._next&&Vo!==this&&(Vo?Vo._next=this:Wr=this,Vo=this),this._call=e,this._time=n,vs()},stop:function(){this._call&&
+(this._call=null,this._time=1/0,vs())}};function bs(e,t,n){var o=new gs;return o.restart(e,t,n),o}function wd(){Mu(),++fo;for(var e=Wr,t;e;)(t=Ln-e._time)>=0&&e.
+_call.call(void 0,t),e=e._next;--fo}function xu(){Ln=(Gr=Oo.now())+Ur,fo=Ho=0;try{wd()}finally{fo=0,kd(),Ln=0}}function xd(){var e=Oo.now(),t=e-Gr;t>ku&&(Ur-=t,
+Gr=e)}function kd(){for(var e,t=Wr,n,o=1/0;t;)t._call?(o>t._time&&(o=t._time),e=t,t=t._next):(n=t._next,t._next=null,t=e?e._next=n:Wr=n);Vo=e,vs(o)}function vs(e){
+if(!fo){Ho&&(Ho=clearTimeout(Ho));var t=e-Ln;t>24?(e<1/0&&(Ho=setTimeout(xu,Math.ceil(e-Oo.now()-Ur)+1)),Fo&&(Fo=clearInterval(Fo))):(Fo||(Gr=Oo.now(),Fo=setInterval(
+xd,ku)),fo=1,Su(xu))}}function Eu(e,t){var n,o=1;e==null&&(e=0),t==null&&(t=0);function r(){var i,s=n.length,l,a=0,c=0;for(i=0;i<s;++i)l=n[i],a+=l.x,c+=l.y;for(a=(a/s-e)*o,c=(c/s-t)*
+o,i=0;i<s;++i)l=n[i],l.x-=a,l.y-=c}return r.initialize=function(i){n=i},r.x=function(i){return arguments.length?(e=+i,r):e},r.y=function(i){return arguments.length?
+(t=+i,r):t},r.strength=function(i){return arguments.length?(o=+i,r):o},r}function _t(e){return function(){return e}}function ho(e){return(e()-.5)*1e-6}function Sd(e){return e.index}function Cu(e,t){var n=e.get(t);if(!n)throw new Error("node not found: "+t);return n}function Pu(e){var t=Sd,n=p,o,r=_t(30),i,s,l,
+a,c,h=1;e==null&&(e=[]);function p(x){return 1/Math.min(l[x.source.index],l[x.target.index])}function d(x){for(var S=0,k=e.length;S<h;++S)for(var T=0,C,D,A,W,N,
+V,O;T<k;++T)C=e[T],D=C.source,A=C.target,W=A.x+A.vx-D.x-D.vx||ho(c),N=A.y+A.vy-D.y-D.vy||ho(c),V=Math.sqrt(W*W+N*N),V=(V-i[T])/V*x*o[T],W*=V,N*=V,A.vx-=W*(O=a[T]),
+A.vy-=N*O,D.vx+=W*(O=1-O),D.vy+=N*O}function b(){if(s){var x,S=s.length,k=e.length,T=new Map(s.map((D,A)=>[t(D,A,s),D])),C;for(x=0,l=new Array(S);x<k;++x)C=e[x],
+C.index=x,typeof C.source!="object"&&(C.source=Cu(T,C.source)),typeof C.target!="object"&&(C.target=Cu(T,C.target)),l[C.source.index]=(l[C.source.index]||0)+1,l[C.
+target.index]=(l[C.target.index]||0)+1;for(x=0,a=new Array(k);x<k;++x)C=e[x],a[x]=l[C.source.index]/(l[C.source.index]+l[C.target.index]);o=new Array(k),_(),i=new Array(
+k),w()}}function _(){if(s)for(var x=0,S=e.length;x<S;++x)o[x]=+n(e[x],x,e)}function w(){if(s)for(var x=0,S=e.length;x<S;++x)i[x]=+r(e[x],x,e)}return d.initialize=
+function(x,S){s=x,c=S,b()},d.links=function(x){return arguments.length?(e=x,b(),d):e},d.id=function(x){return arguments.length?(t=x,d):t},d.iterations=function(x){
+return arguments.length?(h=+x,d):h},d.strength=function(x){return arguments.length?(n=typeof x=="function"?x:_t(+x),_(),d):n},d.distance=function(x){return arguments.
+length?(r=typeof x=="function"?x:_t(+x),w(),d):r},d}var Md=1664525,Cd=1013904223,Tu=4294967296;function Td(){let e=1;return()=>(e=(Md*e+Cd)%Tu)/Tu}function Ed(e){
+return e.x}function Pd(e){return e.y}var Ad=10,Rd=Math.PI*(3-Math.sqrt(5));function Au(e){var t,n=1,o=.001,r=1-Math.pow(o,1/300),i=0,s=.6,l=new Map,a=bs(p),c=ms(
+"tick","end"),h=Td();e==null&&(e=[]);function p(){d(),c.call("tick",t),n<o&&(a.stop(),c.call("end",t))}function d(w){var x,S=e.length,k;w===void 0&&(w=1);for(var T=0;T<
+w;++T)for(n+=(i-n)*r,l.forEach(function(C){C(n)}),x=0;x<S;++x)k=e[x],k.fx==null?k.x+=k.vx*=s:(k.x=k.fx,k.vx=0),k.fy==null?k.y+=k.vy*=s:(k.y=k.fy,k.vy=0);return t}
+function b(){for(var w=0,x=e.length,S;w<x;++w){if(S=e[w],S.index=w,S.fx!=null&&(S.x=S.fx),S.fy!=null&&(S.y=S.fy),isNaN(S.x)||isNaN(S.y)){var k=Ad*Math.sqrt(.5+w),
+T=w*Rd;S.x=k*Math.cos(T),S.y=k*Math.sin(T)}(isNaN(S.vx)||isNaN(S.vy))&&(S.vx=S.vy=0)}}function _(w){return w.initialize&&w.initialize(e,h),w}return b(),t={tick:d,
+restart:function(){return a.restart(p),t},stop:function(){return a.stop(),t},nodes:function(w){return arguments.length?(e=w,b(),l.forEach(_),t):e},alpha:function(w){
+return arguments.length?(n=+w,t):n},alphaMin:function(w){return arguments.length?(o=+w,t):o},alphaDecay:function(w){return arguments.length?(r=+w,t):+r},alphaTarget:function(w){
+return arguments.length?(i=+w,t):i},velocityDecay:function(w){return arguments.length?(s=1-w,t):1-s},randomSource:function(w){return arguments.length?(h=w,l.forEach(
+_),t):h},force:function(w,x){return arguments.length>1?(x==null?l.delete(w):l.set(w,_(x)),t):l.get(w)},find:function(w,x,S){var k=0,T=e.length,C,D,A,W,N;for(S==
+null?S=1/0:S*=S,k=0;k<T;++k)W=e[k],C=w-W.x,D=x-W.y,A=C*C+D*D,A<S&&(N=W,S=A);return N},on:function(w,x){return arguments.length>1?(c.on(w,x),t):c.on(w)}}}function Ru(){
+var e,t,n,o,r=_t(-30),i,s=1,l=1/0,a=.81;function c(b){var _,w=e.length,x=ds(e,Ed,Pd).visitAfter(p);for(o=b,_=0;_<w;++_)t=e[_],x.visit(d)}function h(){if(e){var b,
+_=e.length,w;for(i=new Array(_),b=0;b<_;++b)w=e[b],i[w.index]=+r(w,b,e)}}function p(b){var _=0,w,x,S=0,k,T,C;if(b.length){for(k=T=C=0;C<4;++C)(w=b[C])&&(x=Math.
+abs(w.value))&&(_+=w.value,S+=x,k+=x*w.x,T+=x*w.y);b.x=k/S,b.y=T/S}else{w=b,w.x=w.data.x,w.y=w.data.y;do _+=i[w.data.index];while(w=w.next)}b.value=_}function d(b,_,w,x){
+if(!b.value)return!0;var S=b.x-t.x,k=b.y-t.y,T=x-_,C=S*S+k*k;if(T*T/a<C)return C<l&&(S===0&&(S=ho(n),C+=S*S),k===0&&(k=ho(n),C+=k*k),C<s&&(C=Math.sqrt(s*C)),t.vx+=
+S*b.value*o/C,t.vy+=k*b.value*o/C),!0;if(b.length||C>=l)return;(b.data!==t||b.next)&&(S===0&&(S=ho(n),C+=S*S),k===0&&(k=ho(n),C+=k*k),C<s&&(C=Math.sqrt(s*C)));do
+b.data!==t&&(T=i[b.data.index]*o/C,t.vx+=S*T,t.vy+=k*T);while(b=b.next)}return c.initialize=function(b,_){e=b,n=_,h()},c.strength=function(b){return arguments.length?
+(r=typeof b=="function"?b:_t(+b),h(),c):r},c.distanceMin=function(b){return arguments.length?(s=b*b,c):Math.sqrt(s)},c.distanceMax=function(b){return arguments.
+length?(l=b*b,c):Math.sqrt(l)},c.theta=function(b){return arguments.length?(a=b*b,c):Math.sqrt(a)},c}function Lu(e){var t=_t(.1),n,o,r;typeof e!="function"&&(e=_t(e==null?0:+e));function i(l){for(var a=0,c=n.length,h;a<c;++a)h=n[a],h.vx+=(r[a]-h.x)*o[a]*l}function s(){
+if(n){var l,a=n.length;for(o=new Array(a),r=new Array(a),l=0;l<a;++l)o[l]=isNaN(r[l]=+e(n[l],l,n))?0:+t(n[l],l,n)}}return i.initialize=function(l){n=l,s()},i.strength=
+function(l){return arguments.length?(t=typeof l=="function"?l:_t(+l),s(),i):t},i.x=function(l){return arguments.length?(e=typeof l=="function"?l:_t(+l),s(),i):e},
+i}function Nu(e){var t=_t(.1),n,o,r;typeof e!="function"&&(e=_t(e==null?0:+e));function i(l){for(var a=0,c=n.length,h;a<c;++a)h=n[a],h.vy+=(r[a]-h.y)*o[a]*l}function s(){
+if(n){var l,a=n.length;for(o=new Array(a),r=new Array(a),l=0;l<a;++l)o[l]=isNaN(r[l]=+e(n[l],l,n))?0:+t(n[l],l,n)}}return i.initialize=function(l){n=l,s()},i.strength=
+function(l){return arguments.length?(t=typeof l=="function"?l:_t(+l),s(),i):t},i.y=function(l){return arguments.length?(e=typeof l=="function"?l:_t(+l),s(),i):e},
+i}function _s(e){return Ld(Nd(e))}function Ld(e){let t=i=>{let s=i.reduce((a,c)=>Math.min(a,c),Number.POSITIVE_INFINITY),l=i.reduce((a,c)=>Math.max(a,c),Number.NEGATIVE_INFINITY);
+return{middle:(s+l)/2,half:(l-s)/2}},n=t(e.map(i=>i.x)),o=t(e.map(i=>i.y)),r=Math.max(n.half,o.half)||1;return e.map(({x:i,y:s})=>({x:(i-n.middle)/r,y:(s-o.middle)/
+r}))}function Nd(e){let t=e.nodes.length,n=(s,l,a=1)=>({x:a*Math.sin(2*Math.PI*s/l),y:-a*Math.cos(2*Math.PI*s/l)});if(t===1)return[{x:0,y:0}];let o=e.nodes.filter(
+s=>s.role==="parameter_server").length;if(o>0&&o<t){let s=0,l=0;return e.nodes.map(a=>a.role!=="parameter_server"?n(l++,t-o):o===1?{x:0,y:0}:n(s++,o,.4))}let r=e.
+scenario.topology==="ring",i=e.edges.length>=t*(t-1);return r||i||t<6||e.edges.length===0?e.nodes.map((s,l)=>n(l,t)):Dd(e,e.nodes.map((s,l)=>n(l,t)))}function Dd(e,t){
+let n=t.map(({x:i,y:s})=>({x:300*i,y:300*s})),o=e.edges.filter(([i,s])=>i<s).map(([i,s])=>({source:i,target:s})),r=Math.min(300,Math.max(60,Math.round(6e4/n.length)));
+return Au(n).force("edges",Pu(o).distance(40)).force("repulsion",Ru().strength(-120)).force("x",Lu().strength(.04)).force("y",Nu().strength(.04)).force("center",
+Eu()).stop().tick(r),n}var Du=36,$d=.16;function $u(e,t,n){if(!t||e.nodes.length<=Du)return{points:_s(e),groups:[],groupOf:[]};let o=Id(e),r=[];o.forEach((c,h)=>{for(let p of c)r[p]=h});
+let i=new Map;for(let[c,h,...p]of e.edges){let[d,b]=[r[c],r[h]];d!==b&&i.set(`${d} ${b}`,[d,b,...p])}let s=_s({...e,nodes:o.map((c,h)=>({id:h,role:"peer",name:"",
+events:0})),edges:[...i.values()]}),l=o.map((c,h)=>({...s[h],members:c,open:h===n})),a=[];for(let{members:c,open:h,x:p,y:d}of l)c.forEach((b,_)=>{let w=2*Math.PI*
+_/c.length,x=h?$d:0;a[b]={x:p+x*Math.sin(w),y:d-x*Math.cos(w)}});return{points:a,groups:l,groupOf:r}}function Id(e){let t=e.nodes.length,n=Math.ceil(t/Du),o=e.nodes.
+map(()=>[]);for(let[s,l]of e.edges)o[s]?.push(l);let r=new Array(t).fill(-1),i=[];for(let s=0;s<t;++s){if(r[s]!==-1)continue;let l=[s];r[s]=i.length;for(let h=0;h<
 l.length&&l.length<n;++h)for(let p of o[l[h]]??[])r[p]===-1&&l.length<n&&(r[p]=i.length,l.push(p));let a=o[s]?.find(h=>r[h]!==-1&&r[h]!==i.length),c=a===void 0?
-void 0:i[r[a]];if(c&&l.length<n/3){for(let h of l)r[h]=r[a];c.push(...l)}else i.push(l)}return i}function Iu(t){if(t.length>400)return 1;let e=2;return t.forEach(
-(n,o)=>{for(let r of t.slice(o+1))e=Math.min(e,Math.hypot(n.x-r.x,n.y-r.y))}),e}function Wu(t,e,n,o,{name:r,step:i,ink:s,halo:l}){let a=St();if(t.textAlign="center",t.textBaseline="middle",o<9){t.font=`600 12px ${a.font}`,t.fillStyle=a.ink,
-t.fillText(r,e,n-o-12);return}t.font=`600 ${Math.round(Math.min(14,o*.75))}px ${a.font}`,l&&(t.strokeStyle=a.paper,t.lineWidth=3,t.lineJoin="round",t.strokeText(
-r,e,n+.5)),t.fillStyle=s,t.fillText(r,e,n+.5),!(o<18||i===void 0)&&(t.font=`11px ${a.font}`,t.fillStyle=a.quiet,t.fillText(`step ${i}`,e,n+o+13))}function Gr(t,{x:e,y:n},o){t.beginPath(),t.arc(e,n,o,0,2*Math.PI)}function zu(t,e){return[t.idle,t.computing,t.waiting,t.down][e]??t.idle}function ws(t,e,n,o){let r=St();
-t.strokeStyle=o?r.accent:r.faint,t.lineWidth=2,Gr(t,e,n+4),t.stroke()}function Fu(t,e,n,[o,,r],i){let s=St(),{x:l,y:a}=e,c=s.ink;if(t.fillStyle=s.paper,Gr(t,e,n),
-t.fill(),i!==void 0)i!==null&&(t.fillStyle=Eo(i),t.fill(),c=i>.55?"#111":"#fff");else if(o===1&&(t.globalAlpha=.25,t.fillStyle=s.computing,t.fill(),t.globalAlpha=
-1,r>=0)){let h=-Math.PI/2;t.beginPath(),t.moveTo(l,a),t.arc(l,a,n,h,h+2*Math.PI*Math.min(r,1)),t.fill()}return t.strokeStyle=zu(s,o),t.lineWidth=n>8?2.5:1.5,Gr(
-t,e,n),(i===void 0||n>8)&&t.stroke(),o===3&&(t.beginPath(),t.moveTo(l-n*.7,a-n*.7),t.lineTo(l+n*.7,a+n*.7),t.stroke()),c}function Ou(t,e,n,o,r){let i=St(),{x:s,
-y:l}=e;t.fillStyle=r==null?i.paper:Eo(r),Gr(t,e,n),t.fill();let a=-Math.PI/2;t.lineWidth=Math.max(3,n*.3);for(let c of[1,2,0,3]){let h=o.filter(p=>p===c).length/
-o.length;h!==0&&(t.strokeStyle=zu(i,c),t.beginPath(),t.arc(s,l,n,a,a+2*Math.PI*h),t.stroke(),a+=2*Math.PI*h)}n<8||(t.font=`600 ${Math.min(11,n)}px ${i.font}`,t.
-textAlign="center",t.textBaseline="middle",t.fillStyle=r!=null&&r<=.55?"#fff":i.ink,r!=null&&r>.55&&(t.fillStyle="#111"),t.fillText(String(o.length),s,l+.5))}var Hu=4,ys=.5,Wd=1500,jr=class{constructor(e,n){this.store=e;this.walk=n;this.#r=new ue("traffic",o=>this.#a({traffic:o}),n.fail),this.#i=new ue("lanes",o=>this.#a(
-{lanes:o}),n.fail),e.listen(o=>{(o.has("run")||o.has("speed"))&&this.#u(),o.has("playing")&&e.state.playing&&this.#c()})}#t=[];#n=Number.NEGATIVE_INFINITY;#e={};#r;#i;#s=0;#l=0;frames=0;toggle(){
-let{playing:e,time:n,run:o}=this.store.state;!e&&n>=o.end&&this.walk.scrub(0),this.store.set({playing:!e,following:!1,problem:""})}passing(e){return this.#f(e)?.
-events??[]}doing(e,n){let o=this.#f(n)?.stretches.get(e);if(!o)return;let r=0,i=o.length;for(;r<i;){let s=r+i>>1;o[s][1]>n?i=s:r=s+1}return o[r]}#f(e){return this.#t.
-find(n=>e>=n.from&&e<n.to)}#u(){this.#t=[],this.#e={},this.#n=Number.NEGATIVE_INFINITY}#c(){this.#u(),this.#s=performance.now(),requestAnimationFrame(this.#o)}#o=e=>{
-let{playing:n,speed:o,run:r,window:i}=this.store.state;if(!n)return;let s=Math.min((e-this.#s)/1e3,.1);this.#s=e;let l=this.store.state.time;this.#d(l);let a=this.#t.
-length===0?l:Math.min(l+s*o,r.end);++this.frames,e-this.#l>120||a===r.end?(this.#l=e,this.walk.follow(a)):this.store.set({time:a});let c=i[1]-i[0];a>i[1]-c/5&&i[1]<
-r.end&&this.walk.window([a-c/5,a+c*4/5]),a>=r.end?this.store.set({playing:!1,following:r.state===1}):requestAnimationFrame(this.#o)};#d(e){let{recording:n,run:o,
-speed:r}=this.store.state,i=this.#t.at(-1),s=i?i.to:Math.floor(e);if(this.#n===s||i&&i.to-e>r*Hu/2)return;this.#n=s;let l=s+Math.max(2,Math.ceil(r*Hu)),a=s-Math.
-ceil(r*ys);this.#r.ask({recording:n,from:a,to:l,limit:Wd}),this.#i.ask({recording:n,from:s,to:l,count:Math.min(o.nodes.length,2e3)||1,columns:600})}#a(e){this.#e=
-{...this.#e,...e};let{traffic:n,lanes:o}=this.#e;if(!n||!o||o.from!==this.#n||n.to!==o.to)return;let r=new Map;for(let i of o.lanes)i.stretches&&r.set(i.node,i.
-stretches);this.#t=[...this.#t.slice(-1),{from:o.from,to:o.to,events:n.events,stretches:r}],this.#e={}}};var zd=450,Fd=200,Ur=class{constructor(e,n,o,r){this.store=n;this.player=r;this.#t=new xn(e,()=>this.#w());let i=this.#a=n.redraw(["run","event","time","moment",
-"node","chain","colour"],()=>this.#M());this.#n=new xn(e,i),this.#n.canvas.classList.add("front"),this.#u=new ue("traffic",({events:s})=>{this.#f=s,i()},o.fail),
-n.listen(s=>{s.has("grouped")&&(this.#r=null),["run","grouped","edges"].some(h=>s.has(h))&&this.#h();let{playing:l,event:a,following:c}=n.state;l||!["event","pl\
-aying","time","run"].some(h=>s.has(h))||(s.has("event")&&(this.#c={event:a,at:_r.matches||c?0:performance.now()}),this.#g())}),Po(()=>this.#w()),this.#h(),this.#g(),
-this.#b()}#t;#n;#e={spots:[],groups:[],group_of:[]};#r=null;#i=0;#s=0;#l=[];#f=[];#u;#c={event:-1,at:0};#o=null;#d=[0,0];#a;#b(){let{canvas:e}=this.#n;e.addEventListener(
-"pointermove",n=>{this.#o=this.#x(n),e.style.cursor=this.#o===null?"":"pointer",this.#a()}),e.addEventListener("pointerleave",()=>{this.#o=null,this.#a()}),e.addEventListener(
-"click",n=>{let o=this.#x(n),r=o===null?void 0:this.#v(o);if(r&&!r.open)this.#r=this.#e.groups.indexOf(r),this.#h();else{let{node:i}=this.store.state;this.store.
-set({node:o===i?null:o})}})}#g(){let{recording:e,time:n}=this.store.state,o=Math.floor(n);this.#u.ask({recording:e,from:o,to:o+1,limit:2e3})}#v(e){return this.#e.
-groups[this.#e.group_of[e]??-1]}#h(){let{run:e,grouped:n,edges:o}=this.store.state;this.#e=$u(e,n,this.#r);let r=l=>{let a=this.#v(l);return a&&!a.open?a.members[0]:
-l},i=new Map;for(let[l,a,,c,h]of e.edges){let p=[r(l),r(a)].sort((b,_)=>b-_);if(p[0]===p[1])continue;let d=i.get(p.join(" "))??0;i.set(p.join(" "),o==="bytes"?d+
-c:Math.max(d,h))}let s=1;for(let l of i.values())s=Math.max(s,l);this.#l=[...i].map(([l,a])=>{let[c=0,h=0]=l.split(" ").map(Number),{spots:p}=this.#e,d=.75+(o===
-"bytes"?1.5:3.5)*Math.sqrt(a/s);return{a:p[c],b:p[h],width:d}}),this.#w(),this.#a()}#_(e){let{width:n,height:o}=this.#t,r=Math.min(n,o)/2-this.#i-26,i=Math.min(
-Math.max(1,(n/2-this.#i-26)/r),1.5);return{x:n/2+e.x*r*i,y:o/2+e.y*r}}#p(e){return this.#_(this.#e.spots[e]??{x:0,y:0})}#m(e){let n=this.#v(e);return n&&!n.open?
-this.#s:this.#i}#S(){let{width:e,height:n}=this.#t,{groups:o,spots:r}=this.#e,i=Math.min(e,n)/2-40,s=a=>{let c=Math.sqrt(e*n/Math.max(a.length,1)),h=Math.min(24,
-c*.13,i*Iu(a)*.38);return Math.max(2.5,h)},l=o.find(a=>a.open)?.members;this.#i=s(l?.map(a=>r[a])??r),this.#s=s(o)}#x(e){let n=null,o=Number.POSITIVE_INFINITY;return this.#e.
-spots.forEach((r,i)=>{let{x:s,y:l}=this.#p(i),a=Math.hypot(e.offsetX-s,e.offsetY-l);a<o&&a<Math.max(this.#m(i),8)+3&&([n,o]=[i,a])}),n}#w(){this.#S();let e=this.#t.
-clear(),n=this.#l.length>Fd;e.strokeStyle=St().edge,e.globalAlpha=n?Math.min(1,800/this.#l.length):1;for(let{a:o,b:r,width:i}of this.#l)e.lineWidth=n?.75:i,e.beginPath(),
-this.#k(e,[this.#_(o),this.#_(r)]),e.stroke();e.globalAlpha=1}#M(){let{run:e,time:n,moment:o,node:r}=this.store.state,i=this.#n.clear();this.#C(i),this.#e.groups.
-length===0&&this.#L(i,n),this.#N(i,e);let s=this.#R(i,n);this.#d=wr(o?.values??[]);for(let a of this.#e.groups)a.open||this.#D(i,a,n);let l=[r,this.#o];e.nodes.
-forEach((a,c)=>{l.includes(c)||this.#A(i,c,n)});for(let a of new Set(l))a!==null&&this.#A(i,a,n);s&&this.#a()}#y(e,n){let o=this.#p(e),r=this.#p(n),i=Math.hypot(
-r.x-o.x,r.y-o.y)||1,s=Math.min(4,this.#i/4),[l,a]=[(r.x-o.x)/i,(r.y-o.y)/i],[c,h]=[this.#m(e)+1,this.#m(n)+1];return[{x:o.x+l*c-a*s,y:o.y+a*c+l*s},{x:r.x-l*h-a*
-s,y:r.y-a*h+l*s}]}#k(e,[n,o]){e.moveTo(n.x,n.y),e.lineTo(o.x,o.y)}#C(e){let{node:n,run:o}=this.store.state;if(n!==null){e.strokeStyle=St().faint,e.lineWidth=2,e.
-beginPath();for(let[r,i]of o.edges)(r===n||i===n)&&this.#k(e,[this.#p(r),this.#p(i)]);e.stroke()}}#T(e,n){let{playing:o,moment:r}=this.store.state,i=o?this.player.
-doing(e,n):void 0;if(i)return[i[2],i[3],(n-i[0])/Math.max(i[1]-i[0],1)];let s=r?.nodes[e];return s?[s[0],s[1],-1]:[0,-1,-1]}#L(e,n){e.strokeStyle=St().waiting,e.
-fillStyle=St().waiting,e.lineWidth=2,this.store.state.run.nodes.forEach((o,r)=>{let[i,s]=this.#T(r,n);if(i!==2||s<0)return;let[l,a]=this.#y(r,s);e.setLineDash([
-2,5]),e.beginPath(),this.#k(e,[l,a]),e.stroke(),e.setLineDash([]);let c=Math.atan2(a.y-l.y,a.x-l.x),h=Math.min(8,this.#i*.6);e.beginPath(),e.moveTo(a.x,a.y);for(let p of[
--.5,.5])e.lineTo(a.x-h*Math.cos(c+p),a.y-h*Math.sin(c+p));e.fill()})}#N(e,n){let o=this.store.state.chain.at(-1),r=o===void 0?[]:un.get(o)??[],i=new Map(n.nodes.
-map((s,l)=>[s.id,l]));e.strokeStyle=St().accent,r.slice(-60).forEach((s,l,a)=>{let c=i.get(s.source),h=i.get(s.destination);c===void 0||h===void 0||c===h||(e.globalAlpha=
-.15+.85*((l+1)/a.length)**3,e.lineWidth=3,e.beginPath(),this.#k(e,this.#y(c,h)),e.stroke())}),e.globalAlpha=1}#R(e,n){let{playing:o,speed:r,event:i}=this.store.
-state,s=Math.min(6,Math.max(1.2,this.#i*.3));if(o){for(let[,a,c,h,p,d]of this.player.passing(n)){let b=Math.max(d-p,r*ys),_=(n-p)/b;c>=0&&_>0&&_<1&&this.#P(e,a,
-c,h,_,s)}return!1}let l=1-(performance.now()-this.#c.at)/zd;for(let[a,c,h,p,d,b,_]of this.#f)h<0||(a===i&&this.#c.event===i&&l>0?this.#P(e,c,h,p,1-l**2,s*1.3):a>
-i&&(_??0)<=i&&this.#P(e,c,h,p,Math.min(.9,Math.max(.1,b>d?(n-d)/(b-d):.5)),s));return l>0}#P(e,n,o,r,i,s){let[l,a]=this.#y(o,r),c=l.x+(a.x-l.x)*i,h=l.y+(a.y-l.y)*
-i,{kinds:p,paper:d}=St();e.fillStyle=p[kn(this.store.state.run,n)]??"",e.strokeStyle=d,e.lineWidth=1,e.beginPath(),e.arc(c,h,s,0,2*Math.PI),e.fill(),e.stroke()}#E(e){
-let{colour:n,moment:o}=this.store.state;if(!n)return;let r=e.map(a=>o?.values?.[a]).filter(a=>a!=null);if(r.length===0)return null;let[i,s]=this.#d,l=r.reduce((a,c)=>a+
-c,0)/r.length;return s>i?(l-i)/(s-i):.5}#D(e,n,o){let{node:r}=this.store.state,i=this.#_(n),s=this.#s;for(let a of[this.#o,r])a!==null&&n.members.includes(a)&&ws(
-e,i,s+2,a===r);let l=n.members.map(a=>this.#T(a,o)[0]);Ou(e,i,s,l,this.#E(n.members))}#A(e,n,o){let r=this.#v(n);if(r&&!r.open)return;let{moment:i,node:s,run:l}=this.
-store.state,a=this.#p(n),c=this.#i,h=n===s||n===this.#o;h&&ws(e,a,c,n===s);let p=this.#T(n,o),d=this.#E([n]),b=Fu(e,a,c,p,d);c<9&&!h||Wu(e,a.x,a.y,c,{name:String(
-l.nodes[n]?.id??n),step:i?.nodes[n]?.[2],ink:b,halo:d===void 0&&p[2]>=0})}};var Od=[["space","play or pause"],["\u2192  \u2190","next event, event before"],["shift \u2192  \u2190","a round on, a round back"],["home  end","start and end \
-of the run"],[",  .","slower, faster"],["+  \u2212  0","zoom in, zoom out, whole run"],["\u2191  \u2193","choose a node"],["w","why did this happen?"],["f","wha\
-t if, from here on, \u2026?"],["p","pin this moment, to compare others with it"],["m","mark this place"],["l","stay with a run that goes on"],["g","many nodes a\
-s few groups, or one by one"],["a","arrows of messages on or off"],["/","ask: any command of the replay prompt"],["esc","forget the node and the causes"],["t","\
-light or dark"]];function Vu({store:t,tour:e}){let{help:n}=Pt(t,"help");if(!n)return null;let o=()=>t.set({help:!1});return v(Or,{label:"Keys",close:o,children:[
-v("h2",{children:"How to read this page"}),v("p",{children:"Circles are nodes; they fill while they compute a gradient. Dots on lines are messages. A dotted arr\
-ow leads from a node that waits to the one it waits for. Below is the whole run as a curve, and the marked part of it as a lane for each node."}),v("p",{children:"\
-Drag over the curve to look closer, drag in the lanes to go through time, turn the wheel to zoom."}),v("dl",{class:"keys",children:Od.map(([r,i])=>[v("dt",{children:v(
-"kbd",{children:r})}),v("dd",{children:i})])}),v("button",{type:"button",autofocus:!0,onClick:o,children:"Close"})," ",t.state.can.tour&&v("button",{type:"butto\
-n",onClick:e,children:"Take the tour"})," ",v("a",{class:"quiet",href:"/licences.txt",children:"Licences"})]})}function qu(){let t=document.getElementById("prompt");t.value="mark ",t.focus()}function Hd({store:t,walk:e,again:n}){let{recording:o}=Pt(t,"recording"),[r,i]=Tt(
-[]);return ce(()=>{ct("command",{recording:o,event:0,line:"marks"}).then(s=>i(s.answer.marks)).catch(e.fail)},[o,n]),r.length===0?null:v("p",{class:"marks",children:r.
-map(s=>v("button",{type:"button",title:`event ${s.event}`,onClick:()=>void e.go(`goto ${s.mark}`),children:s.mark}))})}function Bu({store:t,walk:e}){let[n,o]=Tt(
-0),[r,i]=Tt({text:"",wrong:!1}),[s,l]=Tt([]),a=Xn([]),c=Xn(0),h=Xn(null),p=async()=>{let _=h.current?.value.trim()??"";if(!_)return i({text:"",wrong:!1});a.current.
-push(_),c.current=0,l([]),i({text:"\u2026",wrong:!1});try{let y=await e.command(_);i({text:y?.text??"",wrong:!1}),_.startsWith("mark")&&o(n+1)}catch(y){i({text:y.
-message,wrong:!0})}},d=async _=>{let{recording:y}=t.state,x=_.value,{words:S}=await ct("words",{recording:y,line:x}),k=x.slice(0,Math.max(x.lastIndexOf(" "),x.lastIndexOf(
-"	"))+1),P=S[0]??"";for(let T of S)for(;!T.startsWith(P);)P=P.slice(0,-1);k.length+P.length>x.length&&(_.value=k+P+(S.length===1?" ":"")),l(S.length>1?S:[])};return v(
-"section",{class:"prompt",children:[v(Hd,{store:t,walk:e,again:n}),v("label",{children:[v("span",{"aria-hidden":"true",children:"\u203A"}),v("input",{ref:h,id:"\
-prompt","aria-label":"Command of the replay prompt",placeholder:"until staleness > 4",spellcheck:!1,autocomplete:"off",onKeyDown:_=>{let y=_.currentTarget;if(_.
-stopPropagation(),_.key==="Enter")p();else if(_.key==="Tab"&&y.value&&!_.shiftKey)d(y).catch(e.fail);else{if(_.key==="Escape")return y.blur();if(_.key==="ArrowU\
-p"||_.key==="ArrowDown"){let x=a.current;c.current=Math.min(x.length,Math.max(0,c.current+(_.key==="ArrowUp"?1:-1))),y.value=x[x.length-c.current]??""}else return}
-_.preventDefault()}}),v("kbd",{children:"/"})]}),s.length>0&&v("p",{class:"offered",children:s.slice(0,60).join("  ")}),r.text&&v("pre",{class:r.wrong?"problem":
-"",role:"status",children:r.text})]})}function Gu(t,e,n){let o=i=>{let{node:s,run:l}=t.state,a=l.nodes.length;t.set({node:s===null?i>0?0:a-1:(s+i+a)%a})},r={" ":()=>n.toggle(),ArrowRight:i=>void e.go(
-i?"step round":"step"),ArrowLeft:i=>void e.go(i?"back round":"back"),Home:()=>void e.go("goto start"),End:()=>void e.go("goto end"),",":()=>Ao(t,-1),".":()=>Ao(
-t,1),"+":()=>e.zoom(.5),"=":()=>e.zoom(.5),"-":()=>e.zoom(2),0:()=>e.window([0,t.state.run.end]),ArrowDown:()=>o(1),ArrowUp:()=>o(-1),w:()=>void e.why(),f:()=>t.
-set({forking:t.state.can.fork}),p:()=>hs(t),m:()=>qu(),l:()=>fr(t),g:()=>t.set({grouped:!t.state.grouped}),a:()=>t.set({arrows:!t.state.arrows}),t:()=>br(),"/":()=>document.
-getElementById("prompt")?.focus(),"?":()=>t.set({help:!t.state.help}),Escape:()=>t.set(t.state.help?{help:!1}:{node:null,chain:[],tour:null,problem:""})};addEventListener(
-"keydown",i=>{let s=i.target;if(i.ctrlKey||i.metaKey||i.altKey||s.closest("input, select, textarea")||i.key===" "&&s.closest("button"))return;let l=r[i.key];l&&
-(i.preventDefault(),l(i.shiftKey))})}var Vd=["recording","event","node","from","to"],qd=["metric","colour"];function ju(){let t=new URLSearchParams(location.hash.slice(1)),e={};for(let n of Vd){let o=Number.
-parseInt(t.get(n)??"",10);Number.isSafeInteger(o)&&(e[n]=o)}for(let n of qd){let o=t.get(n);o!==null&&(e[n]=o)}return e}function Bd({recording:t,event:e,node:n,
-metric:o,colour:r,window:i}){let s=new URLSearchParams;return t>0&&s.set("recording",String(t)),s.set("event",String(e)),n!==null&&s.set("node",String(n)),o&&s.
-set("metric",o),r&&s.set("colour",r),s.set("from",String(i[0])),s.set("to",String(i[1])),`#${s}`}function Uu(t){let e;t.listen(()=>{clearTimeout(e),e=setTimeout(
-()=>{t.state.playing||history.replaceState(null,"",Bd(t.state))},250)})}function ho({values:t,width:e,height:n,label:o,scale:r=1,signed:i=!1}){let s=Xn(null);return ce(()=>{let l=s.current?.getContext("2d");if(!l)return;let a=l.createImageData(
-e,n),c=e*n,h=t.reduce((p,d)=>Math.max(p,Math.abs(d??0)),1e-30);for(let p=0;p<c;++p){let d=i?Gd(Eo(.5+.5*(t[p]??0)/h)):[0,1,2].map(b=>t[t.length>=3*c?p+b*c:p]??0);
-a.data.set([...d,255],4*p)}l.putImageData(a,0,0)},[t,e,n]),v("canvas",{ref:s,class:"pixels",role:"img","aria-label":o,title:o,width:e,height:n,style:{width:e*r,
-height:n*r}})}function Gd(t){return(t.match(/\d+/g)??[]).map(Number)}var jd=64,po={width:11,height:56};function Ud({layer:t}){let e=Math.max(...t.histogram,1),n=t.histogram.length*po.width;return v("svg",{class:"histogram",viewBox:`\
-0 0 ${n} ${po.height}`,role:"img","aria-label":`Histogram of ${t.name}`,children:t.histogram.map((o,r)=>{let i=o===0?0:1+(po.height-1)*(o/e);return v("rect",{x:r*
-po.width,y:po.height-i,width:po.width-1,height:i,children:v("title",{children:o})})})})}function Kd({layer:t}){let{values:e,shape:n}=t;if(!e)return null;let[o=1,
-r=1,i=1,s=1]=n;if(n.length===4&&i*s>1){let l=i*s,a=Math.min(jd,o*r);return v("div",{class:"maps",children:Array.from({length:a},(c,h)=>v(ho,{values:e.slice(h*l,
+void 0:i[r[a]];if(c&&l.length<n/3){for(let h of l)r[h]=r[a];c.push(...l)}else i.push(l)}return i}function Iu(e){if(e.length>400)return 1;let t=2;return e.forEach(
+(n,o)=>{for(let r of e.slice(o+1))t=Math.min(t,Math.hypot(n.x-r.x,n.y-r.y))}),t}function zu(e,t,n,o,{name:r,step:i,color:s,halo:l}){let a=Se();if(e.textAlign="center",e.textBaseline="middle",o<9){e.font=`600 12px ${a.font}`,e.fillStyle=a.text,
+e.fillText(r,t,n-o-12);return}e.font=`600 ${Math.round(Math.min(14,o*.75))}px ${a.font}`,l&&(e.strokeStyle=a.background,e.lineWidth=3,e.lineJoin="round",e.strokeText(
+r,t,n+.5)),e.fillStyle=s,e.fillText(r,t,n+.5),!(o<18||i===void 0)&&(e.font=`11px ${a.font}`,e.fillStyle=a.muted,e.fillText(`step ${i}`,t,n+o+13))}function Br(e,{x:t,y:n},o){e.beginPath(),e.arc(t,n,o,0,2*Math.PI)}function Fu(e,t){return[e.idle,e.computing,e.waiting,e.down][t]??e.idle}function ys(e,t,n,o){let r=Se();
+e.strokeStyle=o?r.accent:r.faint,e.lineWidth=2,Br(e,t,n+4),e.stroke()}function Hu(e,t,n,[o,,r],i){let s=Se(),{x:l,y:a}=t,c=s.text;if(e.fillStyle=s.background,Br(
+e,t,n),e.fill(),i!==void 0)i!==null&&(e.fillStyle=Eo(i),e.fill(),c=i>.55?"#111":"#fff");else if(o===1&&(e.globalAlpha=.25,e.fillStyle=s.computing,e.fill(),e.globalAlpha=
+1,r>=0)){let h=-Math.PI/2;e.beginPath(),e.moveTo(l,a),e.arc(l,a,n,h,h+2*Math.PI*Math.min(r,1)),e.fill()}return e.strokeStyle=Fu(s,o),e.lineWidth=n>8?2.5:1.5,Br(
+e,t,n),(i===void 0||n>8)&&e.stroke(),o===3&&(e.beginPath(),e.moveTo(l-n*.7,a-n*.7),e.lineTo(l+n*.7,a+n*.7),e.stroke()),c}function Vu(e,t,n,o,r){let i=Se(),{x:s,
+y:l}=t;e.fillStyle=r==null?i.background:Eo(r),Br(e,t,n),e.fill();let a=-Math.PI/2;e.lineWidth=Math.max(3,n*.3);for(let c of[1,2,0,3]){let h=o.filter(p=>p===c).length/
+o.length;h!==0&&(e.strokeStyle=Fu(i,c),e.beginPath(),e.arc(s,l,n,a,a+2*Math.PI*h),e.stroke(),a+=2*Math.PI*h)}n<8||(e.font=`600 ${Math.min(11,n)}px ${i.font}`,e.
+textAlign="center",e.textBaseline="middle",e.fillStyle=r!=null&&r<=.55?"#fff":i.text,r!=null&&r>.55&&(e.fillStyle="#111"),e.fillText(String(o.length),s,l+.5))}var Ou=4,ws=.5,zd=1500,jr=class{constructor(t,n){this.store=t;this.cursor=n;this.#r=new ut("traffic",o=>this.#a({traffic:o}),n.onError),this.#i=new ut("lanes",o=>this.#a(
+{lanes:o}),n.onError),t.subscribe(o=>{(o.has("run")||o.has("speed"))&&this.#u(),o.has("playing")&&t.state.playing&&this.#c()})}#e=[];#n=Number.NEGATIVE_INFINITY;#t={};#r;#i;#s=0;#l=0;frames=0;toggle(){
+let{playing:t,time:n,run:o}=this.store.state;!t&&n>=o.end&&this.cursor.scrub(0),this.store.set({playing:!t,following:!1,error:""})}eventsAt(t){return this.#f(t)?.
+events??[]}spanAt(t,n){let o=this.#f(n)?.stretches.get(t);if(!o)return;let r=0,i=o.length;for(;r<i;){let s=r+i>>1;o[s][1]>n?i=s:r=s+1}return o[r]}#f(t){return this.#e.
+find(n=>t>=n.from&&t<n.to)}#u(){this.#e=[],this.#t={},this.#n=Number.NEGATIVE_INFINITY}#c(){this.#u(),this.#s=performance.now(),requestAnimationFrame(this.#o)}#o=t=>{
+let{playing:n,speed:o,run:r,window:i}=this.store.state;if(!n)return;let s=Math.min((t-this.#s)/1e3,.1);this.#s=t;let l=this.store.state.time;this.#d(l);let a=this.#e.
+length===0?l:Math.min(l+s*o,r.end);++this.frames,t-this.#l>120||a===r.end?(this.#l=t,this.cursor.follow(a)):this.store.set({time:a});let c=i[1]-i[0];a>i[1]-c/5&&
+i[1]<r.end&&this.cursor.window([a-c/5,a+c*4/5]),a>=r.end?this.store.set({playing:!1,following:r.state===1}):requestAnimationFrame(this.#o)};#d(t){let{recording:n,
+run:o,speed:r}=this.store.state,i=this.#e.at(-1),s=i?i.to:Math.floor(t);if(this.#n===s||i&&i.to-t>r*Ou/2)return;this.#n=s;let l=s+Math.max(2,Math.ceil(r*Ou)),a=s-
+Math.ceil(r*ws);this.#r.request({recording:n,from:a,to:l,limit:zd}),this.#i.request({recording:n,from:s,to:l,count:Math.min(o.nodes.length,2e3)||1,columns:600})}#a(t){
+this.#t={...this.#t,...t};let{traffic:n,lanes:o}=this.#t;if(!n||!o||o.from!==this.#n||n.to!==o.to)return;let r=new Map;for(let i of o.lanes)i.stretches&&r.set(i.
+node,i.stretches);this.#e=[...this.#e.slice(-1),{from:o.from,to:o.to,events:n.events,stretches:r}],this.#t={}}};var Fd=450,Hd=200,qr=class{constructor(t,n,o,r){this.store=n;this.player=r;this.#e=new Rn(t,()=>this.#y());let i=this.#a=n.redraw(["run","event","time","moment",
+"node","chain","colorMetric"],()=>this.#k());this.#n=new Rn(t,()=>this.#k()),this.#n.canvas.classList.add("front"),this.#u=new ut("traffic",({events:s})=>{this.#f=
+s,i()},o.onError),n.subscribe(s=>{s.has("grouped")&&(this.#r=null),["run","grouped","edges"].some(h=>s.has(h))&&this.#h();let{playing:l,event:a,following:c}=n.state;
+l||!["event","playing","time","run"].some(h=>s.has(h))||(s.has("event")&&(this.#c={event:a,at:_r.matches||c?0:performance.now()}),this.#g())}),eo(()=>this.#y()),
+this.#h(),this.#g(),this.#b()}#e;#n;#t={points:[],groups:[],groupOf:[]};#r=null;#i=0;#s=0;#l=[];#f=[];#u;#c={event:-1,at:0};#o=null;#d=[0,0];#a;#b(){let{canvas:t}=this.#n;
+t.addEventListener("pointermove",n=>{this.#o=this.#x(n),t.style.cursor=this.#o===null?"":"pointer",this.#a()}),t.addEventListener("pointerleave",()=>{this.#o=null,
+this.#a()}),t.addEventListener("click",n=>{let o=this.#x(n),r=o===null?void 0:this.#v(o);if(r&&!r.open)this.#r=this.#t.groups.indexOf(r),this.#h();else{let{node:i}=this.
+store.state;this.store.set({node:o===i?null:o})}})}#g(){let{recording:t,time:n}=this.store.state,o=Math.floor(n);this.#u.request({recording:t,from:o,to:o+1,limit:2e3})}#v(t){
+return this.#t.groups[this.#t.groupOf[t]??-1]}#h(){let{run:t,grouped:n,edges:o}=this.store.state;this.#t=$u(t,n,this.#r);let r=l=>{let a=this.#v(l);return a&&!a.
+open?a.members[0]:l},i=new Map;for(let[l,a,,c,h]of t.edges){let p=[r(l),r(a)].sort((b,_)=>b-_);if(p[0]===p[1])continue;let d=i.get(p.join(" "))??0;i.set(p.join(
+" "),o==="bytes"?d+c:Math.max(d,h))}let s=1;for(let l of i.values())s=Math.max(s,l);this.#l=[...i].map(([l,a])=>{let[c=0,h=0]=l.split(" ").map(Number),{points:p}=this.#t,
+d=.75+(o==="bytes"?1.5:3.5)*Math.sqrt(a/s);return{a:p[c],b:p[h],width:d}}),this.#y(),this.#a()}#_(t){let{width:n,height:o}=this.#e,r=Math.max(1,Math.min(n,o)/2-
+this.#i-26),i=Math.min(Math.max(1,(n/2-this.#i-26)/r),1.5);return{x:n/2+t.x*r*i,y:o/2+t.y*r}}#p(t){return this.#_(this.#t.points[t]??{x:0,y:0})}#m(t){let n=this.#v(
+t);return n&&!n.open?this.#s:this.#i}#M(){let{width:t,height:n}=this.#e,{groups:o,points:r}=this.#t,i=Math.min(t,n)/2-40,s=a=>{let c=Math.sqrt(t*n/Math.max(a.length,
+1)),h=Math.min(24,c*.13,i*Iu(a)*.38);return Math.max(2.5,h)},l=o.find(a=>a.open)?.members;this.#i=s(l?.map(a=>r[a])??r),this.#s=s(o)}#x(t){let n=null,o=Number.POSITIVE_INFINITY;
+return this.#t.points.forEach((r,i)=>{let{x:s,y:l}=this.#p(i),a=Math.hypot(t.offsetX-s,t.offsetY-l);a<o&&a<Math.max(this.#m(i),8)+3&&([n,o]=[i,a])}),n}#y(){this.#M();
+let t=this.#e.clear(),n=this.#l.length>Hd;t.strokeStyle=Se().edge,t.globalAlpha=n?Math.min(1,800/this.#l.length):1;for(let{a:o,b:r,width:i}of this.#l)t.lineWidth=
+n?.75:i,t.beginPath(),this.#S(t,[this.#_(o),this.#_(r)]),t.stroke();t.globalAlpha=1}#k(){let{run:t,time:n,moment:o,node:r}=this.store.state,i=this.#n.clear();this.#A(
+i),this.#t.groups.length===0&&this.#R(i,n),this.#L(i,t);let s=this.#N(i,n);this.#d=yr(o?.values??[]);for(let a of this.#t.groups)a.open||this.#D(i,a,n);let l=[r,
+this.#o];t.nodes.forEach((a,c)=>{l.includes(c)||this.#P(i,c,n)});for(let a of new Set(l))a!==null&&this.#P(i,a,n);s&&this.#a()}#w(t,n){let o=this.#p(t),r=this.#p(
+n),i=Math.hypot(r.x-o.x,r.y-o.y)||1,s=Math.min(4,this.#i/4),[l,a]=[(r.x-o.x)/i,(r.y-o.y)/i],[c,h]=[this.#m(t)+1,this.#m(n)+1];return[{x:o.x+l*c-a*s,y:o.y+a*c+l*
+s},{x:r.x-l*h-a*s,y:r.y-a*h+l*s}]}#S(t,[n,o]){t.moveTo(n.x,n.y),t.lineTo(o.x,o.y)}#A(t){let{node:n,run:o}=this.store.state;if(n!==null){t.strokeStyle=Se().faint,
+t.lineWidth=2,t.beginPath();for(let[r,i]of o.edges)(r===n||i===n)&&this.#S(t,[this.#p(r),this.#p(i)]);t.stroke()}}#C(t,n){let{playing:o,moment:r}=this.store.state,
+i=o?this.player.spanAt(t,n):void 0;if(i)return[i[2],i[3],(n-i[0])/Math.max(i[1]-i[0],1)];let s=r?.nodes[t];return s?[s[0],s[1],-1]:[0,-1,-1]}#R(t,n){t.strokeStyle=
+Se().waiting,t.fillStyle=Se().waiting,t.lineWidth=2,this.store.state.run.nodes.forEach((o,r)=>{let[i,s]=this.#C(r,n);if(i!==2||s<0)return;let[l,a]=this.#w(r,s);
+t.setLineDash([2,5]),t.beginPath(),this.#S(t,[l,a]),t.stroke(),t.setLineDash([]);let c=Math.atan2(a.y-l.y,a.x-l.x),h=Math.min(8,this.#i*.6);t.beginPath(),t.moveTo(
+a.x,a.y);for(let p of[-.5,.5])t.lineTo(a.x-h*Math.cos(c+p),a.y-h*Math.sin(c+p));t.fill()})}#L(t,n){let o=this.store.state.chain.at(-1),r=o===void 0?[]:un.get(o)??
+[],i=new Map(n.nodes.map((s,l)=>[s.id,l]));t.strokeStyle=Se().accent,r.slice(-60).forEach((s,l,a)=>{let c=i.get(s.source),h=i.get(s.destination);c===void 0||h===
+void 0||c===h||(t.globalAlpha=.15+.85*((l+1)/a.length)**3,t.lineWidth=3,t.beginPath(),this.#S(t,this.#w(c,h)),t.stroke())}),t.globalAlpha=1}#N(t,n){let{playing:o,
+speed:r,event:i}=this.store.state,s=Math.min(6,Math.max(1.2,this.#i*.3));if(o){for(let[,a,c,h,p,d]of this.player.eventsAt(n)){let b=Math.max(d-p,r*ws),_=(n-p)/b;
+c>=0&&_>0&&_<1&&this.#T(t,a,c,h,_,s)}return!1}let l=1-(performance.now()-this.#c.at)/Fd;for(let[a,c,h,p,d,b,_]of this.#f)h<0||(a===i&&this.#c.event===i&&l>0?this.#T(
+t,c,h,p,1-l**2,s*1.3):a>i&&(_??0)<=i&&this.#T(t,c,h,p,Math.min(.9,Math.max(.1,b>d?(n-d)/(b-d):.5)),s));return l>0}#T(t,n,o,r,i,s){let[l,a]=this.#w(o,r),c=l.x+(a.
+x-l.x)*i,h=l.y+(a.y-l.y)*i,{kinds:p,background:d}=Se();t.fillStyle=p[xn(this.store.state.run,n)]??"",t.strokeStyle=d,t.lineWidth=1,t.beginPath(),t.arc(c,h,s,0,2*
+Math.PI),t.fill(),t.stroke()}#E(t){let{colorMetric:n,moment:o}=this.store.state;if(!n)return;let r=t.map(a=>o?.values?.[a]).filter(a=>a!=null);if(r.length===0)return null;
+let[i,s]=this.#d,l=r.reduce((a,c)=>a+c,0)/r.length;return s>i?(l-i)/(s-i):.5}#D(t,n,o){let{node:r}=this.store.state,i=this.#_(n),s=this.#s;for(let a of[this.#o,
+r])a!==null&&n.members.includes(a)&&ys(t,i,s+2,a===r);let l=n.members.map(a=>this.#C(a,o)[0]);Vu(t,i,s,l,this.#E(n.members))}#P(t,n,o){let r=this.#v(n);if(r&&!r.
+open)return;let{moment:i,node:s,run:l}=this.store.state,a=this.#p(n),c=this.#i,h=n===s||n===this.#o;h&&ys(t,a,c,n===s);let p=this.#C(n,o),d=this.#E([n]),b=Hu(t,
+a,c,p,d);c<9&&!h||zu(t,a.x,a.y,c,{name:String(l.nodes[n]?.id??n),step:i?.nodes[n]?.[2],color:b,halo:d===void 0&&p[2]>=0})}};var Vd=[["space","play or pause"],["\u2192  \u2190","next or previous event"],["shift \u2192  \u2190","next or previous round"],["home  end","go to the start or\
+ end"],[",  .","slower, faster"],["+  \u2212  0","zoom in, zoom out, whole run"],["\u2191  \u2193","select a node"],["w","show the causal chain"],["f","fork the\
+ run at this event"],["p","pin this event for comparison"],["m","bookmark this event"],["l","follow a live run"],["g","toggle node grouping"],["a","toggle messa\
+ges in the timeline"],["/","enter a debugger command"],["esc","clear the selection"],["t","toggle dark mode"]];function Wu({store:e,tour:t}){let{help:n}=Te(e,"h\
+elp");if(!n)return null;let o=()=>e.set({help:!1});return v(Vr,{label:"Help",close:o,children:[v("h2",{children:"Using the viewer"}),v("p",{children:"Circles ar\
+e nodes; they fill while they compute a gradient. Dots on edges are messages in flight. A dotted arrow points from a blocked node to the node it is waiting for.\
+ The chart plots a metric over the whole run; the timeline shows the highlighted range, with one lane per node."}),v("p",{children:"Drag on the chart to select \
+a range. On the timeline, drag to seek and scroll to zoom."}),v("dl",{class:"keys",children:Vd.map(([r,i])=>[v("dt",{children:v("kbd",{children:r})}),v("dd",{children:i})])}),
+v("button",{type:"button",autofocus:!0,onClick:o,children:"Close"})," ",e.state.capabilities.tour&&v("button",{type:"button",onClick:t,children:"Take the tour"}),
+" ",v("a",{class:"muted",href:"/licenses.txt",children:"Licenses"})]})}function Gu(){let e=document.getElementById("prompt");e.value="mark ",e.focus()}function Od({store:e,cursor:t,revision:n}){let{recording:o}=Te(e,"recording"),[r,
+i]=Ce([]);return ct(()=>{ce("command",{recording:o,event:0,line:"marks"}).then(s=>i(s.answer.marks)).catch(t.onError)},[o,n]),r.length===0?null:v("p",{class:"ma\
+rks",children:r.map(s=>v("button",{type:"button",title:`event ${s.event}`,onClick:()=>void t.go(`goto ${s.mark}`),children:s.mark}))})}function Uu({store:e,cursor:t}){
+let[n,o]=Ce(0),[r,i]=Ce({text:"",isError:!1}),[s,l]=Ce([]),a=Xn([]),c=Xn(0),h=Xn(null),p=async()=>{let _=h.current?.value.trim()??"";if(!_)return i({text:"",isError:!1});
+a.current.push(_),c.current=0,l([]),i({text:"\u2026",isError:!1});try{let w=await t.command(_);i({text:w?.text??"",isError:!1}),_.startsWith("mark")&&o(n+1)}catch(w){
+i({text:w.message,isError:!0})}},d=async _=>{let{recording:w}=e.state,x=_.value,{words:S}=await ce("words",{recording:w,line:x}),k=x.slice(0,Math.max(x.lastIndexOf(
+" "),x.lastIndexOf("	"))+1),T=S[0]??"";for(let C of S)for(;!C.startsWith(T);)T=T.slice(0,-1);k.length+T.length>x.length&&(_.value=k+T+(S.length===1?" ":"")),l(S.
+length>1?S:[])};return v("section",{class:"prompt",children:[v(Od,{store:e,cursor:t,revision:n}),v("label",{children:[v("span",{"aria-hidden":"true",children:"\u203A"}),
+v("input",{ref:h,id:"prompt","aria-label":"Debugger command",placeholder:"until staleness > 4",spellcheck:!1,autocomplete:"off",onKeyDown:_=>{let w=_.currentTarget;
+if(_.stopPropagation(),_.key==="Enter")p();else if(_.key==="Tab"&&w.value&&!_.shiftKey)d(w).catch(t.onError);else{if(_.key==="Escape")return w.blur();if(_.key===
+"ArrowUp"||_.key==="ArrowDown"){let x=a.current;c.current=Math.min(x.length,Math.max(0,c.current+(_.key==="ArrowUp"?1:-1))),w.value=x[x.length-c.current]??""}else
+return}_.preventDefault()}}),v("kbd",{children:"/"})]}),s.length>0&&v("p",{class:"completions",children:s.slice(0,60).join("  ")}),r.text&&v("pre",{class:r.isError?
+"error":"",role:"status",children:r.text})]})}function Bu(e,t,n){let o=i=>{let{node:s,run:l}=e.state,a=l.nodes.length;e.set({node:s===null?i>0?0:a-1:(s+i+a)%a})},r={" ":()=>n.toggle(),ArrowRight:i=>void t.go(
+i?"step round":"step"),ArrowLeft:i=>void t.go(i?"back round":"back"),Home:()=>void t.go("goto start"),End:()=>void t.go("goto end"),",":()=>Po(e,-1),".":()=>Po(
+e,1),"+":()=>t.zoom(.5),"=":()=>t.zoom(.5),"-":()=>t.zoom(2),0:()=>t.window([0,e.state.run.end]),ArrowDown:()=>o(1),ArrowUp:()=>o(-1),w:()=>void t.why(),f:()=>e.
+set({forking:e.state.capabilities.fork}),p:()=>hs(e),m:()=>Gu(),l:()=>fr(e),g:()=>e.set({grouped:!e.state.grouped}),a:()=>e.set({arrows:!e.state.arrows}),t:()=>br(),
+"/":()=>document.getElementById("prompt")?.focus(),"?":()=>e.set({help:!e.state.help}),Escape:()=>e.set(e.state.help?{help:!1}:{node:null,chain:[],tour:null,error:""})};
+addEventListener("keydown",i=>{let s=i.target;if(i.ctrlKey||i.metaKey||i.altKey||s.closest("input, select, textarea")||i.key===" "&&s.closest("button"))return;let l=r[i.
+key];l&&(i.preventDefault(),l(i.shiftKey))})}var Wd=["recording","event","node","from","to"],Gd=["metric","colorMetric"];function ju(){let e=new URLSearchParams(location.hash.slice(1)),t={};for(let n of Wd){
+let o=Number.parseInt(e.get(n)??"",10);Number.isSafeInteger(o)&&(t[n]=o)}for(let n of Gd){let o=e.get(n);o!==null&&(t[n]=o)}return t}function Ud({recording:e,event:t,
+node:n,metric:o,colorMetric:r,window:i}){let s=new URLSearchParams;return e>0&&s.set("recording",String(e)),s.set("event",String(t)),n!==null&&s.set("node",String(
+n)),o&&s.set("metric",o),r&&s.set("colorMetric",r),s.set("from",String(i[0])),s.set("to",String(i[1])),`#${s}`}function qu(e){let t;e.subscribe(()=>{clearTimeout(
+t),t=setTimeout(()=>{e.state.playing||history.replaceState(null,"",Ud(e.state))},250)})}function po({values:e,width:t,height:n,label:o,scale:r=1,signed:i=!1}){let s=Xn(null);return ct(()=>{let l=s.current?.getContext("2d");if(!l)return;let a=l.createImageData(
+t,n),c=t*n,h=e.reduce((p,d)=>Math.max(p,Math.abs(d??0)),1e-30);for(let p=0;p<c;++p){let d=i?Bd(Eo(.5+.5*(e[p]??0)/h)):[0,1,2].map(b=>e[e.length>=3*c?p+b*c:p]??0);
+a.data.set([...d,255],4*p)}l.putImageData(a,0,0)},[e,t,n]),v("canvas",{ref:s,class:"pixels",role:"img","aria-label":o,title:o,width:t,height:n,style:{width:t*r,
+height:n*r}})}function Bd(e){return(e.match(/\d+/g)??[]).map(Number)}var jd=64,mo={width:11,height:56};function qd({layer:e}){let t=Math.max(...e.histogram,1),n=e.histogram.length*mo.width;return v("svg",{class:"histogram",viewBox:`\
+0 0 ${n} ${mo.height}`,role:"img","aria-label":`Histogram of ${e.name}`,children:e.histogram.map((o,r)=>{let i=o===0?0:1+(mo.height-1)*(o/t);return v("rect",{x:r*
+mo.width,y:mo.height-i,width:mo.width-1,height:i,children:v("title",{children:o})})})})}function Yd({layer:e}){let{values:t,shape:n}=e;if(!t)return null;let[o=1,
+r=1,i=1,s=1]=n;if(n.length===4&&i*s>1){let l=i*s,a=Math.min(jd,o*r);return v("div",{class:"maps",children:Array.from({length:a},(c,h)=>v(po,{values:t.slice(h*l,
 (h+1)*l),width:s,height:i,scale:Math.max(2,Math.floor(30/s)),label:`Kernel from channel ${h%r} to ${Math.floor(h/r)}`,signed:!0}))})}return n.length!==2||o*r<16?
-null:v(ho,{values:e,width:r,height:o,scale:Math.min(8,300/r),label:`${t.name}: a row for each output`,signed:!0})}function Ku({layer:t}){return v("div",{class:"\
-layer",children:[v("p",{class:"quiet",children:[t.name," \xB7 ",t.shape.join(" \xD7 "),t.no_numbers>0&&` \xB7 ${t.no_numbers} are no numbers`]}),v(Ud,{layer:t}),
-v("p",{class:"ends quiet",children:[v("span",{children:Gt(t.min)}),v("span",{children:Gt(t.max)})]}),v(Kd,{layer:t})]})}var Yd=[["weights","parameters"],["grad","gradient"],["optimizer","optimizer"],["buffers","buffers"]];async function Jd(t,e,n,o){let[r,i]=o.split(" ");if(r==="m\
-ean")return{of:"mean"};if(r==="node")return{to:{...Yu(t,n),node:Number(i)}};if(r==="pinned"&&t.pinned)return{to:{...t.pinned,node:e}};if(r==="run"){let s=Number(
-i),l=await ct("moment",{recording:s,time:Math.floor(t.time)});return{to:{recording:s,event:l.event??0,node:e}}}return{}}var Yu=({recording:t},e)=>({recording:t,
-event:e});function Zd({store:t,walk:e,id:n}){let{told:o}=pr(t,`when ${n}`),r=o?.answer.event;return r?v("p",{class:"quiet",children:["Last written when node ",n,
-" ",xr(r),","," ",v("button",{type:"button",class:"link",onClick:()=>void e.go(`goto ${r.sequence}`),children:["event ",r.sequence]})]}):null}function Ju({store:t,
-walk:e,node:n}){let{run:o,recordings:r,recording:i,pinned:s,can:l}=t.state,[a,c]=Tt("weights"),[h,p]=Tt(""),[d,b]=Tt(""),[_,y]=Tt(0);ce(()=>p(""),[i]);let{answer:x,
-problem:S}=mr(t,`${n} ${a} ${h} ${d} ${_}`,async(R,O)=>ct("layers",{...Yu(R,O),node:n,kind:a,layer:d,...await Jd(R,n,O,h)})),k=()=>void ct("command",{recording:i,
-event:0,line:"exact on"}).then(()=>y(_+1)).catch(e.fail),P=x?.layers??[],T=P.find(R=>R.name===d),D=R=>h?R.distance:R.norm,C=Math.max(...P.map(R=>D(R)??0),1e-30),
-V=o.nodes[n]?.id??n;return v(Jt,{children:[v("div",{class:"choice",children:[v("select",{"aria-label":"State",value:a,onChange:R=>c(R.currentTarget.value),children:Yd.
-map(([R,O])=>v("option",{value:R,children:O}))}),v("select",{"aria-label":"Compared with",value:h,onChange:R=>p(R.currentTarget.value),children:[v("option",{value:"",
-children:"norm"}),a==="weights"&&v("option",{value:"mean",children:"distance to the mean of all"}),s&&v("option",{value:"pinned",children:"distance to the pinne\
-d moment"}),r.map((R,O)=>O!==i&&v("option",{value:`run ${O}`,children:["distance to ",Sn(r,O)]})),o.nodes.slice(0,500).map((R,O)=>O!==n&&v("option",{value:`node\
- ${O}`,children:["distance to node ",R.id]}))]})]}),S&&v("p",{class:"quiet",children:S}),l.exact&&(S||x&&!x.exact)&&v("p",{class:"quiet",children:[x&&!S&&`This \
-is how it was at event ${x.event}. `,v("button",{type:"button",class:"link",onClick:k,children:"Run it again to know it exactly"})]}),P.length>0&&v("table",{children:v(
-"tbody",{children:P.map(R=>v("tr",{"aria-current":R.name===d,children:[v("td",{children:v("button",{type:"button",class:"link",onClick:()=>b(R.name===d?"":R.name),
-children:R.name})}),v("td",{class:"number",children:Gt(D(R))}),v("td",{class:"bars",children:v("meter",{min:0,max:C,value:D(R)??0,"aria-label":R.name})})]}))})}),
-T&&v(Ku,{layer:T}),a==="weights"&&v(Zd,{store:t,walk:e,id:V})]})}function Zu({store:t,node:e}){let{answer:n,problem:o}=mr(t,String(e),({recording:l},a)=>ct("predictions",{recording:l,event:a,node:e}));if(o)return v("p",{class:"\
-quiet",children:o});if(!n)return v("p",{class:"quiet",children:"Loading the data\u2026"});let[r=1,i=1]=n.shape.slice(-2),s=n.samples.filter(l=>l.classes?.[0]?.[0]===
-l.target).length;return v(Jt,{children:[n.samples[0]?.classes&&v("p",{class:"quiet",children:[s," of ",n.samples.length," test pictures are taken for what they \
-are."]}),v("ul",{class:"samples",children:n.samples.map(({pixels:l,target:a,classes:c,output:h})=>v("li",{class:c&&c[0]?.[0]!==a?"wrong":"",children:[l&&v(ho,{values:l,
-width:i,height:r,scale:Math.max(1,56/i),label:`Of class ${a}`}),c?c.map(([p,d])=>v("span",{"aria-current":p===a,children:[p," ",v("meter",{min:0,max:1,value:d})]})):
-`${Gt(h)} for ${Gt(a)}`]}))}),n.maps&&v(Jt,{children:[v("p",{class:"quiet",children:["What ",n.maps.layer," sees of the first one:"]}),v("div",{class:"maps",children:n.
-maps.maps.map((l,a)=>v(ho,{values:l,width:n.maps?.width??1,height:n.maps?.height??1,scale:Math.max(1,44/(n.maps?.width??1)),label:`Channel ${a}`}))})]})]})}var Qd=["Parameters","Sight","Inbox","Links","Options"];function Qu({store:t,walk:e}){let{node:n,run:o,moment:r,can:i}=Pt(t,"node","run","moment"),[s,l]=Tt("Par\
-ameters");if(n===null)return null;let a=o.nodes[n],c=r?.nodes[n];if(!a)return null;let p=["idle","computing a gradient",`waiting${c&&c[1]>=0?` for node ${o.nodes[c[1]]?.
-id}`:""}`,"down"][c?.[0]??0];return v("section",{children:[v("div",{class:"title",children:[v("h2",{children:["Node ",a.id]}),v("button",{type:"button",class:"p\
-lain","aria-label":"Close",onClick:()=>t.set({node:null}),children:"\xD7"})]}),v("p",{class:"quiet",children:[Rt(a.role)," \xB7 ",p," \xB7 step ",c?.[2]??0," \xB7 ",
-c?.[3]??0," on the way to it"]}),v("div",{role:"tablist",class:"tabs",children:Qd.filter(d=>d!=="Sight"||i.predict).map(d=>v("button",{type:"button",role:"tab",
-"aria-selected":d===s,onClick:()=>l(d),children:d}))}),s==="Parameters"&&v(Ju,{store:t,walk:e,node:n}),s==="Sight"&&v(Zu,{store:t,node:n}),s==="Inbox"&&v(Xd,{store:t,
-id:a.id}),s==="Links"&&v(tp,{store:t,node:n}),s==="Options"&&v(ep,{store:t,id:a.id})]})}function Xd({store:t,id:e}){let{told:n,problem:o}=pr(t,`show ${e} inbox`),
-r=n?.answer.inbox??[];return o?v("p",{class:"quiet",children:o}):n&&r.length===0?v("p",{class:"quiet",children:"Nothing is on its way to this node."}):v("table",
-{children:v("tbody",{children:r.slice(0,50).map(i=>v("tr",{children:[v("td",{children:Rt(i.kind)}),v("td",{children:i.source>=0&&i.source!==i.destination?`from ${i.
-source}`:"its own"}),v("td",{class:"number",children:["at ",dt(i.time)]})]}))})})}function tp({store:t,node:e}){let{run:n}=t.state,o=n.edges.filter(([r,i])=>r===
-e||i===e);return v("table",{children:[v("thead",{children:v("tr",{children:[v("th",{children:"edge"}),v("th",{class:"number",children:"messages"}),v("th",{class:"\
-number",children:"sent"}),v("th",{class:"number",children:"mean way"})]})}),v("tbody",{children:o.slice(0,200).map(([r,i,s,l,a])=>v("tr",{children:[v("td",{children:v(
-"button",{type:"button",class:"link",onClick:()=>t.set({node:r===e?i:r}),children:r===e?`to ${n.nodes[i]?.id}`:`from ${n.nodes[r]?.id}`})}),v("td",{class:"numbe\
-r",children:s}),v("td",{class:"number",children:yr(l)}),v("td",{class:"number",children:dt(a)})]}))})]})}function ep({store:t,id:e}){let{recording:n}=t.state,{told:o,
-problem:r}=Mo(n,0,`show ${e} options`);return v("pre",{children:o?.text??r})}var np=13,op=32,rp=4e3,ip=6,Kr=class{constructor(e,n,o,r){this.place=e;this.tip=n;this.store=o;this.walk=r;this.#l=document.createElement("div"),this.#l.className=
-"tall";let i=o.redraw(["run","grown","event","time","window","node","chain","hover","arrows"],()=>this.#_());this.#t=new xn(e,()=>{this.#a(),this.#f(),i()}),e.append(
-this.#l),this.#r=new ue("lanes",s=>{this.#n=s,i()},r.fail),this.#i=new ue("traffic",s=>{this.#e=s,i()},r.fail),o.listen(s=>{s.has("run")&&(this.#u(),this.#n=null,
-this.#e=null,this.place.scrollTop=0),(s.has("window")||s.has("run")||s.has("grown"))&&this.#a(),s.has("node")&&this.#f()}),e.addEventListener("scroll",()=>this.#a()),
-this.#u(),this.#S()}#t;#n=null;#e=null;#r;#i;#s=null;#l;#f(){let{node:e}=this.store.state;if(e===null)return;let n=e*this.#o,o=this.#t.height-We-this.#o;(n<this.
-place.scrollTop||n>this.place.scrollTop+o)&&(this.place.scrollTop=n-o/2)}#u(){this.place.style.setProperty("--lanes",String(this.#c))}get#c(){return this.store.
-state.run.nodes.length}get#o(){let e=(this.#t.height-We-2)/Math.max(this.#c,1);return Math.min(op,Math.max(np,e))}get#d(){return Math.floor(this.place.scrollTop/
-this.#o)}#a(){let{recording:e,window:n}=this.store.state,[o,r]=n,i=Math.min(4e3,Math.max(1,Math.floor((this.#t.width-oe)/2))),s=Math.ceil(this.#t.height/this.#o)+
-1;this.#l.style.height=`${Math.max(0,this.#o*this.#c+We-this.#t.height)}px`,this.#r.ask({recording:e,from:o,to:r,first:this.#d,count:Math.min(2e3,s),columns:i}),
-this.#i.ask({recording:e,from:o,to:r,limit:rp})}#b(e){let[n,o]=this.store.state.window;return oe+(e-n)/(o-n)*(this.#t.width-oe)}#g(e){let[n,o]=this.store.state.
-window;return n+(e-oe)/(this.#t.width-oe)*(o-n)}#v(e){return We+(e-this.#d+.5)*this.#o}#h(){return{width:this.#t.width,height:this.#t.height,lane:this.#o,first:this.#d,
-x:e=>this.#b(e),middle:e=>this.#v(e)}}#_(){let e=this.#t.clear(),{width:n,height:o}=this.#t,{time:r,hover:i,run:s}=this.store.state,l=St();e.save(),e.beginPath(),
-e.rect(oe,0,n-oe,o),e.clip();let a=this.#h(),{state:c}=this.store;fu(e,a,c),this.#n&&du(e,a,this.#n),this.#e&&pu(e,a,this.#e,c),mu(e,a,c);let h=Math.min(o,We+this.#o*
-s.nodes.length);i!==null&&this.#p(e,i,l.faint,h),this.#p(e,r,l.accent,h),e.fillStyle=l.accent,e.beginPath();let p=this.#b(r);e.moveTo(p-5,0),e.lineTo(p+5,0),e.lineTo(
-p,8),e.fill(),e.restore(),hu(e,a,c)}#p(e,n,o,r){e.strokeStyle=o,e.lineWidth=1.5,e.beginPath(),e.moveTo(this.#b(n),0),e.lineTo(this.#b(n),r),e.stroke()}#m(e,n){if(!this.#e?.
-whole)return null;let o=null,r=ip;for(let i of this.#e.events){let s=Math.abs(this.#b(i[5])-e);s<=r&&Math.abs(this.#v(i[3])-n)<this.#o/2&&([o,r]=[i,s])}return o}#S(){
-let e=this.#t.canvas,n=!1;e.addEventListener("pointerdown",r=>{if(r.button!==0)return;if(r.offsetX<oe){let s=this.#w(r.offsetY);this.store.set({node:s===this.store.
-state.node?null:s});return}e.setPointerCapture(r.pointerId),n=!0,this.store.set({playing:!1});let i=this.#m(r.offsetX,r.offsetY);i?this.walk.visit(i[0]).catch(this.
-walk.fail):this.walk.scrub(this.#g(r.offsetX))}),e.addEventListener("pointermove",r=>{this.#s={x:r.offsetX,y:r.offsetY},n&&r.movementX!==0&&this.walk.scrub(this.#g(
-r.offsetX)),this.store.set({hover:r.offsetX<oe?null:this.#g(r.offsetX)}),this.#M(r)});let o=()=>{n=!1};e.addEventListener("pointerup",o),e.addEventListener("poi\
-ntercancel",o),e.addEventListener("pointerleave",()=>{this.#s=null,this.tip.hidden=!0,this.store.set({hover:null})}),e.addEventListener("dblclick",()=>this.walk.
-window([0,this.store.state.run.end])),e.addEventListener("wheel",r=>this.#x(r),{passive:!1})}#x(e){let n=this.#o*this.#c+We>this.#t.height+1,[o,r]=this.store.state.
-window;if(Math.abs(e.deltaX)>Math.abs(e.deltaY)||e.shiftKey){let i=(e.deltaX||e.deltaY)/this.#t.width*(r-o);this.walk.window([o+i,r+i])}else{if(n&&!e.ctrlKey&&!e.
-metaKey&&!e.altKey)return;this.walk.zoom(Math.exp(e.deltaY/400),this.#g(e.offsetX))}e.preventDefault()}#w(e){let n=this.#d+Math.floor((e-We)/this.#o);return e>We&&
-n<this.#c?n:null}#M(e){let n=this.#s&&e.offsetX>oe?this.#y(e.offsetX,e.offsetY):"";this.tip.hidden=n==="",this.tip.textContent=n;let o=Math.min(e.clientX+14,innerWidth-
-this.tip.offsetWidth-8);this.tip.style.transform=`translate(${o}px, ${e.clientY-this.tip.offsetHeight-12}px)`}#y(e,n){let{run:o}=this.store.state,r=y=>o.nodes[y]?.
-id??y,i=this.#m(e,n);if(i){let[y,x,S,k,P,T]=i,D=S>=0?` from node ${r(S)}, ${dt(T-P)} on its way`:"";return`#${y} ${Rt(o.kinds[x]??"")}${D} \u2192 node ${r(k)}`}
-let s=this.#w(n),l=this.#g(e),c=this.#n?.lanes.find(y=>y.node===s)?.stretches?.find(([y,x])=>l>=y&&l<x);if(!c||s===null)return"";let[h,p,d,b]=c,_=["idle","compu\
-tes a gradient",b<0?"waits":`waits for node ${r(b)}`,"is down"][d];return`node ${r(s)} ${_}, ${dt(p-h)}`}};var xs=[{title:"Four nodes train one net",text:"Each circle is a node. It fills while the node computes a gradient. The dots are messages: parameters on their w\
-ay to a neighbour.",about:".graph",begin:({store:t,player:e})=>{t.set({node:null,chain:[]}),t.state.playing||e.toggle()}},{title:"Who waits for whom?",text:"Nod\
-e 2 is slow. Its neighbours cannot go on without its parameters: a dotted arrow leads from each node that waits to the one it waits for.",about:".graph",begin:({
-walk:t})=>t.go("goto 24ms")},{title:"The same over time",text:"A lane for each node: blue computes, yellow waits. Drag in here to go through time, turn the whee\
-l to zoom, click an event to go there.",about:".timeline",begin:({walk:t,store:e})=>t.window([0,Math.min(e.state.run.end,12*e.state.run.pace)])},{title:"Why?",text:"\
-Every event knows its cause. This is the chain that led here: follow the line back, and you find out for whom node 0 has waited.",about:".aside",begin:async({walk:t})=>{
-await t.go("goto 100ms"),await t.why()}},{title:"Inside a node",text:"Its parameters layer by layer, what it is sent, and what it makes of test pictures right n\
-ow. Click any circle to look into it.",about:".aside",begin:({store:t})=>t.set({chain:[],node:2})},{title:"The whole run",text:"A curve of whatever was measured\
-. Drag over a part of it to look closer; the lanes below follow.",about:".curve",begin:({store:t})=>t.set({node:null})},{title:"What if?",text:"Press f at any m\
-oment, and a new run goes on from there, with a link that is slower, or without one of the nodes. Both are shown side by side. Press ? for all keys.",about:".as\
-ide"}];function Xu({store:t,walk:e,player:n,end:o}){let{tour:r}=Pt(t,"tour"),i=r===null?void 0:xs[r];if(ce(()=>{if(!i)return;gr("toured","yes"),i.begin?.({store:t,
-walk:e,player:n});let l=document.querySelector(i.about);return l?.classList.add("told-of"),()=>l?.classList.remove("told-of")},[r]),r===null||!i)return null;let s=r===
-xs.length-1;return v("section",{class:`tour ${i.about===".aside"?"":"right"}`,role:"dialog","aria-label":"Tour","aria-live":"polite",children:[v("p",{class:"qui\
-et",children:[r+1," of ",xs.length]}),v("h2",{children:i.title}),v("p",{children:i.text}),v("p",{children:[r>0&&v("button",{type:"button",onClick:()=>t.set({tour:r-
-1}),children:"Back"})," ",v("button",{type:"button",class:"play",onClick:()=>s?o():t.set({tour:r+1}),children:s?"Done":"Next"})," ",!s&&v("button",{type:"button",
-class:"plain",onClick:o,children:"Leave"})]})]})}var sp=250;function tc(t,e,n){let o=c=>c!==void 0&&t.metrics.includes(c)?c:void 0,{window:r,speed:i}=ar(t),{from:s,to:l}=n,a=s!==void 0&&l!==void 0&&l>s;return{
-recording:e,run:t,following:t.state===1&&n.event===void 0,grouped:t.nodes.length>sp,event:Math.min(Math.max(n.event??0,t.first-1),t.first+t.events-1),time:0,playing:!1,
-speed:i,window:a?[s,l]:r,node:n.node!==void 0&&n.node>=0&&n.node<t.nodes.length?n.node:null,chain:[],metric:o(n.metric)??ur(t),colour:o(n.colour)??"",moment:null,
-problem:""}}function lp({window:t,node:e,metric:n,colour:o}){let[r,i]=t;return{from:r,to:i,metric:n,colour:o,...e===null?{}:{node:e}}}function we(t,e,n="div"){let o=document.
-createElement(n);return o.className=t,e.append(o),o}async function ap(){Al();let t=ju(),e=()=>ct("recordings",{}),{recordings:n,can:o}=await e(),r=Math.min(Math.
-max(t.recording??0,0),n.length-1),i=await ct("run",{recording:r}),s=new lr({recordings:n,can:o,grown:0,hover:null,arrows:!0,edges:"bytes",pinned:null,help:!1,forking:!1,
-tour:null,...tc(i,r,t)}),l=new zr(s),a=new jr(s,l),c=new cr(s,l),h=async(W,U={})=>{try{s.set({playing:!1});let q=await ct("run",{recording:W});s.set({recordings:(await e()).
-recordings,...tc(q,W,U)}),l.look()}catch(q){l.fail(q)}},p=null,d=async()=>{s.set({help:!1,playing:!1});try{let{recording:W}=await ct("tour",{});p=s.state.recording,
-await h(W),s.set({tour:0})}catch(W){l.fail(W)}},b=()=>{s.set({tour:null}),p!==null&&h(p),p=null},_=document.body;document.title=`${i.name} \u2013 CaPS`;let y=we(
-"top",_),x=we("stage",_,"main"),S=we("graph",x),k=we("keys-of-colours",S),P=we("aside",x,"aside"),T=we("middle",_),D=we("curve",_),C=we("curve-bar",D),V=we("plo\
-t",D),R=we("timeline",_),O=we("tip",_),H=we("help",_);O.hidden=!0;let N,J=o.tour&&To("toured")===void 0;if(yn(v(Nl,{store:s,open:W=>void h(W),tour:J?()=>void d():
-null}),y),yn(v(Dl,{store:s}),k),yn(v(Rl,{store:s,walk:l,player:a}),T),yn(v(gu,{store:s,walk:l,curve:()=>N}),C),yn(v(Jt,{children:[v(Vu,{store:s,tour:()=>void d()}),
-v(bu,{store:s,open:async(W,U)=>{await h(W,lp(s.state)),await c.arrive(U)}}),v(Xu,{store:s,walk:l,player:a,end:b})]}),H),yn(v(Jt,{children:[v(Qu,{store:s,walk:l}),
-v(vu,{store:s,walk:l}),v(Bu,{store:s,walk:l})]}),P),new Ur(S,s,l,a),new Kr(R,O,s,l),N=new Fr(V,s,l),Gu(s,l,a),Uu(s),i.events!==0){if(l.look(),i.name==="tour"&&To(
-"toured")===void 0)return s.set({tour:0});t.event!==void 0?await l.go(t.event<i.first?"goto start":`goto ${t.event}`):!_r.matches&&!s.state.following&&a.toggle()}}
-ap().catch(t=>{we("failed",document.body,"p").textContent=t.message});})();
+null:v(po,{values:t,width:r,height:o,scale:Math.min(8,300/r),label:`${e.name}: one row per output`,signed:!0})}function Yu({layer:e}){return v("div",{class:"lay\
+er",children:[v("p",{class:"muted",children:[e.name," \xB7 ",e.shape.join(" \xD7 "),e.no_numbers>0&&` \xB7 ${e.no_numbers} non-finite values`]}),v(qd,{layer:e}),
+v("p",{class:"ends muted",children:[v("span",{children:Be(e.min)}),v("span",{children:Be(e.max)})]}),v(Yd,{layer:e})]})}var Kd=[["weights","parameters"],["grad","gradient"],["optimizer","optimizer"],["buffers","buffers"]];async function Jd(e,t,n,o){let[r,i]=o.split(" ");if(r==="m\
+ean")return{of:"mean"};if(r==="node")return{to:{...Ku(e,n),node:Number(i)}};if(r==="pinned"&&e.pinned)return{to:{...e.pinned,node:t}};if(r==="run"){let s=Number(
+i),l=await ce("moment",{recording:s,time:Math.floor(e.time)});return{to:{recording:s,event:l.event??0,node:t}}}return{}}var Ku=({recording:e},t)=>({recording:e,
+event:t});function Qd({store:e,cursor:t,id:n}){let{result:o}=pr(e,`when ${n}`),r=o?.answer.event;return r?v("p",{class:"muted",children:["Last updated when node\
+ ",n," ",xr(r),","," ",v("button",{type:"button",class:"link",onClick:()=>void t.go(`goto ${r.sequence}`),children:["event ",r.sequence]})]}):null}function Ju({
+store:e,cursor:t,node:n}){let{run:o,recordings:r,recording:i,pinned:s,capabilities:l}=e.state,[a,c]=Ce("weights"),[h,p]=Ce(""),[d,b]=Ce(""),[_,w]=Ce(0);ct(()=>p(
+""),[i]);let{response:x,error:S}=mr(e,`${n} ${a} ${h} ${d} ${_}`,async(N,V)=>ce("layers",{...Ku(N,V),node:n,kind:a,layer:d,...await Jd(N,n,V,h)})),k=()=>void ce(
+"command",{recording:i,event:0,line:"exact on"}).then(()=>w(_+1)).catch(t.onError),T=x?.layers??[],C=T.find(N=>N.name===d),D=N=>h?N.distance:N.norm,A=Math.max(...T.
+map(N=>D(N)??0),1e-30),W=o.nodes[n]?.id??n;return v(Je,{children:[v("div",{class:"choice",children:[v("select",{"aria-label":"State",value:a,onChange:N=>c(N.currentTarget.
+value),children:Kd.map(([N,V])=>v("option",{value:N,children:V}))}),v("select",{"aria-label":"Compared with",value:h,onChange:N=>p(N.currentTarget.value),children:[
+v("option",{value:"",children:"norm"}),a==="weights"&&v("option",{value:"mean",children:"distance to the mean"}),s&&v("option",{value:"pinned",children:"distanc\
+e to the pinned event"}),r.map((N,V)=>V!==i&&v("option",{value:`run ${V}`,children:["distance to ",kn(r,V)]})),o.nodes.slice(0,500).map((N,V)=>V!==n&&v("option",
+{value:`node ${V}`,children:["distance to node ",N.id]}))]})]}),S&&v("p",{class:"muted",children:S}),l.exact&&(S||x&&!x.exact)&&v("p",{class:"muted",children:[x&&
+!S&&`Showing the snapshot at event ${x.event}. `,v("button",{type:"button",class:"link",onClick:k,children:"Re-execute for the exact state"})]}),T.length>0&&v("\
+table",{children:v("tbody",{children:T.map(N=>v("tr",{"aria-current":N.name===d,children:[v("td",{children:v("button",{type:"button",class:"link",onClick:()=>b(
+N.name===d?"":N.name),children:N.name})}),v("td",{class:"number",children:Be(D(N))}),v("td",{class:"bars",children:v("meter",{min:0,max:A,value:D(N)??0,"aria-la\
+bel":N.name})})]}))})}),C&&v(Yu,{layer:C}),a==="weights"&&v(Qd,{store:e,cursor:t,id:W})]})}function Qu({store:e,node:t}){let{response:n,error:o}=mr(e,String(t),({recording:l},a)=>ce("predictions",{recording:l,event:a,node:t}));if(o)return v("p",{class:"\
+muted",children:o});if(!n)return v("p",{class:"muted",children:"Loading the data\u2026"});let[r=1,i=1]=n.shape.slice(-2),s=n.samples.filter(l=>l.classes?.[0]?.[0]===
+l.target).length;return v(Je,{children:[n.samples[0]?.classes&&v("p",{class:"muted",children:[s," of ",n.samples.length," test samples classified correctly."]}),
+v("ul",{class:"samples",children:n.samples.map(({pixels:l,target:a,classes:c,output:h})=>v("li",{class:c&&c[0]?.[0]!==a?"wrong":"",children:[l&&v(po,{values:l,width:i,
+height:r,scale:Math.max(1,56/i),label:`True class: ${a}`}),c?c.map(([p,d])=>v("span",{"aria-current":p===a,children:[p," ",v("meter",{min:0,max:1,value:d})]})):
+`${Be(h)} (target ${Be(a)})`]}))}),n.maps&&v(Je,{children:[v("p",{class:"muted",children:["Activations of ",n.maps.layer," for the first sample:"]}),v("div",{class:"\
+maps",children:n.maps.maps.map((l,a)=>v(po,{values:l,width:n.maps?.width??1,height:n.maps?.height??1,scale:Math.max(1,44/(n.maps?.width??1)),label:`Channel ${a}`}))})]})]})}var Zd=["Parameters","Predictions","Inbox","Links","Options"];function Zu({store:e,cursor:t}){let{node:n,run:o,moment:r,capabilities:i}=Te(e,"node","run","momen\
+t"),[s,l]=Ce("Parameters");if(n===null)return null;let a=o.nodes[n],c=r?.nodes[n];if(!a)return null;let p=["idle","computing a gradient",`waiting${c&&c[1]>=0?` \
+for node ${o.nodes[c[1]]?.id}`:""}`,"down"][c?.[0]??0];return v("section",{children:[v("div",{class:"title",children:[v("h2",{children:["Node ",a.id]}),v("butto\
+n",{type:"button",class:"plain","aria-label":"Close",onClick:()=>e.set({node:null}),children:"\xD7"})]}),v("p",{class:"muted",children:[Ne(a.role)," \xB7 ",p," \
+\xB7 step ",c?.[2]??0," \xB7"," ",c?.[3]??0," inbound"]}),v("div",{role:"tablist",class:"tabs",children:Zd.filter(d=>d!=="Predictions"||i.predict).map(d=>v("but\
+ton",{type:"button",role:"tab","aria-selected":d===s,onClick:()=>l(d),children:d}))}),s==="Parameters"&&v(Ju,{store:e,cursor:t,node:n}),s==="Predictions"&&v(Qu,
+{store:e,node:n}),s==="Inbox"&&v(Xd,{store:e,id:a.id}),s==="Links"&&v(ep,{store:e,node:n}),s==="Options"&&v(tp,{store:e,id:a.id})]})}function Xd({store:e,id:t}){
+let{result:n,error:o}=pr(e,`show ${t} inbox`),r=n?.answer.inbox??[];return o?v("p",{class:"muted",children:o}):n&&r.length===0?v("p",{class:"muted",children:"No\
+ pending messages."}):v("table",{children:v("tbody",{children:r.slice(0,50).map(i=>v("tr",{children:[v("td",{children:Ne(i.kind)}),v("td",{children:i.source>=0&&
+i.source!==i.destination?`from ${i.source}`:"local"}),v("td",{class:"number",children:["at ",de(i.time)]})]}))})})}function ep({store:e,node:t}){let{run:n}=e.state,
+o=n.edges.filter(([r,i])=>r===t||i===t);return v("table",{children:[v("thead",{children:v("tr",{children:[v("th",{children:"edge"}),v("th",{class:"number",children:"\
+messages"}),v("th",{class:"number",children:"sent"}),v("th",{class:"number",children:"mean latency"})]})}),v("tbody",{children:o.slice(0,200).map(([r,i,s,l,a])=>v(
+"tr",{children:[v("td",{children:v("button",{type:"button",class:"link",onClick:()=>e.set({node:r===t?i:r}),children:r===t?`to ${n.nodes[i]?.id}`:`from ${n.nodes[r]?.
+id}`})}),v("td",{class:"number",children:s}),v("td",{class:"number",children:wr(l)}),v("td",{class:"number",children:de(a)})]}))})]})}function tp({store:e,id:t}){
+let{recording:n}=e.state,{result:o,error:r}=Co(n,0,`show ${t} options`);return v("pre",{children:o?.text??r})}var np=13,op=32,rp=4e3,ip=6,Yr=class{constructor(t,n,o,r){this.container=t;this.tip=n;this.store=o;this.cursor=r;this.#l=document.createElement("div"),this.#l.className=
+"spacer";let i=o.redraw(["run","revision","event","time","window","node","chain","hover","arrows"],()=>this.#_());this.#e=new Rn(t,()=>{this.#a(),this.#f(),this.#_()}),
+t.append(this.#l),this.#r=new ut("lanes",s=>{this.#n=s,i()},r.onError),this.#i=new ut("traffic",s=>{this.#t=s,i()},r.onError),o.subscribe(s=>{s.has("run")&&(this.#u(),
+this.#n=null,this.#t=null,this.container.scrollTop=0),(s.has("window")||s.has("run")||s.has("revision"))&&this.#a(),s.has("node")&&this.#f()}),t.addEventListener(
+"scroll",()=>this.#a()),this.#u(),this.#M()}#e;#n=null;#t=null;#r;#i;#s=null;#l;#f(){let{node:t}=this.store.state;if(t===null)return;let n=t*this.#o,o=this.#e.height-
+zt-this.#o;(n<this.container.scrollTop||n>this.container.scrollTop+o)&&(this.container.scrollTop=n-o/2)}#u(){this.container.style.setProperty("--lanes",String(this.#c))}get#c(){
+return this.store.state.run.nodes.length}get#o(){let t=(this.#e.height-zt-2)/Math.max(this.#c,1);return Math.min(op,Math.max(np,t))}get#d(){return Math.floor(this.
+container.scrollTop/this.#o)}#a(){let{recording:t,window:n}=this.store.state,[o,r]=n,i=Math.min(4e3,Math.max(1,Math.floor((this.#e.width-ot)/2))),s=Math.ceil(this.#e.
+height/this.#o)+1;this.#l.style.height=`${Math.max(0,this.#o*this.#c+zt-this.#e.height)}px`,this.#r.request({recording:t,from:o,to:r,first:this.#d,count:Math.min(
+2e3,s),columns:i}),this.#i.request({recording:t,from:o,to:r,limit:rp})}#b(t){let[n,o]=this.store.state.window;return ot+(t-n)/(o-n)*(this.#e.width-ot)}#g(t){let[
+n,o]=this.store.state.window;return n+(t-ot)/(this.#e.width-ot)*(o-n)}#v(t){return zt+(t-this.#d+.5)*this.#o}#h(){return{width:this.#e.width,height:this.#e.height,
+laneHeight:this.#o,first:this.#d,x:t=>this.#b(t),y:t=>this.#v(t)}}#_(){let t=this.#e.clear(),{width:n,height:o}=this.#e,{time:r,hover:i,run:s}=this.store.state,
+l=Se();t.save(),t.beginPath(),t.rect(ot,0,n-ot,o),t.clip();let a=this.#h(),{state:c}=this.store;fu(t,a,c),this.#n&&du(t,a,this.#n),this.#t&&pu(t,a,this.#t,c),mu(
+t,a,c);let h=Math.min(o,zt+this.#o*s.nodes.length);i!==null&&this.#p(t,i,l.faint,h),this.#p(t,r,l.accent,h),t.fillStyle=l.accent,t.beginPath();let p=this.#b(r);
+t.moveTo(p-5,0),t.lineTo(p+5,0),t.lineTo(p,8),t.fill(),t.restore(),hu(t,a,c)}#p(t,n,o,r){t.strokeStyle=o,t.lineWidth=1.5,t.beginPath(),t.moveTo(this.#b(n),0),t.
+lineTo(this.#b(n),r),t.stroke()}#m(t,n){if(!this.#t?.whole)return null;let o=null,r=ip;for(let i of this.#t.events){let s=Math.abs(this.#b(i[5])-t);s<=r&&Math.abs(
+this.#v(i[3])-n)<this.#o/2&&([o,r]=[i,s])}return o}#M(){let t=this.#e.canvas,n=!1;t.addEventListener("pointerdown",r=>{if(r.button!==0)return;if(r.offsetX<ot){let s=this.#y(
+r.offsetY);this.store.set({node:s===this.store.state.node?null:s});return}t.setPointerCapture(r.pointerId),n=!0,this.store.set({playing:!1});let i=this.#m(r.offsetX,
+r.offsetY);i?this.cursor.visit(i[0]).catch(this.cursor.onError):this.cursor.scrub(this.#g(r.offsetX))}),t.addEventListener("pointermove",r=>{this.#s={x:r.offsetX,
+y:r.offsetY},n&&r.movementX!==0&&this.cursor.scrub(this.#g(r.offsetX)),this.store.set({hover:r.offsetX<ot?null:this.#g(r.offsetX)}),this.#k(r)});let o=()=>{n=!1};
+t.addEventListener("pointerup",o),t.addEventListener("pointercancel",o),t.addEventListener("pointerleave",()=>{this.#s=null,this.tip.hidden=!0,this.store.set({hover:null})}),
+t.addEventListener("dblclick",()=>this.cursor.window([0,this.store.state.run.end])),t.addEventListener("wheel",r=>this.#x(r),{passive:!1})}#x(t){let n=this.#o*this.#c+
+zt>this.#e.height+1,[o,r]=this.store.state.window;if(Math.abs(t.deltaX)>Math.abs(t.deltaY)||t.shiftKey){let i=(t.deltaX||t.deltaY)/this.#e.width*(r-o);this.cursor.
+window([o+i,r+i])}else{if(n&&!t.ctrlKey&&!t.metaKey&&!t.altKey)return;this.cursor.zoom(Math.exp(t.deltaY/400),this.#g(t.offsetX))}t.preventDefault()}#y(t){let n=this.#d+
+Math.floor((t-zt)/this.#o);return t>zt&&n<this.#c?n:null}#k(t){let n=this.#s&&t.offsetX>ot?this.#w(t.offsetX,t.offsetY):"";this.tip.hidden=n==="",this.tip.textContent=
+n;let o=Math.min(t.clientX+14,innerWidth-this.tip.offsetWidth-8);this.tip.style.transform=`translate(${o}px, ${t.clientY-this.tip.offsetHeight-12}px)`}#w(t,n){let{
+run:o}=this.store.state,r=w=>o.nodes[w]?.id??w,i=this.#m(t,n);if(i){let[w,x,S,k,T,C]=i,D=S>=0?` from node ${r(S)}, latency ${de(C-T)}`:"";return`#${w} ${Ne(o.kinds[x]??
+"")}${D} \u2192 node ${r(k)}`}let s=this.#y(n),l=this.#g(t),c=this.#n?.lanes.find(w=>w.node===s)?.stretches?.find(([w,x])=>l>=w&&l<x);if(!c||s===null)return"";let[
+h,p,d,b]=c,_=["idle","computing a gradient",b<0?"waiting":`waiting for node ${r(b)}`,"down"][d];return`node ${r(s)} ${_}, ${de(p-h)}`}};var xs=[{title:"Four nodes train one model",text:"Each circle is a node. It fills while the node computes a gradient. The dots are messages: parameters in fligh\
+t to a neighbor.",selector:".graph",onEnter:({store:e,player:t})=>{e.set({node:null,chain:[]}),e.state.playing||t.toggle()}},{title:"Stragglers",text:"Node 2 is\
+ slow. Its neighbors block until its parameters arrive. A dotted arrow points from each blocked node to the node it is waiting for.",selector:".graph",onEnter:({
+cursor:e})=>e.go("goto 24ms")},{title:"Timeline",text:"Each node has a lane: blue is compute time, yellow is wait time. Drag to seek, scroll to zoom, or click a\
+n event to jump to it.",selector:".timeline",onEnter:({cursor:e,store:t})=>e.window([0,Math.min(t.state.run.end,12*t.state.run.pace)])},{title:"Causal chain",text:"\
+Every event records its cause. Follow the chain backward to find the nodes that delayed this event.",selector:".aside",onEnter:async({cursor:e})=>{await e.go("g\
+oto 100ms"),await e.why()}},{title:"Node inspector",text:"Click a node to inspect its parameters by layer, its pending messages, and its predictions on test ima\
+ges.",selector:".aside",onEnter:({store:e})=>e.set({chain:[],node:2})},{title:"Metrics",text:"The chart plots any recorded metric over the whole run. Drag to se\
+lect the range that the timeline shows.",selector:".chart",onEnter:({store:e})=>e.set({node:null})},{title:"Forking",text:"Press f to branch the run at the curr\
+ent event with new settings, such as a slower link or a node crash. The chart compares both runs. Press ? for all shortcuts.",selector:".aside"}];function Xu({store:e,
+cursor:t,player:n,end:o}){let{tour:r}=Te(e,"tour"),i=r===null?void 0:xs[r];if(ct(()=>{if(!i)return;gr("toured","yes"),i.onEnter?.({store:e,cursor:t,player:n});let l=document.
+querySelector(i.selector);return l?.classList.add("tour-target"),()=>l?.classList.remove("tour-target")},[r]),r===null||!i)return null;let s=r===xs.length-1;return v(
+"section",{class:`tour ${i.selector===".aside"?"":"right"}`,role:"dialog","aria-label":"Tour","aria-live":"polite",children:[v("p",{class:"muted",children:[r+1,
+" of ",xs.length]}),v("h2",{children:i.title}),v("p",{children:i.text}),v("p",{children:[r>0&&v("button",{type:"button",onClick:()=>e.set({tour:r-1}),children:"\
+Back"})," ",v("button",{type:"button",class:"play",onClick:()=>s?o():e.set({tour:r+1}),children:s?"Done":"Next"})," ",!s&&v("button",{type:"button",class:"plain",
+onClick:o,children:"Skip"})]})]})}var sp=250;function ec(e,t,n){let o=c=>c!==void 0&&e.metrics.includes(c)?c:void 0,{window:r,speed:i}=ar(e),{from:s,to:l}=n,a=s!==void 0&&l!==void 0&&l>s;return{
+recording:t,run:e,following:e.state===1&&n.event===void 0,grouped:e.nodes.length>sp,event:Math.min(Math.max(n.event??0,e.first-1),e.first+e.events-1),time:0,playing:!1,
+speed:i,window:a?[s,l]:r,node:n.node!==void 0&&n.node>=0&&n.node<e.nodes.length?n.node:null,chain:[],metric:o(n.metric)??ur(e),colorMetric:o(n.colorMetric)??"",
+moment:null,error:""}}function lp({window:e,node:t,metric:n,colorMetric:o}){let[r,i]=e;return{from:r,to:i,metric:n,colorMetric:o,...t===null?{}:{node:t}}}function yt(e,t,n="\
+div"){let o=document.createElement(n);return o.className=e,t.append(o),o}async function ap(){Pl();let e=ju(),t=()=>ce("recordings",{}),{recordings:n,can:o}=await t(),
+r=Math.min(Math.max(e.recording??0,0),n.length-1),i=await ce("run",{recording:r}),s=new lr({recordings:n,capabilities:o,revision:0,hover:null,arrows:!0,edges:"b\
+ytes",pinned:null,help:!1,forking:!1,tour:null,...ec(i,r,e)}),l=new Fr(s),a=new jr(s,l),c=new cr(s,l),h=async(z,q={})=>{try{s.set({playing:!1});let G=await ce("\
+run",{recording:z});s.set({recordings:(await t()).recordings,...ec(G,z,q)}),l.refresh()}catch(G){l.onError(G)}},p=null,d=async()=>{s.set({help:!1,playing:!1});try{
+let{recording:z}=await ce("tour",{});p=s.state.recording,await h(z),s.set({tour:0})}catch(z){l.onError(z)}},b=()=>{s.set({tour:null}),p!==null&&h(p),p=null},_=document.
+body;document.title=`${i.name} \u2013 CaPS`;let w=yt("top",_),x=yt("stage",_,"main"),S=yt("graph",x),k=yt("legend-container",S),T=yt("aside",x,"aside"),C=yt("mi\
+ddle",_),D=yt("chart",_),A=yt("chart-toolbar",D),W=yt("plot",D),N=yt("timeline",_),V=yt("tip",_),O=yt("help",_);V.hidden=!0;let L,J=o.tour&&To("toured")===void 0;
+if(wn(v(Ll,{store:s,open:z=>void h(z),tour:J?()=>void d():null}),w),wn(v(Dl,{store:s}),k),wn(v(Nl,{store:s,cursor:l,player:a}),C),wn(v(gu,{store:s,cursor:l,chart:()=>L}),
+A),wn(v(Je,{children:[v(Wu,{store:s,tour:()=>void d()}),v(bu,{store:s,open:async(z,q)=>{await h(z,lp(s.state)),await c.seekWhenAvailable(q)}}),v(Xu,{store:s,cursor:l,
+player:a,end:b})]}),O),wn(v(Je,{children:[v(Zu,{store:s,cursor:l}),v(vu,{store:s,cursor:l}),v(Uu,{store:s,cursor:l})]}),T),new qr(S,s,l,a),new Yr(N,V,s,l),L=new Hr(
+W,s,l),Bu(s,l,a),qu(s),i.events!==0){if(l.refresh(),i.name==="tour"&&To("toured")===void 0)return s.set({tour:0});e.event!==void 0?await l.go(e.event<i.first?"g\
+oto start":`goto ${e.event}`):!_r.matches&&!s.state.following&&a.toggle()}}ap().catch(e=>{yt("failed",document.body,"p").textContent=e.message});})();

@@ -1,5 +1,5 @@
-// What the program answers: runtime/reporting/viewer/README.md says what the fields mean.
-// Times are nanoseconds on the run's clock; nodes are places in `Run.nodes`.
+// Types and client of the HTTP API, documented in ../../README.md. Times are
+// nanoseconds of simulated or elapsed time; nodes are indices into `Run.nodes`.
 
 export interface RunNode {
   id: number;
@@ -8,21 +8,21 @@ export interface RunNode {
   events: number;
 }
 
-/** From, to, messages, their bytes, and how long one takes. */
+/** Source, destination, message count, total bytes, mean latency. */
 export type Edge = [number, number, number, number, number];
 
-/** What is left to read of a recording. */
-export enum Progress {
+/** How much of a recording the server has indexed. */
+export enum LoadState {
   reading,
-  /** Its run goes on. */
+  /** The run is still writing the recording. */
   growing,
-  whole,
+  complete,
 }
 
-/** What changes while a run goes on, or its recording is read. */
-export interface Growth {
+/** The properties that change while a recording loads or grows. */
+export interface RunProgress {
   edition: number;
-  state: Progress;
+  state: LoadState;
   events: number;
   end: number;
   pace: number;
@@ -30,7 +30,7 @@ export interface Growth {
   metrics: string[];
 }
 
-export interface Run extends Growth {
+export interface Run extends RunProgress {
   name: string;
   file: string;
   scenario: Record<string, string>;
@@ -49,27 +49,27 @@ export interface Recording {
   file: string;
 }
 
-/** What the program can do besides showing recordings. */
-export interface Abilities {
+/** Optional features of the server. */
+export interface Capabilities {
   exact: boolean;
   fork: boolean;
   tour: boolean;
   predict: boolean;
 }
 
-export enum Doing {
+export enum Activity {
   idle,
   computing,
   waiting,
   down,
 }
 
-/** Begin, end, what, and whom a node waits for (-1: nobody). */
-export type Stretch = [number, number, Doing, number];
+/** Begin, end, activity, and the awaited node (-1: none). */
+export type Span = [number, number, Activity, number];
 
 export interface Lane {
   node: number;
-  stretches?: Stretch[];
+  stretches?: Span[];
   shades?: string;
 }
 
@@ -79,8 +79,8 @@ export interface Lanes {
   lanes: Lane[];
 }
 
-/** Number, kind, source (-1: none), node, begin, time, cause. */
-export type Passing = [
+/** Sequence number, kind, source (-1: none), node, begin, end, cause. */
+export type TrafficEvent = [
   number,
   number,
   number,
@@ -96,16 +96,16 @@ export interface Traffic {
   total: number;
   messages: number;
   whole: boolean;
-  events: Passing[];
+  events: TrafficEvent[];
 }
 
-/** Doing, whom it waits for, step, messages on their way to it, last event. */
-export type NodeMoment = [Doing, number, number, number, number | null];
+/** Activity, awaited node, step, inbound messages in flight, last event. */
+export type NodeState = [Activity, number, number, number, number | null];
 
-export interface Moment {
+export interface RunState {
   event: number | null;
   time: number;
-  nodes: NodeMoment[];
+  nodes: NodeState[];
   values?: (number | null)[];
 }
 
@@ -141,7 +141,7 @@ export interface Predictions {
   samples: {
     pixels: number[] | null;
     target: number;
-    /** The likeliest, with their shares. */
+    /** The top classes, as [class, probability]. */
     classes?: [number, number][];
     output?: number;
   }[];
@@ -170,66 +170,68 @@ export interface RunEvent {
   sent: number | null;
 }
 
-export interface Told {
+export interface CommandResult {
   position: number;
   text: string;
-  // What `replay --json` prints for the command.
+  // The command's output in the format of `replay --json`.
   answer: Record<string, unknown> & { event?: RunEvent | null; note?: string };
 }
 
 const token = new URLSearchParams(location.search).get("token") ?? "";
 
-export class ProgramGone extends Error {}
+export class ConnectionError extends Error {}
 
-export async function ask<T>(view: string, question: object): Promise<T> {
-  let answer: Response;
+export async function request<T>(view: string, params: object): Promise<T> {
+  let response: Response;
   try {
-    answer = await fetch(`/api/1/${view}`, {
+    response = await fetch(`/api/1/${view}`, {
       method: "POST",
       headers: { authorization: `Bearer ${token}` },
-      body: JSON.stringify(question),
+      body: JSON.stringify(params),
     });
   } catch {
-    throw new ProgramGone("The program has ended; start it again.");
+    throw new ConnectionError(
+      "Cannot reach the server. Restart caps_runtime view.",
+    );
   }
-  if (answer.ok) return (await answer.json()) as T;
-  const text = await answer.text();
-  let told = text.trim();
+  if (response.ok) return (await response.json()) as T;
+  const text = await response.text();
+  let message = text.trim();
   try {
-    told = (JSON.parse(text) as { error: string }).error;
+    message = (JSON.parse(text) as { error: string }).error;
   } catch {
-    // The server refuses in plain text.
+    // HTTP-level errors are plain text.
   }
-  throw new Error(told);
+  throw new Error(message);
 }
 
-/** Asks the same view again and again: the last question counts, and there is
- * never more than one on its way. */
-export class Asker<T> {
+/** Calls one endpoint with at most one request in flight. Of the requests made
+ * in the meantime, only the latest is sent. */
+export class CoalescingClient<T> {
   #busy = false;
-  #next: object | undefined;
+  #pending: object | undefined;
 
   constructor(
     private readonly view: string,
-    private readonly take: (answer: T, question: object) => void,
-    private readonly fail: (problem: unknown) => void,
+    private readonly onResponse: (response: T, params: object) => void,
+    private readonly onError: (error: unknown) => void,
   ) {}
 
-  ask(question: object): void {
-    this.#next = question;
-    if (!this.#busy) void this.#go();
+  request(params: object): void {
+    this.#pending = params;
+    if (!this.#busy) void this.#drain();
   }
 
-  async #go(): Promise<void> {
+  async #drain(): Promise<void> {
     this.#busy = true;
-    while (this.#next) {
-      const question = this.#next;
-      this.#next = undefined;
+    while (this.#pending) {
+      const params = this.#pending;
+      this.#pending = undefined;
       try {
-        const answer = await ask<T>(this.view, question);
-        this.take(answer, question);
-      } catch (problem) {
-        this.fail(problem);
+        const response = await request<T>(this.view, params);
+        this.onResponse(response, params);
+      } catch (error) {
+        this.onError(error);
       }
     }
     this.#busy = false;

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
 
-/** Something in front of the page, until it is closed. */
+/** A modal dialog; Escape or a click outside closes it. */
 export function Dialog({
   label,
   close,
@@ -11,7 +11,7 @@ export function Dialog({
   children: ComponentChildren;
 }) {
   return (
-    <div class="veil" onClick={close}>
+    <div class="backdrop" onClick={close}>
       <div
         role="dialog"
         aria-modal="true"

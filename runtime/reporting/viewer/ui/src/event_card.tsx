@@ -1,22 +1,29 @@
-import { Progress, type RunEvent } from "./api";
-import { useAnswer, useKeys } from "./hooks";
+import { LoadState, type RunEvent } from "./api";
+import { useCommand, useStore } from "./hooks";
 import type { Store } from "./store";
-import { bytesText, eventText, numberText, timeText, words } from "./text";
-import { chains, type Walk } from "./walk";
+import {
+  formatBytes,
+  describeEvent,
+  formatNumber,
+  formatTime,
+  humanize,
+} from "./format";
+import { chains, type Cursor } from "./cursor";
 
-/** What happened last, and why. */
-export function EventCard({ store, walk }: { store: Store; walk: Walk }) {
-  const { recording, event, run, playing, chain, can, pinned } = useKeys(
-    store,
-    "recording",
-    "event",
-    "run",
-    "playing",
-    "chain",
-    "grown",
-    "pinned",
-  );
-  const { told, problem } = useAnswer(
+/** Shows the current event and its causal chain. */
+export function EventCard({ store, cursor }: { store: Store; cursor: Cursor }) {
+  const { recording, event, run, playing, chain, capabilities, pinned } =
+    useStore(
+      store,
+      "recording",
+      "event",
+      "run",
+      "playing",
+      "chain",
+      "revision",
+      "pinned",
+    );
+  const { result, error } = useCommand(
     recording,
     event,
     playing || run.events === 0 ? "" : "where",
@@ -24,84 +31,87 @@ export function EventCard({ store, walk }: { store: Store; walk: Walk }) {
   if (run.events === 0)
     return (
       <section>
-        <p class="quiet">
-          {run.state === Progress.whole
-            ? `This recording holds no events, only curves: its level is “${run.level}”.`
-            : "The run has just begun, or its events come when it has ended."}
+        <p class="muted">
+          {run.state === LoadState.complete
+            ? `This recording contains only metrics (recording.level = "${run.level}").`
+            : "No events yet. Events of a multi-process run appear when it finishes."}
         </p>
       </section>
     );
-  if (playing) return <Passing store={store} />;
-  const now = told?.answer.event;
-  if (event < run.first || (told && !now))
+  if (playing) return <PlaybackSummary store={store} />;
+  const current = result?.answer.event;
+  if (event < run.first || (result && !current))
     return (
       <section>
         <h2>Start</h2>
-        <p class="quiet">
-          Nothing has happened yet. <kbd>space</kbd> plays, <kbd>→</kbd> goes to
-          the first event.
+        <p class="muted">
+          Press <kbd>space</kbd> to play or <kbd>→</kbd> to step to the first
+          event.
         </p>
       </section>
     );
-  if (problem) return <p class="problem">{problem}</p>;
-  if (!now) return null;
-  const notes = (told?.answer.notes ?? []) as { node: number; text: string }[];
-  const explained = chain.at(-1) === event;
-  const is_pinned = pinned?.recording === recording && pinned.event === event;
+  if (error) return <p class="error">{error}</p>;
+  if (!current) return null;
+  const notes = (result?.answer.notes ?? []) as {
+    node: number;
+    text: string;
+  }[];
+  const showsChain = chain.at(-1) === event;
+  const isPinned = pinned?.recording === recording && pinned.event === event;
   return (
     <section aria-live="polite">
       <h2>
-        Node {now.destination} {eventText(now)}
+        Node {current.destination} {describeEvent(current)}
       </h2>
-      <p class="quiet">
-        event {now.sequence} of {run.events} · {timeText(now.time)}
+      <p class="muted">
+        event {current.sequence} of {run.events} · {formatTime(current.time)}
       </p>
-      <Facts event={now} />
+      <EventDetails event={current} />
       {notes.map((x) => (
         <p class="note">{x.text}</p>
       ))}
       <button
         type="button"
-        class={explained ? "on" : ""}
-        aria-pressed={explained}
-        onClick={() => void walk.why(explained ? null : event)}
+        class={showsChain ? "on" : ""}
+        aria-pressed={showsChain}
+        onClick={() => void cursor.why(showsChain ? null : event)}
       >
-        Why? <kbd>w</kbd>
+        Causes <kbd>w</kbd>
       </button>{" "}
-      {can.fork && (
+      {capabilities.fork && (
         <button type="button" onClick={() => store.set({ forking: true })}>
-          What if? <kbd>f</kbd>
+          Fork <kbd>f</kbd>
         </button>
       )}{" "}
       <button
         type="button"
-        aria-pressed={is_pinned}
-        title="Compare other moments with this one (p)"
-        onClick={() => pin(store)}
+        aria-pressed={isPinned}
+        title="Pin this event as a baseline for comparisons (p)"
+        onClick={() => togglePin(store)}
       >
         Pin
       </button>
-      {chain.length > 0 && <Chain store={store} walk={walk} />}
+      {chain.length > 0 && <CausalChain store={store} cursor={cursor} />}
     </section>
   );
 }
 
-/** Keeps this moment to compare others with, or forgets it. */
-export function pin(store: Store): void {
+/** Pins or unpins the current event as the baseline for comparisons. */
+export function togglePin(store: Store): void {
   const { pinned, recording, event } = store.state;
   const same = pinned?.recording === recording && pinned.event === event;
   store.set({ pinned: same ? null : { recording, event } });
 }
 
-/** While the run plays, texts would only flicker. */
-function Passing({ store }: { store: Store }) {
-  const { moment, run } = useKeys(store, "moment");
-  const count = (what: number) =>
-    moment?.nodes.filter((x) => x[0] === what).length ?? 0;
+/** Replaces the event details, which would flicker during playback. */
+function PlaybackSummary({ store }: { store: Store }) {
+  const { moment, run } = useStore(store, "moment");
+  const count = (activity: number) =>
+    moment?.nodes.filter((x) => x[0] === activity).length ?? 0;
   return (
     <section>
-      <h2>{timeText(moment?.time ?? 0, run.pace / 10)}</h2>
-      <p class="quiet">
+      <h2>{formatTime(moment?.time ?? 0, run.pace / 10)}</h2>
+      <p class="muted">
         event {moment?.event ?? 0} of {run.events}
       </p>
       <dl>
@@ -118,28 +128,28 @@ function Passing({ store }: { store: Store }) {
   );
 }
 
-function Facts({ event: x }: { event: RunEvent }) {
-  const travels = x.source >= 0 && x.source !== x.destination;
-  const facts: [string, string | null][] = [
+function EventDetails({ event: x }: { event: RunEvent }) {
+  const isMessage = x.source >= 0 && x.source !== x.destination;
+  const rows: [string, string | null][] = [
     [
-      "on its way",
-      travels && x.sent !== null ? timeText(x.time - x.sent) : null,
+      "latency",
+      isMessage && x.sent !== null ? formatTime(x.time - x.sent) : null,
     ],
     [
-      "took",
-      !travels && x.kind === "gradient_ready" && x.sent !== null
-        ? timeText(x.time - x.sent)
+      "compute time",
+      !isMessage && x.kind === "gradient_ready" && x.sent !== null
+        ? formatTime(x.time - x.sent)
         : null,
     ],
-    ["size", travels && x.bytes > 0 ? bytesText(x.bytes) : null],
+    ["size", isMessage && x.bytes > 0 ? formatBytes(x.bytes) : null],
     ["staleness", x.staleness === null ? null : String(x.staleness)],
-    ["loss", x.loss === null ? null : numberText(x.loss)],
-    ["gradient norm", x.norm === null ? null : numberText(x.norm)],
-    ["node’s step", String(x.node_step)],
+    ["loss", x.loss === null ? null : formatNumber(x.loss)],
+    ["gradient norm", x.norm === null ? null : formatNumber(x.norm)],
+    ["local step", String(x.node_step)],
   ];
   return (
     <dl>
-      {facts.map(
+      {rows.map(
         ([name, value]) =>
           value !== null && [<dt>{name}</dt>, <dd>{value}</dd>],
       )}
@@ -147,16 +157,16 @@ function Facts({ event: x }: { event: RunEvent }) {
   );
 }
 
-const causes_shown = 30;
+const maxCauses = 30;
 
-function Chain({ store, walk }: { store: Store; walk: Walk }) {
+function CausalChain({ store, cursor }: { store: Store; cursor: Cursor }) {
   const { chain, event } = store.state;
   const last = chain.at(-1) as number;
   const all = chains.get(last) ?? [];
   return (
     <ol class="chain" aria-label="causes, latest first">
       {all
-        .slice(-causes_shown)
+        .slice(-maxCauses)
         .reverse()
         .map((x) => (
           <li>
@@ -164,20 +174,20 @@ function Chain({ store, walk }: { store: Store; walk: Walk }) {
               type="button"
               class="row"
               aria-current={x.sequence === event}
-              onClick={() => void walk.go(`goto ${x.sequence}`)}
+              onClick={() => void cursor.go(`goto ${x.sequence}`)}
             >
-              <span class="time">{timeText(x.time)}</span>
+              <span class="time">{formatTime(x.time)}</span>
               <span>
                 {x.source >= 0 && x.source !== x.destination
                   ? `${x.source} → ${x.destination}`
                   : x.destination}{" "}
-                {words(x.kind)}
+                {humanize(x.kind)}
               </span>
             </button>
           </li>
         ))}
-      {all.length > causes_shown && (
-        <li class="quiet">and {all.length - causes_shown} before these</li>
+      {all.length > maxCauses && (
+        <li class="muted">and {all.length - maxCauses} earlier events</li>
       )}
     </ol>
   );

@@ -1,112 +1,112 @@
 import { useState } from "preact/hooks";
-import { ask } from "./api";
+import { request } from "./api";
 import { Dialog } from "./dialog";
-import { useKeys } from "./hooks";
+import { useStore } from "./hooks";
 import type { Store } from "./store";
-import { timeText } from "./text";
+import { formatTime } from "./format";
 
-interface Idea {
+interface Preset {
   name: string;
   setting: string;
 }
 
-/** What people ask first, as settings of a scenario. */
-function ideas({ run, node, time }: Store["state"]): Idea[] {
-  const id = (place: number | undefined) => run.nodes[place ?? 0]?.id ?? 0;
-  const who = id(node ?? 0);
+/** Returns common scenario overrides for the selected node. */
+function presets({ run, node, time }: Store["state"]): Preset[] {
+  const id = (index: number | undefined) => run.nodes[index ?? 0]?.id ?? 0;
+  const nodeId = id(node ?? 0);
   const edge = run.edges.find(([from]) => from === (node ?? 0));
-  const soon = Math.ceil(time / 1e6) + 1;
+  const crashMs = Math.ceil(time / 1e6) + 1;
   return [
-    { name: "every fifth message is lost", setting: "link.drop=0.2" },
-    { name: "all messages take 20 ms", setting: 'link.latency="20ms"' },
+    { name: "20% message loss", setting: "link.drop=0.2" },
+    { name: "20 ms latency on all links", setting: 'link.latency="20ms"' },
     ...(edge
       ? [
           {
-            name: `one link takes 50 ms`,
+            name: "50 ms latency on one link",
             setting: `edge=[{from=${id(edge[0])}, to=${id(edge[1])}, latency="50ms"}]`,
           },
         ]
       : []),
     {
-      name: `node ${who} is four times slower`,
-      setting: `node=[{id=${who}, factor=4}]`,
+      name: `node ${nodeId} is four times slower`,
+      setting: `node=[{id=${nodeId}, factor=4}]`,
     },
     {
-      name: `node ${who} dies`,
-      setting: `fault=[{node=${who}, at="${soon}ms"}]`,
+      name: `node ${nodeId} crashes`,
+      setting: `fault=[{node=${nodeId}, at="${crashMs}ms"}]`,
     },
-    { name: "another learning rate", setting: "optimizer.lr=0.01" },
+    { name: "different learning rate", setting: "optimizer.lr=0.01" },
   ];
 }
 
-/** What if, from here on, something had been different? */
-export function Fork({
+/** Branches the recording at the current event, with new settings. */
+export function ForkDialog({
   store,
   open,
 }: {
   store: Store;
   open: (recording: number, event: number) => Promise<void>;
 }) {
-  const { forking } = useKeys(store, "forking");
-  const [text, write] = useState("");
-  const [problem, tell] = useState("");
-  const [busy, wait] = useState(false);
+  const { forking } = useStore(store, "forking");
+  const [text, setText] = useState("");
+  const [error, setError] = useState("");
+  const [busy, setBusy] = useState(false);
   if (!forking) return null;
   const { recording, event, time } = store.state;
   const close = () => store.set({ forking: false });
-  const begin = async () => {
+  const submit = async () => {
     const settings = text
       .split("\n")
       .map((x) => x.trim())
       .filter(Boolean);
-    wait(true);
-    tell("");
+    setBusy(true);
+    setError("");
     try {
-      const question = { recording, event, settings };
-      const answer = await ask<{ recording: number }>("fork", question);
+      const params = { recording, event, settings };
+      const response = await request<{ recording: number }>("fork", params);
       close();
-      await open(answer.recording, event);
+      await open(response.recording, event);
     } catch (x) {
-      tell((x as Error).message);
+      setError((x as Error).message);
     }
-    wait(false);
+    setBusy(false);
   };
   return (
     <Dialog label="Fork" close={close}>
-      <h2>What if?</h2>
+      <h2>Fork this run</h2>
       <p>
-        A new run goes on from event {event}, at {timeText(time)}, with these
-        settings of its scenario:
+        Start a new run from event {event}, at {formatTime(time)}, with these
+        scenario overrides:
       </p>
       <textarea
-        aria-label="Settings, one a line"
+        aria-label="Overrides, one per line"
         rows={4}
         autofocus
         spellcheck={false}
         placeholder="link.drop=0.2"
         value={text}
-        onInput={(e) => write(e.currentTarget.value)}
+        onInput={(e) => setText(e.currentTarget.value)}
       />
-      <p class="ideas">
-        {ideas(store.state).map(({ name, setting }) => (
+      <p class="presets">
+        {presets(store.state).map(({ name, setting }) => (
           <button
             type="button"
             class="link"
             title={setting}
-            onClick={() => write(text ? `${text}\n${setting}` : setting)}
+            onClick={() => setText(text ? `${text}\n${setting}` : setting)}
           >
             {name}
           </button>
         ))}
       </p>
-      {problem && <p class="problem">{problem}</p>}
+      {error && <p class="error">{error}</p>}
       <button
         type="button"
         class="play"
         disabled={busy || !text.trim()}
-        onClick={() => void begin()}
+        onClick={() => void submit()}
       >
-        {busy ? "Going there…" : "Run"}
+        {busy ? "Starting…" : "Run"}
       </button>{" "}
       <button type="button" onClick={close}>
         Cancel

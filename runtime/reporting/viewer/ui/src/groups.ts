@@ -1,105 +1,106 @@
 import type { Edge, Run } from "./api";
-import { layout, type Spot } from "./layout";
+import { layout, type Point } from "./layout";
 
-/** About as many groups as one can tell apart. */
-const groups_wanted = 36;
+/** Approximate number of groups that remain legible. */
+const targetGroupCount = 36;
 
-/** How far the nodes of an opened group are from its middle. */
-const spread = 0.16;
+/** Radius of an expanded group, in layout coordinates. */
+const expandedRadius = 0.16;
 
-/** Nodes that are drawn as one, but for one group that is open. */
-export interface Group extends Spot {
+/** Adjacent nodes, drawn as one circle unless `open`. */
+export interface Group extends Point {
   members: number[];
   open: boolean;
 }
 
-/** Where nodes are drawn: one by one, or as groups of neighbours. */
-export interface Places {
-  spots: Spot[];
-  /** Empty if every node stands for itself. */
+/** Positions of the nodes and their groups. */
+export interface GraphLayout {
+  points: Point[];
+  /** Empty if nodes are not grouped. */
   groups: Group[];
-  /** Of a node, its group. */
-  group_of: number[];
+  /** Maps a node index to a group index. */
+  groupOf: number[];
 }
 
-export function placesOf(
+export function layoutGraph(
   run: Run,
   grouped: boolean,
-  opened: number | null,
-): Places {
-  if (!grouped || run.nodes.length <= groups_wanted)
-    return { spots: layout(run), groups: [], group_of: [] };
-  const parts = partsOf(run);
-  const group_of: number[] = [];
+  expanded: number | null,
+): GraphLayout {
+  if (!grouped || run.nodes.length <= targetGroupCount)
+    return { points: layout(run), groups: [], groupOf: [] };
+  const parts = partition(run);
+  const groupOf: number[] = [];
   parts.forEach((members, i) => {
-    for (const node of members) group_of[node] = i;
+    for (const node of members) groupOf[node] = i;
   });
-  const between = new Map<string, Edge>();
+  const groupEdges = new Map<string, Edge>();
   for (const [from, to, ...sums] of run.edges) {
-    const [a, b] = [group_of[from] as number, group_of[to] as number];
-    if (a !== b) between.set(`${a} ${b}`, [a, b, ...sums]);
+    const [a, b] = [groupOf[from] as number, groupOf[to] as number];
+    if (a !== b) groupEdges.set(`${a} ${b}`, [a, b, ...sums]);
   }
-  const middles = layout({
+  const centers = layout({
     ...run,
     nodes: parts.map((_, id) => ({ id, role: "peer", name: "", events: 0 })),
-    edges: [...between.values()],
+    edges: [...groupEdges.values()],
   });
   const groups = parts.map((members, i) => ({
-    ...(middles[i] as Spot),
+    ...(centers[i] as Point),
     members,
-    open: i === opened,
+    open: i === expanded,
   }));
-  const spots: Spot[] = [];
+  const points: Point[] = [];
   for (const { members, open, x, y } of groups)
     members.forEach((node, i) => {
-      const turn = (2 * Math.PI * i) / members.length;
-      const away = open ? spread : 0;
-      spots[node] = {
-        x: x + away * Math.sin(turn),
-        y: y - away * Math.cos(turn),
+      const angle = (2 * Math.PI * i) / members.length;
+      const radius = open ? expandedRadius : 0;
+      points[node] = {
+        x: x + radius * Math.sin(angle),
+        y: y - radius * Math.cos(angle),
       };
     });
-  return { spots, groups, group_of };
+  return { points, groups, groupOf };
 }
 
-/** Parts of the graph that hang together, of about the same size. */
-function partsOf(run: Run): number[][] {
+/** Partitions the graph into connected parts of similar size by BFS. */
+function partition(run: Run): number[][] {
   const count = run.nodes.length;
-  const size = Math.ceil(count / groups_wanted);
-  const neighbours: number[][] = run.nodes.map(() => []);
-  for (const [from, to] of run.edges) neighbours[from]?.push(to);
-  const part_of = new Array<number>(count).fill(-1);
+  const size = Math.ceil(count / targetGroupCount);
+  const neighbors: number[][] = run.nodes.map(() => []);
+  for (const [from, to] of run.edges) neighbors[from]?.push(to);
+  const partOf = new Array<number>(count).fill(-1);
   const parts: number[][] = [];
   for (let first = 0; first < count; ++first) {
-    if (part_of[first] !== -1) continue;
+    if (partOf[first] !== -1) continue;
     const members = [first];
-    part_of[first] = parts.length;
+    partOf[first] = parts.length;
     for (let i = 0; i < members.length && members.length < size; ++i)
-      for (const other of neighbours[members[i] as number] ?? [])
-        if (part_of[other] === -1 && members.length < size) {
-          part_of[other] = parts.length;
+      for (const other of neighbors[members[i] as number] ?? [])
+        if (partOf[other] === -1 && members.length < size) {
+          partOf[other] = parts.length;
           members.push(other);
         }
-    // What is left over between others belongs to one of them.
-    const beside = neighbours[first]?.find(
-      (x) => part_of[x] !== -1 && part_of[x] !== parts.length,
+    // Merge a small remainder into an adjacent part.
+    const adjacent = neighbors[first]?.find(
+      (x) => partOf[x] !== -1 && partOf[x] !== parts.length,
     );
-    const home =
-      beside === undefined ? undefined : parts[part_of[beside] as number];
-    if (home && members.length < size / 3) {
-      for (const x of members) part_of[x] = part_of[beside as number] as number;
-      home.push(...members);
+    const target =
+      adjacent === undefined ? undefined : parts[partOf[adjacent] as number];
+    if (target && members.length < size / 3) {
+      for (const x of members) partOf[x] = partOf[adjacent as number] as number;
+      target.push(...members);
     } else parts.push(members);
   }
   return parts;
 }
 
-/** How near the nearest two of these are; of very many nobody looks. */
-export function nearest(spots: Spot[]): number {
-  if (spots.length > 400) return 1;
+/** Returns the smallest pairwise distance, or 1 if there are too many points
+ * for the quadratic search. */
+export function minDistance(points: Point[]): number {
+  if (points.length > 400) return 1;
   let result = 2;
-  spots.forEach((a, i) => {
-    for (const b of spots.slice(i + 1))
+  points.forEach((a, i) => {
+    for (const b of points.slice(i + 1))
       result = Math.min(result, Math.hypot(a.x - b.x, a.y - b.y));
   });
   return result;

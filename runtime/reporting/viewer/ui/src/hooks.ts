@@ -1,97 +1,100 @@
 import { useEffect, useReducer, useState } from "preact/hooks";
-import { ask, type Told } from "./api";
+import { request, type CommandResult } from "./api";
 import type { State, Store } from "./store";
 
-/** Draws a component again when one of these parts of the state changes. */
-export function useKeys(store: Store, ...keys: (keyof State)[]): State {
-  const [, again] = useReducer((x: number) => x + 1, 0);
-  const seen = store.state;
+/** Returns the state and rerenders when one of `keys` changes. */
+export function useStore(store: Store, ...keys: (keyof State)[]): State {
+  const [, rerender] = useReducer((x: number) => x + 1, 0);
+  const rendered = store.state;
   useEffect(() => {
-    // What changed between drawing and listening.
-    if (store.state !== seen) again(0);
-    return store.listen(
-      (changed) => keys.some((key) => changed.has(key)) && again(0),
+    // The state may have changed between rendering and subscribing.
+    if (store.state !== rendered) rerender(0);
+    return store.subscribe(
+      (changed) => keys.some((key) => changed.has(key)) && rerender(0),
     );
   }, [store]);
   return store.state;
 }
 
-export interface Answer {
-  told: Told | null;
-  problem: string;
+export interface CommandState {
+  result: CommandResult | null;
+  error: string;
 }
 
-/** What a command of the prompt answers at an event; asked again when one of
- * the two changes, and at most every fifth of a second. */
-export function useAnswer(
+/** Runs a debugger command at an event whenever an argument changes
+ * (debounced). An empty `line` runs nothing. */
+export function useCommand(
   recording: number,
   event: number,
   line: string,
-): Answer {
-  const [answer, set] = useState<Answer>({ told: null, problem: "" });
+): CommandState {
+  const [response, setResponse] = useState<CommandState>({
+    result: null,
+    error: "",
+  });
   useEffect(() => {
-    let wanted = true;
+    let active = true;
     if (!line) return undefined;
-    const later = setTimeout(() => {
-      ask<Told>("command", { recording, event, line }).then(
-        (told) => wanted && set({ told, problem: "" }),
-        (problem: Error) =>
-          wanted && set({ told: null, problem: problem.message }),
+    const timer = setTimeout(() => {
+      request<CommandResult>("command", { recording, event, line }).then(
+        (result) => active && setResponse({ result, error: "" }),
+        (error: Error) =>
+          active && setResponse({ result: null, error: error.message }),
       );
     }, 80);
     return () => {
-      wanted = false;
-      clearTimeout(later);
+      active = false;
+      clearTimeout(timer);
     };
   }, [recording, event, line]);
-  return line ? answer : { told: null, problem: "" };
+  return line ? response : { result: null, error: "" };
 }
 
-/** As `useAnswer` where we are, but not while the run plays. */
-export function useHere(store: Store, line: string): Answer {
-  const { recording, event, playing } = useKeys(
+/** Like `useCommand` at the current event; frozen during playback. */
+export function useCommandAtCursor(store: Store, line: string): CommandState {
+  const { recording, event, playing } = useStore(
     store,
     "recording",
     "event",
     "playing",
   );
-  const [held, hold] = useState(event);
-  if (!playing && held !== event) hold(event);
-  return useAnswer(recording, playing ? held : event, line);
+  const [pausedEvent, setPausedEvent] = useState(event);
+  if (!playing && pausedEvent !== event) setPausedEvent(event);
+  return useCommand(recording, playing ? pausedEvent : event, line);
 }
 
-/** What somebody answers to a question about where we are; asked again when we
- * go elsewhere, or `about` changes, but not while the run plays. */
-export function useAsked<T>(
+/** Runs `query` whenever the current event or `queryKey` changes (debounced),
+ * except during playback. */
+export function useQuery<T>(
   store: Store,
-  about: string,
-  question: (state: State, event: number) => Promise<T>,
-): { answer: T | null; problem: string } {
-  const { recording, event, playing } = useKeys(
+  queryKey: string,
+  query: (state: State, event: number) => Promise<T>,
+): { response: T | null; error: string } {
+  const { recording, event, playing } = useStore(
     store,
     "recording",
     "event",
     "playing",
     "pinned",
   );
-  const [told, tell] = useState<{ answer: T | null; problem: string }>({
-    answer: null,
-    problem: "",
+  const [result, setResult] = useState<{ response: T | null; error: string }>({
+    response: null,
+    error: "",
   });
   useEffect(() => {
     if (playing) return undefined;
-    let wanted = true;
-    const later = setTimeout(() => {
-      question(store.state, event).then(
-        (answer) => wanted && tell({ answer, problem: "" }),
-        (problem: Error) =>
-          wanted && tell({ answer: null, problem: problem.message }),
+    let active = true;
+    const timer = setTimeout(() => {
+      query(store.state, event).then(
+        (response) => active && setResult({ response, error: "" }),
+        (error: Error) =>
+          active && setResult({ response: null, error: error.message }),
       );
     }, 80);
     return () => {
-      wanted = false;
-      clearTimeout(later);
+      active = false;
+      clearTimeout(timer);
     };
-  }, [recording, event, playing, about]);
-  return told;
+  }, [recording, event, playing, queryKey]);
+  return result;
 }

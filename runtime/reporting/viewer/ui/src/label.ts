@@ -1,41 +1,41 @@
-import { colours } from "./look";
+import { currentTheme } from "./theme";
 
 export interface Label {
   name: string;
   step: number | undefined;
-  ink: string;
+  color: string;
   halo: boolean;
 }
 
-/** Names the node with its middle at x, y: in its circle, or above it if that
- * is too small; its step stands below a large one. */
+/** Labels the node centered at (x, y), inside its circle or above a small one.
+ * Large nodes also show their step. */
 export function drawLabel(
-  pen: CanvasRenderingContext2D,
+  ctx: CanvasRenderingContext2D,
   x: number,
   y: number,
   radius: number,
-  { name, step, ink, halo }: Label,
+  { name, step, color, halo }: Label,
 ): void {
-  const look = colours();
-  pen.textAlign = "center";
-  pen.textBaseline = "middle";
+  const theme = currentTheme();
+  ctx.textAlign = "center";
+  ctx.textBaseline = "middle";
   if (radius < 9) {
-    pen.font = `600 12px ${look.font}`;
-    pen.fillStyle = look.ink;
-    pen.fillText(name, x, y - radius - 12);
+    ctx.font = `600 12px ${theme.font}`;
+    ctx.fillStyle = theme.text;
+    ctx.fillText(name, x, y - radius - 12);
     return;
   }
-  pen.font = `600 ${Math.round(Math.min(14, radius * 0.75))}px ${look.font}`;
+  ctx.font = `600 ${Math.round(Math.min(14, radius * 0.75))}px ${theme.font}`;
   if (halo) {
-    pen.strokeStyle = look.paper;
-    pen.lineWidth = 3;
-    pen.lineJoin = "round";
-    pen.strokeText(name, x, y + 0.5);
+    ctx.strokeStyle = theme.background;
+    ctx.lineWidth = 3;
+    ctx.lineJoin = "round";
+    ctx.strokeText(name, x, y + 0.5);
   }
-  pen.fillStyle = ink;
-  pen.fillText(name, x, y + 0.5);
+  ctx.fillStyle = color;
+  ctx.fillText(name, x, y + 0.5);
   if (radius < 18 || step === undefined) return;
-  pen.font = `11px ${look.font}`;
-  pen.fillStyle = look.quiet;
-  pen.fillText(`step ${step}`, x, y + radius + 13);
+  ctx.font = `11px ${theme.font}`;
+  ctx.fillStyle = theme.muted;
+  ctx.fillText(`step ${step}`, x, y + radius + 13);
 }

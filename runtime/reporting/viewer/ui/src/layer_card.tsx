@@ -1,13 +1,13 @@
 import type { Layer } from "./api";
-import { numberText } from "./text";
+import { formatNumber } from "./format";
 import { Pixels } from "./pixels";
 
-const kernels_shown = 64;
+const maxKernels = 64;
 const bar = { width: 11, height: 56 };
 
-/** How often values of a layer are how large. */
+/** Histogram of a layer's values. */
 function Histogram({ layer }: { layer: Layer }) {
-  const most = Math.max(...layer.histogram, 1);
+  const max = Math.max(...layer.histogram, 1);
   const width = layer.histogram.length * bar.width;
   return (
     <svg
@@ -17,8 +17,8 @@ function Histogram({ layer }: { layer: Layer }) {
       aria-label={`Histogram of ${layer.name}`}
     >
       {layer.histogram.map((count, i) => {
-        // Few are seen, too.
-        const height = count === 0 ? 0 : 1 + (bar.height - 1) * (count / most);
+        // Keep every nonempty bin visible.
+        const height = count === 0 ? 0 : 1 + (bar.height - 1) * (count / max);
         return (
           <rect
             x={i * bar.width}
@@ -34,22 +34,22 @@ function Histogram({ layer }: { layer: Layer }) {
   );
 }
 
-/** Kernels of a convolution one by one, a matrix as a whole. */
+/** Heatmaps of convolution kernels or of a weight matrix. */
 function Values({ layer }: { layer: Layer }) {
   const { values, shape } = layer;
   if (!values) return null;
-  const [rows = 1, columns = 1, high = 1, wide = 1] = shape;
-  if (shape.length === 4 && high * wide > 1) {
-    const size = high * wide;
-    const count = Math.min(kernels_shown, rows * columns);
+  const [rows = 1, columns = 1, height = 1, width = 1] = shape;
+  if (shape.length === 4 && height * width > 1) {
+    const size = height * width;
+    const count = Math.min(maxKernels, rows * columns);
     return (
       <div class="maps">
         {Array.from({ length: count }, (_, i) => (
           <Pixels
             values={values.slice(i * size, (i + 1) * size)}
-            width={wide}
-            height={high}
-            scale={Math.max(2, Math.floor(30 / wide))}
+            width={width}
+            height={height}
+            scale={Math.max(2, Math.floor(30 / width))}
             label={`Kernel from channel ${i % columns} to ${Math.floor(i / columns)}`}
             signed
           />
@@ -64,24 +64,24 @@ function Values({ layer }: { layer: Layer }) {
       width={columns}
       height={rows}
       scale={Math.min(8, 300 / columns)}
-      label={`${layer.name}: a row for each output`}
+      label={`${layer.name}: one row per output`}
       signed
     />
   );
 }
 
-/** One layer closer up. */
+/** Shows a layer's shape, histogram and values. */
 export function LayerCard({ layer }: { layer: Layer }) {
   return (
     <div class="layer">
-      <p class="quiet">
+      <p class="muted">
         {layer.name} · {layer.shape.join(" × ")}
-        {layer.no_numbers > 0 && ` · ${layer.no_numbers} are no numbers`}
+        {layer.no_numbers > 0 && ` · ${layer.no_numbers} non-finite values`}
       </p>
       <Histogram layer={layer} />
-      <p class="ends quiet">
-        <span>{numberText(layer.min)}</span>
-        <span>{numberText(layer.max)}</span>
+      <p class="ends muted">
+        <span>{formatNumber(layer.min)}</span>
+        <span>{formatNumber(layer.max)}</span>
       </p>
       <Values layer={layer} />
     </div>

@@ -8,18 +8,18 @@ import {
 } from "d3-force";
 import type { Run } from "./api";
 
-export interface Spot {
+export interface Point {
   x: number;
   y: number;
 }
 
-/** Where nodes stand, in a square from -1 to 1. */
-export function layout(run: Run): Spot[] {
-  return fitted(arranged(run));
+/** Returns node positions with both coordinates in [-1, 1]. */
+export function layout(run: Run): Point[] {
+  return normalize(placeNodes(run));
 }
 
-/** In the middle of the square, and as large as it allows. */
-function fitted(spots: Spot[]): Spot[] {
+/** Centers and uniformly scales the points to fit [-1, 1]. */
+function normalize(points: Point[]): Point[] {
   const extent = (values: number[]) => {
     const low = values.reduce(
       (a, b) => Math.min(a, b),
@@ -31,20 +31,20 @@ function fitted(spots: Spot[]): Spot[] {
     );
     return { middle: (low + high) / 2, half: (high - low) / 2 };
   };
-  const across = extent(spots.map((spot) => spot.x));
-  const down = extent(spots.map((spot) => spot.y));
-  const scale = Math.max(across.half, down.half) || 1;
-  return spots.map(({ x, y }) => ({
-    x: (x - across.middle) / scale,
-    y: (y - down.middle) / scale,
+  const xExtent = extent(points.map((point) => point.x));
+  const yExtent = extent(points.map((point) => point.y));
+  const scale = Math.max(xExtent.half, yExtent.half) || 1;
+  return points.map(({ x, y }) => ({
+    x: (x - xExtent.middle) / scale,
+    y: (y - yExtent.middle) / scale,
   }));
 }
 
-/** A ring is a ring, servers stand in the middle, and everybody else is where
- * the edges pull. */
-function arranged(run: Run): Spot[] {
+/** Places workers around their servers; rings, complete graphs and small graphs
+ * on a circle; and other graphs by force-directed layout. */
+function placeNodes(run: Run): Point[] {
   const count = run.nodes.length;
-  const on_circle = (i: number, n: number, radius = 1): Spot => ({
+  const onCircle = (i: number, n: number, radius = 1): Point => ({
     x: radius * Math.sin((2 * Math.PI * i) / n),
     y: -radius * Math.cos((2 * Math.PI * i) / n),
   });
@@ -55,35 +55,35 @@ function arranged(run: Run): Spot[] {
     let worker = 0;
     return run.nodes.map((x) =>
       x.role !== "parameter_server"
-        ? on_circle(worker++, count - servers)
+        ? onCircle(worker++, count - servers)
         : servers === 1
           ? { x: 0, y: 0 }
-          : on_circle(server++, servers, 0.4),
+          : onCircle(server++, servers, 0.4),
     );
   }
   const ring = run.scenario.topology === "ring";
   const full = run.edges.length >= count * (count - 1);
   if (ring || full || count < 6 || run.edges.length === 0)
-    return run.nodes.map((_, i) => on_circle(i, count));
-  return pulled(
+    return run.nodes.map((_, i) => onCircle(i, count));
+  return forceLayout(
     run,
-    run.nodes.map((_, i) => on_circle(i, count)),
+    run.nodes.map((_, i) => onCircle(i, count)),
   );
 }
 
-function pulled(run: Run, begin: Spot[]): Spot[] {
-  const spots = begin.map(({ x, y }) => ({ x: 300 * x, y: 300 * y }));
+function forceLayout(run: Run, initial: Point[]): Point[] {
+  const points = initial.map(({ x, y }) => ({ x: 300 * x, y: 300 * y }));
   const links = run.edges
     .filter(([from, to]) => from < to)
     .map(([source, target]) => ({ source, target }));
-  const ticks = Math.min(300, Math.max(60, Math.round(60_000 / spots.length)));
-  forceSimulation(spots)
+  const ticks = Math.min(300, Math.max(60, Math.round(60_000 / points.length)));
+  forceSimulation(points)
     .force("edges", forceLink(links).distance(40))
-    .force("apart", forceManyBody().strength(-120))
+    .force("repulsion", forceManyBody().strength(-120))
     .force("x", forceX().strength(0.04))
     .force("y", forceY().strength(0.04))
-    .force("middle", forceCenter())
+    .force("center", forceCenter())
     .stop()
     .tick(ticks);
-  return spots;
+  return points;
 }

@@ -1,94 +1,110 @@
 import { render } from "preact";
-import { ask, Progress, type Abilities, type Recording, type Run } from "./api";
-import { Header, Legend, Transport } from "./bars";
-import { Curve } from "./curve";
-import { CurveBar } from "./curve_bar";
+import {
+  request,
+  LoadState,
+  type Capabilities,
+  type Recording,
+  type Run,
+} from "./api";
+import { Header, Legend, PlaybackControls } from "./toolbars";
+import { Chart } from "./chart";
+import { ChartToolbar } from "./chart_toolbar";
 import { EventCard } from "./event_card";
-import { Fork } from "./fork";
+import { ForkDialog } from "./fork";
 import { Graph } from "./graph";
-import { Follower } from "./growth";
-import { Help } from "./help";
-import { listenToKeys } from "./keys";
-import { keepLink, readLink, type Link } from "./link";
-import { calm, rememberTheme } from "./look";
-import { recall } from "./memory";
+import { ProgressPoller } from "./progress_poller";
+import { HelpDialog } from "./help";
+import { installShortcuts } from "./shortcuts";
+import { syncUrlState, readUrlState, type UrlState } from "./url_state";
+import { reducedMotion, restoreTheme } from "./theme";
+import { loadPreference } from "./preferences";
 import { NodeCard } from "./node_card";
 import { Player } from "./player";
 import { Prompt } from "./prompt";
-import { first_look, first_metric, Store, type State } from "./store";
+import { initialView, defaultMetric, Store, type State } from "./store";
 import { Timeline } from "./timeline";
 import { Tour } from "./tour";
-import { Walk } from "./walk";
+import { Cursor } from "./cursor";
 import "./page.css";
 
-/** More nodes than these are groups at first. */
-const nodes_apart = 250;
+/** Larger graphs are grouped by default. */
+const maxUngroupedNodes = 250;
 
-function beginning(run: Run, recording: number, link: Link): Partial<State> {
+function initialState(
+  run: Run,
+  recording: number,
+  urlState: UrlState,
+): Partial<State> {
   const known = (name: string | undefined) =>
     name !== undefined && run.metrics.includes(name) ? name : undefined;
-  const { window, speed } = first_look(run);
-  const { from, to } = link;
-  const seen = from !== undefined && to !== undefined && to > from;
+  const { window, speed } = initialView(run);
+  const { from, to } = urlState;
+  const hasWindow = from !== undefined && to !== undefined && to > from;
   return {
     recording,
     run,
-    following: run.state === Progress.growing && link.event === undefined,
-    grouped: run.nodes.length > nodes_apart,
+    following: run.state === LoadState.growing && urlState.event === undefined,
+    grouped: run.nodes.length > maxUngroupedNodes,
     event: Math.min(
-      Math.max(link.event ?? 0, run.first - 1),
+      Math.max(urlState.event ?? 0, run.first - 1),
       run.first + run.events - 1,
     ),
     time: 0,
     playing: false,
     speed,
-    window: seen ? [from, to] : window,
+    window: hasWindow ? [from, to] : window,
     node:
-      link.node !== undefined && link.node >= 0 && link.node < run.nodes.length
-        ? link.node
+      urlState.node !== undefined &&
+      urlState.node >= 0 &&
+      urlState.node < run.nodes.length
+        ? urlState.node
         : null,
     chain: [],
-    metric: known(link.metric) ?? first_metric(run),
-    colour: known(link.colour) ?? "",
+    metric: known(urlState.metric) ?? defaultMetric(run),
+    colorMetric: known(urlState.colorMetric) ?? "",
     moment: null,
-    problem: "",
+    error: "",
   };
 }
 
-/** Where a fork is looked at: as the run before it was, but on the way on. */
-function forked({ window, node, metric, colour }: State): Link {
+/** Returns the view settings that a fork inherits from its parent. */
+function forkUrlState({ window, node, metric, colorMetric }: State): UrlState {
   const [from, to] = window;
   return {
     from,
     to,
     metric,
-    colour,
+    colorMetric,
     ...(node === null ? {} : { node }),
   };
 }
 
-function place(name: string, parent: HTMLElement, kind = "div"): HTMLElement {
-  const result = document.createElement(kind);
+function appendElement(
+  name: string,
+  parent: HTMLElement,
+  tag = "div",
+): HTMLElement {
+  const result = document.createElement(tag);
   result.className = name;
   parent.append(result);
   return result;
 }
 
 async function start(): Promise<void> {
-  rememberTheme();
-  const link = readLink();
+  restoreTheme();
+  const urlState = readUrlState();
   const known = () =>
-    ask<{ recordings: Recording[]; can: Abilities }>("recordings", {});
-  const { recordings, can } = await known();
+    request<{ recordings: Recording[]; can: Capabilities }>("recordings", {});
+  const { recordings, can: capabilities } = await known();
   const recording = Math.min(
-    Math.max(link.recording ?? 0, 0),
+    Math.max(urlState.recording ?? 0, 0),
     recordings.length - 1,
   );
-  const run = await ask<Run>("run", { recording });
+  const run = await request<Run>("run", { recording });
   const store = new Store({
     recordings,
-    can,
-    grown: 0,
+    capabilities,
+    revision: 0,
     hover: null,
     arrows: true,
     edges: "bytes",
@@ -96,110 +112,121 @@ async function start(): Promise<void> {
     help: false,
     forking: false,
     tour: null,
-    ...beginning(run, recording, link),
+    ...initialState(run, recording, urlState),
   } as State);
-  const walk = new Walk(store);
-  const player = new Player(store, walk);
-  const follower = new Follower(store, walk);
-  const open = async (next: number, at: Link = {}) => {
+  const cursor = new Cursor(store);
+  const player = new Player(store, cursor);
+  const poller = new ProgressPoller(store, cursor);
+  const open = async (next: number, at: UrlState = {}) => {
     try {
       store.set({ playing: false });
-      const other = await ask<Run>("run", { recording: next });
+      const other = await request<Run>("run", { recording: next });
       store.set({
         recordings: (await known()).recordings,
-        ...beginning(other, next, at),
+        ...initialState(other, next, at),
       });
-      walk.look();
-    } catch (problem) {
-      walk.fail(problem);
+      cursor.refresh();
+    } catch (error) {
+      cursor.onError(error);
     }
   };
-  // Where the tour was begun, to come back there.
-  let before: number | null = null;
+  // Reopened when the tour ends.
+  let recordingBeforeTour: number | null = null;
   const tour = async () => {
     store.set({ help: false, playing: false });
     try {
-      const { recording: there } = await ask<{ recording: number }>("tour", {});
-      before = store.state.recording;
-      await open(there);
+      const { recording: tourRecording } = await request<{ recording: number }>(
+        "tour",
+        {},
+      );
+      recordingBeforeTour = store.state.recording;
+      await open(tourRecording);
       store.set({ tour: 0 });
-    } catch (problem) {
-      walk.fail(problem);
+    } catch (error) {
+      cursor.onError(error);
     }
   };
-  const leave = () => {
+  const endTour = () => {
     store.set({ tour: null });
-    if (before !== null) void open(before);
-    before = null;
+    if (recordingBeforeTour !== null) void open(recordingBeforeTour);
+    recordingBeforeTour = null;
   };
 
   const body = document.body;
   document.title = `${run.name} – CaPS`;
-  const head = place("top", body);
-  const stage = place("stage", body, "main");
-  const graph = place("graph", stage);
-  const legend = place("keys-of-colours", graph);
-  const aside = place("aside", stage, "aside");
-  const transport = place("middle", body);
-  const curve_place = place("curve", body);
-  const curve_bar = place("curve-bar", curve_place);
-  const plot = place("plot", curve_place);
-  const timeline = place("timeline", body);
-  const tip = place("tip", body);
-  const veil = place("help", body);
+  const head = appendElement("top", body);
+  const stage = appendElement("stage", body, "main");
+  const graph = appendElement("graph", stage);
+  const legend = appendElement("legend-container", graph);
+  const aside = appendElement("aside", stage, "aside");
+  const playback = appendElement("middle", body);
+  const chartContainer = appendElement("chart", body);
+  const chartToolbar = appendElement("chart-toolbar", chartContainer);
+  const plot = appendElement("plot", chartContainer);
+  const timeline = appendElement("timeline", body);
+  const tip = appendElement("tip", body);
+  const dialogs = appendElement("help", body);
   tip.hidden = true;
 
-  let curve: Curve;
-  const invite = can.tour && recall("toured") === undefined;
+  let chart: Chart;
+  const offerTour = capabilities.tour && loadPreference("toured") === undefined;
   render(
     <Header
       store={store}
       open={(x) => void open(x)}
-      tour={invite ? () => void tour() : null}
+      tour={offerTour ? () => void tour() : null}
     />,
     head,
   );
   render(<Legend store={store} />, legend);
-  render(<Transport store={store} walk={walk} player={player} />, transport);
-  render(<CurveBar store={store} walk={walk} curve={() => curve} />, curve_bar);
   render(
-    <>
-      <Help store={store} tour={() => void tour()} />
-      <Fork
-        store={store}
-        open={async (x, event) => {
-          await open(x, forked(store.state));
-          await follower.arrive(event);
-        }}
-      />
-      <Tour store={store} walk={walk} player={player} end={leave} />
-    </>,
-    veil,
+    <PlaybackControls store={store} cursor={cursor} player={player} />,
+    playback,
+  );
+  render(
+    <ChartToolbar store={store} cursor={cursor} chart={() => chart} />,
+    chartToolbar,
   );
   render(
     <>
-      <NodeCard store={store} walk={walk} />
-      <EventCard store={store} walk={walk} />
-      <Prompt store={store} walk={walk} />
+      <HelpDialog store={store} tour={() => void tour()} />
+      <ForkDialog
+        store={store}
+        open={async (x, event) => {
+          await open(x, forkUrlState(store.state));
+          await poller.seekWhenAvailable(event);
+        }}
+      />
+      <Tour store={store} cursor={cursor} player={player} end={endTour} />
+    </>,
+    dialogs,
+  );
+  render(
+    <>
+      <NodeCard store={store} cursor={cursor} />
+      <EventCard store={store} cursor={cursor} />
+      <Prompt store={store} cursor={cursor} />
     </>,
     aside,
   );
-  new Graph(graph, store, walk, player);
-  new Timeline(timeline, tip, store, walk);
-  curve = new Curve(plot, store, walk);
-  listenToKeys(store, walk, player);
-  keepLink(store);
+  new Graph(graph, store, cursor, player);
+  new Timeline(timeline, tip, store, cursor);
+  chart = new Chart(plot, store, cursor);
+  installShortcuts(store, cursor, player);
+  syncUrlState(store);
   if (run.events === 0) return;
-  walk.look();
-  // The program shows this one if it is given none.
-  if (run.name === "tour" && recall("toured") === undefined)
+  cursor.refresh();
+  // `caps_runtime view` without arguments serves the tour's recording.
+  if (run.name === "tour" && loadPreference("toured") === undefined)
     return store.set({ tour: 0 });
-  if (link.event !== undefined)
-    await walk.go(link.event < run.first ? "goto start" : `goto ${link.event}`);
-  // One sees at once what it is about.
-  else if (!calm.matches && !store.state.following) player.toggle();
+  if (urlState.event !== undefined)
+    await cursor.go(
+      urlState.event < run.first ? "goto start" : `goto ${urlState.event}`,
+    );
+  // Autoplay unless the URL selects an event.
+  else if (!reducedMotion.matches && !store.state.following) player.toggle();
 }
 
-start().catch((problem: Error) => {
-  place("failed", document.body, "p").textContent = problem.message;
+start().catch((error: Error) => {
+  appendElement("failed", document.body, "p").textContent = error.message;
 });

@@ -1,31 +1,46 @@
 import { useState } from "preact/hooks";
-import { Doing, type RunEvent } from "./api";
-import { useAnswer, useHere, useKeys } from "./hooks";
+import { Activity, type RunEvent } from "./api";
+import { useCommand, useCommandAtCursor, useStore } from "./hooks";
 import { Parameters } from "./parameters";
-import { Sight } from "./sight";
+import { PredictionsTab } from "./predictions";
 import type { Store } from "./store";
-import { bytesText, timeText, words } from "./text";
-import type { Walk } from "./walk";
+import { formatBytes, formatTime, humanize } from "./format";
+import type { Cursor } from "./cursor";
 
-const tabs = ["Parameters", "Sight", "Inbox", "Links", "Options"] as const;
+const tabs = [
+  "Parameters",
+  "Predictions",
+  "Inbox",
+  "Links",
+  "Options",
+] as const;
 type Tab = (typeof tabs)[number];
 
-/** The node that is chosen. */
-export function NodeCard({ store, walk }: { store: Store; walk: Walk }) {
-  const { node, run, moment, can } = useKeys(store, "node", "run", "moment");
-  const [tab, choose] = useState<Tab>("Parameters");
+/** Inspector for the selected node. */
+export function NodeCard({ store, cursor }: { store: Store; cursor: Cursor }) {
+  const { node, run, moment, capabilities } = useStore(
+    store,
+    "node",
+    "run",
+    "moment",
+  );
+  const [tab, setTab] = useState<Tab>("Parameters");
   if (node === null) return null;
-  const it = run.nodes[node];
-  const now = moment?.nodes[node];
-  if (!it) return null;
-  const whom = now && now[1] >= 0 ? ` for node ${run.nodes[now[1]]?.id}` : "";
-  const does = ["idle", "computing a gradient", `waiting${whom}`, "down"][
-    now?.[0] ?? Doing.idle
-  ];
+  const info = run.nodes[node];
+  const state = moment?.nodes[node];
+  if (!info) return null;
+  const waitedFor =
+    state && state[1] >= 0 ? ` for node ${run.nodes[state[1]]?.id}` : "";
+  const activity = [
+    "idle",
+    "computing a gradient",
+    `waiting${waitedFor}`,
+    "down",
+  ][state?.[0] ?? Activity.idle];
   return (
     <section>
       <div class="title">
-        <h2>Node {it.id}</h2>
+        <h2>Node {info.id}</h2>
         <button
           type="button"
           class="plain"
@@ -35,53 +50,53 @@ export function NodeCard({ store, walk }: { store: Store; walk: Walk }) {
           ×
         </button>
       </div>
-      <p class="quiet">
-        {words(it.role)} · {does} · step {now?.[2] ?? 0} · {now?.[3] ?? 0} on
-        the way to it
+      <p class="muted">
+        {humanize(info.role)} · {activity} · step {state?.[2] ?? 0} ·{" "}
+        {state?.[3] ?? 0} inbound
       </p>
       <div role="tablist" class="tabs">
         {tabs
-          .filter((x) => x !== "Sight" || can.predict)
+          .filter((x) => x !== "Predictions" || capabilities.predict)
           .map((x) => (
             <button
               type="button"
               role="tab"
               aria-selected={x === tab}
-              onClick={() => choose(x)}
+              onClick={() => setTab(x)}
             >
               {x}
             </button>
           ))}
       </div>
       {tab === "Parameters" && (
-        <Parameters store={store} walk={walk} node={node} />
+        <Parameters store={store} cursor={cursor} node={node} />
       )}
-      {tab === "Sight" && <Sight store={store} node={node} />}
-      {tab === "Inbox" && <Inbox store={store} id={it.id} />}
+      {tab === "Predictions" && <PredictionsTab store={store} node={node} />}
+      {tab === "Inbox" && <Inbox store={store} id={info.id} />}
       {tab === "Links" && <Links store={store} node={node} />}
-      {tab === "Options" && <Options store={store} id={it.id} />}
+      {tab === "Options" && <Options store={store} id={info.id} />}
     </section>
   );
 }
 
 function Inbox({ store, id }: { store: Store; id: number }) {
-  const { told, problem } = useHere(store, `show ${id} inbox`);
-  const all = (told?.answer.inbox ?? []) as RunEvent[];
-  if (problem) return <p class="quiet">{problem}</p>;
-  if (told && all.length === 0)
-    return <p class="quiet">Nothing is on its way to this node.</p>;
+  const { result, error } = useCommandAtCursor(store, `show ${id} inbox`);
+  const all = (result?.answer.inbox ?? []) as RunEvent[];
+  if (error) return <p class="muted">{error}</p>;
+  if (result && all.length === 0)
+    return <p class="muted">No pending messages.</p>;
   return (
     <table>
       <tbody>
         {all.slice(0, 50).map((x) => (
           <tr>
-            <td>{words(x.kind)}</td>
+            <td>{humanize(x.kind)}</td>
             <td>
               {x.source >= 0 && x.source !== x.destination
                 ? `from ${x.source}`
-                : "its own"}
+                : "local"}
             </td>
-            <td class="number">at {timeText(x.time)}</td>
+            <td class="number">at {formatTime(x.time)}</td>
           </tr>
         ))}
       </tbody>
@@ -91,7 +106,7 @@ function Inbox({ store, id }: { store: Store; id: number }) {
 
 function Links({ store, node }: { store: Store; node: number }) {
   const { run } = store.state;
-  const own = run.edges.filter(([from, to]) => from === node || to === node);
+  const edges = run.edges.filter(([from, to]) => from === node || to === node);
   return (
     <table>
       <thead>
@@ -99,11 +114,11 @@ function Links({ store, node }: { store: Store; node: number }) {
           <th>edge</th>
           <th class="number">messages</th>
           <th class="number">sent</th>
-          <th class="number">mean way</th>
+          <th class="number">mean latency</th>
         </tr>
       </thead>
       <tbody>
-        {own.slice(0, 200).map(([from, to, messages, bytes, way]) => (
+        {edges.slice(0, 200).map(([from, to, messages, bytes, latency]) => (
           <tr>
             <td>
               <button
@@ -117,8 +132,8 @@ function Links({ store, node }: { store: Store; node: number }) {
               </button>
             </td>
             <td class="number">{messages}</td>
-            <td class="number">{bytesText(bytes)}</td>
-            <td class="number">{timeText(way)}</td>
+            <td class="number">{formatBytes(bytes)}</td>
+            <td class="number">{formatTime(latency)}</td>
           </tr>
         ))}
       </tbody>
@@ -128,6 +143,6 @@ function Links({ store, node }: { store: Store; node: number }) {
 
 function Options({ store, id }: { store: Store; id: number }) {
   const { recording } = store.state;
-  const { told, problem } = useAnswer(recording, 0, `show ${id} options`);
-  return <pre>{told?.text ?? problem}</pre>;
+  const { result, error } = useCommand(recording, 0, `show ${id} options`);
+  return <pre>{result?.text ?? error}</pre>;
 }

@@ -1,10 +1,16 @@
 import { useEffect, useState } from "preact/hooks";
-import { ask, type Layers, type Moment, type RunEvent, type Told } from "./api";
-import { useAsked, useHere } from "./hooks";
+import {
+  request,
+  type Layers,
+  type RunState,
+  type RunEvent,
+  type CommandResult,
+} from "./api";
+import { useQuery, useCommandAtCursor } from "./hooks";
 import { LayerCard } from "./layer_card";
 import type { State, Store } from "./store";
-import { eventText, nameOf, numberText } from "./text";
-import type { Walk } from "./walk";
+import { describeEvent, recordingName, formatNumber } from "./format";
+import type { Cursor } from "./cursor";
 
 const kinds = [
   ["weights", "parameters"],
@@ -13,45 +19,56 @@ const kinds = [
   ["buffers", "buffers"],
 ] as const;
 
-/** What the state of a node is compared with: "", "mean", "node 3", "pinned",
- * or "run 1", where the other run is at that time. */
-async function compared(
+/** Returns the request parameters for a comparison with `other`: "" (none),
+ * "mean", "node 3", "pinned", or "run 1" (that recording at the same time). */
+async function comparisonParams(
   state: State,
   node: number,
   event: number,
   other: string,
 ): Promise<object> {
-  const [what, which] = other.split(" ");
-  if (what === "mean") return { of: "mean" };
-  if (what === "node")
-    return { to: { ...at(state, event), node: Number(which) } };
-  if (what === "pinned" && state.pinned)
+  const [kind, index] = other.split(" ");
+  if (kind === "mean") return { of: "mean" };
+  if (kind === "node")
+    return { to: { ...position(state, event), node: Number(index) } };
+  if (kind === "pinned" && state.pinned)
     return { to: { ...state.pinned, node } };
-  if (what === "run") {
-    const recording = Number(which);
-    const then = await ask<Moment>("moment", {
+  if (kind === "run") {
+    const recording = Number(index);
+    const otherState = await request<RunState>("moment", {
       recording,
       time: Math.floor(state.time),
     });
-    return { to: { recording, event: then.event ?? 0, node } };
+    return { to: { recording, event: otherState.event ?? 0, node } };
   }
   return {};
 }
 
-const at = ({ recording }: State, event: number) => ({ recording, event });
+const position = ({ recording }: State, event: number) => ({
+  recording,
+  event,
+});
 
-/** When parameters were written last, and by what. */
-function Writer({ store, walk, id }: { store: Store; walk: Walk; id: number }) {
-  const { told } = useHere(store, `when ${id}`);
-  const event = told?.answer.event as RunEvent | null | undefined;
+/** Links to the event that last updated a node's parameters. */
+function LastUpdate({
+  store,
+  cursor,
+  id,
+}: {
+  store: Store;
+  cursor: Cursor;
+  id: number;
+}) {
+  const { result } = useCommandAtCursor(store, `when ${id}`);
+  const event = result?.answer.event as RunEvent | null | undefined;
   if (!event) return null;
   return (
-    <p class="quiet">
-      Last written when node {id} {eventText(event)},{" "}
+    <p class="muted">
+      Last updated when node {id} {describeEvent(event)},{" "}
       <button
         type="button"
         class="link"
-        onClick={() => void walk.go(`goto ${event.sequence}`)}
+        onClick={() => void cursor.go(`goto ${event.sequence}`)}
       >
         event {event.sequence}
       </button>
@@ -59,42 +76,46 @@ function Writer({ store, walk, id }: { store: Store; walk: Walk; id: number }) {
   );
 }
 
-/** The state of a node, layer by layer. */
+/** Shows per-layer norms or distances of a node's tensors. */
 export function Parameters({
   store,
-  walk,
+  cursor,
   node,
 }: {
   store: Store;
-  walk: Walk;
+  cursor: Cursor;
   node: number;
 }) {
-  const { run, recordings, recording, pinned, can } = store.state;
-  const [kind, choose] = useState<string>("weights");
-  const [other, compare] = useState("");
-  const [layer, open] = useState("");
-  const [again, anew] = useState(0);
-  useEffect(() => compare(""), [recording]);
-  const { answer, problem } = useAsked<Layers>(
+  const { run, recordings, recording, pinned, capabilities } = store.state;
+  const [kind, setKind] = useState<string>("weights");
+  const [other, setOther] = useState("");
+  const [layer, setLayer] = useState("");
+  const [revision, setRevision] = useState(0);
+  useEffect(() => setOther(""), [recording]);
+  const { response, error } = useQuery<Layers>(
     store,
-    `${node} ${kind} ${other} ${layer} ${again}`,
+    `${node} ${kind} ${other} ${layer} ${revision}`,
     async (state, event) =>
-      ask<Layers>("layers", {
-        ...at(state, event),
+      request<Layers>("layers", {
+        ...position(state, event),
         node,
         kind,
         layer,
-        ...(await compared(state, node, event, other)),
+        ...(await comparisonParams(state, node, event, other)),
       }),
   );
-  const run_again = () =>
-    void ask<Told>("command", { recording, event: 0, line: "exact on" })
-      .then(() => anew(again + 1))
-      .catch(walk.fail);
-  const layers = answer?.layers ?? [];
-  const chosen = layers.find((x) => x.name === layer);
+  const reexecute = () =>
+    void request<CommandResult>("command", {
+      recording,
+      event: 0,
+      line: "exact on",
+    })
+      .then(() => setRevision(revision + 1))
+      .catch(cursor.onError);
+  const layers = response?.layers ?? [];
+  const selected = layers.find((x) => x.name === layer);
   const value = (x: (typeof layers)[number]) => (other ? x.distance : x.norm);
-  const most = Math.max(...layers.map((x) => value(x) ?? 0), 1e-30);
+  const max = Math.max(...layers.map((x) => value(x) ?? 0), 1e-30);
   const id = run.nodes[node]?.id ?? node;
   return (
     <>
@@ -102,7 +123,7 @@ export function Parameters({
         <select
           aria-label="State"
           value={kind}
-          onChange={(e) => choose(e.currentTarget.value)}
+          onChange={(e) => setKind(e.currentTarget.value)}
         >
           {kinds.map(([name, text]) => (
             <option value={name}>{text}</option>
@@ -111,20 +132,20 @@ export function Parameters({
         <select
           aria-label="Compared with"
           value={other}
-          onChange={(e) => compare(e.currentTarget.value)}
+          onChange={(e) => setOther(e.currentTarget.value)}
         >
           <option value="">norm</option>
           {kind === "weights" && (
-            <option value="mean">distance to the mean of all</option>
+            <option value="mean">distance to the mean</option>
           )}
           {pinned && (
-            <option value="pinned">distance to the pinned moment</option>
+            <option value="pinned">distance to the pinned event</option>
           )}
           {recordings.map(
             (_, i) =>
               i !== recording && (
                 <option value={`run ${i}`}>
-                  distance to {nameOf(recordings, i)}
+                  distance to {recordingName(recordings, i)}
                 </option>
               ),
           )}
@@ -138,14 +159,14 @@ export function Parameters({
             )}
         </select>
       </div>
-      {problem && <p class="quiet">{problem}</p>}
-      {can.exact && (problem || (answer && !answer.exact)) && (
-        <p class="quiet">
-          {answer &&
-            !problem &&
-            `This is how it was at event ${answer.event}. `}
-          <button type="button" class="link" onClick={run_again}>
-            Run it again to know it exactly
+      {error && <p class="muted">{error}</p>}
+      {capabilities.exact && (error || (response && !response.exact)) && (
+        <p class="muted">
+          {response &&
+            !error &&
+            `Showing the snapshot at event ${response.event}. `}
+          <button type="button" class="link" onClick={reexecute}>
+            Re-execute for the exact state
           </button>
         </p>
       )}
@@ -158,16 +179,16 @@ export function Parameters({
                   <button
                     type="button"
                     class="link"
-                    onClick={() => open(x.name === layer ? "" : x.name)}
+                    onClick={() => setLayer(x.name === layer ? "" : x.name)}
                   >
                     {x.name}
                   </button>
                 </td>
-                <td class="number">{numberText(value(x))}</td>
+                <td class="number">{formatNumber(value(x))}</td>
                 <td class="bars">
                   <meter
                     min={0}
-                    max={most}
+                    max={max}
                     value={value(x) ?? 0}
                     aria-label={x.name}
                   />
@@ -177,8 +198,10 @@ export function Parameters({
           </tbody>
         </table>
       )}
-      {chosen && <LayerCard layer={chosen} />}
-      {kind === "weights" && <Writer store={store} walk={walk} id={id} />}
+      {selected && <LayerCard layer={selected} />}
+      {kind === "weights" && (
+        <LastUpdate store={store} cursor={cursor} id={id} />
+      )}
     </>
   );
 }

@@ -1,8 +1,8 @@
 import { useEffect, useRef } from "preact/hooks";
-import { shade } from "./look";
+import { colormap } from "./theme";
 
-/** Values as a picture, scaled up without smoothing. Three channels are red,
- * green and blue, one is grey or, for `signed` values, dark to light. */
+/** Renders values of shape [C, H, W] without interpolation: RGB or grayscale in
+ * [0, 255] or, if `signed`, a colormap centered on zero. */
 export function Pixels({
   values,
   width,
@@ -20,23 +20,23 @@ export function Pixels({
 }) {
   const canvas = useRef<HTMLCanvasElement>(null);
   useEffect(() => {
-    const pen = canvas.current?.getContext("2d");
-    if (!pen) return;
-    const picture = pen.createImageData(width, height);
+    const ctx = canvas.current?.getContext("2d");
+    if (!ctx) return;
+    const image = ctx.createImageData(width, height);
     const count = width * height;
-    const most = values.reduce<number>(
+    const max = values.reduce<number>(
       (a, b) => Math.max(a, Math.abs(b ?? 0)),
       1e-30,
     );
     for (let i = 0; i < count; ++i) {
-      const tones = signed
-        ? tonesOf(shade(0.5 + (0.5 * (values[i] ?? 0)) / most))
+      const rgb = signed
+        ? parseRgb(colormap(0.5 + (0.5 * (values[i] ?? 0)) / max))
         : [0, 1, 2].map(
             (k) => values[values.length >= 3 * count ? i + k * count : i] ?? 0,
           );
-      picture.data.set([...tones, 255], 4 * i);
+      image.data.set([...rgb, 255], 4 * i);
     }
-    pen.putImageData(picture, 0, 0);
+    ctx.putImageData(image, 0, 0);
   }, [values, width, height]);
   return (
     <canvas
@@ -52,6 +52,6 @@ export function Pixels({
   );
 }
 
-function tonesOf(colour: string): number[] {
-  return (colour.match(/\d+/g) ?? []).map(Number);
+function parseRgb(color: string): number[] {
+  return (color.match(/\d+/g) ?? []).map(Number);
 }

@@ -1,140 +1,148 @@
 import {
-  Asker,
-  Progress,
+  CoalescingClient,
+  LoadState,
   type Lanes,
-  type Passing,
-  type Stretch,
+  type TrafficEvent,
+  type Span,
   type Traffic,
 } from "./api";
 import type { Store } from "./store";
-import type { Walk } from "./walk";
+import type { Cursor } from "./cursor";
 
-/** Seconds on the screen that are asked for at once. */
-const ahead = 4;
-/** A message is seen for so many seconds at least, however quick it is. */
-export const flight = 0.5;
-const passing = 1500;
+/** Playback time covered by one request. */
+const prefetchSeconds = 4;
+/** Minimum playback time for which a message is visible. */
+export const minFlightSeconds = 0.5;
+const maxChunkEvents = 1500;
 
-interface Part {
+interface Chunk {
   from: number;
   to: number;
-  events: Passing[];
-  stretches: Map<number, Stretch[]>;
+  events: TrafficEvent[];
+  stretches: Map<number, Span[]>;
 }
 
-/** Lets the run pass, and knows what is on its way meanwhile. */
+/** Plays a recording, prefetching messages and spans in chunks. */
 export class Player {
-  #parts: Part[] = [];
-  #wanted = Number.NEGATIVE_INFINITY;
-  #coming: { traffic?: Traffic; lanes?: Lanes } = {};
-  #traffic: Asker<Traffic>;
-  #lanes: Asker<Lanes>;
-  #last = 0;
-  #told = 0;
-  /** Of the last second, for whoever measures. */
+  #chunks: Chunk[] = [];
+  #requestedFrom = Number.NEGATIVE_INFINITY;
+  #pending: { traffic?: Traffic; lanes?: Lanes } = {};
+  #traffic: CoalescingClient<Traffic>;
+  #lanes: CoalescingClient<Lanes>;
+  #lastFrameAt = 0;
+  #lastRefreshAt = 0;
+  /** Number of frames played. */
   frames = 0;
 
   constructor(
     private readonly store: Store,
-    private readonly walk: Walk,
+    private readonly cursor: Cursor,
   ) {
-    this.#traffic = new Asker<Traffic>(
+    this.#traffic = new CoalescingClient<Traffic>(
       "traffic",
-      (traffic) => this.#take({ traffic }),
-      walk.fail,
+      (traffic) => this.#receive({ traffic }),
+      cursor.onError,
     );
-    this.#lanes = new Asker<Lanes>(
+    this.#lanes = new CoalescingClient<Lanes>(
       "lanes",
-      (lanes) => this.#take({ lanes }),
-      walk.fail,
+      (lanes) => this.#receive({ lanes }),
+      cursor.onError,
     );
-    store.listen((changed) => {
-      if (changed.has("run") || changed.has("speed")) this.#forget();
-      if (changed.has("playing") && store.state.playing) this.#begin();
+    store.subscribe((changed) => {
+      if (changed.has("run") || changed.has("speed")) this.#reset();
+      if (changed.has("playing") && store.state.playing) this.#start();
     });
   }
 
   toggle(): void {
     const { playing, time, run } = this.store.state;
-    if (!playing && time >= run.end) this.walk.scrub(0);
-    this.store.set({ playing: !playing, following: false, problem: "" });
+    if (!playing && time >= run.end) this.cursor.scrub(0);
+    this.store.set({ playing: !playing, following: false, error: "" });
   }
 
-  /** Events whose messages are seen at a time. */
-  passing(time: number): Passing[] {
-    return this.#part(time)?.events ?? [];
+  /** Returns the events of the chunk that contains `time`. */
+  eventsAt(time: number): TrafficEvent[] {
+    return this.#chunkAt(time)?.events ?? [];
   }
 
-  /** What a node does at a time, if that is known so exactly. */
-  doing(node: number, time: number): Stretch | undefined {
-    const all = this.#part(time)?.stretches.get(node);
+  /** Returns a node's span at `time`, if its spans are loaded. */
+  spanAt(node: number, time: number): Span | undefined {
+    const all = this.#chunkAt(time)?.stretches.get(node);
     if (!all) return undefined;
     let low = 0;
     let high = all.length;
     while (low < high) {
       const middle = (low + high) >> 1;
-      if ((all[middle] as Stretch)[1] > time) high = middle;
+      if ((all[middle] as Span)[1] > time) high = middle;
       else low = middle + 1;
     }
     return all[low];
   }
 
-  #part(time: number): Part | undefined {
-    return this.#parts.find((x) => time >= x.from && time < x.to);
+  #chunkAt(time: number): Chunk | undefined {
+    return this.#chunks.find((x) => time >= x.from && time < x.to);
   }
 
-  #forget(): void {
-    this.#parts = [];
-    this.#coming = {};
-    this.#wanted = Number.NEGATIVE_INFINITY;
+  #reset(): void {
+    this.#chunks = [];
+    this.#pending = {};
+    this.#requestedFrom = Number.NEGATIVE_INFINITY;
   }
 
-  #begin(): void {
-    this.#forget();
-    this.#last = performance.now();
+  #start(): void {
+    this.#reset();
+    this.#lastFrameAt = performance.now();
     requestAnimationFrame(this.#frame);
   }
 
   #frame = (now: number): void => {
     const { playing, speed, run, window } = this.store.state;
     if (!playing) return;
-    // Who comes back to the page has not missed minutes.
-    const passed = Math.min((now - this.#last) / 1000, 0.1);
-    this.#last = now;
+    // Do not skip ahead after the tab was in the background.
+    const elapsed = Math.min((now - this.#lastFrameAt) / 1000, 0.1);
+    this.#lastFrameAt = now;
     const from = this.store.state.time;
     this.#fetch(from);
-    // The first part is waited for.
+    // Wait for the first chunk.
     const time =
-      this.#parts.length === 0
+      this.#chunks.length === 0
         ? from
-        : Math.min(from + passed * speed, run.end);
+        : Math.min(from + elapsed * speed, run.end);
     ++this.frames;
-    if (now - this.#told > 120 || time === run.end) {
-      this.#told = now;
-      this.walk.follow(time);
+    if (now - this.#lastRefreshAt > 120 || time === run.end) {
+      this.#lastRefreshAt = now;
+      this.cursor.follow(time);
     } else this.store.set({ time });
     const width = window[1] - window[0];
     if (time > window[1] - width / 5 && window[1] < run.end)
-      this.walk.window([time - width / 5, time + (width * 4) / 5]);
+      this.cursor.window([time - width / 5, time + (width * 4) / 5]);
     if (time >= run.end)
       this.store.set({
         playing: false,
-        following: run.state === Progress.growing,
+        following: run.state === LoadState.growing,
       });
     else requestAnimationFrame(this.#frame);
   };
 
   #fetch(time: number): void {
     const { recording, run, speed } = this.store.state;
-    const last = this.#parts.at(-1);
+    const last = this.#chunks.at(-1);
     const from = last ? last.to : Math.floor(time);
-    if (this.#wanted === from || (last && last.to - time > (speed * ahead) / 2))
+    if (
+      this.#requestedFrom === from ||
+      (last && last.to - time > (speed * prefetchSeconds) / 2)
+    )
       return;
-    this.#wanted = from;
-    const to = from + Math.max(2, Math.ceil(speed * ahead));
-    const begin = from - Math.ceil(speed * flight);
-    this.#traffic.ask({ recording, from: begin, to, limit: passing });
-    this.#lanes.ask({
+    this.#requestedFrom = from;
+    const to = from + Math.max(2, Math.ceil(speed * prefetchSeconds));
+    const begin = from - Math.ceil(speed * minFlightSeconds);
+    this.#traffic.request({
+      recording,
+      from: begin,
+      to,
+      limit: maxChunkEvents,
+    });
+    this.#lanes.request({
       recording,
       from,
       to,
@@ -143,23 +151,28 @@ export class Player {
     });
   }
 
-  #take(answer: { traffic?: Traffic; lanes?: Lanes }): void {
-    this.#coming = { ...this.#coming, ...answer };
-    const { traffic, lanes } = this.#coming;
+  #receive(response: { traffic?: Traffic; lanes?: Lanes }): void {
+    this.#pending = { ...this.#pending, ...response };
+    const { traffic, lanes } = this.#pending;
     if (
       !traffic ||
       !lanes ||
-      lanes.from !== this.#wanted ||
+      lanes.from !== this.#requestedFrom ||
       traffic.to !== lanes.to
     )
       return;
-    const stretches = new Map<number, Stretch[]>();
+    const spans = new Map<number, Span[]>();
     for (const lane of lanes.lanes)
-      if (lane.stretches) stretches.set(lane.node, lane.stretches);
-    this.#parts = [
-      ...this.#parts.slice(-1),
-      { from: lanes.from, to: lanes.to, events: traffic.events, stretches },
+      if (lane.stretches) spans.set(lane.node, lane.stretches);
+    this.#chunks = [
+      ...this.#chunks.slice(-1),
+      {
+        from: lanes.from,
+        to: lanes.to,
+        events: traffic.events,
+        stretches: spans,
+      },
     ];
-    this.#coming = {};
+    this.#pending = {};
   }
 }

@@ -1,33 +1,33 @@
 import { useEffect, useRef, useState } from "preact/hooks";
-import { ask, type Told } from "./api";
-import { useKeys } from "./hooks";
+import { request, type CommandResult } from "./api";
+import { useStore } from "./hooks";
 import type { Store } from "./store";
-import type { Walk } from "./walk";
+import type { Cursor } from "./cursor";
 
-/** Has its user name this place. */
-export function askToMark(): void {
+/** Focuses the prompt with a `mark` command to complete. */
+export function promptForBookmark(): void {
   const input = document.getElementById("prompt") as HTMLInputElement;
   input.value = "mark ";
   input.focus();
 }
 
-/** Places that have names. */
-function Marks({
+/** One button per bookmark. */
+function Bookmarks({
   store,
-  walk,
-  again,
+  cursor,
+  revision,
 }: {
   store: Store;
-  walk: Walk;
-  again: number;
+  cursor: Cursor;
+  revision: number;
 }) {
-  const { recording } = useKeys(store, "recording");
-  const [marks, show] = useState<{ mark: string; event: number }[]>([]);
+  const { recording } = useStore(store, "recording");
+  const [marks, setMarks] = useState<{ mark: string; event: number }[]>([]);
   useEffect(() => {
-    ask<Told>("command", { recording, event: 0, line: "marks" })
-      .then((x) => show(x.answer.marks as typeof marks))
-      .catch(walk.fail);
-  }, [recording, again]);
+    request<CommandResult>("command", { recording, event: 0, line: "marks" })
+      .then((x) => setMarks(x.answer.marks as typeof marks))
+      .catch(cursor.onError);
+  }, [recording, revision]);
   if (marks.length === 0) return null;
   return (
     <p class="marks">
@@ -35,7 +35,7 @@ function Marks({
         <button
           type="button"
           title={`event ${x.event}`}
-          onClick={() => void walk.go(`goto ${x.mark}`)}
+          onClick={() => void cursor.go(`goto ${x.mark}`)}
         >
           {x.mark}
         </button>
@@ -44,35 +44,35 @@ function Marks({
   );
 }
 
-/** The commands of `caps_runtime replay`, from where we are. */
-export function Prompt({ store, walk }: { store: Store; walk: Walk }) {
-  const [marked, mark] = useState(0);
-  const [answer, tell] = useState({ text: "", wrong: false });
-  const [offered, offer] = useState<string[]>([]);
-  const before = useRef<string[]>([]);
-  const back = useRef(0);
+/** Runs `caps_runtime replay` commands at the current event. */
+export function Prompt({ store, cursor }: { store: Store; cursor: Cursor }) {
+  const [revision, setRevision] = useState(0);
+  const [output, setOutput] = useState({ text: "", isError: false });
+  const [completions, setCompletions] = useState<string[]>([]);
+  const history = useRef<string[]>([]);
+  const historyOffset = useRef(0);
   const input = useRef<HTMLInputElement>(null);
 
   const run = async () => {
     const line = input.current?.value.trim() ?? "";
-    if (!line) return tell({ text: "", wrong: false });
-    before.current.push(line);
-    back.current = 0;
-    offer([]);
-    tell({ text: "…", wrong: false });
+    if (!line) return setOutput({ text: "", isError: false });
+    history.current.push(line);
+    historyOffset.current = 0;
+    setCompletions([]);
+    setOutput({ text: "…", isError: false });
     try {
-      const told = await walk.command(line);
-      tell({ text: told?.text ?? "", wrong: false });
-      if (line.startsWith("mark")) mark(marked + 1);
-    } catch (problem) {
-      tell({ text: (problem as Error).message, wrong: true });
+      const result = await cursor.command(line);
+      setOutput({ text: result?.text ?? "", isError: false });
+      if (line.startsWith("mark")) setRevision(revision + 1);
+    } catch (error) {
+      setOutput({ text: (error as Error).message, isError: true });
     }
   };
 
   const complete = async (field: HTMLInputElement) => {
     const { recording } = store.state;
     const line = field.value;
-    const { words } = await ask<{ words: string[] }>("words", {
+    const { words } = await request<{ words: string[] }>("words", {
       recording,
       line,
     });
@@ -85,49 +85,49 @@ export function Prompt({ store, walk }: { store: Store; walk: Walk }) {
       while (!word.startsWith(common)) common = common.slice(0, -1);
     if (start.length + common.length > line.length)
       field.value = start + common + (words.length === 1 ? " " : "");
-    offer(words.length > 1 ? words : []);
+    setCompletions(words.length > 1 ? words : []);
   };
 
-  const press = (e: KeyboardEvent) => {
+  const onKeyDown = (e: KeyboardEvent) => {
     const field = e.currentTarget as HTMLInputElement;
     e.stopPropagation();
     if (e.key === "Enter") void run();
     else if (e.key === "Tab" && field.value && !e.shiftKey)
-      void complete(field).catch(walk.fail);
+      void complete(field).catch(cursor.onError);
     else if (e.key === "Escape") return field.blur();
     else if (e.key === "ArrowUp" || e.key === "ArrowDown") {
-      const all = before.current;
-      back.current = Math.min(
+      const all = history.current;
+      historyOffset.current = Math.min(
         all.length,
-        Math.max(0, back.current + (e.key === "ArrowUp" ? 1 : -1)),
+        Math.max(0, historyOffset.current + (e.key === "ArrowUp" ? 1 : -1)),
       );
-      field.value = all[all.length - back.current] ?? "";
+      field.value = all[all.length - historyOffset.current] ?? "";
     } else return;
     e.preventDefault();
   };
 
   return (
     <section class="prompt">
-      <Marks store={store} walk={walk} again={marked} />
+      <Bookmarks store={store} cursor={cursor} revision={revision} />
       <label>
         <span aria-hidden="true">›</span>
         <input
           ref={input}
           id="prompt"
-          aria-label="Command of the replay prompt"
+          aria-label="Debugger command"
           placeholder="until staleness > 4"
           spellcheck={false}
           autocomplete="off"
-          onKeyDown={press}
+          onKeyDown={onKeyDown}
         />
         <kbd>/</kbd>
       </label>
-      {offered.length > 0 && (
-        <p class="offered">{offered.slice(0, 60).join("  ")}</p>
+      {completions.length > 0 && (
+        <p class="completions">{completions.slice(0, 60).join("  ")}</p>
       )}
-      {answer.text && (
-        <pre class={answer.wrong ? "problem" : ""} role="status">
-          {answer.text}
+      {output.text && (
+        <pre class={output.isError ? "error" : ""} role="status">
+          {output.text}
         </pre>
       )}
     </section>

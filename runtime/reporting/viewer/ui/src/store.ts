@@ -1,77 +1,76 @@
 import {
-  Progress,
-  type Abilities,
-  type Moment,
+  LoadState,
+  type Capabilities,
+  type RunState,
   type Recording,
   type Run,
 } from "./api";
 
-export type Window = [from: number, to: number];
+export type TimeWindow = [from: number, to: number];
 
-/** All that the parts of the page have in common. */
+/** State shared by all components. */
 export interface State {
   recordings: Recording[];
-  can: Abilities;
+  capabilities: Capabilities;
   recording: number;
-  /** Grows in place while its run goes on; `grown` says when. */
+  /** Mutated in place as events arrive; each update increments `revision`. */
   run: Run;
-  grown: number;
-  /** Whether the playhead stays at the end of a run that goes on. */
+  revision: number;
+  /** Whether the playhead follows the end of a live run. */
   following: boolean;
-  /** The event handled last; the one before the first is the start. */
+  /** The last processed event; `run.first - 1` at the start. */
   event: number;
-  /** Where the playhead stands; on the way from one event to the next while
-   * the run plays. */
+  /** Playhead time in nanoseconds; may lie between events. */
   time: number;
   playing: boolean;
-  /** Nanoseconds of the run that pass in a second. */
+  /** Nanoseconds of run time per second of playback. */
   speed: number;
-  /** What the timeline shows. */
-  window: Window;
-  /** What the mouse points at, on any of the pictures. */
+  /** The timeline's visible range. */
+  window: TimeWindow;
+  /** The time under the pointer in the chart or timeline. */
   hover: number | null;
   node: number | null;
-  /** The event whose causes are shown, and these, ascending. */
+  /** Event numbers of the displayed causal chain, ascending. */
   chain: number[];
-  /** The curve, and what nodes are coloured by ("": what they do). */
+  /** The metrics of the chart and of the node colors ("": activity). */
   metric: string;
-  colour: string;
-  /** What the width of edges tells. */
-  edges: "bytes" | "way";
-  /** Whether many nodes are drawn as few groups. */
+  colorMetric: string;
+  /** The quantity that sets edge widths. */
+  edges: "bytes" | "latency";
+  /** Whether adjacent nodes are collapsed into groups. */
   grouped: boolean;
-  /** A moment to compare others with. */
+  /** The baseline for parameter comparisons. */
   pinned: { recording: number; event: number } | null;
-  moment: Moment | null;
+  moment: RunState | null;
   arrows: boolean;
   help: boolean;
-  /** Whether somebody writes what shall be different from here on. */
+  /** Whether the fork dialog is open. */
   forking: boolean;
-  /** The step of the tour. */
+  /** The current tour step; null outside the tour. */
   tour: number | null;
-  problem: string;
+  error: string;
 }
 
 type Key = keyof State;
 
-/** Steps that the timeline shows at first. */
-const steps_seen = 12;
-/** Seconds that a step takes on the screen at first. */
-const step_seconds = 1.5;
+/** Training steps in the initial timeline window. */
+const initialSteps = 12;
+/** Playback time per training step at the initial speed. */
+const secondsPerStep = 1.5;
 
-/** The beginning of a run, at a speed at which one sees what happens. */
-export function first_look(run: Run): Pick<State, "window" | "speed"> {
-  const steps = run.pace * steps_seen;
+/** Returns the initial timeline window and playback speed. */
+export function initialView(run: Run): Pick<State, "window" | "speed"> {
+  const steps = run.pace * initialSteps;
   const to =
-    run.state === Progress.whole ? Math.min(run.end * 1.02, steps) : steps;
+    run.state === LoadState.complete ? Math.min(run.end * 1.02, steps) : steps;
   return {
     window: [Math.floor(-run.pace / 4), Math.max(Math.ceil(to), 1000)],
-    speed: run.pace / step_seconds,
+    speed: run.pace / secondsPerStep,
   };
 }
 
-/** The curve that a run is shown with first. */
-export function first_metric(run: Run): string {
+/** Returns the metric to plot initially. */
+export function defaultMetric(run: Run): string {
   const known = ["loss", "test_loss", "train_loss", "steps"].find((x) =>
     run.metrics.includes(x),
   );
@@ -92,27 +91,28 @@ export class Store {
     for (const listener of [...this.#listeners]) listener(changed);
   }
 
-  /** Calls `listener` after changes; returns what ends that. */
-  listen(listener: (changed: Set<Key>) => void): () => void {
+  /** Calls `listener` after each change; returns an unsubscribe function. */
+  subscribe(listener: (changed: Set<Key>) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
-  /** Calls `draw` in the next frame after a change of one of these. */
+  /** Calls `draw` in the next frame after one of `keys` changes. Returns a
+   * function that schedules it explicitly. */
   redraw(keys: Key[], draw: () => void): () => void {
-    let asked = false;
-    const later = () => {
-      if (asked) return;
-      asked = true;
+    let scheduled = false;
+    const schedule = () => {
+      if (scheduled) return;
+      scheduled = true;
       requestAnimationFrame(() => {
-        asked = false;
+        scheduled = false;
         draw();
       });
     };
-    this.listen((changed) => {
-      if (keys.some((key) => changed.has(key))) later();
+    this.subscribe((changed) => {
+      if (keys.some((key) => changed.has(key))) schedule();
     });
-    later();
-    return later;
+    schedule();
+    return schedule;
   }
 }

@@ -1,217 +1,239 @@
-import { Asker, type Lanes, type Passing, type Traffic } from "./api";
+import {
+  CoalescingClient,
+  type Lanes,
+  type TrafficEvent,
+  type Traffic,
+} from "./api";
+import { CanvasLayer } from "./canvas_layer";
 import {
   drawBars,
   drawChain,
   drawNames,
-  drawPassing,
+  drawTraffic,
   drawRuler,
-  gutter,
-  ruler,
-  type LanePlaces,
+  gutterWidth,
+  rulerHeight,
+  type LaneGeometry,
 } from "./lanes";
-import { colours, Sheet } from "./look";
+import { currentTheme } from "./theme";
 import type { State, Store } from "./store";
-import { timeText, words } from "./text";
-import type { Walk } from "./walk";
+import { formatTime, humanize } from "./format";
+import type { Cursor } from "./cursor";
 
-const lane_least = 13;
-/** That of a lane when there is room: page.css leaves no more. */
-const lane_most = 32;
-/** More events than these are not drawn one by one. */
-const events_drawn = 4000;
-const pointed_reach = 6;
+const minLaneHeight = 13;
+/** Must match the height of `.timeline` in page.css. */
+const maxLaneHeight = 32;
+/** Maximum number of events drawn individually. */
+const maxEvents = 4000;
+const hitRadius = 6;
 
-/** A lane for each node: what it does, and what comes to it. */
+/** Shows activity and incoming messages in one lane per node. */
 export class Timeline {
-  #sheet: Sheet;
+  #layer: CanvasLayer;
   #lanes: Lanes | null = null;
   #traffic: Traffic | null = null;
-  #laneAsker: Asker<Lanes>;
-  #trafficAsker: Asker<Traffic>;
-  #pointed: { x: number; y: number } | null = null;
-  #tall: HTMLElement;
+  #laneClient: CoalescingClient<Lanes>;
+  #trafficClient: CoalescingClient<Traffic>;
+  #pointer: { x: number; y: number } | null = null;
+  #spacer: HTMLElement;
 
   constructor(
-    private readonly place: HTMLElement,
+    private readonly container: HTMLElement,
     private readonly tip: HTMLElement,
     private readonly store: Store,
-    private readonly walk: Walk,
+    private readonly cursor: Cursor,
   ) {
-    this.#tall = document.createElement("div");
-    this.#tall.className = "tall";
-    const later = store.redraw(
+    this.#spacer = document.createElement("div");
+    this.#spacer.className = "spacer";
+    const scheduleDraw = store.redraw(
       [
-        ...["run", "grown", "event", "time", "window", "node"],
+        ...["run", "revision", "event", "time", "window", "node"],
         ...["chain", "hover", "arrows"],
       ] as (keyof State)[],
       () => this.#draw(),
     );
-    this.#sheet = new Sheet(place, () => {
-      this.#fit();
-      this.#reveal();
-      later();
+    this.#layer = new CanvasLayer(container, () => {
+      this.#fetchVisible();
+      this.#scrollToSelection();
+      this.#draw();
     });
-    place.append(this.#tall);
-    this.#laneAsker = new Asker<Lanes>(
+    container.append(this.#spacer);
+    this.#laneClient = new CoalescingClient<Lanes>(
       "lanes",
       (lanes) => {
         this.#lanes = lanes;
-        later();
+        scheduleDraw();
       },
-      walk.fail,
+      cursor.onError,
     );
-    this.#trafficAsker = new Asker<Traffic>(
+    this.#trafficClient = new CoalescingClient<Traffic>(
       "traffic",
       (traffic) => {
         this.#traffic = traffic;
-        later();
+        scheduleDraw();
       },
-      walk.fail,
+      cursor.onError,
     );
-    store.listen((changed) => {
+    store.subscribe((changed) => {
       if (changed.has("run")) {
-        this.#size();
+        this.#updateHeight();
         this.#lanes = null;
         this.#traffic = null;
-        this.place.scrollTop = 0;
+        this.container.scrollTop = 0;
       }
-      if (changed.has("window") || changed.has("run") || changed.has("grown"))
-        this.#fit();
-      if (changed.has("node")) this.#reveal();
+      if (
+        changed.has("window") ||
+        changed.has("run") ||
+        changed.has("revision")
+      )
+        this.#fetchVisible();
+      if (changed.has("node")) this.#scrollToSelection();
     });
-    place.addEventListener("scroll", () => this.#fit());
-    this.#size();
+    container.addEventListener("scroll", () => this.#fetchVisible());
+    this.#updateHeight();
     this.#listen();
   }
 
-  /** Scrolls to the lane of the node that was chosen. */
-  #reveal(): void {
+  /** Scrolls the selected node's lane into view. */
+  #scrollToSelection(): void {
     const { node } = this.store.state;
     if (node === null) return;
-    const top = node * this.#height;
-    const room = this.#sheet.height - ruler - this.#height;
-    if (top < this.place.scrollTop || top > this.place.scrollTop + room)
-      this.place.scrollTop = top - room / 2;
+    const top = node * this.#laneHeight;
+    const available = this.#layer.height - rulerHeight - this.#laneHeight;
+    if (
+      top < this.container.scrollTop ||
+      top > this.container.scrollTop + available
+    )
+      this.container.scrollTop = top - available / 2;
   }
 
-  #size(): void {
-    this.place.style.setProperty("--lanes", String(this.#count));
+  #updateHeight(): void {
+    this.container.style.setProperty("--lanes", String(this.#count));
   }
 
   get #count(): number {
     return this.store.state.run.nodes.length;
   }
 
-  get #height(): number {
-    const room = (this.#sheet.height - ruler - 2) / Math.max(this.#count, 1);
-    return Math.min(lane_most, Math.max(lane_least, room));
+  get #laneHeight(): number {
+    const available =
+      (this.#layer.height - rulerHeight - 2) / Math.max(this.#count, 1);
+    return Math.min(maxLaneHeight, Math.max(minLaneHeight, available));
   }
 
   get #first(): number {
-    return Math.floor(this.place.scrollTop / this.#height);
+    return Math.floor(this.container.scrollTop / this.#laneHeight);
   }
 
-  /** Asks for what is to be seen now. */
-  #fit(): void {
+  /** Requests the visible lanes and traffic. */
+  #fetchVisible(): void {
     const { recording, window } = this.store.state;
     const [from, to] = window;
     const columns = Math.min(
       4000,
-      Math.max(1, Math.floor((this.#sheet.width - gutter) / 2)),
+      Math.max(1, Math.floor((this.#layer.width - gutterWidth) / 2)),
     );
-    const seen = Math.ceil(this.#sheet.height / this.#height) + 1;
-    this.#tall.style.height = `${Math.max(0, this.#height * this.#count + ruler - this.#sheet.height)}px`;
-    this.#laneAsker.ask({
+    const visible = Math.ceil(this.#layer.height / this.#laneHeight) + 1;
+    this.#spacer.style.height = `${Math.max(0, this.#laneHeight * this.#count + rulerHeight - this.#layer.height)}px`;
+    this.#laneClient.request({
       recording,
       from,
       to,
       first: this.#first,
-      count: Math.min(2000, seen),
+      count: Math.min(2000, visible),
       columns,
     });
-    this.#trafficAsker.ask({ recording, from, to, limit: events_drawn });
+    this.#trafficClient.request({ recording, from, to, limit: maxEvents });
   }
 
   #x(time: number): number {
     const [from, to] = this.store.state.window;
     return (
-      gutter + ((time - from) / (to - from)) * (this.#sheet.width - gutter)
+      gutterWidth +
+      ((time - from) / (to - from)) * (this.#layer.width - gutterWidth)
     );
   }
 
   #time(x: number): number {
     const [from, to] = this.store.state.window;
-    return from + ((x - gutter) / (this.#sheet.width - gutter)) * (to - from);
+    return (
+      from +
+      ((x - gutterWidth) / (this.#layer.width - gutterWidth)) * (to - from)
+    );
   }
 
-  #middle(node: number): number {
-    return ruler + (node - this.#first + 0.5) * this.#height;
+  #y(node: number): number {
+    return rulerHeight + (node - this.#first + 0.5) * this.#laneHeight;
   }
 
-  #places(): LanePlaces {
+  #geometry(): LaneGeometry {
     return {
-      width: this.#sheet.width,
-      height: this.#sheet.height,
-      lane: this.#height,
+      width: this.#layer.width,
+      height: this.#layer.height,
+      laneHeight: this.#laneHeight,
       first: this.#first,
       x: (time) => this.#x(time),
-      middle: (node) => this.#middle(node),
+      y: (node) => this.#y(node),
     };
   }
 
   #draw(): void {
-    const pen = this.#sheet.clear();
-    const { width, height } = this.#sheet;
+    const ctx = this.#layer.clear();
+    const { width, height } = this.#layer;
     const { time, hover, run } = this.store.state;
-    const look = colours();
-    pen.save();
-    pen.beginPath();
-    pen.rect(gutter, 0, width - gutter, height);
-    pen.clip();
-    const places = this.#places();
+    const theme = currentTheme();
+    ctx.save();
+    ctx.beginPath();
+    ctx.rect(gutterWidth, 0, width - gutterWidth, height);
+    ctx.clip();
+    const geometry = this.#geometry();
     const { state } = this.store;
-    drawRuler(pen, places, state);
-    if (this.#lanes) drawBars(pen, places, this.#lanes);
-    if (this.#traffic) drawPassing(pen, places, this.#traffic, state);
-    drawChain(pen, places, state);
-    const bottom = Math.min(height, ruler + this.#height * run.nodes.length);
-    if (hover !== null) this.#mark(pen, hover, look.faint, bottom);
-    this.#mark(pen, time, look.accent, bottom);
-    pen.fillStyle = look.accent;
-    pen.beginPath();
+    drawRuler(ctx, geometry, state);
+    if (this.#lanes) drawBars(ctx, geometry, this.#lanes);
+    if (this.#traffic) drawTraffic(ctx, geometry, this.#traffic, state);
+    drawChain(ctx, geometry, state);
+    const bottom = Math.min(
+      height,
+      rulerHeight + this.#laneHeight * run.nodes.length,
+    );
+    if (hover !== null) this.#drawMarker(ctx, hover, theme.faint, bottom);
+    this.#drawMarker(ctx, time, theme.accent, bottom);
+    ctx.fillStyle = theme.accent;
+    ctx.beginPath();
     const x = this.#x(time);
-    pen.moveTo(x - 5, 0);
-    pen.lineTo(x + 5, 0);
-    pen.lineTo(x, 8);
-    pen.fill();
-    pen.restore();
-    drawNames(pen, places, state);
+    ctx.moveTo(x - 5, 0);
+    ctx.lineTo(x + 5, 0);
+    ctx.lineTo(x, 8);
+    ctx.fill();
+    ctx.restore();
+    drawNames(ctx, geometry, state);
   }
 
-  #mark(
-    pen: CanvasRenderingContext2D,
+  #drawMarker(
+    ctx: CanvasRenderingContext2D,
     time: number,
-    colour: string,
+    color: string,
     bottom: number,
   ): void {
-    pen.strokeStyle = colour;
-    pen.lineWidth = 1.5;
-    pen.beginPath();
-    pen.moveTo(this.#x(time), 0);
-    pen.lineTo(this.#x(time), bottom);
-    pen.stroke();
+    ctx.strokeStyle = color;
+    ctx.lineWidth = 1.5;
+    ctx.beginPath();
+    ctx.moveTo(this.#x(time), 0);
+    ctx.lineTo(this.#x(time), bottom);
+    ctx.stroke();
   }
 
-  /** The event that a place on the sheet shows, if they are drawn one by one. */
-  #eventAt(x: number, y: number): Passing | null {
+  /** Returns the event at a canvas position, if events are drawn
+   * individually. */
+  #eventAt(x: number, y: number): TrafficEvent | null {
     if (!this.#traffic?.whole) return null;
-    let best: Passing | null = null;
-    let distance = pointed_reach;
+    let best: TrafficEvent | null = null;
+    let distance = hitRadius;
     for (const event of this.#traffic.events) {
       const d = Math.abs(this.#x(event[5]) - x);
       if (
         d <= distance &&
-        Math.abs(this.#middle(event[3]) - y) < this.#height / 2
+        Math.abs(this.#y(event[3]) - y) < this.#laneHeight / 2
       )
         [best, distance] = [event, d];
     }
@@ -219,11 +241,11 @@ export class Timeline {
   }
 
   #listen(): void {
-    const canvas = this.#sheet.canvas;
+    const canvas = this.#layer.canvas;
     let dragged = false;
     canvas.addEventListener("pointerdown", (e) => {
       if (e.button !== 0) return;
-      if (e.offsetX < gutter) {
+      if (e.offsetX < gutterWidth) {
         const node = this.#nodeAt(e.offsetY);
         this.store.set({ node: node === this.store.state.node ? null : node });
         return;
@@ -232,16 +254,17 @@ export class Timeline {
       dragged = true;
       this.store.set({ playing: false });
       const event = this.#eventAt(e.offsetX, e.offsetY);
-      if (event) void this.walk.visit(event[0]).catch(this.walk.fail);
-      else this.walk.scrub(this.#time(e.offsetX));
+      if (event) void this.cursor.visit(event[0]).catch(this.cursor.onError);
+      else this.cursor.scrub(this.#time(e.offsetX));
     });
     canvas.addEventListener("pointermove", (e) => {
-      this.#pointed = { x: e.offsetX, y: e.offsetY };
-      if (dragged && e.movementX !== 0) this.walk.scrub(this.#time(e.offsetX));
+      this.#pointer = { x: e.offsetX, y: e.offsetY };
+      if (dragged && e.movementX !== 0)
+        this.cursor.scrub(this.#time(e.offsetX));
       this.store.set({
-        hover: e.offsetX < gutter ? null : this.#time(e.offsetX),
+        hover: e.offsetX < gutterWidth ? null : this.#time(e.offsetX),
       });
-      this.#tell(e);
+      this.#updateTooltip(e);
     });
     const end = () => {
       dragged = false;
@@ -249,36 +272,37 @@ export class Timeline {
     canvas.addEventListener("pointerup", end);
     canvas.addEventListener("pointercancel", end);
     canvas.addEventListener("pointerleave", () => {
-      this.#pointed = null;
+      this.#pointer = null;
       this.tip.hidden = true;
       this.store.set({ hover: null });
     });
     canvas.addEventListener("dblclick", () =>
-      this.walk.window([0, this.store.state.run.end]),
+      this.cursor.window([0, this.store.state.run.end]),
     );
     canvas.addEventListener("wheel", (e) => this.#wheel(e), { passive: false });
   }
 
   #wheel(e: WheelEvent): void {
-    const scrolls = this.#height * this.#count + ruler > this.#sheet.height + 1;
+    const scrolls =
+      this.#laneHeight * this.#count + rulerHeight > this.#layer.height + 1;
     const [from, to] = this.store.state.window;
     if (Math.abs(e.deltaX) > Math.abs(e.deltaY) || e.shiftKey) {
-      const by = ((e.deltaX || e.deltaY) / this.#sheet.width) * (to - from);
-      this.walk.window([from + by, to + by]);
+      const delta = ((e.deltaX || e.deltaY) / this.#layer.width) * (to - from);
+      this.cursor.window([from + delta, to + delta]);
     } else if (scrolls && !e.ctrlKey && !e.metaKey && !e.altKey) return;
-    else this.walk.zoom(Math.exp(e.deltaY / 400), this.#time(e.offsetX));
+    else this.cursor.zoom(Math.exp(e.deltaY / 400), this.#time(e.offsetX));
     e.preventDefault();
   }
 
   #nodeAt(y: number): number | null {
-    const node = this.#first + Math.floor((y - ruler) / this.#height);
-    return y > ruler && node < this.#count ? node : null;
+    const node = this.#first + Math.floor((y - rulerHeight) / this.#laneHeight);
+    return y > rulerHeight && node < this.#count ? node : null;
   }
 
-  #tell(e: PointerEvent): void {
+  #updateTooltip(e: PointerEvent): void {
     const text =
-      this.#pointed && e.offsetX > gutter
-        ? this.#told(e.offsetX, e.offsetY)
+      this.#pointer && e.offsetX > gutterWidth
+        ? this.#tooltipText(e.offsetX, e.offsetY)
         : "";
     this.tip.hidden = text === "";
     this.tip.textContent = text;
@@ -289,32 +313,32 @@ export class Timeline {
     this.tip.style.transform = `translate(${left}px, ${e.clientY - this.tip.offsetHeight - 12}px)`;
   }
 
-  #told(x: number, y: number): string {
+  #tooltipText(x: number, y: number): string {
     const { run } = this.store.state;
-    const id = (place: number) => run.nodes[place]?.id ?? place;
+    const id = (index: number) => run.nodes[index]?.id ?? index;
     const event = this.#eventAt(x, y);
     if (event) {
       const [number, kind, source, node, begin, time] = event;
-      const way =
+      const origin =
         source >= 0
-          ? ` from node ${id(source)}, ${timeText(time - begin)} on its way`
+          ? ` from node ${id(source)}, latency ${formatTime(time - begin)}`
           : "";
-      return `#${number} ${words(run.kinds[kind] ?? "")}${way} → node ${id(node)}`;
+      return `#${number} ${humanize(run.kinds[kind] ?? "")}${origin} → node ${id(node)}`;
     }
     const node = this.#nodeAt(y);
     const time = this.#time(x);
     const lane = this.#lanes?.lanes.find((z) => z.node === node);
-    const now = lane?.stretches?.find(
+    const span = lane?.stretches?.find(
       ([begin, end]) => time >= begin && time < end,
     );
-    if (!now || node === null) return "";
-    const [begin, end, what, whom] = now;
-    const does = [
+    if (!span || node === null) return "";
+    const [begin, end, activity, waitedFor] = span;
+    const label = [
       "idle",
-      "computes a gradient",
-      whom < 0 ? "waits" : `waits for node ${id(whom)}`,
-      "is down",
-    ][what];
-    return `node ${id(node)} ${does}, ${timeText(end - begin)}`;
+      "computing a gradient",
+      waitedFor < 0 ? "waiting" : `waiting for node ${id(waitedFor)}`,
+      "down",
+    ][activity];
+    return `node ${id(node)} ${label}, ${formatTime(end - begin)}`;
   }
 }

@@ -1,106 +1,106 @@
 import { useEffect } from "preact/hooks";
-import { useKeys } from "./hooks";
-import { remember } from "./memory";
+import { useStore } from "./hooks";
+import { savePreference } from "./preferences";
 import type { Player } from "./player";
 import type { Store } from "./store";
-import type { Walk } from "./walk";
+import type { Cursor } from "./cursor";
 
 interface Step {
   title: string;
   text: string;
-  /** What it is about. */
-  about: string;
-  begin?: (x: { store: Store; walk: Walk; player: Player }) => unknown;
+  /** CSS selector of the element to highlight. */
+  selector: string;
+  onEnter?: (x: { store: Store; cursor: Cursor; player: Player }) => unknown;
 }
 
-// The run of runtime/reporting/viewer/tour.cpp: four peers in a ring, of which node 2 takes
-// three times as long for a gradient.
+// The steps describe the run of runtime/reporting/viewer/tour.cpp: a ring of
+// four peers in which node 2 is three times slower.
 const steps: Step[] = [
   {
-    title: "Four nodes train one net",
-    text: "Each circle is a node. It fills while the node computes a gradient. The dots are messages: parameters on their way to a neighbour.",
-    about: ".graph",
-    begin: ({ store, player }) => {
+    title: "Four nodes train one model",
+    text: "Each circle is a node. It fills while the node computes a gradient. The dots are messages: parameters in flight to a neighbor.",
+    selector: ".graph",
+    onEnter: ({ store, player }) => {
       store.set({ node: null, chain: [] });
       if (!store.state.playing) player.toggle();
     },
   },
   {
-    title: "Who waits for whom?",
-    text: "Node 2 is slow. Its neighbours cannot go on without its parameters: a dotted arrow leads from each node that waits to the one it waits for.",
-    about: ".graph",
-    begin: ({ walk }) => walk.go("goto 24ms"),
+    title: "Stragglers",
+    text: "Node 2 is slow. Its neighbors block until its parameters arrive. A dotted arrow points from each blocked node to the node it is waiting for.",
+    selector: ".graph",
+    onEnter: ({ cursor }) => cursor.go("goto 24ms"),
   },
   {
-    title: "The same over time",
-    text: "A lane for each node: blue computes, yellow waits. Drag in here to go through time, turn the wheel to zoom, click an event to go there.",
-    about: ".timeline",
-    begin: ({ walk, store }) =>
-      walk.window([
+    title: "Timeline",
+    text: "Each node has a lane: blue is compute time, yellow is wait time. Drag to seek, scroll to zoom, or click an event to jump to it.",
+    selector: ".timeline",
+    onEnter: ({ cursor, store }) =>
+      cursor.window([
         0,
         Math.min(store.state.run.end, 12 * store.state.run.pace),
       ]),
   },
   {
-    title: "Why?",
-    text: "Every event knows its cause. This is the chain that led here: follow the line back, and you find out for whom node 0 has waited.",
-    about: ".aside",
-    begin: async ({ walk }) => {
-      await walk.go("goto 100ms");
-      await walk.why();
+    title: "Causal chain",
+    text: "Every event records its cause. Follow the chain backward to find the nodes that delayed this event.",
+    selector: ".aside",
+    onEnter: async ({ cursor }) => {
+      await cursor.go("goto 100ms");
+      await cursor.why();
     },
   },
   {
-    title: "Inside a node",
-    text: "Its parameters layer by layer, what it is sent, and what it makes of test pictures right now. Click any circle to look into it.",
-    about: ".aside",
-    begin: ({ store }) => store.set({ chain: [], node: 2 }),
+    title: "Node inspector",
+    text: "Click a node to inspect its parameters by layer, its pending messages, and its predictions on test images.",
+    selector: ".aside",
+    onEnter: ({ store }) => store.set({ chain: [], node: 2 }),
   },
   {
-    title: "The whole run",
-    text: "A curve of whatever was measured. Drag over a part of it to look closer; the lanes below follow.",
-    about: ".curve",
-    begin: ({ store }) => store.set({ node: null }),
+    title: "Metrics",
+    text: "The chart plots any recorded metric over the whole run. Drag to select the range that the timeline shows.",
+    selector: ".chart",
+    onEnter: ({ store }) => store.set({ node: null }),
   },
   {
-    title: "What if?",
-    text: "Press f at any moment, and a new run goes on from there, with a link that is slower, or without one of the nodes. Both are shown side by side. Press ? for all keys.",
-    about: ".aside",
+    title: "Forking",
+    text: "Press f to branch the run at the current event with new settings, such as a slower link or a node crash. The chart compares both runs. Press ? for all shortcuts.",
+    selector: ".aside",
   },
 ];
 
-/** Explains the page step by step, on a run that has something to see. */
+/** A guided tour of the viewer on a demo run. */
 export function Tour({
   store,
-  walk,
+  cursor,
   player,
   end,
 }: {
   store: Store;
-  walk: Walk;
+  cursor: Cursor;
   player: Player;
   end: () => void;
 }) {
-  const { tour } = useKeys(store, "tour");
+  const { tour } = useStore(store, "tour");
   const step = tour === null ? undefined : steps[tour];
   useEffect(() => {
     if (!step) return undefined;
-    remember("toured", "yes");
-    void step.begin?.({ store, walk, player });
-    const place = document.querySelector(step.about);
-    place?.classList.add("told-of");
-    return () => place?.classList.remove("told-of");
+    savePreference("toured", "yes");
+    void step.onEnter?.({ store, cursor, player });
+    const target = document.querySelector(step.selector);
+    target?.classList.add("tour-target");
+    return () => target?.classList.remove("tour-target");
   }, [tour]);
   if (tour === null || !step) return null;
   const last = tour === steps.length - 1;
   return (
     <section
-      class={`tour ${step.about === ".aside" ? "" : "right"}`}
+      class={`tour ${step.selector === ".aside" ? "" : "right"}`}
       role="dialog"
       aria-label="Tour"
       aria-live="polite"
     >
-      <p class="quiet">
+      <p class="muted">
         {tour + 1} of {steps.length}
       </p>
       <h2>{step.title}</h2>
@@ -120,7 +120,7 @@ export function Tour({
         </button>{" "}
         {!last && (
           <button type="button" class="plain" onClick={end}>
-            Leave
+            Skip
           </button>
         )}
       </p>

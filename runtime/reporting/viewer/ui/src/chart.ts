@@ -1,114 +1,116 @@
 import uPlot from "uplot";
 import "uplot/dist/uPlot.min.css";
-import { ask, Asker, type Curves } from "./api";
-import { csvOf, smoothed, svgOf } from "./curve_files";
-import { colours, onTheme } from "./look";
+import { request, CoalescingClient, type Curves } from "./api";
+import { toCsv, smoothed, toSvg } from "./chart_export";
+import { currentTheme, onThemeChange } from "./theme";
 import type { Store } from "./store";
-import { numberText, timeText } from "./text";
-import { gutter } from "./lanes";
-import type { Walk } from "./walk";
+import { formatNumber, formatTime } from "./format";
+import { gutterWidth } from "./lanes";
+import type { Cursor } from "./cursor";
 
-/** More nodes than these are one band, not as many curves. */
-const curves_most = 8;
+/** More curves are drawn as a median with a min-max band. */
+const maxCurves = 8;
 
-/** Recordings whose curves are drawn together. */
-const recordings_most = 6;
+/** Maximum number of recordings in one chart. */
+const maxRecordings = 6;
 
 type Column = (number | null)[];
 
-/** A metric over the whole run, in which the timeline's part is marked. */
-export class Curve {
+/** Plots a metric over the whole run and highlights the timeline's window. */
+export class Chart {
   #plot: uPlot | null = null;
-  /** What it was made for, but for its values. */
-  #made = "";
+  /** The plot's serialized configuration; a change recreates the plot. */
+  #configKey = "";
   #curves: Curves | null = null;
-  /** The same of the other recordings. */
+  /** The same metric in the other recordings. */
   #others: Curves[] = [];
-  #asker: Asker<Curves>;
-  #part = document.createElement("div");
-  #head = document.createElement("div");
+  #client: CoalescingClient<Curves>;
+  #windowMarker = document.createElement("div");
+  #playhead = document.createElement("div");
   #hover = document.createElement("div");
-  #look = { log: false, smooth: false };
+  #options = { log: false, smooth: false };
 
   constructor(
-    private readonly place: HTMLElement,
+    private readonly container: HTMLElement,
     private readonly store: Store,
-    private readonly walk: Walk,
+    private readonly cursor: Cursor,
   ) {
-    this.#part.className = "part";
-    this.#head.className = "head";
+    this.#windowMarker.className = "window";
+    this.#playhead.className = "playhead";
     this.#hover.className = "hover";
-    this.#asker = new Asker<Curves>(
+    this.#client = new CoalescingClient<Curves>(
       "curves",
       (curves) => {
         this.#curves = curves;
         this.#draw();
       },
-      (problem) => {
+      (error) => {
         this.#curves = null;
         this.#draw();
-        walk.fail(problem);
+        cursor.onError(error);
       },
     );
-    new ResizeObserver(() => this.#draw()).observe(place);
-    onTheme(() => this.#draw());
-    store.listen((changed) => {
+    new ResizeObserver(() => this.#draw()).observe(container);
+    onThemeChange(() => this.#draw());
+    store.subscribe((changed) => {
       if (changed.has("run") || changed.has("metric")) this.#fetch();
-      else if (changed.has("grown")) this.#fetchOwn();
+      else if (changed.has("revision")) this.#fetchOwn();
       if (changed.has("node")) this.#draw();
     });
-    store.redraw(["time", "window", "hover", "run"], () => this.#marks());
+    store.redraw(["time", "window", "hover", "run"], () =>
+      this.#updateMarkers(),
+    );
     this.#fetch();
   }
 
-  /** Whether the axis of values is logarithmic, and noise left out. */
-  set look(look: { log: boolean; smooth: boolean }) {
-    this.#look = look;
+  /** Sets the logarithmic y axis and smoothing. */
+  set options(options: { log: boolean; smooth: boolean }) {
+    this.#options = options;
     this.#draw();
   }
 
-  get #all(): Curves {
+  get #data(): Curves {
     const none = { low: [], middle: [], high: [] };
     return this.#curves ?? { times: [], curves: [], spread: none };
   }
 
   csv(): string {
-    return csvOf(this.store.state.run, this.#all);
+    return toCsv(this.store.state.run, this.#data);
   }
 
   svg(): string {
     const { run, metric } = this.store.state;
-    const { log, smooth } = this.#look;
-    const all = this.#all;
+    const { log, smooth } = this.#options;
+    const all = this.#data;
     const curves = all.curves.map((x) =>
       smooth ? { ...x, values: smoothed(x.values) } : x,
     );
-    return svgOf(run, { ...all, curves }, metric, log);
+    return toSvg(run, { ...all, curves }, metric, log);
   }
 
-  get #question(): object {
+  get #params(): object {
     const { run, metric } = this.store.state;
     return { metric, from: 0, to: Math.max(run.end, 1), columns: 700 };
   }
 
   #fetchOwn(): void {
     const { recording, metric } = this.store.state;
-    if (metric) this.#asker.ask({ recording, ...this.#question });
+    if (metric) this.#client.request({ recording, ...this.#params });
   }
 
   #fetch(): void {
     this.#fetchOwn();
-    if (this.store.state.metric) void this.#compare(this.#question);
+    if (this.store.state.metric) void this.#fetchOthers(this.#params);
   }
 
-  async #compare(question: object): Promise<void> {
+  async #fetchOthers(params: object): Promise<void> {
     const { recording, recordings, metric } = this.store.state;
     this.#others = [];
-    for (let i = 0; i < Math.min(recordings.length, recordings_most); ++i) {
+    for (let i = 0; i < Math.min(recordings.length, maxRecordings); ++i) {
       if (i === recording) continue;
-      const other = await ask<Curves>("curves", {
+      const other = await request<Curves>("curves", {
         recording: i,
-        ...question,
+        ...params,
       }).catch(() => null); // not every run has this metric
       const { state } = this.store;
       if (state.recording !== recording || state.metric !== metric) return;
@@ -120,14 +122,14 @@ export class Curve {
   #columns(): { data: Column[]; series: uPlot.Series[]; bands: uPlot.Band[] } {
     const { curves, spread } = this.#curves as Curves;
     const { node, run } = this.store.state;
-    const look = colours();
+    const theme = currentTheme();
     const line = (
       label: string,
       stroke: string,
       width: number,
       values: Column,
     ): [Column, uPlot.Series] => [
-      this.#look.smooth ? smoothed(values) : values,
+      this.#options.smooth ? smoothed(values) : values,
       {
         label,
         stroke,
@@ -136,10 +138,10 @@ export class Curve {
         points: { show: values.filter((x) => x !== null).length < 25, size: 5 },
       },
     ];
-    const chosen = curves.filter((x) => node !== null && x.node === node);
+    const selected = curves.filter((x) => node !== null && x.node === node);
     const all: [Column, uPlot.Series][] = [];
     const bands: uPlot.Band[] = [];
-    if (curves.length > curves_most) {
+    if (curves.length > maxCurves) {
       for (const [name, values] of [
         ["highest", spread.high],
         ["lowest", spread.low],
@@ -148,30 +150,30 @@ export class Curve {
           values,
           {
             label: name,
-            stroke: look.line,
+            stroke: theme.line,
             width: 1,
             spanGaps: true,
             points: { show: false },
           },
         ]);
-      bands.push({ series: [1, 2], fill: look.line });
-      all.push(line("median", look.quiet, 1.5, spread.middle));
+      bands.push({ series: [1, 2], fill: theme.line });
+      all.push(line("median", theme.muted, 1.5, spread.middle));
     } else {
-      for (const x of curves.filter((y) => !chosen.includes(y)))
+      for (const x of curves.filter((y) => !selected.includes(y)))
         all.push(
           line(
             x.node === null ? "all" : `node ${run.nodes[x.node]?.id}`,
-            chosen.length ? look.faint : look.computing,
+            selected.length ? theme.faint : theme.computing,
             1.25,
             x.values,
           ),
         );
     }
-    for (const x of chosen)
+    for (const x of selected)
       all.push(
         line(
           `node ${run.nodes[x.node as number]?.id}`,
-          look.accent,
+          theme.accent,
           2,
           x.values,
         ),
@@ -188,15 +190,15 @@ export class Curve {
     if (
       !this.#curves ||
       this.#curves.times.length === 0 ||
-      this.place.clientWidth === 0
+      this.container.clientWidth === 0
     ) {
-      this.place.dataset.empty = this.store.state.metric
-        ? "Nothing was recorded of this."
+      this.container.dataset.empty = this.store.state.metric
+        ? "No data for this metric."
         : "";
       return this.#clear();
     }
-    delete this.place.dataset.empty;
-    const look = colours();
+    delete this.container.dataset.empty;
+    const theme = currentTheme();
     const { data, series, bands } = this.#columns();
     const own = [this.#curves.times, ...data] as uPlot.AlignedData;
     const others = this.#others.map(
@@ -204,26 +206,32 @@ export class Curve {
     );
     for (const _ of others)
       series.push({
-        stroke: look.quiet,
+        stroke: theme.muted,
         width: 1.25,
         dash: [5, 4],
         spanGaps: true,
         points: { show: false },
       });
     const all = others.length > 0 ? uPlot.join([own, ...others]) : own;
-    const { clientWidth: width, clientHeight: height } = this.place;
-    // While a run goes on, only its values are new.
-    const made = JSON.stringify([width, height, look, this.#look, series]);
-    if (this.#plot && made === this.#made) {
+    const { clientWidth: width, clientHeight: height } = this.container;
+    // Reuse the plot if only its data changed, as in a live run.
+    const configKey = JSON.stringify([
+      width,
+      height,
+      theme,
+      this.#options,
+      series,
+    ]);
+    if (this.#plot && configKey === this.#configKey) {
       this.#plot.setData(all);
-      return this.#marks();
+      return this.#updateMarkers();
     }
-    this.#made = made;
+    this.#configKey = configKey;
     this.#clear();
     const axis: uPlot.Axis = {
-      stroke: look.quiet,
-      font: `11px ${look.font}`,
-      grid: { stroke: look.line, width: 1 },
+      stroke: theme.muted,
+      font: `11px ${theme.font}`,
+      grid: { stroke: theme.line, width: 1 },
       ticks: { show: false },
     };
     this.#plot = new uPlot(
@@ -240,7 +248,7 @@ export class Curve {
         },
         scales: {
           x: { time: false, range: () => [0, this.store.state.run.end] },
-          y: { distr: this.#look.log ? 3 : 1 },
+          y: { distr: this.#options.log ? 3 : 1 },
         },
         axes: [
           {
@@ -248,68 +256,71 @@ export class Curve {
             size: 20,
             gap: 2,
             grid: { show: false },
-            values: (_, at, __, ___, grain) =>
-              at.map((x) =>
-                x > 0.97 * this.store.state.run.end ? "" : timeText(x, grain),
+            values: (_, tick, __, ___, resolution) =>
+              tick.map((x) =>
+                x > 0.97 * this.store.state.run.end
+                  ? ""
+                  : formatTime(x, resolution),
               ),
           },
           {
             ...axis,
-            size: gutter,
+            size: gutterWidth,
             gap: 10,
             space: 24,
-            values: (_, at) => at.map((x) => (x === null ? "" : numberText(x))),
+            values: (_, tick) =>
+              tick.map((x) => (x === null ? "" : formatNumber(x))),
           },
         ],
         series: [{}, ...series],
         bands,
         hooks: {
-          // Only then it has a width.
-          ready: [() => this.#marks()],
-          setSelect: [(plot) => this.#brushed(plot)],
-          setCursor: [(plot) => this.#pointed(plot)],
+          // The plot has no width until it is ready.
+          ready: [() => this.#updateMarkers()],
+          setSelect: [(plot) => this.#onSelect(plot)],
+          setCursor: [(plot) => this.#onHover(plot)],
         },
       },
       all,
-      this.place,
+      this.container,
     );
-    this.#plot.over.append(this.#part, this.#hover, this.#head);
+    this.#plot.over.append(this.#windowMarker, this.#hover, this.#playhead);
     this.#plot.over.addEventListener("click", (e) => {
       const time = this.#plot?.posToVal(e.offsetX, "x");
       if (time === undefined || e.target !== this.#plot?.over) return;
       this.store.set({ playing: false });
-      this.walk.scrub(time);
-      this.walk.show(time);
+      this.cursor.scrub(time);
+      this.cursor.show(time);
     });
-    this.#marks();
+    this.#updateMarkers();
   }
 
-  #brushed(plot: uPlot): void {
+  #onSelect(plot: uPlot): void {
     const { left, width } = plot.select;
     if (width < 4) return;
-    this.walk.window([
+    this.cursor.window([
       plot.posToVal(left, "x"),
       plot.posToVal(left + width, "x"),
     ]);
     plot.setSelect({ left: 0, width: 0, top: 0, height: 0 }, false);
   }
 
-  #pointed(plot: uPlot): void {
+  #onHover(plot: uPlot): void {
     const left = plot.cursor.left ?? -1;
-    // The plot moves its cursor when it is made, too.
+    // uPlot also fires this hook on creation.
     if (left >= 0 || plot.over.matches(":hover"))
       this.store.set({ hover: left < 0 ? null : plot.posToVal(left, "x") });
   }
 
-  #marks(): void {
+  #updateMarkers(): void {
     if (!this.#plot) return;
     const { time, window, hover, run } = this.store.state;
-    const full = this.#plot.over.clientWidth;
-    const x = (at: number) =>
-      (Math.min(Math.max(at, 0), run.end) / run.end) * full;
-    this.#part.style.left = `${x(window[0])}px`;
-    this.#part.style.width = `${Math.max(2, x(window[1]) - x(window[0]))}px`;
-    this.#head.style.left = `${x(time)}px`;
+    const width = this.#plot.over.clientWidth;
+    const x = (tick: number) =>
+      (Math.min(Math.max(tick, 0), run.end) / run.end) * width;
+    this.#windowMarker.style.left = `${x(window[0])}px`;
+    this.#windowMarker.style.width = `${Math.max(2, x(window[1]) - x(window[0]))}px`;
+    this.#playhead.style.left = `${x(time)}px`;
     this.#hover.style.left = `${x(hover ?? 0)}px`;
     this.#hover.hidden = hover === null;
   }

@@ -2,9 +2,9 @@
 import { readFileSync } from "node:fs";
 import { launch, recording, rest, view } from "./browser.mjs";
 
-const runs = rest.length > 0 ? rest : [recording("ring3 whole", "ring3")];
-const middle = (all, share = 0.5) =>
-  all.sort((a, b) => a - b)[Math.floor(all.length * share)];
+const runs = rest.length > 0 ? rest : [recording("ring3 full", "ring3")];
+const quantile = (all, q = 0.5) =>
+  all.sort((a, b) => a - b)[Math.floor(all.length * q)];
 
 const browser = await launch();
 for (const run of runs) {
@@ -17,8 +17,8 @@ for (const run of runs) {
   await page.waitForSelector(".timeline canvas");
   await page.evaluate(
     () =>
-      new Promise((done) =>
-        requestAnimationFrame(() => requestAnimationFrame(done)),
+      new Promise((resolve) =>
+        requestAnimationFrame(() => requestAnimationFrame(resolve)),
       ),
   );
   const first = performance.now() - begin;
@@ -27,14 +27,14 @@ for (const run of runs) {
   await page.waitForTimeout(2000);
   const frames = await page.evaluate(
     () =>
-      new Promise((done) => {
+      new Promise((resolve) => {
         const begin = performance.now();
         let count = 0;
         const next = () => (
           ++count,
           performance.now() - begin < 4000
             ? requestAnimationFrame(next)
-            : done(count / 4)
+            : resolve(count / 4)
         );
         requestAnimationFrame(next);
       }),
@@ -46,13 +46,13 @@ for (const run of runs) {
   await page.keyboard.press("0");
   const times = [];
   for (let i = 0; i < 40; ++i) {
-    const answer = page.waitForResponse((z) => z.url().endsWith("/moment"));
+    const response = page.waitForResponse((z) => z.url().endsWith("/moment"));
     begin = performance.now();
     await page.mouse.click(
       x + 100 + ((i * 37) % 100) * ((width - 120) / 100),
       y + 8,
     );
-    await answer;
+    await response;
     times.push(performance.now() - begin);
   }
   const heap = await page.evaluate(() => performance.memory.usedJSHeapSize);
@@ -62,8 +62,8 @@ for (const run of runs) {
     )[1],
   );
   console.log(
-    `${run}: first picture ${first.toFixed(0)} ms, ${frames.toFixed(0)} frames a second, scrubbing p50 ${middle(times).toFixed(0)} ms, ` +
-      `p95 ${middle(times, 0.95).toFixed(0)} ms, page ${(heap / 1e6).toFixed(0)} MB, program ${(resident / 1e3).toFixed(0)} MB`,
+    `${run}: first paint ${first.toFixed(0)} ms, ${frames.toFixed(0)} fps, scrubbing p50 ${quantile(times).toFixed(0)} ms, ` +
+      `p95 ${quantile(times, 0.95).toFixed(0)} ms, page ${(heap / 1e6).toFixed(0)} MB, program ${(resident / 1e3).toFixed(0)} MB`,
   );
   await page.close();
   await server.end();

@@ -2,17 +2,24 @@
 import { launch, recording, rest, view } from "./browser.mjs";
 
 const [folder] = rest;
+const short = ["training.epochs=2", "data.train_length=4800"];
 const ring = [
-  recording("ring3 whole", "ring3"),
-  recording("ring3 slower", "ring3", [
-    "optimizer.lr=0.003",
+  recording("ring3 short", "ring3", short),
+  recording("ring3 higher lr", "ring3", [
+    "optimizer.lr=0.03",
     "link.latency=4ms",
+    ...short,
   ]),
 ];
-const servers = [recording("async whole", "async_sgd", ["training.epochs=1"])];
+const servers = [
+  recording("async short", "async_sgd", [
+    "training.epochs=1",
+    "data.train_length=3200",
+  ]),
+];
 const browser = await launch();
 for (const [name, runs, link, colorScheme, key] of [
-  ["ring3", ring, "#recording=1&event=2818&node=1", "light", ""],
+  ["ring3", ring, "#recording=1&event=1818&node=1", "light", ""],
   ["async", servers, "#event=300", "dark", "w"],
 ]) {
   const server = await view(runs);
@@ -28,6 +35,7 @@ for (const [name, runs, link, colorScheme, key] of [
   await page.waitForSelector('aside :text("event ")');
   if (key) await page.keyboard.press(key);
   if (key) await page.waitForSelector(".chain .row");
+  else await page.waitForSelector("td.number");
   await page.waitForLoadState("networkidle");
   await page.screenshot({ path: `${folder}/${name}.png` });
   await server.end();

@@ -1,19 +1,27 @@
-import { Progress, type Run } from "./api";
-import { follow } from "./growth";
-import { useKeys } from "./hooks";
-import { range, toggleTheme, toneOf } from "./look";
+import { LoadState, type Run } from "./api";
+import { toggleFollow } from "./progress_poller";
+import { useStore } from "./hooks";
+import { range, toggleTheme, messageColorIndex } from "./theme";
 import type { Player } from "./player";
 import type { Store } from "./store";
-import { nameOf, numberText, summary, timeText, words } from "./text";
-import type { Walk } from "./walk";
+import {
+  recordingName,
+  formatNumber,
+  describeRun,
+  formatTime,
+  humanize,
+} from "./format";
+import type { Cursor } from "./cursor";
 
-/** How the run is, if there is something to say. */
-function stateOf(run: Run): string {
+/** Returns the header's status message, which may be empty. */
+function statusText(run: Run): string {
   if (run.problem) return run.problem;
-  if (run.state === Progress.reading)
-    return `Reading: ${run.events} events so far…`;
-  if (run.state === Progress.growing) return "";
-  return run.ended ? run.ended.text : "This run was cut off.";
+  if (run.state === LoadState.reading)
+    return `Loading: ${run.events} events so far…`;
+  if (run.state === LoadState.growing) return "";
+  return run.ended
+    ? run.ended.text
+    : "Incomplete recording: the run did not finish.";
 }
 
 export function Header({
@@ -23,26 +31,26 @@ export function Header({
 }: {
   store: Store;
   open: (recording: number) => void;
-  /** Takes a newcomer along; null for who has been there. */
+  /** Starts the tour; null hides the button. */
   tour: (() => void) | null;
 }) {
   const {
     run,
     recordings,
     recording,
-    problem,
+    error,
     tour: step,
-  } = useKeys(
+  } = useStore(
     store,
     "run",
-    "grown",
+    "revision",
     "recording",
     "recordings",
-    "problem",
+    "error",
     "help",
     "tour",
   );
-  const told = problem || stateOf(run);
+  const status = error || statusText(run);
   return (
     <header>
       {recordings.length > 1 ? (
@@ -53,29 +61,29 @@ export function Header({
         >
           {recordings.map((x, i) => (
             <option value={i} title={x.file}>
-              {nameOf(recordings, i)}
+              {recordingName(recordings, i)}
             </option>
           ))}
         </select>
       ) : (
         <h1 title={run.file}>{run.name}</h1>
       )}
-      <p class="quiet">{summary(run)}</p>
-      {told && (
-        <p class="told" role="status" title={told}>
-          {told}
+      <p class="muted">{describeRun(run)}</p>
+      {status && (
+        <p class="status" role="status" title={status}>
+          {status}
         </p>
       )}
       {tour && step === null && (
         <button type="button" onClick={tour}>
-          New here? A tour of one minute
+          Take a one-minute tour
         </button>
       )}
       <button
         type="button"
         class="plain"
-        aria-label="Light or dark"
-        title="Light or dark"
+        aria-label="Toggle dark mode"
+        title="Toggle dark mode"
         onClick={toggleTheme}
       >
         ◐
@@ -83,8 +91,8 @@ export function Header({
       <button
         type="button"
         class="plain"
-        aria-label="Keys"
-        title="Keys (?)"
+        aria-label="Help"
+        title="Help (?)"
         onClick={() => store.set({ help: !store.state.help })}
       >
         ?
@@ -93,38 +101,38 @@ export function Header({
   );
 }
 
-const speeds = 1.5;
+const speedFactor = 1.5;
 
-/** "a hundredth of the speed of the run", as a time that passes in a second. */
-export function faster(store: Store, by: number): void {
+/** Changes the playback speed by `delta` steps; negative is slower. */
+export function changeSpeed(store: Store, delta: number): void {
   const { speed, run } = store.state;
-  const next = speed * speeds ** by;
+  const next = speed * speedFactor ** delta;
   store.set({
     speed: Math.min(Math.max(next, run.pace / 1000), Math.max(run.end, 1)),
   });
 }
 
-export function Transport({
+export function PlaybackControls({
   store,
-  walk,
+  cursor,
   player,
 }: {
   store: Store;
-  walk: Walk;
+  cursor: Cursor;
   player: Player;
 }) {
-  const { playing, speed, run, following } = useKeys(
+  const { playing, speed, run, following } = useStore(
     store,
     "playing",
     "speed",
     "run",
-    "grown",
+    "revision",
     "following",
   );
   const button = (
     label: string,
-    sign: string,
-    act: () => void,
+    icon: string,
+    onClick: () => void,
     kind = "plain",
   ) => (
     <button
@@ -132,19 +140,19 @@ export function Transport({
       class={kind}
       aria-label={label}
       title={label}
-      onClick={act}
+      onClick={onClick}
     >
-      {sign}
+      {icon}
     </button>
   );
   return (
-    <div class="transport" role="toolbar" aria-label="Time">
+    <div class="playback" role="toolbar" aria-label="Playback">
       {button(
-        "Back one round (shift ←)",
+        "Previous round (shift ←)",
         "«",
-        () => void walk.go("back round"),
+        () => void cursor.go("back round"),
       )}
-      {button("Back one event (←)", "‹", () => void walk.go("back"))}
+      {button("Previous event (←)", "‹", () => void cursor.go("back"))}
       <button
         type="button"
         class="play"
@@ -154,23 +162,23 @@ export function Transport({
       >
         {playing ? "Pause" : "Play"}
       </button>
-      {button("Next event (→)", "›", () => void walk.go("step"))}
-      {button("Next round (shift →)", "»", () => void walk.go("step round"))}
+      {button("Next event (→)", "›", () => void cursor.go("step"))}
+      {button("Next round (shift →)", "»", () => void cursor.go("step round"))}
       <span class="speed">
-        {button("Slower (,)", "−", () => faster(store, -1))}
+        {button("Slower (,)", "−", () => changeSpeed(store, -1))}
         <output aria-label="Speed">
-          {timeText(Number(speed.toPrecision(2)))} a second
+          {formatTime(Number(speed.toPrecision(2)))}/s
         </output>
-        {button("Faster (.)", "+", () => faster(store, 1))}
+        {button("Faster (.)", "+", () => changeSpeed(store, 1))}
       </span>
       <span class="space" />
-      {run.state === Progress.growing && (
+      {run.state === LoadState.growing && (
         <button
           type="button"
           class="live"
           aria-pressed={following}
-          title="Stay with the run (l)"
-          onClick={() => follow(store)}
+          title="Follow the live run (l)"
+          onClick={() => toggleFollow(store)}
         >
           live
         </button>
@@ -181,33 +189,33 @@ export function Transport({
 }
 
 function Clock({ store }: { store: Store }) {
-  const { time, run } = useKeys(store, "time", "run", "grown");
+  const { time, run } = useStore(store, "time", "run", "revision");
   return (
-    <output class="clock" aria-label="Time of the run">
-      {timeText(time, run.pace / 10)}{" "}
-      <span class="quiet">/ {timeText(run.end)}</span>
+    <output class="clock" aria-label="Run time">
+      {formatTime(time, run.pace / 10)}{" "}
+      <span class="muted">/ {formatTime(run.end)}</span>
     </output>
   );
 }
 
-/** Among more nodes than these, one is found by its number. */
-const crowd = 16;
+/** Larger graphs get a search field and a grouping option. */
+const largeGraphNodes = 16;
 
-/** What the colours of the graph mean, and what they are chosen by. */
+/** The graph's legend and display options. */
 export function Legend({ store }: { store: Store }) {
-  const { colour, run, moment, edges, grouped } = useKeys(
+  const { colorMetric, run, moment, edges, grouped } = useStore(
     store,
-    "colour",
+    "colorMetric",
     "run",
-    "grown",
+    "revision",
     "moment",
     "edges",
     "grouped",
   );
   const [low, high] = range(moment?.values ?? []);
   const kinds = run.kinds
-    .map((name, i) => [name, toneOf(run, i)] as const)
-    .filter(([, tone]) => tone >= 0)
+    .map((name, i) => [name, messageColorIndex(run, i)] as const)
+    .filter(([, colorIndex]) => colorIndex >= 0)
     .slice(0, 6);
   const find = (id: number) => {
     const node = run.nodes.findIndex((x) => x.id === id);
@@ -216,19 +224,19 @@ export function Legend({ store }: { store: Store }) {
   return (
     <div class="legend">
       <select
-        aria-label="Colour of nodes"
-        value={colour}
-        onChange={(e) => store.set({ colour: e.currentTarget.value })}
+        aria-label="Node color"
+        value={colorMetric}
+        onChange={(e) => store.set({ colorMetric: e.currentTarget.value })}
       >
-        <option value="">what nodes do</option>
+        <option value="">activity</option>
         {run.metrics.map((x) => (
-          <option value={x}>{words(x)}</option>
+          <option value={x}>{humanize(x)}</option>
         ))}
       </select>
-      {colour ? (
+      {colorMetric ? (
         <span class="scale">
-          {Number.isFinite(low) ? numberText(low) : "no value yet"}{" "}
-          <i class="ramp" /> {Number.isFinite(high) ? numberText(high) : ""}
+          {Number.isFinite(low) ? formatNumber(low) : "no value yet"}{" "}
+          <i class="ramp" /> {Number.isFinite(high) ? formatNumber(high) : ""}
         </span>
       ) : (
         ["computing", "waiting", "idle", "down"].map((x) => (
@@ -237,32 +245,32 @@ export function Legend({ store }: { store: Store }) {
           </span>
         ))
       )}
-      {kinds.map(([name, tone]) => (
+      {kinds.map(([name, colorIndex]) => (
         <span>
-          <i class={`message kind-${tone + 1}`} /> {words(name)}
+          <i class={`message kind-${colorIndex + 1}`} /> {humanize(name)}
         </span>
       ))}
       <select
-        aria-label="Width of edges"
+        aria-label="Edge width"
         value={edges}
         onChange={(e) =>
           store.set({ edges: e.currentTarget.value as typeof edges })
         }
       >
         <option value="bytes">edges by bytes</option>
-        <option value="way">edges by delay</option>
+        <option value="latency">edges by latency</option>
       </select>
-      {run.nodes.length > crowd && (
+      {run.nodes.length > largeGraphNodes && (
         <label>
           <input
             type="checkbox"
             checked={grouped}
             onChange={(e) => store.set({ grouped: e.currentTarget.checked })}
           />{" "}
-          in groups
+          group nodes
         </label>
       )}
-      {run.nodes.length > crowd && (
+      {run.nodes.length > largeGraphNodes && (
         <input
           type="number"
           aria-label="Find a node"

@@ -1,0 +1,91 @@
+import type { Run, RunEvent } from "./api";
+
+const units: [string, number][] = [
+  ["s", 1e9],
+  ["ms", 1e6],
+  ["µs", 1e3],
+  ["ns", 1],
+];
+
+/** Formats a time as "12.5 ms", with enough digits to show `resolution` ns. */
+export function formatTime(ns: number, resolution = 0): string {
+  const size = Math.abs(ns);
+  const [unit, scale] = units.find(([, x]) => size >= x) ?? ["ns", 1];
+  const digits =
+    resolution > 0
+      ? Math.min(6, Math.max(0, Math.ceil(Math.log10(scale / resolution))))
+      : -1;
+  const value = ns / scale;
+  const text =
+    digits < 0 ? String(Number(value.toPrecision(4))) : value.toFixed(digits);
+  return ns === 0 ? "0" : `${text} ${unit}`;
+}
+
+export function formatNumber(x: number | null | undefined): string {
+  if (x === null || x === undefined) return "–";
+  if (Number.isInteger(x) && Math.abs(x) < 1e6) return String(x);
+  const size = Math.abs(x);
+  if (size >= 1e6 || (size < 1e-3 && size > 0)) return x.toExponential(2);
+  return String(Number(x.toPrecision(4)));
+}
+
+export function formatBytes(x: number): string {
+  for (const [unit, scale] of [
+    ["GB", 1e9],
+    ["MB", 1e6],
+    ["kB", 1e3],
+  ] as const)
+    if (x >= scale) return `${(x / scale).toPrecision(3)} ${unit}`;
+  return `${x} B`;
+}
+
+/** Turns "gradient_ready" into "gradient ready". */
+export function humanize(name: string): string {
+  return name.replaceAll("_", " ");
+}
+
+/** Describes an event as a phrase that follows "Node N". */
+export function describeEvent(x: RunEvent): string {
+  if (x.kind === "gradient_ready") return "computed a gradient";
+  if (x.kind === "start") return "started";
+  if (x.kind === "stop") return "stopped";
+  if (x.kind === "crash" || x.kind === "down") return "went down";
+  if (x.kind === "timer") return "handled a timer";
+  const details = x.kind.endsWith("s")
+    ? humanize(x.kind)
+    : `a ${humanize(x.kind)}`;
+  const isMessage = x.source >= 0 && x.source !== x.destination;
+  return `received ${details}${isMessage ? ` from node ${x.source}` : ""}`;
+}
+
+export function describeRun(run: Run): string {
+  const { protocol, model, data } = run.scenario;
+  const roles = new Map<string, number>();
+  for (const node of run.nodes)
+    roles.set(node.role, (roles.get(node.role) ?? 0) + 1);
+  const nodes = [...roles]
+    .map(([role, n]) => `${n} ${humanize(role)}${n === 1 ? "" : "s"}`)
+    .join(", ");
+  const details = [
+    protocol && humanize(protocol),
+    model && `${humanize(model)}${data ? ` on ${humanize(data)}` : ""}`,
+  ];
+  return [nodes, ...details, `${run.clock} clock`, formatTime(run.end)]
+    .filter(Boolean)
+    .join(" · ");
+}
+
+/** Returns a recording's scenario name, or its directory if that is
+ * ambiguous. */
+export function recordingName(
+  recordings: { name: string; file: string }[],
+  i: number,
+): string {
+  const recording = recordings[i];
+  if (!recording) return "";
+  const unique =
+    recordings.filter((x) => x.name === recording.name).length === 1;
+  return unique
+    ? recording.name
+    : (recording.file.split("/").at(-2) ?? recording.file);
+}

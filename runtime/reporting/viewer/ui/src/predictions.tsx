@@ -1,0 +1,78 @@
+import { request, type Predictions } from "./api";
+import { useQuery } from "./hooks";
+import { Pixels } from "./pixels";
+import type { Store } from "./store";
+import { formatNumber } from "./format";
+
+/** Shows a node's predictions on test samples, and first-layer activations for
+ * the first sample. */
+export function PredictionsTab({
+  store,
+  node,
+}: {
+  store: Store;
+  node: number;
+}) {
+  const { response, error } = useQuery<Predictions>(
+    store,
+    String(node),
+    ({ recording }, event) =>
+      request<Predictions>("predictions", { recording, event, node }),
+  );
+  if (error) return <p class="muted">{error}</p>;
+  if (!response) return <p class="muted">Loading the data…</p>;
+  const [height = 1, width = 1] = response.shape.slice(-2);
+  const correct = response.samples.filter(
+    (x) => x.classes?.[0]?.[0] === x.target,
+  ).length;
+  return (
+    <>
+      {response.samples[0]?.classes && (
+        <p class="muted">
+          {correct} of {response.samples.length} test samples classified
+          correctly.
+        </p>
+      )}
+      <ul class="samples">
+        {response.samples.map(({ pixels, target, classes, output }) => (
+          <li class={classes && classes[0]?.[0] !== target ? "wrong" : ""}>
+            {pixels && (
+              <Pixels
+                values={pixels}
+                width={width}
+                height={height}
+                scale={Math.max(1, 56 / width)}
+                label={`True class: ${target}`}
+              />
+            )}
+            {classes
+              ? classes.map(([name, probability]) => (
+                  <span aria-current={name === target}>
+                    {name} <meter min={0} max={1} value={probability} />
+                  </span>
+                ))
+              : `${formatNumber(output)} (target ${formatNumber(target)})`}
+          </li>
+        ))}
+      </ul>
+      {response.maps && (
+        <>
+          <p class="muted">
+            Activations of {response.maps.layer} for the first sample:
+          </p>
+          <div class="maps">
+            {response.maps.maps.map((x, i) => (
+              <Pixels
+                values={x}
+                width={response.maps?.width ?? 1}
+                height={response.maps?.height ?? 1}
+                scale={Math.max(1, 44 / (response.maps?.width ?? 1))}
+                label={`Channel ${i}`}
+              />
+            ))}
+          </div>
+        </>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,94 @@
+import { request, LoadState, type RunProgress, type Run } from "./api";
+import { initialView, defaultMetric, type Store } from "./store";
+import type { Cursor } from "./cursor";
+
+/** Polling intervals in milliseconds. */
+const interval = { reading: 250, growing: 1500 };
+
+/** Toggles following the latest event of a live run. */
+export function toggleFollow(store: Store): void {
+  const { run, following } = store.state;
+  store.set({
+    following: !following && run.state === LoadState.growing,
+    playing: false,
+  });
+}
+
+/** Polls for new events while a recording loads or grows. */
+export class ProgressPoller {
+  #busy = false;
+
+  constructor(
+    private readonly store: Store,
+    private readonly cursor: Cursor,
+  ) {
+    store.subscribe((changed) => {
+      if (changed.has("run")) this.#schedule();
+    });
+    this.#schedule();
+    if (store.state.following) this.#seekToEnd();
+  }
+
+  /** Seeks to an event once the current recording contains it. */
+  async seekWhenAvailable(event: number): Promise<void> {
+    const { recording } = this.store.state;
+    const isAvailable = () => {
+      const { run } = this.store.state;
+      return run.first + run.events > event || run.state === LoadState.complete;
+    };
+    while (this.store.state.recording === recording && !isAvailable())
+      await new Promise((resolve) => setTimeout(resolve, 100));
+    if (this.store.state.recording === recording)
+      await this.cursor.go(`goto ${event}`);
+  }
+
+  #schedule(): void {
+    const { state } = this.store.state.run;
+    if (this.#busy || state === LoadState.complete) return;
+    this.#busy = true;
+    setTimeout(
+      () => {
+        this.#poll()
+          .catch(this.cursor.onError)
+          .finally(() => {
+            this.#busy = false;
+            this.#schedule();
+          });
+      },
+      state === LoadState.reading ? interval.reading : interval.growing,
+    );
+  }
+
+  async #poll(): Promise<void> {
+    const { recording, run } = this.store.state;
+    const progress = await request<RunProgress>("growth", { recording });
+    const needsReload =
+      progress.state === LoadState.complete || progress.edition !== run.edition;
+    // Totals, such as edge traffic, need the complete recording.
+    const next = needsReload ? await request<Run>("run", { recording }) : null;
+    const { state } = this.store;
+    if (state.recording !== recording || state.run !== run) return;
+    if (next) {
+      this.store.set({ run: next, revision: state.revision + 1 });
+    } else {
+      const isNew = run.events === 0 && progress.events > 0;
+      const same = progress.events === run.events && progress.end === run.end;
+      Object.assign(run, progress);
+      if (!state.metric) this.store.set({ metric: defaultMetric(run) });
+      if (isNew) this.store.set(initialView(run));
+      if (!same) this.store.set({ revision: state.revision + 1 });
+    }
+    if (state.following) this.#seekToEnd();
+  }
+
+  #seekToEnd(): void {
+    const { run, window, following } = this.store.state;
+    const width = window[1] - window[0];
+    this.cursor.scrub(run.end); // clears `following`
+    this.store.set({
+      following: following && run.state !== LoadState.complete,
+    });
+    if (run.end > window[1] - width / 10 || run.end < window[0])
+      this.cursor.window([run.end - width * 0.85, run.end + width * 0.15]);
+  }
+}

@@ -1,0 +1,75 @@
+import { changeSpeed } from "./toolbars";
+import { togglePin } from "./event_card";
+import { toggleTheme } from "./theme";
+import { toggleFollow } from "./progress_poller";
+import type { Player } from "./player";
+import { promptForBookmark } from "./prompt";
+import type { Store } from "./store";
+import type { Cursor } from "./cursor";
+
+/** Installs the global keyboard shortcuts. */
+export function installShortcuts(
+  store: Store,
+  cursor: Cursor,
+  player: Player,
+): void {
+  const node = (delta: number) => {
+    const { node: selected, run } = store.state;
+    const count = run.nodes.length;
+    store.set({
+      node:
+        selected === null
+          ? delta > 0
+            ? 0
+            : count - 1
+          : (selected + delta + count) % count,
+    });
+  };
+  const actions: Record<string, (shift: boolean) => void> = {
+    " ": () => player.toggle(),
+    ArrowRight: (shift) => void cursor.go(shift ? "step round" : "step"),
+    ArrowLeft: (shift) => void cursor.go(shift ? "back round" : "back"),
+    Home: () => void cursor.go("goto start"),
+    End: () => void cursor.go("goto end"),
+    ",": () => changeSpeed(store, -1),
+    ".": () => changeSpeed(store, 1),
+    "+": () => cursor.zoom(0.5),
+    "=": () => cursor.zoom(0.5),
+    "-": () => cursor.zoom(2),
+    "0": () => cursor.window([0, store.state.run.end]),
+    ArrowDown: () => node(1),
+    ArrowUp: () => node(-1),
+    w: () => void cursor.why(),
+    f: () => store.set({ forking: store.state.capabilities.fork }),
+    p: () => togglePin(store),
+    m: () => promptForBookmark(),
+    l: () => toggleFollow(store),
+    g: () => store.set({ grouped: !store.state.grouped }),
+    a: () => store.set({ arrows: !store.state.arrows }),
+    t: () => toggleTheme(),
+    "/": () => document.getElementById("prompt")?.focus(),
+    "?": () => store.set({ help: !store.state.help }),
+    Escape: () =>
+      store.set(
+        store.state.help
+          ? { help: false }
+          : { node: null, chain: [], tour: null, error: "" },
+      ),
+  };
+  addEventListener("keydown", (e) => {
+    const target = e.target as HTMLElement;
+    if (
+      e.ctrlKey ||
+      e.metaKey ||
+      e.altKey ||
+      target.closest("input, select, textarea")
+    )
+      return;
+    // Space activates a focused button.
+    if (e.key === " " && target.closest("button")) return;
+    const action = actions[e.key];
+    if (!action) return;
+    e.preventDefault();
+    action(e.shiftKey);
+  });
+}

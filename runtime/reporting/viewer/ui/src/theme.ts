@@ -1,0 +1,135 @@
+import type { Run } from "./api";
+import { loadPreference, savePreference } from "./preferences";
+
+// Colors come from page.css, so that canvases follow the theme.
+
+export interface Theme {
+  text: string;
+  muted: string;
+  faint: string;
+  line: string;
+  edge: string;
+  background: string;
+  accent: string;
+  computing: string;
+  waiting: string;
+  idle: string;
+  down: string;
+  kinds: string[];
+  font: string;
+}
+
+/** Returns an event kind's index in `Theme.kinds`; -1 for local and control
+ * events. */
+export function messageColorIndex(run: Run, kind: number): number {
+  let colorIndex = 0;
+  for (let i = 0; i < kind; ++i)
+    if (!localEventKinds.has(run.kinds[i] ?? "")) ++colorIndex;
+  return localEventKinds.has(run.kinds[kind] ?? "") ? -1 : colorIndex % 6;
+}
+
+const localEventKinds = new Set([
+  "start",
+  "stop",
+  "gradient_ready",
+  "timer",
+  "crash",
+  "down",
+  "proposal",
+  "view",
+]);
+
+let cachedTheme: Theme | undefined;
+const listeners: (() => void)[] = [];
+
+function readTheme(): Theme {
+  const style = getComputedStyle(document.documentElement);
+  const value = (name: string) => style.getPropertyValue(`--${name}`).trim();
+  return {
+    text: value("text"),
+    muted: value("muted"),
+    faint: value("faint"),
+    line: value("line"),
+    edge: value("edge"),
+    background: value("background"),
+    accent: value("accent"),
+    computing: value("computing"),
+    waiting: value("waiting"),
+    idle: value("idle"),
+    down: value("down"),
+    kinds: [1, 2, 3, 4, 5, 6].map((i) => value(`kind-${i}`)),
+    font: style.fontFamily,
+  };
+}
+
+export function currentTheme(): Theme {
+  cachedTheme ??= readTheme();
+  return cachedTheme;
+}
+
+export function onThemeChange(f: () => void): void {
+  listeners.push(f);
+}
+
+function notifyThemeChange(): void {
+  cachedTheme = undefined;
+  for (const listener of listeners) listener();
+}
+
+matchMedia("(prefers-color-scheme: dark)").addEventListener(
+  "change",
+  notifyThemeChange,
+);
+
+/** Switches between light and dark, overriding the system preference. */
+export function toggleTheme(): void {
+  const root = document.documentElement;
+  const dark = getComputedStyle(root).colorScheme === "dark";
+  root.dataset.theme = dark ? "light" : "dark";
+  savePreference("theme", root.dataset.theme);
+  notifyThemeChange();
+}
+
+export function restoreTheme(): void {
+  const theme = loadPreference("theme");
+  if (theme) document.documentElement.dataset.theme = theme;
+}
+
+export const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
+
+// The colorblind-safe cividis colormap.
+const cividis = [
+  [0, 34, 78],
+  [50, 65, 109],
+  [87, 93, 109],
+  [112, 113, 115],
+  [138, 134, 120],
+  [165, 156, 116],
+  [195, 179, 105],
+  [225, 204, 85],
+  [254, 232, 56],
+] as const;
+
+/** Maps a value in [0, 1] to a CSS color. */
+export function colormap(x: number): string {
+  const at = Math.min(Math.max(x, 0), 1) * (cividis.length - 1);
+  const i = Math.min(Math.floor(at), cividis.length - 2);
+  const low = cividis[i] as readonly number[];
+  const high = cividis[i + 1] as readonly number[];
+  const mix = low.map((y, k) =>
+    Math.round(y + ((high[k] as number) - y) * (at - i)),
+  );
+  return `rgb(${mix.join(",")})`;
+}
+
+/** Returns the minimum and maximum, ignoring nulls. */
+export function range(values: (number | null)[]): [number, number] {
+  let low = Number.POSITIVE_INFINITY;
+  let high = Number.NEGATIVE_INFINITY;
+  for (const x of values) {
+    if (x === null) continue;
+    low = Math.min(low, x);
+    high = Math.max(high, x);
+  }
+  return [low, high];
+}

@@ -1,0 +1,60 @@
+import type { State, Store } from "./store";
+
+/** The view state stored in the URL fragment. */
+export interface UrlState {
+  recording?: number;
+  event?: number;
+  node?: number;
+  metric?: string;
+  colorMetric?: string;
+  from?: number;
+  to?: number;
+}
+
+const numberFields = ["recording", "event", "node", "from", "to"] as const;
+const stringFields = ["metric", "colorMetric"] as const;
+
+export function readUrlState(): UrlState {
+  const fields = new URLSearchParams(location.hash.slice(1));
+  const state: UrlState = {};
+  for (const name of numberFields) {
+    const value = Number.parseInt(fields.get(name) ?? "", 10);
+    if (Number.isSafeInteger(value)) state[name] = value;
+  }
+  for (const name of stringFields) {
+    const value = fields.get(name);
+    if (value !== null) state[name] = value;
+  }
+  return state;
+}
+
+function toFragment({
+  recording,
+  event,
+  node,
+  metric,
+  colorMetric,
+  window,
+}: State): string {
+  const fields = new URLSearchParams();
+  if (recording > 0) fields.set("recording", String(recording));
+  fields.set("event", String(event));
+  if (node !== null) fields.set("node", String(node));
+  if (metric) fields.set("metric", metric);
+  if (colorMetric) fields.set("colorMetric", colorMetric);
+  fields.set("from", String(window[0]));
+  fields.set("to", String(window[1]));
+  return `#${fields}`;
+}
+
+/** Keeps the URL fragment in sync with the view. */
+export function syncUrlState(store: Store): void {
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  store.subscribe(() => {
+    clearTimeout(timer);
+    timer = setTimeout(() => {
+      if (!store.state.playing)
+        history.replaceState(null, "", toFragment(store.state));
+    }, 250);
+  });
+}
