@@ -488,6 +488,19 @@ await test("flags an incomplete run", async () => {
   await page.context().close();
 });
 
+await test("shows the status and warnings of a degraded run", async () => {
+  const crashed = await view([
+    recording("crashed", "ring3", ["fault=[{node=2, at='20ms'}]", ...small]),
+  ]);
+  const page = await open("", { from: crashed });
+  await page.click('.run-status:has-text("degraded")');
+  await page.waitForSelector('.run-warnings :text("node 2 crash")');
+  await page.keyboard.press("Escape");
+  await page.waitForSelector(".run-warnings", { state: "detached" });
+  await page.context().close();
+  await crashed.end();
+});
+
 await test("reports a corrupt recording", async () => {
   const file = `${folder}/runs/damaged.caps`;
   copyFileSync(ring, file);

@@ -37,7 +37,13 @@ export interface Run extends RunProgress {
   clock: string;
   seed: string;
   level: string;
-  ended: { code: number; text: string } | null;
+  ended: {
+    code: number;
+    text: string;
+    /** As in summary.json; both are absent from older recordings. */
+    status?: string;
+    warnings?: string[];
+  } | null;
   problem: string;
   first: number;
   nodes: RunNode[];

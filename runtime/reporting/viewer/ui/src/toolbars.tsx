@@ -3,6 +3,7 @@ import { toggleFollow } from "./progress_poller";
 import { useStore } from "./hooks";
 import { range, toggleTheme, messageColorIndex } from "./theme";
 import type { Player } from "./player";
+import { RunStatus } from "./run_status";
 import type { Store } from "./store";
 import {
   recordingName,
@@ -74,6 +75,7 @@ export function Header({
           {status}
         </p>
       )}
+      <RunStatus ended={run.ended} />
       {tour && step === null && (
         <button type="button" onClick={tour}>
           Take a one-minute tour
