@@ -30,7 +30,7 @@ void compute_model::describe(option_visitor& visitor) {
                "actual compute time");
   visitor.time("step_time_std", step_time_std,
                "standard deviation of step_time (normal, clamped at 0)");
-  visitor.real("factor", factor, positive(),
+  visitor.real("slowdown", slowdown, positive(),
                "compute slowdown factor of the node, on both clocks");
   visitor.time("delay", delay,
                "mean of a delay added to every gradient, on both clocks");
@@ -63,7 +63,7 @@ duration compute_model::draw_step_time(random_stream& stream,
   auto x = trace_times
              ? (*trace_times)[(trace_start + gradients) % trace_times->size()]
              : draw(step_time, step_time_std, stream);
-  return duration{std::llround(static_cast<double>(x.count()) * factor)};
+  return duration{std::llround(static_cast<double>(x.count()) * slowdown)};
 }
 
 duration compute_model::draw_delay(random_stream& stream) const {

@@ -20,7 +20,7 @@ struct compute_model {
   /// Standard deviation of the step time (normal, clamped at 0).
   duration step_time_std{0};
   /// Slowdown factor of the node, on both clocks.
-  double factor = 1;
+  double slowdown = 1;
   /// Mean of an additional delay per gradient, on both clocks.
   duration delay{0};
   /// Standard deviation of the delay (normal, clamped at 0).

@@ -32,7 +32,7 @@ public:
     /// Time added on both clocks.
     duration delay{0};
     /// On the real clock: multiplies the actual compute time.
-    double factor = 1;
+    double slowdown = 1;
   };
 
   virtual ~compute_service() = default;

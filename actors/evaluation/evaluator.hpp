@@ -37,7 +37,7 @@ struct evaluator_config {
   sample_set validation;
   sample_set test;
   /// Samples per job of the pool.
-  int64_t chunk = evaluation_chunk;
+  int64_t chunk = evaluation_batch_size;
   /// The k of top-k accuracy.
   int64_t top = 1;
   /// Whether to also evaluate the average of all nodes' models.

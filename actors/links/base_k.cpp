@@ -42,7 +42,7 @@ private:
 class base_factory final : public exchange_schedule_factory {
 public:
   void describe(option_visitor& visitor) override {
-    visitor.integer("peers", peers_, {.min = 1, .max = 1'000'000},
+    visitor.integer("max_degree", max_degree_, {.min = 1, .max = 1'000'000},
                     "k, the maximum number of neighbors per node and step, as "
                     "in the base_k topology");
   }
@@ -50,7 +50,7 @@ public:
   std::shared_ptr<const exchange_schedule>
   make(const exchange_graph& g) const override {
     auto nodes = static_cast<int64_t>(g.out.size());
-    base_graphs graphs{nodes, peers_};
+    base_graphs graphs{nodes, max_degree_};
     for (int64_t step = 0; step < graphs.steps(); ++step)
       for (int64_t i = 0; i < nodes; ++i)
         for (const auto& to : graphs.partners(step, i))
@@ -64,7 +64,7 @@ public:
   }
 
 private:
-  int64_t peers_ = 1;
+  int64_t max_degree_ = 1;
 };
 
 } // namespace

@@ -32,7 +32,7 @@ private:
 class moshpit_factory final : public exchange_schedule_factory {
 public:
   void describe(option_visitor& visitor) override {
-    visitor.integers("sides", sides_, at_least(1),
+    visitor.integers("grid_shape", grid_shape_, at_least(1),
                      "nodes along each grid axis, as in the hamming topology; "
                      "empty: the 2-D grid closest to a square");
   }
@@ -40,19 +40,19 @@ public:
   std::shared_ptr<const exchange_schedule>
   make(const exchange_graph& g) const override {
     auto nodes = static_cast<int64_t>(g.out.size());
-    node_grid box{nodes, sides_};
+    node_grid box{nodes, grid_shape_};
     for (int64_t i = 0; i < nodes; ++i)
       for (auto j : box.axis_neighbors(i))
         if (!std::ranges::binary_search(g.out[static_cast<size_t>(i)], j))
           throw input_error(fmt::format(
             "moshpit needs the edge from {} to {}; use topology.kind = "
-            "\"hamming\" with the same sides",
+            "\"hamming\" with the same grid_shape",
             i, j));
     return std::make_shared<moshpit_schedule>(std::move(box));
   }
 
 private:
-  std::vector<int64_t> sides_;
+  std::vector<int64_t> grid_shape_;
 };
 
 } // namespace

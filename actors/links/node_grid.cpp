@@ -32,8 +32,8 @@ node_grid::node_grid(int64_t nodes, std::vector<int64_t> sides) {
   }
   if (left != 1)
     throw input_error(
-      fmt::format("a grid with sides {} does not match {} nodes: the product "
-                  "of sides must equal the node count",
+      fmt::format("grid_shape {} does not match {} nodes: the product "
+                  "of its entries must equal the node count",
                   fmt::join(sides, " x "), nodes));
 }
 

@@ -101,7 +101,7 @@ void gradient_runner::begin(walk x) {
   random_stream stream{environment_->seed, id_,
                        fmt::format("shuffle from view {}", x.view)};
   auto options = environment_->sampling;
-  options.train_length = 0; // already applied to the shared samples
+  options.samples_per_node = 0; // already applied to the shared samples
   sampler_.emplace(std::move(samples), options, stream);
   assignment_ = std::move(x);
 }
@@ -136,7 +136,7 @@ gradient_job& gradient_runner::start(caf::event_based_actor* self,
   compute_service::cost step_cost;
   step_cost.step_time = speed.draw_step_time(time_stream_, begun_++);
   step_cost.delay = speed.draw_delay(time_stream_);
-  step_cost.factor = speed.factor;
+  step_cost.slowdown = speed.slowdown;
   pending_ = acquire_job();
   const auto& job = pending_;
   job->tensors.weights = parameters.weights().read();

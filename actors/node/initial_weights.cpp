@@ -32,7 +32,7 @@ preset_weights draw(const node_environment& environment, node_id owner) {
 
 preset_weights initial_weights::of(const node_environment& environment,
                                    node_id id) {
-  if (!environment.same_start && !environment.start_weights.defined())
+  if (!environment.shared_init && !environment.start_weights.defined())
     return draw(environment, id);
   std::lock_guard guard{mutex_};
   if (!common_.weights.defined())

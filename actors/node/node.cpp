@@ -125,7 +125,7 @@ caf::behavior node::make_behavior() {
     },
     [this](const snapshot_marker& x) { save_after_finish(x.number); },
   };
-  if (environment_->has_views)
+  if (environment_->is_elastic)
     own_messages_ = own_messages_.or_else(membership_messages());
   // Messages that the node does not handle go to the protocol.
   set_default_handler(
@@ -180,7 +180,7 @@ bool node::visit_state(state_visitor& visitor) {
   outbox_.visit_state(visitor);
   batch_metrics_.visit_state(visitor);
   // Pending views and their deferred messages are not saved.
-  return protocol_.visit_state(visitor) && !environment_->has_views;
+  return protocol_.visit_state(visitor) && !environment_->is_elastic;
 }
 
 bool node::is_config_current() const noexcept {
@@ -268,7 +268,7 @@ void node::receive(caf::message content) {
 }
 
 void node::receive(const observed_message& x) {
-  if (environment_->has_views) {
+  if (environment_->is_elastic) {
     receive_in_view(x);
     return;
   }
@@ -283,7 +283,7 @@ void node::handle(const observed_message& x) {
 
 void node::handle_protocol_message(caf::message msg) {
   // An offline node may still receive timers set earlier.
-  if (environment_->has_views && phase_ != phase::training)
+  if (environment_->is_elastic && phase_ != phase::training)
     return;
   auto handle_from = [&](const event_origin& origin) {
     handle(origin, no_message, [&] { dispatch(msg); });
@@ -362,7 +362,7 @@ void node::compute_if_held() {
 
 bool node::finish_step() {
   training_.count_step();
-  if (environment_->has_views)
+  if (environment_->is_elastic)
     stalls_.updated(now());
   reporter_.send_round_if_due();
   if (step() == steps_total()) {
@@ -412,7 +412,7 @@ void node::route(node_id to, outgoing x) {
   if (events_.pass(to, x.stamp, x.versioned, x.bytes, x.content))
     return;
   // The receiver needs to know the view in which the message was sent.
-  if (environment_->has_views && !events_.is_traced())
+  if (environment_->is_elastic && !events_.is_traced())
     x.content = caf::make_message(sent_in_view{x.stamp, std::move(x.content)});
   outbox_.deliver(*link, std::move(x.content), x.bytes);
 }
@@ -699,7 +699,7 @@ void node::request_rejoin() {
 }
 
 void node::enter_views() {
-  if (!environment_->has_views)
+  if (!environment_->is_elastic)
     return;
   while (phase_ == phase::training)
     if (auto next = views_.take_next(step()))

@@ -104,7 +104,9 @@ public:
   const exchange_plan& communication() const noexcept override {
     return environment_->communication;
   }
-  bool same_start() const noexcept override { return environment_->same_start; }
+  bool shared_init() const noexcept override {
+    return environment_->shared_init;
+  }
 
   bool averages_buffers() const noexcept override {
     return environment_->averages_buffers;

@@ -41,7 +41,7 @@ struct node_environment {
   std::shared_ptr<const net> model;
   initialization start = initialization::uniform_fan_in;
   /// Whether all nodes start from the same parameters.
-  bool same_start = true;
+  bool shared_init = true;
   /// Whether peers average their buffers; false if the model has none.
   bool averages_buffers = false;
   /// Parameters and buffers to start from instead of drawing them; either may
@@ -76,7 +76,7 @@ struct node_environment {
   std::shared_ptr<const protocol_factory> protocol;
   compute_service* compute = nullptr;
   /// Whether membership is elastic.
-  bool has_views = false;
+  bool is_elastic = false;
   /// Stores each node's state once per epoch. If null, rejoining nodes get a
   /// neighbor's state.
   std::shared_ptr<state_store> states;

@@ -101,7 +101,7 @@ public:
   virtual const exchange_plan& communication() const noexcept = 0;
 
   /// Whether all nodes of the run started from the same parameters.
-  virtual bool same_start() const noexcept = 0;
+  virtual bool shared_init() const noexcept = 0;
 
   /// Whether nodes also average their buffers (training.buffers); false if the
   /// model has none.

@@ -98,7 +98,7 @@ struct node_setting {
   std::vector<node_id> out_neighbors;
   /// Whether the graph is directed.
   bool directed = false;
-  bool same_start = true;
+  bool shared_init = true;
   const exchange_plan* communication = nullptr;
   /// The run's mixing matrix; null without a graph.
   const mixing_matrix* mixing = nullptr;
@@ -141,12 +141,12 @@ struct used_settings {
   /// topology.mixing, topology.lazy and [[edge]] weights: the protocol averages
   /// with `node_context::self_weight` and the in-neighbors' weights.
   bool mixing = true;
-  /// [optimizer] and [schedule].
+  /// [optimizer] and [lr_schedule].
   bool optimizer = true;
   /// [communication] kind with its options.
   bool communication = true;
-  /// training.same_start.
-  bool same_start = true;
+  /// model.shared_init.
+  bool shared_init = true;
   /// evaluation.rounds.
   bool consensus = true;
   /// training.buffers: the protocol honors `node_context::averages_buffers`.

@@ -32,7 +32,7 @@ struct caps_options {
   std::string metric = "loss";
   skip_threshold_options threshold;
   value_format values;
-  bool residual = true;
+  bool error_feedback = true;
 
   rounding_digits digits() const {
     return round_factor < 0 ? rounding_digits{} : round_factor;
@@ -162,7 +162,7 @@ public:
   caps_compressor(const caps_options& options, const parameter_layout& layout,
                   random_stream& stream)
     : selector_(options, layout, stream), format_(options.values),
-      residual_(options.residual) {
+      residual_(options.error_feedback) {
     for (const auto& entry : layout.entries())
       layers_.push_back(
         {{entry.offset, entry.numel}, &mutable_record().layers[entry.name]});
@@ -303,7 +303,7 @@ public:
       "metric", x.metric, {"loss", "accuracy"},
       "training metric that drives adjustments, averaged over each interval");
     x.values.describe(visitor);
-    visitor.boolean("residual", x.residual,
+    visitor.boolean("error_feedback", x.error_feedback,
                     "error feedback: send skipped values later; otherwise drop "
                     "them, as published");
     if (x.detection == "all")

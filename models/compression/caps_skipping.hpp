@@ -14,13 +14,13 @@ namespace caps {
 /// equals w - lr r, where r is the accumulated unsent gradient. Skipped
 /// gradients are added to the block's next transmission (error feedback).
 ///
-/// With `values` = "half", values are sent as float16. Gradient rounding errors
+/// With `precision` = "half", values are sent as float16. Gradient rounding errors
 /// stay in r; parameters are compared after rounding.
 ///
-/// With `residual` = false as published: parameters are compared with those of
-/// the step before, and the next gradient of an unchanged part is dropped. The
-/// optimizer still steps that part with a zero gradient, so only momentum or
-/// weight decay can unfreeze it.
+/// With `error_feedback` = false as published: parameters are compared with
+/// those of the step before, and the next gradient of an unchanged part is
+/// dropped. The optimizer still steps that part with a zero gradient, so only
+/// momentum or weight decay can unfreeze it.
 ///
 /// `detection` tests all elements, a fixed random sample, or the most
 /// frequently changed elements (reselected at each threshold update). Every

@@ -15,7 +15,7 @@ namespace {
 /// How the compression error is handled.
 struct feedback_options {
   /// Carry the error over to later messages.
-  bool residual = true;
+  bool error_feedback = true;
   /// Receivers accumulate gradient deltas.
   bool ef21 = false;
 };
@@ -38,8 +38,8 @@ private:
                                       random_stream& stream) override {
     if (options_.ef21)
       return compress_change(x.values, stream);
-    return options_.residual ? feedback_.compress(x.values, stream)
-                             : inner_->compress(x.values, stream);
+    return options_.error_feedback ? feedback_.compress(x.values, stream)
+                                   : inner_->compress(x.values, stream);
   }
 
   compressed_vector compress_change(const at::Tensor& x,
@@ -57,7 +57,7 @@ private:
                                         random_stream& stream) override {
     caps::difference(weights, copy_, difference_);
     auto result = inner_->compress(difference_, stream);
-    if (options_.residual)
+    if (options_.error_feedback)
       add_decompressed(result, 1, copy_);
     else
       copy_.copy_(weights);
@@ -88,7 +88,7 @@ public:
 
   void describe(option_visitor& visitor) override {
     inner_->describe(visitor);
-    visitor.boolean("residual", options_.residual,
+    visitor.boolean("error_feedback", options_.error_feedback,
                     "error feedback: add the compression error to later "
                     "messages instead of dropping it");
     visitor.boolean("ef21", options_.ef21,
@@ -102,12 +102,12 @@ public:
   }
 
   void check() const override {
-    if (options_.ef21 && !options_.residual)
-      throw input_error(
-        "ef21 = true is a form of error feedback and requires residual = true");
-    if (options_.residual && !inner_->make()->is_contraction())
+    if (options_.ef21 && !options_.error_feedback)
+      throw input_error("ef21 = true is a form of error feedback and requires "
+                        "error_feedback = true");
+    if (options_.error_feedback && !inner_->make()->is_contraction())
       throw input_error("unbiased = true is incompatible with error feedback; "
-                        "set residual = false");
+                        "set error_feedback = false");
   }
 
   bool sums_gradients() const override { return options_.ef21; }

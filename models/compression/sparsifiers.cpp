@@ -85,7 +85,7 @@ private:
 class top_k_factory final : public compressor_factory {
 public:
   void describe(option_visitor& visitor) override {
-    visitor.real("share", ratio_, ratio_range(),
+    visitor.real("ratio", ratio_, ratio_range(),
                  "fraction of elements to send, by largest magnitude");
     format_.describe(visitor);
   }
@@ -102,7 +102,7 @@ private:
 class random_k_factory final : public compressor_factory {
 public:
   void describe(option_visitor& visitor) override {
-    visitor.real("share", ratio_, ratio_range(),
+    visitor.real("ratio", ratio_, ratio_range(),
                  "fraction of elements to send, chosen at random");
     visitor.boolean("unbiased", unbiased_,
                     "rescale values to give an unbiased estimate; incompatible "

@@ -25,7 +25,7 @@ at::Tensor to_half(const at::Tensor& x) {
 }
 
 void value_format::describe(option_visitor& visitor) {
-  visitor.choice("values", name_, {"full", "half"},
+  visitor.choice("precision", name_, {"full", "half"},
                  "precision of transmitted values: full, or half (float16)");
 }
 

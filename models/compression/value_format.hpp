@@ -16,7 +16,7 @@ at::Tensor to_half(const at::Tensor& x);
 /// the rounding error like any other compression error.
 class value_format {
 public:
-  /// Option: values.
+  /// Option: precision.
   void describe(option_visitor& visitor);
 
   bool rounds() const noexcept { return name_ == "half"; }

@@ -37,7 +37,7 @@ void override_statistics(std::vector<channel_statistics>& result,
       result[c].mean = given[c];
   }
   if (!options.deviation.empty()) {
-    auto given = spread(options.deviation, channel_count, "deviation");
+    auto given = spread(options.deviation, channel_count, "std");
     for (size_t c = 0; c < channel_count; ++c)
       result[c].deviation = given[c];
   }
@@ -158,14 +158,14 @@ void file_data_options::describe(option_visitor& visitor) {
                   "number of classes, for labels 0 to classes - 1; 0: infer "
                   "it, and renumber labels that do not start at 0");
   visitor.real(
-    "test_share", test_fraction, {0, 1, true, true},
+    "test_fraction", test_fraction, {0, 1, true, true},
     "fraction of samples held out for testing if the data has no test split");
   visitor.reals(
     "mean", mean, {},
     "normalization mean: one value, or one per channel or feature (uint8 is "
     "first scaled to [0, 1]); empty: computed from the training set");
   visitor.reals(
-    "deviation", deviation, positive(),
+    "std", deviation, positive(),
     "normalization standard deviation; empty: computed from the training set");
 }
 
@@ -178,7 +178,7 @@ split_rows split_samples(const raw_data& data, const file_data_options& options,
   if (data.test) {
     if (options.test_fraction != file_data_options{}.test_fraction)
       throw input_error(fmt::format(
-        "data.test_share: {} already has a test split; remove this key",
+        "data.test_fraction: {} already has a test split; remove this key",
         source.path));
     return {all_rows(data.train), all_rows(*data.test)};
   }
@@ -186,9 +186,10 @@ split_rows split_samples(const raw_data& data, const file_data_options& options,
   auto count = std::max<int64_t>(
     1, std::llround(options.test_fraction * static_cast<double>(size)));
   if (count >= size)
-    throw input_error(fmt::format("data.test_share: holding out {} of the {} "
-                                  "samples of {} leaves none for training",
-                                  count, size, source.path));
+    throw input_error(
+      fmt::format("data.test_fraction: holding out {} of the {} "
+                  "samples of {} leaves none for training",
+                  count, size, source.path));
   random_stream stream{source.seed, -1, "test samples"};
   auto split = hold_out(size, count, stream);
   return {std::move(split.train), std::move(split.validation)};

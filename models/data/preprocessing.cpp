@@ -112,7 +112,7 @@ std::string preprocessing_mismatch(const preprocessing& saved,
                        saved.divisor, actual.divisor);
   if (saved.statistics != actual.statistics)
     return "trained with a different mean or standard deviation; remove "
-           "data.mean and data.deviation to use the saved ones";
+           "data.mean and data.std to use the saved ones";
   return {};
 }
 

@@ -17,13 +17,14 @@ sampler::sampler(std::vector<int64_t> shard, const sampler_options& options,
   : samples_(std::move(shard)), stream_(stream), epoch_stream_{} {
   if (samples_.empty())
     throw input_error("a node cannot train on an empty shard");
-  if (options.batch_size < 0 || options.train_length < 0)
+  if (options.batch_size < 0 || options.samples_per_node < 0)
     throw input_error(
       fmt::format("a node cannot train on {} samples in batches of {}",
-                  options.train_length, options.batch_size));
-  if (options.train_length > 0 && options.train_length < samples_per_epoch()) {
+                  options.samples_per_node, options.batch_size));
+  if (options.samples_per_node > 0
+      && options.samples_per_node < samples_per_epoch()) {
     stream_.shuffle(std::span{samples_});
-    samples_.resize(static_cast<size_t>(options.train_length));
+    samples_.resize(static_cast<size_t>(options.samples_per_node));
   }
   batch_size_ = options.batch_size == 0
                   ? samples_per_epoch()

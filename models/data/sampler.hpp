@@ -15,7 +15,7 @@ struct sampler_options {
   int64_t batch_size = 32;
   /// Samples to train on; 0 for the whole shard. A smaller subset is drawn once
   /// and then fixed, as in the published peer-to-peer experiments.
-  int64_t train_length = 0;
+  int64_t samples_per_node = 0;
   /// Skips the incomplete last batch of each epoch. A shard that is smaller
   /// than `batch_size` still forms one batch.
   bool drop_last = false;

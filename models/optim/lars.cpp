@@ -21,7 +21,7 @@ bool lars::norms_cached_for(const at::Tensor& weights) const {
 }
 
 double lars::local_rate(double weights_norm, double gradient_norm) const {
-  auto local = options_.trust * weights_norm
+  auto local = options_.trust_coefficient * weights_norm
                / (gradient_norm + options_.weight_decay * weights_norm);
   auto usable = weights_norm > 0 && gradient_norm > 0
                 && std::isfinite(weights_norm) && std::isfinite(gradient_norm)
@@ -110,7 +110,7 @@ void lars_factory::describe(option_visitor& visitor) {
   visitor.real("weight_decay", options_.weight_decay, non_negative(),
                "weight decay (L2 penalty)");
   visitor.real(
-    "trust", options_.trust, positive(),
+    "trust_coefficient", options_.trust_coefficient, positive(),
     "trust coefficient: scales a layer's update relative to its weight norm");
   visitor.boolean(
     "weights_only", options_.weights_only,

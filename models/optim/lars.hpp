@@ -16,7 +16,7 @@ struct lars_options {
   double momentum = 0.9;
   double weight_decay = 0;
   /// Trust coefficient: scales a layer's update relative to its weight norm.
-  double trust = 0.001;
+  double trust_coefficient = 0.001;
   /// Excludes biases and normalization layers from adaptation (their local rate
   /// is 1) and weight decay.
   bool weights_only = false;
@@ -26,7 +26,7 @@ struct lars_options {
 /// training of convolutional networks", 2017, algorithm 1). For each parameter
 /// tensor:
 ///
-///     local = trust |w| / (|g| + weight_decay |w|)
+///     local = trust_coefficient |w| / (|g| + weight_decay |w|)
 ///     v = momentum v + learning_rate local (g + weight_decay w)
 ///     w = w - v
 ///
@@ -77,7 +77,7 @@ private:
   int64_t version_ = 0;
 };
 
-/// Factory for `lars`. Options: lr, momentum, weight_decay, trust,
+/// Factory for `lars`. Options: lr, momentum, weight_decay, trust_coefficient,
 /// weights_only.
 class lars_factory : public optimizer_factory {
 public:

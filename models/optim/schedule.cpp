@@ -94,22 +94,22 @@ class constant_factory : public schedule_factory_base {
 
 class step_factory : public schedule_factory_base {
   void describe_curve(option_visitor& visitor) override {
-    visitor.integer("every", every_, at_least(1),
+    visitor.integer("step_size", step_size_, at_least(1),
                     "decay period, in schedule units");
     visitor.real("gamma", gamma_, positive(), "multiplicative decay factor");
   }
 
   schedule::curve make_curve() const override {
-    return [every = every_, gamma = gamma_](int64_t t) {
-      return std::pow(gamma, static_cast<double>(t / every));
+    return [step_size = step_size_, gamma = gamma_](int64_t t) {
+      return std::pow(gamma, static_cast<double>(t / step_size));
     };
   }
 
   schedule_milestone curve_milestone() const override {
-    return {"every", every_ + 1}; // the first decayed unit
+    return {"step_size", step_size_ + 1}; // the first decayed unit
   }
 
-  int64_t every_ = 30;
+  int64_t step_size_ = 30;
   double gamma_ = 0.1;
 };
 

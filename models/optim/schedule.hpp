@@ -75,7 +75,7 @@ using schedule_factory = factory<schedule>;
 /// base rate:
 ///
 ///     constant      r = 1
-///     step          r = gamma^floor(t / every)
+///     step          r = gamma^floor(t / step_size)
 ///     exponential   r = gamma^t
 ///     cosine        r = end + (1 - end) (1 + cos(pi t / length)) / 2
 ///     polynomial    r = end + (1 - end) (1 - t / length)^power

@@ -14,7 +14,7 @@ namespace caps {
 
 /// Default evaluation batch size. Activations stay in cache at this size;
 /// larger batches measured about 17% slower.
-constexpr int64_t evaluation_chunk = 100;
+constexpr int64_t evaluation_batch_size = 100;
 
 /// Partial sums of an evaluation.
 struct evaluation_sum {
@@ -38,7 +38,7 @@ struct evaluation {
 /// @pre size > 0
 std::vector<std::span<const int64_t>>
 evaluation_chunks(std::span<const int64_t> indices,
-                  int64_t size = evaluation_chunk);
+                  int64_t size = evaluation_batch_size);
 
 /// Evaluates the samples at `indices` in one forward pass, in evaluation mode
 /// and without gradients.
@@ -67,6 +67,6 @@ evaluation to_evaluation(const evaluation_sum& sum, const data_shape& shape);
 evaluation evaluate(const net& model, const at::Tensor& weights,
                     const at::Tensor& buffers, const dataset& data,
                     std::span<const int64_t> indices,
-                    int64_t chunk_size = evaluation_chunk);
+                    int64_t chunk_size = evaluation_batch_size);
 
 } // namespace caps

@@ -113,10 +113,11 @@ void declare_fork(CLI::App& app, fork_options& options) {
     .add_option("--at", options.at,
                 "Event after which the --set overrides apply")
     ->required();
-  add_settings_option(app, options.settings,
-                      "Override a key of [link], [edge], [fault], [compute], "
-                      "[node], [optimizer], [protocol] or [schedule] after the "
-                      "fork (key=value); repeatable");
+  add_settings_option(
+    app, options.settings,
+    "Override a key of [link], [edge], [fault], [compute], "
+    "[node], [optimizer], [protocol] or [lr_schedule] after the "
+    "fork (key=value); repeatable");
   app
     .add_option("--out", options.out,
                 "Output directory [runs/<scenario>-fork-<time>]")

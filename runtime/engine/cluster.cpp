@@ -21,7 +21,7 @@ sample_set test_samples(const run_plan& plan) {
   auto& indices = result.indices;
   indices.resize(static_cast<size_t>(plan.data.test->size()));
   std::iota(indices.begin(), indices.end(), int64_t{0});
-  auto wanted = static_cast<size_t>(plan.content.test_length);
+  auto wanted = static_cast<size_t>(plan.content.test_samples);
   if (wanted > 0 && wanted < indices.size()) {
     random_stream stream{static_cast<uint64_t>(plan.content.seed), no_node,
                          "test samples"};
@@ -67,8 +67,8 @@ evaluator_config make_evaluator_config(const run_plan& plan,
   result.options = plan.environment->options;
   result.validation = {plan.data.train, plan.validation};
   result.test = test_samples(plan);
-  result.chunk = plan.content.evaluation_chunk;
-  result.top = plan.content.evaluation_top;
+  result.chunk = plan.content.evaluation_batch_size;
+  result.top = plan.content.evaluation_top_k;
   result.mean_model = plan.content.evaluation_mean_model;
   result.nodes = plan.environment->nodes;
   result.servers = plan.environment->servers;

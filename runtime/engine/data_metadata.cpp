@@ -67,7 +67,7 @@ void check_data_digest(const run_plan& plan, const std::string& saved_digest,
                        const std::string& origin) {
   if (auto change = data_change(plan, saved_digest); !change.empty())
     throw data_error(fmt::format("{}: {}; restore the data, or start a new run "
-                                 "from saved weights with training.start",
+                                 "from saved weights with model.init_from",
                                  origin, change));
 }
 

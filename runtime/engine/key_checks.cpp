@@ -50,9 +50,9 @@ void reject_overridden_keys(const loaded_scenario& loaded) {
              fmt::format("cannot be combined with rate; write nodes = [{}]",
                          entry.node));
   }
-  if (!x.views && x.has_views())
-    reject("membership.views",
-           "cannot be false: a [[fault]] or membership.standby requires views");
+  if (!x.elastic && x.is_elastic())
+    reject("membership.elastic",
+           "cannot be false: a [[fault]] or membership.standby requires it");
 }
 
 void reset_unused_keys(scenario& x, const used_settings& used,
@@ -75,9 +75,9 @@ void reset_unused_keys(scenario& x, const used_settings& used,
   }
   if (!used.optimizer) {
     refuse(x, "optimizer", places);
-    refuse(x, "schedule", places);
+    refuse(x, "lr_schedule", places);
     x.optimizer.reset();
-    x.schedule.reset();
+    x.lr_schedule.reset();
   }
   if (!used.communication) {
     for (const auto& key : places.changed_in("communication"))
@@ -90,9 +90,9 @@ void reset_unused_keys(scenario& x, const used_settings& used,
     refuse(x, "communication.mode", places);
     x.mode = "auto";
   }
-  if (!used.same_start) {
-    refuse(x, "training.same_start", places);
-    x.same_start = true;
+  if (!used.shared_init) {
+    refuse(x, "model.shared_init", places);
+    x.shared_init = true;
   }
   if (!used.buffers) {
     refuse(x, "training.buffers", places);
@@ -145,7 +145,7 @@ void warn_unreached_milestones(const run_plan& plan, source_map& places) {
   for (const auto& x : plan.environment->rates->goals())
     if (x.position > units)
       places.warn(
-        "schedule." + x.option,
+        "lr_schedule." + x.option,
         fmt::format("is never completed: it needs {} {}s, but the run has {}",
                     x.position, name, units));
 }
@@ -159,9 +159,10 @@ void find_clamped_keys(const run_plan& plan, int64_t largest_shard,
     if (clamped && (places.changes(key) || set_on_command_line(places, key)))
       places.warn(key, text);
   };
-  auto samples = x.train_length > 0 ? std::min(x.train_length, largest_shard)
-                                    : largest_shard;
-  warn("training.batch", x.batch > samples,
+  auto samples = x.samples_per_node > 0
+                   ? std::min(x.samples_per_node, largest_shard)
+                   : largest_shard;
+  warn("training.batch_size", x.batch_size > samples,
        fmt::format("is reduced: no node has more than {} samples", samples));
   warn("checkpoint.every", x.checkpoint_every > x.epochs,
        fmt::format("is never reached: training.epochs is {}", x.epochs));
@@ -171,7 +172,7 @@ void find_clamped_keys(const run_plan& plan, int64_t largest_shard,
                    x.evaluation_every));
   auto classes = plan.data.train->shape().classes;
   warn(
-    "evaluation.top", classes > 0 && x.evaluation_top >= classes,
+    "evaluation.top_k", classes > 0 && x.evaluation_top_k >= classes,
     fmt::format("every prediction counts as correct: the data has {} classes",
                 classes));
   auto min_workers = x.protocol.factory()->servers().min_workers;
@@ -216,7 +217,7 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
   int64_t largest = 0;
   for (const auto& shard : plan.shard_of_node)
     largest = std::max(largest, static_cast<int64_t>(shard.size()));
-  idle("data.train_length", x.train_length >= largest,
+  idle("data.samples_per_node", x.samples_per_node >= largest,
        fmt::format("the largest shard has {} samples", largest));
   auto weights
     = shard_weights(*plan.environment, plan.environment->shard_sizes);
@@ -227,14 +228,14 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
   idle("data.path", !x.data.factory()->reads_files(),
        "the dataset is synthetic");
   if (plan.data.test)
-    idle("evaluation.test_length", x.test_length >= plan.data.test->size(),
+    idle("evaluation.test_samples", x.test_samples >= plan.data.test->size(),
          fmt::format("there are {} test samples", plan.data.test->size()));
   auto has_start = plan.environment->start_weights.defined();
-  for (auto key : {"model.initialization", "training.same_start"})
+  for (auto key : {"model.initialization", "model.shared_init"})
     idle(key, has_start, "the initial weights are loaded from a file");
-  idle("evaluation.top", plan.data.train->shape().classes == 0,
+  idle("evaluation.top_k", plan.data.train->shape().classes == 0,
        "the data has no classes");
-  idle("training.drop_last", x.batch <= 1, "every batch is complete");
+  idle("training.drop_last", x.batch_size <= 1, "every batch is complete");
   idle("training.buffers", plan.model->layout().buffer_numel() == 0,
        "the model has no buffers");
   auto level = fmt::format("level is \"{}\"", x.recording);
@@ -252,7 +253,7 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
       idle(fmt::format("node[{}].{}", i, key), real, why);
   }
   for (size_t i = 0; i < x.link_overrides.size(); ++i)
-    idle(fmt::format("edge[{}].both_ways", i), plan.topology.directed,
+    idle(fmt::format("edge[{}].bidirectional", i), plan.topology.directed,
          "the topology is directed");
   if (x.link.drop > 0 && !x.protocol.factory()->tolerates_drops())
     places.warn("link.drop",

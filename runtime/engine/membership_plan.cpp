@@ -77,13 +77,14 @@ private:
     if (result.nodes.empty() && !result.edge && x.rate.empty()
         && result.kind != fault_kind::heal)
       at_key("node", [&] { result.nodes = {checked(x.node, "node")}; });
-    if (x.lasts.count() > 0)
-      result.lasts = x.lasts;
+    if (x.duration.count() > 0)
+      result.lasts = x.duration;
     else if (result.kind == fault_kind::restart
              || result.kind == fault_kind::pause)
       at_key("kind", [&] {
-        throw input_error(
-          fmt::format("fault: a {} requires a duration; set \"for\"", x.kind));
+        throw input_error(fmt::format("fault: a {} requires a duration; add, "
+                                      "for example, duration = \"1s\"",
+                                      x.kind));
       });
     if (!x.rate.empty())
       at_key("rate", [&] { result.gap = parse_fault_interval(x.rate); });
@@ -197,7 +198,7 @@ make_resharding_data(const run_plan& plan) {
 void plan_membership(run_plan& plan, const source_map& places) {
   const auto& x = plan.content;
   auto faults = fault_reader{plan, places}.read();
-  if (!x.has_views()) {
+  if (!x.is_elastic()) {
     set_crashes(faults, plan.nodes);
     return;
   }
@@ -225,7 +226,7 @@ void plan_membership(run_plan& plan, const source_map& places) {
   rules->faults = std::move(faults);
   rules->adaptive = x.failure_timeout == "adaptive";
   if (!rules->adaptive)
-    places.locate("membership.deadline",
+    places.locate("membership.failure_timeout",
                   [&] { rules->deadline = parse_duration(x.failure_timeout); });
   rules->min_nodes
     = std::max(x.min_nodes, x.protocol.factory()->servers().min_workers);
@@ -246,8 +247,8 @@ void plan_membership(run_plan& plan, const source_map& places) {
   if (rules->restore_own_state)
     plan.environment->states = std::make_shared<memory_state_store>();
   exclude_late_joiners(*rules, plan.nodes);
-  plan.environment->has_views = true;
-  if (x.departed_data == "share")
+  plan.environment->is_elastic = true;
+  if (x.departed_data == "redistribute")
     plan.environment->shared = make_resharding_data(plan);
   plan.membership = std::move(rules);
 }

@@ -61,7 +61,7 @@ void apply_edge_weights(const scenario& x, const graph& topology,
       auto from = static_cast<size_t>(edge.from);
       auto to = static_cast<size_t>(edge.to);
       set_weight(mixing, to, from, edge.weight);
-      if (edge.both_ways && !topology.directed)
+      if (edge.bidirectional && !topology.directed)
         set_weight(mixing, from, to, edge.weight);
     });
   }
@@ -186,7 +186,7 @@ void override_links(const scenario& x, const graph& topology,
     now = i;
     auto link = make_link(edge.link, key, places);
     set(edge.from, edge.to, link);
-    if (edge.both_ways && !topology.directed && edge.from != edge.to)
+    if (edge.bidirectional && !topology.directed && edge.from != edge.to)
       set(edge.to, edge.from, link);
   }
 }
@@ -268,7 +268,7 @@ void check_protocol(const run_plan& plan, const source_map& places) {
       check(node, learning_rate);
   });
   // All nodes share the schedule, whose minimum is at the start or the end.
-  places.locate("schedule", [&] {
+  places.locate("lr_schedule", [&] {
     const auto& rates = *plan.environment->rates;
     for (auto position : {int64_t{0}, schedule_units(plan) - 1})
       check(plan.nodes.front(), rates.rate(learning_rate, position));
@@ -284,8 +284,8 @@ std::shared_ptr<node_environment> make_environment(const run_plan& plan,
   result->model = plan.model;
   result->start = x.initialization == "he" ? initialization::he
                                            : initialization::uniform_fan_in;
-  result->same_start = x.same_start;
-  auto start = places.locate("training.start", [&] {
+  result->shared_init = x.shared_init;
+  auto start = places.locate("model.init_from", [&] {
     return load_initial_weights(plan.content, *plan.model);
   });
   result->start_weights = start.weights;
@@ -299,8 +299,8 @@ std::shared_ptr<node_environment> make_environment(const run_plan& plan,
   result->change = {x.crop_padding, x.flip};
   result->epochs = x.epochs;
   result->sampling
-    = {.batch_size = x.batch,
-       .train_length = x.train_length,
+    = {.batch_size = x.batch_size,
+       .samples_per_node = x.samples_per_node,
        .drop_last = x.drop_last,
        .merge_single_sample = plan.model->layout().buffer_numel() > 0};
   result->steps_per_epoch
@@ -350,9 +350,9 @@ void check_batch_size(const run_plan& plan, const source_map& places) {
   throw input_error(fmt::format(
     "{}: node {} would train on batches of one sample, but batch normalization "
     "needs at least two; {}",
-    places.where(sampling.batch_size == 1 ? "training.batch" : "model"),
+    places.where(sampling.batch_size == 1 ? "training.batch_size" : "model"),
     single - all.begin(),
-    sampling.batch_size == 1 ? "increase training.batch"
+    sampling.batch_size == 1 ? "increase training.batch_size"
                              : "give every node at least two samples"));
 }
 
@@ -360,18 +360,18 @@ void add_data_warnings(run_plan& plan) {
   for (const auto& x : plan.data.warnings)
     plan.warnings.push_back(x);
   // Not an error: fine-tuning on other classes or features is legitimate.
-  if (const auto& file = plan.content.start_file; !file.empty())
+  if (const auto& file = plan.content.init_from; !file.empty())
     if (auto mismatch = weights_mismatch(file, plan.data); !mismatch.empty())
       plan.warnings.push_back(mismatch);
 }
 
 /// Throws if portable arithmetic is requested but not active in this process.
 void check_arithmetic(const scenario& x, const source_map& places) {
-  places.locate("arithmetic", [&] {
-    if (x.arithmetic == "portable"
+  places.locate("cpu_kernels", [&] {
+    if (x.cpu_kernels == "portable"
         && current_cpu_kernels() != portable_cpu_kernels())
       throw input_error(fmt::format(
-        "arithmetic = \"portable\" requires {}, but this process uses {}",
+        "cpu_kernels = \"portable\" requires {}, but this process uses {}",
         portable_cpu_kernels().text(), current_cpu_kernels().text()));
   });
 }
@@ -387,7 +387,7 @@ node_setting setting_of(const run_plan& plan, const node_config& node,
     result.in_neighbors.push_back(x.id);
   result.out_neighbors = node.out_neighbors;
   result.directed = plan.topology.directed;
-  result.same_start = plan.content.same_start;
+  result.shared_init = plan.content.shared_init;
   result.communication = &plan.environment->communication;
   result.mixing = &plan.mixing;
   result.nodes = plan.environment->nodes;
@@ -444,8 +444,8 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   result.environment->averages_buffers
     = used.buffers && x.buffers == "averaged"
       && result.model->layout().buffer_numel() > 0;
-  result.environment->rates
-    = places.locate("schedule", [&] { return x.schedule.factory()->make(); });
+  result.environment->rates = places.locate(
+    "lr_schedule", [&] { return x.lr_schedule.factory()->make(); });
   begin("configuring the nodes");
   result.nodes = make_nodes(result, places);
   assign_devices(result, places);

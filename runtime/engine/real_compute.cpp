@@ -26,7 +26,7 @@ compute_pool::ticket real_compute::compute(caf::event_based_actor* self,
   auto answer = [spent, price, handle = caf::actor_cast<caf::actor>(self)](
                   const compute_pool::ticket&) {
     auto stretch = std::chrono::duration_cast<duration>(
-      *spent * (price.factor > 1 ? price.factor - 1 : 0));
+      *spent * (price.slowdown > 1 ? price.slowdown - 1 : 0));
     auto wait = price.delay + stretch;
     if (wait.count() > 0)
       caf::delayed_anon_send(handle, wait, computed_message());

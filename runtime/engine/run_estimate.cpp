@@ -75,7 +75,7 @@ step_times measure_step(const run_plan& plan) {
                            at::zeros({layout.buffer_numel()}, e.options)};
   initialize(layout, e.start, generator, tensors.weights, tensors.buffers);
   auto dtype = c10::typeMetaToScalarType(e.options.dtype());
-  auto indices = first_samples(plan.shard_of_node, plan.content.batch);
+  auto indices = first_samples(plan.shard_of_node, plan.content.batch_size);
   random_stream stream{e.seed};
   result.gradient = seconds_of([&] {
     auto data = plan.data.train->gather_on(e.options.device(), indices, dtype,
@@ -84,7 +84,7 @@ step_times measure_step(const run_plan& plan) {
   });
   const auto& tested = plan.data.test ? *plan.data.test : *plan.data.train;
   std::vector<int64_t> chunk(static_cast<size_t>(
-    std::min(plan.content.evaluation_chunk, tested.size())));
+    std::min(plan.content.evaluation_batch_size, tested.size())));
   std::iota(chunk.begin(), chunk.end(), 0);
   result.evaluated_sample = seconds_of([&] {
                               evaluate_chunk(*plan.model, tensors.weights,
@@ -98,8 +98,8 @@ step_times measure_step(const run_plan& plan) {
 double evaluated_samples(const run_plan& plan) {
   const auto& x = plan.content;
   auto test = plan.data.test ? plan.data.test->size() : 0;
-  if (x.test_length > 0)
-    test = std::min(test, x.test_length);
+  if (x.test_samples > 0)
+    test = std::min(test, x.test_samples);
   auto measured = plan.environment->servers.empty() ? x.nodes : 1;
   auto models = measured + (x.evaluation_mean_model ? 1 : 0);
   auto epochs = (x.epochs + x.evaluation_every - 1) / x.evaluation_every;

@@ -15,8 +15,8 @@ namespace caps {
 namespace {
 
 constexpr std::array<std::string_view, 8> changeable{
-  "compute", "edge",      "fault",    "link",
-  "node",    "optimizer", "protocol", "schedule"};
+  "compute",     "edge", "fault",     "link",
+  "lr_schedule", "node", "optimizer", "protocol"};
 
 bool changes_table(const std::string& setting, std::string_view table) {
   return std::ranges::count(tables_of_setting(setting), table) > 0;

@@ -14,30 +14,30 @@
 namespace caps {
 
 preset_weights load_initial_weights(const scenario& x, const net& model) {
-  if (x.start_file.empty())
+  if (x.init_from.empty())
     return model.start() ? *model.start() : preset_weights{};
   std::error_code unknown;
-  if (!std::filesystem::is_regular_file(x.start_file, unknown))
+  if (!std::filesystem::is_regular_file(x.init_from, unknown))
     throw input_error(fmt::format(
       "{}: is not a regular file, expected a safetensors checkpoint",
-      x.start_file));
-  auto bytes = text_of_file(x.start_file);
-  x.start_digest.check(bytes, x.start_file);
+      x.init_from));
+  auto bytes = text_of_file(x.init_from);
+  x.init_from_digest.check(bytes, x.init_from);
   const auto& layout = model.layout();
   preset_weights result{at::zeros({layout.numel()}, at::kDouble),
                         at::zeros({layout.buffer_numel()}, at::kDouble)};
   import_weights(
     layout,
-    from_safetensors(bytes, x.start_file, checksums::verified_if_present),
-    x.start_file, result.weights, result.buffers);
+    from_safetensors(bytes, x.init_from, checksums::verified_if_present),
+    x.init_from, result.weights, result.buffers);
   return result;
 }
 
 std::shared_ptr<const preprocessing> start_preprocessing(const scenario& x) {
   std::error_code unknown; // `start_of` reports a missing file.
-  if (!std::filesystem::is_regular_file(x.start_file, unknown))
+  if (!std::filesystem::is_regular_file(x.init_from, unknown))
     return nullptr;
-  return saved_preprocessing(x.start_file);
+  return saved_preprocessing(x.init_from);
 }
 
 } // namespace caps

@@ -10,7 +10,7 @@ namespace caps {
 /// @throws data_error if it is corrupt
 preset_weights load_initial_weights(const scenario& x, const net& model);
 
-/// The preprocessing saved with `training.start`; null if there is none.
+/// The preprocessing saved with `model.init_from`; null if there is none.
 std::shared_ptr<const preprocessing> start_preprocessing(const scenario& x);
 
 } // namespace caps

@@ -19,6 +19,48 @@ constexpr scenario_alias alias_table[] = {
   {.from = "communication.mode=async_step",
    .to = "async",
    .old_behavior = R"(mode = "overlap", dual_relaxation = 1.0)"},
+  {"arithmetic", "cpu_kernels"},
+  {"schedule", "lr_schedule"},
+  {"compute.factor", "compute.slowdown"},
+  {"node.factor", "node.slowdown"},
+  {"training.batch", "training.batch_size"},
+  {"training.same_start", "model.shared_init"},
+  {"training.start", "model.init_from"},
+  {"training.start_digest", "model.init_from_digest"},
+  {"data.train_length", "data.samples_per_node"},
+  {"evaluation.test_length", "evaluation.test_samples"},
+  {"evaluation.chunk", "evaluation.batch_size"},
+  {"evaluation.top", "evaluation.top_k"},
+  {"membership.views", "membership.elastic"},
+  {"membership.deadline", "membership.failure_timeout"},
+  {"membership.data=share", "redistribute"},
+  {"membership.state_from=neighbour", "neighbor"},
+  {"edge.both_ways", "edge.bidirectional"},
+  {"fault.for", "fault.duration"},
+  // Component options are conditional, since plugins may use the same names.
+  {"lr_schedule.every", "lr_schedule.step_size", "lr_schedule.kind=step"},
+  {"data.test_share", "data.test_fraction",
+   "data.name=npz|safetensors|csv|image_folder"},
+  {"data.deviation", "data.std", "data.name=npz|safetensors|csv|image_folder"},
+  {"topology.one_way", "topology.directed", "topology.kind=exponential|edges"},
+  {"topology.rewired", "topology.rewire_probability",
+   "topology.kind=small_world"},
+  {"topology.peers", "topology.max_degree", "topology.kind=base_k"},
+  {"topology.sides", "topology.grid_shape", "topology.kind=hamming"},
+  {"communication.peers", "communication.max_degree",
+   "communication.kind=base_k"},
+  {"communication.sides", "communication.grid_shape",
+   "communication.kind=moshpit"},
+  {"protocol.share", "protocol.ratio", "protocol.name=sparta|choco_sgd"},
+  {"protocol.share", "protocol.ratio", "protocol.compressor=top_k|random_k"},
+  {"protocol.values", "protocol.precision", "protocol.name=choco_sgd"},
+  {"protocol.values", "protocol.precision",
+   "protocol.compressor=top_k|random_k|caps"},
+  {"protocol.residual", "protocol.error_feedback",
+   "protocol.compressor=top_k|random_k|half|quantize8|quantize4|sign|caps"},
+  {"optimizer.trust", "optimizer.trust_coefficient", "optimizer.name=lars"},
+  {"protocol.outer_trust", "protocol.outer_trust_coefficient",
+   "protocol.outer=lars"},
 };
 
 struct command_alias {
@@ -158,7 +200,13 @@ bool alias_applies(const scenario_alias& alias,
   for (const auto& layer : layers)
     if (auto value = layer.at_path(path).as_string())
       selected = value->get();
-  return selected == wanted;
+  while (!wanted.empty()) {
+    auto [name, rest] = split_once(wanted, '|');
+    if (name == selected)
+      return true;
+    wanted = rest;
+  }
+  return false;
 }
 
 } // namespace

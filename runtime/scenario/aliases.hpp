@@ -9,7 +9,8 @@
 
 namespace caps {
 
-/// A deprecated spelling in scenarios and its replacement.
+/// A deprecated spelling in a scenario, study or hosts file, and its
+/// replacement.
 ///
 ///     {"old", "new"}                  a table or an array of tables
 ///     {"table.old", "other.new"}      a key, also across tables
@@ -19,7 +20,7 @@ struct scenario_alias {
   std::string_view from;
   std::string_view to;
   /// Restricts the alias to scenarios that select a component explicitly, such
-  /// as "protocol.name=sparta".
+  /// as "protocol.name=sparta". Alternative values are separated by `|`.
   std::string_view only_if{};
   /// For a value whose meaning changed: the TOML keys of the same table that
   /// reproduce the old behavior. Recorded scenarios get these instead of `to`.

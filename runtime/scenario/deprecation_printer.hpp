@@ -5,17 +5,22 @@
 #include <cstdio>
 #include <set>
 #include <string>
+#include <vector>
 
 namespace caps {
 
-/// Prints the deprecation warnings of one or more scenarios to standard error,
+/// Prints the deprecation warnings of one or more files to standard error,
 /// each only once.
 class deprecation_printer {
 public:
   explicit deprecation_printer(bool quiet) : quiet_(quiet) {}
 
   void print(const loaded_scenario& loaded) {
-    for (const auto& warning : loaded.places.deprecations())
+    print(loaded.places.deprecations());
+  }
+
+  void print(const std::vector<std::string>& warnings) {
+    for (const auto& warning : warnings)
       if (!quiet_ && printed_.insert(warning).second)
         std::fprintf(stderr, "warning: %s\n", warning.c_str());
   }

@@ -155,6 +155,15 @@ components load_plugins(const toml::table& source, components known) {
   return known;
 }
 
+/// Preserves the meaning of a scenario recorded by an older version. Recorded
+/// scenarios list every key, so a missing key is a newer one.
+void add_legacy_defaults(toml::table& recorded) {
+  auto model = recorded["model"];
+  if (model["name"] == "least_squares" && model["weight"]
+      && !model["weight"][0])
+    model.as_table()->insert("intercept", false); // keeps an existing value
+}
+
 loaded_scenario read_layers(std::string_view text, const std::string& origin,
                             const std::vector<std::string>& settings,
                             const components& known, source_map places) {
@@ -163,6 +172,8 @@ loaded_scenario read_layers(std::string_view text, const std::string& origin,
     layers.push_back(parse_setting(setting));
   for (const auto& warning : apply_aliases(layers, places.recorded()))
     places.deprecate(warning);
+  if (places.recorded())
+    add_legacy_defaults(layers.front());
   toml::table source;
   for (auto& layer : layers)
     merge(source, std::move(layer));

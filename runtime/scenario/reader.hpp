@@ -118,7 +118,8 @@ loaded_scenario parse_scenario(std::string_view text, const std::string& origin,
                                const components& known);
 
 /// As `parse_scenario`, for the scenario of a recording or run folder.
-/// Deprecated spellings in `text` keep the behavior they had in that run.
+/// Deprecated spellings in `text`, and keys that did not exist yet, keep the
+/// behavior they had in that run.
 loaded_scenario
 parse_recorded_scenario(std::string_view text, const std::string& origin,
                         const std::vector<std::string>& settings,

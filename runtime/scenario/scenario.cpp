@@ -11,10 +11,11 @@ scenario::scenario(const components& known)
     communication(known.exchange_schedules, "every_step"),
     data(known.datasets, "fashion_mnist"), partition(known.partitions, "iid"),
     model(known.models, "lenet5"), optimizer(known.optimizers, "sgd"),
-    schedule(known.schedules, "constant"), protocol(known.protocols, "dsgd") {}
+    lr_schedule(known.schedules, "constant"),
+    protocol(known.protocols, "dsgd") {}
 
-bool scenario::has_views() const {
-  return views || standby
+bool scenario::is_elastic() const {
+  return elastic || standby
          || std::ranges::any_of(faults, [](const node_fault& x) {
               return x.kind != "crash" || !x.rate.empty() || !x.nodes.empty();
             });
@@ -30,7 +31,7 @@ void scenario::visit(scenario_visitor& visitor) {
   visitor.table("", "General settings.", [this](option_visitor& v) {
     v.text("name", name, "name of the run; defaults to the file name");
     v.integer("seed", seed, at_least(0), "seed for all randomness in the run");
-    v.choice("arithmetic", arithmetic, {"native", "portable"},
+    v.choice("cpu_kernels", cpu_kernels, {"native", "portable"},
              "native: the fastest kernels for this CPU, with machine-dependent "
              "rounding; portable: AVX2 kernels, bit-identical across machines");
   });
@@ -88,7 +89,7 @@ void scenario::visit(scenario_visitor& visitor) {
       v.file("path", data_path,
              "dataset file or directory, relative to this file; empty: search "
              "CAPS_DATA_DIR and the system dataset directory");
-      v.integer("train_length", train_length, at_least(0),
+      v.integer("samples_per_node", samples_per_node, at_least(0),
                 "training samples per node; 0: the whole shard");
       v.integer("validation", validation, at_least(0),
                 "number of training samples held out for validation");
@@ -110,35 +111,36 @@ void scenario::visit(scenario_visitor& visitor) {
     "partition",
     "How the training data is sharded across nodes (IID or non-IID).",
     [this](option_visitor& v) { partition.describe(v, "kind"); });
-  visitor.table("model", "Model architecture, initialization and device.",
-                [this](option_visitor& v) {
-                  model.describe(v, "name");
-                  v.choice("initialization", initialization,
-                           {"uniform_fan_in", "he"},
-                           "weight initialization: uniform_fan_in (PyTorch's "
-                           "default) or he (He et al. 2015)");
-                  v.choice("dtype", dtype, {"float32", "float64"},
-                           "data type of parameters and gradients");
-                  v.text("device", device,
-                         "compute device: cpu, cuda, cuda:N, auto (the first "
-                         "GPU if available), or another LibTorch device");
-                });
+  visitor.table(
+    "model", "Model architecture, initialization and device.",
+    [this](option_visitor& v) {
+      model.describe(v, "name");
+      v.choice("initialization", initialization, {"uniform_fan_in", "he"},
+               "weight initialization: uniform_fan_in (PyTorch's "
+               "default) or he (He et al. 2015)");
+      v.boolean("shared_init", shared_init,
+                "initialize all nodes with the same weights");
+      v.file("init_from", init_from,
+             "initial checkpoint for all nodes: a safetensors state_dict from "
+             "a run or from PyTorch; empty: random initialization, or the "
+             "weights in model.file");
+      init_from_digest.describe(v, "init_from_digest", "model.init_from",
+                                init_from);
+      v.choice("dtype", dtype, {"float32", "float64"},
+               "data type of parameters and gradients");
+      v.text("device", device,
+             "compute device: cpu, cuda, cuda:N, auto (the first "
+             "GPU if available), or another LibTorch device");
+    });
   visitor.table(
     "training", "Training length, batch size and loss.",
     [this](option_visitor& v) {
       v.integer("epochs", epochs, at_least(1), "passes over the largest shard");
-      v.integer("batch", batch, at_least(0),
+      v.integer("batch_size", batch_size, at_least(0),
                 "mini-batch size per node; 0: full batch");
       v.boolean("drop_last", drop_last,
                 "skip the incomplete last batch of each pass over a shard; a "
                 "shard smaller than a batch still forms one batch");
-      v.boolean("same_start", same_start,
-                "initialize all nodes with the same weights");
-      v.file("start", start_file,
-             "initial checkpoint for all nodes: a safetensors state_dict from "
-             "a run or from PyTorch; empty: random initialization, or the "
-             "weights in model.file");
-      start_digest.describe(v, "start_digest", "training.start", start_file);
       loss.describe(v);
       v.choice("buffers", buffers, {"local", "averaged"},
                "BatchNorm statistics of peers: averaged together with the "
@@ -146,8 +148,8 @@ void scenario::visit(scenario_visitor& visitor) {
     });
   visitor.table("optimizer", "The optimizer.",
                 [this](option_visitor& v) { optimizer.describe(v, "name"); });
-  visitor.table("schedule", "The learning rate schedule.",
-                [this](option_visitor& v) { schedule.describe(v, "kind"); });
+  visitor.table("lr_schedule", "The learning rate schedule.",
+                [this](option_visitor& v) { lr_schedule.describe(v, "kind"); });
   visitor.table("protocol", "The distributed training algorithm.",
                 [this](option_visitor& v) { protocol.describe(v, "name"); });
   visitor.table("clock", "Simulated or real time.", [this](option_visitor& v) {
@@ -176,7 +178,7 @@ void scenario::visit(scenario_visitor& visitor) {
       auto& x = link_overrides[i];
       v.integer("from", x.from, at_least(0), "the sending node");
       v.integer("to", x.to, at_least(0), "the receiving node");
-      v.boolean("both_ways", x.both_ways,
+      v.boolean("bidirectional", x.bidirectional,
                 "also apply to the reverse direction");
       v.real("weight", x.weight, between(-1, 1),
              "mixing weight of the sender at the receiver, whose self weight "
@@ -206,7 +208,7 @@ void scenario::visit(scenario_visitor& visitor) {
       v.time(
         "at", x.at,
         "time since training started (simulated time on the virtual clock)");
-      v.time("for", x.lasts,
+      v.time("duration", x.duration,
              "duration of a restart, pause or partition; 0: a partition lasts "
              "until heal");
       v.text(
@@ -217,7 +219,7 @@ void scenario::visit(scenario_visitor& visitor) {
       if (!is("partition"))
         v.contradicts("link", "it applies only to a partition");
       if (!is("partition") && !is("restart") && !is("pause"))
-        v.contradicts("for", fmt::format("{} has no duration", x.kind));
+        v.contradicts("duration", fmt::format("{} has no duration", x.kind));
       if (is("partition") || is("heal") || is("join"))
         v.contradicts("rate", "it does not apply to partition, heal or join");
       if (is("heal"))
@@ -227,22 +229,23 @@ void scenario::visit(scenario_visitor& visitor) {
     "membership", "Elastic membership and failure handling.",
     [this](option_visitor& v) {
       v.boolean(
-        "views", views,
+        "elastic", elastic,
         "enable elastic membership: nodes agree on membership views, stop "
         "waiting for departed nodes, recompute mixing weights, and can rejoin; "
         "enabled automatically if a fault or standby requires it");
-      v.text("deadline", failure_timeout,
+      v.text("failure_timeout", failure_timeout,
              "failure detection timeout for unresponsive nodes; crashes are "
              "detected immediately; \"adaptive\": 1 s on the virtual clock, "
              "and 1.5 s to 10 s between processes, based on heartbeats");
       v.boolean("heal", heals,
                 "add edges if the live nodes become disconnected; requires "
                 "communication.kind = \"every_step\"");
-      v.choice("data", departed_data, {"keep", "share"},
-               "samples of departed nodes; keep: unused; share: redistributed "
-               "to the live nodes from their next pass, without changing the "
-               "steps per epoch");
-      v.choice("state_from", state_from, {"neighbour", "file"},
+      v.choice(
+        "data", departed_data, {"keep", "redistribute"},
+        "samples of departed nodes; keep: unused; redistribute: assigned "
+        "to the live nodes from their next pass, without changing the "
+        "steps per epoch");
+      v.choice("state_from", state_from, {"neighbor", "file"},
                "source of a rejoining peer's state: a live neighbor, or (file) "
                "its own local checkpoint from the last epoch, with a neighbor "
                "as fallback");
@@ -252,10 +255,11 @@ void scenario::visit(scenario_visitor& visitor) {
       v.boolean("standby", standby,
                 "in a multi-process run, keep a standby process that takes "
                 "over if the head fails");
-      if (!has_views())
-        for (auto key : {"data", "deadline", "heal", "min_nodes", "state_from"})
+      if (!is_elastic())
+        for (auto key :
+             {"data", "failure_timeout", "heal", "min_nodes", "state_from"})
           v.contradicts(key,
-                        "it requires elastic membership (membership.views)");
+                        "it requires elastic membership (membership.elastic)");
     });
   visitor.table(
     "evaluation", "Evaluation frequency and data.", [this](option_visitor& v) {
@@ -265,11 +269,12 @@ void scenario::visit(scenario_visitor& visitor) {
                 "rounds between consensus distance measurements in rounds.csv; "
                 "0 disables them");
       v.integer(
-        "test_length", test_length, at_least(0),
+        "test_samples", test_samples, at_least(0),
         "size of a fixed random subset of the test set to evaluate on; 0: all");
-      v.integer("chunk", evaluation_chunk, at_least(1),
+      v.integer("batch_size", evaluation_batch_size, at_least(1),
                 "evaluation batch size; affects only speed and memory");
-      v.integer("top", evaluation_top, at_least(1), "k of the top-k accuracy");
+      v.integer("top_k", evaluation_top_k, at_least(1),
+                "k of the top-k accuracy");
       v.boolean("mean_model", evaluation_mean_model,
                 "also evaluate the average of all peers' parameters "
                 "(mean_model_test_acc)");

@@ -46,7 +46,7 @@ struct node_override {
 struct link_override {
   int64_t from = 0;
   int64_t to = 0;
-  bool both_ways = true;
+  bool bidirectional = true;
   /// Mixing weight; negative to use the mixing matrix.
   double weight = -1;
   link_model link;
@@ -61,7 +61,7 @@ struct node_fault {
   std::vector<int64_t> link;
   std::string kind = "crash";
   std::chrono::nanoseconds at{0};
-  std::chrono::nanoseconds lasts{0};
+  std::chrono::nanoseconds duration{0};
   /// Rate of recurring faults, such as "1 per 30s".
   std::string rate;
 };
@@ -74,7 +74,7 @@ struct scenario {
 
   std::string name;
   int64_t seed = 1;
-  std::string arithmetic = "native";
+  std::string cpu_kernels = "native";
   /// Paths of all loaded plugins, starting with those from the command line.
   std::vector<std::string> plugins;
   /// Message types of these plugins.
@@ -94,7 +94,7 @@ struct scenario {
 
   component<dataset_factory> data;
   std::string data_path;
-  int64_t train_length = 0;
+  int64_t samples_per_node = 0;
   int64_t validation = 0;
   int64_t folds = 0;
   int64_t fold = 0;
@@ -104,19 +104,19 @@ struct scenario {
 
   component<net_factory> model;
   std::string initialization = "uniform_fan_in";
+  bool shared_init = true;
+  std::string init_from;
+  file_digest init_from_digest;
   std::string dtype = "float32";
   std::string device = "cpu";
 
   int64_t epochs = 1;
-  int64_t batch = 32;
+  int64_t batch_size = 32;
   bool drop_last = false;
-  bool same_start = true;
-  std::string start_file;
-  file_digest start_digest;
   loss_options loss;
   std::string buffers = "averaged";
   component<optimizer_factory> optimizer;
-  component<schedule_factory> schedule;
+  component<schedule_factory> lr_schedule;
   component<protocol_factory> protocol;
 
   std::string clock = "virtual";
@@ -125,19 +125,19 @@ struct scenario {
   link_model link;
   std::vector<link_override> link_overrides;
   std::vector<node_fault> faults;
-  bool views = false;
+  bool elastic = false;
   std::string failure_timeout = "adaptive";
   bool heals = true;
   std::string departed_data = "keep";
-  std::string state_from = "neighbour";
+  std::string state_from = "neighbor";
   int64_t min_nodes = 1;
   bool standby = false;
 
   int64_t evaluation_every = 1;
   int64_t rounds_every = 0;
-  int64_t test_length = 0;
-  int64_t evaluation_chunk = caps::evaluation_chunk;
-  int64_t evaluation_top = 1;
+  int64_t test_samples = 0;
+  int64_t evaluation_batch_size = caps::evaluation_batch_size;
+  int64_t evaluation_top_k = 1;
   bool evaluation_mean_model = true;
 
   std::string recording = "events";
@@ -155,7 +155,7 @@ struct scenario {
 
   /// Whether membership is elastic, either explicitly or because a fault or the
   /// standby requires it.
-  bool has_views() const;
+  bool is_elastic() const;
 
   /// Moves all nodes to the CPU.
   void compute_on_cpu();

@@ -27,9 +27,9 @@ struct method {
 
 std::vector<method> methods() {
   return {
-    {"top_k 1 %", "top_k", {{"share", 0.01}}},
-    {"top_k 10 %", "top_k", {{"share", 0.1}}},
-    {"random_k 1 %", "random_k", {{"share", 0.01}}},
+    {"top_k 1 %", "top_k", {{"ratio", 0.01}}},
+    {"top_k 10 %", "top_k", {{"ratio", 0.1}}},
+    {"random_k 1 %", "random_k", {{"ratio", 0.01}}},
     {"half", "half", {}},
     {"quantize8", "quantize8", {}},
     {"quantize8, stochastic",

@@ -63,7 +63,7 @@ def main():
     times, out = int(sys.argv[2]), pathlib.Path(sys.argv[3])
     log = out / "log.txt"
     run = subprocess.Popen([*sys.argv[4:], "--quiet", "--out", str(out), "--set",
-                            "membership.views=true"], stderr=subprocess.DEVNULL)
+                            "membership.elastic=true"], stderr=subprocess.DEVNULL)
     start = wait_for(log, "all nodes start")
     signals, back = {}, []
     for _ in range(times):

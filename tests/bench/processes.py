@@ -27,8 +27,8 @@ CASES = {
     # Next to nothing but messages: 15 million parameters, one sample a step.
     "large": ("ring3.toml", 2,
               ["nodes.count=2", "model.name=mlp", "model.hidden=[4096,2860]",
-               "training.batch=1", "training.epochs=1", "data.train_length=100",
-               "evaluation.test_length=10", "optimizer.lr=0.0001"]),
+               "training.batch_size=1", "training.epochs=1", "data.samples_per_node=100",
+               "evaluation.test_samples=10", "optimizer.lr=0.0001"]),
 }
 
 

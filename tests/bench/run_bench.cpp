@@ -40,11 +40,11 @@ kind = "ring"
 name = "synthetic"
 train = 30000
 test = 1
-train_length = {}
+samples_per_node = {}
 [model]
 name = "lenet5"
 [training]
-batch = 32
+batch_size = 32
 [optimizer]
 lr = 0.01
 momentum = 0.9
@@ -101,7 +101,7 @@ test_rows = 1
 name = "least_squares"
 [training]
 epochs = {}
-batch = 1
+batch_size = 1
 [optimizer]
 lr = 0.01
 [evaluation]

@@ -74,7 +74,8 @@ ratio detection(const std::string& net, const std::string& elements,
     .goal = goal,
     .prepare = [=]() -> workload_pair {
       auto memory = std::make_shared<skipping_fixture>(
-        net, test::option_values{{"detection", elements}, {"values", values}});
+        net,
+        test::option_values{{"detection", elements}, {"precision", values}});
       return {[=] { memory->skip_parameters(); }, [=] { memory->compute(); }};
     }};
 }

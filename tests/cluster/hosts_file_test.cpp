@@ -28,7 +28,7 @@ const std::string listen = "listen = \"10.0.0.1\"\n";
 TEST_CASE("a hosts file defines the hosts and their settings", "[hosts_file]") {
   auto got = read(listen + R"(
 identity = "id"
-wait = "5s"
+join_timeout = "5s"
 [[host]]
 name = "b"
 nodes = 2
@@ -39,7 +39,7 @@ nodes = [4, 0]
 )");
   CHECK(got.listen.text() == "10.0.0.1:7470");
   CHECK(got.identity.filename() == "id");
-  CHECK(got.wait == std::chrono::seconds{5});
+  CHECK(got.join_timeout == std::chrono::seconds{5});
   REQUIRE(got.hosts.size() == 2);
   CHECK(got.hosts[0].name == "b");
   CHECK(got.hosts[0].count == 2);
@@ -94,9 +94,10 @@ TEST_CASE("errors in a hosts file include their location", "[hosts_file]") {
   check("listen = \"a:70000\"", "expected HOST:PORT");
   check(listen + "color = 3\n[[host]]\nname = \"b\"",
         "hosts.toml:2:9: unknown key 'color'");
-  check(listen + "wait = \"long\"", "hosts.toml:2:8");
-  CHECK_THROWS_WITH(read(listen + "wait = 5"),
-                    contains("hosts.toml:2:8: wait: expected a string")
+  check(listen + "wait = 5", "hosts.toml:2:8: join_timeout: expected"); // alias
+  check(listen + "join_timeout = \"long\"", "hosts.toml:2:16");
+  CHECK_THROWS_WITH(read(listen + "join_timeout = 5"),
+                    contains("hosts.toml:2:16: join_timeout: expected a string")
                       && !contains(":2:8: /")); // location printed once
   check(listen + "[[host]]\nnodes = 1", "[[host]] requires a name");
   check(listen + "[[host]]\nname = \"a b\"", "invalid host name");

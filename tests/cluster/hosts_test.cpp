@@ -173,7 +173,7 @@ TEST_CASE("a new host enrolls with a token", "[hosts]") {
   CHECK(exists(hosts / "c" / "host.key"));
   // The token is single-use.
   hosts.join("d", {}, {"--token", token});
-  hosts.write_hosts("wait = \"3s\"");
+  hosts.write_hosts("join_timeout = \"3s\"");
   got = hosts.train({"--set", "nodes.count=4"});
   CHECK(got.code == 5);
   CHECK_THAT(got.err, contains("waiting for hosts c, d; run"));
@@ -203,7 +203,7 @@ TEST_CASE("a lost host rejoins", "[hosts]") {
   hosts.add("b");
   hosts.add("c");
   auto run = hosts.start({"--set", "training.epochs=1000000", "--set",
-                          "membership.views=true", "--set",
+                          "membership.elastic=true", "--set",
                           "evaluation.mean_model=false"});
   REQUIRE(wait_for_start(hosts));
   auto logged = [&](const std::string& text) {
@@ -341,9 +341,10 @@ TEST_CASE("the head reports connection and identity errors", "[hosts]") {
   host_cluster hosts;
   hosts.add("b");
   auto hosts_with = [&](const std::string& listen) {
-    write_text(hosts / "hosts.toml", "listen = \"" + listen
-                                       + "\"\nwait = \"1s\"\n[[host]]\nname = "
-                                         "\"x\"\n");
+    write_text(hosts / "hosts.toml",
+               "listen = \"" + listen
+                 + "\"\njoin_timeout = \"1s\"\n[[host]]\nname = "
+                   "\"x\"\n");
     return hosts.train();
   };
   auto got = hosts_with("no.such.host.invalid:7470");
@@ -368,7 +369,7 @@ TEST_CASE("the head reports connection and identity errors", "[hosts]") {
 TEST_CASE("the head reports a port that is in use", "[hosts]") {
   host_cluster first;
   first.add("b");
-  first.write_hosts("wait = \"30s\"", {});
+  first.write_hosts("join_timeout = \"30s\"", {});
   write_text(first / "hosts.toml",
              "listen = \"127.0.0.1:" + std::to_string(first.port())
                + "\"\n[[host]]\nname = \"x\"\n");
@@ -404,9 +405,9 @@ TEST_CASE("a host can leave gracefully and rejoin", "[hosts]") {
   // With this timeout, a node that waited for the departed host would hang. The
   // deadline keeps the process that is suspended below from being evicted.
   auto run = hosts.start(
-    {"--set", "training.epochs=1000000", "--set", "membership.views=true",
+    {"--set", "training.epochs=1000000", "--set", "membership.elastic=true",
      "--set", "communication.timeout=1000s", "--set",
-     "evaluation.mean_model=false", "--set", "membership.deadline=30s"});
+     "evaluation.mean_model=false", "--set", "membership.failure_timeout=30s"});
   REQUIRE(wait_for_start(hosts));
   cli_sandbox here;
   auto leave = [&](const std::string& identity) {

@@ -35,7 +35,7 @@ name = "mlp"
 hidden = [8]
 [training]
 epochs = 3
-batch = 10
+batch_size = 10
 )";
 
 /// Four hosts on a network; the first is the head.
@@ -228,7 +228,7 @@ TEST_CASE("synchronous communication uses most of a slow network's bandwidth",
     hosts.net.limit(i, "100mbit");
   auto got = hosts.cluster.train({"--set", "training.epochs=60", "--set",
                                   "evaluation.every=60", "--set",
-                                  "training.batch=100"});
+                                  "training.batch_size=100"});
   INFO(got.err);
   REQUIRE(got.code == 0);
   CHECK(got.err.find("dropping older messages") == std::string::npos);

@@ -167,10 +167,10 @@ TEST_CASE("a host uploads its shard before it leaves", "[recorded_hosts]") {
   host_cluster hosts;
   hosts.add("b");
   hosts.add("c");
-  auto run = hosts.start({"--set", "training.epochs=1000000", "--set",
-                          "evaluation.every=1000", "--set",
-                          "membership.views=true", "--set", "compute.delay=5ms",
-                          "--set", "membership.deadline=30s"});
+  auto run = hosts.start(
+    {"--set", "training.epochs=1000000", "--set", "evaluation.every=1000",
+     "--set", "membership.elastic=true", "--set", "compute.delay=5ms", "--set",
+     "membership.failure_timeout=30s"});
   REQUIRE(wait_for_log(hosts / "out", "all nodes start"));
   auto head = "127.0.0.1:" + std::to_string(hosts.port());
   REQUIRE(command(hosts, {"leave", head, "--identity", "b"}).code == 0);

@@ -14,7 +14,7 @@ SCENARIO = """
 nodes.count = 2
 model.name = "logistic"
 data = {name = "csv", path = "data", label = "fruit", categorical = ["color"]}
-training = {epochs = 2, batch = 5}
+training = {epochs = 2, batch_size = 5}
 optimizer.lr = 0.5
 checkpoint.every = 1
 """
@@ -68,7 +68,7 @@ class SavedMetadata(FolderTest):
         result = self.caps("evaluate out/0.safetensors --json")
         self.assertEqual(json.loads(result.stdout)["files"][0]["accuracy"], 1)
         self.assertIn("has changed", result.stderr)
-        start = "--set training.start=out/0.safetensors"
+        start = "--set model.init_from=out/0.safetensors"
         self.caps(f"--scenario s.toml --out tuned {start}")
         self.assertEqual(self.read_weights("tuned/0.safetensors")[0],
                          self.read_weights("out/0.safetensors")[0])

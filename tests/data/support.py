@@ -11,7 +11,7 @@ from types import SimpleNamespace
 import numpy as np
 
 # Options that turn standardization off.
-RAW = {"mean": [0.0], "deviation": [1.0]}
+RAW = {"mean": [0.0], "std": [1.0]}
 
 
 def standardize(x, train):

@@ -73,7 +73,7 @@ void bias_correction::update() {
       x.inconsistent = true;
       x.repairing = false;
     } else if (context().communication().mode == communication_mode::sync
-               && (expected_step() >= 0 || !context().same_start())) {
+               && (expected_step() >= 0 || !context().shared_init())) {
       reconcile(x);
     }
     x.remote_flow.reset();

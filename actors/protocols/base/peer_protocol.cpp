@@ -225,7 +225,7 @@ void peer_protocol::start() {
   // Send the initial state unless all nodes start together from the same
   // weights.
   if (order_ == exchange_order::update_then_exchange
-      && (!context_.same_start() || is_late_joiner_))
+      && (!context_.shared_init() || is_late_joiner_))
     send_due(-1);
   compute();
 }
@@ -332,7 +332,7 @@ int64_t peer_protocol::expected_step() const {
 bool peer_protocol::due(const inbox& x) const {
   auto step = expected_step();
   if (step < 0)
-    return !context_.same_start();
+    return !context_.shared_init();
   return context_.communication().schedule->due(step, x.from.id(),
                                                 context_.id());
 }

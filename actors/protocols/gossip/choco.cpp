@@ -52,7 +52,7 @@ private:
   void begin() override {
     const auto& start = context().parameters().weights().read();
     auto copy = [&] {
-      return context().same_start() ? start.clone() : at::zeros_like(start);
+      return context().shared_init() ? start.clone() : at::zeros_like(start);
     };
     public_copy_ = copy();
     for (size_t i = 0; i < mixing().size(); ++i)

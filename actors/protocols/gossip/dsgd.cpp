@@ -259,10 +259,10 @@ public:
       throw input_error(
         "ef21 applies to gradients, but dsgd sends parameters; remove ef21");
     require_every_step(node, "dsgd with a compressor");
-    if (!node.same_start)
+    if (!node.shared_init)
       throw input_error(
         "dsgd with a compressor sends only deltas and requires identical "
-        "initial weights; set training.same_start = true");
+        "initial weights; set model.shared_init = true");
   }
 
 private:

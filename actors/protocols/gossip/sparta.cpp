@@ -91,7 +91,7 @@ private:
 class sparta_factory final : public protocol_factory {
 public:
   void describe(option_visitor& visitor) override {
-    visitor.real("share", ratio_, {.min = 0, .max = 1, .min_open = true},
+    visitor.real("ratio", ratio_, {.min = 0, .max = 1, .min_open = true},
                  "fraction of the parameters averaged in each step");
   }
 

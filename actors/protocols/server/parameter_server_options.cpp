@@ -67,7 +67,7 @@ used_settings used_with_servers() {
           .mixing = false,
           .optimizer = true,
           .communication = false,
-          .same_start = false,
+          .shared_init = false,
           .consensus = false};
 }
 

@@ -17,9 +17,10 @@ make_failure_detector(const std::shared_ptr<const membership_rules>& rules) {
   if (rules->adaptive)
     return {};
   if (rules->deadline < least)
-    throw input_error(fmt::format("membership.deadline: must be at least {} in "
-                                  "a multi-process run, found {}",
-                                  to_text(least), to_text(rules->deadline)));
+    throw input_error(
+      fmt::format("membership.failure_timeout: must be at least {} in "
+                  "a multi-process run, found {}",
+                  to_text(least), to_text(rules->deadline)));
   return failure_detector{rules->deadline};
 }
 

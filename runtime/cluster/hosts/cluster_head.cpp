@@ -192,13 +192,13 @@ private:
                            endpoint{hosts_.listen.host, head_port_}.text())
                  .c_str(),
                stderr);
-    auto deadline = clock::now() + hosts_.wait;
+    auto deadline = clock::now() + hosts_.join_timeout;
     for (auto missing = rendezvous_.missing(); !missing.empty();
          missing = rendezvous_.missing()) {
       if (clock::now() > deadline)
         throw error(fmt::format("timed out after {} waiting for host{} {}; run "
                                 "`caps_runtime join {}` on each missing host",
-                                to_text(hosts_.wait),
+                                to_text(hosts_.join_timeout),
                                 missing.size() > 1 ? "s" : "",
                                 fmt::join(missing, ", "), hosts_.listen.text()),
                     exit_code::lost);

@@ -3,6 +3,7 @@
 #include "models/base/errors.hpp"
 #include "models/base/options.hpp"
 #include "runtime/cluster/pki/identity.hpp"
+#include "runtime/scenario/aliases.hpp"
 #include "runtime/scenario/toml_file.hpp"
 #include "runtime/scenario/toml_location.hpp"
 
@@ -209,8 +210,10 @@ std::optional<size_t> find_round_robin(size_t begin, size_t count,
 
 hosts_file read_hosts_file(const std::filesystem::path& file) {
   auto content = parse_toml(read_toml_text(file, "hosts"), file.string());
-  known_keys keys{content};
+  constexpr scenario_alias aliases[] = {{"wait", "join_timeout"}};
   hosts_file result;
+  result.deprecations = apply_aliases({&content, 1}, false, aliases);
+  known_keys keys{content};
   if (auto x = keys.take("listen")) {
     result.listen = parse_endpoint(
       text_of(*x, "listen"), location_of(x->source()) + ": listen", head_port);
@@ -222,10 +225,10 @@ hosts_file read_hosts_file(const std::filesystem::path& file) {
   result.identity = file.parent_path() / "cluster";
   if (auto x = keys.take("identity"))
     result.identity = file.parent_path() / text_of(*x, "identity");
-  if (auto x = keys.take("wait")) {
-    auto text = text_of(*x, "wait");
+  if (auto x = keys.take("join_timeout")) {
+    auto text = text_of(*x, "join_timeout");
     try {
-      result.wait = parse_duration(text);
+      result.join_timeout = parse_duration(text);
     } catch (const input_error& e) {
       fail_at(*x, e.what());
     }

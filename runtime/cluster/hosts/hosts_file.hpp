@@ -38,7 +38,7 @@ struct hosts_file {
   /// The head's identity directory.
   std::filesystem::path identity;
   /// How long the head waits for the hosts.
-  std::chrono::nanoseconds wait = std::chrono::seconds{60};
+  std::chrono::nanoseconds join_timeout = std::chrono::seconds{60};
   /// Placement on the head's own host; unset if it runs no nodes.
   std::optional<host_entry> head = host_entry{};
   std::vector<host_entry> hosts;
@@ -52,6 +52,9 @@ struct hosts_file {
   std::string program = "caps_runtime";
   /// Identity directory on the hosts; empty for the default.
   std::string remote_identity;
+
+  /// One warning per deprecated key in the file.
+  std::vector<std::string> deprecations{};
 
   /// Returns all hosts that run nodes, by process index, with the head first.
   std::vector<host_entry> all() const;

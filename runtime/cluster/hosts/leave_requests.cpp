@@ -14,7 +14,7 @@ connection_decision leave_requests::decide(const std::string& host,
     return refused(fmt::format("host {} is not part of this run", host));
   if (!is_elastic)
     return refused(
-      "hosts cannot leave this run, because membership.views is disabled");
+      "hosts cannot leave this run, because membership.elastic is disabled");
   std::lock_guard lock{mutex_};
   processes_.push_back(static_cast<size_t>(i - all.begin()));
   return {{{"welcome", true}}, {}};

@@ -117,7 +117,7 @@ exit_code analyze_races(const race_options& options, const components& known) {
                                   file.path().string(), file.last()));
   if (plan.membership != nullptr)
     throw input_error(
-      fmt::format("{}: cannot analyze races in a run with membership.views, "
+      fmt::format("{}: cannot analyze races in a run with membership.elastic, "
                   "because its nodes do not expose their state",
                   file.path().string()));
   race_window window{static_cast<node_id>(options.node),

@@ -130,7 +130,7 @@ void draw(const examined_graph& x, const std::filesystem::path& folder) {
       auto& edge = picture.edges.emplace_back();
       edge.from = i;
       edge.to = j;
-      edge.both_ways = !x.edges.directed;
+      edge.bidirectional = !x.edges.directed;
       edge.about = fmt::format("{} to {}: weight {:.6g}", i, j,
                                weight_between(x.weights, j, i));
       edge.strength = 0.35;

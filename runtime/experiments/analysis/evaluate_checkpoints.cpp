@@ -100,8 +100,8 @@ make_checkpoint_eval_context(const fs::path& scenario, const fs::path& weights,
                   : load_scenario(scenario, {}, known);
   loaded.content.compute_on_cpu();
   if (saved_preprocessing(weights.string()) != nullptr) {
-    loaded.content.start_file = weights.string();
-    loaded.content.start_digest = {};
+    loaded.content.init_from = weights.string();
+    loaded.content.init_from_digest = {};
   }
   checkpoint_eval_context result{make_plan(std::move(loaded), &setup), {}};
   const auto& plan = result.plan;

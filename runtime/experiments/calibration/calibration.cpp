@@ -67,11 +67,11 @@ link_override edge_of(const scenario& x, node_id from, node_id to) {
   result.link = x.link;
   for (const auto& y : x.link_overrides)
     if ((y.from == from && y.to == to)
-        || (y.both_ways && y.from == to && y.to == from))
+        || (y.bidirectional && y.from == to && y.to == from))
       result = y;
   result.from = from;
   result.to = to;
-  result.both_ways = false;
+  result.bidirectional = false;
   return result;
 }
 

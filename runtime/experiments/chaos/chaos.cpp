@@ -32,7 +32,7 @@ name = "logistic"
 dtype = "float64"
 [training]
 epochs = {}
-batch = {}
+batch_size = {}
 [clock]
 kind = "virtual"
 [evaluation]
@@ -44,7 +44,7 @@ rounds = {}
 constexpr int64_t samples = 32, batch = 16, epochs = 30;
 
 /// A decaying learning rate lets nodes reach consensus despite gradient noise.
-constexpr auto cosine_decay_toml = R"([schedule]
+constexpr auto cosine_decay_toml = R"([lr_schedule]
 kind = "cosine"
 length = {}
 )";
@@ -56,8 +56,8 @@ constexpr int64_t patience = 5, deadlines = 12;
 
 /// Tables of the user's scenario that the test problem replaces.
 const std::vector<std::string> replaced_tables{
-  "data",  "partition",  "model",     "training", "clock",
-  "fault", "evaluation", "recording", "schedule"};
+  "data",  "partition",  "model",     "training",   "clock",
+  "fault", "evaluation", "recording", "lr_schedule"};
 
 void reject_replaced_settings(const std::vector<std::string>& settings) {
   auto reason = "chaos uses its own test problem and faults, and writes no "
@@ -131,9 +131,9 @@ private:
     std::vector<std::string> all{fmt::format("seed={}", seed)};
     if (!faults.empty()) {
       all.push_back(fmt::format("fault=[{}]", fmt::join(faults, ", ")));
-      all.emplace_back("membership.views=true");
+      all.emplace_back("membership.elastic=true");
       if (!deadline_.empty())
-        all.push_back("membership.deadline=" + deadline_);
+        all.push_back("membership.failure_timeout=" + deadline_);
     }
     return make_plan(
       parse_scenario(text_, options_.scenario.string(), all, known_));

@@ -42,18 +42,18 @@ private:
     if (kind == "link" && !targets_.edges.empty()) {
       auto [a, b] = targets_.edges[stream_.below(targets_.edges.size())];
       return fmt::format(
-        R"({{kind="partition", link=[{}, {}], at="{}", for="{}"}})", a, b, at,
-        time(max_duration_fraction));
+        R"({{kind="partition", link=[{}, {}], at="{}", duration="{}"}})", a, b,
+        at, time(max_duration_fraction));
     }
     if (kind == "partition")
       return fmt::format(
-        R"({{kind="partition", nodes=[{}], at="{}", for="{}"}})",
+        R"({{kind="partition", nodes=[{}], at="{}", duration="{}"}})",
         fmt::join(random_node_subset(), ", "), at, time(max_duration_fraction));
     auto is_permanent = kind == "crash" || kind == "leave" || kind == "join";
     if (is_permanent && ++gone_ <= targets_.nodes / 2)
       return fmt::format(R"({{kind="{}", node={}, at="{}"}})", kind, node(),
                          at);
-    return fmt::format(R"({{kind="{}", node={}, at="{}", for="{}"}})",
+    return fmt::format(R"({{kind="{}", node={}, at="{}", duration="{}"}})",
                        kind == "pause" ? kind : "restart", node(), at,
                        time(max_duration_fraction));
   }

@@ -83,16 +83,16 @@ public:
          {"link.reorder=0.3", "link.reorder_delay=\"25ms\"",
           "link.latency=\"2ms\""});
     check_each_node("crash of any one node", "crash", "kind=\"crash\"", {});
-    const settings fast_detection{"membership.views=true",
-                                  "membership.deadline=\"25ms\""};
+    const settings fast_detection{"membership.elastic=true",
+                                  "membership.failure_timeout=\"25ms\""};
     check_each_node("any one node lost", "lost", "kind=\"crash\"",
                     fast_detection);
     check_each_node("any one node restarted", "back",
-                    "kind=\"restart\", for=\"40ms\"", fast_detection);
+                    "kind=\"restart\", duration=\"40ms\"", fast_detection);
     check_each_node("any one node paused", "paused",
-                    "kind=\"pause\", for=\"60ms\"", fast_detection);
+                    "kind=\"pause\", duration=\"60ms\"", fast_detection);
     check_each_node("any one node partitioned", "cut",
-                    "kind=\"partition\", for=\"60ms\"", fast_detection);
+                    "kind=\"partition\", duration=\"60ms\"", fast_detection);
     check_determinism();
     check_convergence();
     check_sizes();
@@ -273,7 +273,7 @@ private:
     settings longer{
       fmt::format("training.epochs={}", 300 * steps_between_averages_),
       fmt::format("evaluation.every={}", 300 * steps_between_averages_),
-      "training.batch=0"};
+      "training.batch_size=0"};
     if (used_.optimizer)
       longer.push_back(
         fmt::format("optimizer.lr={}",
@@ -307,7 +307,7 @@ private:
   void check_sizes() const {
     const std::string check = "message sizes";
     auto steps = 50 * steps_between_averages_;
-    auto x = run("sizes", {"training.batch=0", "data.features=512",
+    auto x = run("sizes", {"training.batch_size=0", "data.features=512",
                            fmt::format("training.epochs={}", steps)});
     if (!succeeded(check, x))
       return;

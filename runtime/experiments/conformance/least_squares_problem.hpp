@@ -29,7 +29,7 @@ intercept = false
 dtype = "float64"
 [training]
 epochs = 6
-batch = 4
+batch_size = 4
 [optimizer]
 name = "sgd"
 lr = 0.002

@@ -3,6 +3,7 @@
 #include "models/base/errors.hpp"
 #include "runtime/engine/key_checks.hpp"
 #include "runtime/recording/replay/kernel_selection.hpp"
+#include "runtime/scenario/deprecation_printer.hpp"
 
 #include <fmt/format.h>
 
@@ -60,6 +61,7 @@ std::optional<hosts_file> hosts_of(const run_options& options,
                       "remove --processes or --hosts");
   auto result = where ? hosts_of(*where, options.cluster_folder)
                       : read_hosts_file(options.hosts);
+  deprecation_printer{options.quiet}.print(result.deprecations);
   if (options.head_only)
     result.head.reset();
   return result;

@@ -74,26 +74,26 @@ comparison_plan plan_comparison(const compare_options& options,
                                 const components& known) {
   comparison_plan result;
   // Every run must have the primary metric, and a regression has no accuracy.
-  result.definition.value = "wall_seconds";
+  result.definition.metric = "wall_seconds";
   for (const auto& x : compared_metrics)
     result.definition.secondary_metrics.push_back({x.summary_key, x.title});
   auto& table = result.definition.tables.emplace_back();
   table.columns.emplace_back();
 
   setup_phase setup{{&watch_interrupts(), !options.quiet}};
-  std::optional<std::string> arithmetic;
+  std::optional<std::string> kernels;
   std::set<std::string> names, warnings;
   for (const auto& file : options.scenarios) {
     setup.begin("reading the scenarios");
     auto loaded = load_scenario(file, options.settings, known);
     // CPU kernels are selected once per process.
-    if (arithmetic.value_or(loaded.content.arithmetic)
-        != loaded.content.arithmetic)
+    if (kernels.value_or(loaded.content.cpu_kernels)
+        != loaded.content.cpu_kernels)
       throw input_error(
-        fmt::format("{}: arithmetic is \"{}\", but \"{}\" in the preceding "
-                    "scenarios; choose one value with --set arithmetic=...",
-                    file.string(), loaded.content.arithmetic, *arithmetic));
-    arithmetic = loaded.content.arithmetic;
+        fmt::format("{}: cpu_kernels is \"{}\", but \"{}\" in the preceding "
+                    "scenarios; choose one value with --set cpu_kernels=...",
+                    file.string(), loaded.content.cpu_kernels, *kernels));
+    kernels = loaded.content.cpu_kernels;
     select_kernels_for(loaded.content);
     reject_overridden_keys(loaded);
     auto name = unused_name(loaded.content.name, names);

@@ -87,6 +87,7 @@ public:
       jobs_(std::max<size_t>(1, options.jobs)) {
     setup_phase setup{{&interrupted_, true}};
     setup.begin("reading the scenarios");
+    deprecations_.print(study_.deprecations);
     check_options();
     own_.emplace(out_);
     auto& seeds = study_.seeds;
@@ -246,11 +247,11 @@ private:
     settle(loaded);
     auto& content = loaded.content;
     // CPU kernels are selected once per process.
-    if (arithmetic_.value_or(content.arithmetic) != content.arithmetic)
-      throw input_error(fmt::format(
-        "{}: arithmetic must be the same for all runs of a study; set it in {}",
-        cell.name, study_.base.string()));
-    arithmetic_ = content.arithmetic;
+    if (kernels_.value_or(content.cpu_kernels) != content.cpu_kernels)
+      throw input_error(fmt::format("{}: cpu_kernels must be the same for all "
+                                    "runs of a study; set it in {}",
+                                    cell.name, study_.base.string()));
+    kernels_ = content.cpu_kernels;
     select_kernels_for(content);
     run.scenario = to_toml(content);
     run.epochs = content.epochs;
@@ -341,7 +342,7 @@ private:
     return {{"study", study_.name},
             {"folder", out_.string()},
             {"exit_code", static_cast<int>(code_)},
-            {"value", study_.value},
+            {"value", study_.metric},
             {"scale", study_.scale},
             {"seeds", study_.seeds},
             {"tolerance", study_.tolerance},
@@ -399,8 +400,8 @@ private:
   std::optional<study_directory_lock> own_;
   size_t jobs_;
   const std::atomic<bool>& interrupted_ = watch_interrupts();
-  /// The `arithmetic` setting of the scenarios loaded so far.
-  std::optional<std::string> arithmetic_;
+  /// The `cpu_kernels` setting of the scenarios loaded so far.
+  std::optional<std::string> kernels_;
   /// The runs of all cells, in row-major order.
   std::deque<study_run> runs_;
   std::deque<trials> trials_;

@@ -23,7 +23,7 @@ std::vector<study_line> grid_search_rows(const toml::table& grid);
 /// `seed`:
 ///
 ///     "optimizer.lr" = {from = 1e-4, to = 0.1, log = true}
-///     "training.batch" = [16, 32, 64]
+///     "training.batch_size" = [16, 32, 64]
 ///
 /// @throws input_error with the source location if an entry has another form
 std::vector<study_line> random_search_rows(const toml::table& ranges,

@@ -5,6 +5,7 @@
 #include "runtime/experiments/study/cell_name.hpp"
 #include "runtime/experiments/study/epoch_metric_observer.hpp"
 #include "runtime/experiments/study/search_space.hpp"
+#include "runtime/scenario/aliases.hpp"
 #include "runtime/scenario/toml_file.hpp"
 #include "runtime/scenario/toml_location.hpp"
 
@@ -114,26 +115,25 @@ int64_t read_digits(key_reader& keys) {
 std::vector<study_metric> parse_secondary_metrics(key_reader& keys,
                                                   const toml::node* target) {
   std::vector<study_metric> result;
-  if (keys.find("also") != nullptr)
-    for (auto x : keys.tables("also")) {
+  if (keys.find("secondary") != nullptr)
+    for (auto x : keys.tables("secondary")) {
       key_reader own{*x};
       study_metric figure;
-      own.require("value");
-      own.read("value", figure.value, "a string");
-      figure.title = figure.value;
+      own.require("metric");
+      own.read("metric", figure.name, "a string");
+      figure.title = figure.name;
       own.read("title", figure.title, "a string");
       own.read("scale", figure.scale, "a number");
       figure.digits = read_digits(own);
       own.finish();
       if (figure.needs_target() && target == nullptr)
-        fail(*own.find("value"),
-             figure.value
-               + ": requires the top-level key target (an accuracy)");
+        fail(*own.find("metric"),
+             figure.name + ": requires the top-level key target (an accuracy)");
       result.push_back(std::move(figure));
     }
   if (target != nullptr
       && std::ranges::none_of(result, &study_metric::needs_target))
-    fail(*target, "target is unused; add an [[also]] table with value = "
+    fail(*target, "target is unused; add a [[secondary]] table with metric = "
                   "\"seconds_to_target\" or \"bytes_to_target\"");
   return result;
 }
@@ -188,21 +188,23 @@ std::vector<study_line> read_search_rows(key_reader& keys) {
   std::vector<study_line> result;
   if (auto grid = table_of("grid"))
     result = grid_search_rows(*grid);
-  int64_t draws = 0;
-  keys.read("draws", draws, "an integer");
+  int64_t trial_count = 0;
+  keys.read("trials", trial_count, "an integer");
   auto ranges = table_of("random");
-  constexpr int64_t draws_max = 100'000;
-  if ((draws > 0) != (ranges != nullptr) || draws < 0 || draws > draws_max)
-    fail(ranges != nullptr ? *ranges : *keys.find("draws"),
-         "draws (1 to 100000 rows) and random (the search space) must be given "
-         "together");
+  constexpr int64_t trial_count_max = 100'000;
+  if ((trial_count > 0) != (ranges != nullptr) || trial_count < 0
+      || trial_count > trial_count_max)
+    fail(
+      ranges != nullptr ? *ranges : *keys.find("trials"),
+      "trials (1 to 100000 rows) and random (the search space) must be given "
+      "together");
   if (ranges == nullptr)
     return result;
   // A discrete search space can yield the same configuration twice.
   std::set<std::vector<std::string>> seen;
   for (const auto& x : result)
     seen.insert(x.settings);
-  for (auto& x : random_search_rows(*ranges, draws, 1))
+  for (auto& x : random_search_rows(*ranges, trial_count, 1))
     if (seen.insert(x.settings).second)
       result.push_back(std::move(x));
   return result;
@@ -232,10 +234,10 @@ stopping_rule read_stopping(key_reader& keys, const study& of, bool is_search) {
   if (!is_search)
     fail(*keys.find("stopping"),
          "stopping: requires a search; add grid or random");
-  if (!epoch_metric_observer::knows(of.value) || of.smallest)
+  if (!epoch_metric_observer::knows(of.metric) || of.smallest)
     fail(*keys.find("stopping"),
          fmt::format(
-           "stopping: value must be a per-epoch metric that is maximized: {}",
+           "stopping: metric must be measured per epoch and maximized: {}",
            join(epoch_metric_observer::keys())));
   return result;
 }
@@ -337,6 +339,13 @@ study_table read_table(const toml::table& source, const study& of,
   return result;
 }
 
+constexpr scenario_alias study_aliases[] = {
+  {"value", "metric"},
+  {"also", "secondary"},
+  {"secondary.value", "secondary.metric"},
+  {"table.draws", "table.trials"},
+};
+
 toml::table parse_study(const std::filesystem::path& file) {
   return parse_toml(read_toml_text(file, "study"), file.string());
 }
@@ -345,8 +354,9 @@ toml::table parse_study(const std::filesystem::path& file) {
 
 study load_study(const std::filesystem::path& file) {
   auto source = parse_study(file);
-  key_reader keys{source};
   study result;
+  result.deprecations = apply_aliases({&source, 1}, false, study_aliases);
+  key_reader keys{source};
   // delays.study.toml is called "delays".
   result.name = file.stem().stem().string();
   std::string base;
@@ -358,7 +368,7 @@ study load_study(const std::filesystem::path& file) {
   if (result.seeds.empty()
       || std::ranges::any_of(result.seeds, [](int64_t x) { return x < 0; }))
     fail(seeds, "seeds: expected one or more non-negative integers");
-  keys.read("value", result.value, "a string");
+  keys.read("metric", result.metric, "a string");
   keys.read("scale", result.scale, "a number");
   keys.read("tolerance", result.tolerance, "a number");
   std::string best = "largest";

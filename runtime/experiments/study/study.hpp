@@ -69,12 +69,12 @@ struct study_table {
 struct study_metric {
   /// A key of summary.json, or the cost of reaching the target accuracy:
   /// `seconds_to_target` or `bytes_to_target`.
-  std::string value;
+  std::string name;
   std::string title;
   double scale = 1;
   int64_t digits = 2;
 
-  bool needs_target() const { return value.ends_with("_to_target"); }
+  bool needs_target() const { return name.ends_with("_to_target"); }
 };
 
 /// A parameter sweep: tables of runs whose rows and columns override a base
@@ -86,7 +86,7 @@ struct study {
   std::vector<int64_t> seeds;
   /// The primary metric (a key of summary.json), its scale factor and decimal
   /// places.
-  std::string value = "mean_test_acc";
+  std::string metric = "mean_test_acc";
   double scale = 100;
   int64_t digits = 2;
   /// Whether the smallest value is the best: `best = "smallest"`.
@@ -98,13 +98,15 @@ struct study {
   double target = 0;
   std::vector<study_metric> secondary_metrics;
   std::vector<study_table> tables;
+  /// One warning per deprecated key in the study file.
+  std::vector<std::string> deprecations{};
 };
 
 /// Reads a study file (TOML):
 ///
 ///     base = "base.toml"          # a scenario, relative to this file
 ///     seeds = [1, 2, 3]
-///     value = "mean_test_acc"     # key of summary.json, times scale
+///     metric = "mean_test_acc"    # key of summary.json, times scale
 ///     scale = 100
 ///     digits = 2
 ///     tolerance = 2
@@ -126,8 +128,8 @@ struct study {
 /// Secondary metrics get separate tables:
 ///
 ///     target = 0.8                # mean test accuracy
-///     [[also]]
-///     value = "seconds_to_target" # or bytes_to_target, or a summary key
+///     [[secondary]]
+///     metric = "seconds_to_target" # or bytes_to_target, or a summary key
 ///     title = "Seconds to 80 %"
 ///     scale = 1
 ///     digits = 2
@@ -137,9 +139,9 @@ struct study {
 ///
 ///     [[table]]
 ///     title = "LeNet-5"
-///     folds = 5                   # cross-validation: value = "mean_val_acc"
+///     folds = 5                   # cross-validation: metric = "mean_val_acc"
 ///     grid = {"optimizer.lr" = [0.1, 0.01], "optimizer.momentum" = [0, 0.9]}
-///     draws = 10                  # number of random search rows
+///     trials = 10                 # number of random search rows
 ///     random = {"optimizer.lr" = {from = 1e-3, to = 1, log = true}}
 ///     stopping = "halving"        # or "median"; default "none"
 ///     min_epochs = 1              # before trials are compared

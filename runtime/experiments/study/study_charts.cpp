@@ -55,14 +55,14 @@ std::vector<dot_chart> study_charts(const study& of,
   for (const auto& column : table.columns)
     empty.columns.push_back(column.name);
   std::vector<dot_chart> all(1 + of.secondary_metrics.size(), empty);
-  all[0].file = of.value;
+  all[0].file = of.metric;
   all[0].title = table.title;
-  all[0].label = of.scale == 100 ? of.value + " (%)" : of.value;
+  all[0].label = of.scale == 100 ? of.metric + " (%)" : of.metric;
   all[0].scale = axis_scale::linear;
   all[0].without = "NC";
   for (size_t i = 0; i < of.secondary_metrics.size(); ++i) {
     const auto& what = of.secondary_metrics[i];
-    all[i + 1].file = what.value;
+    all[i + 1].file = what.name;
     all[i + 1].title = fmt::format("{}: {}", table.title, what.title);
     all[i + 1].label = what.title;
     all[i + 1].without = what.needs_target() ? "not always" : "-";

@@ -172,11 +172,11 @@ exit_code study_executor::run_or_resume(study_run& run, int64_t until) {
 /// search.
 std::unique_ptr<external_observer> study_executor::watch(study_run& run,
                                                          int64_t until) {
-  if (!run.table->is_search || !epoch_metric_observer::knows(study_.value))
+  if (!run.table->is_search || !epoch_metric_observer::knows(study_.metric))
     return nullptr;
   ensure_directory(run.out);
   auto file = std::make_shared<csv_file>(run.out / values_name,
-                                         "epoch," + study_.value);
+                                         "epoch," + study_.metric);
   run.values.clear();
   if (run.others != nullptr)
     run.others->start(run.number);
@@ -190,8 +190,8 @@ std::unique_ptr<external_observer> study_executor::watch(study_run& run,
         run.values[epoch] = value;
         cancel_requested = should_stop_trial(run, until, epoch, value);
       };
-  result->observer
-    = std::make_shared<epoch_metric_observer>(study_.value, run.measured, tell);
+  result->observer = std::make_shared<epoch_metric_observer>(
+    study_.metric, run.measured, tell);
   return result;
 }
 

@@ -116,8 +116,8 @@ std::string study_page(const study& of, const study_tables& results,
                      content + curves_of(table, results.rows_of(table), runs)});
   }
   auto subtitle
-    = fmt::format("{} from {}, seeds {}", of.value, of.base.filename().string(),
-                  fmt::join(of.seeds, ", "));
+    = fmt::format("{} from {}, seeds {}", of.metric,
+                  of.base.filename().string(), fmt::join(of.seeds, ", "));
   return render_html_page(of.name, subtitle, joined(parts), version_text());
 }
 

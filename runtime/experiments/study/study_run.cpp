@@ -39,11 +39,11 @@ read_secondary_metrics(const study& of, const std::filesystem::path& folder,
   std::vector<std::optional<double>> result;
   for (const auto& x : of.secondary_metrics) {
     auto& to = result.emplace_back();
-    if (x.value == "seconds_to_target")
+    if (x.name == "seconds_to_target")
       to = cost ? std::optional{cost->seconds} : std::nullopt;
-    else if (x.value == "bytes_to_target")
+    else if (x.name == "bytes_to_target")
       to = cost ? std::optional{cost->bytes} : std::nullopt;
-    else if (auto found = summary.find(x.value);
+    else if (auto found = summary.find(x.name);
              found != summary.end() && found->is_number())
       to = found->get<double>();
   }
@@ -68,11 +68,11 @@ std::optional<study_outcome> read_outcome(const study& of,
     result.failure = summary.value("error", "");
     return result;
   }
-  auto value = summary.find(of.value);
+  auto value = summary.find(of.metric);
   if (value == summary.end() || !value->is_number())
     throw input_error(
       fmt::format("{}: the run summary has no numeric field '{}'; see {}",
-                  of.name, of.value, (folder / "summary.json").string()));
+                  of.name, of.metric, (folder / "summary.json").string()));
   result.value = value->get<double>();
   result.secondary_metrics = read_secondary_metrics(of, folder, summary);
   return result;
@@ -83,7 +83,7 @@ void read_results(const study& of, study_run& run) {
     return;
   auto found = read_outcome(of, run.out);
   if (run.table->is_search)
-    run.values = read_values(run.out / values_name, of.value);
+    run.values = read_values(run.out / values_name, of.metric);
   if (found && found->is_final()) {
     // Early stopping needs a value for every epoch.
     auto is_known

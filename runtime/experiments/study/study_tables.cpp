@@ -191,7 +191,7 @@ json_object study_tables::json(const study_cell& cell) const {
   auto secondary_metrics = json_object::object();
   for (size_t i = 0; i < x.secondary_metrics.size(); ++i) {
     const auto& what = study_->secondary_metrics[i];
-    secondary_metrics[what.value]
+    secondary_metrics[what.name]
       = json_sample(scaled(x.secondary_metrics[i].values(), what.scale));
   }
   return {{"name", cell.name},

@@ -126,7 +126,7 @@ void check_fork(recording_file& file, const run_plan& plan, int64_t after) {
     return;
   if (plan.membership != nullptr)
     throw input_error(fmt::format(
-      "{}: cannot fork a real-clock run that uses membership.views", path));
+      "{}: cannot fork a real-clock run that uses membership.elastic", path));
   if (auto last = last_before_stop(file); after > last)
     throw input_error(fmt::format(
       "--at {}: the run in {} was stopped at event {}; choose an earlier event",

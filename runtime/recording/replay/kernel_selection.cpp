@@ -9,7 +9,7 @@ namespace caps {
 
 void select_kernels_for(const scenario& x) {
   // `make_plan` reports the error if this fails.
-  if (x.arithmetic == "portable")
+  if (x.cpu_kernels == "portable")
     select_cpu_kernels(portable_cpu_kernels());
 }
 

@@ -49,18 +49,6 @@ void check_files(const std::string& scenario, const std::string& path,
   }
 }
 
-/// Overrides that preserve the meaning of a scenario written by an older
-/// version. Recorded scenarios list every key, so a missing key is a newer one.
-std::vector<std::string> legacy_settings(const std::string& scenario,
-                                         const std::string& origin) {
-  const auto table = parse_recorded_toml(scenario, origin);
-  auto model = table["model"];
-  if (model["name"] == "least_squares" && model["weight"] && !model["weight"][0]
-      && !model["intercept"])
-    return {"model.intercept=false"};
-  return {};
-}
-
 } // namespace
 
 std::vector<scenario_change> changes_of(recording_file& file) {
@@ -81,9 +69,7 @@ loaded_scenario load_recorded(const std::string& scenario,
                               const std::string& path, const components& known,
                               const plugin_consent& may_load) {
   check_files(scenario, path, known, may_load);
-  auto origin = path + " (scenario)";
-  return parse_recorded_scenario(scenario, origin,
-                                 legacy_settings(scenario, origin), known);
+  return parse_recorded_scenario(scenario, path + " (scenario)", {}, known);
 }
 
 run_plan plan_of(recording_file& file, const components& known,

@@ -190,7 +190,7 @@ std::unique_ptr<rerun> resumed(recording_file& file, const run_plan& plan,
   before.reset();
   if (state == nullptr && plan.membership != nullptr)
     throw input_error("--resume-at: cannot snapshot the nodes of a run that "
-                      "uses membership.views");
+                      "uses membership.elastic");
   if (state == nullptr)
     throw input_error(fmt::format(
       "cannot snapshot protocol '{}': it does not implement visit_state",

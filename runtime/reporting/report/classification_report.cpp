@@ -36,7 +36,7 @@ std::vector<classified_model> classify(const run_plan& plan,
     for (auto& x : result)
       x.class_names = plan.data.transform->class_names;
   auto chunks
-    = evaluation_chunks(samples.indices, plan.content.evaluation_chunk);
+    = evaluation_chunks(samples.indices, plan.content.evaluation_batch_size);
   std::vector<confusion_matrix> parts(all.size() * chunks.size(), none);
   run_jobs(parts.size(), how.threads, nullptr, [&](size_t i) {
     const auto& model = all[i / chunks.size()];

@@ -108,7 +108,7 @@ std::string draw_edge(const graph_figure::edge& x, const place& from,
     "d=\"{}\"/>",
     escaped(x.about), coordinate(0.8 + 3.2 * x.strength),
     line_between(from, to, curved));
-  if (!x.both_ways) {
+  if (!x.bidirectional) {
     auto tip_x = to.x - ux * (radius + 1);
     auto tip_y = to.y - uy * (radius + 1);
     auto size = std::min(9., radius);
@@ -125,7 +125,7 @@ std::string draw_edge(const graph_figure::edge& x, const place& from,
 /// In dense graphs, moves the label off the midpoint, where many edges cross.
 std::string draw_edge_label(const graph_figure::edge& x, const place& from,
                             const place& to, bool crowded) {
-  auto along = !x.both_ways ? 0.62 : crowded ? 0.3 : 0.5;
+  auto along = !x.bidirectional ? 0.62 : crowded ? 0.3 : 0.5;
   return svg_text(from.x + along * (to.x - from.x),
                   from.y + along * (to.y - from.y) + 4, x.label, "middle",
                   "small halo");

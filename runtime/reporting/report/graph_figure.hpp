@@ -26,7 +26,7 @@ struct graph_figure {
     size_t from = 0;
     size_t to = 0;
     /// If false, the edge has an arrowhead.
-    bool both_ways = true;
+    bool bidirectional = true;
     /// Drawn beside the edge; may be empty.
     std::string label;
     std::string about;

@@ -65,20 +65,20 @@ std::optional<double> common_weight(const std::vector<way>& arcs,
   return result;
 }
 
-graph_figure::edge to_graph_element(const way& x, bool both_ways, bool labeled,
-                                    double max_weight,
+graph_figure::edge to_graph_element(const way& x, bool bidirectional,
+                                    bool labeled, double max_weight,
                                     const weight_of& weight) {
   auto there = weight(x);
   graph_figure::edge result;
   result.from = static_cast<size_t>(x.first);
   result.to = static_cast<size_t>(x.second);
-  result.both_ways = both_ways;
+  result.bidirectional = bidirectional;
   result.about = fmt::format("{} to {}", x.first, x.second);
   if (there)
     result.about += fmt::format(": weight {:.6g}", *there);
   if (labeled)
     result.label = weight_text(there);
-  if (auto back = weight({x.second, x.first}); both_ways && there && back) {
+  if (auto back = weight({x.second, x.first}); bidirectional && there && back) {
     result.about += fmt::format("; {} to {}: {:.6g}", x.second, x.first, *back);
     if (labeled && std::abs(*there - *back) > 1e-12)
       result.label += " | " + weight_text(back);
@@ -103,10 +103,10 @@ graph_figure draw(const finished_run& run, int64_t nodes,
     max_weight = std::max(max_weight, weight(x).value_or(0));
   std::set<way> known{arcs.begin(), arcs.end()};
   for (const auto& x : arcs) {
-    auto both_ways = known.contains({x.second, x.first});
-    if (!both_ways || x.first < x.second)
+    auto bidirectional = known.contains({x.second, x.first});
+    if (!bidirectional || x.first < x.second)
       result.edges.push_back(
-        to_graph_element(x, both_ways, labeled, max_weight, weight));
+        to_graph_element(x, bidirectional, labeled, max_weight, weight));
   }
   auto rectangle = run.topology == "grid" || run.topology == "torus";
   if (rectangle && nodes > 0 && nodes == run.nodes) {

@@ -24,7 +24,7 @@ name = "mlp"
 hidden = [16]
 [training]
 epochs = 3
-batch = 25
+batch_size = 25
 [optimizer]
 lr = 0.05
 [protocol]

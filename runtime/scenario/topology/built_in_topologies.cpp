@@ -101,12 +101,12 @@ private:
 class exponential final : public topology_factory {
 public:
   void describe(option_visitor& visitor) override {
-    visitor.boolean("one_way", one_way_,
+    visitor.boolean("directed", directed_,
                     "make the graph directed, with forward edges only");
   }
 
   graph make(int64_t nodes, random_stream&) const override {
-    auto result = empty_graph(nodes, one_way_);
+    auto result = empty_graph(nodes, directed_);
     for (int64_t i = 0; i < nodes; ++i)
       for (int64_t hop = 1; hop < nodes; hop *= 2)
         add_edge(result, i, (i + hop) % nodes);
@@ -114,7 +114,7 @@ public:
   }
 
 private:
-  bool one_way_ = false;
+  bool directed_ = false;
 };
 
 /// Connects nodes whose ids differ in one bit.
@@ -134,13 +134,13 @@ public:
 class hamming final : public topology_factory {
 public:
   void describe(option_visitor& visitor) override {
-    visitor.integers("sides", sides_, at_least(1),
+    visitor.integers("grid_shape", grid_shape_, at_least(1),
                      "grid shape, such as [4, 4]; empty: 2-D and as close to "
                      "square as possible");
   }
 
   graph make(int64_t nodes, random_stream&) const override {
-    node_grid box{nodes, sides_};
+    node_grid box{nodes, grid_shape_};
     auto result = empty_graph(nodes);
     for (int64_t i = 0; i < nodes; ++i)
       for (auto j : box.axis_neighbors(i))
@@ -149,19 +149,19 @@ public:
   }
 
 private:
-  std::vector<int64_t> sides_;
+  std::vector<int64_t> grid_shape_;
 };
 
 /// The union of the graphs that `communication.kind = "base_k"` cycles through.
 class base_k_union final : public topology_factory {
 public:
   void describe(option_visitor& visitor) override {
-    visitor.integer("peers", peers_, {.min = 1, .max = 1'000'000},
+    visitor.integer("max_degree", max_degree_, {.min = 1, .max = 1'000'000},
                     "k, the maximum number of peers of a node in one step");
   }
 
   graph make(int64_t nodes, random_stream&) const override {
-    base_graphs graphs{nodes, peers_};
+    base_graphs graphs{nodes, max_degree_};
     auto result = empty_graph(nodes);
     for (int64_t step = 0; step < graphs.steps(); ++step)
       for (int64_t i = 0; i < nodes; ++i)
@@ -172,7 +172,7 @@ public:
   }
 
 private:
-  int64_t peers_ = 1;
+  int64_t max_degree_ = 1;
 };
 
 class explicit_edges final : public topology_factory {
@@ -182,7 +182,7 @@ public:
       "edges", edges_, at_least(0),
       "flat list of endpoint pairs: [0, 1, 1, 2] connects 0 to 1 and 1 to 2");
     visitor.boolean(
-      "one_way", one_way_,
+      "directed", directed_,
       "make edges directed, from the first endpoint to the second");
   }
 
@@ -191,25 +191,25 @@ public:
       throw input_error(
         fmt::format("edges must list pairs of endpoints, but has {} entries",
                     edges_.size()));
-    auto result = empty_graph(nodes, one_way_);
+    auto result = empty_graph(nodes, directed_);
     std::map<std::pair<int64_t, int64_t>, size_t> first;
     for (size_t i = 0; i < edges_.size(); i += 2) {
       auto from = edges_[i];
       auto to = edges_[i + 1];
       add_edge(result, from, to);
-      auto edge = one_way_ ? std::pair{from, to} : std::minmax({from, to});
+      auto edge = directed_ ? std::pair{from, to} : std::minmax({from, to});
       if (auto [known, is_new] = first.emplace(edge, i / 2 + 1); !is_new)
         throw input_error(fmt::format(
           "edges: edge {} - {} is given twice, as number {} and number {}{}",
           from, to, known->second, i / 2 + 1,
-          one_way_ ? "" : "; edges are undirected unless one_way is set"));
+          directed_ ? "" : "; edges are undirected unless directed is set"));
     }
     return result;
   }
 
 private:
   std::vector<int64_t> edges_;
-  bool one_way_ = false;
+  bool directed_ = false;
 };
 
 template <class T, class... Args>

@@ -119,7 +119,7 @@ public:
   void describe(option_visitor& visitor) override {
     visitor.integer("reach", reach_, {.min = 1, .max = 1'000'000},
                     "neighbors of a node on each side of the ring");
-    visitor.real("rewired", rewired_, between(0, 1),
+    visitor.real("rewire_probability", rewire_probability_, between(0, 1),
                  "probability of rewiring an edge to a random node; the graph "
                  "is resampled until it is connected");
   }
@@ -144,7 +144,7 @@ private:
     for (int64_t hop = 1; hop <= reach_ && 2 * hop <= nodes; ++hop)
       for (int64_t i = 0; i < nodes; ++i) {
         auto to = (i + hop) % nodes;
-        if (stream.uniform() < rewired_) {
+        if (stream.uniform() < rewire_probability_) {
           auto any
             = static_cast<int64_t>(stream.below(static_cast<uint64_t>(nodes)));
           if (any != i && !knows(i, any))
@@ -156,7 +156,7 @@ private:
   }
 
   int64_t reach_ = 2;
-  double rewired_ = 0.1;
+  double rewire_probability_ = 0.1;
 };
 
 } // namespace

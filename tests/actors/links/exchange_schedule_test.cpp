@@ -158,7 +158,7 @@ TEST_CASE("moshpit reaches exact consensus in one round",
       if (differ == 1)
         out[i].push_back(static_cast<int64_t>(j));
     }
-  auto x = make("moshpit", out, {{"sides", sides}});
+  auto x = make("moshpit", out, {{"grid_shape", sides}});
   CHECK(x->round() == 3);
   CHECK(x->averages_in_groups());
   check_schedule_symmetry(*x, out);
@@ -178,7 +178,7 @@ TEST_CASE("moshpit reaches exact consensus in one round",
   for (auto value : values)
     CHECK(value == Approx(1));
   CHECK_THROWS_WITH(
-    make("moshpit", out, {{"sides", std::vector<int64_t>{5, 2}}}),
+    make("moshpit", out, {{"grid_shape", std::vector<int64_t>{5, 2}}}),
     contains("5 x 2 does not match 12"));
   CHECK_THROWS_WITH(make("moshpit", ring5), contains("hamming"));
 }
@@ -201,7 +201,7 @@ TEST_CASE(
       std::ranges::sort(out[i]);
       out[i].erase(std::ranges::unique(out[i]).begin(), out[i].end());
     }
-    auto x = make("base_k", out, {{"peers", peers}});
+    auto x = make("base_k", out, {{"max_degree", peers}});
     CHECK(x->averages_in_groups());
     std::vector<double> values(n);
     values[n / 2] = static_cast<double>(n);

@@ -27,7 +27,7 @@ full_graph ring(int64_t n) {
 }
 
 /// Node i sends to i + 1 and i + 2, of n.
-full_graph one_way(int64_t n) {
+full_graph directed_ring(int64_t n) {
   full_graph result;
   result.directed = true;
   result.out.resize(static_cast<size_t>(n));
@@ -110,7 +110,7 @@ TEST_CASE("healing adds no edges across a network partition", "[view_graph]") {
 }
 
 TEST_CASE("a directed graph stays strongly connected", "[view_graph]") {
-  auto graph = one_way(8);
+  auto graph = directed_ring(8);
   // Try every non-empty set of live nodes.
   for (unsigned mask = 1; mask < 256; ++mask) {
     std::set<node_id> live_nodes;

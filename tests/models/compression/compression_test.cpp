@@ -61,11 +61,11 @@ struct setting {
 
 const std::vector<setting> settings{
   {"none", {}},
-  {"top_k", {{"share", 0.05}}},
-  {"random_k", {{"share", 0.05}}},
-  {"random_k", {{"share", 0.05}, {"unbiased", true}}},
-  {"top_k", {{"share", 0.05}, {"values", std::string{"half"}}}},
-  {"random_k", {{"share", 0.05}, {"values", std::string{"half"}}}},
+  {"top_k", {{"ratio", 0.05}}},
+  {"random_k", {{"ratio", 0.05}}},
+  {"random_k", {{"ratio", 0.05}, {"unbiased", true}}},
+  {"top_k", {{"ratio", 0.05}, {"precision", std::string{"half"}}}},
+  {"random_k", {{"ratio", 0.05}, {"precision", std::string{"half"}}}},
   {"half", {}},
   {"quantize8", {{"block", int64_t{100}}}},
   {"quantize8", {{"rounding", std::string{"stochastic"}}}},
@@ -87,14 +87,14 @@ TEST_CASE("the none compressor is lossless and zero-copy", "[compression]") {
 TEST_CASE("top_k sends the largest elements", "[compression]") {
   caps::random_stream stream{1};
   auto x = numbers({1, -5, 0.5, 2, 5, -2, 0, 0, 0, 0});
-  auto sent = make("top_k", {{"share", 0.3}})->compress(x, stream);
+  auto sent = make("top_k", {{"ratio", 0.3}})->compress(x, stream);
   // The tie at magnitude 2 goes to the lower index.
   CHECK(caps::indices_of(sent) == std::vector<int32_t>{1, 3, 4});
   CHECK(
     at::equal(decompressed(sent, x), numbers({0, -5, 0, 2, 5, 0, 0, 0, 0, 0})));
   CHECK(caps::size_bytes(sent) == 3 * 4 + 3);
   // At least one element is sent.
-  sent = make("top_k", {{"share", 1e-9}})->compress(x, stream);
+  sent = make("top_k", {{"ratio", 1e-9}})->compress(x, stream);
   CHECK(caps::indices_of(sent) == std::vector<int32_t>{1});
   CHECK(stream.save() == caps::random_stream{1}.save());
 }
@@ -102,7 +102,7 @@ TEST_CASE("top_k sends the largest elements", "[compression]") {
 TEST_CASE("random_k sends a seed instead of indices", "[compression]") {
   caps::random_stream stream{1};
   auto x = normal_vector(1000, at::kDouble);
-  auto sent = make("random_k", {{"share", 0.1}})->compress(x, stream);
+  auto sent = make("random_k", {{"ratio", 0.1}})->compress(x, stream);
   CHECK(caps::size_bytes(sent) == 100 * 8 + 8);
   CHECK(sent.seed == caps::random_stream{1}.next());
   auto y = decompressed(sent, x);
@@ -115,7 +115,7 @@ TEST_CASE("random_k sends a seed instead of indices", "[compression]") {
 TEST_CASE("scaled random_k is unbiased", "[compression]") {
   caps::random_stream stream{1};
   auto x = numbers({1, -2, 3, -4, 5}, at::kDouble);
-  auto compressor = make("random_k", {{"share", 0.4}, {"unbiased", true}});
+  auto compressor = make("random_k", {{"ratio", 0.4}, {"unbiased", true}});
   auto mean = at::zeros_like(x);
   constexpr int draws = 20'000;
   for (int i = 0; i < draws; ++i)
@@ -157,7 +157,7 @@ TEST_CASE("sparse values can be sent as float16", "[compression]") {
   auto x = normal_vector(1000, at::kFloat);
   auto compress = [&](const char* values) {
     caps::random_stream stream{1};
-    return make(name, {{"share", 0.1}, {"values", std::string{values}}})
+    return make(name, {{"ratio", 0.1}, {"precision", std::string{values}}})
       ->compress(x, stream);
   };
   auto full = compress("full");
@@ -343,7 +343,7 @@ TEST_CASE("the residual contains only the compression error", "[compression]") {
   auto x = normal_vector(10, at::kFloat);
   CHECK(exact.compress(x, stream).values.is_same(x));
   CHECK(!exact.residual().defined());
-  caps::error_feedback lossy{make("top_k", {{"share", 0.1}})};
+  caps::error_feedback lossy{make("top_k", {{"ratio", 0.1}})};
   CHECK(!lossy.residual().defined());
   auto first = lossy.compress(numbers({3, 2, 0, 0, 0, 0, 0, 0, 0, 0}), stream);
   CHECK(at::equal(lossy.residual(), numbers({0, 2, 0, 0, 0, 0, 0, 0, 0, 0})));
@@ -353,9 +353,9 @@ TEST_CASE("the residual contains only the compression error", "[compression]") {
 }
 
 TEST_CASE("error feedback bounds the residual of top_k", "[compression]") {
-  // A contractive compressor keeps the residual on the order of |x| / share.
+  // A contractive compressor keeps the residual on the order of |x| / ratio.
   caps::random_stream stream{3};
-  caps::error_feedback feedback{make("top_k", {{"share", 0.1}})};
+  caps::error_feedback feedback{make("top_k", {{"ratio", 0.1}})};
   auto x = normal_vector(500, at::kDouble);
   double longest = 0;
   for (int k = 0; k < 500; ++k) {
@@ -368,7 +368,7 @@ TEST_CASE("error feedback bounds the residual of top_k", "[compression]") {
 }
 
 TEST_CASE("error feedback resumes from saved state", "[compression]") {
-  auto compressor = make("top_k", {{"share", 0.1}});
+  auto compressor = make("top_k", {{"ratio", 0.1}});
   caps::random_stream stream{3};
   caps::error_feedback one{compressor}, two{compressor};
   one.compress(normal_vector(100, at::kFloat, 1), stream);
@@ -479,7 +479,7 @@ TEST_CASE("malformed compressed vectors are rejected", "[compression]") {
     INFO(bad.name << ": " << bad.text);
     caps::test::option_values options;
     if (std::string_view{bad.name}.ends_with("_k"))
-      options["share"] = 0.05;
+      options["ratio"] = 0.05;
     auto sent = make(bad.name, options)->compress(x, stream);
     REQUIRE_NOTHROW(caps::check(sent, 1000, at::kFloat));
     bad.apply(sent);

@@ -152,9 +152,9 @@ TEST_CASE("caps sends skipped gradients later", "[stream_compressor]") {
 TEST_CASE("caps feeds float16 rounding errors back", "[stream_compressor]") {
   caps::random_stream stream{8};
   auto half = [](double threshold) {
-    return make(
-      "caps", fixed(2, threshold,
-                    {{"block", int64_t{16}}, {"values", std::string{"half"}}}));
+    return make("caps", fixed(2, threshold,
+                              {{"block", int64_t{16}},
+                               {"precision", std::string{"half"}}}));
   };
   auto sender = half(50);
   auto weights = normal_vector(1, stream);
@@ -193,9 +193,9 @@ TEST_CASE("caps ignores changes below float16 resolution",
           "[stream_compressor]") {
   caps::random_stream stream{4};
   auto residual = GENERATE(true, false);
-  auto sender = make(
-    "caps",
-    fixed(-1, 100, {{"values", std::string{"half"}}, {"residual", residual}}));
+  auto sender = make("caps", fixed(-1, 100,
+                                   {{"precision", std::string{"half"}},
+                                    {"error_feedback", residual}}));
   auto weights = at::full({layout().numel()}, 1, at::kDouble);
   sender->start(weights);
   auto sent = [&](double step) {
@@ -211,7 +211,8 @@ TEST_CASE("caps ignores changes below float16 resolution",
 TEST_CASE("caps falls back to full precision on float16 overflow",
           "[stream_compressor]") {
   caps::random_stream stream{4};
-  auto sender = make("caps", fixed(-1, 100, {{"values", std::string{"half"}}}));
+  auto sender
+    = make("caps", fixed(-1, 100, {{"precision", std::string{"half"}}}));
   auto weights = normal_vector(1, stream);
   sender->start(weights);
   auto copy = weights.clone();
@@ -235,7 +236,7 @@ TEST_CASE("caps falls back to full precision on float16 overflow",
 TEST_CASE("without a residual caps freezes layers as CaPS-Learn does",
           "[stream_compressor]") {
   caps::random_stream stream{8};
-  auto sender = make("caps", fixed(-1, 10, {{"residual", false}}));
+  auto sender = make("caps", fixed(-1, 10, {{"error_feedback", false}}));
   auto weights = normal_vector(1, stream);
   // Too small to change a weight: only the parameters decide.
   auto gradient = normal_vector(1e-30, stream);
@@ -259,13 +260,13 @@ TEST_CASE("sender and receiver replicas stay identical",
     option_values options;
   };
   std::vector<setting> settings{
-    {"top_k", {{"share", 0.2}}},
-    {"random_k", {{"share", 0.3}}},
+    {"top_k", {{"ratio", 0.2}}},
+    {"random_k", {{"ratio", 0.3}}},
     {"quantize8", {}},
     {"half", {}},
     {"caps", fixed(1, 40)},
-    {"caps", fixed(1, 40, {{"values", std::string{"half"}}})},
-    {"caps", fixed(1, 40, {{"block", int64_t{7}}, {"residual", false}})},
+    {"caps", fixed(1, 40, {{"precision", std::string{"half"}}})},
+    {"caps", fixed(1, 40, {{"block", int64_t{7}}, {"error_feedback", false}})},
     {"caps",
      fixed(1, 40, {{"detection", std::string{"random"}}, {"sample", 0.3}})}};
   for (const auto& [name, options] : settings) {
@@ -311,7 +312,7 @@ TEST_CASE("the replica error of caps is bounded by its rounding step",
 
 TEST_CASE("without a residual caps misses slow drift", "[stream_compressor]") {
   caps::random_stream stream{4};
-  auto sender = make("caps", fixed(2, 100, {{"residual", false}}));
+  auto sender = make("caps", fixed(2, 100, {{"error_feedback", false}}));
   auto kept = make("caps", fixed(2, 100));
   // Start midway between rounding boundaries, so that no step of 0.0001 crosses
   // one.
@@ -425,8 +426,9 @@ TEST_CASE("compressors report skipped elements and bytes sent",
 TEST_CASE("stream compressors reject conflicting options",
           "[stream_compressor]") {
   CHECK_THROWS_WITH(make("random_k", {{"unbiased", true}}),
-                    contains("residual = false"));
-  CHECK_NOTHROW(make("random_k", {{"unbiased", true}, {"residual", false}}));
+                    contains("error_feedback = false"));
+  CHECK_NOTHROW(
+    make("random_k", {{"unbiased", true}, {"error_feedback", false}}));
   CHECK_THROWS_WITH(make("caps", {{"unchange_rate", 90.0}}),
                     contains("max_bound 50"));
   CHECK_THROWS_WITH(make("caps", {{"lower_bound", 60.0}}),
@@ -490,7 +492,7 @@ TEST_CASE("powersgd recovers from an all-zero first delta",
 TEST_CASE("the ef21 estimate converges to a constant gradient",
           "[stream_compressor]") {
   caps::random_stream stream{4};
-  auto sender = make("top_k", {{"share", 0.1}, {"ef21", true}});
+  auto sender = make("top_k", {{"ratio", 0.1}, {"ef21", true}});
   auto weights = at::zeros({layout().numel()}, at::kDouble);
   auto same = normal_vector(1, stream);
   auto sum = at::zeros_like(weights);
@@ -498,8 +500,8 @@ TEST_CASE("the ef21 estimate converges to a constant gradient",
     caps::add_decompressed(
       sender->encode_gradient({same, weights, 0.1}, stream), 1, sum);
   CHECK(at::equal(sum, same));
-  CHECK_THROWS_WITH(make("top_k", {{"ef21", true}, {"residual", false}}),
-                    contains("residual = true"));
+  CHECK_THROWS_WITH(make("top_k", {{"ef21", true}, {"error_feedback", false}}),
+                    contains("error_feedback = true"));
 }
 
 TEST_CASE("malformed low-rank factors are rejected", "[stream_compressor]") {

@@ -142,8 +142,8 @@ void run_choco(cluster& nodes, const caps::compressor& inner, int64_t steps,
 /// For nine elements: top-1, a random third, and 8-bit quantization.
 std::vector<std::unique_ptr<caps::compressor>> lossy_compressors() {
   std::vector<std::unique_ptr<caps::compressor>> result;
-  result.push_back(make("top_k", {{"share", 0.1}}));
-  result.push_back(make("random_k", {{"share", 0.3}}));
+  result.push_back(make("top_k", {{"ratio", 0.1}}));
+  result.push_back(make("random_k", {{"ratio", 0.3}}));
   result.push_back(make("quantize8", {}));
   return result;
 }

@@ -122,7 +122,7 @@ TEST_CASE("channels-last images are supported", "[file_data]") {
     // Use separate files, because loaded arrays are memory-mapped.
     auto file = (folder / (channels + ".npz")).string();
     write_npz(file, {{"x_train", x}, {"y_train", at::arange(2)}});
-    return load("npz", file, {{"channels", channels}, {"test_share", 0.5}});
+    return load("npz", file, {{"channels", channels}, {"test_fraction", 0.5}});
   };
   auto expected = load_of(first, "first");
   auto last = load_of(first.permute({0, 2, 3, 1}), "auto");
@@ -136,9 +136,9 @@ TEST_CASE("split, label and normalization options are applied", "[file_data]") {
   write_npz(file, {{"x_train", at::arange(40, at::kDouble).view({20, 2})},
                    {"y_train", at::arange(20).remainder(2) * 2 - 1}});
   auto data = load("npz", file,
-                   {{"test_share", 0.25},
+                   {{"test_fraction", 0.25},
                     {"mean", std::vector<double>{1}},
-                    {"deviation", std::vector<double>{2, 4}}});
+                    {"std", std::vector<double>{2, 4}}});
   CHECK(data.train->size() == 15);
   CHECK(data.test->size() == 5);
   CHECK(data.train->shape().classes == 2);
@@ -174,8 +174,8 @@ TEST_CASE("errors identify the invalid array", "[file_data]") {
   check_error(
     xs, "training samples have the shape [1, 4, 4], test samples [1, 4, 5]");
   write_npz(file, small_images());
-  CHECK_THAT(load_error("npz", file, {{"test_share", 0.5}}),
-             contains("data.test_share"));
+  CHECK_THAT(load_error("npz", file, {{"test_fraction", 0.5}}),
+             contains("data.test_fraction"));
   auto bytes = read_text(file);
   for (size_t size :
        {size_t{0}, size_t{30}, bytes.size() / 2, bytes.size() - 9})
@@ -198,7 +198,7 @@ TEST_CASE("CSV files load with text or numeric labels", "[file_data]") {
                                          "5,small,6");
   option_values how{{"label", std::string{"kind, of"}},
                     {"mean", std::vector<double>{0}},
-                    {"deviation", std::vector<double>{1}}};
+                    {"std", std::vector<double>{1}}};
   auto data = load("csv", file, how);
   CHECK(data.train->size() == 2);
   CHECK(data.train->shape().sample == std::vector<int64_t>{2});

@@ -78,9 +78,9 @@ TEST_CASE("the sample order depends only on the random stream", "[sampler]") {
   CHECK(epoch(other) != order);
 }
 
-TEST_CASE("train_length draws samples once", "[sampler]") {
+TEST_CASE("samples_per_node draws samples once", "[sampler]") {
   sampler x{
-    shard(100), {.batch_size = 8, .train_length = 20}, random_stream{3}};
+    shard(100), {.batch_size = 8, .samples_per_node = 20}, random_stream{3}};
   CHECK(x.samples_per_epoch() == 20);
   CHECK(x.steps_per_epoch() == 3);
   auto chosen = sorted(epoch(x));
@@ -88,7 +88,7 @@ TEST_CASE("train_length draws samples once", "[sampler]") {
   CHECK(std::adjacent_find(chosen.begin(), chosen.end()) == chosen.end());
   CHECK(chosen.back() > 100); // not simply the first ones
   CHECK(sorted(epoch(x)) == chosen);
-  sampler whole{shard(5), {.train_length = 20}, random_stream{3}};
+  sampler whole{shard(5), {.samples_per_node = 20}, random_stream{3}};
   CHECK(whole.samples_per_epoch() == 5);
 }
 
@@ -102,7 +102,7 @@ TEST_CASE("a full batch keeps the order of the shard", "[sampler]") {
 }
 
 TEST_CASE("a restored sampler yields the same batches", "[sampler]") {
-  const caps::sampler_options options{.batch_size = 4, .train_length = 14};
+  const caps::sampler_options options{.batch_size = 4, .samples_per_node = 14};
   for (int taken : {0, 1, 3, 4, 7, 8, 9}) {
     sampler x{shard(30), options, random_stream{6}};
     for (int i = 0; i < taken; ++i)
@@ -128,6 +128,6 @@ TEST_CASE("a sampler rejects an empty shard and invalid options", "[sampler]") {
   CHECK_THROWS_AS((sampler{{}, {}, random_stream{1}}), caps::input_error);
   CHECK_THROWS_AS((sampler{{1}, {.batch_size = -1}, random_stream{1}}),
                   caps::input_error);
-  CHECK_THROWS_AS((sampler{{1}, {.train_length = -1}, random_stream{1}}),
+  CHECK_THROWS_AS((sampler{{1}, {.samples_per_node = -1}, random_stream{1}}),
                   caps::input_error);
 }

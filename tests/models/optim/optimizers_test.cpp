@@ -239,7 +239,7 @@ TEST_CASE("options out of range are refused", "[optimizers]") {
   refuse({"sgd", {{"nesterov", true}}});
   refuse({"adam", {{"beta2", 1.0}}});
   refuse({"adam", {{"eps", 0.0}}});
-  refuse({"lars", {{"trust", 0.0}}});
+  refuse({"lars", {{"trust_coefficient", 0.0}}});
   refuse({"delayed_nesterov", {{"activation", 0.3}}});
 }
 

@@ -44,7 +44,7 @@ std::unique_ptr<optimizer> make_optimizer(const reference& x) {
     return std::make_unique<lars>(lars_options{.learning_rate = h.learning_rate,
                                                .momentum = h.momentum,
                                                .weight_decay = h.weight_decay,
-                                               .trust = h.trust},
+                                               .trust_coefficient = h.trust},
                                   x.layout);
   if (x.runs("adam") || h.inner == "adamw")
     return std::make_unique<adam>(

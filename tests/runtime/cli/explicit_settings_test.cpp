@@ -43,8 +43,8 @@ TEST_CASE("settings that would be overridden are rejected",
     {"check scenario.toml --set fault=[{node=1,nodes=[2]}]",
      "fault[0].node: cannot be combined"},
     {"check scenario.toml --set fault=[{kind='leave'}] --set "
-     "membership.views=false",
-     "requires views"},
+     "membership.elastic=false",
+     "membership.standby requires it"},
     {"chaos scenario.toml --set training.epochs=1", "its own test problem"},
     {"chaos scenario.toml --faults 100", "seed 1 has faults 1 to"},
     {"topology ring --set topology.lazy=true", "fixed weightings"},
@@ -76,8 +76,8 @@ row = [{name = "slow", set = ["optimizer.lr=0.01"]},
 TEST_CASE("clamped and unused values cause warnings", "[explicit_settings]") {
   cli_sandbox shop;
   auto got = shop.caps(
-    {"compare", "scenario.toml", "--set", "training.batch=101", "--set",
-     "checkpoint.every=3", "--set", "evaluation={every=2, top=10}", "--set",
+    {"compare", "scenario.toml", "--set", "training.batch_size=101", "--set",
+     "checkpoint.every=3", "--set", "evaluation={every=2, top_k=10}", "--set",
      "protocol.name=sync_sgd", "--set", "topology.kind=ring"});
   CHECK(got.code == 0);
   for (auto text : {"more than 100 samples", "is never reached", "are delayed",

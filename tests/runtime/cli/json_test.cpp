@@ -197,9 +197,9 @@ TEST_CASE("topology as JSON", "[json]") {
            "fastest_spectral_gap:number fastest_rounds:number}");
   CHECK(got["graphs"][0]["edges"] == 8);
   CHECK(got["graphs"][1]["rounds"] == 1);
-  auto one_way = parsed(sandbox.caps(
-    {"topology", "exponential", "--set", "topology.one_way=true", "--json"}));
-  CHECK(one_way["graphs"][0]["directed"] == true);
+  auto directed = parsed(sandbox.caps(
+    {"topology", "exponential", "--set", "topology.directed=true", "--json"}));
+  CHECK(directed["graphs"][0]["directed"] == true);
 }
 
 TEST_CASE("graphs can be compared and drawn", "[json]") {

@@ -93,10 +93,10 @@ TEST_CASE("pairwise averaging preserves the mean on every graph", "[ad_psgd]") {
     list{"link.latency=15ms", "protocol.attempts=3"});
   INFO(topology << " " << fmt::format("{}", fmt::join(timing, " ")));
   list settings{fmt::format("topology.kind={}", topology), "optimizer.lr=0",
-                "optimizer.momentum=0", "training.same_start=false"};
+                "optimizer.momentum=0", "model.shared_init=false"};
   settings.insert(settings.end(), timing.begin(), timing.end());
   auto first = settings;
-  first.emplace_back("training.batch=0");
+  first.emplace_back("training.batch_size=0");
   first.emplace_back("training.epochs=1");
   auto early = run(first);
   // If replies take longer than steps, the hub of a star is always waiting and
@@ -111,7 +111,7 @@ TEST_CASE("pairwise averaging preserves the mean on every graph", "[ad_psgd]") {
 }
 
 TEST_CASE("AD-PSGD does not wait for a straggler", "[ad_psgd]") {
-  auto x = run({"node=[{id=2, factor=10}]"});
+  auto x = run({"node=[{id=2, slowdown=10}]"});
   // 24 updates of 10 ms.
   for (auto [node, end] : x.ends)
     CHECK(end == Approx(node == 2 ? 2.4 : 0.24).epsilon(0.01));

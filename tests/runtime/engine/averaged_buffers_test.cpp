@@ -31,7 +31,7 @@ topology = {kind = "full"}
 data = {name = "synthetic", train = 128, test = 24, height = 6, width = 6}
 partition = {kind = "shards", shards_per_node = 1}
 model = {name = "mlp", hidden = [6], batch_norm = true, dtype = "float64"}
-training = {batch = 8, epochs = 3}
+training = {batch_size = 8, epochs = 3}
 optimizer.lr = 0.05
 compute.step_time = "10ms"
 )";
@@ -96,14 +96,14 @@ TEST_CASE(
           "communication={kind=\"round\", steps=3}"},
     words{"protocol.name=c_admm"}, words{"protocol.name=push_sum"},
     words{"protocol.name=push_sum",
-          "topology={kind=\"exponential\", one_way=true}"},
+          "topology={kind=\"exponential\", directed=true}"},
     words{"protocol.name=choco_sgd"},
     words{"protocol.name=d_squared", "topology.lazy=true"},
     words{"protocol.name=gradient_tracking"},
     words{"protocol.name=local_sgd", "protocol.local_steps=3"},
     words{"protocol.name=diloco", "protocol.local_steps=2"},
     words{"protocol.name=slowmo", "protocol.local_steps=3"},
-    words{"protocol.name=sparta", "protocol.share=0.1"},
+    words{"protocol.name=sparta", "protocol.ratio=0.1"},
     words{"protocol.name=exact_diffusion"});
   INFO(fmt::format("{}", fmt::join(settings, " ")));
   auto local = run(settings + "training.buffers=local");
@@ -173,7 +173,7 @@ TEST_CASE("averaging statistics during a gradient computation is deterministic",
   auto with = [](size_t threads) {
     auto plan
       = plan_with({"protocol.name=ad_psgd", "training.epochs=8",
-                   "training.buffers=averaged", "node=[{id=2, factor=2.7}]"});
+                   "training.buffers=averaged", "node=[{id=2, slowdown=2.7}]"});
     run_settings settings;
     settings.threads = threads;
     result x;

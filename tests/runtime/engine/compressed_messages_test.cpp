@@ -37,7 +37,7 @@ data.train = 240
 data.test = 40
 model.name = "mlp"
 model.hidden = [12]
-training.batch = 10
+training.batch_size = 10
 training.epochs = 3
 optimizer.lr = 0.1
 optimizer.momentum = 0.5
@@ -162,11 +162,11 @@ TEST_CASE("compressors save the bytes that they report",
     double share;
   };
   auto x = GENERATE(
-    setting{{"protocol.compressor=top_k", "protocol.share=0.05"}, 0.07},
-    setting{{"protocol.compressor=random_k", "protocol.share=0.1"}, 0.11},
+    setting{{"protocol.compressor=top_k", "protocol.ratio=0.05"}, 0.07},
+    setting{{"protocol.compressor=random_k", "protocol.ratio=0.1"}, 0.11},
     setting{{"protocol.compressor=quantize8"}, 0.27},
     setting{{"protocol.compressor=half"}, 0.51},
-    setting{rounded + settings_list{"protocol.values=half"}, 0.4},
+    setting{rounded + settings_list{"protocol.precision=half"}, 0.4},
     setting{rounded, 0.8});
   INFO(protocol << " " << x.options.front());
   auto less = execute(name + x.options);
@@ -226,11 +226,11 @@ TEST_CASE("dropped pulls are resent in full", "[compressed_messages]") {
 
 TEST_CASE("compressed runs are deterministic", "[compressed_messages]") {
   auto x = GENERATE(
-    settings_list{"protocol.compressor=random_k", "protocol.share=0.1"},
+    settings_list{"protocol.compressor=random_k", "protocol.ratio=0.1"},
     settings_list{"protocol.compressor=quantize8",
                   "protocol.rounding=stochastic"},
     rounded + settings_list{"protocol.detection=random", "protocol.sample=0.5"},
-    rounded + settings_list{"protocol.values=half"});
+    rounded + settings_list{"protocol.precision=half"});
   auto protocol = GENERATE(as<std::string>{}, "async_sgd", "dsgd");
   auto settings
     = x + settings_list{"protocol.name=" + protocol, "compute.delay_std=10ms"};
@@ -247,10 +247,10 @@ TEST_CASE("invalid compressor settings are rejected", "[compressed_messages]") {
   check_rejected(
     exact + settings_list{"communication.kind=round", "communication.steps=4"},
     "every_step");
-  check_rejected(exact + settings_list{"training.same_start=false"},
-                 "training.same_start");
+  check_rejected(exact + settings_list{"model.shared_init=false"},
+                 "model.shared_init");
   check_rejected({"protocol.compressor=random_k", "protocol.unbiased=true"},
-                 "residual = false");
+                 "error_feedback = false");
   check_rejected({"protocol.name=sync_sgd", "protocol.compressor=caps",
                   "protocol.unchange_rate=70"},
                  "max_bound");

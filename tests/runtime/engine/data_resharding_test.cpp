@@ -23,10 +23,10 @@ using list = std::vector<std::string>;
 /// Five nodes with 24 non-IID samples each, in full batches.
 list full_batch_settings(const std::string& data, const std::string& fault) {
   return {"nodes.count=5",        "data.groups=5",
-          "topology.kind=full",   "training.batch=0",
+          "topology.kind=full",   "training.batch_size=0",
           "training.epochs=2000", fault,
           "recording.level=off",  "membership.data=" + data,
-          "protocol.mix=fresh",   "membership.views=true"};
+          "protocol.mix=fresh",   "membership.elastic=true"};
 }
 
 /// Returns the least-squares solution, excluding the shards of `without`.
@@ -58,7 +58,8 @@ TEST_CASE("resharding a lost node's samples preserves the optimum",
   auto of_living = solution(plan, {3});
   REQUIRE((of_all - of_living).norm().item<double>() > 0.1);
   auto keep = record(folder / "keep", full_batch_settings("keep", fault), 1);
-  auto share = record(folder / "share", full_batch_settings("share", fault), 1);
+  auto share
+    = record(folder / "share", full_batch_settings("redistribute", fault), 1);
   CHECK(keep.end.text == "");
   CHECK(share.end.text == "");
   for (node_id id : {0, 1, 2, 4}) {
@@ -69,14 +70,16 @@ TEST_CASE("resharding a lost node's samples preserves the optimum",
 
 TEST_CASE("a rejoining node gets its shard back", "[data_resharding]") {
   auto fault
-    = GENERATE(R"(fault=[{kind="restart", node=3, at="1s", for="2s"}])",
+    = GENERATE(R"(fault=[{kind="restart", node=3, at="1s", duration="2s"}])",
                R"(fault=[{kind="join", node=3, at="2s"}])",
                R"(fault=[{node=1, at="1s"}, {kind="join", node=4, at="3s"}])");
   INFO(fault);
   temporary_folder folder;
-  auto share = record(folder / "share", full_batch_settings("share", fault), 1);
+  auto share
+    = record(folder / "share", full_batch_settings("redistribute", fault), 1);
   CHECK(share.end.text == "");
-  auto of_all = solution(small_plan(full_batch_settings("share", fault)), {});
+  auto of_all
+    = solution(small_plan(full_batch_settings("redistribute", fault)), {});
   for (const auto& [id, weights] : share.weights)
     if (!(id == 1
           && std::string_view{fault}.find("node=1") != std::string::npos))
@@ -90,10 +93,10 @@ TEST_CASE("runs with resharding replay", "[data_resharding]") {
                 "data.groups=5",
                 "recording.level=payloads",
                 "training.epochs=6",
-                "data.train_length=20",
-                "membership.data=share",
-                "membership.deadline=30ms",
-                R"(fault=[{kind="restart", node=3, at="63ms", for="60ms"},
+                "data.samples_per_node=20",
+                "membership.data=redistribute",
+                "membership.failure_timeout=30ms",
+                R"(fault=[{kind="restart", node=3, at="63ms", duration="60ms"},
                           {node=1, at="110ms"}])",
                 fmt::format("protocol.name={}", protocol)};
   auto one = record(folder / "one.caps", settings, 1);
@@ -111,6 +114,6 @@ TEST_CASE("runs with resharding replay", "[data_resharding]") {
 }
 
 TEST_CASE("resharding requires elastic membership", "[data_resharding]") {
-  CHECK_THROWS_WITH(small_plan({"membership.data=share"}),
+  CHECK_THROWS_WITH(small_plan({"membership.data=redistribute"}),
                     contains("membership.data"));
 }

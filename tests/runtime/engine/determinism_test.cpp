@@ -35,7 +35,7 @@ hidden = [12]
 dropout = 0.25
 [training]
 epochs = 2
-batch = 16
+batch_size = 16
 [optimizer]
 name = "sgd"
 lr = 0.05
@@ -47,12 +47,12 @@ delay = "3ms"
 delay_std = "2ms"
 [[node]]
 id = 1
-factor = 2.5
+slowdown = 2.5
 [link]
 latency = "2ms"
 [evaluation]
 rounds = 3
-chunk = 17
+batch_size = 17
 )";
 
 /// Returns all output of a run that must be machine-independent.

@@ -116,7 +116,7 @@ TEST_CASE("distributed snapshots include finished nodes",
   list settings{
     "protocol.name=async_sgd", "nodes.count=2",
     "training.epochs=30",      "data.features=1000",
-    "optimizer.lr=1e-5",       "node=[{id=0, delay='5ms', factor=4}]"};
+    "optimizer.lr=1e-5",       "node=[{id=0, delay='5ms', slowdown=4}]"};
   if (GENERATE(false, true))
     settings.emplace_back("fault=[{node=1, at='20ms'}]");
   INFO(fmt::format("{}", fmt::join(settings, " ")));

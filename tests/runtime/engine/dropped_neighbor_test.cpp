@@ -30,7 +30,7 @@ communication.timeout = "50ms"
 data = {name = "least_squares", rows = 48, features = 2, groups = 4, spread = 1}
 partition.kind = "contiguous"
 model = {name = "least_squares", intercept = false, dtype = "float64"}
-training = {batch = 0, epochs = 300}
+training = {batch_size = 0, epochs = 300}
 evaluation.every = 300
 compute.step_time = "10ms"
 )";
@@ -46,12 +46,12 @@ struct variant {
 
 const std::vector<variant> variants{
   {"dsgd"},
-  {"dsgd", false, {"protocol.compressor=top_k", "protocol.share=0.5"}},
+  {"dsgd", false, {"protocol.compressor=top_k", "protocol.ratio=0.5"}},
   {"gossip_sgd"},
-  {"choco_sgd", false, {"protocol.share=0.5"}},
+  {"choco_sgd", false, {"protocol.ratio=0.5"}},
   {"push_sum"},
   {"push_sum", false, {"topology.kind=exponential"}},
-  {"sparta", false, {"protocol.share=0.5"}},
+  {"sparta", false, {"protocol.ratio=0.5"}},
   {"ad_psgd"},
   {"local_sgd", false, {"protocol.local_steps=2"}},
   {"diloco", false, {"protocol.local_steps=2", "protocol.outer_momentum=0.5"}},
@@ -185,9 +185,10 @@ TEST_CASE("duals recover from a partition without a barrier",
     if (!x.exact)
       continue;
     CAPTURE(x.protocol, x.settings);
-    trial got{x,
-              {"fault=[{kind='partition', nodes=[2], at='45ms', for='600ms'}]",
-               "membership.deadline=1000s"}};
+    trial got{
+      x,
+      {"fault=[{kind='partition', nodes=[2], at='45ms', duration='600ms'}]",
+       "membership.failure_timeout=1000s"}};
     CHECK(got.error({0, 1, 2, 3}) < 1e-4);
   }
 }
@@ -198,11 +199,11 @@ TEST_CASE("a dropped neighbor counts again after it returns",
     auto undisturbed = x.exact ? 0 : trial{x, {}, true}.error({0, 1, 2, 3});
     for (std::string kind : {"pause", "partition"}) {
       CAPTURE(kind, x.protocol, x.settings);
-      trial got{
-        x,
-        {"fault=[{kind='" + kind + "', nodes=[2], at='45ms', for='600ms'}]",
-         "membership.deadline=1000s"},
-        true};
+      trial got{x,
+                {"fault=[{kind='" + kind
+                   + "', nodes=[2], at='45ms', duration='600ms'}]",
+                 "membership.failure_timeout=1000s"},
+                true};
       if (kind == "pause")
         CHECK_THAT(got.log, contains("hears from node 2 again"));
       CHECK(got.error({0, 1, 2, 3}) < 1.5 * undisturbed + 1e-4);
@@ -211,7 +212,7 @@ TEST_CASE("a dropped neighbor counts again after it returns",
 }
 
 TEST_CASE("lost messages leave no lasting error", "[dropped_neighbor]") {
-  std::string loss = GENERATE("drop=0.3", "drop=1, both_ways=false");
+  std::string loss = GENERATE("drop=0.3", "drop=1, bidirectional=false");
   for (auto x : variants) {
     if (x.protocol == "push_sum") // The published step needs reliable links.
       x.settings.push_back("protocol.step_on=ratio");
@@ -225,7 +226,7 @@ TEST_CASE("lost messages leave no lasting error", "[dropped_neighbor]") {
 TEST_CASE("slow and finished neighbors are not dropped", "[dropped_neighbor]") {
   std::string mode = GENERATE("async", "overlap");
   std::string delay
-    = GENERATE("node=[{id=2, factor=40}]", "link.latency=500ms");
+    = GENERATE("node=[{id=2, slowdown=40}]", "link.latency=500ms");
   CAPTURE(mode, delay);
   CHECK(trial{{"dsgd"},
               {"communication.mode=" + mode, "communication.timeout=2s", delay}}
@@ -236,11 +237,11 @@ TEST_CASE("slow and finished neighbors are not dropped", "[dropped_neighbor]") {
 TEST_CASE("a late neighbor degrades a run only if it is given up",
           "[dropped_neighbor]") {
   auto pause_with = [](const std::string& timeout) {
-    return trial{{"dsgd"},
-                 {"communication.mode=overlap",
-                  "communication.timeout=" + timeout,
-                  "fault=[{kind='pause', nodes=[2], at='45ms', for='600ms'}]",
-                  "membership.deadline=1000s"}};
+    return trial{
+      {"dsgd"},
+      {"communication.mode=overlap", "communication.timeout=" + timeout,
+       "fault=[{kind='pause', nodes=[2], at='45ms', duration='600ms'}]",
+       "membership.failure_timeout=1000s"}};
   };
   auto late = pause_with("2s");
   CHECK_THAT(late.log, contains("node 3 excludes silent node 2"));

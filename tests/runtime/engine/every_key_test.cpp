@@ -32,7 +32,7 @@ topology.kind = "chain"
 communication.timeout = "25ms"
 data = {name = "synthetic", train = 96, test = 24, height = 8, width = 8}
 model.name = "logistic"
-training.batch = 8
+training.batch_size = 8
 training.epochs = 2
 optimizer.lr = 0.05
 compute.step_time = "10ms"
@@ -68,7 +68,7 @@ const std::map<std::string, words> other_values{
   {"partition.min_samples", {"30", "50"}},
   {"partition.shift", {"1", "3"}},
   {"protocol.servers", {"2"}},
-  {"protocol.share", {"0.9", "0.5"}},
+  {"protocol.ratio", {"0.9", "0.5"}},
   {"protocol.unchange_rate", {"0", "90"}},
   // One-step rounds are equivalent to every_step.
   {"communication.kind", {"\"rotation\"", "\"random_matching\""}},
@@ -98,14 +98,16 @@ const std::map<std::string, words> prerequisites{
    {"protocol.lower_bound=0", "protocol.max_bound=100"}},
   {"protocol.outer_decay_weights_only", {"protocol.outer_weight_decay=0.5"}},
   {"protocol.use_gcoef", {"communication.kind=round", "communication.steps=3"}},
-  {"schedule.length", {"schedule.unit=step", "schedule.length=4"}},
-  {"schedule.end", {"schedule.unit=step", "schedule.length=4"}},
-  {"schedule.power", {"schedule.unit=step", "schedule.length=4"}},
-  {"schedule.warmup", {"schedule.unit=step", "schedule.warmup=3"}},
-  {"schedule.warmup_start", {"schedule.unit=step", "schedule.warmup=3"}},
-  {"schedule.warmup_multiplier", {"schedule.unit=step", "schedule.warmup=3"}},
+  {"lr_schedule.length", {"lr_schedule.unit=step", "lr_schedule.length=4"}},
+  {"lr_schedule.end", {"lr_schedule.unit=step", "lr_schedule.length=4"}},
+  {"lr_schedule.power", {"lr_schedule.unit=step", "lr_schedule.length=4"}},
+  {"lr_schedule.warmup", {"lr_schedule.unit=step", "lr_schedule.warmup=3"}},
+  {"lr_schedule.warmup_start",
+   {"lr_schedule.unit=step", "lr_schedule.warmup=3"}},
+  {"lr_schedule.warmup_multiplier",
+   {"lr_schedule.unit=step", "lr_schedule.warmup=3"}},
   {"communication.max_missed", {"link.drop=0.5"}},
-  {"training.drop_last", {"training.batch=7"}},
+  {"training.drop_last", {"training.batch_size=7"}},
   {"training.buffers", {"model.name=mlp", "model.batch_norm=true"}},
 };
 
@@ -212,7 +214,7 @@ private:
   }
 };
 
-/// Settings, and the tables whose keys are tried with them.
+/// Settings, and the tables or single keys that are tried with them.
 struct key_context {
   words settings;
   std::set<std::string> tables;
@@ -343,8 +345,9 @@ void check_keys(const key_context& context) {
   std::map<words, outcome> known;
   words silent;
   for (const auto& [key, values] : changer.found) {
-    if (!context.tables.contains(table_of(key)) || neutral.contains(key)
-        || context.without.contains(key))
+    auto selected
+      = context.tables.contains(table_of(key)) || context.tables.contains(key);
+    if (!selected || neutral.contains(key) || context.without.contains(key))
       continue;
     if (auto value = silent_value(context, key, values, known); !value.empty())
       silent.push_back(fmt::format("{} = {}", key, value));
@@ -353,8 +356,9 @@ void check_keys(const key_context& context) {
   CHECK(silent.empty());
 }
 
-const std::set<std::string> own_tables{"protocol",  "topology", "communication",
-                                       "optimizer", "schedule", "training"};
+const std::set<std::string> own_tables{
+  "protocol",    "topology", "communication",    "optimizer",
+  "lr_schedule", "training", "model.shared_init"};
 
 } // namespace
 
@@ -375,9 +379,9 @@ TEST_CASE("no key of a peer-to-peer run is silently ignored", "[every_key]") {
   check_keys(
     {{},
      {"", "nodes", "topology", "communication", "data", "partition", "model",
-      "training", "optimizer", "schedule", "protocol", "compute", "node",
+      "training", "optimizer", "lr_schedule", "protocol", "compute", "node",
       "link", "edge", "fault", "evaluation", "recording"},
-     {{"node", "id = 1, factor = 2"},
+     {{"node", "id = 1, slowdown = 2"},
       {"edge", "from = 0, to = 1, drop = 0.5"},
       {"fault", "node = 3, at = \"35ms\""}}});
   check_keys({{"recording.level=payloads"}, {"recording"}});
@@ -403,8 +407,8 @@ TEST_CASE("no key of a parameter server run is silently ignored",
     check_keys({{fmt::format("protocol={}", protocol), "topology.kind=ring",
                  "link.drop=0"},
                 {"", "nodes", "topology", "communication", "data", "training",
-                 "optimizer", "schedule", "protocol", "link", "edge",
-                 "evaluation", "recording"},
+                 "optimizer", "lr_schedule", "protocol", "link", "edge",
+                 "evaluation", "recording", "model.shared_init"},
                 {{"edge", "from = 0, to = 4, drop = 0.5"}}});
 }
 
@@ -434,10 +438,11 @@ TEST_CASE("no component silently ignores a key", "[every_key]") {
   for (const auto& name : known.optimizers->names())
     check_keys({{"optimizer={name=\"" + name + "\"}"}, {"optimizer"}});
   for (const auto& name : known.schedules->names()) {
-    words more{"schedule.kind=" + name};
+    words more{"lr_schedule.kind=" + name};
     if (name == "step")
-      more.insert(more.end(), {"schedule.unit=step", "schedule.every=2"});
-    check_keys({more, {"schedule"}});
+      more.insert(more.end(),
+                  {"lr_schedule.unit=step", "lr_schedule.step_size=2"});
+    check_keys({more, {"lr_schedule"}});
   }
   for (const auto& name : known.exchange_schedules->names()) {
     words more{"communication.kind=" + name};
@@ -458,17 +463,19 @@ TEST_CASE("no component silently ignores a key", "[every_key]") {
   }
   for (const auto& name : known.partitions->names())
     check_keys({{"partition.kind=" + name, "nodes.count=5", "data.train=400",
-                 "training.batch=20", "training.epochs=1"},
+                 "training.batch_size=20", "training.epochs=1"},
                 {"partition"}});
   check_keys({{"data={name=\"least_squares\", groups=4}",
                "model.name=least_squares", "partition.kind=contiguous"},
               {"data"}});
   for (auto model : {"mlp", "alexnet", "vgg11", "resnet10_gn"})
-    check_keys(
-      {{fmt::format("model.name={}", model), "data.height=32", "data.width=32",
-        "training.epochs=1", "training.batch=4", "data.train=4", "data.test=4",
-        "nodes.count=1", "recording.level=off"}, // the weights suffice
-       {"model"}});
+    check_keys({{fmt::format("model.name={}", model), "data.height=32",
+                 "data.width=32", "training.epochs=1", "training.batch_size=4",
+                 "data.train=4", "data.test=4", "nodes.count=1",
+                 "recording.level=off"}, // the weights suffice
+                {"model"},
+                {},
+                {"model.shared_init"}});
 }
 
 TEST_CASE("no compressor silently ignores a key", "[every_key]") {

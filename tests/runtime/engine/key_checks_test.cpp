@@ -21,7 +21,7 @@ TEST_CASE("keys that a protocol ignores are rejected", "[key_checks]") {
   };
   const std::string c_admm = "protocol = {name = \"c_admm\", mu = 500}\n";
   for (auto key : {"optimizer.lr = 0.5", "optimizer.name = \"adam\"",
-                   "schedule.kind = \"cosine\"", "topology.lazy = true",
+                   "lr_schedule.kind = \"cosine\"", "topology.lazy = true",
                    "topology.mixing = \"uniform\"",
                    "edge = [{from = 0, to = 1, weight = 0.25}]"}) {
     INFO(key);
@@ -54,23 +54,24 @@ TEST_CASE("ineffective keys cause a warning", "[key_checks]") {
            "momentum is 0");
   CHECK(first_warning({"optimizer.dampening=0.5", "optimizer.momentum=0.5"})
         == "nothing");
-  CHECK_THAT(first_warning({"schedule.warmup_multiplier=2"}),
+  CHECK_THAT(first_warning({"lr_schedule.warmup_multiplier=2"}),
              contains("warmup is 0"));
-  CHECK_THAT(first_warning({"schedule.warmup_start=0.5"}),
+  CHECK_THAT(first_warning({"lr_schedule.warmup_start=0.5"}),
              contains("warmup is 0"));
-  CHECK_THAT(first_warning({"schedule.warmup=1"}), contains("warmup"));
-  CHECK(first_warning({"schedule.warmup=2"}) == "nothing");
-  CHECK_THAT(first_warning({"schedule.unit=step"}),
+  CHECK_THAT(first_warning({"lr_schedule.warmup=1"}), contains("warmup"));
+  CHECK(first_warning({"lr_schedule.warmup=2"}) == "nothing");
+  CHECK_THAT(first_warning({"lr_schedule.unit=step"}),
              contains("rate is constant"));
   CHECK_THAT(
     first_warning({"communication.max_missed=1", "communication.mode=overlap"}),
     contains("communication.max_missed: changes nothing: nobody waits"));
-  CHECK_THAT(first_warning({"data.train_length=100000"}),
+  CHECK_THAT(first_warning({"data.samples_per_node=100000"}),
              contains("largest shard"));
-  CHECK_THAT(first_warning({"protocol.name=push_sum",
-                            "topology={kind='exponential', one_way=true}",
-                            "edge=[{from=0, to=1, both_ways=false}]"}),
-             contains("both_ways: has no effect: the topology is directed"));
+  CHECK_THAT(
+    first_warning({"protocol.name=push_sum",
+                   "topology={kind='exponential', directed=true}",
+                   "edge=[{from=0, to=1, bidirectional=false}]"}),
+    contains("bidirectional: has no effect: the topology is directed"));
   CHECK_THAT(first_warning({"data.path=x"}), contains("synthetic"));
   CHECK_THAT(first_warning({"link.distribution=uniform"}),
              contains("no jitter"));
@@ -98,27 +99,28 @@ TEST_CASE("a schedule that outlasts the run causes a warning", "[key_checks]") {
     auto warnings = small_plan(settings).warnings;
     return warnings.empty() ? std::string{"nothing"} : warnings.front();
   };
-  CHECK(first_warning({"schedule.kind=cosine", "schedule.length=4"})
+  CHECK(first_warning({"lr_schedule.kind=cosine", "lr_schedule.length=4"})
         == "nothing");
-  CHECK_THAT(first_warning({"schedule.kind=cosine", "schedule.length=5"}),
-             contains("schedule.length: is never completed: it needs 5 epochs, "
-                      "but the run has 4"));
-  CHECK_THAT(first_warning({"schedule.kind=cosine"}),
-             contains("needs 200 epochs"));
-  CHECK(first_warning(
-          {"schedule.kind=step", "schedule.every=23", "schedule.unit=step"})
-        == "nothing");
-  CHECK_THAT(first_warning({"schedule.kind=step", "schedule.every=24",
-                            "schedule.unit=step"}),
-             contains("schedule.every"));
   CHECK_THAT(
-    first_warning({"schedule.warmup=13", "schedule.unit=round",
+    first_warning({"lr_schedule.kind=cosine", "lr_schedule.length=5"}),
+    contains("lr_schedule.length: is never completed: it needs 5 epochs, "
+             "but the run has 4"));
+  CHECK_THAT(first_warning({"lr_schedule.kind=cosine"}),
+             contains("needs 200 epochs"));
+  CHECK(first_warning({"lr_schedule.kind=step", "lr_schedule.step_size=23",
+                       "lr_schedule.unit=step"})
+        == "nothing");
+  CHECK_THAT(first_warning({"lr_schedule.kind=step", "lr_schedule.step_size=24",
+                            "lr_schedule.unit=step"}),
+             contains("lr_schedule.step_size"));
+  CHECK_THAT(
+    first_warning({"lr_schedule.warmup=13", "lr_schedule.unit=round",
                    "communication.kind=round", "communication.steps=2"}),
-    contains("schedule.warmup: ")
+    contains("lr_schedule.warmup: ")
       && contains("needs 13 rounds, but the run has 12"));
-  CHECK_THAT(first_warning({"schedule.kind=cosine", "schedule.length=3",
-                            "schedule.warmup=2"}),
-             contains("schedule.length: ") && contains("needs 5 epochs"));
+  CHECK_THAT(first_warning({"lr_schedule.kind=cosine", "lr_schedule.length=3",
+                            "lr_schedule.warmup=2"}),
+             contains("lr_schedule.length: ") && contains("needs 5 epochs"));
 }
 
 } // namespace key_checks_test

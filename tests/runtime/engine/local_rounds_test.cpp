@@ -195,14 +195,14 @@ TEST_CASE("exchange schedules advance once per round", "[local_rounds]") {
 TEST_CASE("base_k reaches exact consensus in one round", "[local_rounds]") {
   auto protocol
     = GENERATE("name=\"dsgd\"", "name=\"dsgd\", mix=\"fresh\"",
-               "name=\"local_sgd\", local_steps=2", "name=\"sparta\", share=1");
+               "name=\"local_sgd\", local_steps=2", "name=\"sparta\", ratio=1");
   INFO(protocol);
   list settings{fmt::format("protocol={{{}}}", protocol),
                 "nodes.count=7",
                 "data.groups=7",
                 "topology.kind=base_k",
                 "communication.kind=base_k",
-                "training.same_start=false",
+                "model.shared_init=false",
                 "optimizer.lr=0"};
   auto apart = run(settings
                    + list{"link.drop=0.999999", "communication.timeout=1ms",

@@ -117,17 +117,17 @@ TEST_CASE("every protocol survives every kind of fault", "[membership]") {
                "served diloco", "slowmo", "sparta", "ad_psgd", "sync_sgd",
                "async_sgd", "async_diloco", "streaming_diloco", "easgd");
   auto fault = GENERATE(
-    R"(fault=[{kind="restart", node=3, at="63ms", for="40ms"}])",
-    R"(fault=[{kind="pause", node=2, at="63ms", for="80ms"}])",
+    R"(fault=[{kind="restart", node=3, at="63ms", duration="40ms"}])",
+    R"(fault=[{kind="pause", node=2, at="63ms", duration="80ms"}])",
     R"(fault=[{kind="leave", node=4, at="63ms"}])",
     R"(fault=[{kind="join", node=4, at="63ms"}])",
     R"(fault=[{kind="crash", node=1, at="63ms"}])",
-    R"(fault=[{kind="partition", nodes=[0, 1], at="63ms", for="80ms"}])",
-    R"(fault=[{kind="partition", link=[1, 2], at="63ms", for="80ms"}])");
+    R"(fault=[{kind="partition", nodes=[0, 1], at="63ms", duration="80ms"}])",
+    R"(fault=[{kind="partition", link=[1, 2], at="63ms", duration="80ms"}])");
   INFO(protocol << " " << fault);
   temporary_folder folder;
-  auto settings = five_nodes(
-    protocol, {fault, "membership.views=true", "membership.deadline=30ms"});
+  auto settings = five_nodes(protocol, {fault, "membership.elastic=true",
+                                        "membership.failure_timeout=30ms"});
   auto one = record(folder / "one.caps", settings, 1);
   CHECK(one.end.text == "");
   check_recording_valid(one);
@@ -147,9 +147,10 @@ TEST_CASE("nodes do not wait for messages lost in a brief partition",
   INFO(protocol << " " << parted);
   auto settings = five_nodes(
     protocol,
-    {fmt::format(R"(fault=[{{kind="partition", {}, at="63ms", for="20ms"}}])",
-                 parted),
-     "membership.deadline=30ms", "communication.timeout=5s"});
+    {fmt::format(
+       R"(fault=[{{kind="partition", {}, at="63ms", duration="20ms"}}])",
+       parted),
+     "membership.failure_timeout=30ms", "communication.timeout=5s"});
   temporary_folder folder;
   auto one = record(folder / "one.caps", settings, 1);
   CHECK(one.end.text == "");
@@ -166,12 +167,13 @@ TEST_CASE("a restarted server recovers its state from the workers",
           "[membership]") {
   auto protocol = GENERATE("sync_sgd", "async_sgd", "served diloco",
                            "async_diloco", "easgd");
-  auto fault
-    = GENERATE(R"(fault=[{kind="restart", node=5, at="63ms", for="40ms"}])",
-               R"(fault=[{kind="pause", node=5, at="63ms", for="80ms"}])");
+  auto fault = GENERATE(
+    R"(fault=[{kind="restart", node=5, at="63ms", duration="40ms"}])",
+    R"(fault=[{kind="pause", node=5, at="63ms", duration="80ms"}])");
   INFO(protocol << " " << fault);
   temporary_folder folder;
-  auto settings = five_nodes(protocol, {fault, "membership.deadline=30ms"});
+  auto settings
+    = five_nodes(protocol, {fault, "membership.failure_timeout=30ms"});
   auto one = record(folder / "one.caps", settings, 1);
   CHECK(one.end.text == "");
   check_recording_valid(one);
@@ -187,9 +189,9 @@ TEST_CASE("a partitioned server waits for its workers", "[membership]") {
       protocol,
       {fmt::format(R"(fault=[{{kind="partition", nodes=[5], at="63ms"{}}}])",
                    lasts),
-       "membership.deadline=30ms"}));
+       "membership.failure_timeout=30ms"}));
   };
-  auto healed = cut(R"(, for="70s")");
+  auto healed = cut(R"(, duration="70s")");
   CHECK(healed.end.text == "");
   REQUIRE(healed.views.size() == 2);
   CHECK(healed.views[1].cause == "node 5 has contact with the others again");
@@ -203,8 +205,8 @@ TEST_CASE("a partitioned server waits for its workers", "[membership]") {
 }
 
 TEST_CASE("all nodes enter a view after the same update", "[membership]") {
-  auto seen = run(
-    five_nodes({R"(fault=[{kind="restart", node=3, at="63ms", for="40ms"}])"}));
+  auto seen = run(five_nodes(
+    {R"(fault=[{kind="restart", node=3, at="63ms", duration="40ms"}])"}));
   CHECK(seen.end.text == "");
   REQUIRE(seen.views.size() == 2);
   CHECK(seen.views[0].number == 1);
@@ -222,10 +224,10 @@ TEST_CASE("all nodes enter a view after the same update", "[membership]") {
 
 TEST_CASE("a pause shorter than the deadline causes no view change",
           "[membership]") {
-  auto fault_free = run(five_nodes({"membership.views=true"}));
+  auto fault_free = run(five_nodes({"membership.elastic=true"}));
   auto seen = run(
-    five_nodes({R"(fault=[{kind="pause", node=3, at="63ms", for="40ms"}])",
-                "membership.deadline=50ms"}));
+    five_nodes({R"(fault=[{kind="pause", node=3, at="63ms", duration="40ms"}])",
+                "membership.failure_timeout=50ms"}));
   CHECK(seen.end.text == "");
   CHECK(seen.views.empty());
   CHECK(seen.steps == fault_free.steps);
@@ -233,8 +235,8 @@ TEST_CASE("a pause shorter than the deadline causes no view change",
 
 TEST_CASE("a node evicted during a pause rejoins", "[membership]") {
   auto seen = run(
-    five_nodes({R"(fault=[{kind="pause", node=3, at="63ms", for="80ms"}])",
-                "membership.deadline=50ms"}));
+    five_nodes({R"(fault=[{kind="pause", node=3, at="63ms", duration="80ms"}])",
+                "membership.failure_timeout=50ms"}));
   CHECK(seen.end.text == "");
   REQUIRE(seen.views.size() == 2);
   CHECK(seen.views[0].cause == "node 3 has not responded for 50ms");
@@ -266,8 +268,8 @@ TEST_CASE("a restarted node uses its saved state if it has one",
   temporary_folder folder;
   auto settings = five_nodes(
     protocol,
-    {fmt::format(R"(fault=[{{kind="restart", node=3, at="{}", for="40ms"}}])",
-                 at),
+    {fmt::format(
+       R"(fault=[{{kind="restart", node=3, at="{}", duration="40ms"}}])", at),
      "membership.state_from=file"});
   auto one = record(folder / "one.caps", settings, 1);
   CHECK(one.end.text == "");
@@ -283,19 +285,19 @@ TEST_CASE("a run survives faults during recovery", "[membership]") {
     // A second crash during view agreement, the donor failing during a state
     // transfer, and the loss of all but two nodes.
     R"({node=1, at="63ms"}, {node=2, at="63.001ms"})",
-    R"({kind="restart", node=3, at="63ms", for="20ms"},
-       {kind="restart", node=2, at="83ms", for="20ms"},
-       {kind="restart", node=4, at="84ms", for="20ms"})",
-    R"({kind="restart", node=3, at="63ms", for="20ms"}, {node=2, at="91ms"})",
+    R"({kind="restart", node=3, at="63ms", duration="20ms"},
+       {kind="restart", node=2, at="83ms", duration="20ms"},
+       {kind="restart", node=4, at="84ms", duration="20ms"})",
+    R"({kind="restart", node=3, at="63ms", duration="20ms"}, {node=2, at="91ms"})",
     R"({node=1, at="63ms"}, {node=2, at="70ms"}, {node=3, at="85ms"})",
-    R"({kind="pause", node=3, at="61ms", for="90ms"},
-       {kind="restart", node=3, at="75ms", for="40ms"})",
-    R"({kind="pause", node=1, at="63ms", for="70ms"}, {node=2, at="100ms"})");
+    R"({kind="pause", node=3, at="61ms", duration="90ms"},
+       {kind="restart", node=3, at="75ms", duration="40ms"})",
+    R"({kind="pause", node=1, at="63ms", duration="70ms"}, {node=2, at="100ms"})");
   INFO(faults);
   temporary_folder folder;
   auto settings
-    = five_nodes({fmt::format("fault=[{}]", faults), "membership.views=true",
-                  "membership.deadline=30ms"});
+    = five_nodes({fmt::format("fault=[{}]", faults), "membership.elastic=true",
+                  "membership.failure_timeout=30ms"});
   auto one = record(folder / "one.caps", settings, 1);
   CHECK(one.end.text == "");
   check_recording_valid(one);
@@ -303,10 +305,10 @@ TEST_CASE("a run survives faults during recovery", "[membership]") {
 
 TEST_CASE("a joining node does not wait for a lost neighbor", "[membership]") {
   // Node 4 is lost while node 3, its neighbor, waits for its state.
-  auto seen
-    = run(five_nodes({R"(fault=[{kind="restart", node=3, at="63ms", for="20ms"},
+  auto seen = run(
+    five_nodes({R"(fault=[{kind="restart", node=3, at="63ms", duration="20ms"},
                {node=4, at="86ms"}])",
-                      "membership.views=true", "communication.timeout=5s"}));
+                "membership.elastic=true", "communication.timeout=5s"}));
   CHECK(seen.end.text == "");
   REQUIRE(seen.views.size() == 3);
   CHECK(seen.views[2].cause == "node 4 crashed");
@@ -323,9 +325,9 @@ TEST_CASE("a run fails with fewer than min_nodes nodes", "[membership]") {
 }
 
 TEST_CASE("two short pauses do not add up to a timeout", "[membership]") {
-  auto seen = run(five_nodes({"membership.deadline=30ms", R"(fault=[
-    {kind="pause", node=3, at="40ms", for="20ms"},
-    {kind="pause", node=3, at="65ms", for="20ms"}])"}));
+  auto seen = run(five_nodes({"membership.failure_timeout=30ms", R"(fault=[
+    {kind="pause", node=3, at="40ms", duration="20ms"},
+    {kind="pause", node=3, at="65ms", duration="20ms"}])"}));
   CHECK(seen.end.text == "");
   CHECK(seen.views.size() <= 1);
 }
@@ -333,12 +335,12 @@ TEST_CASE("two short pauses do not add up to a timeout", "[membership]") {
 TEST_CASE("a restarted server counts no update twice", "[membership]") {
   auto protocol = GENERATE("async_diloco", "easgd");
   temporary_folder folder;
-  auto got
-    = record(folder / "run.caps",
-             {fmt::format("protocol={{name='{}', local_steps=3}}", protocol),
-              "training.epochs=30", "membership.views=true",
-              R"(fault=[{kind="restart", node=3, at="300ms", for="20ms"}])"},
-             1);
+  auto got = record(
+    folder / "run.caps",
+    {fmt::format("protocol={{name='{}', local_steps=3}}", protocol),
+     "training.epochs=30", "membership.elastic=true",
+     R"(fault=[{kind="restart", node=3, at="300ms", duration="20ms"}])"},
+    1);
   CHECK(got.end.text == "");
   recording_file file{folder / "run.caps"};
   query made{file, "SELECT max(node_step) FROM event WHERE destination < 3 "
@@ -350,9 +352,9 @@ TEST_CASE("a restarted server counts no update twice", "[membership]") {
 
 TEST_CASE("a node that restarts before its first step still converges",
           "[membership]") {
-  list settings{"protocol={name='choco_sgd', share=0.5, step_size=0.3}",
+  list settings{"protocol={name='choco_sgd', ratio=0.5, step_size=0.3}",
                 "communication.mode=overlap", "training.epochs=60",
-                "membership.views=true"};
+                "membership.elastic=true"};
   auto loss_of = [&](const list& more) {
     auto all = settings;
     all.insert(all.end(), more.begin(), more.end());
@@ -366,14 +368,15 @@ TEST_CASE("a node that restarts before its first step still converges",
     return last.real(0).value();
   };
   auto undisturbed = loss_of({});
-  CHECK(loss_of({R"(fault=[{kind="restart", node=1, at="1ms", for="2ms"}])"})
-        < 1.1 * undisturbed);
+  CHECK(
+    loss_of({R"(fault=[{kind="restart", node=1, at="1ms", duration="2ms"}])"})
+    < 1.1 * undisturbed);
 }
 
 TEST_CASE("a run does not wait for absent nodes to finish", "[membership]") {
   // Node 3 would rejoin long after the others have finished.
-  auto seen = run(
-    five_nodes({R"(fault=[{kind="restart", node=3, at="63ms", for="10s"}])"}));
+  auto seen = run(five_nodes(
+    {R"(fault=[{kind="restart", node=3, at="63ms", duration="10s"}])"}));
   CHECK(seen.end.text == "");
   CHECK(seen.steps[0] == 24);
 }
@@ -383,7 +386,7 @@ TEST_CASE("elastic membership has no effect without faults", "[membership]") {
   temporary_folder folder;
   list settings{fmt::format("protocol.name={}", protocol)};
   auto without = record(folder / "without.caps", settings, 1);
-  settings.emplace_back("membership.views=true");
+  settings.emplace_back("membership.elastic=true");
   auto with = record(folder / "with.caps", settings, 1);
   CHECK(with.end.text == "");
   CHECK(without.weights == with.weights);
@@ -395,15 +398,15 @@ TEST_CASE("invalid faults are rejected", "[membership]") {
     {R"(fault=[{kind="restart", node=1, at="1ms"}])",
      "a restart requires a duration"},
     {R"(fault=[{kind="crash", node=7, at="1ms"}])", "there is no node 7"},
-    {R"(fault=[{kind="crash", node=1, at="1ms", for="2ms"}])",
+    {R"(fault=[{kind="crash", node=1, at="1ms", duration="2ms"}])",
      "crash has no duration"},
     {R"(fault=[{kind="heal", nodes=[1], at="1ms"}])",
      "heal ends all partitions"},
-    {R"(fault=[{kind="restart", for="1ms", rate="often"}])",
+    {R"(fault=[{kind="restart", duration="1ms", rate="often"}])",
      "is not a valid rate"},
     {R"(fault=[{kind="join", node=1, rate="1 per 30s"}])",
      "does not apply to partition, heal or join"},
-    {R"(membership.deadline="2s")", "requires elastic membership"},
+    {R"(membership.failure_timeout="2s")", "requires elastic membership"},
   }));
   INFO(settings);
   CHECK_THROWS_WITH(small_plan({settings}), contains(text));
@@ -412,7 +415,7 @@ TEST_CASE("invalid faults are rejected", "[membership]") {
 TEST_CASE("state_from is rejected with parameter servers", "[membership]") {
   CHECK_THROWS_WITH(
     small_plan({"protocol.name=async_sgd",
-                "membership={views=true, state_from=\"file\"}"}),
+                "membership={elastic=true, state_from=\"file\"}"}),
     contains("workers pull their parameters"));
 }
 

@@ -267,7 +267,7 @@ const std::vector<subject> subjects{
    true,
    {"protocol.servers=1", "protocol.local_steps=3", "protocol.min_workers=1"}},
   {"slowmo", false, {"protocol.local_steps=3"}},
-  {"sparta", false, {"protocol.share=0.1"}},
+  {"sparta", false, {"protocol.ratio=0.1"}},
   {"exact_diffusion", false, {}},
   {"ad_psgd", false, {}},
   {"easgd", true, {"protocol.local_steps=4"}},

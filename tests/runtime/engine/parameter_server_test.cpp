@@ -37,7 +37,7 @@ partition.kind = "contiguous"
 model.name = "least_squares"
 model.intercept = false
 model.dtype = "float64"
-training.batch = 0
+training.batch_size = 0
 training.epochs = 25
 optimizer.lr = 0.01
 protocol.name = "sync_sgd"
@@ -198,7 +198,7 @@ TEST_CASE("async_sgd with one worker is plain SGD", "[parameter_server]") {
   auto clock = GENERATE("virtual", "real");
   auto servers = GENERATE(1, 3);
   auto plan = plan_of({"protocol.name=async_sgd", "nodes.count=1",
-                       "training.batch=5", "optimizer.momentum=0.9",
+                       "training.batch_size=5", "optimizer.momentum=0.9",
                        "training.epochs=3", "optimizer.lr=0.003",
                        fmt::format("protocol.servers={}", servers),
                        fmt::format("clock.kind={}", clock)});
@@ -262,7 +262,7 @@ TEST_CASE("a worker never gets further ahead than max_staleness",
           "[parameter_server]") {
   std::vector<std::string> settings{
     "protocol.name=async_sgd", "training.epochs=40",
-    "node=[{id=2, factor=6.5}, {id=0, factor=1.3}]"};
+    "node=[{id=2, slowdown=6.5}, {id=0, slowdown=1.3}]"};
   auto furthest = [](recorder& x) {
     int64_t result = 0;
     for (auto of : {"0", "1", "2", "3"})
@@ -283,7 +283,7 @@ TEST_CASE("a worker never gets further ahead than max_staleness",
 TEST_CASE("sync_sgd drops late gradients of backup workers",
           "[parameter_server]") {
   auto result
-    = execute({"protocol.backup_workers=1", "node=[{id=3, factor=3.5}]"});
+    = execute({"protocol.backup_workers=1", "node=[{id=3, slowdown=3.5}]"});
   REQUIRE(result.end.text == "");
   CHECK(result.versions.back() == 25);
   auto dropped = result.histogram(4, "late_gradients_dropped", "");
@@ -338,7 +338,7 @@ TEST_CASE("min_workers decides whether losing a worker fails the run",
 TEST_CASE("parameter server runs are deterministic", "[parameter_server]") {
   std::vector<std::string> settings{
     "protocol.name=async_sgd", "compute.delay=30ms", "compute.delay_std=20ms",
-    "training.batch=4",        "training.epochs=5",  "optimizer.lr=0.002",
+    "training.batch_size=4",   "training.epochs=5",  "optimizer.lr=0.002",
     "protocol.servers=2",      "link.latency=3ms"};
   auto first = execute(settings);
   auto second = execute(settings);
@@ -362,7 +362,7 @@ TEST_CASE("invalid parameter server settings are rejected",
   check_error({"protocol.min_workers=5"}, "only 4 workers");
   check_error({"protocol.servers=8"}, "cannot shard 7 parameters");
   check_error({"topology.kind=full"}, "topology.kind: is not used by sync_sgd");
-  check_error({"training.same_start=false"}, "training.same_start");
+  check_error({"model.shared_init=false"}, "model.shared_init");
   check_error({"nodes.count=3", "data.name=\"synthetic\"",
                "model.name=\"logistic\"", "partition.kind=\"labels\""},
               "10 classes evenly among 3 nodes");

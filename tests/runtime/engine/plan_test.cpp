@@ -12,8 +12,9 @@ using namespace caps;
 using test::small_plan;
 
 TEST_CASE("mixing weights can be set per edge", "[plan]") {
-  auto plan = small_plan({"edge=[{from=0, to=1, weight=0.5}, "
-                          "{from=2, to=0, both_ways=false, weight=0.125}]"});
+  auto plan
+    = small_plan({"edge=[{from=0, to=1, weight=0.5}, "
+                  "{from=2, to=0, bidirectional=false, weight=0.125}]"});
   // The Metropolis-Hastings weights of a three-node ring are 1/3.
   const auto& first = plan.nodes[0];
   CHECK(first.in_neighbors[0].weight == 0.5);
@@ -63,14 +64,15 @@ TEST_CASE("invalid edge weights are rejected", "[plan]") {
 }
 
 TEST_CASE("duplicate node and edge entries are rejected", "[plan]") {
-  CHECK_THROWS_WITH(small_plan({"node=[{id=1, factor=2}, {id=1, factor=3}]"}),
-                    contains("duplicate [[node]] for node 1; the first is at"));
+  CHECK_THROWS_WITH(
+    small_plan({"node=[{id=1, slowdown=2}, {id=1, slowdown=3}]"}),
+    contains("duplicate [[node]] for node 1; the first is at"));
   CHECK_THROWS_WITH(small_plan({"edge=[{from=0, to=1, drop=0.1}, "
                                 "{from=1, to=0, drop=0.2}]"}),
                     contains("duplicate [[edge]] for the edge from node 1 to "
                              "node 0; the first is at"));
-  CHECK_NOTHROW(small_plan({"edge=[{from=0, to=1, both_ways=false}, "
-                            "{from=1, to=0, both_ways=false}]"}));
+  CHECK_NOTHROW(small_plan({"edge=[{from=0, to=1, bidirectional=false}, "
+                            "{from=1, to=0, bidirectional=false}]"}));
   CHECK_THROWS_WITH(small_plan({"topology={kind=\"edges\", "
                                 "edges=[0, 1, 1, 2, 1, 0]}"}),
                     contains("edge 1 - 0 is given twice"));
@@ -86,7 +88,7 @@ TEST_CASE("nodes and edges start at different offsets of a shared trace",
   auto name_of = [](const auto& x) { return "trace=\"" + x.string() + "\""; };
   auto plan = small_plan(
     {"link." + name_of(trace), "compute." + name_of(trace),
-     "edge=[{from=0, to=2, both_ways=false, " + name_of(own) + "}]"});
+     "edge=[{from=0, to=2, bidirectional=false, " + name_of(own) + "}]"});
   std::vector<size_t> starts;
   for (const auto& node : plan.nodes)
     for (const auto& [to, link] : node.links)
@@ -103,12 +105,12 @@ TEST_CASE("rules that divide by the learning rate reject a rate of zero",
                            "{name='pdmm_isvr'}", "{name='admm_isvr', piw=1}");
   auto plan_with = [&](const std::string& schedule) {
     return small_plan({std::string{"protocol="} + protocol, "training.epochs=3",
-                       "schedule=" + schedule});
+                       "lr_schedule=" + schedule});
   };
   for (auto schedule :
        {"{kind='cosine', length=2}", "{warmup=2, warmup_start=0.0}"})
     CHECK_THROWS_WITH(plan_with(schedule),
-                      contains("schedule")
+                      contains("lr_schedule")
                         && contains("the learning rate is 0"));
   CHECK_NOTHROW(plan_with("{kind='cosine', length=3}"));
 }

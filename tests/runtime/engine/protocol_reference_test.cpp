@@ -59,7 +59,8 @@ TEST_CASE("runs with a node restart follow their golden trajectories",
   auto served = !x.center.empty();
   constexpr int64_t steps = 24;
   auto plan = caps::test::plan_of(
-    x, steps, {R"(fault=[{kind="restart", node=2, at="63ms", for="40ms"}])"});
+    x, steps,
+    {R"(fault=[{kind="restart", node=2, at="63ms", duration="40ms"}])"});
   auto ours = caps::test::trajectory_of(plan);
   size_t checked = 0;
   for (size_t k = 0; k < ours.size(); ++k)

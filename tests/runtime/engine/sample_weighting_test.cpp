@@ -61,7 +61,7 @@ public:
       fmt::format("data={{name='csv', path='{}'}}", (folder_ / "").string()),
       "model.name=logistic",
       "partition.kind=labels_unscaled",
-      "training.batch=0",
+      "training.batch_size=0",
       "training.epochs=200",
       "evaluation.every=200",
       "optimizer={lr=0.3}"};
@@ -86,8 +86,8 @@ TEST_CASE("synchronous servers weight workers by samples",
           "[sample_weighting]") {
   auto settings
     = GENERATE(list{"protocol.name=sync_sgd"},
-               list{"protocol={name='sync_sgd', servers=2}", "training.batch=7",
-                    "training.epochs=50"},
+               list{"protocol={name='sync_sgd', servers=2}",
+                    "training.batch_size=7", "training.epochs=50"},
                list{"protocol={name='local_sgd', servers=1, local_steps=1}"},
                list{"protocol={name='diloco', servers=1, local_steps=1}"},
                list{"protocol={name='streaming_diloco', servers=1, "
@@ -103,7 +103,7 @@ TEST_CASE("asynchronous servers weight workers by samples",
           "[sample_weighting]") {
   // A decaying learning rate removes the bias toward the last update.
   auto settings
-    = list{"schedule={kind='cosine', length=200}"}
+    = list{"lr_schedule={kind='cosine', length=200}"}
       + GENERATE(list{"protocol.name=async_sgd", "optimizer.momentum=0.5"},
                  list{"protocol={name='async_diloco', local_steps=1}"},
                  list{"protocol={name='easgd', local_steps=1, moving_rate=2}"});
@@ -119,19 +119,20 @@ TEST_CASE("weights follow the samples that workers train on",
   class_prior_problem problem;
   list sync{"protocol={name='sync_sgd', min_workers=1}"};
   const std::vector<double> truncated{0.4, 0.4, 0.2};
-  CHECK_THAT(problem.solve(sync + list{"data.train_length=8"}),
+  CHECK_THAT(problem.solve(sync + list{"data.samples_per_node=8"}),
              close_to(truncated, 1e-3));
-  CHECK_THAT(problem.solve(sync
-                           + list{"fault=[{node=1, at='50ms'}]",
-                                  "membership={views=true, data='share'}"}),
-             close_to(by_samples, 1e-3));
+  CHECK_THAT(
+    problem.solve(sync
+                  + list{"fault=[{node=1, at='50ms'}]",
+                         "membership={elastic=true, data='redistribute'}"}),
+    close_to(by_samples, 1e-3));
 }
 
 TEST_CASE("full-batch federated averaging equals one node",
           "[sample_weighting]") {
   list fedavg{"protocol={name='local_sgd', servers=1, local_steps=1}",
               "partition={kind='quantity_skew', min_samples=4}",
-              "training.batch=0"};
+              "training.batch_size=0"};
   SECTION("with a summed loss") {
     auto three = train(fedavg + list{"optimizer.lr=0.003"});
     auto one = train(fedavg + list{"optimizer.lr=0.001", "nodes.count=1"});

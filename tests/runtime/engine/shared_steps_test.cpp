@@ -25,7 +25,7 @@ using list = std::vector<std::string>;
 /// updates, 24 for each of them.
 list settings_of(const std::string& protocol) {
   return {fmt::format("protocol={{name=\"{}\", shared_steps=true}}", protocol),
-          "node=[{id=0, factor=4}]"};
+          "node=[{id=0, slowdown=4}]"};
 }
 
 constexpr node_id server = 3;
@@ -67,9 +67,9 @@ TEST_CASE("faster workers take more of the shared steps", "[shared_steps]") {
   auto clock = GENERATE("virtual", "real");
   INFO(protocol << ", " << clock);
   // The delay makes worker 0 slow on the real clock, on any machine.
-  auto run
-    = execute(settings_of(protocol), {fmt::format("clock.kind={}", clock),
-                                      "node=[{id=0, factor=4, delay='30ms'}]"});
+  auto run = execute(settings_of(protocol),
+                     {fmt::format("clock.kind={}", clock),
+                      "node=[{id=0, slowdown=4, delay='30ms'}]"});
   CHECK(run.end.text == "");
   CHECK(run.steps[server] == 72);
   CHECK(run.steps[0] < 24);
@@ -106,8 +106,8 @@ TEST_CASE("learning rate schedules follow the global step count",
                 "protocol.local_steps=2",
                 R"(protocol={outer="sgd", outer_lr=0.5, outer_momentum=0})",
                 "protocol.outer_nesterov=false",
-                "node=[{id=0, factor=1000}]",
-                R"(schedule={kind="polynomial", length=4, power=1})"};
+                "node=[{id=0, slowdown=1000}]",
+                R"(lr_schedule={kind="polynomial", length=4, power=1})"};
   auto run = execute(settings);
   REQUIRE(run.end.text == "");
   REQUIRE(run.weights.size() == 4);
@@ -124,7 +124,7 @@ TEST_CASE("shared steps have no effect with identical workers",
     return execute({fmt::format("protocol={{name=\"{}\", local_steps=500, "
                                 "shared_steps={}}}",
                                 protocol, shared),
-                    "schedule={kind=\"cosine\", unit=\"step\", length=24}"});
+                    "lr_schedule={kind=\"cosine\", unit=\"step\", length=24}"});
   };
   auto one = run(true), other = run(false);
   REQUIRE(one.end.text == "");

@@ -33,7 +33,7 @@ partition.kind = "contiguous"
 model.name = "least_squares"
 model.intercept = false
 model.dtype = "float64"
-training.batch = 0
+training.batch_size = 0
 training.epochs = 30
 optimizer.lr = 0.002
 compute.step_time = "10ms"
@@ -102,7 +102,7 @@ std::vector<std::string> settings_of(const std::string& protocol) {
   if (protocol == "push_sum")
     result.push_back("protocol.step_on=ratio");
   if (protocol == "choco_sgd")
-    result.push_back("protocol.share=0.5");
+    result.push_back("protocol.ratio=0.5");
   return result;
 }
 
@@ -140,7 +140,7 @@ const std::string dead_edge = R"(
 [[edge]]
 from = 2
 to = 1
-both_ways = false
+bidirectional = false
 drop = 1
 )";
 
@@ -171,7 +171,7 @@ TEST_CASE("waiting resumes when a neighbor responds again",
   test::write_text(trace, "90\n90\n90\n90\n0\n0\n0\n0\n0\n0\n"
                           "0\n0\n0\n0\n0\n0\n0\n0\n0\n0\n0\n"
                           "0\n0\n0\n0\n0\n0\n0\n0\n");
-  auto got = execute({}, "[[edge]]\nfrom = 2\nto = 1\nboth_ways = false\n"
+  auto got = execute({}, "[[edge]]\nfrom = 2\nto = 1\nbidirectional = false\n"
                          "trace = \""
                            + trace + "\"\n");
   REQUIRE(got.end.code == exit_code::success);
@@ -237,7 +237,7 @@ TEST_CASE("every protocol tolerates drops and a straggler",
         + std::vector<std::string>{"link.drop=0.05", "link.latency=2ms",
                                    std::string{"communication.mode="}
                                      + mode.second},
-      "[[node]]\nid = 2\nfactor = 10\n");
+      "[[node]]\nid = 2\nslowdown = 10\n");
     CHECK(got.end.text == "");
     CHECK(got.rows.size() == 4 * 30);
     for (const auto& [node, x] : got.weights)
@@ -267,7 +267,7 @@ TEST_CASE("with adaptive timeouts a drop costs about one step",
   CHECK(adaptive.duration() < 1.5 * ideal.duration());
   // A consistently slow node does not time out.
   auto slow
-    = execute({"communication.timeout=adaptive", "node=[{id=1, factor=4}]"});
+    = execute({"communication.timeout=adaptive", "node=[{id=1, slowdown=4}]"});
   for (const auto& [edge, missed] : slow.missed)
     CHECK(missed == 0);
 }
@@ -277,7 +277,7 @@ TEST_CASE("adaptive timeouts terminate with zero latency",
   auto protocol = GENERATE("sync_sgd", "ad_psgd", "streaming_diloco");
   auto got
     = execute({std::string{"protocol.name="} + protocol,
-               "communication.timeout=adaptive", "node=[{id=2, factor=4}]"});
+               "communication.timeout=adaptive", "node=[{id=2, slowdown=4}]"});
   CHECK(got.end.text == "");
 }
 
@@ -290,7 +290,7 @@ TEST_CASE("async mode needs no timeout on any graph", "[unreliable_links]") {
   auto got = execute({"communication.mode=async", "communication.max_missed=0",
                       "topology.kind=" + graph,
                       "communication.kind=" + schedule, "link.latency=20ms",
-                      "link.jitter=10ms", "node=[{id=2, factor=20}]"});
+                      "link.jitter=10ms", "node=[{id=2, slowdown=20}]"});
   CHECK(got.end.text == "");
   CHECK(got.rows.size() == 4 * 30);
 }
@@ -329,7 +329,7 @@ TEST_CASE("async mode stops waiting for a dead responder",
   // Waiting nodes still reply, so the timeouts do not spread.
   CHECK(crash.missed.at({0, 3}) + crash.missed.at({2, 3}) == 0);
   // With membership, the next view ends the wait.
-  std::string kind = GENERATE("'leave'", "'restart', for='200ms'");
+  std::string kind = GENERATE("'leave'", "'restart', duration='200ms'");
   settings.push_back("communication.timeout=5s");
   auto elastic
     = execute(settings, "fault = [{node=1, at='105ms', kind=" + kind + "}]\n");

@@ -1,11 +1,19 @@
 #include "tests/support/catch.hpp"
 
+#include "models/compression/stream_compressor.hpp"
 #include "runtime/engine/communication_setup.hpp"
+#include "runtime/experiments/study/study.hpp"
 #include "runtime/scenario/aliases.hpp"
 #include "runtime/scenario/plugin/components.hpp"
 #include "runtime/scenario/reader.hpp"
 #include "runtime/scenario/toml_location.hpp"
+#include "runtime/scenario/writer.hpp"
 #include "tests/support/files.hpp"
+
+#include <fmt/format.h>
+
+#include <filesystem>
+#include <sstream>
 
 using namespace caps;
 
@@ -86,4 +94,98 @@ TEST_CASE("a recorded async_step never waits and does not relax", "[aliases]") {
   CHECK(plan.mode == communication_mode::overlap);
   CHECK(plan.dual_relaxation == 1);
   CHECK(got.places.warnings().empty());
+}
+
+TEST_CASE("deprecated options of all components are accepted", "[aliases]") {
+  auto known = built_in_components();
+  std::vector<std::vector<std::string>> choices{
+    {"node=[{id=0}]", "edge=[{to=1}]", "fault=[{node=0}]"},
+    {"protocol.name=diloco", "protocol.outer=lars"}};
+  auto add = [&](const std::string& key, const auto& entries) {
+    for (const auto& name : entries.names())
+      choices.push_back({fmt::format("{}={}", key, name)});
+  };
+  add("protocol.name", *known.protocols);
+  add("protocol.compressor", built_in_stream_compressors());
+  add("data.name", *known.datasets);
+  add("optimizer.name", *known.optimizers);
+  add("lr_schedule.kind", *known.schedules);
+  add("topology.kind", *known.topologies);
+  add("communication.kind", *known.exchange_schedules);
+  // Reversed, the key aliases turn a current scenario into an old one.
+  std::vector<scenario_alias> reversed;
+  for (const auto& alias : scenario_aliases())
+    if (alias.from.find('=') == alias.from.npos)
+      reversed.insert(reversed.begin(), {alias.to, alias.from});
+  for (const auto& settings : choices) {
+    INFO(settings.back());
+    auto current = parse_scenario("", "a.toml", settings, known).content;
+    auto table = parse_toml(to_toml(current), "a.toml");
+    REQUIRE_FALSE(apply_aliases({&table, 1}, false, reversed).empty());
+    std::ostringstream old;
+    old << table;
+    auto restored = parse_recorded_scenario(old.str(), "a.toml", {}, known);
+    CHECK(to_toml(restored.content) == to_toml(current));
+  }
+}
+
+TEST_CASE("the options of a plugin keep their names", "[aliases]") {
+  auto table = parse_toml("protocol = {name='custom', share=1}", "a.toml");
+  CHECK(apply_aliases({&table, 1}, false).empty());
+}
+
+TEST_CASE("an old recording has no intercept, also when forked", "[aliases]") {
+  auto recorded = [](const std::string& more) {
+    auto got = parse_recorded_scenario(
+      "[model]\nname = 'least_squares'\nweight = []\n" + more, "run.caps",
+      {"optimizer.lr=0.5"}, built_in_components());
+    return to_toml(got.content);
+  };
+  CHECK_THAT(recorded(""), contains("intercept = false"));
+  CHECK_THAT(recorded("intercept = true"), contains("intercept = true"));
+}
+
+TEST_CASE("deprecated study keys are accepted", "[aliases]") {
+  test::temporary_folder folder;
+  test::write_text(folder / "old.study.toml", R"(
+base = "base.toml"
+seeds = [1]
+value = "steps"
+also = [{value = "wall_seconds"}]
+[[table]]
+title = "search"
+draws = 1
+random = {"optimizer.lr" = [0.1]}
+)");
+  auto got = load_study(folder / "old.study.toml");
+  CHECK(got.metric == "steps");
+  CHECK(got.secondary_metrics.at(0).name == "wall_seconds");
+  CHECK(got.tables.at(0).rows.size() == 1);
+  CHECK(got.deprecations.size() == 4);
+}
+
+TEST_CASE("no shipped scenario or study uses a deprecated key", "[aliases]") {
+  auto known = built_in_components();
+  const std::vector<std::string> none;
+  size_t checked = 0;
+  auto check = [&](const std::filesystem::path& file,
+                   const std::vector<std::string>& settings) {
+    CHECK(load_scenario(file, settings, known).places.deprecations() == none);
+    ++checked;
+  };
+  for (const auto& file :
+       std::filesystem::recursive_directory_iterator{CAPS_SCENARIOS}) {
+    auto name = file.path().string();
+    INFO(name);
+    if (name.ends_with(".study.toml")) {
+      auto loaded = load_study(file.path());
+      CHECK(loaded.deprecations == none);
+      for (const auto& table : loaded.tables)
+        for (const auto& cell : table.cells)
+          check(loaded.base, cell.settings);
+    } else if (name.ends_with(".toml") && !name.ends_with(".base.toml")) {
+      check(file.path(), {}); // also checks the base files that it includes
+    }
+  }
+  CHECK(checked > 100);
 }

@@ -63,13 +63,13 @@ hidden = [3, 4]
 dropout = 0.1
 [optimizer]
 lr = 1e-7
-[schedule]
+[lr_schedule]
 kind = "step"
 [compute]
 step_time = "2ms"
 [[node]]
 id = 1
-factor = 2.5
+slowdown = 2.5
 [[node]]
 id = 2
 delay = "90ms"
@@ -83,10 +83,10 @@ drop = 0.25
     auto once = as_toml(content(text));
     CHECK(as_toml(content(once)) == once);
   }
-  auto x = content("[[node]]\nid = 1\nfactor = 2.5\n[link]\ndrop = 0.5\n"
+  auto x = content("[[node]]\nid = 1\nslowdown = 2.5\n[link]\ndrop = 0.5\n"
                    "[[edge]]\nfrom = 0\nto = 1\nlatency = \"3ms\"\n");
   REQUIRE(x.node_overrides.size() == 1);
-  CHECK(x.node_overrides[0].compute.factor == 2.5);
+  CHECK(x.node_overrides[0].compute.slowdown == 2.5);
   REQUIRE(x.link_overrides.size() == 1);
   CHECK(x.link_overrides[0].link.latency == std::chrono::milliseconds{3});
 }
@@ -161,7 +161,7 @@ TEST_CASE("errors for values of every type include their location",
   refuse("[clock]\nkind = \"moon\"\n", "test.toml:2:8: clock.kind");
   refuse("[topology]\nkind = \"edges\"\nedges = [0, \"1\"]\n",
          "test.toml:3:13: topology.edges");
-  refuse("[[node]]\nid = 0\nfactor = 0\n", "test.toml:3:10: ");
+  refuse("[[node]]\nid = 0\nslowdown = 0\n", "test.toml:3:12: ");
   refuse("node = 3\n", "test.toml:1:8: node: expected");
   refuse("seed = 1\nseed = 2\n", "test.toml:2:8: ");
   refuse("", "--set a.b=1: unknown key 'a'", {"a.b=1"});

@@ -26,7 +26,7 @@ name = "mlp"
 hidden = [8]
 [training]
 epochs = 2
-batch = 20
+batch_size = 20
 )";
 
 /// Path of caps_runtime.

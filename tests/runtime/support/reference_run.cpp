@@ -109,7 +109,7 @@ std::string outer_of(const hyper_parameters& h) {
 std::string options_of(const reference& x, const std::string& protocol) {
   const auto& h = x.hyper;
   if (protocol == "sparta")
-    return fmt::format("share = {}\n", h.share);
+    return fmt::format("ratio = {}\n", h.share);
   if (protocol == "slowmo")
     return fmt::format("local_steps = {}\nslow_lr = {}\nslow_momentum = {}\n",
                        h.local_steps, h.slow_lr, h.slow_momentum);
@@ -129,7 +129,7 @@ std::string options_of(const reference& x, const std::string& protocol) {
   if (protocol == "c_admm")
     return fmt::format("mu = {}\nrho = {}\n", h.mu, h.rho);
   if (protocol == "choco_sgd")
-    return fmt::format("step_size = {}\nshare = {}\n", h.step_size, h.share);
+    return fmt::format("step_size = {}\nratio = {}\n", h.step_size, h.share);
   if (protocol == "pdmm_isvr" || protocol == "admm_isvr")
     return fmt::format("piw = {}\nuse_gcoef = {}\n", h.piw, h.use_gcoef);
   return "";
@@ -180,7 +180,7 @@ std::string scenario_of(const reference& x, int64_t steps) {
                      "{}"
                      "[data]\nname = \"least_squares\"\n"
                      "[model]\nname = \"least_squares\"\ndtype = \"float64\"\n"
-                     "[training]\nepochs = {}\nbatch = 0\n"
+                     "[training]\nepochs = {}\nbatch_size = 0\n"
                      "{}"
                      "[protocol]\nname = \"{}\"\n{}",
                      x.nodes, x.center.empty() ? graph_of(x, protocol) : "",

@@ -29,16 +29,16 @@ const std::string reported_scenario = R"(name = "small"
 count = 3
 [data]
 name = "fashion_mnist"
-train_length = 160
+samples_per_node = 160
 [model]
 name = "logistic"
 [training]
 epochs = 2
-batch = 16
+batch_size = 16
 [optimizer]
 lr = 0.02
 [evaluation]
-test_length = 300
+test_samples = 300
 )";
 
 json report(const cli_sandbox& sandbox, std::vector<std::string> arguments) {

@@ -190,7 +190,7 @@ constexpr std::array commands{
     when_command, complete_node},
   replay_command{
     "views", "views", "List the membership views and their causes.",
-    "Applies to runs with membership.views. A view is agreed at the listed "
+    "Applies to runs with membership.elastic. A view is agreed at the listed "
     "event and\n"
     "takes effect when each node reaches the listed step (-1: immediately).",
     views_command, nullptr},

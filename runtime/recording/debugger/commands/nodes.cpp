@@ -114,7 +114,7 @@ answer show_options(session& s, int64_t node) {
   auto scenario
     = parse_recorded_toml(s.file().meta("scenario").value_or(""), "scenario");
   toml::table chosen;
-  for (auto name : {"protocol", "communication", "optimizer", "schedule",
+  for (auto name : {"protocol", "communication", "optimizer", "lr_schedule",
                     "training", "compute", "link"})
     if (auto part = scenario[name].as_table())
       chosen.insert(name, *part);

@@ -38,11 +38,11 @@ TEST_CASE("device and CPU compression are bit-identical", "[device_codec]") {
     caps::test::option_values options;
   };
   auto [name, options] = GENERATE(values<setting>({
-    {"top_k", {{"share", 0.05}}},
-    {"top_k", {{"share", 0.5}}},
-    {"top_k", {{"share", 0.05}, {"values", std::string{"half"}}}},
-    {"random_k", {{"share", 0.05}}},
-    {"random_k", {{"share", 0.05}, {"unbiased", true}}},
+    {"top_k", {{"ratio", 0.05}}},
+    {"top_k", {{"ratio", 0.5}}},
+    {"top_k", {{"ratio", 0.05}, {"precision", std::string{"half"}}}},
+    {"random_k", {{"ratio", 0.05}}},
+    {"random_k", {{"ratio", 0.05}, {"unbiased", true}}},
     {"quantize8", {}},
     {"quantize8", {{"block", int64_t{100}}}},
     {"quantize8", {{"rounding", std::string{"stochastic"}}}},

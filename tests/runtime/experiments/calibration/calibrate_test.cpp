@@ -47,7 +47,7 @@ TEST_CASE("calibration reproduces throughput, waiting time and staleness",
     "--set", std::string{"protocol.name="} + protocol,
     "--set", "training.epochs=40",
     "--set", "compute={step_time=\"10ms\", step_time_std=\"2ms\"}",
-    "--set", "node=[{id=1, factor=1.5}]",
+    "--set", "node=[{id=1, slowdown=1.5}]",
     "--set", "link={latency=\"4ms\", jitter=\"1ms\"}"};
   REQUIRE(sandbox.train(more).code == 0);
   auto got

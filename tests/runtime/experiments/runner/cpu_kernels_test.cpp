@@ -119,7 +119,7 @@ TEST_CASE("portable arithmetic is bit-identical across environments",
           "[cpu_kernels]") {
   if (!has_avx2())
     return;
-  cli_sandbox sandbox{"arithmetic = \"portable\"\n" + tiny_scenario};
+  cli_sandbox sandbox{"cpu_kernels = \"portable\"\n" + tiny_scenario};
   std::vector<std::string> results;
   for (const auto& environment : {fast, slow, process_options{}}) {
     auto got = sandbox.train({"--force"}, environment);
@@ -137,10 +137,8 @@ TEST_CASE("portable arithmetic is bit-identical across environments",
   write_text(sandbox / "native.toml", tiny_scenario);
   auto mixed = sandbox.caps({"compare", "scenario.toml", "native.toml"});
   CHECK(mixed.code == 2);
-  CHECK_THAT(
-    mixed.err,
-    contains(
-      "arithmetic is \"native\", but \"portable\" in the preceding scenarios"));
+  CHECK_THAT(mixed.err, contains("cpu_kernels is \"native\", but \"portable\" "
+                                 "in the preceding scenarios"));
 }
 
 } // namespace cpu_kernels_test

@@ -28,7 +28,7 @@ name = "torchscript"
 file = "net.pt"
 [training]
 epochs = 2
-batch = 10
+batch_size = 10
 )";
 
 /// A directory with the scenario, its model, and linearly separable 2-D points.
@@ -106,12 +106,12 @@ TEST_CASE("a run can start from the final weights of another",
   };
   auto before = first_loss();
   auto further
-    = sandbox.train({"--force", "--set", "training.start=start.safetensors"});
+    = sandbox.train({"--force", "--set", "model.init_from=start.safetensors"});
   INFO(further.err);
   REQUIRE(further.code == 0);
   CHECK(first_loss() < before);
   auto other
-    = sandbox.train({"--force", "--set", "training.start=start.safetensors",
+    = sandbox.train({"--force", "--set", "model.init_from=start.safetensors",
                      "--set", "model.name=logistic"});
   CHECK(other.code == 2);
   CHECK_THAT(other.err,

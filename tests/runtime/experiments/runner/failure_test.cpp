@@ -79,7 +79,7 @@ TEST_CASE("divergence in the last step is detected", "[failure]") {
   // There is one step, and no loss after it.
   auto got
     = sandbox.train({"--set", "training.epochs=1", "--set",
-                     "training.batch=100", "--set", "optimizer.lr=1e39"});
+                     "training.batch_size=100", "--set", "optimizer.lr=1e39"});
   CHECK(got.code == 4);
   CHECK_THAT(got.err, contains("diverged: its parameters are not finite after "
                                "its last step"));
@@ -141,7 +141,7 @@ TEST_CASE("a disk without room for the weights is rejected", "[failure]") {
 TEST_CASE("a late message exits with code 5 if max_missed is 0", "[failure]") {
   cli_sandbox sandbox{caps::test::tiny_scenario
                       + "[communication]\ntimeout = \"50ms\"\nmax_missed = 0\n"
-                        "[[edge]]\nfrom = 2\nto = 1\nboth_ways = false\n"
+                        "[[edge]]\nfrom = 2\nto = 1\nbidirectional = false\n"
                         "latency = \"1s\"\n"};
   auto got = sandbox.train();
   CHECK(got.code == 5);

@@ -26,7 +26,7 @@ public:
   explicit endless_run(std::vector<std::string> settings,
                        const std::string& processes = "3") {
     settings.insert(settings.end(),
-                    {"training.epochs=1000000", "membership.views=true"});
+                    {"training.epochs=1000000", "membership.elastic=true"});
     std::vector<std::string> more{"--processes", processes};
     for (const auto& x : settings)
       more.insert(more.end(), {"--set", x});
@@ -150,7 +150,7 @@ TEST_CASE("restarted nodes load their saved state", "[process_restart]") {
 }
 
 TEST_CASE("a suspended process is replaced", "[process_restart]") {
-  endless_run run{{"protocol.name=dsgd", "membership.deadline=700ms"}};
+  endless_run run{{"protocol.name=dsgd", "membership.failure_timeout=700ms"}};
   auto stopped = run.processes().front();
   REQUIRE(kill(stopped, SIGSTOP) == 0);
   REQUIRE(run.logged("node 0 begins in view"));
@@ -162,8 +162,9 @@ TEST_CASE("a suspended process is replaced", "[process_restart]") {
 }
 
 TEST_CASE("fault injection works across processes", "[process_restart]") {
-  auto fault = GENERATE(R"({kind="restart", at="200ms", for="100ms", node=0})",
-                        R"({kind="join", at="200ms", node=0})");
+  auto fault
+    = GENERATE(R"({kind="restart", at="200ms", duration="100ms", node=0})",
+               R"({kind="join", at="200ms", node=0})");
   INFO(fault);
   endless_run run{{std::string{"fault=["} + fault + "]"}};
   REQUIRE(run.logged("node 0 begins in view"));
@@ -207,10 +208,10 @@ TEST_CASE("a deadline that is too short for processes is rejected",
           "[process_restart]") {
   cli_sandbox sandbox;
   auto got
-    = sandbox.train({"--processes", "3", "--set", "membership.views=true",
-                     "--set", "membership.deadline=10ms"});
+    = sandbox.train({"--processes", "3", "--set", "membership.elastic=true",
+                     "--set", "membership.failure_timeout=10ms"});
   CHECK(got.code == 2);
-  CHECK_THAT(got.err, contains("membership.deadline"));
+  CHECK_THAT(got.err, contains("membership.failure_timeout"));
   CHECK_THAT(got.err, contains("at least 500ms"));
 }
 

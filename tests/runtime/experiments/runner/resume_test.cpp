@@ -183,19 +183,19 @@ TEST_CASE("resuming from any event reproduces the uninterrupted run",
   auto settings
     = GENERATE(list{"training.epochs=6", "evaluation.rounds=3"},
                list{"training.epochs=6", "protocol.name=pdmm_sgd",
-                    "schedule={kind='step', every=1, gamma=0.9}"},
+                    "lr_schedule={kind='step', step_size=1, gamma=0.9}"},
                list{"training.epochs=6", "protocol.name=async_sgd",
                     "optimizer.momentum=0.9", "compute.step_time_std=4ms"},
                list{"training.epochs=6", "protocol.name=choco_sgd",
                     "link.drop=0.02", "communication.timeout=50ms"},
-               list{"training.epochs=6", "membership.views=true",
+               list{"training.epochs=6", "membership.elastic=true",
                     "communication.timeout=50ms",
                     "fault=[{node=1, at='300ms', kind='crash'}]"});
   INFO(fmt::format("{}", fmt::join(settings, " ")));
   cli_sandbox sandbox{some_epochs};
   make_reference_run(sandbox, settings);
   auto events = events_in(sandbox / "whole/run.caps");
-  auto has_views = settings[1] == "membership.views=true";
+  auto is_elastic = settings[1] == "membership.elastic=true";
   for (auto tenths : {0, 3, 7, 10}) {
     auto last = events * tenths / 10;
     INFO(last << " of " << events);
@@ -205,9 +205,9 @@ TEST_CASE("resuming from any event reproduces the uninterrupted run",
     INFO(got.err);
     REQUIRE(got.code == 0);
     auto resumes = contains("resuming from the run snapshot after event");
-    if (tenths >= 7 && !has_views)
+    if (tenths >= 7 && !is_elastic)
       CHECK_THAT(got.out, resumes);
-    else if (tenths == 0 || has_views)
+    else if (tenths == 0 || is_elastic)
       CHECK_THAT(got.out, contains("restarting from the beginning"));
     check_same(sandbox / "whole", sandbox / "out");
   }
@@ -219,7 +219,7 @@ TEST_CASE("a run can be killed and resumed repeatedly", "[resume]") {
                // The nodes are many epochs apart.
                list{"training.epochs=60", "communication.mode=overlap",
                     "checkpoint.every=2", "checkpoint.best=true",
-                    "node=[{id=2, factor=5}]"});
+                    "node=[{id=2, slowdown=5}]"});
   cli_sandbox sandbox{some_epochs};
   make_reference_run(sandbox, settings);
   auto events = events_in(sandbox / "whole/run.caps");

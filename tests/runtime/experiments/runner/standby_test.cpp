@@ -27,7 +27,7 @@ class failover_run {
 public:
   explicit failover_run(const std::vector<std::string>& settings = {}) {
     std::vector<std::string> more{"--processes", "3"};
-    for (const auto& x : {"training.epochs=1000000", "membership.views=true",
+    for (const auto& x : {"training.epochs=1000000", "membership.elastic=true",
                           "membership.standby=true"})
       more.insert(more.end(), {"--set", x});
     for (const auto& x : settings)
@@ -161,7 +161,7 @@ TEST_CASE("a run survives the simultaneous loss of the head and a process",
 }
 
 TEST_CASE("a suspended head is replaced", "[standby]") {
-  failover_run run{{"membership.deadline=700ms"}};
+  failover_run run{{"membership.failure_timeout=700ms"}};
   auto first = run.head();
   REQUIRE(kill(first, SIGSTOP) == 0);
   run.find_head(1);
@@ -173,7 +173,7 @@ TEST_CASE("a suspended head is replaced", "[standby]") {
 
 TEST_CASE("unsupported standby settings are reported", "[standby]") {
   cli_sandbox sandbox;
-  std::vector<std::string> standby{"--set", "membership.views=true", "--set",
+  std::vector<std::string> standby{"--set", "membership.elastic=true", "--set",
                                    "membership.standby=true"};
   auto train = [&](std::vector<std::string> more) {
     more.insert(more.end(), standby.begin(), standby.end());
@@ -184,7 +184,7 @@ TEST_CASE("unsupported standby settings are reported", "[standby]") {
   CHECK_THAT(alone.err, contains("membership.standby: there is one process"));
   auto faults
     = train({"--processes", "3", "--set",
-             R"(fault=[{kind="restart", at="1s", for="1s", node=0}])"});
+             R"(fault=[{kind="restart", at="1s", duration="1s", node=0}])"});
   CHECK(faults.code == 2);
   CHECK_THAT(faults.err,
              contains("membership.standby: cannot be combined with [[fault]]"));

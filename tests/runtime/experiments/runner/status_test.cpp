@@ -64,8 +64,9 @@ TEST_CASE_METHOD(status_fixture,
                                   "{name='async_diloco', local_steps=2}");
   CAPTURE(protocol);
   use_table(7); // batches of 2 + 2 and 2 + 1
-  auto summary = run({"nodes.count=2", "training.batch=2", "optimizer.lr=0",
-                      "partition.kind=contiguous", "protocol=" + protocol});
+  auto summary
+    = run({"nodes.count=2", "training.batch_size=2", "optimizer.lr=0",
+           "partition.kind=contiguous", "protocol=" + protocol});
   CHECK(summary["status"] == "ok");
   CHECK(summary["warnings"] == nlohmann::json::array());
   auto expected = Approx(summary["mean_test_loss"].get<double>()).epsilon(1e-6);
@@ -91,20 +92,20 @@ TEST_CASE_METHOD(status_fixture, "regression fits an intercept", "[status]") {
 TEST_CASE_METHOD(status_fixture,
                  "batch normalization never sees a single sample", "[status]") {
   // Each node has 100 samples.
-  auto merged = run({"model.batch_norm=true", "training.batch=33"});
+  auto merged = run({"model.batch_norm=true", "training.batch_size=33"});
   CHECK(merged["status"] == "ok");
   CHECK(merged["nodes"][0]["step"] == 6);
   CHECK(merged["nodes"][0]["train_samples"] == 100);
   auto refused
     = shop.caps({"check", "scenario.toml", "--set", "model.batch_norm=true",
-                 "--set", "training.batch=1"});
+                 "--set", "training.batch_size=1"});
   CHECK(refused.code == 2);
-  CHECK_THAT(refused.err, contains("increase training.batch"));
+  CHECK_THAT(refused.err, contains("increase training.batch_size"));
 }
 
 TEST_CASE_METHOD(status_fixture, "drop_last skips other samples in each epoch",
                  "[status]") {
-  run({"training.drop_last=true", "training.batch=60", "optimizer.lr=0"});
+  run({"training.drop_last=true", "training.batch_size=60", "optimizer.lr=0"});
   auto rows = caps::test::read_csv(shop / "out/metrics.csv").rows;
   REQUIRE(rows.size() == 6);
   CHECK(rows[0]["train_samples"] == "60");
@@ -145,12 +146,12 @@ def forward(self, x):
 TEST_CASE_METHOD(status_fixture, "warnings reach console, reports and forks",
                  "[status]") {
   auto summary = run({"fault=[{node=2, at='20ms'}]", "training.epochs=8",
-                      "data.train_length=1000"});
+                      "data.samples_per_node=1000"});
   CHECK(printed.code == 0);
   CHECK(summary["status"] == "degraded");
   CHECK_THAT(printed.out, contains("status: degraded"));
   auto report = json_of({"report", "out/run.caps", "--out", "page.html"});
-  for (auto text : {"data.train_length", "node 2 crashes"}) {
+  for (auto text : {"data.samples_per_node", "node 2 crashes"}) {
     CHECK_THAT(summary["warnings"].dump(), contains(text));
     CHECK_THAT(printed.out, contains(text));
     CHECK_THAT(read_text(shop / "page.html"), contains(text));
@@ -179,9 +180,9 @@ TEST_CASE_METHOD(status_fixture,
                  "a planned leave does not degrade; a restart does",
                  "[status]") {
   CHECK(run({"fault=[{kind='leave', node=2, at='20ms'}]"})["status"] == "ok");
-  CHECK(
-    run({"fault=[{kind='restart', node=2, at='20ms', for='10ms'}]"})["status"]
-    == "degraded");
+  CHECK(run({"fault=[{kind='restart', node=2, at='20ms', duration='10ms'}]"})
+          ["status"]
+        == "degraded");
 }
 
 TEST_CASE_METHOD(status_fixture, "a study marks runs whose peers drift apart",

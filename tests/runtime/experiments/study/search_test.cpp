@@ -127,13 +127,14 @@ TEST_CASE("blame separates local steps from messages", "[search]") {
 
 TEST_CASE("the debugger lists membership views", "[search]") {
   cli_sandbox sandbox;
-  REQUIRE(sandbox
-            .train({"--set", "training.epochs=4", "--set",
-                    "membership.views=true", "--set", "nodes.count=4", "--set",
-                    "fault=[{kind=\"restart\", node=2, at=\"80ms\", "
-                    "for=\"60ms\"}]"})
-            .code
-          == 0);
+  REQUIRE(
+    sandbox
+      .train({"--set", "training.epochs=4", "--set", "membership.elastic=true",
+              "--set", "nodes.count=4", "--set",
+              "fault=[{kind=\"restart\", node=2, at=\"80ms\", "
+              "duration=\"60ms\"}]"})
+      .code
+    == 0);
   auto all = answers(sandbox, {"goto start", "views", "goto end", "views"});
   auto views = all[1]["views"];
   REQUIRE(views.size() == 2);

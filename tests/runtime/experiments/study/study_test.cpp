@@ -30,14 +30,14 @@ data.name = "synthetic"
 data.train = 40
 data.test = 20
 model.name = "logistic"
-training.batch = 10
+training.batch_size = 10
 protocol.name = "async_sgd"
 )";
 
 constexpr auto study_text = R"(
 base = "base.toml"
 seeds = [3, 4]
-value = "steps"
+metric = "steps"
 scale = 2
 digits = 1
 tolerance = 3
@@ -52,11 +52,11 @@ name = "2 epochs"
 set = ["training.epochs=2"]
 [[table.row]]
 name = "small"
-set = ["training.batch=10"]
+set = ["training.batch_size=10"]
 published = [10.5, "NC"]
 [[table.row]]
 name = "large, broken"
-set = ["training.batch=20", "optimizer.lr=1e300"]
+set = ["training.batch_size=20", "optimizer.lr=1e300"]
 published = ["NC", ""]
 )";
 
@@ -108,8 +108,8 @@ TEST_CASE_METHOD(study_fixture, "a study has a cell for each row and column",
   const auto& cell = table.cell(0, 1);
   CHECK(cell.name == "number-of-steps/small/2-epochs");
   CHECK(cell.settings
-        == std::vector<std::string>{"optimizer.lr=0.1", "training.batch=10",
-                                    "training.epochs=2"});
+        == std::vector<std::string>{
+          "optimizer.lr=0.1", "training.batch_size=10", "training.epochs=2"});
   CHECK(cell.published.values.empty());
   CHECK(cell.published.diverged == 1);
   CHECK(table.cell(0, 0).published.values == std::vector<double>{10.5});
@@ -152,12 +152,12 @@ TEST_CASE_METHOD(study_fixture, "a study reports the time to a target accuracy",
                  "[study]") {
   options.seeds = 1;
   std::ofstream{options.file, std::ios::app} << R"(
-[[also]]
-value = "seconds_to_target"
+[[secondary]]
+metric = "seconds_to_target"
 title = "Seconds to 1 %"
 digits = 4
-[[also]]
-value = "bytes_sent"
+[[secondary]]
+metric = "bytes_sent"
 scale = 1e-3
 )";
   replace_in(options.file, "seeds =", "target = 0.01\nseeds =");
@@ -191,7 +191,7 @@ scale = 1e-3
 }
 
 TEST_CASE("invalid studies are rejected", "[study]") {
-  check_rejected("value =", "valu =", "did you mean 'value'?");
+  check_rejected("metric =", "metri =", "did you mean 'metric'?");
   check_rejected("base = \"base.toml\"", "", "base is missing");
   check_rejected("[3, 4]", "[]", "one or more");
   check_rejected("[3, 4]", "[3, \"4\"]", "seeds: expected integer");
@@ -205,7 +205,7 @@ TEST_CASE("invalid studies are rejected", "[study]") {
   check_rejected("scale = 2", "target = 0.8", "target is unused");
   check_rejected("scale = 2", "target = 80", "in (0, 1]");
   check_rejected("[[table]]",
-                 "[[also]]\nvalue = \"bytes_to_target\"\n[[table]]",
+                 "[[secondary]]\nmetric = \"bytes_to_target\"\n[[table]]",
                  "requires the top-level key target");
   check_rejected("[[table]]", "[[row]]\nname = \"nobody's\"\n[[table]]",
                  "every table defines its own rows");
@@ -256,7 +256,7 @@ TEST_CASE_METHOD(study_fixture, "a study reuses completed runs", "[study]") {
   CHECK(run() == exit_code::success);
   CHECK_THAT(read_text(folder / "out/study.md"),
              contains("| small | 14.0 (10.5) * | 16.0 (NC) * |"));
-  options.settings = {"training.batch=5"};
+  options.settings = {"training.batch_size=5"};
   CHECK(run() == exit_code::success);
   CHECK_THAT(read_text(folder / "out/study.md"),
              contains("| small | 16.0 (10.5) * | 32.0 (NC) * |"));
@@ -315,7 +315,7 @@ base = "base.toml"
 seeds = [1]
 [[table]]
 title = "Rates"
-draws = 50
+trials = 50
 grid = {"optimizer.lr" = [0.1]}
 random = {"optimizer.lr" = [0.1, 0.2]}
 )"));
@@ -328,14 +328,14 @@ TEST_CASE_METHOD(study_fixture,
   options.file = folder.write_text("best.study.toml", R"(
 base = "base.toml"
 seeds = [1, 2]
-value = "mean_val_acc"
+metric = "mean_val_acc"
 scale = 100
 [[table]]
 title = "Rates"
 set = ["training.epochs=4"]
 folds = 3
-draws = 2
-random = {"optimizer.lr" = {from = 1e-5, to = 1e-3, log = true}, "training.batch" = [5, 10]}
+trials = 2
+random = {"optimizer.lr" = {from = 1e-5, to = 1e-3, log = true}, "training.batch_size" = [5, 10]}
 [table.grid]
 "optimizer.lr" = [0.1, 0]
 "optimizer.momentum" = [0, 0.5]
@@ -375,7 +375,7 @@ TEST_CASE_METHOD(study_fixture,
   options.file = folder.write_text("best.study.toml", R"(
 base = "base.toml"
 seeds = [1, 2]
-value = "mean_test_acc"
+metric = "mean_test_acc"
 [[table]]
 title = "Rates"
 set = ["training.epochs=5"]
@@ -417,10 +417,10 @@ TEST_CASE("invalid search settings are rejected", "[study]") {
   refuse("grid = 3", "a table of keys");
   refuse("grid = {lr = []}", "an array of values");
   refuse("grid = {lr = [[1]]}", "a number, a string or a boolean");
-  refuse("draws = 3", "must be given together");
+  refuse("trials = 3", "must be given together");
   refuse("random = {lr = [1]}", "must be given together");
-  refuse("draws = 3\nrandom = {lr = {from = 0, to = 1, log = true}}", "0 < a");
-  refuse("draws = 3\nrandom = {lr = {from = 0, up = 1}}", "from, to and log");
+  refuse("trials = 3\nrandom = {lr = {from = 0, to = 1, log = true}}", "0 < a");
+  refuse("trials = 3\nrandom = {lr = {from = 0, up = 1}}", "from, to and log");
   const std::string search = "grid = {lr = [1, 2]}\n";
   refuse(search + "stopping = \"soon\"", "\"halving\" or \"none\"");
   refuse(search + "min_epochs = 2", "min_epochs: requires stopping");

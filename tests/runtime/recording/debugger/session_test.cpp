@@ -192,8 +192,8 @@ TEST_CASE_METHOD(fixture, "nodes are compared by layer", "[session]") {
 
 TEST_CASE_METHOD(fixture, "options of a node are shown", "[session]") {
   CHECK_THAT(text("show 0 options"),
-             contains("lr = 0.01") && !contains("factor"));
-  CHECK(ask("show 1 options")["options"]["node"]["factor"] == 2.0);
+             contains("lr = 0.01") && !contains("slowdown"));
+  CHECK(ask("show 1 options")["options"]["node"]["slowdown"] == 2.0);
 }
 
 TEST_CASE_METHOD(fixture, "messages lists events around the cursor",

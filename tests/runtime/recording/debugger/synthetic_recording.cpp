@@ -34,7 +34,7 @@ name = "sgd"
 lr = 0.01
 [[node]]
 id = 1
-factor = 2.0
+slowdown = 2.0
 )";
 
 } // namespace

@@ -34,7 +34,7 @@ TEST_CASE("a fork without changes reproduces the run", "[fork]") {
     list{"protocol.name=async_sgd", "link.drop=0.05", "link.latency=1ms",
          "link.jitter=1ms", "communication.timeout=40ms"},
     list{"protocol.name=sync_sgd", "protocol.compressor=caps",
-         "protocol.values=half", "link.latency=4ms"},
+         "protocol.precision=half", "link.latency=4ms"},
     list{"protocol.name=sync_sgd", "protocol.servers=2",
          "node=[{id=1,step_time='17ms'}]"},
     list{"protocol.name=pdmm_sgd", "evaluation.rounds=1",
@@ -79,7 +79,7 @@ TEST_CASE("a fork without changes reproduces the run", "[fork]") {
 TEST_CASE("forking from a snapshot equals forking from the start", "[fork]") {
   auto setting
     = GENERATE("optimizer.lr=0.001", "link.latency=7ms", "link.drop=0.5",
-               "fault=[{node=1, at='0s'}]", "schedule.kind='exponential'");
+               "fault=[{node=1, at='0s'}]", "lr_schedule.kind='exponential'");
   INFO(setting);
   temporary_folder folder;
   auto run = record(folder / "run.caps",
@@ -105,10 +105,10 @@ TEST_CASE("forking from a snapshot equals forking from the start", "[fork]") {
 }
 
 TEST_CASE("a fork diverges only after the fork event", "[fork]") {
-  auto setting
-    = GENERATE("optimizer.lr=0.001", "optimizer.momentum=0.9",
-               "link.latency=7ms", "link.drop=0.5", "compute.step_time='25ms'",
-               "node=[{id=1,step_time='40ms'}]", "schedule.kind='exponential'");
+  auto setting = GENERATE(
+    "optimizer.lr=0.001", "optimizer.momentum=0.9", "link.latency=7ms",
+    "link.drop=0.5", "compute.step_time='25ms'",
+    "node=[{id=1,step_time='40ms'}]", "lr_schedule.kind='exponential'");
   INFO(setting);
   temporary_folder folder;
   auto run = record(folder / "run.caps", {"communication.timeout=100ms"}, 1);
@@ -291,9 +291,9 @@ TEST_CASE("a fork rejects keys that cannot change mid-run", "[fork]") {
   CHECK_THAT(problem(run.outcome.events + 1, "link.drop=1"),
              contains("has events 1 to"));
   auto real = record(folder / "real.caps",
-                     {"clock.kind=real", "membership.views=true"}, 1);
+                     {"clock.kind=real", "membership.elastic=true"}, 1);
   CHECK_THROWS_WITH(fork(real, folder / "no.caps", 10, {}),
-                    contains("that uses membership.views"));
+                    contains("that uses membership.elastic"));
 }
 
 TEST_CASE("diff reports the first divergent event and the learning curves",

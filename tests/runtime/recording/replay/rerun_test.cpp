@@ -65,7 +65,7 @@ TEST_CASE("restored nodes continue identically", "[rerun]") {
                              "protocol.round_factor=2"},
     std::vector<std::string>{"protocol.name=dsgd", "protocol.mix=fresh",
                              "protocol.compressor=top_k",
-                             "protocol.values=half"},
+                             "protocol.precision=half"},
     std::vector<std::string>{"protocol.name=gossip_sgd",
                              "communication.kind=rotation"},
     std::vector<std::string>{"protocol.name=pdmm_isvr", "link.drop=0.1",
@@ -85,14 +85,14 @@ TEST_CASE("restored nodes continue identically", "[rerun]") {
     std::vector<std::string>{"protocol.name=diloco", "protocol.local_steps=3",
                              "protocol.servers=2", "protocol.outer=adam"},
     std::vector<std::string>{"protocol.name=slowmo", "protocol.local_steps=3",
-                             "schedule.kind=cosine", "schedule.unit=step",
-                             "schedule.length=24"},
-    std::vector<std::string>{"protocol.name=sparta", "protocol.share=0.3"},
+                             "lr_schedule.kind=cosine", "lr_schedule.unit=step",
+                             "lr_schedule.length=24"},
+    std::vector<std::string>{"protocol.name=sparta", "protocol.ratio=0.3"},
     std::vector<std::string>{"protocol.name=exact_diffusion"},
     std::vector<std::string>{"protocol.name=ad_psgd", "protocol.attempts=2"},
     std::vector<std::string>{"protocol.name=async_diloco",
                              "protocol.local_steps=3", "protocol.outer_delay=2",
-                             "node=[{id=1, factor=2}]", "protocol.grace=5ms"},
+                             "node=[{id=1, slowdown=2}]", "protocol.grace=5ms"},
     std::vector<std::string>{
       "protocol.name=streaming_diloco", "protocol.local_steps=3",
       "protocol.overlap=2", "protocol.servers=2",
@@ -109,8 +109,8 @@ TEST_CASE("restored nodes continue identically", "[rerun]") {
     std::vector<std::string>{"protocol.name=async_sgd",
                              "protocol.max_staleness=1",
                              "protocol.compensation=0.1"},
-    std::vector<std::string>{"protocol.name=async_sgd", "schedule.kind=step",
-                             "schedule.every=2", "clock.kind=real"});
+    std::vector<std::string>{"protocol.name=async_sgd", "lr_schedule.kind=step",
+                             "lr_schedule.step_size=2", "clock.kind=real"});
   // Keep messages in flight at all times.
   for (auto own :
        {"link.latency=4ms", "link.jitter=3ms", "compute.step_time_std=3ms"})

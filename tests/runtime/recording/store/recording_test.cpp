@@ -114,7 +114,7 @@ TEST_CASE("the recording level selects the recorded tables", "[recording]") {
 TEST_CASE("payloads are recorded with elastic membership", "[recording]") {
   temporary_folder folder;
   auto run = record(folder / "run.caps",
-                    {"recording.level=payloads", "membership.views=true"}, 1);
+                    {"recording.level=payloads", "membership.elastic=true"}, 1);
   CHECK(count(run, "payload") > 0);
   CHECK(count(run, "event WHERE source >= 0 AND source <> destination AND "
                    "sequence NOT IN (SELECT sequence FROM payload)")

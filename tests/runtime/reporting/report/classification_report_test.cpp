@@ -88,7 +88,7 @@ TEST_CASE("confusion matrices match the models' predictions",
           "[classification_report]") {
   cli_sandbox sandbox{reported_scenario};
   // Use the full test set, so that subsampling does not matter.
-  REQUIRE(sandbox.train({"--set", "evaluation.test_length=0"}).code == 0);
+  REQUIRE(sandbox.train({"--set", "evaluation.test_samples=0"}).code == 0);
   auto got = report(sandbox, {"out", "--tables", "tables"})["runs"][0];
   auto summary = summary_of(sandbox);
   const auto& models = got["classification"];

@@ -77,7 +77,7 @@ TEST_CASE("a report is a single self-contained file", "[report]") {
         ">Consensus distance by round</text>", ">Learning rate</text>",
         ">Cumulative bytes sent per node</text>", ">mean of all nodes</text>",
         ">Graph: ring of 3 nodes</text>", "every edge has weight 0.3333",
-        "spectral gap 1", "train_length = 160",
+        "spectral gap 1", "samples_per_node = 160",
         "caps_runtime --scenario out/scenario.toml --out out-again",
         "caps_runtime replay --verify out/run.caps"})
     CHECK_THAT(page, contains(part));

@@ -140,7 +140,7 @@ trace = ""
 [model]
 hidden = [8, 4]
 [membership]
-deadline = "adaptive"
+failure_timeout = "adaptive"
 [evaluation]
 every = 3
 [recording]
@@ -164,7 +164,7 @@ from = 1
     {"link.latency (s)", 0.03},
     {"link.trace", std::string{}},
     {"model.hidden", std::string{"[ 8, 4 ]"}},
-    {"membership.deadline", std::string{"adaptive"}},
+    {"membership.failure_timeout", std::string{"adaptive"}},
     {"edge (entries)", 2.}};
   CHECK((all == expected));
   CHECK_THROWS_AS(hyperparameters_of("seed =", "here"), input_error);

@@ -24,7 +24,7 @@ TEST_CASE("finished runs can be exported as event files",
   REQUIRE(sandbox
             .caps({"--scenario", "scenario.toml", "--out", "other", "--set",
                    "protocol={name=\"async_sgd\", min_workers=1}", "--set",
-                   "node=[{id=1, factor=3}]"})
+                   "node=[{id=1, slowdown=3}]"})
             .code
           == 0);
   auto got = report(sandbox, {"out", "other", "--tensorboard", "events"});
@@ -72,7 +72,7 @@ TEST_CASE("a recording alone makes the same event files",
   cli_sandbox sandbox{reported_scenario};
   REQUIRE(sandbox
             .train({"--set", "protocol={name=\"async_sgd\"}", "--set",
-                    "node=[{id=1, factor=3}]"})
+                    "node=[{id=1, slowdown=3}]"})
             .code
           == 0);
   fs::create_directory(sandbox / "mailed");

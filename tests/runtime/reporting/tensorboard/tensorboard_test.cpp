@@ -69,7 +69,7 @@ TEST_CASE("event files contain protocol metrics", "[tensorboard]") {
   cli_sandbox sandbox{reported_scenario};
   REQUIRE(sandbox
             .train(and_more({"--set", "protocol={name=\"async_sgd\"}", "--set",
-                             "node=[{id=1, factor=3}]"}))
+                             "node=[{id=1, slowdown=3}]"}))
             .code
           == 0);
   auto session = sandbox / "out" / "tensorboard";
@@ -121,7 +121,7 @@ TEST_CASE("event files continue after a node is lost", "[tensorboard]") {
   cli_sandbox sandbox{reported_scenario};
   auto fault
     = GENERATE(as<std::string>{}, "{node=1, at=\"150ms\"}",
-               "{node=1, kind=\"restart\", at=\"150ms\", for=\"120ms\"}",
+               "{node=1, kind=\"restart\", at=\"150ms\", duration=\"120ms\"}",
                "{node=1, kind=\"leave\", at=\"150ms\"}");
   REQUIRE(sandbox
             .train(and_more(
@@ -145,7 +145,7 @@ TEST_CASE("a run has a row in the HPARAMS table", "[tensorboard]") {
   CHECK(settings["optimizer.lr"] == "0.02");
   CHECK(settings["nodes.count"] == "3");
   CHECK(settings["topology.kind"] == "ring");
-  CHECK(settings["training.same_start"] == "true");
+  CHECK(settings["model.shared_init"] == "true");
   CHECK(settings["compute.step_time (s)"] == "0.01");
   CHECK_FALSE(settings.contains("name"));
   CHECK_FALSE(settings.contains("report.tensorboard"));
@@ -155,7 +155,7 @@ TEST_CASE("a run has a row in the HPARAMS table", "[tensorboard]") {
     CHECK(columns.contains(name));
   CHECK(columns["optimizer.lr"] == 3);
   CHECK(columns["topology.kind"] == 1);
-  CHECK(columns["training.same_start"] == 2);
+  CHECK(columns["model.shared_init"] == 2);
   // Every HPARAMS metric refers to an existing tag.
   auto outcomes = read_metric_tags(experiment);
   CHECK(outcomes.size() == 6);

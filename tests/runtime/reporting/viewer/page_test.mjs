@@ -20,13 +20,13 @@ import {
   view,
 } from "./browser.mjs";
 
-const small = ["training.epochs=2", "data.train_length=960"];
+const small = ["training.epochs=2", "data.samples_per_node=960"];
 const ring = recording("ring3", "ring3", small);
 const servers = recording("async", "async_sgd", [
   "training.epochs=1",
-  "data.train_length=640",
+  "data.samples_per_node=640",
 ]);
-const killed = await killedRecording("cut", "ring3", ["data.train_length=64"]);
+const killed = await killedRecording("cut", "ring3", ["data.samples_per_node=64"]);
 mkdirSync(`${folder}/screenshots`, { recursive: true });
 
 const server = await view([ring, servers, killed]);
@@ -371,7 +371,7 @@ await test("forks a run and shows the divergence", async () => {
   );
   await page.click("[role=dialog] .play");
   await page.waitForSelector('.error:has-text("cannot change")');
-  await page.fill("textarea", "node=[{id=0, factor=4}]");
+  await page.fill("textarea", "node=[{id=0, slowdown=4}]");
   await page.click("[role=dialog] .play");
   await waitForUrlState(page, "recording", 3);
   await page.waitForSelector(':text("diverges from ring3")');
@@ -403,7 +403,7 @@ await test("exports curves as CSV and SVG", async () => {
 await test("follows a run to its end", async () => {
   const run = await live("live", "ring3", [
     "training.epochs=2",
-    "data.train_length=3200",
+    "data.samples_per_node=3200",
   ]);
   const page = await open("", { from: run });
   await page.waitForSelector('.live[aria-pressed="true"]');

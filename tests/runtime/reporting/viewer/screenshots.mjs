@@ -2,7 +2,7 @@
 import { launch, recording, rest, view } from "./browser.mjs";
 
 const [folder] = rest;
-const short = ["training.epochs=2", "data.train_length=4800"];
+const short = ["training.epochs=2", "data.samples_per_node=4800"];
 const ring = [
   recording("ring3 short", "ring3", short),
   recording("ring3 higher lr", "ring3", [
@@ -14,7 +14,7 @@ const ring = [
 const servers = [
   recording("async short", "async_sgd", [
     "training.epochs=1",
-    "data.train_length=3200",
+    "data.samples_per_node=3200",
   ]),
 ];
 const browser = await launch();

@@ -72,13 +72,13 @@ TEST_CASE("topologies have the expected edges", "[topology]") {
   CHECK(draw("grid", 12).out[0] == list({1, 4}));
   CHECK(draw("torus", 12).out[0] == list({1, 3, 4, 8}));
   CHECK(draw("grid", 6, {{"rows", int64_t{1}}}).out[2] == list({1, 3}));
-  auto both_ways = draw("exponential", 8);
-  CHECK(both_ways.out[0] == list({1, 2, 4, 6, 7}));
-  CHECK(!both_ways.directed);
-  auto one_way = draw("exponential", 8, {{"one_way", true}});
-  CHECK(one_way.out[0] == list({1, 2, 4}));
-  CHECK(one_way.in()[0] == list({4, 6, 7}));
-  CHECK(one_way.directed);
+  auto bidirectional = draw("exponential", 8);
+  CHECK(bidirectional.out[0] == list({1, 2, 4, 6, 7}));
+  CHECK(!bidirectional.directed);
+  auto directed = draw("exponential", 8, {{"directed", true}});
+  CHECK(directed.out[0] == list({1, 2, 4}));
+  CHECK(directed.in()[0] == list({4, 6, 7}));
+  CHECK(directed.directed);
   auto given = draw("edges", 3, {{"edges", list({0, 1, 2, 1})}});
   CHECK(given.out[1] == list({0, 2}));
   CHECK(given.edges() == 2);
@@ -86,9 +86,9 @@ TEST_CASE("topologies have the expected edges", "[topology]") {
   CHECK(draw("hypercube", 8).out[5] == list({1, 4, 7}));
   CHECK(draw("hypercube", 6).out[5] == list({1, 4}));
   CHECK(draw("hamming", 12).out[5] == list({1, 4, 6, 7, 9}));
-  CHECK(draw("hamming", 8, {{"sides", list({2, 2, 2})}}).out
+  CHECK(draw("hamming", 8, {{"grid_shape", list({2, 2, 2})}}).out
         == draw("hypercube", 8).out);
-  CHECK(draw("small_world", 10, {{"rewired", 0.0}}).out[0]
+  CHECK(draw("small_world", 10, {{"rewire_probability", 0.0}}).out[0]
         == list({1, 2, 8, 9}));
 }
 
@@ -114,7 +114,7 @@ TEST_CASE("impossible graphs are rejected", "[topology]") {
   CHECK_THROWS_WITH(draw("erdos_renyi", 9, {{"probability", 0.0}}),
                     contains("connected"));
   CHECK_THROWS_WITH(draw("grid", 7, {{"rows", int64_t{2}}}), contains("7"));
-  CHECK_THROWS_WITH(draw("hamming", 7, {{"sides", list({2, 3})}}),
+  CHECK_THROWS_WITH(draw("hamming", 7, {{"grid_shape", list({2, 3})}}),
                     contains("2 x 3 does not match 7"));
   CHECK_THROWS_WITH(draw("edges", 3, {{"edges", list({0, 1, 2})}}),
                     contains("edges"));
@@ -126,10 +126,10 @@ TEST_CASE("impossible graphs are rejected", "[topology]") {
   CHECK(caps::reachable_from_first(apart) == list({0, 1}));
   // A directed graph must be strongly connected.
   auto path
-    = draw("edges", 3, {{"edges", list({0, 1, 1, 2})}, {"one_way", true}});
+    = draw("edges", 3, {{"edges", list({0, 1, 1, 2})}, {"directed", true}});
   CHECK(!caps::is_connected(path));
   auto circle = draw("edges", 3,
-                     {{"edges", list({0, 1, 1, 2, 2, 0})}, {"one_way", true}});
+                     {{"edges", list({0, 1, 1, 2, 2, 0})}, {"directed", true}});
   CHECK(caps::is_connected(circle));
 }
 

@@ -29,7 +29,7 @@ function presets({ run, node, time }: Store["state"]): Preset[] {
       : []),
     {
       name: `node ${nodeId} is four times slower`,
-      setting: `node=[{id=${nodeId}, factor=4}]`,
+      setting: `node=[{id=${nodeId}, slowdown=4}]`,
     },
     {
       name: `node ${nodeId} crashes`,
