@@ -15,10 +15,8 @@ caps_sources(recording GROUP store
   format/schema.cpp
   format/stored_snapshot.cpp
   store/insert_statement.cpp
-  store/observed_row.cpp
   store/prefix_copy.cpp
   store/recorder.cpp
-  store/recorder_metrics.cpp
   store/recording_budget.cpp
   store/recording_level.cpp
   store/recording_metadata.cpp
@@ -26,33 +24,27 @@ caps_sources(recording GROUP store
   store/recording_writer.cpp
   store/rows.cpp
   store/run_snapshot_io.cpp
-  store/run_snapshot_policy.cpp
   store/snapshot_encoder.cpp
   store/verify.cpp
   store/write_ahead_log.cpp)
 
 caps_sources(recording GROUP replay
-  merge/async_writer.cpp
+  merge/async_io.cpp
   merge/clock_alignment.cpp
   merge/merge.cpp
-  merge/prefetcher.cpp
-  merge/shard_clocks.cpp
   merge/shard_stream.cpp
   merge/sharded_snapshot.cpp
   replay/event_check.cpp
   replay/fork.cpp
   replay/kernel_selection.cpp
-  replay/membership_payloads.cpp
   replay/pending_deliveries.cpp
-  replay/plugin_consent.cpp
   replay/race.cpp
   replay/recorded_plan.cpp
   replay/recording_diff.cpp
   replay/replay_check.cpp
   replay/replay_prefix.cpp
   replay/rerun.cpp
-  replay/rerun_states.cpp
-  replay/states_on_demand.cpp)
+  replay/rerun_states.cpp)
 
 caps_sources(recording GROUP debugger
   debugger/commands/commands.cpp
@@ -79,5 +71,4 @@ caps_sources(recording GROUP debugger
   debugger/state_condition.cpp
   debugger/table.cpp
   debugger/text_plot.cpp
-  debugger/trace_export.cpp
   debugger/words.cpp)

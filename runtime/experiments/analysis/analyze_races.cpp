@@ -6,8 +6,8 @@
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/replay/kernel_selection.hpp"
-#include "runtime/recording/replay/plugin_consent.hpp"
 #include "runtime/recording/replay/race.hpp"
+#include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/reporting/outputs/console.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"
 

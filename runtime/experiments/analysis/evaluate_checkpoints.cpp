@@ -10,7 +10,7 @@
 #include "runtime/os/jobs.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
-#include "runtime/recording/replay/plugin_consent.hpp"
+#include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"
 
 #include <fmt/format.h>

@@ -2,7 +2,6 @@
 
 #include "runtime/experiments/calibration/calibration.hpp"
 #include "runtime/os/standard_streams.hpp"
-#include "runtime/recording/replay/plugin_consent.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/reporting/outputs/console.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"

@@ -9,7 +9,6 @@
 #include "runtime/recording/merge/merge.hpp"
 #include "runtime/recording/replay/fork.hpp"
 #include "runtime/recording/replay/kernel_selection.hpp"
-#include "runtime/recording/replay/plugin_consent.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
 #include "runtime/recording/store/verify.hpp"

@@ -37,4 +37,12 @@ int64_t export_metrics(recording_file& recording,
 int64_t export_events(recording_file& recording, const std::string& condition,
                       const std::filesystem::path& file);
 
+/// Exports a recording in the Trace Event Format for Perfetto (ui.perfetto.dev)
+/// and chrome://tracing. Each node becomes a process with an actor thread and a
+/// compute thread, messages become flow arrows, and metrics become counters.
+/// Timestamps are the run's simulated or elapsed time. Returns the number of
+/// events.
+int64_t export_trace(recording_file& recording,
+                     const std::filesystem::path& file);
+
 } // namespace caps

@@ -1,9 +1,12 @@
 #pragma once
 
+#include "runtime/recording/store/recording_shard.hpp"
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -55,5 +58,13 @@ private:
   /// Keyed by pair of clocks, lower index first.
   std::map<std::pair<size_t, size_t>, seconds> pairs_;
 };
+
+/// Returns the clock offset of each shard from the first shard. The offset is
+/// zero on the same host and is otherwise estimated from the messages between
+/// nodes.
+/// @param remarks receives one line per remote host, describing its offset
+std::vector<clock_offset>
+shard_clock_offsets(const std::vector<std::unique_ptr<recording_shard>>& parts,
+                    std::vector<std::string>& remarks);
 
 } // namespace caps

@@ -3,7 +3,7 @@
 #include "models/base/errors.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/stored_snapshot.hpp"
-#include "runtime/recording/merge/async_writer.hpp"
+#include "runtime/recording/merge/async_io.hpp"
 #include "runtime/recording/merge/shard_stream.hpp"
 #include "runtime/recording/merge/sharded_snapshot.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"

@@ -1,7 +1,7 @@
 #include "runtime/recording/merge/shard_stream.hpp"
 
 #include "runtime/recording/format/query.hpp"
-#include "runtime/recording/merge/shard_clocks.hpp"
+#include "runtime/recording/merge/clock_alignment.hpp"
 
 #include <utility>
 

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "runtime/recording/merge/async_io.hpp"
 #include "runtime/recording/merge/clock_alignment.hpp"
-#include "runtime/recording/merge/prefetcher.hpp"
 #include "runtime/recording/store/recording_shard.hpp"
 #include "runtime/recording/store/recording_writer.hpp"
 #include "runtime/recording/store/rows.hpp"

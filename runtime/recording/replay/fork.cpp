@@ -5,7 +5,7 @@
 #include "runtime/recording/replay/event_check.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/replay_prefix.hpp"
-#include "runtime/recording/store/observed_row.hpp"
+#include "runtime/recording/store/rows.hpp"
 #include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>

@@ -8,12 +8,49 @@
 
 #include <fmt/format.h>
 
+#include "actors/observation/event_sink.hpp"
+#include "messages/membership.hpp"
+#include <algorithm>
+#include <caf/binary_deserializer.hpp>
 #include <string_view>
 #include <utility>
 
 namespace caps {
 
 namespace {
+
+template <class T>
+bool deserialize_payload(T& to, const std::string& bytes) {
+  caf::binary_deserializer source{nullptr, bytes.data(), bytes.size()};
+  return !source(to);
+}
+
+/// Decodes the membership message that `event` handled. Returns an empty
+/// message if the event is not a membership event, or if its payload is
+/// missing, is malformed or refers to unknown nodes.
+/// @param nodes the number of nodes in the run
+caf::message decode_membership_message(const event_row& event,
+                                       const membership_payloads& messages,
+                                       node_id nodes) {
+  auto payload = messages.find(event.sequence);
+  if (payload == messages.end())
+    return {};
+  if (event.kind == event_kind::proposal) {
+    view_proposal content;
+    return deserialize_payload(content, payload->second)
+             ? caf::make_message(std::move(content))
+             : caf::message{};
+  }
+  node_view content;
+  if (event.kind != event_kind::view
+      || !deserialize_payload(content, payload->second))
+    return {};
+  auto is_valid_node = [nodes](node_id id) { return id >= 0 && id < nodes; };
+  if (!std::ranges::all_of(content.out, is_valid_node)
+      || !std::ranges::all_of(content.receivers, is_valid_node))
+    return {};
+  return caf::make_message(std::move(content));
+}
 
 /// Delivers a control message from the coordinator or the membership service.
 std::string deliver_control_event(const event_row& x, const rerun_inputs& facts,
@@ -36,12 +73,12 @@ std::string deliver_control_event(const event_row& x, const rerun_inputs& facts,
     caf::anon_send(to, inject_crash{x.kind == event_kind::down});
     return {};
   }
-  auto order = decode_membership_message(x, facts.messages,
-                                         static_cast<node_id>(nodes.size()));
-  if (order.empty())
+  auto content = decode_membership_message(x, facts.messages,
+                                           static_cast<node_id>(nodes.size()));
+  if (content.empty())
     return fmt::format("cannot reconstruct the content of the {} message",
                        x.kind);
-  caf::anon_send(to, std::move(order));
+  caf::anon_send(to, std::move(content));
   return {};
 }
 

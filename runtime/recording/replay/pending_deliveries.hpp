@@ -2,18 +2,38 @@
 
 #include "actors/compute/compute_pool.hpp"
 #include "runtime/engine/in_flight.hpp"
-#include "runtime/recording/replay/rerun_inputs.hpp"
 #include "runtime/recording/store/rows.hpp"
 
 #include <caf/actor.hpp>
 
+#include "messages/fwd.hpp"
 #include <chrono>
+#include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
 namespace caps {
+
+/// The serialized membership messages (proposals and views) of a recording,
+/// keyed by event sequence number.
+using membership_payloads = std::map<int64_t, std::string>;
+
+/// The number of deliveries of each message, keyed by source, destination and
+/// message number.
+using delivery_counts
+  = std::map<std::tuple<node_id, node_id, int64_t>, int64_t>;
+
+/// The data that a `rerun` needs from a recording in addition to its events.
+struct rerun_inputs {
+  /// Set if links drop or duplicate messages, so that dropped messages are not
+  /// buffered forever.
+  std::optional<delivery_counts> counts{};
+  membership_payloads messages{};
+};
 
 /// Returns the key of the message, timer or computation that a recorded event
 /// handled.

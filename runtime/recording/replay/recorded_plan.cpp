@@ -11,6 +11,9 @@
 #include <toml++/toml.h>
 
 #include <algorithm>
+#include <fstream>
+#include <string>
+#include <unistd.h>
 
 namespace caps {
 
@@ -47,6 +50,21 @@ void check_files(const std::string& scenario, const std::string& path,
                     "--trust to load everything the recording names",
                     path, plugin));
   }
+}
+
+/// Prompts on /dev/tty, because standard input may carry debugger commands.
+bool ask_to_load(const std::string& recording, const std::string& plugin) {
+  if (isatty(STDIN_FILENO) == 0)
+    return false;
+  std::fstream terminal{"/dev/tty", std::ios::in | std::ios::out};
+  if (!terminal)
+    return false;
+  terminal << recording << " was recorded with the plugin " << plugin
+           << ".\nLoading it executes its code in this process. Load it? [y/N] "
+           << std::flush;
+  std::string answer;
+  std::getline(terminal, answer);
+  return answer == "y" || answer == "Y" || answer == "yes";
 }
 
 } // namespace
@@ -168,6 +186,15 @@ parameter_layout layout_of(const run_plan& plan, node_id node) {
   const auto& part = plan.nodes.at(static_cast<size_t>(node)).part;
   const auto& whole = plan.model->layout();
   return part.numel == 0 ? whole : part_of(whole, part.offset, part.numel);
+}
+
+plugin_consent consent_of(const common_options& options,
+                          const std::filesystem::path& source) {
+  if (options.trust)
+    return [](const std::string&) { return true; };
+  return [recording = source.string()](const std::string& plugin) {
+    return ask_to_load(recording, plugin);
+  };
 }
 
 } // namespace caps

@@ -5,6 +5,8 @@
 #include "runtime/recording/format/recording_file.hpp"
 #include "runtime/recording/replay/rerun.hpp"
 
+#include "runtime/os/common_options.hpp"
+#include <filesystem>
 #include <functional>
 #include <string>
 
@@ -54,5 +56,11 @@ rerun_inputs load_rerun_inputs(recording_file& file, const run_plan& plan);
 
 /// Returns the layout of the parameters that `node` holds.
 parameter_layout layout_of(const run_plan& plan, node_id node);
+
+/// Returns the policy for loading the plugins named in `source`, a recording or
+/// a run's scenario. `options.trust` allows all of them; otherwise the user is
+/// prompted, and without a terminal none are loaded.
+plugin_consent consent_of(const common_options& options,
+                          const std::filesystem::path& source);
 
 } // namespace caps

@@ -10,7 +10,7 @@
 #include "runtime/engine/sim_snapshotter.hpp"
 #include "runtime/recording/replay/event_check.hpp"
 #include "runtime/recording/replay/pending_deliveries.hpp"
-#include "runtime/recording/store/observed_row.hpp"
+#include "runtime/recording/store/rows.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>

@@ -3,7 +3,7 @@
 #include "actors/node/node.hpp"
 #include "actors/observation/run_snapshot.hpp"
 #include "runtime/engine/plan.hpp"
-#include "runtime/recording/replay/rerun_inputs.hpp"
+#include "runtime/recording/replay/pending_deliveries.hpp"
 #include "runtime/recording/store/rows.hpp"
 
 #include <cstdint>

@@ -13,6 +13,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace caps {
 
@@ -296,6 +297,22 @@ std::vector<state_tensor> rerun_states::parts(state_kind kind, node_id id,
     result.push_back(
       {part.name, part.value.sizes().vec(), values_of(part.value)});
   return result;
+}
+
+states_on_demand::states_on_demand(recording_file& file, run_plan plan,
+                                   size_t threads)
+  : file_(file), plan_(std::move(plan)), threads_(threads) {}
+
+std::optional<node_state> states_on_demand::find(state_kind kind, int64_t node,
+                                                 int64_t position) {
+  if (!rerun_)
+    rerun_.emplace(file_, plan_, rerun_states::options{.threads = threads_});
+  try {
+    return rerun_->find(kind, node, position);
+  } catch (...) {
+    rerun_.reset(); // its state may be inconsistent
+    throw;
+  }
 }
 
 } // namespace caps

@@ -7,7 +7,6 @@
 #include "runtime/recording/store/recording_level.hpp"
 #include "runtime/recording/store/recording_writer.hpp"
 #include "runtime/recording/store/row_list.hpp"
-#include "runtime/recording/store/run_snapshot_policy.hpp"
 #include "runtime/recording/store/write_ahead_log.hpp"
 
 #include <chrono>

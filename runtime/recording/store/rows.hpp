@@ -8,6 +8,8 @@
 
 namespace caps {
 
+struct event_end;
+
 /// Reinterprets `x` as signed, because SQLite has no unsigned integers.
 constexpr int64_t signed_bits(uint64_t x) {
   return static_cast<int64_t>(x);
@@ -77,5 +79,9 @@ struct note_row {
 uint64_t chain(const event_row& x, uint64_t before);
 uint64_t chain(const metric_row& x, uint64_t before);
 uint64_t chain(const note_row& x, uint64_t before);
+
+/// Converts a completed event to a row of the `event` table.
+/// @param wall wall-clock nanoseconds since the recording began
+event_row row_of(const event_end& x, int64_t wall);
 
 } // namespace caps

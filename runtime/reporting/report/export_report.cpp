@@ -5,7 +5,7 @@
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/os/version.hpp"
 #include "runtime/recording/replay/kernel_selection.hpp"
-#include "runtime/recording/replay/plugin_consent.hpp"
+#include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/reporting/outputs/console.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"

@@ -6,7 +6,7 @@
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/os/subprocess.hpp"
 #include "runtime/recording/replay/kernel_selection.hpp"
-#include "runtime/recording/replay/states_on_demand.hpp"
+#include "runtime/recording/replay/rerun_states.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/viewer/background_runs.hpp"
 #include "runtime/reporting/viewer/cluster_status_recorder.hpp"

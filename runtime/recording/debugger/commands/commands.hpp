@@ -29,6 +29,14 @@ std::span<const replay_command> replay_commands();
 
 // -- navigation ---------------------------------------------------------------
 
+/// Checks that the debugger session has events to navigate.
+/// @throws input_error if the recording has none
+void expect_events(session& s);
+
+/// Describes the session's current position, preceded by `note` if it is not
+/// empty.
+answer describe_position(session& s, const std::string& note = {});
+
 answer step_command(session& s, words& in);
 answer back_command(session& s, words& in);
 answer goto_command(session& s, words& in);

@@ -5,7 +5,6 @@
 #include "runtime/recording/debugger/gnuplot.hpp"
 #include "runtime/recording/debugger/series.hpp"
 #include "runtime/recording/debugger/text_plot.hpp"
-#include "runtime/recording/debugger/trace_export.hpp"
 
 #include <fmt/format.h>
 

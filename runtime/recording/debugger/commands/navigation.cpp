@@ -2,7 +2,6 @@
 
 #include "models/base/errors.hpp"
 #include "models/base/options.hpp"
-#include "runtime/recording/debugger/commands/position_output.hpp"
 #include "runtime/recording/debugger/recorded_event.hpp"
 #include "runtime/recording/debugger/table.hpp"
 

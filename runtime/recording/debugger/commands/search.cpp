@@ -5,7 +5,6 @@
 
 #include "models/base/errors.hpp"
 #include "runtime/recording/debugger/commands/node_lookup.hpp"
-#include "runtime/recording/debugger/commands/position_output.hpp"
 #include "runtime/recording/debugger/recorded_event.hpp"
 #include "runtime/recording/debugger/state_condition.hpp"
 #include "runtime/recording/debugger/table.hpp"

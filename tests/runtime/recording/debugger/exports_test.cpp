@@ -3,7 +3,6 @@
 #include "models/base/errors.hpp"
 #include "runtime/recording/debugger/exports.hpp"
 #include "runtime/recording/debugger/gnuplot.hpp"
-#include "runtime/recording/debugger/trace_export.hpp"
 #include "tests/runtime/recording/debugger/synthetic_recording.hpp"
 
 #include <nlohmann/json.hpp>

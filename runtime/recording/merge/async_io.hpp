@@ -1,9 +1,15 @@
 #pragma once
 
+#include "runtime/recording/store/recording_writer.hpp"
+
+#include "runtime/recording/store/rows.hpp"
+#include "runtime/recording/store/verify.hpp"
 #include <condition_variable>
 #include <cstddef>
 #include <deque>
+#include <exception>
 #include <mutex>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -86,6 +92,53 @@ private:
   std::deque<batch> queued_batches_;
   bool ended_ = false;
   bool canceled_ = false;
+};
+
+/// Prefetches the events of a recording on a background thread. Needs exclusive
+/// use of the file until all events have been consumed.
+class prefetcher {
+public:
+  explicit prefetcher(recording_file& file);
+  ~prefetcher();
+
+  prefetcher(const prefetcher&) = delete;
+  prefetcher& operator=(const prefetcher&) = delete;
+
+  /// Reads the next event. Returns false at the end, after which the file may
+  /// be used again. Rethrows errors from `event_reader::next`.
+  bool next(event_row& x);
+
+private:
+  void read(recording_file& file);
+
+  row_queue<event_row> rows_;
+  std::exception_ptr failure_;
+  std::thread thread_;
+};
+
+/// Writes events to a recording on a background thread. Needs exclusive use of
+/// the `recording_writer` until `finish` returns.
+class async_writer {
+public:
+  explicit async_writer(recording_writer& writer);
+  ~async_writer();
+
+  async_writer(const async_writer&) = delete;
+  async_writer& operator=(const async_writer&) = delete;
+
+  /// Queues an event. Rethrows any error that `recording_writer::add` raised
+  /// for an earlier event.
+  void add(event_row x);
+
+  /// Blocks until all events are written. Throws like `add`.
+  void finish();
+
+private:
+  void write(recording_writer& writer);
+
+  row_queue<event_row> rows_;
+  std::exception_ptr failure_;
+  std::thread thread_;
 };
 
 } // namespace caps

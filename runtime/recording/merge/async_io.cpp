@@ -1,4 +1,4 @@
-#include "runtime/recording/merge/async_writer.hpp"
+#include "runtime/recording/merge/async_io.hpp"
 
 #include <utility>
 
@@ -9,6 +9,36 @@ namespace {
 constexpr int64_t events_between_commits = 100'000;
 
 } // namespace
+
+prefetcher::prefetcher(recording_file& file)
+  : thread_([this, &file] { read(file); }) {}
+
+prefetcher::~prefetcher() {
+  rows_.cancel();
+  if (thread_.joinable())
+    thread_.join();
+}
+
+void prefetcher::read(recording_file& file) {
+  try {
+    event_reader rows{file};
+    event_row x;
+    while (rows.next(x) && rows_.put(std::move(x))) {}
+  } catch (...) {
+    failure_ = std::current_exception();
+  }
+  rows_.end();
+}
+
+bool prefetcher::next(event_row& x) {
+  if (rows_.take(x))
+    return true;
+  if (thread_.joinable())
+    thread_.join();
+  if (failure_)
+    std::rethrow_exception(std::exchange(failure_, nullptr));
+  return false;
+}
 
 async_writer::async_writer(recording_writer& writer)
   : thread_([this, &writer] { write(writer); }) {}
