@@ -34,7 +34,7 @@ caps_sources(recording GROUP replay
   merge/merge.cpp
   merge/shard_stream.cpp
   merge/sharded_snapshot.cpp
-  replay/event_check.cpp
+  replay/divergence.cpp
   replay/fork.cpp
   replay/kernel_selection.cpp
   replay/pending_deliveries.cpp
@@ -42,6 +42,7 @@ caps_sources(recording GROUP replay
   replay/recorded_plan.cpp
   replay/recording_diff.cpp
   replay/replay_check.cpp
+  replay/replay_driver.cpp
   replay/replay_prefix.cpp
   replay/rerun.cpp
   replay/rerun_states.cpp)

@@ -88,17 +88,12 @@ exit_code fork_run(const fork_options& options, const components& known) {
     reports.original = &file;
     settings.from = &*from;
   }
-  reports.told = replay_prefix_end(file, options.at, from ? from->position : 0);
+  auto spec = fork_spec(file, options.at, settings.from);
+  reports.prefix_length = spec.order_until;
   reports.quiet = options.quiet;
   reports.json = options.json;
   return run_and_report(plan, settings, reports, [&](run_observer& observer) {
-    fork_driver watch{file,
-                      plan,
-                      options.at,
-                      plan.environment->events,
-                      settings.interrupted,
-                      from ? from->position : 0};
-    return watch.run(settings, observer);
+    return replay_driver{file, plan, settings, spec}.run(observer);
   });
 }
 

@@ -247,8 +247,8 @@ recorder* record(run_plan& plan, const run_settings& settings,
     facts.meta["warnings"]
       = nlohmann::json(plan.warnings)
           .dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
-  if (options.told > 0)
-    facts.meta["told"] = std::to_string(options.told);
+  if (options.prefix_length > 0)
+    facts.meta["told"] = std::to_string(options.prefix_length);
   auto& result = all.add<recorder>(std::move(keep), std::move(facts));
   // The head of a multi-process run has no nodes, but its coordinator and
   // evaluator are part of run snapshots.

@@ -28,7 +28,7 @@ struct report_options {
   std::vector<scenario_change> changes;
   /// Last event replayed in recorded order before the clock takes over; 0 for
   /// none.
-  int64_t told = 0;
+  int64_t prefix_length = 0;
   /// When restoring a run snapshot (`run_settings::from`): the recording to
   /// copy up to that snapshot.
   recording_file* original = nullptr;

@@ -89,8 +89,8 @@ fs::path results_of(const fs::path& given, bool quiet) {
 /// Returns the outcome of the recorded run, or `nullopt` if it was interrupted
 /// or killed.
 std::optional<run_end> end_of(recording_file& file,
-                              const intact_prefix& sound) {
-  if (!sound.ended)
+                              const intact_prefix& intact) {
+  if (!intact.ended)
     return std::nullopt;
   auto x
     = nlohmann::json::parse(file.meta("ended").value_or(""), nullptr, false);
@@ -151,9 +151,9 @@ exit_code resume_run(const resume_options& options, const components& known) {
   reports.out = results_of(options.recording, options.quiet || options.json);
   recording_file file{reports.out / recording_name};
   setup.begin("verifying the recording");
-  auto sound = find_intact_prefix(file);
+  auto intact = find_intact_prefix(file);
   // The run is complete only if its last output was written too.
-  if (auto end = end_of(file, sound);
+  if (auto end = end_of(file, intact);
       end && fs::exists(reports.out / "summary.json")) {
     setup.end();
     return report_already_finished(file, *end, options.json);
@@ -161,14 +161,14 @@ exit_code resume_run(const resume_options& options, const components& known) {
   auto differs = select_kernels_for(file);
   if (differs && !options.quiet)
     std::fputs(fmt::format("warning: {}\n", *differs).c_str(), stderr);
-  if (!sound.damage.empty() && !options.quiet)
+  if (!intact.damage.empty() && !options.quiet)
     std::fputs(
       fmt::format(
         "warning: {}; treating the recording as truncated after event {}\n",
-        sound.damage, std::min(sound.rows.events, file.last()))
+        intact.damage, std::min(intact.rows.events, file.last()))
         .c_str(),
       stderr);
-  file.end_at(sound.rows);
+  file.end_at(intact.rows);
   setup.begin(""); // loading plugins may prompt the user
   auto plan = plan_without_events_of(
     file, known, consent_of(options, options.recording), &setup);
@@ -184,34 +184,33 @@ exit_code resume_run(const resume_options& options, const components& known) {
     settings.from = &*from;
   }
   auto on_real_clock = plan.content.clock == "real";
+  auto spec = fork_spec(file, last, settings.from);
   if (!on_real_clock)
-    reports.told = replay_prefix_end(file, last, from ? from->position : 0);
-  auto way = describe_resume_point(file, settings.from, last);
+    reports.prefix_length = spec.order_until;
+  auto resume_point = describe_resume_point(file, settings.from, last);
   reports.changes = changes_of(file);
   reports.force = true;
   reports.origin = fmt::format("from the incomplete recording {}; {};",
-                               file.path().string(), way);
+                               file.path().string(), resume_point);
   reports.quiet = options.quiet;
   reports.json = options.json;
   reports.extra_observer = options.extra_observer;
   // Without events to compare, only a finished run replaces the earlier
   // results.
   auto has_events = file.meta("level") != "metrics";
-  std::optional<fork_driver> watch;
+  std::optional<replay_driver> driver;
   reports.caught_up = [&](int64_t recorded) {
     return has_events && recorded >= last
-           && (on_real_clock || (watch && watch->passed_fork_point()));
+           && (on_real_clock || (driver && driver->matched() >= last));
   };
   if (auto processes = file.meta("processes"))
-    way += fmt::format(", in one process (originally {})", *processes);
+    resume_point += fmt::format(", in one process (originally {})", *processes);
   if (!options.quiet && !options.json)
-    print("{}: {}\n", file.path().string(), way);
+    print("{}: {}\n", file.path().string(), resume_point);
   return run_and_report(plan, settings, reports, [&](run_observer& observer) {
     if (on_real_clock)
       return run_real(plan, settings, observer);
-    watch.emplace(file, plan, last, plan.environment->events,
-                  settings.interrupted, from ? from->position : 0);
-    return watch->run(settings, observer);
+    return driver.emplace(file, plan, settings, spec).run(observer);
   });
 }
 

@@ -53,7 +53,8 @@ caf::message decode_membership_message(const event_row& event,
 }
 
 /// Delivers a control message from the coordinator or the membership service.
-std::string deliver_control_event(const event_row& x, const rerun_inputs& facts,
+std::string deliver_control_event(const event_row& x,
+                                  const rerun_inputs& inputs,
                                   const std::vector<caf::actor>& nodes) {
   const auto& to = nodes[static_cast<size_t>(x.destination)];
   if (x.kind == event_kind::start) {
@@ -73,7 +74,7 @@ std::string deliver_control_event(const event_row& x, const rerun_inputs& facts,
     caf::anon_send(to, inject_crash{x.kind == event_kind::down});
     return {};
   }
-  auto content = decode_membership_message(x, facts.messages,
+  auto content = decode_membership_message(x, inputs.messages,
                                            static_cast<node_id>(nodes.size()));
   if (content.empty())
     return fmt::format("cannot reconstruct the content of the {} message",
@@ -90,10 +91,10 @@ in_flight_key key_of(const event_row& x) {
 
 int64_t pending_deliveries::copies_of(const in_flight_key& key) const {
   auto [to, kind, source, number] = key;
-  if (!facts_.counts || kind != in_flight_kind::message)
+  if (!inputs_.counts || kind != in_flight_kind::message)
     return 1;
-  auto i = facts_.counts->find({source, to, number});
-  return i == facts_.counts->end() ? 0 : i->second;
+  auto i = inputs_.counts->find({source, to, number});
+  return i == inputs_.counts->end() ? 0 : i->second;
 }
 
 void pending_deliveries::take(node_id to, const observed_message& x,
@@ -124,7 +125,7 @@ std::string pending_deliveries::deliver(const event_row& x,
   if (x.destination < 0 || static_cast<size_t>(x.destination) >= nodes.size())
     return fmt::format("node {} does not exist", x.destination);
   if (x.source == no_node)
-    return deliver_control_event(x, facts_, nodes);
+    return deliver_control_event(x, inputs_, nodes);
   const auto& to = nodes[static_cast<size_t>(x.destination)];
   auto key = key_of(x);
   if (std::get<in_flight_kind>(key) == in_flight_kind::computation) {

@@ -43,7 +43,8 @@ in_flight_key key_of(const event_row& x);
 /// events deliver them.
 class pending_deliveries {
 public:
-  explicit pending_deliveries(rerun_inputs facts) : facts_(std::move(facts)) {}
+  explicit pending_deliveries(rerun_inputs inputs)
+    : inputs_(std::move(inputs)) {}
 
   /// Buffers a message intercepted by `event_sink::take`. With lossy links,
   /// discards it if the recording never delivers it.
@@ -78,7 +79,7 @@ private:
   /// are not counted.
   int64_t copies_of(const in_flight_key& key) const;
 
-  rerun_inputs facts_;
+  rerun_inputs inputs_;
 };
 
 } // namespace caps

@@ -2,15 +2,14 @@
 
 #include "actors/observation/event_sink.hpp"
 #include "models/base/errors.hpp"
-#include "runtime/engine/scenario_change.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
-#include "runtime/recording/replay/replay_prefix.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
 
 #include <fmt/format.h>
 
+#include "runtime/recording/replay/replay_driver.hpp"
 #include <algorithm>
 #include <array>
 #include <memory>
@@ -87,10 +86,10 @@ std::optional<after_race> handle(rerun& again, const pair_of_events& events) {
 /// either order is impossible.
 bool compare_orders(race& x, const rerun::snapshot& before,
                     const run_plan& plan, size_t threads,
-                    const rerun_inputs& facts) {
+                    const rerun_inputs& inputs) {
   std::array<std::optional<after_race>, 2> ends;
   for (size_t i = 0; i < ends.size(); ++i) {
-    rerun again{plan, threads, facts, before};
+    rerun again{plan, threads, inputs, before};
     ends[i] = handle(again, ordered_race_events(x, i == 1));
     if (!ends[i])
       return false;
@@ -101,64 +100,25 @@ bool compare_orders(race& x, const rerun::snapshot& before,
   return true;
 }
 
-/// Collects a node's losses after a given event and stops the run once it has
-/// enough.
-class race_loss_collector final : public event_sink {
-public:
-  /// Also applies the plan's scenario changes at their recorded events.
-  race_loss_collector(run_plan& plan, node_id node, int64_t after,
-                      int64_t gradients, const std::atomic<bool>* interrupted)
-    : plan_(plan), node_(node), after_(after),
-      gradients_(static_cast<size_t>(gradients)), interrupted_(interrupted) {}
-
-  event_ticket begin(const event_begin& x) override {
-    return {++begun_, x.time - virtual_start.count()};
-  }
-
-  void end(const event_end& x) override {
-    if (plan_.changes)
-      plan_.changes->after(x.ticket.sequence, *plan_.environment);
-    if (x.node == node_ && x.ticket.sequence > after_
-        && x.origin.kind == event_kind::gradient_ready && x.loss
-        && losses.size() < gradients_)
-      losses.push_back(*x.loss);
-    if (losses.size() == gradients_
-        || (interrupted_ != nullptr && *interrupted_))
-      over = true;
-  }
-
-  std::vector<double> losses;
-  std::atomic<bool> over = false;
-
-private:
-  run_plan& plan_;
-  node_id node_;
-  int64_t after_;
-  size_t gradients_;
-  const std::atomic<bool>* interrupted_;
-  int64_t begun_ = 0;
-};
-
+/// Returns the node's next `gradients` batch losses after the race.
 std::vector<double> losses_after(recording_file& file, run_plan plan,
                                  const race& x, bool swapped, int64_t gradients,
-                                 run_settings settings) {
+                                 const run_settings& settings) {
   // Copy the environment so that scenario changes do not leak into the other
   // run.
   plan.environment = std::make_shared<node_environment>(*plan.environment);
   auto events = ordered_race_events(x, swapped);
-  auto interrupted = settings.interrupted;
-  race_loss_collector watch{plan, x.first.destination, events.back().sequence,
-                            gradients, interrupted};
-  replay_prefix prefix{file,  load_rerun_inputs(file, plan),
-                       0,     x.first.sequence - 1,
-                       watch, {events.begin(), events.end()}};
-  settings.interrupted = &watch.over;
-  settings.guide = &prefix;
-  plan.environment->events = &prefix;
-  null_observer no_outputs;
-  run_virtual(plan, settings, no_outputs);
-  throw_if_interrupted(interrupted);
-  return watch.losses;
+  replay_spec spec{.order_until = x.first.sequence - 1,
+                   .extra_events = {events.begin(), events.end()}};
+  std::vector<double> losses;
+  replay_driver{file, plan, settings, spec}.run_until([&](const event_end& y) {
+    if (y.node == x.first.destination
+        && y.ticket.sequence > events.back().sequence
+        && y.origin.kind == event_kind::gradient_ready && y.loss)
+      losses.push_back(*y.loss);
+    return std::ssize(losses) == gradients;
+  });
+  return losses;
 }
 
 } // namespace
@@ -170,35 +130,29 @@ std::vector<race> find_races(recording_file& file, const run_plan& plan,
   std::vector<race> result;
   if (found.empty())
     return result;
-  auto facts = load_rerun_inputs(file, plan);
+  auto inputs = load_rerun_inputs(file, plan);
   auto state = run_snapshot_before(file, found.front().first.sequence);
   auto again
-    = state ? std::make_unique<rerun>(plan, settings.threads, facts, *state)
-            : std::make_unique<rerun>(plan, settings.threads, facts);
-  event_reader rows{file, again->position() + 1};
-  event_row next;
+    = state ? std::make_unique<rerun>(plan, settings.threads, inputs, *state)
+            : std::make_unique<rerun>(plan, settings.threads, inputs);
   for (auto& x : found) {
-    while (again->position() + 1 < x.first.sequence && rows.next(next)) {
+    again->advance(file, x.first.sequence - 1, [&](const event_row&) {
       throw_if_interrupted(settings.interrupted);
-      if (auto differs = again->handle(next))
-        throw error(fmt::format("{}: replay diverges from the recording at {}",
-                                file.path().string(), differs->text()));
-    }
+    });
     auto before = again->save();
     if (before == nullptr)
       throw input_error(fmt::format(
         "cannot snapshot protocol '{}': it does not implement visit_state",
         plan.content.protocol.name()));
-    if (compare_orders(x, *before, plan, settings.threads, facts))
+    if (compare_orders(x, *before, plan, settings.threads, inputs))
       result.push_back(std::move(x));
   }
   return result;
 }
 
-race_outcome simulate_race(recording_file& file, run_plan plan, const race& x,
-                           int64_t gradients, const run_settings& settings) {
-  plan.data.test = nullptr;
-  plan.validation.clear();
+race_outcome simulate_race(recording_file& file, const run_plan& plan,
+                           const race& x, int64_t gradients,
+                           const run_settings& settings) {
   race_outcome result;
   result.recorded = losses_after(file, plan, x, false, gradients, settings);
   result.swapped = losses_after(file, plan, x, true, gradients, settings);

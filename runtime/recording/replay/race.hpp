@@ -54,7 +54,8 @@ struct race_outcome {
 /// @param plan the plan of the recorded run, or of its calibrated simulation if
 ///   it used the real clock
 /// @param gradients number of gradients that the node computes after the race
-race_outcome simulate_race(recording_file& file, run_plan plan, const race& x,
-                           int64_t gradients, const run_settings& settings);
+race_outcome simulate_race(recording_file& file, const run_plan& plan,
+                           const race& x, int64_t gradients,
+                           const run_settings& settings);
 
 } // namespace caps

@@ -1,7 +1,7 @@
 #include "runtime/recording/replay/recording_diff.hpp"
 
 #include "runtime/recording/format/query.hpp"
-#include "runtime/recording/replay/event_check.hpp"
+#include "runtime/recording/replay/divergence.hpp"
 #include "runtime/recording/store/verify.hpp"
 
 #include <fmt/format.h>

@@ -3,21 +3,18 @@
 #include "actors/node/payload_tensor.hpp"
 #include "models/base/errors.hpp"
 #include "models/base/options.hpp"
-#include "runtime/engine/scenario_change.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/stored_snapshot.hpp"
-#include "runtime/recording/replay/event_check.hpp"
+#include "runtime/recording/replay/divergence.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
-#include "runtime/recording/replay/replay_prefix.hpp"
-#include "runtime/recording/store/rows.hpp"
 #include "runtime/recording/store/verify.hpp"
 
 #include <ATen/ops/from_blob.h>
 
 #include <fmt/format.h>
 
-#include <atomic>
+#include "runtime/recording/replay/replay_driver.hpp"
 #include <memory>
 
 namespace caps {
@@ -83,104 +80,26 @@ private:
   stored_snapshot recorded_;
 };
 
-/// Compares a running simulation with its recording and stops it once the
-/// result is known.
-class replay_comparator final : public event_sink {
-public:
-  replay_comparator(recording_file& file, run_plan& plan,
-                    const std::atomic<bool>* interrupted)
-    : plan_(plan), rows_(file), search_(file, plan), interrupted_(interrupted),
-      snapshots_{plan.content.recording_snapshots,
-                 plan.content.recording_snapshots_per_epoch} {
-    more_ = rows_.next(next_);
-  }
-
-  event_ticket begin(const event_begin& x) override {
-    if (begun_ == 0)
-      first_time_ = x.time;
-    return {++begun_, x.time - first_time_};
-  }
-
-  void end(const event_end& x) override {
-    if (plan_.changes)
-      plan_.changes->after(x.ticket.sequence, *plan_.environment);
-    if (interrupted_ != nullptr && *interrupted_)
-      over_ = true;
-    if (over_)
-      return;
-    if (!report_.first && !compare(x)) {
-      if (!more_) // the recording ends here
-        over_ = true;
-      return;
-    }
-    if (search_.wants(x.ticket.sequence) && x.snapshot)
-      report_.where = search_.compare(to_tensor(x.snapshot->weights));
-    if (search_.over(x.ticket.sequence))
-      over_ = true;
-  }
-
-  std::optional<snapshot_frequency> snapshots() const override {
-    return snapshots_;
-  }
-
-  /// Becomes true when the run may end.
-  const std::atomic<bool>& over() const noexcept { return over_; }
-
-  replay_report report(bool complete) {
-    if (complete && more_ && !report_.first)
-      report_.first
-        = divergence{next_, std::nullopt, {"the run ends before this event"}};
-    return report_;
-  }
-
-private:
-  /// Returns true if `x` is the first divergent event.
-  bool compare(const event_end& x) {
-    auto now = row_of(x, next_.wall);
-    auto found = differences(next_, now);
-    if (!found.empty()) {
-      report_.first = divergence{next_, now, std::move(found)};
-      search_.begin(next_);
-      return true;
-    }
-    ++report_.events;
-    more_ = rows_.next(next_);
-    return false;
-  }
-
-  run_plan& plan_;
-  event_reader rows_;
-  tensor_search search_;
-  const std::atomic<bool>* interrupted_;
-  snapshot_frequency snapshots_;
-  int64_t begun_ = 0;
-  int64_t first_time_ = 0;
-  event_row next_;
-  bool more_ = false;
-  replay_report report_;
-  std::atomic<bool> over_ = false;
-};
-
 replay_report check_by_simulation(recording_file& file, run_plan& plan,
                                   const run_settings& settings) {
-  // Evaluation does not affect the events, so skip it.
-  plan.data.test = nullptr;
-  plan.validation.clear();
-  replay_comparator check{file, plan, settings.interrupted};
-  plan.environment->events = &check;
-  auto own = settings;
-  own.interrupted = &check.over();
-  std::optional<replay_prefix> prefix;
-  if (auto until = replay_prefix_length(file); until > 0) {
-    prefix.emplace(file, load_rerun_inputs(file, plan), 0, until, check);
-    plan.environment->events = &*prefix;
-    own.guide = &*prefix;
-  }
-  null_observer no_outputs;
-  run_virtual(plan, own, no_outputs);
-  plan.environment->events = nullptr;
-  throw_if_interrupted(settings.interrupted);
-  return check.report(!check.over());
+  replay_report result;
+  tensor_search search{file, plan};
+  replay_spec spec{.compare_until = file.last(),
+                   .order_until = replay_prefix_length(file)};
+  replay_driver driver{file, plan, settings, spec};
+  driver.run_until([&](const event_end& x) {
+    const auto& first = driver.first_divergence();
+    if (!first)
+      return driver.matched() == spec.compare_until;
+    if (x.ticket.sequence == first->now->sequence)
+      search.begin(first->recorded);
+    if (search.wants(x.ticket.sequence) && x.snapshot)
+      result.where = search.compare(to_tensor(x.snapshot->weights));
+    return search.over(x.ticket.sequence);
+  });
+  result.events = driver.matched();
+  result.first = driver.first_divergence();
+  return result;
 }
 
 /// Snapshots `before` and restores the snapshot into a `rerun` with new nodes.

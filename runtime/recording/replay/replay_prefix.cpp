@@ -4,7 +4,7 @@
 #include "models/base/errors.hpp"
 #include "runtime/engine/run.hpp"
 #include "runtime/engine/sim_snapshotter.hpp"
-#include "runtime/recording/replay/event_check.hpp"
+#include "runtime/recording/replay/divergence.hpp"
 
 #include <caf/message.hpp>
 
@@ -20,11 +20,11 @@ int64_t replay_prefix_length(recording_file& file) {
   return std::atoll(file.meta("told").value_or("0").c_str());
 }
 
-replay_prefix::replay_prefix(recording_file& file, rerun_inputs facts,
-                             int64_t from, int64_t until, event_sink& next,
+replay_prefix::replay_prefix(recording_file& file, rerun_inputs inputs,
+                             int64_t from, int64_t until,
                              std::vector<event_row> then)
-  : file_(file), rows_(file, from + 1), until_(until), next_(next),
-    extra_events_(std::move(then)), deliveries_(std::move(facts)) {}
+  : file_(file), rows_(file, from + 1), until_(until),
+    extra_events_(std::move(then)), deliveries_(std::move(inputs)) {}
 
 bool replay_prefix::take_over(const due_delivery& x) {
   if (x.what == due_delivery::kind::crash)
@@ -73,7 +73,7 @@ bool replay_prefix::dispatch_next(const cluster& actors, virtual_clock& clock) {
 
 void replay_prefix::schedule_pending(const cluster& actors,
                                      virtual_clock& clock) {
-  over_ = true;
+  finished_ = true;
   auto known = recorded_times();
   auto deliver = [&](const in_flight_key& key, int64_t otherwise,
                      caf::message content) {
@@ -116,39 +116,15 @@ std::map<in_flight_key, replay_prefix::times> replay_prefix::recorded_times() {
   return result;
 }
 
-event_ticket replay_prefix::begin(const event_begin& x) {
-  if (!current_event_ || has_begun_)
-    return next_.begin(x);
-  has_begun_ = true;
-  auto as_recorded = x;
-  as_recorded.time = virtual_start.count() + current_event_->time;
-  return next_.begin(as_recorded);
-}
-
-void replay_prefix::end(const event_end& x) {
-  next_.end(x);
-}
-
-void replay_prefix::note(node_id node, const event_ticket& event, bool failure,
-                         const std::string& text) {
-  next_.note(node, event, failure, text);
-}
-
-std::optional<snapshot_frequency> replay_prefix::snapshots() const {
-  return next_.snapshots();
-}
-
-bool replay_prefix::wants_run_snapshot() const {
-  return over_ && next_.wants_run_snapshot();
-}
-
-void replay_prefix::keep(run_snapshot x) {
-  next_.keep(std::move(x));
+event_begin replay_prefix::begin(event_begin x) {
+  if (current_event_ && !std::exchange(has_begun_, true))
+    x.time = virtual_start.count() + current_event_->time;
+  return x;
 }
 
 bool replay_prefix::take(node_id to, const observed_message& x,
                          std::chrono::nanoseconds delay) {
-  if (over_)
+  if (finished_)
     return false;
   deliveries_.take(to, x, delay);
   return true;
@@ -157,7 +133,7 @@ bool replay_prefix::take(node_id to, const observed_message& x,
 compute_pool::ticket replay_prefix::compute(caf::event_based_actor* self,
                                             compute_work work,
                                             const cost& price) {
-  if (over_)
+  if (finished_)
     return clock_->compute(self, std::move(work), price);
   auto id = dynamic_cast<node&>(*self).id();
   computed_at_[id]

@@ -17,27 +17,35 @@ namespace caps {
 /// another recording instead of by the clock.
 int64_t replay_prefix_length(recording_file& file);
 
-/// Replays a recorded event prefix, then continues on the virtual clock.
+/// Orders the first events of a `replay_driver` run as recorded, then hands
+/// over to the virtual clock.
 ///
 /// Within the prefix, each node receives its messages in the recorded order and
 /// at the recorded times, regardless of the recording's clock. Deliveries still
 /// pending afterward occur at their recorded times. Without a recorded time,
 /// messages arrive immediately, timers fire when they expire, and gradients
 /// complete according to the compute model.
-class replay_prefix final : public event_sequencer,
-                            public event_sink,
-                            public compute_service {
+class replay_prefix final : public event_sequencer, public compute_service {
 public:
   /// @param from the event of the run snapshot to resume from
   ///   (`run_settings::from`); 0 for the start
   /// @param until the last event to replay as recorded
-  /// @param next receives all events; like `file`, it must outlive this object
   /// @param then extra events to replay after `until`, numbered consecutively
-  replay_prefix(recording_file& file, rerun_inputs facts, int64_t from,
-                int64_t until, event_sink& next,
-                std::vector<event_row> then = {});
+  replay_prefix(recording_file& file, rerun_inputs inputs, int64_t from,
+                int64_t until, std::vector<event_row> then);
 
-  // -- implementation of run_guide --------------------------------------------
+  /// Whether the virtual clock has taken over.
+  bool finished() const noexcept { return finished_; }
+
+  /// Call when a node begins an event. Returns `x`, with its recorded time if
+  /// it is part of the prefix.
+  event_begin begin(event_begin x);
+
+  /// Holds back messages and timers during the prefix; see `event_sink::take`.
+  bool take(node_id to, const observed_message& x,
+            std::chrono::nanoseconds delay);
+
+  // -- implementation of event_sequencer --------------------------------------
 
   compute_service& wrap_compute(compute_service& clock) override {
     clock_ = &clock;
@@ -47,18 +55,6 @@ public:
   bool take_over(const due_delivery& x) override;
 
   bool dispatch_next(const cluster& actors, virtual_clock& clock) override;
-
-  // -- implementation of event_sink -------------------------------------------
-
-  event_ticket begin(const event_begin& x) override;
-  void end(const event_end& x) override;
-  void note(node_id node, const event_ticket& event, bool failure,
-            const std::string& text) override;
-  std::optional<snapshot_frequency> snapshots() const override;
-  bool wants_run_snapshot() const override;
-  void keep(run_snapshot x) override;
-  bool take(node_id to, const observed_message& x,
-            std::chrono::nanoseconds delay) override;
 
   // -- implementation of compute_service --------------------------------------
 
@@ -78,7 +74,6 @@ private:
   recording_file& file_;
   event_reader rows_;
   int64_t until_;
-  event_sink& next_;
   std::vector<event_row> extra_events_;
   size_t next_extra_ = 0;
   compute_service* clock_ = nullptr;
@@ -89,7 +84,7 @@ private:
   std::optional<event_row> current_event_;
   /// Whether the node has begun handling `current_event_`.
   bool has_begun_ = false;
-  bool over_ = false;
+  bool finished_ = false;
 };
 
 } // namespace caps

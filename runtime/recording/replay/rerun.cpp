@@ -8,9 +8,6 @@
 #include "models/io/state_archive.hpp"
 #include "runtime/engine/scenario_change.hpp"
 #include "runtime/engine/sim_snapshotter.hpp"
-#include "runtime/recording/replay/event_check.hpp"
-#include "runtime/recording/replay/pending_deliveries.hpp"
-#include "runtime/recording/store/rows.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
@@ -18,8 +15,8 @@
 #include <caf/send.hpp>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
+#include "runtime/recording/store/verify.hpp"
 #include <algorithm>
 #include <map>
 #include <tuple>
@@ -62,18 +59,13 @@ public:
   std::vector<node_id> computing;
 };
 
-std::string divergence::text() const {
-  return fmt::format("{}: {} (recorded, replayed)", event_text(recorded),
-                     fmt::join(differences, "; "));
-}
-
 /// Owns the node actors and intercepts their messages and computations.
 class rerun::impl final : public event_sink, public compute_service {
 public:
-  impl(const run_plan& plan, size_t threads, rerun_inputs facts)
+  impl(const run_plan& plan, size_t threads, rerun_inputs inputs)
     : pool_(event_loop_pool_size(threads)),
       environment_(std::make_shared<node_environment>(*plan.environment)),
-      deliveries_(std::move(facts)), changes_(plan.changes),
+      deliveries_(std::move(inputs)), changes_(plan.changes),
       system_(configured(config_, plan)),
       scheduler_(*virtual_scheduler::of(system_)) {
     environment_->events = this;
@@ -294,18 +286,18 @@ private:
   std::optional<event_row> now_;
 };
 
-rerun::rerun(const run_plan& plan, size_t threads, rerun_inputs facts)
-  : impl_(std::make_unique<impl>(plan, threads, std::move(facts))) {}
+rerun::rerun(const run_plan& plan, size_t threads, rerun_inputs inputs)
+  : impl_(std::make_unique<impl>(plan, threads, std::move(inputs))) {}
 
-rerun::rerun(const run_plan& plan, size_t threads, rerun_inputs facts,
+rerun::rerun(const run_plan& plan, size_t threads, rerun_inputs inputs,
              const snapshot& from)
-  : rerun(plan, threads, std::move(facts)) {
+  : rerun(plan, threads, std::move(inputs)) {
   impl_->restore(from);
 }
 
-rerun::rerun(const run_plan& plan, size_t threads, rerun_inputs facts,
+rerun::rerun(const run_plan& plan, size_t threads, rerun_inputs inputs,
              const run_snapshot& from)
-  : rerun(plan, threads, std::move(facts)) {
+  : rerun(plan, threads, std::move(inputs)) {
   impl_->restore(from);
 }
 
@@ -350,6 +342,16 @@ int64_t rerun::position(const snapshot& x) {
 
 std::optional<divergence> rerun::handle(const event_row& next) {
   return impl_->handle(next);
+}
+
+void rerun::advance(recording_file& file, int64_t until,
+                    const std::function<void(const event_row&)>& on_event) {
+  event_reader rows{file, position() + 1};
+  for (event_row x; position() < until && rows.next(x);) {
+    if (auto found = handle(x))
+      throw divergence_error(file.path(), *found);
+    on_event(x);
+  }
 }
 
 int64_t rerun::position() const noexcept {

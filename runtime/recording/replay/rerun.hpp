@@ -6,7 +6,10 @@
 #include "runtime/recording/replay/pending_deliveries.hpp"
 #include "runtime/recording/store/rows.hpp"
 
+#include "runtime/recording/format/recording_file.hpp"
+#include "runtime/recording/replay/divergence.hpp"
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -14,42 +17,33 @@
 
 namespace caps {
 
-/// A mismatch between a recorded event and its replay.
-struct divergence {
-  event_row recorded;
-  /// The replayed event; `nullopt` if it could not be delivered.
-  std::optional<event_row> now;
-  /// The differing columns, or the reason why the event could not be delivered.
-  std::vector<std::string> differences;
-
-  /// Returns a one-line description.
-  std::string text() const;
-};
-
 /// Re-executes a recorded run one event at a time.
 ///
 /// Each node receives its messages in the recorded order and at the recorded
 /// times, which reproduces runs from either clock. Only recorded deliveries
 /// take place, so dropped messages stay dropped, and no evaluation runs. The
 /// plan must be built from the recording's scenario. Not thread-safe.
+///
+/// Only the nodes exist, so the run cannot continue past the recording; use
+/// `replay_driver` for that.
 class rerun {
 public:
   /// Starts before the first event.
   /// @param threads number of threads that compute gradients, including the
   ///   caller's
-  rerun(const run_plan& plan, size_t threads, rerun_inputs facts = {});
+  rerun(const run_plan& plan, size_t threads, rerun_inputs inputs = {});
 
   /// The state needed to resume a rerun of the same plan after an event. Shares
   /// no memory with the original nodes.
   class snapshot;
 
   /// Resumes from an in-memory snapshot.
-  rerun(const run_plan& plan, size_t threads, rerun_inputs facts,
+  rerun(const run_plan& plan, size_t threads, rerun_inputs inputs,
         const snapshot& from);
 
   /// Resumes from a recorded run snapshot.
   /// @throws input_error if the snapshot does not match the plan
-  rerun(const run_plan& plan, size_t threads, rerun_inputs facts,
+  rerun(const run_plan& plan, size_t threads, rerun_inputs inputs,
         const run_snapshot& from);
 
   ~rerun();
@@ -61,6 +55,12 @@ public:
   /// rerun can continue after a numerical difference, but not after an
   /// undeliverable event (`divergence::now` is empty).
   std::optional<divergence> handle(const event_row& next);
+
+  /// Executes the events of `file` up to and including `until`, and calls
+  /// `on_event` after each.
+  /// @throws error if an event diverges
+  void advance(recording_file& file, int64_t until,
+               const std::function<void(const event_row&)>& on_event);
 
   /// Returns the sequence number of the last executed event, or 0 before the
   /// first.

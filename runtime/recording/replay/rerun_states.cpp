@@ -10,8 +10,6 @@
 #include <ATen/ops/full.h>
 #include <ATen/ops/tensor.h>
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <utility>
 
@@ -67,7 +65,7 @@ std::vector<state_tensor> cut(const at::Tensor& flat, const Entries& entries) {
 
 rerun_states::rerun_states(recording_file& file, const run_plan& plan,
                            options how)
-  : file_(file), plan_(plan), how_(how), facts_(load_rerun_inputs(file, plan)),
+  : file_(file), plan_(plan), how_(how), inputs_(load_rerun_inputs(file, plan)),
     snapshot_interval_(how.snapshot_every
                        * static_cast<int64_t>(plan.nodes.size())) {
   restart(nullptr);
@@ -119,11 +117,11 @@ void rerun_states::go_to(int64_t position) {
 void rerun_states::restart(const restart_point* from) {
   rerun_.reset();
   if (from == nullptr)
-    adopt_rerun(std::make_unique<rerun>(plan_, how_.threads, facts_),
+    adopt_rerun(std::make_unique<rerun>(plan_, how_.threads, inputs_),
                 std::vector<int64_t>(plan_.nodes.size(), 0));
   else
     adopt_rerun(
-      std::make_unique<rerun>(plan_, how_.threads, facts_, *from->state),
+      std::make_unique<rerun>(plan_, how_.threads, inputs_, *from->state),
       from->newest);
 }
 
@@ -135,7 +133,7 @@ bool rerun_states::restart_from_file(int64_t position, int64_t than) {
     return false;
   std::unique_ptr<rerun> again;
   try {
-    again = std::make_unique<rerun>(plan_, how_.threads, facts_, *state);
+    again = std::make_unique<rerun>(plan_, how_.threads, inputs_, *state);
   } catch (const input_error&) {
     uses_stored_ = false; // written by another program version
     return false;
@@ -157,26 +155,24 @@ void rerun_states::adopt_rerun(std::unique_ptr<rerun> again,
   caches_.clear();
   bytes_ = 0;
   rerun_ = std::move(again);
-  rows_ = std::make_unique<event_reader>(file_, rerun_->position() + 1);
   caches_.resize(static_cast<size_t>(rerun_->nodes()));
   for (node_id id = 0; id < rerun_->nodes(); ++id)
     cache_state(id, newest.at(static_cast<size_t>(id)));
 }
 
 void rerun_states::advance(int64_t position) {
-  event_row x;
-  while (rerun_->position() < position && rows_->next(x)) {
-    if (auto found = rerun_->handle(x)) {
-      auto text = found->text();
-      restart(nullptr);
-      throw error(fmt::format("{}: replay diverges from the recording at {}",
-                              file_.path().string(), text));
-    }
+  auto on_event = [this](const event_row& x) {
     if (x.state || x.kind == event_kind::gradient_ready)
       cache_state(x.destination, x.sequence);
     auto last = restart_points_.empty() ? 0 : restart_points_.rbegin()->first;
     if (takes_snapshots_ && x.sequence >= last + snapshot_interval_)
       take_snapshot();
+  };
+  try {
+    rerun_->advance(file_, position, on_event);
+  } catch (const error&) {
+    restart(nullptr); // the nodes may no longer match the recording
+    throw;
   }
 }
 

@@ -3,7 +3,6 @@
 #include "models/io/safetensors.hpp"
 #include "runtime/recording/format/node_states.hpp"
 #include "runtime/recording/replay/rerun.hpp"
-#include "runtime/recording/store/verify.hpp"
 
 #include "runtime/engine/plan.hpp"
 #include <cstddef>
@@ -103,9 +102,8 @@ private:
   recording_file& file_;
   const run_plan& plan_;
   options how_;
-  rerun_inputs facts_;
+  rerun_inputs inputs_;
   std::unique_ptr<rerun> rerun_;
-  std::unique_ptr<event_reader> rows_;
   std::vector<node_cache> caches_;
   size_t bytes_ = 0;
   /// Keyed by position.

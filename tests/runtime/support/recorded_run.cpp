@@ -133,12 +133,11 @@ recorded_run fork(const recorded_run& original,
     state = run_snapshot_before(source, after);
   auto from = state ? state->position : 0;
   auto run = [&](run_observer& all) {
-    fork_driver watch{source,  plan, after, plan.environment->events,
-                      nullptr, from};
     run_settings own;
     own.threads = 2;
     own.from = state ? &*state : nullptr;
-    return watch.run(own, all);
+    replay_driver driver{source, plan, own, fork_spec(source, after, own.from)};
+    return driver.run(all);
   };
   auto result = record_as(file, plan, more, &source, from, run);
   result.from = from;

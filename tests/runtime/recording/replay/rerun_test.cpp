@@ -1,7 +1,7 @@
 #include "tests/support/catch.hpp"
 
 #include "models/base/checksums.hpp"
-#include "runtime/recording/replay/event_check.hpp"
+#include "runtime/recording/replay/divergence.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/replay_check.hpp"
 #include "runtime/recording/replay/rerun_states.hpp"

@@ -1,10 +1,11 @@
-#include "runtime/recording/replay/event_check.hpp"
+#include "runtime/recording/replay/divergence.hpp"
 
 #include "actors/observation/event_sink.hpp"
 #include "models/base/options.hpp"
 
 #include <fmt/format.h>
 
+#include <fmt/ranges.h>
 #include <string_view>
 
 namespace caps {
@@ -27,6 +28,17 @@ std::string value_text(const std::optional<T>& x) {
 }
 
 } // namespace
+
+std::string divergence::text() const {
+  return fmt::format("{}: {} (recorded, replayed)", event_text(recorded),
+                     fmt::join(differences, "; "));
+}
+
+error divergence_error(const std::filesystem::path& recording,
+                       const divergence& x) {
+  return error(fmt::format("{}: replay diverges from the recording at {}",
+                           recording.string(), x.text()));
+}
 
 std::vector<std::string> differences(const event_row& recorded,
                                      const event_row& now) {
