@@ -14,7 +14,7 @@ caps_sources(experiments GROUP experiments
   conformance/isolated_run.cpp
   conformance/least_squares_problem.cpp
   conformance/option_checks.cpp
-  conformance/run_results.cpp
+  conformance/fingerprint.cpp
   study/cell_name.cpp
   study/early_stopping.cpp
   study/epoch_metric_observer.cpp

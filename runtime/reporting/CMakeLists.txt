@@ -47,8 +47,6 @@ caps_sources(reporting GROUP report
   report/figure_style.cpp
   report/final_metrics.cpp
   report/final_models.cpp
-  report/finished_plan.cpp
-  report/finished_run.cpp
   report/graph_figure.cpp
   report/markup.cpp
   report/node_lines.cpp
@@ -57,13 +55,14 @@ caps_sources(reporting GROUP report
   report/plot_area.cpp
   report/png.cpp
   report/protocol_curves.cpp
-  report/recorded_run.cpp
   report/report_builder.cpp
   report/report_page.cpp
   report/report_table.cpp
   report/run_curves.cpp
   report/run_graph.cpp
+  report/run_reader.cpp
   report/run_report.cpp
+  report/run_summary.cpp
   report/scenario_differences.cpp
   report/snapshot_vector.cpp
   report/target_cost.cpp

@@ -1,10 +1,10 @@
 #include "runtime/experiments/conformance/conformance.hpp"
 
 #include "runtime/engine/communication_setup.hpp"
+#include "runtime/experiments/conformance/fingerprint.hpp"
 #include "runtime/experiments/conformance/isolated_run.hpp"
 #include "runtime/experiments/conformance/least_squares_problem.hpp"
 #include "runtime/experiments/conformance/option_checks.hpp"
-#include "runtime/experiments/conformance/run_results.hpp"
 #include "runtime/experiments/runner/run_scenario.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/replay_check.hpp"
@@ -12,11 +12,11 @@
 #include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
+#include "runtime/reporting/report/final_models.hpp"
+#include "runtime/reporting/report/run_summary.hpp"
 #include <algorithm>
 #include <cmath>
-#include <fstream>
 
 namespace caps {
 
@@ -51,9 +51,13 @@ struct conformance_run_outcome {
     return end.exited_normally && end.code == exit_code::success;
   }
 
-  nlohmann::json summary() const {
-    std::ifstream in{folder / "summary.json"};
-    return nlohmann::json::parse(in);
+  /// Returns a numeric field of the run's summary.
+  double number(const std::string& key) const {
+    if (auto summary = read_run_summary(folder))
+      if (auto value = summary->number(key))
+        return *value;
+    throw data_error(fmt::format(
+      "{}: the run summary has no numeric field '{}'", folder.string(), key));
   }
 };
 
@@ -185,10 +189,8 @@ private:
     }
     if (!succeeded(check, x))
       return;
-    auto summary = x.summary();
-    pass(check, fmt::format("{} steps, {:.2f} s of simulated time",
-                            summary.at("steps").get<int64_t>(),
-                            summary.at("virtual_seconds").get<double>()));
+    pass(check, fmt::format("{:.0f} steps, {:.2f} s of simulated time",
+                            x.number("steps"), x.number("virtual_seconds")));
   }
 
   void check_options() const {
@@ -284,15 +286,18 @@ private:
     auto plan = make_plan(scenario_with(longer));
     auto goal = minimizer(plan);
     auto length = goal.norm().item<double>();
-    auto weights = last_weights(plan, x.folder);
-    double apart = x.summary().at("consensus_distance").get<double>() / length;
+    auto models
+      = read_final_models(plan, run_reader::without_recording(x.folder));
+    double apart = x.number("consensus_distance") / length;
     double away = 0;
-    for (const auto& w : weights)
-      away = std::max(away, w.sub(goal).norm().item<double>() / length);
+    for (const auto& model : models)
+      away = std::max(
+        away,
+        model.weights.to(at::kDouble).sub(goal).norm().item<double>() / length);
     auto finding = fmt::format("consensus distance {:.2g}, distance to the "
                                "minimizer {:.2g} (relative to its norm)",
                                apart, away);
-    if (!weights.empty() && apart <= convergence_tolerance
+    if (!models.empty() && apart <= convergence_tolerance
         && away <= convergence_tolerance)
       pass(check, finding);
     else
@@ -322,9 +327,8 @@ private:
       round_messages += cost.messages;
       round_vectors += cost.vectors;
     }
-    auto summary = x.summary();
-    auto sent = summary.at("messages_sent").get<double>();
-    auto bytes = summary.at("bytes_sent").get<double>();
+    auto sent = x.number("messages_sent");
+    auto bytes = x.number("bytes_sent");
     constexpr double vector_bytes = 512 * sizeof(double);
     auto promised = vectors * vector_bytes;
     auto finding = fmt::format(

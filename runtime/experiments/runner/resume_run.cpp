@@ -18,6 +18,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "runtime/reporting/report/run_summary.hpp"
 #include <cstdio>
 #include <optional>
 #include <vector>
@@ -92,15 +93,8 @@ std::optional<run_end> end_of(recording_file& file,
                               const intact_prefix& intact) {
   if (!intact.ended)
     return std::nullopt;
-  auto x
-    = nlohmann::json::parse(file.meta("ended").value_or(""), nullptr, false);
-  if (!x.is_object())
-    return std::nullopt;
-  run_end result;
-  result.code = static_cast<exit_code>(
-    x.value("code", static_cast<int>(exit_code::success)));
-  result.text = x.value("text", std::string{});
-  if (result.code == exit_code::interrupted)
+  auto result = read_run_end(file);
+  if (result && result->code == exit_code::interrupted)
     return std::nullopt;
   return result;
 }

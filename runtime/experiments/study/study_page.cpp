@@ -2,12 +2,12 @@
 
 #include "runtime/experiments/study/study_charts.hpp"
 #include "runtime/os/version.hpp"
-#include "runtime/reporting/report/finished_run.hpp"
 #include "runtime/reporting/report/markup.hpp"
 #include "runtime/reporting/report/page_sections.hpp"
 #include "runtime/reporting/report/page_template.hpp"
 #include "runtime/reporting/report/report_table.hpp"
 #include "runtime/reporting/report/run_curves.hpp"
+#include "runtime/reporting/report/run_reader.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -43,7 +43,7 @@ std::optional<finished_run> read_run(const study_run& x) {
   if (!x.is_over())
     return std::nullopt;
   try {
-    return read_run_folder(x.out);
+    return run_reader::without_recording(x.out).run();
   } catch (const data_error&) {
     return std::nullopt;
   }

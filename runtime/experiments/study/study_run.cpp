@@ -2,11 +2,11 @@
 
 #include "models/base/file_text.hpp"
 #include "runtime/reporting/report/csv_reader.hpp"
-#include "runtime/reporting/report/finished_run.hpp"
+#include "runtime/reporting/report/run_reader.hpp"
 #include "runtime/reporting/report/target_cost.hpp"
 
+#include "runtime/reporting/report/run_summary.hpp"
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 namespace caps {
 
@@ -32,10 +32,11 @@ learning_curve read_values(const std::filesystem::path& file,
 /// Returns a run's secondary metrics.
 std::vector<std::optional<double>>
 read_secondary_metrics(const study& of, const std::filesystem::path& folder,
-                       const nlohmann::json& summary) {
+                       const run_summary& summary) {
   std::optional<target_cost> cost;
   if (of.target > 0)
-    cost = cost_of_target(read_run_folder(folder).rows, of.target);
+    cost = cost_of_target(run_reader::without_recording(folder).run().rows,
+                          of.target);
   std::vector<std::optional<double>> result;
   for (const auto& x : of.secondary_metrics) {
     auto& to = result.emplace_back();
@@ -43,9 +44,8 @@ read_secondary_metrics(const study& of, const std::filesystem::path& folder,
       to = cost ? std::optional{cost->seconds} : std::nullopt;
     else if (x.name == "bytes_to_target")
       to = cost ? std::optional{cost->bytes} : std::nullopt;
-    else if (auto found = summary.find(x.name);
-             found != summary.end() && found->is_number())
-      to = found->get<double>();
+    else
+      to = summary.number(x.name);
   }
   return result;
 }
@@ -54,27 +54,30 @@ read_secondary_metrics(const study& of, const std::filesystem::path& folder,
 
 std::optional<study_outcome> read_outcome(const study& of,
                                           const std::filesystem::path& folder) {
-  auto summary = nlohmann::json::parse(text_of_file(folder / "summary.json"),
-                                       nullptr, false);
-  if (summary.is_discarded())
+  std::optional<run_summary> summary;
+  try {
+    summary = read_run_summary(folder);
+  } catch (const data_error&) {
+    // The study repeats the run.
+  }
+  if (!summary)
     return std::nullopt;
   study_outcome result;
-  result.code = static_cast<exit_code>(summary.value("exit_code", 1));
-  result.wall_seconds = summary.value("wall_seconds", 0.0);
-  result.degraded = summary.value("status", "") == "degraded";
-  result.warnings = summary.value("warnings", std::vector<std::string>{});
+  result.code = summary->end.code;
+  result.wall_seconds = summary->wall_seconds;
+  result.degraded = summary->end.degraded;
+  result.warnings = summary->end.warnings;
   result.diverged = result.code == exit_code::diverged;
   if (result.code != exit_code::success) {
-    result.failure = summary.value("error", "");
+    result.failure = summary->end.text;
     return result;
   }
-  auto value = summary.find(of.metric);
-  if (value == summary.end() || !value->is_number())
+  result.value = summary->number(of.metric);
+  if (!result.value)
     throw input_error(
       fmt::format("{}: the run summary has no numeric field '{}'; see {}",
                   of.name, of.metric, (folder / "summary.json").string()));
-  result.value = value->get<double>();
-  result.secondary_metrics = read_secondary_metrics(of, folder, summary);
+  result.secondary_metrics = read_secondary_metrics(of, folder, *summary);
   return result;
 }
 

@@ -5,13 +5,11 @@
 #include "runtime/engine/cluster.hpp"
 #include "runtime/reporting/report/final_metrics.hpp"
 #include "runtime/reporting/report/final_models.hpp"
-#include "runtime/reporting/report/finished_plan.hpp"
+#include "runtime/reporting/report/run_reader.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <deque>
-#include <optional>
 #include <set>
 #include <utility>
 
@@ -26,23 +24,6 @@ constexpr int64_t trajectory_bytes_max = int64_t{1} << 30;
 
 /// More points would be indistinguishable in a plot.
 constexpr int64_t trajectory_points_max = 400;
-
-/// A run and its open recording. Must not be moved.
-struct run_source {
-  explicit run_source(const fs::path& path) {
-    if (!fs::is_directory(path)) {
-      recording.emplace(path);
-      run = read_recorded_run(*recording);
-      return;
-    }
-    run = read_run_folder(path);
-    if (!run.recording.empty())
-      recording.emplace(run.recording);
-  }
-
-  finished_run run;
-  std::optional<recording_file> recording;
-};
 
 std::vector<int64_t> training_samples(const run_plan& plan) {
   std::set<int64_t> all;
@@ -59,15 +40,14 @@ public:
 
   landscape_inputs read(std::span<const fs::path> paths) {
     begin("reading the runs");
-    std::deque<run_source> sources;
+    std::vector<run_reader> sources;
     std::vector<finished_run> runs;
     for (const auto& path : paths)
-      runs.push_back(sources.emplace_back(path).run);
+      runs.push_back(sources.emplace_back(path).run());
     auto names = names_of(runs);
     for (size_t i = 0; i < sources.size(); ++i) {
       auto& x = sources[i];
-      auto plan = plan_of_finished(x.run, x.recording ? &*x.recording : nullptr,
-                                   known_, how_.may_load, how_.setup);
+      auto plan = x.rebuild_plan(known_, how_.may_load, how_.setup);
       begin("reading the parameters");
       add(x, names[i], sources.size(), plan);
     }
@@ -80,47 +60,47 @@ private:
       how_.setup->begin(what);
   }
 
-  void add(run_source& x, const std::string& name, size_t runs,
+  void add(const run_reader& x, const std::string& name, size_t runs,
            const run_plan& plan) {
     auto is_first = result_.model == nullptr;
     if (is_first)
       take_samples(x, plan);
     else if (plan.model->layout().digest() != result_.model->layout().digest())
       throw input_error(fmt::format("{}: uses a different model than {}",
-                                    x.run.source.string(), first_.string()));
+                                    x.run().source.string(), first_.string()));
     auto bytes = plan.model->layout().numel() * int64_t{sizeof(float)};
     auto points
       = std::min(trajectory_points_max,
                  trajectory_bytes_max / bytes / static_cast<int64_t>(runs));
     std::vector<trajectory> run_trajectories;
-    if (x.recording)
+    if (x.recording() != nullptr)
       run_trajectories
-        = read_trajectories(*x.recording, plan, how_.whose,
+        = read_trajectories(*x.recording(), plan, how_.whose,
                             static_cast<size_t>(std::max<int64_t>(2, points)));
     if (run_trajectories.empty())
       result_.remarks.push_back(
         fmt::format("{}: no parameter snapshots for a trajectory; record with "
                     "recording.level = \"events\"",
-                    x.run.source.string()));
+                    x.run().source.string()));
     if (is_first)
       set_origin(x, plan, run_trajectories);
-    for (auto& way : run_trajectories) {
+    for (auto& path : run_trajectories) {
       if (runs > 1)
-        way.name
-          = way.name.empty() ? name : fmt::format("{}, {}", name, way.name);
-      else if (way.name.empty())
-        way.name
+        path.name
+          = path.name.empty() ? name : fmt::format("{}, {}", name, path.name);
+      else if (path.name.empty())
+        path.name
           = plan.environment->servers.empty() ? "mean of all nodes" : "server";
       // Convert to a common dtype.
-      for (auto& point : way.points)
+      for (auto& point : path.points)
         point.weights = point.weights.to(result_.origin.scalar_type());
-      result_.trajectories.push_back(std::move(way));
+      result_.trajectories.push_back(std::move(path));
     }
   }
 
-  void take_samples(const run_source& x, const run_plan& plan) {
-    first_ = x.run.source;
-    result_.title = x.run.name;
+  void take_samples(const run_reader& x, const run_plan& plan) {
+    first_ = x.run().source;
+    result_.title = x.run().name;
     result_.model = plan.model;
     if (how_.samples == landscape_samples::test) {
       auto test = test_samples(plan);
@@ -132,16 +112,16 @@ private:
     }
     if (result_.data == nullptr || result_.indices.empty())
       throw input_error(fmt::format("{}: the selected dataset split is empty",
-                                    x.run.source.string()));
+                                    x.run().source.string()));
   }
 
   /// Uses the end of the trajectory as the origin, or else the run's final
   /// model.
-  void set_origin(run_source& x, const run_plan& plan,
+  void set_origin(const run_reader& x, const run_plan& plan,
                   const std::vector<trajectory>& run_trajectories) {
     std::vector<at::Tensor> ends;
-    for (const auto& way : run_trajectories)
-      ends.push_back(way.points.back().weights);
+    for (const auto& path : run_trajectories)
+      ends.push_back(path.points.back().weights);
     auto type = plan.environment->options.dtype();
     if (ends.size() == 1)
       result_.origin = ends.front();
@@ -158,18 +138,16 @@ private:
     result_.buffers = model.buffers;
   }
 
-  final_model final_model_of(run_source& x, const run_plan& plan) const {
-    auto models = fs::is_directory(x.run.source)
-                    ? read_final_models(plan, x.run.source)
-                    : read_final_models(plan, *x.recording);
+  final_model final_model_of(const run_reader& x, const run_plan& plan) const {
+    auto models = read_final_models(plan, x);
     if (how_.whose.node)
       std::erase_if(models, [&](const final_model& m) {
         return m.node != *how_.whose.node;
       });
     if (models.empty())
       throw input_error(fmt::format("{}: the run saved no final parameters",
-                                    x.run.source.string()));
-    return mean_model(plan, x.run, models).value_or(models.front());
+                                    x.run().source.string()));
+    return mean_model(plan, x.run(), models).value_or(models.front());
   }
 
   const components& known_;

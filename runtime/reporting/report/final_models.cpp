@@ -59,10 +59,9 @@ bool counts_for_mean(const finished_run& run, node_id node) {
   return std::ranges::find(live_nodes, node) != live_nodes.end();
 }
 
-} // namespace
-
 std::vector<final_model>
-read_final_models(const run_plan& plan, const std::filesystem::path& folder) {
+models_from_checkpoints(const run_plan& plan,
+                        const std::filesystem::path& folder) {
   std::vector<final_model> result;
   for (const auto& node : plan.nodes) {
     auto file = folder / fmt::format("{}.safetensors", node.id);
@@ -80,8 +79,8 @@ read_final_models(const run_plan& plan, const std::filesystem::path& folder) {
   return result;
 }
 
-std::vector<final_model> read_final_models(const run_plan& plan,
-                                           recording_file& file) {
+std::vector<final_model> models_from_snapshots(const run_plan& plan,
+                                               recording_file& file) {
   std::vector<final_model> result;
   const auto& servers = plan.environment->servers;
   std::vector<at::Tensor> parts;
@@ -107,6 +106,16 @@ std::vector<final_model> read_final_models(const run_plan& plan,
     return {};
   put(file, at::cat(parts), servers.front().server, result.back().weights);
   return result;
+}
+
+} // namespace
+
+std::vector<final_model> read_final_models(const run_plan& plan,
+                                           const run_reader& reader) {
+  const auto& run = reader.run();
+  return run.source == run.recording
+           ? models_from_snapshots(plan, *reader.recording())
+           : models_from_checkpoints(plan, run.source);
 }
 
 std::optional<final_model> mean_model(const run_plan& plan,

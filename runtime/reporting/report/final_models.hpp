@@ -2,12 +2,10 @@
 
 #include "actors/observation/run_event.hpp"
 #include "runtime/engine/plan.hpp"
-#include "runtime/recording/format/recording_file.hpp"
-#include "runtime/reporting/report/finished_run.hpp"
 
 #include <ATen/core/Tensor.h>
 
-#include <filesystem>
+#include "runtime/reporting/report/run_reader.hpp"
 #include <optional>
 #include <vector>
 
@@ -21,18 +19,14 @@ struct final_model {
   at::Tensor buffers;
 };
 
-/// Loads the models from a run directory by ascending node ID, skipping nodes
-/// without a checkpoint.
-/// @throws data_error if a file is corrupt
-/// @throws input_error if a file belongs to another model
+/// Loads a run's final models by ascending node ID, from the checkpoints in its
+/// directory or the last snapshots in its recording. Skips nodes that have
+/// none.
+/// @throws data_error if a file is corrupt or a snapshot belongs to another
+/// model
+/// @throws input_error if a checkpoint belongs to another model
 std::vector<final_model> read_final_models(const run_plan& plan,
-                                           const std::filesystem::path& folder);
-
-/// Loads the models from the snapshots that a recording has of each node's
-/// final step.
-/// @throws data_error if a snapshot is corrupt or belongs to another model
-std::vector<final_model> read_final_models(const run_plan& plan,
-                                           recording_file& file);
+                                           const run_reader& reader);
 
 /// Averages the models of the nodes that were live at the end; `nullopt` if
 /// there are fewer than two.

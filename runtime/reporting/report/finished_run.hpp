@@ -12,8 +12,6 @@
 
 namespace caps {
 
-class recording_file;
-
 /// A protocol-specific metric of a node at the end of an epoch: one row of
 /// protocol.csv.
 struct protocol_metric_row {
@@ -32,7 +30,7 @@ struct protocol_metric_row {
 };
 
 /// The metadata and metrics of a finished or partial run, loaded from its
-/// directory or its recording.
+/// directory or its recording by `run_reader`.
 struct finished_run {
   /// The directory or recording that was read.
   std::filesystem::path source;
@@ -87,21 +85,5 @@ struct finished_run {
   /// Parameter servers have the highest IDs.
   bool is_server(node_id x) const { return x >= nodes; }
 };
-
-/// Reads a run directory.
-/// @throws data_error if it is not a run directory or a file is corrupt
-finished_run read_run_folder(const std::filesystem::path& folder);
-
-/// Reads a run from its recording.
-/// @throws data_error if the recording is corrupt or has no scenario
-finished_run read_recorded_run(recording_file& file);
-
-/// Fills in the scenario fields from `to.scenario`.
-/// @throws data_error naming `origin` if the scenario cannot be parsed
-void read_scenario_metadata(const std::string& origin, finished_run& to);
-
-/// Fills in the version, start time, CPU kernels and `has_scenario_changes`
-/// from a recording.
-void read_recorded_metadata(recording_file& file, finished_run& to);
 
 } // namespace caps

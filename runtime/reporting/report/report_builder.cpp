@@ -3,9 +3,9 @@
 #include "models/base/errors.hpp"
 #include "runtime/reporting/report/event_statistics.hpp"
 #include "runtime/reporting/report/final_models.hpp"
-#include "runtime/reporting/report/finished_plan.hpp"
 #include "runtime/reporting/report/protocol_curves.hpp"
 #include "runtime/reporting/report/run_curves.hpp"
+#include "runtime/reporting/report/run_reader.hpp"
 
 #include <fmt/format.h>
 
@@ -39,10 +39,8 @@ public:
 private:
   void read() {
     begin("reading the run");
-    if (fs::is_directory(source_))
-      read_folder();
-    else
-      read_recording();
+    open_run();
+    result_.run = reader_->run();
     result_.curves = curves_of(result_.run, times_);
     result_.staleness_counts = staleness_counts(result_.run, times_);
     result_.staleness = staleness_of(result_.staleness_counts);
@@ -59,36 +57,26 @@ private:
       how_.setup->begin(what);
   }
 
-  void read_folder() {
-    auto& run = result_.run = read_run_folder(source_);
-    if (run.recording.empty())
-      return;
+  void open_run() {
     try {
-      recording_.emplace(run.recording);
-      read_recorded_metadata(*recording_, run);
-      times_ = read_event_statistics(*recording_, run);
+      if (auto recording = reader_.emplace(source_).recording())
+        times_ = read_event_statistics(*recording, reader_->run());
     } catch (const error& e) {
-      // The other files suffice for most of the report.
-      recording_.reset();
-      run.recording.clear();
+      if (!fs::is_directory(source_))
+        throw;
+      // The other files suffice for most of the report. If one of them caused
+      // the error, this throws it again.
+      reader_ = run_reader::without_recording(source_);
       result_.remarks.push_back(fmt::format(
         "Statistics from the recording are unavailable: {}", e.what()));
     }
-  }
-
-  void read_recording() {
-    recording_.emplace(source_);
-    result_.run = read_recorded_run(*recording_);
-    times_ = read_event_statistics(*recording_, result_.run);
   }
 
   /// May fail on this machine if the dataset is missing or a plugin is not
   /// trusted.
   void make_plan_of_run(const components& known) {
     try {
-      own_plan_
-        = plan_of_finished(result_.run, recording_ ? &*recording_ : nullptr,
-                           known, how_.may_load, how_.setup);
+      own_plan_ = reader_->rebuild_plan(known, how_.may_load, how_.setup);
       plan_ = &*own_plan_;
     } catch (const error& e) {
       result_.remarks.push_back(fmt::format(
@@ -100,8 +88,8 @@ private:
   void draw_graph() {
     if (plan_ != nullptr)
       result_.graph = graph_of(*plan_, result_.run);
-    else if (recording_)
-      result_.graph = graph_of(*recording_, result_.run);
+    else if (auto recording = reader_->recording())
+      result_.graph = graph_of(*recording, result_.run);
     else
       result_.graph = graph_of(result_.run);
   }
@@ -115,9 +103,7 @@ private:
       return;
     try {
       begin("reading the parameters");
-      auto models = fs::is_directory(source_)
-                      ? read_final_models(*plan_, source_)
-                      : read_final_models(*plan_, *recording_);
+      auto models = read_final_models(*plan_, *reader_);
       if (models.empty())
         throw input_error("the run saved no final parameters");
       begin("classifying the test samples");
@@ -132,7 +118,7 @@ private:
   fs::path source_;
   report_settings how_;
   run_report result_{{}, {}, {}, {}, {{}, {}, {"", "", {}}}, {}, {}};
-  std::optional<recording_file> recording_;
+  std::optional<run_reader> reader_;
   event_statistics times_;
   std::optional<run_plan> own_plan_;
   /// Null if the plan cannot be rebuilt.

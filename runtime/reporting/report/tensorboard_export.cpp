@@ -10,6 +10,7 @@
 
 #include <time.h>
 
+#include "runtime/reporting/report/run_reader.hpp"
 #include <algorithm>
 #include <chrono>
 #include <set>
@@ -118,13 +119,11 @@ void export_tensorboard(const std::vector<run_report>& all,
 }
 
 std::map<int64_t, int64_t> staleness_in(const fs::path& folder) {
-  auto run = read_run_folder(folder);
+  run_reader reader{folder};
   event_statistics times;
-  if (!run.recording.empty()) {
-    recording_file file{run.recording};
-    times.staleness = read_staleness_counts(file);
-  }
-  return staleness_counts(run, times);
+  if (auto recording = reader.recording())
+    times.staleness = read_staleness_counts(*recording);
+  return staleness_counts(reader.run(), times);
 }
 
 } // namespace caps

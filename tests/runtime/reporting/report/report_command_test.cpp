@@ -4,6 +4,7 @@
 
 #include "tests/runtime/support/report.hpp"
 
+#include "runtime/reporting/report/run_summary.hpp"
 #include <csignal>
 
 namespace report_command_test {
@@ -132,6 +133,21 @@ TEST_CASE("the report flags an incomplete run", "[report_command]") {
   CHECK(run["problem"]
         == "the run is in progress or was killed: summary.json is missing");
   CHECK(run["mean_test_acc"].is_number());
+}
+
+TEST_CASE("a summary without a status is degraded if it lists lost nodes",
+          "[report_command]") {
+  cli_sandbox sandbox{reported_scenario};
+  CHECK_FALSE(caps::read_run_summary(sandbox / ".").has_value());
+  auto lost = GENERATE(as<std::string>{}, "[]", R"([{"node": 1}])");
+  write_text(sandbox / "summary.json",
+             R"({"exit_code": 0, "error": null, "wall_seconds": 2, "steps": 7,
+                 "mean_test_acc": null, "lost_nodes": )"
+               + lost + "}");
+  auto summary = caps::read_run_summary(sandbox / ".").value();
+  CHECK(summary.end.degraded == (lost != "[]"));
+  CHECK(summary.number("steps").value() == 7);
+  CHECK_FALSE(summary.number("mean_test_acc").has_value());
 }
 
 TEST_CASE("run names are escaped in reports", "[report_command]") {

@@ -1,14 +1,10 @@
-#include "runtime/experiments/conformance/run_results.hpp"
+#include "runtime/experiments/conformance/fingerprint.hpp"
 
 #include "models/base/file_text.hpp"
 #include "models/io/csv_records.hpp"
-#include "models/io/weights.hpp"
-
-#include <ATen/ops/zeros.h>
-
-#include <fmt/format.h>
 
 #include <algorithm>
+#include <vector>
 
 namespace caps {
 
@@ -40,21 +36,6 @@ std::string fingerprint(const std::filesystem::path& folder) {
       result += without_wall_time(file);
     else if (file.extension() == ".csv" || file.extension() == ".safetensors")
       result += name + "\n" + text_of_file(file);
-  }
-  return result;
-}
-
-std::vector<at::Tensor> last_weights(const run_plan& plan,
-                                     const std::filesystem::path& folder) {
-  const auto& layout = plan.model->layout();
-  std::vector<at::Tensor> result;
-  for (const auto& node : plan.nodes) {
-    auto file = folder / fmt::format("{}.safetensors", node.id);
-    if (!std::filesystem::exists(file))
-      continue; // a worker, or a server other than the first
-    result.push_back(at::zeros({layout.numel()}, at::kDouble));
-    import_weights(layout, read_safetensors(file), file.string(), result.back(),
-                   at::zeros({0}, at::kDouble));
   }
   return result;
 }

@@ -1,0 +1,412 @@
+#include "runtime/reporting/report/run_reader.hpp"
+
+#include "models/base/errors.hpp"
+#include "models/base/file_text.hpp"
+#include "runtime/os/cpu_kernels.hpp"
+#include "runtime/reporting/report/csv_reader.hpp"
+#include "runtime/scenario/aliases.hpp"
+
+#include <fmt/format.h>
+
+#include "runtime/engine/data_metadata.hpp"
+#include "runtime/recording/format/query.hpp"
+#include "runtime/reporting/report/run_summary.hpp"
+#include <algorithm>
+#include <charconv>
+#include <cmath>
+#include <sstream>
+#include <tuple>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+std::chrono::nanoseconds nanoseconds_of(std::optional<double> seconds) {
+  return std::chrono::nanoseconds{std::llround(seconds.value_or(0) * 1e9)};
+}
+
+uint64_t count_of(const csv_reader& file, std::string_view column) {
+  return static_cast<uint64_t>(std::max<int64_t>(0, file.integer(column)));
+}
+
+node_id node_of(const csv_reader& file, std::string_view column) {
+  return static_cast<node_id>(file.integer(column));
+}
+
+void read_rows(const fs::path& file, finished_run& to) {
+  csv_reader in{file, {"node", "epoch", "step", "virtual_time"}};
+  std::optional<double> wall;
+  while (in.next()) {
+    metrics_row x;
+    x.node = node_of(in, "node");
+    x.epoch = in.integer("epoch");
+    x.step = in.integer("step");
+    x.time = in.real("virtual_time").value_or(0);
+    x.train = {in.real("train_loss"), in.real("train_acc")};
+    x.train_samples = in.integer("train_samples");
+    x.validation = {in.real("val_loss"), in.real("val_acc")};
+    x.test = {in.real("test_loss"), in.real("test_acc")};
+    x.consensus_distance = in.real("consensus_distance");
+    x.mean_model_accuracy = in.real("mean_model_test_acc");
+    x.learning_rate = in.real("lr");
+    x.bytes_sent = count_of(in, "bytes_sent");
+    wall = in.real("wall_time");
+    to.rows.push_back(x);
+  }
+  if (!to.wall_seconds)
+    to.wall_seconds = wall;
+}
+
+void read_edges(const fs::path& file, finished_run& to) {
+  csv_reader in{file, {"epoch", "from", "to", "bytes_sent"}};
+  while (in.next())
+    to.edges.push_back({in.integer("epoch"), node_of(in, "from"),
+                        node_of(in, "to"), in.real("distance"),
+                        count_of(in, "bytes_sent"),
+                        count_of(in, "messages_sent"), count_of(in, "missed")});
+}
+
+void read_rounds(const fs::path& file, finished_run& to) {
+  csv_reader in{file, {"step", "virtual_time", "consensus_distance"}};
+  while (in.next())
+    to.rounds.push_back({in.integer("step"),
+                         in.real("virtual_time").value_or(0),
+                         in.real("consensus_distance").value_or(0)});
+}
+
+void read_views(const fs::path& file, finished_run& to) {
+  csv_reader in{file, {"view", "virtual_time", "living", "cause"}};
+  while (in.next()) {
+    view_row x;
+    x.number = in.integer("view");
+    x.time = nanoseconds_of(in.real("virtual_time"));
+    x.happened = nanoseconds_of(in.real("happened"));
+    x.caused = nanoseconds_of(in.real("noticed"));
+    x.from_step = in.integer("from_step");
+    std::istringstream live_nodes{in.text("living")};
+    for (node_id node = 0; live_nodes >> node;)
+      x.live_nodes.push_back(node);
+    x.cause = in.text("cause");
+    to.views.push_back(std::move(x));
+  }
+}
+
+void read_protocol_metrics(const fs::path& file, finished_run& to) {
+  csv_reader in{file, {"node", "epoch", "name", "value"}};
+  while (in.next())
+    to.numbers.push_back(
+      {node_of(in, "node"), in.integer("epoch"), in.integer("step"),
+       in.real("virtual_time").value_or(0), in.text("name"), in.text("of"),
+       in.integer("at"), in.real("value").value_or(0)});
+}
+
+/// Adds the nodes that a fault targets.
+void read_nodes(const toml::table& x, std::set<node_id>& to) {
+  auto add = [&](const toml::node& id) {
+    to.insert(static_cast<node_id>(id.value_or(int64_t{no_node})));
+  };
+  if (auto one = x.get("node"))
+    add(*one);
+  if (auto all = x["nodes"].as_array())
+    for (const auto& id : *all)
+      add(id);
+}
+
+/// Fills in the scenario fields from `to.scenario`.
+void read_scenario_metadata(const std::string& origin, finished_run& to) {
+  toml::table table;
+  try {
+    table = parse_recorded_toml(to.scenario, origin);
+  } catch (const input_error& e) {
+    throw data_error(e.what());
+  }
+  auto text = [&](const char* in, const char* key) {
+    return table[in][key].value_or(std::string{"?"});
+  };
+  to.name = table["name"].value_or(std::string{"?"});
+  to.protocol = text("protocol", "name");
+  to.model = text("model", "name");
+  to.data = text("data", "name");
+  to.topology = text("topology", "kind");
+  to.topology_rows = table["topology"]["rows"].value_or(int64_t{0});
+  to.clock = text("clock", "kind");
+  to.seed = table["seed"].value_or(int64_t{0});
+  to.nodes = table["nodes"]["count"].value_or(int64_t{0});
+  to.epochs = table["training"]["epochs"].value_or(int64_t{0});
+  if (auto faults = table["fault"].as_array())
+    for (auto& x : *faults)
+      if (auto one = x.as_table(); one && one->at_path("kind") == "join")
+        read_nodes(*one, to.joining);
+}
+
+void set_outcome(const run_end& end, finished_run& to) {
+  to.ended = true;
+  to.status = run_status(end.code, end.degraded);
+  to.warnings = end.warnings;
+  if (end.code != exit_code::success)
+    to.problem = fmt::format("the run ended with code {}: {}",
+                             static_cast<int>(end.code),
+                             end.text.empty() ? "unknown error" : end.text);
+}
+
+void read_summary(const fs::path& folder, finished_run& to) {
+  auto x = read_run_summary(folder);
+  if (!x) {
+    to.problem
+      = "the run is in progress or was killed: summary.json is missing";
+    return;
+  }
+  set_outcome(x->end, to);
+  to.version = x->version;
+  to.arithmetic = x->arithmetic;
+  to.wall_seconds = x->wall_seconds;
+  to.processes = std::llround(x->number("processes").value_or(1));
+}
+
+finished_run read_run_folder(const fs::path& folder) {
+  finished_run result;
+  result.source = folder;
+  auto needed = [&](const char* name) {
+    auto file = folder / name;
+    if (!fs::exists(file))
+      throw data_error(fmt::format("{}: not a run directory: {} is missing",
+                                   folder.string(), name));
+    return file;
+  };
+  auto scenario = needed("scenario.toml");
+  result.scenario = text_of_file(scenario);
+  read_scenario_metadata(scenario.string(), result);
+  auto metrics = needed("metrics.csv");
+  read_summary(folder, result);
+  read_rows(metrics, result);
+  auto read
+    = [&](const char* name, void (*how)(const fs::path&, finished_run&)) {
+        if (fs::exists(folder / name))
+          how(folder / name, result);
+      };
+  read("edges.csv", read_edges);
+  read("rounds.csv", read_rounds);
+  read("views.csv", read_views);
+  read("protocol.csv", read_protocol_metrics);
+  return result;
+}
+
+/// A row of the table `metric`.
+struct recorded_metric {
+  node_id node = no_node;
+  std::optional<int64_t> epoch;
+  std::optional<int64_t> step;
+  double time = 0;
+  std::string name;
+  std::optional<double> value;
+};
+
+uint64_t rounded_count(const std::optional<double>& x) {
+  return static_cast<uint64_t>(std::llround(std::max(0., x.value_or(0))));
+}
+
+/// Reassembles individual recorded metrics into rows.
+class row_collector {
+public:
+  explicit row_collector(finished_run& to) : to_(to) {}
+
+  void take(const recorded_metric& x) {
+    if (x.node == no_node)
+      take_global_metric(x);
+    else if (x.name.starts_with("edge."))
+      take_edge(x);
+    else if (!take_row(x))
+      take_protocol_metric(x);
+  }
+
+private:
+  void take_global_metric(const recorded_metric& x) {
+    if (x.name == "consensus_distance")
+      to_.rounds.push_back({x.step.value_or(0), x.time, x.value.value_or(0)});
+  }
+
+  /// Parses "edge.<metric>.<neighbor>".
+  void take_edge(const recorded_metric& x) {
+    auto end = x.name.rfind('.');
+    auto what = x.name.substr(5, end > 5 ? end - 5 : 0);
+    node_id other = no_node;
+    std::from_chars(x.name.data() + end + 1, x.name.data() + x.name.size(),
+                    other);
+    auto epoch = x.epoch.value_or(0);
+    auto [place, is_new]
+      = edges_.try_emplace({epoch, x.node, other}, to_.edges.size());
+    if (is_new)
+      to_.edges.push_back({epoch, x.node, other, std::nullopt, 0, 0, 0});
+    auto& edge = to_.edges[place->second];
+    if (what == "distance")
+      edge.distance = x.value;
+    else if (what == "bytes_sent")
+      edge.bytes_sent = rounded_count(x.value);
+    else if (what == "messages_sent")
+      edge.messages_sent = rounded_count(x.value);
+    else if (what == "missed")
+      edge.missed = rounded_count(x.value);
+  }
+
+  /// Stores a column of metrics.csv; returns false for other metrics.
+  bool take_row(const recorded_metric& x) {
+    metrics_row unused;
+    auto known = field(unused, x.name) != nullptr || x.name == "bytes_sent"
+                 || x.name == "messages_sent" || x.name == "train_samples";
+    if (!known)
+      return false;
+    auto [place, is_new]
+      = rows_.try_emplace({x.node, x.epoch.value_or(0)}, to_.rows.size());
+    if (is_new) {
+      metrics_row row;
+      row.node = x.node;
+      row.epoch = x.epoch.value_or(0);
+      row.step = x.step.value_or(0);
+      row.time = x.time;
+      to_.rows.push_back(row);
+    }
+    auto& row = to_.rows[place->second];
+    if (x.name == "bytes_sent")
+      row.bytes_sent = rounded_count(x.value);
+    else if (x.name == "messages_sent")
+      row.messages_sent = rounded_count(x.value);
+    else if (x.name == "train_samples")
+      row.train_samples = static_cast<int64_t>(rounded_count(x.value));
+    else
+      *field(row, x.name) = x.value;
+    return true;
+  }
+
+  static std::optional<double>* field(metrics_row& x, const std::string& name) {
+    const std::pair<const char*, std::optional<double>*> all[]{
+      {"train_loss", &x.train.loss},
+      {"train_acc", &x.train.accuracy},
+      {"val_loss", &x.validation.loss},
+      {"val_acc", &x.validation.accuracy},
+      {"test_loss", &x.test.loss},
+      {"test_acc", &x.test.accuracy},
+      {"consensus_distance", &x.consensus_distance},
+      {"mean_model_test_acc", &x.mean_model_accuracy},
+      {"lr", &x.learning_rate}};
+    for (const auto& [own, place] : all)
+      if (name == own)
+        return place;
+    return nullptr;
+  }
+
+  /// Parses "<metric>[.<subject>][.<histogram bin>]". Only staleness and
+  /// steps_ahead have bins.
+  void take_protocol_metric(const recorded_metric& x) {
+    protocol_metric_row result{
+      x.node, x.epoch.value_or(0), x.step.value_or(0), x.time, x.name, "",
+      0,      x.value.value_or(0)};
+    if (auto end = x.name.find('.'); end != std::string::npos) {
+      result.name = x.name.substr(0, end);
+      result.of = x.name.substr(end + 1);
+    }
+    if (result.name == "staleness" || result.name == "steps_ahead") {
+      auto end = result.of.rfind('.');
+      if (end != std::string::npos) {
+        std::from_chars(result.of.data() + end + 1,
+                        result.of.data() + result.of.size(), result.at);
+        result.of.resize(end);
+      }
+    }
+    to_.numbers.push_back(std::move(result));
+  }
+
+  finished_run& to_;
+  std::map<std::pair<node_id, int64_t>, size_t> rows_;
+  std::map<std::tuple<int64_t, node_id, node_id>, size_t> edges_;
+};
+
+finished_run read_recorded_run(recording_file& file) {
+  finished_run result;
+  result.source = file.path();
+  auto scenario = file.meta("scenario");
+  if (!scenario)
+    throw data_error(fmt::format("{}: the recording contains no scenario",
+                                 file.path().string()));
+  result.scenario = *scenario;
+  read_scenario_metadata(file.path().string() + " (scenario)", result);
+  if (auto end = read_run_end(file))
+    set_outcome(*end, result);
+  else
+    result.problem
+      = "the run is in progress or was killed: its recording is incomplete";
+  row_collector rows{result};
+  query q{file, "SELECT node, epoch, step, time, name, value FROM metric ORDER "
+                "BY id"};
+  while (q.next()) {
+    recorded_metric x;
+    x.node = static_cast<node_id>(q.integer(0).value_or(no_node));
+    x.epoch = q.integer(1);
+    x.step = q.integer(2);
+    x.time = static_cast<double>(q.integer(3).value_or(0)) / 1e9;
+    x.name = q.text(4);
+    x.value = q.real(5);
+    rows.take(x);
+  }
+  return result;
+}
+
+void read_recorded_metadata(recording_file& file, finished_run& to) {
+  to.recording = file.path();
+  to.version = file.meta("version").value_or(to.version);
+  to.started = file.meta("started").value_or("");
+  to.has_scenario_changes = file.meta("changes").has_value();
+  if (auto x = file.meta("arithmetic"))
+    to.arithmetic = parse_cpu_kernels(*x).text();
+}
+
+/// Guards against building a plan for nodes that the recording does not have.
+void check_nodes(const scenario& x, const recording_file& recording) {
+  auto nodes = x.nodes + x.protocol.factory()->servers().servers;
+  if (std::ssize(recording.nodes()) != nodes)
+    throw input_error(
+      fmt::format("{}: the recording has {} nodes, but its scenario defines {}",
+                  recording.path().string(), recording.nodes().size(), nodes));
+}
+
+} // namespace
+
+run_reader::run_reader(const fs::path& source) {
+  if (fs::is_directory(source)) {
+    run_ = read_run_folder(source);
+    if (auto file = source / "run.caps"; fs::exists(file))
+      recording_ = std::make_unique<recording_file>(file);
+  } else {
+    recording_ = std::make_unique<recording_file>(source);
+    run_ = read_recorded_run(*recording_);
+  }
+  if (recording_ != nullptr)
+    read_recorded_metadata(*recording_, run_);
+}
+
+run_reader run_reader::without_recording(const fs::path& folder) {
+  run_reader result;
+  result.run_ = read_run_folder(folder);
+  return result;
+}
+
+run_plan run_reader::rebuild_plan(const components& known,
+                                  const plugin_consent& may_load,
+                                  setup_phase* setup) const {
+  if (setup != nullptr)
+    setup->begin(""); // loading plugins may prompt the user
+  auto loaded
+    = load_recorded(run_.scenario, run_.source.string(), known, may_load);
+  if (recording_ != nullptr)
+    check_nodes(loaded.content, *recording_);
+  loaded.content.compute_on_cpu();
+  auto plan = make_plan(std::move(loaded), setup);
+  if (recording_ != nullptr)
+    check_data_digest(plan, recording_->meta(data_digest_key).value_or(""),
+                      recording_->path().string());
+  return plan;
+}
+
+} // namespace caps

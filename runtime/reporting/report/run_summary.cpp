@@ -1,0 +1,76 @@
+#include "runtime/reporting/report/run_summary.hpp"
+
+#include "models/base/errors.hpp"
+#include "models/base/file_text.hpp"
+#include "runtime/os/cpu_kernels.hpp"
+#include "runtime/recording/format/recording_file.hpp"
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+namespace caps {
+
+namespace {
+
+run_end parse_run_end(const nlohmann::json& x, const char* code_key,
+                      const char* text_key) {
+  run_end result;
+  result.code = static_cast<exit_code>(x.at(code_key).get<int>());
+  if (auto text = x.find(text_key); text != x.end() && text->is_string())
+    text->get_to(result.text);
+  // Older versions wrote neither status nor warnings.
+  result.degraded = x.contains("status")
+                      ? x.at("status") == "degraded"
+                      : !x.value("lost_nodes", nlohmann::json{}).empty();
+  result.warnings = x.value("warnings", std::vector<std::string>{});
+  return result;
+}
+
+[[noreturn]] void throw_corrupt_json(const std::filesystem::path& file,
+                                     const nlohmann::json::exception& e) {
+  throw data_error(
+    fmt::format("{}: corrupt file: {}", file.string(), e.what()));
+}
+
+} // namespace
+
+std::optional<double> run_summary::number(const std::string& key) const {
+  auto i = numbers.find(key);
+  return i != numbers.end() ? std::optional{i->second} : std::nullopt;
+}
+
+std::optional<run_summary>
+read_run_summary(const std::filesystem::path& folder) {
+  auto file = folder / "summary.json";
+  if (!std::filesystem::exists(file))
+    return std::nullopt;
+  try {
+    auto x = nlohmann::json::parse(text_of_file(file));
+    run_summary result;
+    result.end = parse_run_end(x, "exit_code", "error");
+    result.wall_seconds = x.at("wall_seconds").get<double>();
+    result.version = x.value("version", "");
+    if (x.contains("arithmetic"))
+      result.arithmetic = parse_cpu_kernels(x.at("arithmetic").dump()).text();
+    for (const auto& [key, value] : x.items())
+      if (value.is_number())
+        result.numbers[key] = value.get<double>();
+    return result;
+  } catch (const nlohmann::json::exception& e) {
+    throw_corrupt_json(file, e);
+  }
+}
+
+std::optional<run_end> read_run_end(recording_file& file) {
+  auto x
+    = nlohmann::json::parse(file.meta("ended").value_or(""), nullptr, false);
+  if (!x.is_object())
+    return std::nullopt;
+  try {
+    return parse_run_end(x, "code", "text");
+  } catch (const nlohmann::json::exception& e) {
+    throw_corrupt_json(file.path(), e);
+  }
+}
+
+} // namespace caps

@@ -1,0 +1,38 @@
+#pragma once
+
+#include "actors/observation/run_event.hpp"
+
+#include <filesystem>
+#include <map>
+#include <optional>
+#include <string>
+
+namespace caps {
+
+class recording_file;
+
+/// The contents of summary.json, as written by this or an older version.
+struct run_summary {
+  run_end end;
+  double wall_seconds = 0;
+  /// Program and library versions; may be empty.
+  std::string version;
+  /// Description of the CPU kernels; may be empty.
+  std::string arithmetic;
+  /// All top-level numeric fields, such as "mean_test_acc".
+  std::map<std::string, double> numbers;
+
+  /// Returns a numeric field; `nullopt` if it is missing or not a number.
+  std::optional<double> number(const std::string& key) const;
+};
+
+/// Reads the summary in a run directory; `nullopt` if the run has written none.
+/// @throws data_error if the file is corrupt
+std::optional<run_summary>
+read_run_summary(const std::filesystem::path& folder);
+
+/// Reads how a recorded run ended; `nullopt` if it is running or was killed.
+/// @throws data_error if a field has the wrong type
+std::optional<run_end> read_run_end(recording_file& file);
+
+} // namespace caps
