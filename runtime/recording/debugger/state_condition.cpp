@@ -95,8 +95,8 @@ double measure_of(state_measure what, const std::vector<double>& xs) {
     if (what == state_measure::nan)
       result += std::isfinite(x) ? 0 : 1;
     else if (what == state_measure::largest)
-      // NaN should propagate to the result.
-      result = std::isnan(x) ? x : std::max(std::abs(x), result);
+      // Propagates NaN: `std::max` returns a NaN only as its first argument.
+      result = std::isnan(x) ? x : std::max(result, std::abs(x));
     else
       result += x * x;
   return what == state_measure::norm ? std::sqrt(result) : result;

@@ -126,6 +126,8 @@ answer why_command(session& s, words& in) {
   auto sequence = in.done() ? s.place().position() : in.number("event");
   auto shown_max = in.accept_number().value_or(causes_shown);
   in.finish();
+  if (shown_max < 1)
+    throw input_error("the number of causes to show must be at least 1");
   if (sequence == s.place().start())
     throw input_error("no current event at the start of the recording; specify "
                       "an event number");

@@ -99,6 +99,7 @@ TEST_CASE_METHOD(fixture, "bisect finds non-finite values", "[search]") {
   CHECK(ask("bisect nan(2)")["position"] == 33);
   // Comparisons with NaN are false.
   CHECK(ask("bisect norm(0) > 0")["found"] == false);
+  CHECK(ask("bisect largest(0) > 0")["found"] == false);
 }
 
 TEST_CASE_METHOD(fixture, "bisect reports a condition that is false at the end",

@@ -219,6 +219,7 @@ TEST_CASE_METHOD(fixture, "why traces the causal chain to the start",
     chain.push_back(x["sequence"]);
   CHECK(chain == std::vector<int64_t>{1, 4, 13, 22, 25});
   CHECK_THAT(refusal("why"), contains("no current event"));
+  CHECK_THAT(refusal("why 25 0"), contains("at least 1"));
   CHECK(ask("why 25 2")["chain"].size() == 2);
   CHECK_THAT(text("why 25 2"), contains("3 earlier causes"));
   ask("goto 8");
