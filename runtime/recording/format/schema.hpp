@@ -29,76 +29,75 @@ struct recording_table {
   std::string_view definition;
 };
 
-/// All tables:
+/// Returns the tables of a recording. Times are in nanoseconds.
 ///
-/// `meta`: key and value, all text. schema, version (of the program), scenario
-/// (TOML with every key), scenario_name, seed, clock ("virtual", "real"), level
-/// ("metrics", "events", "payloads"), started (UTC, ISO 8601), layout (a JSON
-/// array of the parameters and buffers: name, shape, offset, numel, kind).
-/// Optional: preprocessing and data_digest (see run/data_metadata.hpp).
-/// Of a run that began as another one: changes (a JSON array: after, set); told
-/// (the last event that was not decided by its clock, but by the recording of a
-/// run on the real clock). Once the run has ended: ended ({"code": 0, "text":
-/// ""}), events (their number), chain (of the last event).
+/// `meta` holds text values by key:
+/// - schema, version (of the program), scenario (TOML with every key),
+///   scenario_name, seed, clock ("virtual", "real"), level ("metrics",
+///   "events", "payloads"), started (UTC, ISO 8601)
+/// - layout: the parameters and buffers as a JSON array of {name, shape,
+///   offset, numel, kind}
+/// - optional: preprocessing, data_digest (see engine/data_metadata.hpp)
+/// - in a fork: changes (a JSON array of {after, set}), told (the length of the
+///   event prefix ordered by a real-clock recording)
+/// - after the run: ended ({code, text, status, warnings}), events (the count),
+///   chain (of the last event)
 ///
-/// `node`: role ("peer", "worker", "parameter_server"), name, neighbors (a
-/// JSON array of the nodes it sends to).
+/// `node`: role ("peer", "worker", "parameter_server"), name, neighbors (the
+/// out-neighbors as a JSON array).
 ///
-/// `event`: time (nanoseconds on the run's clock since its first event, when
-/// handling began; of several processes one may be a little before that of the
-/// event before), wall (nanoseconds of the machine since the recording began,
-/// when handling had ended; 0: the process was killed meanwhile, and what is
-/// known of the event is how it began), kind (the type of a message between
-/// nodes, such as "parameters" or "gradient"; "start", "stop"; "crash": the
-/// node handles nothing any more, as the scenario says; "down": the same, but
-/// it may come back; "proposal", "view": the membership of the run asks how far
-/// the node may get without the next view, or tells it; "gradient_ready": the
-/// node's own computation; "timer"), source (-1: not a node) and destination,
-/// message (number of the message among those of its source; of own
-/// computations and timers among those of the node; of proposals and views that
-/// of the view. Numbers of messages sent in view v begin at v times a thousand
-/// million), step and version as stamped, staleness (updates of the receiver
-/// since that version, where it has a meaning; 0 if the sender was ahead),
-/// bytes (between processes), digest (of the content), state (digest of the
-/// receiver's parameters afterwards, if the event replaced them), node_step
-/// (updates of the receiver afterwards), loss (of the batch), norm (of the
-/// gradient, where it is computed), cause (the event whose handling sent this
-/// message or set this timer or began this computation; NULL for none), sent
-/// (time of that event; NULL for none), chain.
+/// `event`:
+/// - time: start of handling, in simulated or elapsed time since the first
+///   event; not strictly monotonic with several processes
+/// - wall: end of handling, in wall-clock time since the recording began; 0 if
+///   the process was killed during the event
+/// - kind: a message type such as "parameters", or "start", "stop", "crash"
+///   (permanent), "down" (temporary), "proposal" and "view" (the two phases of
+///   a membership change), "gradient_ready", "timer"
+/// - source (-1: not a node), destination
+/// - message: the sender's sequence number, starting at v * 10^9 in view v; a
+///   per-node counter for computations and timers; the view number for
+///   membership events
+/// - step, version: from the message stamp
+/// - staleness: receiver updates since that version; 0 if the sender was ahead
+/// - bytes, digest: serialized size and hash of the content
+/// - state: hash of the receiver's parameters, if the event replaced them
+/// - node_step: the receiver's update count after the event
+/// - loss, norm: batch loss and gradient norm
+/// - cause, sent: number and time of the causing event; NULL for none
 ///
-/// `metric`: what was measured, as in the CSV files: numbers of edges are named
-/// "edge.<number>.<other end>" at the sending node, numbers of protocols
-/// "<number>[.<what about>][.<place in a histogram>]". sequence: the last event
-/// begun when it was reported. Node -1: all.
+/// `metric`: the values of the CSV files. Edge metrics belong to the sender and
+/// are named "edge.<metric>.<neighbor>", protocol metrics
+/// "<metric>[.<subject>][.<histogram bin>]". Node -1 is the whole run, and
+/// sequence is the last event begun before the report.
 ///
-/// `note`: lines of the log. kind "note" or "failure" (ends the node). Those of
-/// node -1 tell of views of who takes part: "view 2 from step 14: nodes 0 2;
-/// ...", with the last event begun when it was reported.
+/// `note`: log lines of kind "note" or "failure" (fatal to the node). Node -1
+/// logs membership views: "view 2 from step 14: nodes 0 2; ...".
 ///
-/// `snapshot`: kind "parameters" or "buffers": little-endian elements of the
-/// whole vector of the node right after the event; encoding is the element
-/// type. There are also whole runs as they were after an event, which others
-/// can go on from (`run_snapshot`), encoding "safetensors": kinds "run" and
-/// "observed" of node -1 and kind "node" of every node, with epoch 0 and step
-/// 0; but for "run", whose step is the number of snapshots that
-/// `recording.budget` has left out before. In a part of a recording these have
-/// the number of the state as their epoch. Where the encoding goes on with
-/// "/zstd" the bytes are packed (packed_words.hpp), with "/zstd/<id>" as
-/// differences from those of that snapshot, which has a lower id.
+/// `snapshot`:
+/// - Kinds "parameters" and "buffers" hold a node's flat little-endian vector
+///   after the event; the encoding is the element type.
+/// - A `run_snapshot` has the encoding "safetensors" and consists of the kinds
+///   "run" and "observed" (node -1) and one "node" row per node. Epoch and step
+///   are 0, except that the step of "run" counts the snapshots skipped for
+///   `recording.budget`, and that shards store the snapshot number as epoch.
+/// - The encoding suffix "/zstd" marks compression (delta_codec.hpp), and
+///   "/zstd/<id>" a delta against that earlier snapshot.
 ///
-/// `payload`: the serialized message of an event between nodes at level
-/// "payloads", and that of a proposal or view at any.
+/// `payload`: serialized membership messages and, at level "payloads", all
+/// messages between nodes.
 ///
-/// `seal`: one row per transaction, its last one. events: their number so far;
-/// chain: of the last of them; metrics, notes, snapshots, payloads: chains of
-/// the last rows of these tables (0: none yet); rows: how many rows these four
-/// have together; walls: digest of the `wall` of all events since the seal
-/// before; facts: digest of `meta` and `node`; chain_of_seals over all of this.
+/// `seal`: the last row of each transaction.
+/// - events, chain: the event count and the last event's chain
+/// - metrics, notes, snapshots, payloads: each table's last chain; 0 if empty
+/// - rows: the total row count of those four tables
+/// - walls: hash of `wall` for all events since the previous seal
+/// - facts: hash of `meta` and `node`
+/// - chain_of_seals: the chain over these columns
 ///
-/// Chains: `row_digest` of all other columns in their order, the `wall` of
-/// events left out, begun with the chain of the row before (0 at first). Two
-/// recordings of the same run on the virtual clock differ in `wall`, `seal`
-/// and the time `started` alone.
+/// A chain is the `row_digest` of a row's other columns except `wall`, seeded
+/// with the previous row's chain (initially 0). Two recordings of the same
+/// virtual-clock run differ only in `wall`, `seal` and `started`.
 std::span<const recording_table> recording_tables();
 
 } // namespace caps
