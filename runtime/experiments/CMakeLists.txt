@@ -11,10 +11,10 @@ caps_sources(experiments GROUP experiments
   chaos/fault_sampler.cpp
   chaos/invariant_checks.cpp
   conformance/conformance.cpp
+  conformance/fingerprint.cpp
   conformance/isolated_run.cpp
   conformance/least_squares_problem.cpp
   conformance/option_checks.cpp
-  conformance/fingerprint.cpp
   study/cell_name.cpp
   study/early_stopping.cpp
   study/epoch_metric_observer.cpp

@@ -9,12 +9,12 @@
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/replay_check.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
+#include "runtime/reporting/report/final_models.hpp"
+#include "runtime/reporting/report/run_summary.hpp"
 #include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
 
-#include "runtime/reporting/report/final_models.hpp"
-#include "runtime/reporting/report/run_summary.hpp"
 #include <algorithm>
 #include <cmath>
 

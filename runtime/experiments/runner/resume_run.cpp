@@ -14,11 +14,11 @@
 #include "runtime/recording/store/verify.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
+#include "runtime/reporting/report/run_summary.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "runtime/reporting/report/run_summary.hpp"
 #include <cstdio>
 #include <optional>
 #include <vector>

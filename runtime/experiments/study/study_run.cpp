@@ -3,9 +3,9 @@
 #include "models/base/file_text.hpp"
 #include "runtime/reporting/report/csv_reader.hpp"
 #include "runtime/reporting/report/run_reader.hpp"
+#include "runtime/reporting/report/run_summary.hpp"
 #include "runtime/reporting/report/target_cost.hpp"
 
-#include "runtime/reporting/report/run_summary.hpp"
 #include <fmt/format.h>
 
 namespace caps {

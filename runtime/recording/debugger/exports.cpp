@@ -5,10 +5,10 @@
 #include "runtime/recording/debugger/recorded_event.hpp"
 
 #include <fmt/format.h>
+#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <map>
-#include <nlohmann/json.hpp>
 #include <span>
 #include <vector>
 

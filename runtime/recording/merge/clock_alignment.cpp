@@ -1,9 +1,11 @@
 #include "runtime/recording/merge/clock_alignment.hpp"
 
 #include "runtime/recording/format/query.hpp"
+
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cmath>
-#include <fmt/format.h>
 #include <map>
 #include <optional>
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "runtime/recording/store/recording_shard.hpp"
+
 #include <cstddef>
 #include <cstdint>
 #include <map>

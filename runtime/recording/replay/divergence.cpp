@@ -4,8 +4,8 @@
 #include "models/base/options.hpp"
 
 #include <fmt/format.h>
-
 #include <fmt/ranges.h>
+
 #include <string_view>
 
 namespace caps {

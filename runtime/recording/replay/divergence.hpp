@@ -1,8 +1,8 @@
 #pragma once
 
+#include "models/base/errors.hpp"
 #include "runtime/recording/store/rows.hpp"
 
-#include "models/base/errors.hpp"
 #include <filesystem>
 #include <optional>
 #include <string>

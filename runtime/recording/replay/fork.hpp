@@ -1,8 +1,8 @@
 #pragma once
 
 #include "runtime/engine/scenario_change.hpp"
-
 #include "runtime/recording/replay/replay_driver.hpp"
+
 #include <string>
 #include <vector>
 

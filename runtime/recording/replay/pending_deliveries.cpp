@@ -2,16 +2,16 @@
 
 #include "actors/node/actor_object.hpp"
 #include "actors/node/node.hpp"
+#include "actors/observation/event_sink.hpp"
 #include "messages/actors.hpp"
+#include "messages/membership.hpp"
 
+#include <caf/binary_deserializer.hpp>
 #include <caf/send.hpp>
 
 #include <fmt/format.h>
 
-#include "actors/observation/event_sink.hpp"
-#include "messages/membership.hpp"
 #include <algorithm>
-#include <caf/binary_deserializer.hpp>
 #include <string_view>
 #include <utility>
 

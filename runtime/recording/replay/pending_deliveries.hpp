@@ -1,12 +1,12 @@
 #pragma once
 
 #include "actors/compute/compute_pool.hpp"
+#include "messages/fwd.hpp"
 #include "runtime/engine/in_flight.hpp"
 #include "runtime/recording/store/rows.hpp"
 
 #include <caf/actor.hpp>
 
-#include "messages/fwd.hpp"
 #include <chrono>
 #include <cstdint>
 #include <map>

@@ -5,11 +5,11 @@
 #include "runtime/os/interrupt.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
+#include "runtime/recording/replay/replay_driver.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
 
 #include <fmt/format.h>
 
-#include "runtime/recording/replay/replay_driver.hpp"
 #include <algorithm>
 #include <array>
 #include <memory>

@@ -10,10 +10,11 @@
 #include <nlohmann/json.hpp>
 #include <toml++/toml.h>
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <fstream>
 #include <string>
-#include <unistd.h>
 
 namespace caps {
 

@@ -2,10 +2,10 @@
 
 #include "runtime/engine/plan.hpp"
 #include "runtime/engine/scenario_change.hpp"
+#include "runtime/os/common_options.hpp"
 #include "runtime/recording/format/recording_file.hpp"
 #include "runtime/recording/replay/rerun.hpp"
 
-#include "runtime/os/common_options.hpp"
 #include <filesystem>
 #include <functional>
 #include <string>

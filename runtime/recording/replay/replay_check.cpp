@@ -8,13 +8,13 @@
 #include "runtime/recording/format/stored_snapshot.hpp"
 #include "runtime/recording/replay/divergence.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
+#include "runtime/recording/replay/replay_driver.hpp"
 #include "runtime/recording/store/verify.hpp"
 
 #include <ATen/ops/from_blob.h>
 
 #include <fmt/format.h>
 
-#include "runtime/recording/replay/replay_driver.hpp"
 #include <memory>
 
 namespace caps {

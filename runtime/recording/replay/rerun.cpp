@@ -8,6 +8,7 @@
 #include "models/io/state_archive.hpp"
 #include "runtime/engine/scenario_change.hpp"
 #include "runtime/engine/sim_snapshotter.hpp"
+#include "runtime/recording/store/verify.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
@@ -16,7 +17,6 @@
 
 #include <fmt/format.h>
 
-#include "runtime/recording/store/verify.hpp"
 #include <algorithm>
 #include <map>
 #include <tuple>

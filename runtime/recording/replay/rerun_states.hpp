@@ -1,10 +1,10 @@
 #pragma once
 
 #include "models/io/safetensors.hpp"
+#include "runtime/engine/plan.hpp"
 #include "runtime/recording/format/node_states.hpp"
 #include "runtime/recording/replay/rerun.hpp"
 
-#include "runtime/engine/plan.hpp"
 #include <cstddef>
 #include <deque>
 #include <map>

@@ -1,5 +1,6 @@
 #include "runtime/recording/store/recorder.hpp"
 
+#include "actors/node/node_context.hpp"
 #include "models/base/errors.hpp"
 #include "runtime/engine/run.hpp"
 #include "runtime/os/monotonic_clock_id.hpp"
@@ -9,15 +10,14 @@
 #include "runtime/recording/store/rows.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
 
-#include <fmt/format.h>
-#include <nlohmann/json.hpp>
-
 #include <caf/binary_serializer.hpp>
 
-#include "actors/node/node_context.hpp"
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <nlohmann/json.hpp>
+
 #include <algorithm>
 #include <cmath>
-#include <fmt/ranges.h>
 #include <utility>
 
 namespace caps {

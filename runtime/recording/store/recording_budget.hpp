@@ -1,8 +1,8 @@
 #pragma once
 
 #include "actors/observation/event_sink.hpp"
-
 #include "runtime/recording/store/prefix_copy.hpp"
+
 #include <cstddef>
 #include <cstdint>
 #include <map>

@@ -2,6 +2,7 @@
 
 #include "actors/observation/event_sink.hpp"
 #include "runtime/recording/format/row_digest.hpp"
+
 #include <cmath>
 
 namespace caps {

@@ -1,14 +1,14 @@
 #include "runtime/recording/store/verify.hpp"
 
+#include "messages/fwd.hpp"
 #include "models/base/errors.hpp"
+#include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/row_digest.hpp"
 #include "runtime/recording/format/schema.hpp"
 #include "runtime/recording/store/recording_writer.hpp"
 
 #include <fmt/format.h>
 
-#include "messages/fwd.hpp"
-#include "runtime/recording/format/query.hpp"
 #include <algorithm>
 #include <array>
 #include <cstdint>

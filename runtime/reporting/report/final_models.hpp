@@ -2,10 +2,10 @@
 
 #include "actors/observation/run_event.hpp"
 #include "runtime/engine/plan.hpp"
+#include "runtime/reporting/report/run_reader.hpp"
 
 #include <ATen/core/Tensor.h>
 
-#include "runtime/reporting/report/run_reader.hpp"
 #include <optional>
 #include <vector>
 

@@ -2,15 +2,15 @@
 
 #include "models/base/errors.hpp"
 #include "models/base/file_text.hpp"
+#include "runtime/engine/data_metadata.hpp"
 #include "runtime/os/cpu_kernels.hpp"
+#include "runtime/recording/format/query.hpp"
 #include "runtime/reporting/report/csv_reader.hpp"
+#include "runtime/reporting/report/run_summary.hpp"
 #include "runtime/scenario/aliases.hpp"
 
 #include <fmt/format.h>
 
-#include "runtime/engine/data_metadata.hpp"
-#include "runtime/recording/format/query.hpp"
-#include "runtime/reporting/report/run_summary.hpp"
 #include <algorithm>
 #include <charconv>
 #include <cmath>

@@ -4,13 +4,12 @@
 #include "runtime/reporting/report/event_statistics.hpp"
 #include "runtime/reporting/report/final_metrics.hpp"
 #include "runtime/reporting/report/protocol_curves.hpp"
+#include "runtime/reporting/report/run_reader.hpp"
 #include "runtime/reporting/tensorboard/tensorboard_session.hpp"
 
 #include <fmt/format.h>
-
 #include <time.h>
 
-#include "runtime/reporting/report/run_reader.hpp"
 #include <algorithm>
 #include <chrono>
 #include <set>

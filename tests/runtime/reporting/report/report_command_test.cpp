@@ -2,9 +2,9 @@
 
 #include "tests/support/catch.hpp"
 
+#include "runtime/reporting/report/run_summary.hpp"
 #include "tests/runtime/support/report.hpp"
 
-#include "runtime/reporting/report/run_summary.hpp"
 #include <csignal>
 
 namespace report_command_test {
