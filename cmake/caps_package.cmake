@@ -14,7 +14,8 @@ set(CPACK_DEBIAN_PACKAGE_SECTION science)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 # No library asks for it, but without it LibTorch takes a slow one.
 set(CPACK_DEBIAN_PACKAGE_DEPENDS libopenblas0-pthread)
+string(APPEND CPACK_DEBIAN_PACKAGE_DEPENDS ", gnuplot-nox")
 # The data of the first scenario, and pictures of reports.
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS
-  "dataset-fashion-mnist, gnuplot-nox, librsvg2-bin")
+  "dataset-fashion-mnist, librsvg2-bin")
 include(CPack)

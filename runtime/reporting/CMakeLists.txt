@@ -28,13 +28,12 @@ caps_sources(reporting GROUP outputs
   tensorboard/tensorboard_session.cpp)
 
 caps_sources(reporting GROUP report
-  landscape/contour_figure.cpp
   landscape/contours.cpp
   landscape/export_landscape.cpp
   landscape/grid_file.cpp
   landscape/landscape.cpp
+  landscape/landscape_figures.cpp
   landscape/landscape_inputs.cpp
-  landscape/surface_figure.cpp
   landscape/trajectory.cpp
   report/chart.cpp
   report/chart_axis.cpp
@@ -47,12 +46,12 @@ caps_sources(reporting GROUP report
   report/figure_style.cpp
   report/final_metrics.cpp
   report/final_models.cpp
+  report/gnuplot_figure.cpp
   report/graph_figure.cpp
   report/markup.cpp
   report/node_lines.cpp
   report/page_sections.cpp
   report/page_template.cpp
-  report/plot_area.cpp
   report/png.cpp
   report/protocol_curves.cpp
   report/report_builder.cpp

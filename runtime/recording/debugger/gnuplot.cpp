@@ -49,8 +49,9 @@ std::string gnuplot_script(const std::vector<series>& all,
   return result + "plot " + plots + "\n";
 }
 
-void run_gnuplot(const std::string& script) {
-  run_subprocess({"gnuplot", "--default-settings"}, "gnuplot-nox", script);
+std::string run_gnuplot(const std::string& script) {
+  return run_subprocess({"gnuplot", "--default-settings"}, "gnuplot-nox",
+                        script);
 }
 
 } // namespace caps

@@ -18,9 +18,9 @@ std::string gnuplot_script(const std::vector<series>& all,
                            const std::filesystem::path& file,
                            plot_file_format format);
 
-/// Runs a gnuplot script.
+/// Runs a gnuplot script and returns its standard output.
 /// @throws input_error if gnuplot is not installed
 /// @throws error if it fails
-void run_gnuplot(const std::string& script);
+std::string run_gnuplot(const std::string& script);
 
 } // namespace caps

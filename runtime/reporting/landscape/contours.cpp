@@ -1,15 +1,16 @@
 #include "runtime/reporting/landscape/contours.hpp"
 
+#include "runtime/recording/debugger/gnuplot.hpp"
 #include "runtime/reporting/report/chart_axis.hpp"
 #include "runtime/reporting/report/figure_style.hpp"
-#include "runtime/reporting/report/markup.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
-#include <array>
 #include <cmath>
 #include <limits>
+#include <sstream>
 
 namespace caps {
 
@@ -46,47 +47,21 @@ std::vector<double> round_levels(double low, double high) {
   return {};
 }
 
-/// A cell corner and its signed height above the level.
-struct corner {
-  double column;
-  double row;
-  double above;
-};
-
-/// A view of the grid's cells relative to one level.
-class thresholded_grid {
-public:
-  thresholded_grid(const loss_grid& grid, const contour_levels& scale,
-                   double level)
-    : grid_(grid), scale_(scale), level_(scale.place(level)) {}
-
-  /// Returns the corners of a cell in cyclic order.
-  std::array<corner, 4> cell(int64_t column, int64_t row) const {
-    return {at(column, row), at(column + 1, row), at(column + 1, row + 1),
-            at(column, row + 1)};
+/// Formats the normalized losses with a border of zero width below all levels,
+/// which closes every contour line. gnuplot 5 has no filled contours.
+std::string bordered_grid(const loss_grid& grid, const contour_levels& scale) {
+  std::string result;
+  for (int64_t row = -1; row <= grid.beta.points; ++row) {
+    for (int64_t column = -1; column <= grid.alpha.points; ++column) {
+      auto i = std::clamp<int64_t>(column, 0, grid.alpha.points - 1);
+      auto k = std::clamp<int64_t>(row, 0, grid.beta.points - 1);
+      result += fmt::format(
+        "{} {} {}\n", i, k,
+        i == column && k == row ? scale.place(grid.at(i, k).loss) : -1);
+    }
+    result += '\n';
   }
-
-private:
-  corner at(int64_t column, int64_t row) const {
-    return {static_cast<double>(column), static_cast<double>(row),
-            scale_.place(grid_.at(column, row).loss) - level_};
-  }
-
-  const loss_grid& grid_;
-  const contour_levels& scale_;
-  double level_;
-};
-
-/// Interpolates the point where the level crosses the edge between two corners.
-corner between(const corner& a, const corner& b) {
-  auto share = a.above / (a.above - b.above);
-  return {a.column + share * (b.column - a.column),
-          a.row + share * (b.row - a.row), 0};
-}
-
-std::string text_of(const corner& x, const grid_to_pixels& place) {
-  auto p = place(x.column, x.row);
-  return coordinate(p.x) + "," + coordinate(p.y);
+  return result;
 }
 
 } // namespace
@@ -133,70 +108,36 @@ size_t contour_levels::shade(size_t band) const {
   return band * (shade_count - 1) / std::max<size_t>(1, levels_.size());
 }
 
-std::string filled_contour_path(const loss_grid& grid,
-                                const contour_levels& scale, double level,
-                                const grid_to_pixels& place) {
-  std::string result;
-  thresholded_grid cut{grid, scale, level};
-  auto above = [](const corner& x) { return x.above >= 0; };
-  for (int64_t row = 0; row + 1 < grid.beta.points; ++row) {
-    // Merge adjacent cells that lie entirely above the level.
-    int64_t begin = 0;
-    auto close = [&](int64_t end) {
-      if (end > begin)
-        result += fmt::format("M{}L{}L{}L{}Z",
-                              text_of(cut.cell(begin, row)[0], place),
-                              text_of(cut.cell(end - 1, row)[1], place),
-                              text_of(cut.cell(end - 1, row)[2], place),
-                              text_of(cut.cell(begin, row)[3], place));
-      begin = end + 1;
-    };
-    for (int64_t column = 0; column + 1 < grid.alpha.points; ++column) {
-      auto cell = cut.cell(column, row);
-      auto count = std::ranges::count_if(cell, above);
-      if (count == 4)
-        continue;
-      close(column);
-      std::string part;
-      for (size_t i = 0; i < 4 && count > 0; ++i) {
-        const auto& a = cell[i];
-        const auto& b = cell[(i + 1) % 4];
-        auto add = [&](const corner& x) {
-          part += (part.empty() ? "M" : "L") + text_of(x, place);
-        };
-        if (above(a))
-          add(a);
-        if (above(a) != above(b))
-          add(between(a, b));
-      }
-      if (!part.empty())
-        result += part + "Z";
+std::vector<std::string> trace_contours(const loss_grid& grid,
+                                        const contour_levels& scale) {
+  std::vector heights{-0.5};
+  for (auto level : scale.levels())
+    heights.push_back(scale.place(level));
+  std::istringstream table{run_gnuplot(
+    fmt::format("set contour; unset surface; set cntrparam levels discrete {}\n"
+                "set table; splot '-' with lines\n{}e\n",
+                fmt::join(heights, ", "), bordered_grid(grid, scale)))};
+  // gnuplot splits long lines into pieces and lists the last piece first, so
+  // reversing each piece makes them consecutive.
+  std::vector<std::string> result(heights.size()), piece;
+  std::string last_point;
+  double height = 0;
+  for (std::string line, x, y; std::getline(table, line);) {
+    if (!line.starts_with('#')
+        && std::istringstream{line} >> x >> y >> height) {
+      piece.push_back(line);
+    } else if (!piece.empty()) {
+      auto band = std::ranges::min_element(
+        heights, {}, [&](double h) { return std::abs(h - height); });
+      auto& rows = result[static_cast<size_t>(band - heights.begin())];
+      if (!rows.empty() && piece.back() != last_point)
+        rows += '\n';
+      std::ranges::reverse(piece);
+      rows += fmt::format("{}\n", fmt::join(piece, "\n"));
+      last_point = piece.back();
+      piece.clear();
     }
-    close(grid.alpha.points - 1);
   }
-  return result;
-}
-
-std::string contour_line_path(const loss_grid& grid,
-                              const contour_levels& scale, double level,
-                              const grid_to_pixels& place) {
-  std::string result;
-  thresholded_grid cut{grid, scale, level};
-  for (int64_t row = 0; row + 1 < grid.beta.points; ++row)
-    for (int64_t column = 0; column + 1 < grid.alpha.points; ++column) {
-      auto cell = cut.cell(column, row);
-      std::vector<corner> ends;
-      for (size_t i = 0; i < 4; ++i) {
-        const auto& a = cell[i];
-        const auto& b = cell[(i + 1) % 4];
-        if ((a.above >= 0) != (b.above >= 0))
-          ends.push_back(between(a, b));
-      }
-      // A saddle cell has two segments; compare `filled_contour_path`.
-      for (size_t i = 0; i + 1 < ends.size(); i += 2)
-        result += fmt::format("M{}L{}", text_of(ends[i], place),
-                              text_of(ends[i + 1], place));
-    }
   return result;
 }
 

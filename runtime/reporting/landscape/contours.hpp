@@ -1,11 +1,8 @@
 #pragma once
 
 #include "runtime/reporting/landscape/loss_grid.hpp"
-#include "runtime/reporting/report/chart.hpp"
 
 #include <cstddef>
-#include <cstdint>
-#include <functional>
 #include <string>
 #include <vector>
 
@@ -39,17 +36,11 @@ private:
   std::vector<double> levels_;
 };
 
-/// Maps a fractional (column, row) position to pixel coordinates.
-using grid_to_pixels = std::function<chart_point(double, double)>;
-
-/// Returns the SVG path that encloses the region at or above `level`.
-std::string filled_contour_path(const loss_grid& grid,
-                                const contour_levels& scale, double level,
-                                const grid_to_pixels& place);
-
-/// Returns the SVG path of the contour line at `level` (marching squares).
-std::string contour_line_path(const loss_grid& grid,
-                              const contour_levels& scale, double level,
-                              const grid_to_pixels& place);
+/// Traces the region above the lower level of each band with gnuplot. Returns
+/// one data block per band: closed outlines in (column, row) coordinates,
+/// separated by blank lines.
+/// @throws input_error if gnuplot is not installed
+std::vector<std::string> trace_contours(const loss_grid& grid,
+                                        const contour_levels& scale);
 
 } // namespace caps

@@ -3,6 +3,7 @@
 #include "runtime/reporting/report/chart_axis.hpp"
 #include "runtime/reporting/report/figure_style.hpp"
 
+#include <cmath>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -14,6 +15,8 @@ namespace caps {
 struct chart_point {
   double x = 0;
   double y = 0;
+
+  bool finite() const { return std::isfinite(x) && std::isfinite(y); }
 };
 
 /// The minimum and maximum of several series at `x`.
@@ -43,6 +46,11 @@ struct chart_line {
   std::vector<chart_point> points;
   /// Shaded band around the line; may be empty.
   std::vector<chart_range> range;
+
+  /// The suffix of the CSS classes for stroke ("s") and fill ("f").
+  std::string color_suffix() const {
+    return in_text_color ? "m" : std::to_string(color);
+  }
 };
 
 /// A line chart that renders to SVG.
@@ -60,6 +68,7 @@ struct line_chart {
   bool empty() const;
 
   /// Renders the chart as an SVG element.
+  /// @throws input_error if gnuplot is not installed
   std::string svg(figure_target use) const;
 };
 

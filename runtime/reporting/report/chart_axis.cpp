@@ -41,10 +41,9 @@ chart_axis::chart_axis(double min, double max, axis_scale scale, int ticks)
     make_linear_ticks(ticks);
 }
 
-double chart_axis::place(double x) const {
-  if (scale_ == axis_scale::logarithmic)
-    return std::log(x / min_) / std::log(max_ / min_);
-  return (x - min_) / (max_ - min_);
+double chart_axis::value_at(double position) const {
+  return logarithmic() ? std::pow(min_, 1 - position) * std::pow(max_, position)
+                       : std::lerp(min_, max_, position);
 }
 
 void chart_axis::make_log_ticks() {

@@ -35,8 +35,12 @@ public:
   /// @pre min <= max, and both are finite
   chart_axis(double min, double max, axis_scale scale, int ticks);
 
-  /// Maps a value to its position on the axis, from 0 to 1.
-  double place(double x) const;
+  /// Returns the value at a position from 0 (lower limit) to 1 (upper limit).
+  double value_at(double position) const;
+
+  bool logarithmic() const noexcept {
+    return scale_ == axis_scale::logarithmic;
+  }
 
   const std::vector<axis_tick>& ticks() const noexcept { return ticks_; }
 

@@ -44,6 +44,7 @@ struct dot_chart {
   bool empty() const;
 
   /// Renders the chart as an SVG element.
+  /// @throws input_error if gnuplot is not installed
   std::string svg(figure_target use) const;
 };
 

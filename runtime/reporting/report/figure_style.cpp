@@ -9,7 +9,7 @@ namespace caps {
 namespace {
 
 // Avoids CSS custom properties, which SVG rasterizers do not support.
-constexpr std::string_view style = R"(
+constexpr std::string_view figure_stylesheet = R"(
 .picture text{font:12px system-ui,"DejaVu Sans",Helvetica,Arial,sans-serif;fill:#24292f}
 .picture .title{font-size:14px;font-weight:600}
 .picture .small{font-size:10.5px}
@@ -21,6 +21,12 @@ constexpr std::string_view style = R"(
 .picture .line{fill:none;stroke-width:1.8;stroke-linejoin:round;stroke-linecap:round}
 .picture .thin{stroke-width:1.2;opacity:.7}
 .picture .mean{stroke-width:2.6}
+.picture .d1{stroke-dasharray:7 3}
+.picture .d2{stroke-dasharray:2 3}
+.picture .d3{stroke-dasharray:9 3 2 3}
+.picture .d4{stroke-dasharray:4 2}
+.picture .d5{stroke-dasharray:12 4}
+.picture .d6{stroke-dasharray:1 4}
 .picture .band{opacity:.16}
 .picture .edge{fill:none;stroke:#8c959f}
 .picture .arrow{fill:#8c959f}
@@ -38,7 +44,7 @@ constexpr std::string_view style = R"(
 .picture .s6{stroke:#6e4fa3}.picture .f6{fill:#6e4fa3}
 .picture .sm{stroke:#24292f}.picture .fm{fill:#24292f}
 .picture .mesh{stroke:#57606a;stroke-opacity:.45;stroke-width:.5;stroke-linejoin:round}
-.picture .level{fill:none;stroke:#57606a;stroke-opacity:.6;stroke-width:.8}
+.picture .level{fill-rule:evenodd;stroke:#57606a;stroke-opacity:.6;stroke-width:.8}
 .picture .edging{fill:none;stroke:#ffffff;stroke-width:4;stroke-opacity:.75;stroke-linejoin:round;stroke-linecap:round}
 .picture .hollow{fill:#ffffff;stroke-width:1.8}
 .picture .h0{fill:#f7fbfd}.picture .h1{fill:#e4f0f7}.picture .h2{fill:#d0e5f1}.picture .h3{fill:#bddaeb}.picture .h4{fill:#a9d0e5}
@@ -75,7 +81,7 @@ constexpr std::string_view style = R"(
 } // namespace
 
 std::string_view figure_css() {
-  return style;
+  return figure_stylesheet;
 }
 
 std::string svg_begin(double width, double height, const std::string& what,
@@ -88,7 +94,7 @@ std::string svg_begin(double width, double height, const std::string& what,
   if (use == figure_target::file)
     result += fmt::format("<style>{}</style>\n<rect class=\"paper\" "
                           "width=\"100%\" height=\"100%\"/>\n",
-                          style);
+                          figure_stylesheet);
   return result;
 }
 

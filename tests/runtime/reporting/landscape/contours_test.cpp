@@ -4,6 +4,7 @@
 
 #include "runtime/reporting/landscape/contours.hpp"
 #include "runtime/reporting/landscape/landscape_figures.hpp"
+#include "runtime/reporting/report/chart.hpp"
 #include "tests/runtime/support/xml.hpp"
 
 #include <algorithm>
@@ -28,56 +29,39 @@ loss_grid grid_of(int64_t columns, int64_t rows, F f) {
   return result;
 }
 
-chart_point as_is(double column, double row) {
-  return {100 * column, 100 * row};
-}
+/// The area and perimeter of a polygon, in units of the plot's side.
+struct ring {
+  double area = 0;
+  double length = 0;
+};
 
-/// The area within a path of straight lines, by the shoelace formula.
-double area_of(const std::string& path) {
-  double result = 0;
-  std::vector<chart_point> points;
-  std::string text = path;
-  for (auto& c : text)
-    if (c == ',')
-      c = ' ';
-  std::istringstream in{text};
-  auto close = [&] {
+/// Measures the outlines of the region drawn above `level`, smallest first.
+std::vector<ring> rings_above(const loss_grid& grid, double level) {
+  constexpr double side = 460;
+  std::vector<std::string> bands;
+  for (auto& x : parse_xml(contour_svg({}, grid, figure_target::page)))
+    if (x.attributes["class"].starts_with("level"))
+      bands.push_back(x.attributes["d"]);
+  std::istringstream path{bands.at(contour_levels{grid}.band(level + 1e-9))};
+  std::vector<ring> result;
+  for (std::string polygon; std::getline(path, polygon, 'Z');) {
+    std::istringstream in{polygon.substr(1)};
+    std::vector<chart_point> points;
+    char comma = 0;
+    for (chart_point p; in >> p.x >> comma >> p.y;)
+      points.push_back({p.x / side, p.y / side});
+    CHECK(in.eof());
+    ring sum;
     for (size_t i = 0; i < points.size(); ++i) {
       const auto& a = points[i];
       const auto& b = points[(i + 1) % points.size()];
-      result += (a.x * b.y - b.x * a.y) / 2;
+      sum.area += (a.x * b.y - b.x * a.y) / 2; // shoelace formula
+      sum.length += std::hypot(a.x - b.x, a.y - b.y);
     }
-    points.clear();
-  };
-  for (char c = 0; in >> c;) {
-    if (c == 'Z') {
-      close();
-      continue;
-    }
-    chart_point p;
-    in >> p.x >> p.y;
-    points.push_back(p);
+    result.push_back({std::abs(sum.area), sum.length});
   }
-  return std::abs(result) / 1e4;
-}
-
-/// Returns the total length of a path.
-double length_of(const std::string& path) {
-  double result = 0;
-  std::string text = path;
-  for (auto& c : text)
-    if (c == ',')
-      c = ' ';
-  std::istringstream in{text};
-  chart_point last;
-  for (char c = 0; in >> c;) {
-    chart_point p;
-    in >> p.x >> p.y;
-    if (c == 'L')
-      result += std::hypot(p.x - last.x, p.y - last.y);
-    last = p;
-  }
-  return result / 100;
+  std::ranges::sort(result, {}, &ring::area);
+  return result;
 }
 
 landscape_plan plan_with_trajectories() {
@@ -146,21 +130,31 @@ TEST_CASE("levels are round numbers", "[contours]") {
 TEST_CASE("contours follow the level sets", "[contours]") {
   // A plane: the contour is a straight line, with half of the area above it.
   auto plane = grid_of(5, 5, [](double a, double b) { return 10 + a + b; });
-  contour_levels scale{plane};
-  CHECK(area_of(filled_contour_path(plane, scale, 10, as_is)) == Approx(8));
-  CHECK(length_of(contour_line_path(plane, scale, 10, as_is))
-        == Approx(4 * std::sqrt(2)));
-  CHECK(area_of(filled_contour_path(plane, scale, 8, as_is)) == Approx(16));
-  CHECK(contour_line_path(plane, scale, 8, as_is) == "");
+  // gnuplot rounds coordinates to 0.01 pixels.
+  auto drawn = [](double x) { return Approx(x).epsilon(3e-4); };
+  auto half = rings_above(plane, 10);
+  REQUIRE(half.size() == 1);
+  CHECK(half[0].area == drawn(0.5));
+  CHECK(half[0].length == drawn(2 + std::sqrt(2)));
+  auto whole = rings_above(plane, 8);
+  REQUIRE(whole.size() == 1);
+  CHECK(whole[0].area == drawn(1));
+  CHECK(whole[0].length == drawn(4));
   // A paraboloid: the area above a level lies outside a circle.
   auto bowl
     = grid_of(81, 81, [](double a, double b) { return 1 + a * a + b * b; });
-  contour_levels round{bowl};
-  auto circle = M_PI * 40 * 40 * 0.25;
-  CHECK(80 * 80 - area_of(filled_contour_path(bowl, round, 1.25, as_is))
-        == Approx(circle).epsilon(0.01));
-  CHECK(length_of(contour_line_path(bowl, round, 1.25, as_is))
-        == Approx(2 * M_PI * 20).epsilon(0.01));
+  auto rings = rings_above(bowl, 1.4);
+  auto radius = std::sqrt(0.4) / 2;
+  REQUIRE(rings.size() == 2);
+  CHECK(rings[0].area == Approx(M_PI * radius * radius).epsilon(0.01));
+  CHECK(rings[0].length == Approx(2 * M_PI * radius).epsilon(0.01));
+  CHECK(rings[1].area == drawn(1));
+  // A saddle: two opposite corners are above the level.
+  for (auto sign : {-1, 1}) {
+    auto saddle
+      = grid_of(4, 4, [&](double a, double b) { return 5 + sign * a * b; });
+    CHECK(rings_above(saddle, 5.4).size() == 2);
+  }
 }
 
 TEST_CASE("NaN counts as above every level", "[contours]") {
@@ -168,10 +162,10 @@ TEST_CASE("NaN counts as above every level", "[contours]") {
   auto grid = grid_of(5, 5, [&](double a, double b) {
     return a > 0.9 && b > 0.9 ? nan : 1 + a * a;
   });
-  contour_levels scale{grid};
-  auto path = filled_contour_path(grid, scale, 1.9, as_is);
-  CHECK(path.find("nan") == std::string::npos);
-  CHECK(area_of(path) > 0);
+  auto rings = rings_above(grid, 1.9);
+  REQUIRE(rings.size() == 2);
+  CHECK(rings[0].area > 0);
+  CHECK(rings[0].area == Approx(rings[1].area).epsilon(0.01));
 }
 
 TEST_CASE("a landscape has a contour plot and a surface plot", "[contours]") {

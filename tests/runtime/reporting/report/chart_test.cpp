@@ -95,9 +95,12 @@ TEST_CASE("axes cover the data range", "[chart]") {
           std::pair{1e20, std::nextafter(1e20, 1e21)}}) {
       INFO(low << " to " << high);
       chart_axis x{low, high, scale, 5};
-      CHECK(x.place(low) >= -1e-9);
-      CHECK(x.place(high) <= 1 + 1e-9);
-      CHECK(x.place(low) <= x.place(high));
+      CHECK(low >= x.value_at(-1e-9));
+      CHECK(high <= x.value_at(1 + 1e-9));
+      CHECK(x.value_at(0) < x.value_at(1));
+      auto chart = chart_of({{low, low}, {high, high}});
+      chart.x_scale = chart.y_scale = scale;
+      CHECK(count(chart.svg(figure_target::page), "circle") == 2);
       CHECK(x.ticks().size() >= 2);
       CHECK(x.ticks().size() <= 14);
     }
@@ -121,13 +124,49 @@ TEST_CASE("a chart omits non-finite values", "[chart]") {
   CHECK(count(svg, "circle") == 2);
   CHECK(svg.find("nan") == std::string::npos);
   CHECK(svg.find("inf") == std::string::npos);
-  // Nothing is drawn from 1 to 4.
-  for (const auto& x : parse_xml(svg))
-    if (x.name == "path" && x.attributes.at("class") == "line s0"
-        && x.attributes.at("d").find('h') == std::string::npos)
-      CHECK(std::ranges::count(x.attributes.at("d"), 'M') == 2);
+  // Two separate segments: nothing is drawn from 1 to 4.
+  auto gap = chart_of({{0, 1}, {1, 2}, {2, nan}, {4, 5}, {5, 6}});
+  gap.lines[0].name.clear();
+  std::string outline;
+  for (const auto& x : parse_xml(gap.svg(figure_target::page)))
+    if (x.name == "path" && x.attributes.at("class") == "line s0")
+      outline += x.attributes.at("d");
+  CHECK(std::ranges::count(outline, 'M') == 2);
+  CHECK(std::ranges::count(outline, 'L') == 2);
+  CHECK(count(chart_of({{1, nan}}).svg(figure_target::page), "circle") == 0);
+  CHECK(count(dot_chart{}.svg(figure_target::page), "circle") == 0);
+  bar_chart bars;
+  CHECK(count(bars.svg(figure_target::page), "path", "f0") == 0);
+  bars.bars = {{"a", nan}, {"b", inf}, {"c", 1}};
+  CHECK(count(bars.svg(figure_target::page), "path", "f0") == 1);
   CHECK(chart_of({{1, nan}}).empty());
   CHECK(count(chart_of({}).svg(figure_target::page), "circle") == 0);
+}
+
+TEST_CASE("names cannot inject gnuplot commands or markup", "[chart]") {
+  auto name
+    = GENERATE(as<std::string>{}, "'; exit; '", "\"`echo x`\"", "\nEOD\nexit\n",
+               "@a_b^{c} %s%n \\", "</text><script/>&x;", "\xff");
+  auto lines = chart_of({{1, 2}});
+  lines.title = lines.x_label = lines.y_label = lines.lines[0].name = name;
+  bar_chart bars{"", name, name, name, axis_scale::linear, {{name, 1}}};
+  dot_chart dots{"",
+                 name,
+                 name,
+                 axis_scale::linear,
+                 "",
+                 {name, "b"},
+                 {{name, {chart_dot{}}}}};
+  auto page = figure_target::page;
+  for (const auto& svg : {lines.svg(page), bars.svg(page), dots.svg(page)}) {
+    CHECK(count(svg, "script") == 0);
+    CHECK(std::ranges::count_if(parse_xml(svg),
+                                [&](const auto& x) {
+                                  return x.name == "text"
+                                         && x.text == escaped(name);
+                                })
+          == 4);
+  }
 }
 
 TEST_CASE("long lines are downsampled", "[chart]") {
@@ -143,7 +182,7 @@ TEST_CASE("bar charts, graphs and confusion matrices render as SVG",
           "[chart]") {
   bar_chart bars{
     "b", "bars", "x", "y", axis_scale::percent, {{"0", 0.25}, {"1", 0.75}}};
-  CHECK(count(bars.svg(figure_target::page), "rect", "f0") == 2);
+  CHECK(count(bars.svg(figure_target::page), "path", "f0") == 2);
   graph_figure graph{
     "g",
     "graph",
@@ -247,6 +286,7 @@ TEST_CASE("a table renders as a dot chart", "[chart]") {
     if (element.name == "circle"
         && element.attributes.at("class") != "hollow s0")
       places.push_back(std::stod(element.attributes.at("cx")));
+  places.erase(places.begin(), places.begin() + 2); // the legend
   CHECK(places.at(0) < places.at(1));
   CHECK(places.at(1) < places.at(2));
 }
