@@ -117,6 +117,10 @@ public:
       record(x);
     auto text = tables() + best_scenarios();
     write_file(out_ / "study.md", text);
+    for (const auto& table : study_.tables) {
+      ensure_directory(out_ / table.folder());
+      write_file(out_ / table.folder() / "results.csv", results_.csv(table));
+    }
     write_file(out_ / "study.html", study_page(study_, results_, runs_));
     write_study_charts(study_, results_, out_);
     if (interrupted_)

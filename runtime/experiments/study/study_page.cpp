@@ -32,10 +32,7 @@ std::string html_of(const formatted_study_table& x) {
       cells.push_back(cell_of(text));
     result.add(std::move(cells));
   }
-  auto html = result.html();
-  for (const auto& text : x.warnings)
-    html += "<p class=\"remark\">" + escaped(text) + "</p>\n";
-  return html;
+  return result.html();
 }
 
 /// Returns a run's results, if they are readable.
@@ -103,14 +100,23 @@ std::string study_page(const study& of, const study_tables& results,
   std::vector<page_section> parts;
   for (const auto& table : of.tables) {
     std::string content;
-    for (const auto& x : results.shown(table))
-      content += (content.empty() ? "" : "<h3>" + escaped(x.title) + "</h3>\n")
-                 + html_of(x);
     std::vector<std::string> pictures;
     for (const auto& x : study_charts(of, results, table))
       pictures.push_back(x.svg(figure_target::page));
     if (!pictures.empty())
-      content += figure_grid(pictures);
+      content += figure_grid({pictures.front()});
+    for (const auto& text : results.findings(table))
+      content += "<p>" + escaped(text) + "</p>\n";
+    auto primary = results.shown(table).front();
+    for (const auto& text : primary.warnings)
+      content += "<p class=\"remark\">" + escaped(text) + "</p>\n";
+    content
+      += fmt::format("<details{}><summary>Table of {}</summary>{}</details>\n"
+                     "<p class=\"quiet\">All metrics: {}/results.csv</p>\n",
+                     pictures.empty() ? " open=\"\"" : "", escaped(of.metric),
+                     html_of(primary), escaped(table.folder()));
+    if (pictures.size() > 1)
+      content += figure_grid({pictures.begin() + 1, pictures.end()});
     parts.push_back({fmt::format("table-{}", parts.size() + 1),
                      escaped(table.title),
                      content + curves_of(table, results.rows_of(table), runs)});

@@ -1,6 +1,7 @@
 #include "runtime/experiments/study/study_tables.hpp"
 
 #include "models/base/options.hpp"
+#include "runtime/reporting/report/report_table.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -157,6 +158,85 @@ std::string study_tables::markdown() const {
         fmt::format_to(to, "- {}\n\n", fmt::join(x.warnings, "\n- "));
       level = "###";
     }
+  }
+  return result;
+}
+
+std::string study_tables::csv(const study_table& x) const {
+  std::vector<report_column> header;
+  for (auto key : {"row", "column", "metric", "mean", "std", "published",
+                   "runs", "diverged", "failed", "degraded", "stopped"})
+    header.push_back({key, key});
+  report_table result{"results", x.title, header};
+  for (auto row : rows_of(x))
+    for (size_t column = 0; column < x.columns.size(); ++column) {
+      const auto& cell = x.cell(row, column);
+      auto runs = find(cell);
+      if (runs == nullptr)
+        continue;
+      auto add_metric = [&](const std::string& name, const sample& values,
+                            const sample& published) {
+        std::vector line{
+          cell_of(x.rows[row].name),
+          cell_of(x.columns[column].name),
+          cell_of(name),
+          cell_of(values.empty() ? "" : to_text(values.mean())),
+          cell_of(values.size() < 2 ? "" : to_text(values.deviation())),
+          cell_of(published.empty() ? "" : to_text(published.mean()))};
+        for (auto count : {values.size(), runs->diverged, runs->failed,
+                           runs->degraded, runs->stopped.size()})
+          line.push_back(cell_of(static_cast<int64_t>(count)));
+        result.add(std::move(line));
+      };
+      add_metric(study_->metric, scaled(runs->values.values(), study_->scale),
+                 scaled(cell.published.values, 1));
+      for (size_t i = 0; i < runs->secondary_metrics.size(); ++i) {
+        const auto& secondary = study_->secondary_metrics[i];
+        add_metric(secondary.name,
+                   scaled(runs->secondary_metrics[i].values(), secondary.scale),
+                   {});
+      }
+    }
+  return result.csv();
+}
+
+std::vector<std::string> study_tables::findings(const study_table& x) const {
+  std::vector<std::string> result;
+  for (size_t column = 0; column < x.columns.size(); ++column) {
+    std::vector<std::pair<double, std::string>> means;
+    std::map<std::string, std::vector<std::string>> rows_by_remark;
+    for (auto row : rows_of(x)) {
+      const auto& cell = x.cell(row, column);
+      const auto& name = x.rows[row].name;
+      auto runs = find(cell);
+      if (runs == nullptr)
+        continue;
+      if (auto mean = mean_of(cell))
+        means.emplace_back(
+          study_->scale * *mean,
+          fmt::format(
+            "{} ({})",
+            text_of_runs(runs->values, 0, study_->scale, study_->digits),
+            name));
+      if (runs->diverged > 0)
+        rows_by_remark["Diverged"].push_back(name);
+      if (runs->failed > 0)
+        rows_by_remark["Failed"].push_back(name);
+      if (differs(*runs, cell.published))
+        rows_by_remark["Differs from the published value"].push_back(name);
+    }
+    std::ranges::sort(means);
+    auto text = x.columns.size() > 1 ? x.columns[column].name + ": " : "";
+    if (means.empty())
+      text += "No complete results.";
+    else if (means.size() == 1)
+      text += fmt::format("{} is {}.", study_->metric, means[0].second);
+    else
+      text += fmt::format("{} ranges from {} to {}.", study_->metric,
+                          means.front().second, means.back().second);
+    for (const auto& [remark, names] : rows_by_remark)
+      text += fmt::format(" {}: {}.", remark, fmt::join(names, "; "));
+    result.push_back(text);
   }
   return result;
 }

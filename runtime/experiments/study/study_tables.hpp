@@ -72,6 +72,14 @@ public:
 
   json_object json() const;
 
+  /// Renders a table as CSV at full precision, with one line per cell and
+  /// metric. Values are scaled as displayed.
+  std::string csv(const study_table& x) const;
+
+  /// Summarizes a table in sentences: the highest and lowest mean of each
+  /// column, and the cells that differ from published values.
+  std::vector<std::string> findings(const study_table& x) const;
+
   /// Returns the best cell in the first column; null if there is none.
   const study_cell* best_of(const study_table& x) const;
 

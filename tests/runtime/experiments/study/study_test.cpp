@@ -182,7 +182,18 @@ scale = 1e-3
   auto count = [&](const std::string& name) {
     return std::ranges::count(page, name, &xml_element::name);
   };
-  CHECK(count("table") == 3);
+  // The figure and findings come first; secondary tables are in the CSV file.
+  CHECK(count("table") == 1);
+  auto html = read_text(folder / "out/study.html");
+  CHECK(html.find("<svg") < html.find("<p>1 epoch: "));
+  CHECK(html.find("<p>1 epoch: ") < html.find("<table"));
+  CHECK_THAT(html, contains(" Diverged: large"));
+  auto csv = read_text(folder / "out/number-of-steps/results.csv");
+  CHECK_THAT(csv, contains("\nsmall,2 epochs,bytes_sent,"));
+  std::string key = "\nsmall,1 epoch,seconds_to_target,";
+  REQUIRE_THAT(csv, contains(key));
+  CHECK(std::stod(csv.substr(csv.find(key) + key.size()))
+        == Approx(seconds).margin(1e-4));
   // One figure per table, plus the two-epoch curves by epoch, time and bytes.
   CHECK(count("svg") == 3 + 3);
   auto picture
