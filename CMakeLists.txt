@@ -6,7 +6,7 @@ list(APPEND CMAKE_MODULE_PATH "${CMAKE_CURRENT_SOURCE_DIR}/cmake")
 
 option(CAPS_TESTS "Build the tests" ON)
 option(CAPS_BENCH "Build the benchmarks (caps_bench)" ON)
-# Other compilers may warn of what nobody has seen yet.
+# Warnings are errors only with the tested compiler.
 set(caps_werror OFF)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU
    AND CMAKE_CXX_COMPILER_VERSION MATCHES "^12\\.")

@@ -1,12 +1,13 @@
 # caps_empty_libraries(FOLDER)
 #
-# Debian's LibTorch names libraries of OpenCV and FFmpeg of which it uses nothing. With
-# all that these need they are 236 of the 322 that a program loads, and a third of the
-# time it takes to start, which tests do a thousand times. This makes libraries of their
-# names in FOLDER that hold nothing: where LD_LIBRARY_PATH names it, these are loaded.
+# Creates stubs for the OpenCV and FFmpeg libraries that Debian's LibTorch links
+# but does not use. With their dependencies, they account for 236 of 322 loaded
+# libraries and a third of the startup time. Tests load the stubs by adding
+# FOLDER to LD_LIBRARY_PATH.
 #
-# Our own calls to OpenCV are bound lazily, so only tests that decode images need the real
-# libraries (tests/data). OpenCV is not stubbed if the toolchain binds symbols at start-up.
+# Our own calls to OpenCV are bound lazily, so only tests that decode images
+# need the real libraries (tests/data). OpenCV is not stubbed if the toolchain
+# binds symbols at startup.
 function(caps_empty_libraries folder)
   find_library(CAPS_TORCH_CPU torch_cpu)
   find_program(CAPS_READELF readelf)
@@ -16,7 +17,7 @@ function(caps_empty_libraries folder)
   execute_process(COMMAND ${CAPS_READELF} --dynamic --dyn-syms --wide ${CAPS_TORCH_CPU}
     OUTPUT_VARIABLE about ERROR_QUIET)
   if(about MATCHES "UND _ZNK?2cv|UND [^\n]*@LIB(AV|SW)")
-    return() # this one uses them
+    return() # this LibTorch build uses them
   endif()
   string(REGEX MATCHALL "\\[lib(opencv_|av|sw)[^]]*\\]" names "${about}")
   file(WRITE ${folder}/probe.cpp "int main() {}\n")

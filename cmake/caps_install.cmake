@@ -1,7 +1,6 @@
-# cmake --install: the program with its manual page and the completion of its
-# command line, the headers that a plug-in includes and a CMake package for
-# find_package(caps). No libraries: a plug-in takes all functions
-# from the program.
+# Installs the program, its man page, shell completions, the plugin headers and
+# a CMake package for find_package(caps). No libraries are installed: plugins
+# resolve their symbols against the program.
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 
@@ -9,7 +8,7 @@ set(caps_headers ${CMAKE_INSTALL_INCLUDEDIR}/caps)
 set(caps_package ${CMAKE_INSTALL_LIBDIR}/cmake/caps)
 
 install(TARGETS caps_runtime_program)
-# The program describes itself: what is installed fits its options.
+# The program generates these files, so they always match its options.
 foreach(what IN ITEMS man bash zsh)
   install(CODE "execute_process(
     COMMAND \"$<TARGET_FILE:caps_runtime_program>\" document ${what}

@@ -9,14 +9,13 @@ target_include_directories(caps_options INTERFACE "${PROJECT_SOURCE_DIR}")
 # Keeps LibTorch's headers from declaring all of its operators.
 target_compile_definitions(caps_options INTERFACE AT_PER_OPERATOR_HEADERS)
 
-# Floating-point contraction would make a result depend on the instruction set
-# a loop was vectorized for; determinism is a promise, so it is off.
+# Floating-point contraction is off because it would make results depend on the
+# instruction set.
 target_compile_options(caps_options INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wundef -Werror=switch
   -ffp-contract=off
-  $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>) # GCC 12 sees overlaps in std::string
-# No library takes the place of a function of ours. Unless it is told so, GCC
-# inlines none that has a name outside its file into position-independent code.
+  $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>) # false positives in std::string
+# Lets GCC inline functions with external linkage in position-independent code.
 target_compile_options(caps_options INTERFACE -fno-semantic-interposition)
 if(CAPS_WERROR)
   target_compile_options(caps_options INTERFACE -Werror -Wno-error=deprecated-declarations)
@@ -26,11 +25,11 @@ if(CAPS_SANITIZE)
   # CAF 0.17.6 binds null references in its headers, hence no null and vptr.
   target_compile_options(caps_options INTERFACE
     -fsanitize=${CAPS_SANITIZE} -fno-sanitize=null,vptr -fno-omit-frame-pointer
-    # GCC 12 then finds them in std::regex.
+    # GCC 12 reports false positives in std::regex under sanitizers.
     $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
   target_link_options(caps_options INTERFACE -fsanitize=${CAPS_SANITIZE})
-  # ThreadSanitizer does not know the fences of Boost.Asio, which are for users
-  # without locks.
+  # ThreadSanitizer does not support the fences of Boost.Asio, which only
+  # lock-free callers need.
   if(CAPS_SANITIZE STREQUAL "thread")
     target_compile_definitions(caps_options INTERFACE
       BOOST_ASIO_DISABLE_FENCED_BLOCK)

@@ -1,5 +1,5 @@
-# cpack -G DEB: what cmake --install installs, with the scenarios, as a Debian
-# package that depends on the libraries the program was linked with.
+# cpack -G DEB builds a Debian package of the installed files and the scenarios,
+# with dependencies derived from the linked libraries.
 install(DIRECTORY scenarios DESTINATION ${CMAKE_INSTALL_DATADIR}/caps)
 
 set(CPACK_GENERATOR DEB)
@@ -12,10 +12,10 @@ set(CPACK_VERBATIM_VARIABLES ON)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION science)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-# No library asks for it, but without it LibTorch takes a slow one.
+# Not linked directly, but LibTorch falls back to a slow BLAS without it.
 set(CPACK_DEBIAN_PACKAGE_DEPENDS libopenblas0-pthread)
 string(APPEND CPACK_DEBIAN_PACKAGE_DEPENDS ", gnuplot-nox")
-# The data of the first scenario, and pictures of reports.
+# For the example scenarios and for figures in reports.
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS
   "dataset-fashion-mnist, librsvg2-bin")
 include(CPack)

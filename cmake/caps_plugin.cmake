@@ -1,11 +1,10 @@
-# What plug-ins are built with, in this tree and (installed beside
-# caps-config.cmake) out of it.
+# Functions for building plugins, both in this tree and against an installation.
 
 # caps_plugin_target(INCLUDE folder VERSION version)
 #
-# Defines caps::plugin: the headers in `folder` and the libraries that the
-# program links as well, so that a process has one copy of each. Nothing of this
-# project is linked: what a plug-in calls there, the program that loads it has.
+# Defines caps::plugin: the headers in `folder` and the shared libraries that
+# the program also links. Project libraries are not linked, because a plugin
+# resolves their symbols against the program.
 function(caps_plugin_target)
   cmake_parse_arguments(ARG "" "INCLUDE;VERSION" "" ${ARGN})
   add_library(caps_plugin INTERFACE)
@@ -25,8 +24,7 @@ function(caps_add_plugin name)
   set_target_properties(${name} PROPERTIES PREFIX "" CXX_EXTENSIONS OFF)
 endfunction()
 
-# caps_add_protocol(name source.cpp...): the same, for a plug-in whose component
-# is a protocol.
+# caps_add_protocol(name source.cpp...): alias of caps_add_plugin.
 function(caps_add_protocol name)
   caps_add_plugin(${name} ${ARGN})
 endfunction()

@@ -1,13 +1,14 @@
-# caps_test_timeout(name seconds): more with sanitizers, which are slow.
+# caps_test_timeout(name seconds): sets a timeout, scaled up under sanitizers.
 function(caps_test_timeout name seconds)
   if(CAPS_SANITIZE)
     math(EXPR seconds "${seconds} * 8")
   endif()
-  # ctest begins with what may take longest, also the first time.
+  # COST makes ctest start the longest tests first, even without timing data.
   set_tests_properties(${name} PROPERTIES TIMEOUT ${seconds} COST ${seconds})
 endfunction()
 
-# caps_set_test_environment(name...): as tests/CMakeLists.txt says.
+# caps_set_test_environment(name...): applies the environment defined in
+# tests/CMakeLists.txt.
 function(caps_set_test_environment)
   set_tests_properties(${ARGN} PROPERTIES
     ENVIRONMENT "${caps_test_environment}"
@@ -16,11 +17,10 @@ endfunction()
 
 # caps_test(PROGRAM name FILE file.cpp [LABELS ...] [TIMEOUT seconds])
 #
-# Adds a test file to a test program and registers its cases as one ctest
-# entry. Every case of the file carries the tag [file] (the name without
-# _test.cpp), which is how the entry picks them. Files of a program are compiled
-# together: one whose helpers have the names of others' is in a namespace of its
-# own.
+# Adds a file to a test program and registers it as one ctest entry. The entry
+# selects cases by the tag [file], the file name without _test.cpp. Test
+# programs are unity builds, so a file with conflicting helper names needs its
+# own namespace.
 function(caps_test_program name)
   cmake_parse_arguments(ARG "" "" "LINK" ${ARGN})
   add_executable(${name})
@@ -38,14 +38,14 @@ function(caps_test)
   target_sources(${ARG_PROGRAM} PRIVATE ${ARG_FILE})
   get_filename_component(stem ${ARG_FILE} NAME_WE)
   string(REGEX REPLACE "_test$" "" tag ${stem})
-  string(REGEX REPLACE "^tests_" "" floor ${ARG_PROGRAM})
-  # Later versions fail by themselves if no case has the tag.
+  string(REGEX REPLACE "^tests_" "" layer ${ARG_PROGRAM})
+  # Catch2 3 fails by default if no case has the tag.
   set(warn "")
   if(Catch2_VERSION VERSION_LESS 3)
     set(warn --warn NoTests)
   endif()
-  add_test(NAME ${floor}.${tag} COMMAND ${ARG_PROGRAM} "[${tag}]" ${warn})
-  caps_test_timeout(${floor}.${tag} ${ARG_TIMEOUT})
-  set_tests_properties(${floor}.${tag} PROPERTIES LABELS "${floor};${ARG_LABELS}")
-  caps_set_test_environment(${floor}.${tag})
+  add_test(NAME ${layer}.${tag} COMMAND ${ARG_PROGRAM} "[${tag}]" ${warn})
+  caps_test_timeout(${layer}.${tag} ${ARG_TIMEOUT})
+  set_tests_properties(${layer}.${tag} PROPERTIES LABELS "${layer};${ARG_LABELS}")
+  caps_set_test_environment(${layer}.${tag})
 endfunction()

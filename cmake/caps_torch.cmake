@@ -1,6 +1,6 @@
-# LibTorch: whatever is on CMAKE_PREFIX_PATH, else Debian's. Its own target
-# carries -std and warning flags of old and lists libraries by full path;
-# caps::torch takes the parts that matter.
+# Finds LibTorch on CMAKE_PREFIX_PATH, or else Debian's. Its own target carries
+# outdated -std and warning flags and lists libraries by full path; caps::torch
+# exposes the required parts.
 find_package(Torch REQUIRED)
 add_library(caps_torch INTERFACE)
 add_library(caps::torch ALIAS caps_torch)
@@ -10,6 +10,6 @@ if(TORCH_CXX_FLAGS)
   target_compile_options(caps_torch INTERFACE ${caps_torch_flags})
 endif()
 
-# Clang with libstdc++ 12 in C++20 wants this header before what includes it.
+# With libstdc++ 12 in C++20 mode, Clang needs this header to be included first.
 target_compile_options(caps_torch INTERFACE
   $<$<CXX_COMPILER_ID:Clang>:SHELL:-include ATen/core/ivalue.h>)

@@ -1,29 +1,28 @@
-# Sourced by bootstrap for its command `sanitize`: every test under AddressSani-
-# tizer and UndefinedBehaviorSanitizer, those of threads and sockets under
-# ThreadSanitizer, and all fuzzers for a while. Uses its functions and variables.
+# Implements `bootstrap sanitize`: runs all tests under ASan and UBSan, the
+# concurrent tests under TSan, and all fuzzers. Sourced by bootstrap, whose
+# functions and variables it uses.
 
-# Clang for the fuzzers, what CAF is built with, and what names addresses.
+# Clang for the fuzzers, and LLVM for the symbolizer.
 sanitizer_packages=(clang llvm)
 
-# Tests with ThreadSanitizer: what runs actors, clocks, processes and hosts.
-# Those of models compute in one thread.
+# Tests to run under ThreadSanitizer. The model tests are single-threaded.
 thread_tests='^(actors|cluster|messages|plugins|replay|runtime)\.'
 thread_targets=(caps_runtime_program
   tests/{actors,cluster,messages,plugins,runtime}/all)
-# A plug-in's own build, and a plug-in that crashes on purpose.
+# Excluded: the out-of-tree plugin build and a plugin that crashes on purpose.
 thread_tests_not='^plugins\.(out_of_tree|conformance)$'
 
-# Builds CAF with ThreadSanitizer into the folder $1. One that is not built with
-# it looks like a race at every message: what orders them is hidden in it.
+# Builds CAF with ThreadSanitizer into the directory $1. An uninstrumented CAF
+# hides its synchronization, so every message would be reported as a race.
 build_thread_caf() {
   local prefix=$1 work=$1.work
   [[ -e $prefix/built ]] && return
   rm -rf "$work" "$prefix"
   mkdir -p "$work/apt/lists/partial" "$work/apt/cache"
-  say "building CAF with ThreadSanitizer (some minutes, once)"
+  say "building CAF with ThreadSanitizer (first run only; takes several minutes)"
   local version
   version=$(dpkg-query --show --showformat '${source:Version}' libcaf-dev)
-  # Package lists of its own: few systems have those of sources.
+  # Use private package lists, since few systems enable deb-src.
   if [[ -e /etc/apt/sources.list.d/debian.sources ]]; then
     sed 's/^Types:.*/Types: deb-src/' /etc/apt/sources.list.d/debian.sources \
       >"$work/apt/all.sources"
@@ -53,8 +52,7 @@ build_thread_caf() {
   rm -rf "$work"
 }
 
-# The sanitizers' settings. Leaks are not looked for: LibTorch and CAF leave
-# what lives as long as the process to the system.
+# Leak detection is off because LibTorch and CAF do not free their globals.
 sanitizer_settings() {
   export OMP_NUM_THREADS=1 OPENBLAS_NUM_THREADS=1
   export ASAN_OPTIONS=detect_leaks=0
@@ -80,12 +78,12 @@ sanitize_thread() {
     --exclude-regex "$thread_tests_not" "$@"
 }
 
-# Each fuzzer for a number of seconds. What one finds lies in build-fuzz/found;
-# inputs that reach new code are kept in build-fuzz/inputs for the next time.
+# Runs each fuzzer for $1 seconds. Failing inputs go to build-fuzz/found; inputs
+# that add coverage are kept in build-fuzz/inputs for the next run.
 sanitize_fuzz() {
   local seconds=${1:-60} folder=$root/build-fuzz
   [[ $seconds =~ ^[0-9]+$ ]] \
-    || die "expected the seconds of each fuzzer, found '$seconds'"
+    || die "expected a number of seconds per fuzzer, found '$seconds'"
   configure fuzz "$folder"
   build "$folder" fuzzers
   local source name program failed=()
@@ -100,7 +98,7 @@ sanitize_fuzz() {
       "$folder/inputs/$name" "$root/tests/fuzz/corpus/$name" >&2 \
       || failed+=("$name")
   done
-  ((${#failed[@]} == 0)) || die "found something: ${failed[*]};" \
+  ((${#failed[@]} == 0)) || die "fuzzers failed: ${failed[*]};" \
     "the inputs are in $folder/found"
 }
 

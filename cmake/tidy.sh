@@ -1,18 +1,17 @@
-# Sourced by bootstrap for its command `tidy`: clang-tidy over every source of
-# messages/ and actors/, or of what is named, and over the headers of this tree
-# that they reach. Uses its functions and variables.
+# Implements `bootstrap tidy`: runs clang-tidy on the given sources (default:
+# messages and actors) and the project headers that they include. Sourced by
+# bootstrap, whose functions and variables it uses.
 
-# What is clean is compiled with Clang, so that only what changes since then, or
-# includes what does, is checked again.
+# clang-tidy runs as part of a Clang build, which makes it incremental.
 tidy_packages=(clang clang-tidy)
 
-# tidy([folders and sources, from the root of the tree]).
+# tidy([directories and sources, relative to the repository root]).
 tidy() {
   packages+=("${tidy_packages[@]}")
   install_packages
   (($#)) || set -- messages actors
   local folder=$root/build-tidy
-  # Other checks find other things.
+  # Start over if the configuration has changed.
   [[ $folder/build.ninja -nt $root/.clang-tidy ]] || rm -rf "$folder"
   configure tidy "$folder"
   local object source name objects=()
@@ -26,15 +25,15 @@ tidy() {
     done
   done < <(ninja -C "$folder" -t targets all | sed -n 's/\.o: .*/.o/p')
   ((${#objects[@]})) || die "no sources in $*"
-  say "sources to check: ${#objects[@]} (minutes the first time)"
+  say "sources to check: ${#objects[@]} (the first run takes several minutes)"
   local log=$folder/tidy.log findings
   if ninja -C "$folder" -k 0 "${objects[@]}" >"$log" 2>&1; then
-    say "clang-tidy finds nothing"
+    say "clang-tidy found no issues"
     return
   fi
   findings=$(sed -nE 's/,-warnings-as-errors\]$/]/
     s/: (fatal )?error: /: /p' "$log" | sort -u)
-  [[ $findings ]] || die "clang-tidy does not run; see $log"
+  [[ $findings ]] || die "clang-tidy failed to run; see $log"
   printf '%s\n' "${findings//"$root/"/}" >&2
-  die "findings of clang-tidy: $(wc -l <<<"$findings"); see $log"
+  die "clang-tidy findings: $(wc -l <<<"$findings"); see $log"
 }

@@ -1,5 +1,5 @@
-# One test program per floor. ctest sees one entry per test file, so that a
-# program that loads LibTorch (half a second) starts once per file.
+# One test program per layer and one ctest entry per test file, so that LibTorch
+# is loaded (half a second) only once per file.
 find_package(Catch2 REQUIRED)
 include(caps_test)
 include(caps_empty_libraries)
@@ -9,7 +9,7 @@ include(caps_empty_libraries)
 set(caps_test_environment
   OMP_NUM_THREADS=1 OPENBLAS_NUM_THREADS=1 MALLOC_MMAP_THRESHOLD_=33554432
   MALLOC_TRIM_THRESHOLD_=268435456 MALLOC_TOP_PAD_=16777216)
-# They wait for no disk: what they write need not survive a loss of power.
+# Disable fsync: test output need not survive a power loss.
 find_library(CAPS_EATMYDATA eatmydata)
 if(CAPS_EATMYDATA AND NOT CAPS_SANITIZE)
   list(APPEND caps_test_environment LD_PRELOAD=${CAPS_EATMYDATA})

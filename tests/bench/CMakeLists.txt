@@ -1,4 +1,4 @@
-# caps_bench: what the runtime costs, against yardsticks measured in one run.
+# caps_bench: measures runtime overhead against baselines from the same run.
 find_package(benchmark REQUIRED)
 
 add_executable(caps_bench
@@ -19,7 +19,7 @@ add_executable(caps_bench
 caps_use_jemalloc(caps_bench)
 target_link_libraries(caps_bench PRIVATE caps_options caps::runtime benchmark::benchmark)
 
-# A yardstick for messages (Debian: libgloo-dev).
+# Baseline for messaging (Debian: libgloo-dev).
 find_package(Gloo CONFIG QUIET)
 if(TARGET gloo)
   target_sources(caps_bench PRIVATE gloo_ping_pong.cpp)

@@ -1,12 +1,11 @@
 #!/usr/bin/env python3
-"""Measures how soon a run notices that a process of it is gone, and has it back.
+"""Measures failure detection and recovery times of a multi-process run.
 
     tests/bench/detection.py SIGNAL TIMES OUT PROGRAM --scenario FILE --processes N ...
 
-Sends SIGNAL (KILL, STOP) to one process with nodes after the other, TIMES times, and
-each time waits until its nodes take part again. The results of the run are in the new
-folder OUT. Prints the seconds from the signal until the head knew, and until a node
-of the process had begun again.
+Sends SIGNAL (KILL or STOP) to a random worker process and waits for its nodes to
+rejoin, TIMES times. Writes the run's results to the new directory OUT. Prints the
+seconds from the signal until the head detects the failure and until a node rejoins.
 """
 
 import csv
@@ -24,7 +23,7 @@ LINE = re.compile(r"\[([^\]]+)\] \[caps\] \[\w+\] (.*)")
 
 
 def lines(log):
-    """Of the log of a run: when, and what."""
+    """Yields the timestamp and message of each log line."""
     for line in log.read_text().splitlines():
         if found := LINE.match(line):
             at = datetime.datetime.strptime(found[1], "%Y-%m-%d %H:%M:%S.%f")
@@ -32,28 +31,28 @@ def lines(log):
 
 
 def wait_for(log, text, after=0.0):
-    """When the log first said so after that time."""
+    """Returns the time of the first log message since `after` that contains `text`."""
     deadline = time.time() + 120
     while time.time() < deadline:
         if log.exists():
-            for at, said in lines(log):
-                if at >= after and text in said:
+            for at, output in lines(log):
+                if at >= after and text in output:
                     return at
         time.sleep(0.05)
-    sys.exit(f"the log has not said '{text}' within two minutes")
+    sys.exit(f"'{text}' was not logged within two minutes")
 
 
 def children(pid):
-    said = subprocess.run(["pgrep", "-P", str(pid), "caps_runtime"], stdout=subprocess.PIPE,
+    output = subprocess.run(["pgrep", "-P", str(pid), "caps_runtime"], stdout=subprocess.PIPE,
                           text=True, check=False).stdout
-    return [int(x) for x in said.split()]
+    return [int(x) for x in output.split()]
 
 
 def report(what, seconds):
     seconds = sorted(seconds)
-    nearly_all = seconds[min(len(seconds) - 1, int(len(seconds) * 0.99))]
+    p99 = seconds[min(len(seconds) - 1, int(len(seconds) * 0.99))]
     print(f"{what}: median {seconds[len(seconds) // 2]:.3f} s, 99th percentile "
-          f"{nearly_all:.3f} s, of {len(seconds)}")
+          f"{p99:.3f} s, of {len(seconds)}")
 
 
 def main():
@@ -78,8 +77,8 @@ def main():
     for row in csv.DictReader((out / "views.csv").open()):
         for pid in re.findall(r"\(pid (\d+)\)? (?:was|has|killed|exited|sent|closed)", row["cause"]):
             noticed.append(start + float(row["noticed"]) - signals[int(pid)])
-    report("noticed", noticed)
-    report("back", back)
+    report("detection", noticed)
+    report("recovery", back)
 
 
 if __name__ == "__main__":

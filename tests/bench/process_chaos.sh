@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# Runs a scenario over several processes and kills one of them every GAP seconds,
-# whichever it is: one with nodes, the head, or who stands by.
+# Runs a multi-process scenario and kills a random process (worker, head or
+# standby) every GAP seconds.
 #
 #   tests/bench/process_chaos.sh GAP OUT PROGRAM --scenario FILE --processes N ...
 #
-# The results are in the new folder OUT. RANDOM_SEED chooses the victims. Prints how
-# many were killed, and what the run came to.
+# Writes results to the new directory OUT. RANDOM_SEED selects the victims.
+# Prints the number of kills and a summary of the run.
 set -euo pipefail
 
 (($# >= 4)) || {
@@ -16,22 +16,22 @@ gap=$1 out=$2
 shift 2
 RANDOM=${RANDOM_SEED:-1}
 
-said() { grep -c "$1" "$out/log.txt" 2> /dev/null || true; }
+log_count() { grep -c "$1" "$out/log.txt" 2> /dev/null || true; }
 
-# The head has the folder on its command line, the others the scenario in it.
+# Matches the head by --out and the other processes by --scenario.
 processes() { pgrep -f -- "(--out $out\$|--scenario $out/scenario.toml)" || true; }
 
 "$@" --quiet --set membership.standby=true --out "$out" &
 disown
-until [[ $(said 'stands by') -gt 0 ]]; do sleep 0.1; done
+until [[ $(log_count 'stands by') -gt 0 ]]; do sleep 0.1; done
 
 kills=0
-while sleep "$gap"; [[ $(said 'the run ends') -eq 0 ]]; do
+while sleep "$gap"; [[ $(log_count 'the run ends') -eq 0 ]]; do
   mapfile -t all < <(processes)
   ((${#all[@]} > 0)) || break
   kill -9 "${all[RANDOM % ${#all[@]}]}" 2> /dev/null && kills=$((kills + 1))
 done
 while [[ -n $(processes) ]]; do sleep 0.2; done
 
-echo "$kills killed, another head took over $(said 'has taken over as head') times"
+echo "$kills processes killed, the head failed over $(log_count 'has taken over as head') times"
 grep -E '"(exit_code|steps|wall_seconds|mean_test_acc)"' "$out/summary.json"

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Measures what it costs to spread a run over the processes of one machine.
+"""Measures the overhead of splitting a run across processes on one machine.
 
     tests/bench/processes.py PROGRAM [PAIRS [CASE ...]]
 
-Runs each case in one process and in several, in turn, PAIRS times (9). Prints the
-medians of steps a second, and the median and range of their ratio in a pair.
+Runs each case alternately in one process and in several, PAIRS times (default: 9).
+Prints the median steps per second, and the median and range of the paired ratios.
 """
 
 import json
@@ -20,11 +20,11 @@ FIVE = ["nodes.count=5", "training.epochs=2", "evaluation.every=2"]
 # Scenario, processes, settings.
 CASES = {
     "ring3": ("ring3.toml", 3, []),
-    "server": ("seeds/ps/base.toml", 6, FIVE),
-    # Next to no messages: what processes cost by taking turns at the cores.
+    "server": ("reproductions/ps/base.toml", 6, FIVE),
+    # Almost no messages: measures the cost of sharing cores.
     "silent": ("ring3.toml", 5,
                FIVE + ["protocol.name=local_sgd", "protocol.local_steps=300"]),
-    # Next to nothing but messages: 15 million parameters, one sample a step.
+    # Communication-bound: 15 million parameters, one sample per step.
     "large": ("ring3.toml", 2,
               ["nodes.count=2", "model.name=mlp", "model.hidden=[4096,2860]",
                "training.batch_size=1", "training.epochs=1", "data.samples_per_node=100",
@@ -52,7 +52,7 @@ def measure(program, pairs, name):
     for _ in range(pairs):
         for rates, count in sides:
             rates.append(steps_per_second(program, scenario, count, settings))
-        sides.reverse()  # a machine that gets slower favours neither
+        sides.reverse()  # alternate the order to cancel drift
     ratios = [y / x for x, y in zip(one, several)]
     print(f"{name:7} one process {statistics.median(one):6.1f} steps/s, "
           f"{processes} processes {statistics.median(several):6.1f}: "

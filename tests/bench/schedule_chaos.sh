@@ -1,12 +1,11 @@
 #!/usr/bin/env bash
-# Runs the protocols of the published programs and papers on the virtual clock while
-# nodes come and go at random: RUNS schedules of faults in all, on rings, exponential
-# and random graphs.
+# Runs chaos tests of the published protocols on the virtual clock: RUNS random
+# fault schedules in total, on ring, exponential and random graphs.
 #
 #   tests/bench/schedule_chaos.sh RUNS PROGRAM [options of `chaos`]
 #
-# Prints a line for each protocol and graph, and the sums; exit code 1 if one broke a
-# rule of `caps_runtime chaos`.
+# Prints one line per protocol and graph, and the totals. Exits with 1 if an
+# invariant of `caps_runtime chaos` was violated.
 set -euo pipefail
 
 (($# >= 2)) || {
@@ -25,13 +24,13 @@ done
 cases+=(sync_sgd async_sgd)
 each=$(((runs + ${#cases[@]} - 1) / ${#cases[@]}))
 
-seed=1 broken=0 began=$SECONDS
+seed=1 failed=0 began=$SECONDS
 for x in "${cases[@]}"; do
   read -ra words <<< "$x"
-  said=$("$program" chaos "scenarios/${words[0]}.toml" "${words[@]:1}" \
-    --first-seed "$seed" --runs "$each" "$@") || broken=$((broken + 1))
-  echo "$x: $said"
+  output=$("$program" chaos "scenarios/${words[0]}.toml" "${words[@]:1}" \
+    --first-seed "$seed" --runs "$each" "$@") || failed=$((failed + 1))
+  echo "$x: $output"
   seed=$((seed + each))
 done
-echo "$((seed - 1)) schedules in $((SECONDS - began)) s, $broken of ${#cases[@]} cases broken"
-((broken == 0))
+echo "$((seed - 1)) schedules in $((SECONDS - began)) s, $failed of ${#cases[@]} cases failed"
+((failed == 0))

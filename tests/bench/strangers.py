@@ -1,13 +1,12 @@
 #!/usr/bin/env python3
-"""Measures what strangers at the port of a cluster's head cost its run.
+"""Measures how unauthenticated connections to the head slow down a cluster run.
 
     tests/bench/strangers.py PAIRS PROGRAM
 
-Two hosts on this machine run scenarios/ring3.toml again and again, with a thousand
-connections from people who do not belong there: most say nothing, a hundred send a byte
-ten times a second, and ten new ones a second send garbage. In every second run they come
-to a socket beside it instead, which nobody serves, so that the machine has the same to
-do. Prints the steps per second of both, and the median of the ratios.
+Two local hosts run scenarios/ring3.toml repeatedly under a flood of 1,000
+connections: 900 are idle and 100 send a byte ten times per second. Another ten per
+second connect and send garbage. As a control, every other run directs the flood at
+an unserved socket. Prints the steps per second of both and the median ratio.
 """
 
 import json
@@ -32,16 +31,16 @@ def free_port():
         return x.getsockname()[1]
 
 
-class Strangers:
-    """Come to a port until they are told to stop."""
+class ConnectionFlood:
+    """Floods a port with connections until stopped."""
 
     def __init__(self, port):
         self.port = port
         self.over = threading.Event()
-        self.thread = threading.Thread(target=self.crowd)
+        self.thread = threading.Thread(target=self.flood)
         self.thread.start()
 
-    def knock(self):
+    def connect(self):
         x = socket.socket()
         x.settimeout(0.2)
         try:
@@ -51,15 +50,15 @@ class Strangers:
             x.close()
             return None
 
-    def crowd(self):
+    def flood(self):
         here = []
         while not self.over.is_set():
             began = time.time()
-            # The head shows them out after a while; others take their places.
-            here = [x for i, x in enumerate(here) if self.greet(x, i < SLOW)]
+            # Replace the connections that the head has closed.
+            here = [x for i, x in enumerate(here) if self.keep_alive(x, i < SLOW)]
             here += [x for _ in range(min(100, SILENT + SLOW - len(here)))
-                     if (x := self.knock())]
-            if random.random() < GARBAGE / 10 and (x := self.knock()):
+                     if (x := self.connect())]
+            if random.random() < GARBAGE / 10 and (x := self.connect()):
                 x.sendall(os.urandom(1000))
                 x.close()
             self.over.wait(max(0.0, 0.1 - (time.time() - began)))
@@ -67,7 +66,7 @@ class Strangers:
             x.close()
 
     @staticmethod
-    def greet(connection, speaks):
+    def keep_alive(connection, speaks):
         try:
             if speaks:
                 connection.send(b"x")
@@ -81,7 +80,7 @@ class Strangers:
         self.thread.join()
 
 
-def steps_per_second(program, folder, port, strangers_at):
+def steps_per_second(program, folder, port, flood_port):
     out = folder / "out"
     host = subprocess.Popen(
         [program, "join", f"127.0.0.1:{port}", "--identity", folder / "b", "--once"],
@@ -90,10 +89,10 @@ def steps_per_second(program, folder, port, strangers_at):
         [program, "--scenario", "scenarios/ring3.toml", "--hosts", folder / "hosts.toml",
          "--clock", "real", "--quiet", "--force", "--record", "off", "--out", out,
          "--set", "training.epochs=4", "--set", "evaluation.every=4"])
-    crowd = Strangers(strangers_at)
+    flood = ConnectionFlood(flood_port)
     if run.wait() != 0:
-        sys.exit("the run has failed")
-    crowd.stop()
+        sys.exit("the run failed")
+    flood.stop()
     host.wait()
     return json.loads((out / "summary.json").read_text())["steps_per_second"]
 
@@ -113,24 +112,24 @@ def main():
                        check=True, stdout=subprocess.DEVNULL)
         (folder / "hosts.toml").write_text(
             f'listen = "127.0.0.1:{port}"\n[[host]]\nname = "b"\n')
-        said = subprocess.run([program, "cluster", "add", "b", "--identity",
+        output = subprocess.run([program, "cluster", "add", "b", "--identity",
                                folder / "cluster"], check=True, text=True,
                               stdout=subprocess.PIPE).stdout
-        token = said.split("--token ")[1].split()[0]
-        enrol(program, folder, port, token)
+        token = output.split("--token ")[1].split()[0]
+        enroll(program, folder, port, token)
         for i in range(pairs):
             rates = {}
             where = [("head", port), ("aside", aside.getsockname()[1])]
             for what, at in where if i % 2 else reversed(where):
                 rates[what] = steps_per_second(program, folder, port, at)
             ratios.append(rates["head"] / rates["aside"])
-            print(f"{rates['head']:.1f} steps/s with strangers, {rates['aside']:.1f} "
+            print(f"{rates['head']:.1f} steps/s with the flood, {rates['aside']:.1f} "
                   f"without: {ratios[-1]:.3f}", flush=True)
     print(f"median of {pairs}: {statistics.median(ratios):.3f}")
 
 
-def enrol(program, folder, port, token):
-    """One run, in which the host is taken in."""
+def enroll(program, folder, port, token):
+    """Enrolls the host during an initial run."""
     host = subprocess.Popen(
         [program, "join", f"127.0.0.1:{port}", "--token", token, "--identity",
          folder / "b", "--once"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)

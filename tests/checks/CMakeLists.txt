@@ -1,4 +1,4 @@
-# Checks of the sources themselves.
+# Static checks of the source tree.
 
 set(check_layers ${CMAKE_COMMAND} -D ROOT=${PROJECT_SOURCE_DIR}
     -P ${CMAKE_CURRENT_SOURCE_DIR}/check_layers.cmake)
@@ -10,9 +10,9 @@ add_test(NAME checks.layer_violations COMMAND
   -D SCRATCH=${CMAKE_CURRENT_BINARY_DIR}/violations
   -P ${CMAKE_CURRENT_SOURCE_DIR}/check_layers_test.cmake)
 
-# Headers that no source file of the same name proves to compile alone (see
-# check_layers.cmake) get a source file of their own. They are compiled when
-# the test runs, and again only when they change.
+# Checks that headers without a matching source file (see check_layers.cmake)
+# are self-contained. Each gets a generated source file, which the test compiles
+# incrementally.
 set(lone_headers_list ${CMAKE_CURRENT_BINARY_DIR}/lone_headers.txt)
 include(lone_headers.cmake)
 find_lone_headers(${PROJECT_SOURCE_DIR} lone_headers)
@@ -34,10 +34,10 @@ add_test(NAME checks.lone_headers COMMAND
 
 set_tests_properties(checks.layers checks.layer_violations
   PROPERTIES TIMEOUT 30 LABELS checks)
-# It uses two cores.
+# The test builds with two jobs.
 set_tests_properties(checks.lone_headers PROPERTIES
   TIMEOUT 600 COST 600 PROCESSORS 2 LABELS checks
-  SKIP_REGULAR_EXPRESSION "^left out: ")
+  SKIP_REGULAR_EXPRESSION "skipped: takes")
 
 # The program runs on jemalloc, which sees the built-in options.
 if(NOT CAPS_SANITIZE)

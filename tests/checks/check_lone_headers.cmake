@@ -1,9 +1,9 @@
-# Compiles every header alone that no source file proves to. ROOT is the tree,
-# BUILD its build folder, LIST the headers known when that was configured.
+# Compiles each header that has no matching source file. ROOT is the source
+# tree, BUILD the build directory, and LIST the headers found at configure time.
 cmake_minimum_required(VERSION 3.25)
 
 if(NOT DEFINED ENV{CAPS_LONG_TESTS})
-  message("left out: it takes two minutes (CAPS_LONG_TESTS=1)")
+  message("skipped: takes two minutes; set CAPS_LONG_TESTS=1")
   return()
 endif()
 

@@ -1,6 +1,6 @@
-# caps_fuzzer(name LINK ... [SOURCES ...] [INPUTS folder ...]): a decoder against
-# any bytes. Everywhere its corpus is replayed as a test; with CAPS_FUZZ (clang)
-# it is a libFuzzer program, which looks for more.
+# caps_fuzzer(name LINK ... [SOURCES ...] [INPUTS folder ...]): adds a fuzz
+# target and a test that replays its corpus. With CAPS_FUZZ (Clang), the target
+# is a libFuzzer program.
 add_custom_target(fuzzers)
 function(caps_fuzzer name)
   cmake_parse_arguments(ARG "" "" "LINK;SOURCES;INPUTS" ${ARGN})
@@ -39,6 +39,6 @@ caps_fuzzer(settings LINK caps::runtime)
 caps_fuzzer(state LINK caps::models)
 caps_fuzzer(wire LINK caps::actors)
 
-# Not part of a build: writes the corpus of `wire` anew.
+# Regenerates the corpus of `wire`; not built by default.
 add_executable(wire_corpus EXCLUDE_FROM_ALL wire_corpus.cpp)
 target_link_libraries(wire_corpus PRIVATE caps_options caps::runtime)

@@ -1,10 +1,10 @@
-# Every command of the guides is run, and what it prints is compared with what
-# they show. They are written for a program as fast as a release build.
+# Runs the commands in the guides and compares their output with the text. The
+# guides assume the speed of a release build.
 add_test(NAME guides.runner COMMAND bash
   ${CMAKE_CURRENT_SOURCE_DIR}/run_guide_test.sh)
 set(guide_tests guides.runner)
 
-# caps_guide(name file [part]): the guide `file` of the tree, or one part of it.
+# caps_guide(name file [part]): tests a guide or one of its parts.
 function(caps_guide name file)
   add_test(NAME guides.${name} COMMAND bash
     ${CMAKE_CURRENT_SOURCE_DIR}/run_guide.sh ${PROJECT_SOURCE_DIR}/${file}
@@ -12,7 +12,7 @@ function(caps_guide name file)
   set(guide_tests ${guide_tests} guides.${name} PARENT_SCOPE)
 endfunction()
 
-# Programs with sanitizers are too slow for these.
+# Sanitizer builds are too slow for these tests.
 if(NOT CAPS_SANITIZE)
   caps_guide(cluster runtime/cluster/README.md)
   caps_guide(first README.md)
@@ -38,7 +38,8 @@ set_tests_properties(${guide_tests} PROPERTIES
   TIMEOUT 600 COST 600 LABELS guides)
 caps_set_test_environment(${guide_tests})
 
-# The plug-in is built like this tree; an installation writes into the build.
+# The plugin uses this build's settings. Installing writes to the build
+# directory, hence the lock.
 if(TEST guides.plug_in)
   set_tests_properties(guides.plug_in PROPERTIES
     RESOURCE_LOCK installation

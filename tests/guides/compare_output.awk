@@ -1,16 +1,14 @@
-# Compares what a guide shows with what was printed:
+# Compares the output shown in a guide with the actual output:
 #
 #   awk -f compare_output.awk -v tolerance=0.02 [-v any_figure=1] SHOWN PRINTED
 #
-# Words must be equal; how far apart they are does not matter. Whole numbers must
-# be equal, others within `tolerance` of each other, or 1 apart in the last digit
-# that is shown; with any_figure=1 every number is as good as any other. In what
-# is shown, "..." stands for any words of the line, at the end of a word for any
-# rest of that word, at its beginning for any beginning, and alone
-# on a line for any lines.
+# Words and integers must be equal; spacing is ignored. Other numbers may differ
+# by the relative `tolerance` or by 1 in the last digit shown. With
+# any_figure=1, all numbers match. In SHOWN, "..." matches any words, any prefix
+# or suffix of a word, or, alone on a line, any lines.
 
-# Finds the first `number` in x, and what is `before` and `after` it. Returns
-# whether there is one.
+# Splits x at its first number into `before`, `number` and `after`. Returns 0 if
+# there is none.
 function find_number(x) {
   if (!match(x, /[0-9]+(\.[0-9]+)?([eE][-+]?[0-9]+)?/))
     return 0
@@ -54,7 +52,7 @@ function same_word(a, b,    dots, before_a, number_a, after_a) {
   return same_word(after_a, after)
 }
 
-# Whether words i.. of the shown line are words j.. of the printed one.
+# Tests whether the shown words from i on match the printed words from j on.
 function same_words(i, j, n, m) {
   for (; i <= n; ++i) {
     if (a_word[i] == "...") {
@@ -76,7 +74,7 @@ function same_line(a, b,    n, m) {
   return same_words(1, 1, n, m)
 }
 
-# As same_words, for lines; `reached` is the first shown line that nothing fits.
+# Like same_words, for lines. `reached` is the first shown line without a match.
 function same_lines(i, j) {
   for (; i <= shown_count; ++i) {
     if (shown[i] == "...") {
@@ -106,7 +104,7 @@ function same_lines(i, j) {
   gsub(/^[ \t]+|[ \t]+$/, "")
 }
 
-# Empty lines say nothing.
+# Ignore empty lines.
 $0 == "" {
   next
 }

@@ -1,13 +1,11 @@
-# Compares a table that a guide shows with one that was printed, both in
-# Markdown:
+# Compares a Markdown table shown in a guide with the printed one:
 #
 #   awk -f compare_table.awk -v tolerance=0.02 SHOWN PRINTED
 #
-# Every printed row must be shown and every shown row printed. Rows belong
-# together by their first cell, up to a remark in brackets; columns by their
-# headings. A column that is only printed is not compared. Numbers with a point
-# may differ by `tolerance`, or by 1 in the last digit; those after a ± are not
-# compared; all else must be equal.
+# Both must have the same rows. Rows are matched by their first cell, ignoring a
+# suffix in parentheses, and columns by their heading. Columns that are not
+# shown and numbers after ± are ignored. Decimals may differ by the relative
+# `tolerance` or by 1 in the last digit; everything else must be equal.
 
 function trim(x) {
   gsub(/^[ \t]+|[ \t]+$/, "", x)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs all commands of a guide, in order, and compares what they print with what
-# the guide shows:
+# Runs all commands of a guide, in order and compares their output with the
+# output shown in the guide:
 #
 #   tests/guides/run_guide.sh GUIDE PROGRAM [PART]
 #
@@ -8,38 +8,37 @@
 # with the entries of the tree (CAPS_GUIDE_TREE, by default this one), PROGRAM's
 # folder as build/ and an empty home.
 #
-# What a block of the guide is follows from the word after its fence:
+# The language tag of a code block determines how it is treated:
 #
-#   sh       commands of bash, which must all succeed; a `text` block or a table
-#            after it is what they print
-#   console  commands after "$ ", each with what it prints below it; lines after
-#            the prompt of `replay` ("start> " or "#12 3ms> ") are typed there
-#   text     what the sh block before it prints
+#   sh       bash commands, which must all succeed; a `text` block or a table
+#            after it is their expected output
+#   console  commands after "$ ", each followed by its output; lines after
+#            the prompt of `replay` ("start> " or "#12 3ms> ") are its input
+#   text     the expected output of the preceding sh block
 #   others   are not run (toml, yaml, json, csv, cmake, cpp, python, mermaid; bash for scripts
-#            of elsewhere)
+#            that run on other machines)
 #
-# Links must lead somewhere. How outputs are compared: see compare_output.awk. A
-# comment in front of a block, on a line of its own, says what is special about it:
+# Links must resolve. See compare_output.awk for how output is compared.
+# Directives precede a block, each on its own line:
 #
-#   <!-- guide: tolerance 0.05 -->   in place of 0.02, for numbers with a point
+#   <!-- guide: tolerance 0.05 -->   relative tolerance of decimals (default 0.02)
 #   <!-- guide: figures vary -->     numbers are not compared
-#   <!-- guide: fails with 2 -->     the exit code the commands must have
+#   <!-- guide: fails with 2 -->     the expected exit code
 #   <!-- guide: file NAME -->        the block is written to this file first
 #   <!-- guide: part of FILE -->     all lines of the block are in this file, in
 #                                    this order
-#   <!-- guide: needs PROGRAM -->    not run where this program is missing, or the
-#                                    file of that name, or the module of Debian's
-#                                    Python (python3-torch)
-#   <!-- guide: table -->            the table that follows is what the block
-#                                    before it prints; see compare_table.awk
+#   <!-- guide: needs PROGRAM -->    skipped if this program, file or Debian
+#                                    Python module (python3-torch) is missing
+#   <!-- guide: table -->            the next table is the output of the
+#                                    preceding block; see compare_table.awk
 #   <!-- guide: not compared: REASON -->
 #   <!-- guide: not run here: REASON -->
-#       `check` must find nothing wrong with the scenarios that are named, but
-#       for those whose data is at DIR, of which only the file must be there
+#       skipped, but its scenarios must pass `check`; with data.path=DIR they
+#       only have to exist
 #   <!-- guide: long -->
-#       run only where CAPS_LONG_TESTS is set: the tests have to end in time
+#       run only if CAPS_LONG_TESTS is set
 #   <!-- guide: instead: COMMAND -->
-#       besides, in place of a block that is not run
+#       run this command in place of a skipped block
 #   <!-- guide: part NAME -->
 #       the block is run only if NAME is given as PART, and then only such blocks
 set -euo pipefail
@@ -57,9 +56,9 @@ die() {
 guide=$(readlink -f "$1")
 program=$(readlink -f "$2")
 part=${3:-}
-[[ -f $guide ]] || die "there is no guide $1"
+[[ -f $guide ]] || die "guide not found: $1"
 [[ -x $program && ${program##*/} == caps_runtime ]] \
-  || die "$2 is no program caps_runtime"
+  || die "$2 is not a caps_runtime executable"
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -80,7 +79,7 @@ export HOME=$work/home
 failures=0
 ran=0
 compared=0
-left_out=0
+skipped=0
 
 note() {
   printf '%s:%s: %s\n' "${guide#"$tree"/}" "$at" "$*"
@@ -96,8 +95,8 @@ has() {
     || { [[ $1 == python3-* ]] && /usr/bin/python3 -c "import ${1#*-}"; } 2>/dev/null
 }
 
-# What the comments in front of a block say; for `tolerance` and `vary` also
-# those in front of the block with what it prints.
+# Resets the directives. `tolerance` and `vary` can also precede an output
+# block.
 forget_directives() {
   tolerance=0.02
   vary=0
@@ -126,15 +125,15 @@ read_directive() {
     'not compared: '*) not_compared=${text#*: } ;;
     'not run here: '*) not_run=${text#*: } ;;
     'long')
-      [[ -n ${CAPS_LONG_TESTS:-} ]] || not_run='it takes long (CAPS_LONG_TESTS=1)'
+      [[ -n ${CAPS_LONG_TESTS:-} ]] || not_run='long test (set CAPS_LONG_TESTS=1)'
       ;;
     'instead: '*) instead=${text#*: } ;;
-    *) problem "the runner does not know: $text" ;;
+    *) problem "unknown directive: $text" ;;
   esac
 }
 
-# Runs the script $1 with standard input from $2, in the folder where the last
-# one of the block ended, and notes its output and exit code.
+# Runs script $1 with standard input from $2, in the working directory left by
+# the block's previous command. Saves its output and checks its exit code.
 run_script() {
   local begin=$SECONDS
   ran=$((ran + 1))
@@ -144,7 +143,7 @@ run_script() {
     "$(<"$work/folder")" "$1" "$work/folder" >"$printed" 2>&1 <"$2" \
     || status=$?
   if ((status != code)); then
-    problem "ended with $status instead of $code:"
+    problem "exited with $status instead of $code:"
     sed 's/^/    /' "$1"
     echo "  printed:"
     tail -n 30 "$printed" | sed 's/^/    /'
@@ -158,12 +157,12 @@ compare() {
   awk -f "$here/$with" -v "tolerance=$tolerance" -v "any_figure=$vary" \
     "$shown" "$printed" >"$work/difference" \
     || {
-      problem "prints something else:"
+      problem "output differs:"
       cat "$work/difference"
     }
 }
 
-# Whether a program of a command that is not run is there, or is to be built.
+# Tests whether the program of a skipped command exists or is a build target.
 has_program() {
   case $1 in
     build/caps_runtime) return 0 ;;
@@ -172,14 +171,14 @@ has_program() {
   esac
 }
 
-# The program and the scenarios that a command which is not run names must be
-# there, and the scenarios right.
+# Checks that the program and scenarios of a skipped command exist and are
+# valid.
 check_command() {
   local words=() settings=() word previous="" check=(build/caps_runtime check)
   eval "words=($1
   )"
   ((${#words[@]})) || return 0
-  has_program "${words[0]}" || problem "there is no program ${words[0]}"
+  has_program "${words[0]}" || problem "program not found: ${words[0]}"
   [[ ${words[0]} == build/caps_runtime ]] || return 0
   for word in "${words[@]}"; do
     [[ $previous == --set ]] && settings+=(--set "$word")
@@ -189,7 +188,7 @@ check_command() {
   for word in "${words[@]}"; do
     case $word in
       *=*) ;;
-      *.study.toml) [[ -f $word ]] || problem "there is no study $word" ;;
+      *.study.toml) [[ -f $word ]] || problem "study not found: $word" ;;
       *.toml)
         "${check[@]}" "$word" "${settings[@]}" >"$printed" 2>&1 \
           || problem "check $word: $(tail -n 1 "$printed")"
@@ -213,14 +212,13 @@ check_commands() {
   done <"$1"
 }
 
-# Whether the commands of the block in front of which directives were read are
-# to be run.
+# Tests whether the current block should run, given its directives.
 is_run() {
   can_compare=0
   [[ $in_part == "$part" ]] || return 1
   if [[ -n $needs ]] && ! has "$needs"; then
-    note "not run: there is no $needs"
-    left_out=$((left_out + 1))
+    note "not run: requires $needs"
+    skipped=$((skipped + 1))
     return 1
   fi
   can_compare=1
@@ -230,15 +228,15 @@ run_sh() {
   is_run || return 0
   bash -n "$block" 2>"$printed" || problem "$(cat "$printed")"
   if grep -qE '\| *(head|grep -q)' "$block"; then
-    problem "a reader that stops early ends its writer with SIGPIPE, at times;" \
-      "sed -n reads all"
+    problem "head and grep -q can kill the writer with SIGPIPE;" \
+      "use sed -n instead"
   fi
   if [[ -z $not_run ]]; then
     run_script "$block" /dev/null
     return 0
   fi
   can_compare=0
-  left_out=$((left_out + 1))
+  skipped=$((skipped + 1))
   note "not run: $not_run"
   check_commands "$block"
   if [[ -n $instead ]]; then
@@ -247,7 +245,7 @@ run_sh() {
   fi
 }
 
-# One command of a console block, with what is typed at its prompt.
+# Runs one command of a console block with its interactive input.
 run_console_command() {
   [[ -s $work/command ]] || return 0
   run_script "$work/command" "$work/typed"
@@ -294,14 +292,14 @@ check_text() {
     compare compare_output.awk
     can_compare=0
   elif [[ $last != sh ]]; then
-    problem "no command prints this"
+    problem "output block without a preceding command"
   fi
 }
 
-# Whether all lines of the block are in the file of `part of`, in their order.
+# Checks that the block's lines occur in order in the `part of` file.
 check_excerpt() {
   [[ -f $excerpt ]] || {
-    problem "there is no $excerpt"
+    problem "file not found: $excerpt"
     return 0
   }
   compared=$((compared + 1))
@@ -336,13 +334,13 @@ end_block() {
   forget_directives
 }
 
-# The headings of a guide as links name them.
+# Prints the link anchors of a guide's headings.
 anchors() {
   sed -n 's/^##* //p' "$1" | tr '[:upper:]' '[:lower:]' \
     | sed 's/[^a-z0-9 _-]//g; s/ /-/g'
 }
 
-# What the guide links to must be there; links are relative to its folder.
+# Checks that link targets exist, relative to the guide's directory.
 check_links() {
   local line link target
   while IFS=: read -r line link; do
@@ -353,7 +351,7 @@ check_links() {
     target=$guide
     [[ $link == '#'* ]] || target=$(dirname "$guide")/${link%%#*}
     if [[ ! -e $target ]]; then
-      problem "leads nowhere: $link"
+      problem "broken link: $link"
     elif [[ $link == *#* ]] && ! anchors "$target" | grep -qxF -e "${link#*#}"; then
       problem "${link%%#*} has no heading ${link#*#}"
     fi
@@ -397,13 +395,13 @@ while IFS= read -r line <&3 || [[ -n $line ]]; do
       in_table=1
       printf '%s\n' "$line" >"$shown"
     elif [[ $line == '<!-- guide'* ]]; then
-      problem "this directive is no line of its own: $line"
+      problem "a directive must be on its own line: $line"
     elif [[ $line == '    '[^\ ]* ]] && [[ $line == *caps_runtime* ]]; then
       problem "a command outside of a fence: $line"
     fi
   fi
 done 3<"$guide"
-((in_block == 0)) || problem "the last block has no end"
+((in_block == 0)) || problem "unterminated code block"
 if ((in_table && can_compare)); then
   compare compare_table.awk
 fi
@@ -412,5 +410,5 @@ fi
 
 at=$number
 note "$ran blocks and commands run, $compared outputs compared," \
-  "$left_out left out, $failures wrong, $SECONDS s"
+  "$skipped skipped, $failures failed, $SECONDS s"
 ((failures == 0))

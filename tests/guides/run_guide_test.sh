@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# What run_guide.sh finds, and what it leaves in peace, in guides made for this.
+# Tests run_guide.sh on valid and invalid guides.
 # shellcheck disable=SC2016
 set -euo pipefail
 
@@ -11,8 +11,8 @@ mkdir -p "$tree/scenarios" "$tree/out" "$tree/tests"
 echo 'nodes = 3' >"$tree/scenarios/good.toml"
 echo 'nodes = wrong' >"$tree/scenarios/bad.toml"
 
-# A program that prints what it is told, echoes what is typed at a prompt, and
-# refuses scenarios with a word "wrong".
+# A fake program that prints its argument, echoes interactive input, and rejects
+# scenarios that contain "wrong".
 cat >"$tree/out/caps_runtime" <<'END'
 #!/usr/bin/env bash
 case $1 in
@@ -26,7 +26,7 @@ chmod +x "$tree/out/caps_runtime"
 
 failures=0
 
-# expect passes|fails WHAT [PART]: on the guide of standard input.
+# expect passes|fails DESCRIPTION [PART]: runs the guide on standard input.
 expect() {
   local found=passes
   cat >"$tree/guide.md"
@@ -51,7 +51,7 @@ expect_output passes 'loss 0.5213 of 3' 'loss   0.5213 of 3'
 expect_output fails 'loss 0.5213 of 3' 'lost 0.5213 of 3'
 expect_output fails 'loss 0.5213 of 3' 'loss 0.5213 of'
 expect_output fails 'loss 0.5213 of' 'loss 0.5213 of 3'
-# Whole numbers are equal, others nearly.
+# Integers must be equal; decimals have a tolerance.
 expect_output fails 'loss 0.5213 of 3' 'loss 0.5213 of 4'
 expect_output fails '1876 messages' '1877 messages'
 expect_output passes 'loss 0.5213' 'loss 0.5300'
@@ -64,7 +64,7 @@ expect_output fails 'loss 1e-3' 'loss 1e-5'
 expect_output passes 'distance 0.018' 'distance 0.019'
 expect_output passes 'took 3 s' 'took 9 s' '<!-- guide: figures vary -->'
 expect_output fails 'took 3 s' 'took 9 h' '<!-- guide: figures vary -->'
-# "..." is any words, any rest or beginning of a word, any lines.
+# "..." matches words, a prefix or suffix of a word, or lines.
 expect_output passes 'took 3 s for all' 'took ... for all'
 expect_output fails 'took 3 s for none' 'took ... for all'
 expect_output passes 'results in runs/x-2031' 'results in runs/x-...'
@@ -77,7 +77,7 @@ expect_output fails 'a\nb' 'a'
 expect_output fails 'a' 'a\nb'
 expect_output fails 'a\nb' 'b\na'
 
-expect passes 'exit code 2, as said' <<'END'
+expect passes 'an expected exit code' <<'END'
 <!-- guide: fails with 2 -->
 ```sh
 build/caps_runtime fail 2
@@ -158,7 +158,7 @@ expect_table fails "$rows" "$head| a | 70.40 ± 0.20 |"
 expect_table fails "$rows" "$head| a | 70.41 |\n| b | 80.02 |"
 expect_table fails "$rows" "$head| a | 70.40 ± 0.1 |\n| b | 80.02 |\n| c | 1.0 |"
 
-expect passes 'a block that is not run' <<'END'
+expect passes 'a skipped block' <<'END'
 <!-- guide: not run here: it takes long -->
 <!-- guide: instead: build/caps_runtime say short -->
 ```sh
@@ -170,37 +170,37 @@ build/caps_runtime --scenario scenarios/good.toml \
 what it would print
 ```
 END
-expect fails 'a block that is not run, with a wrong scenario' <<'END'
+expect fails 'a skipped block with a wrong scenario' <<'END'
 <!-- guide: not run here: it takes long -->
 ```sh
 build/caps_runtime compare scenarios/*.toml
 ```
 END
-expect passes 'a block that is not run, with data of elsewhere' <<'END'
+expect passes 'a skipped block with external data' <<'END'
 <!-- guide: not run here: it needs the data -->
 ```sh
 build/caps_runtime --scenario scenarios/bad.toml --set data.path=DIR
 ```
 END
-expect fails 'a block that is not run, with data of elsewhere and no scenario' <<'END'
+expect fails 'a skipped block with external data and no scenario' <<'END'
 <!-- guide: not run here: it needs the data -->
 ```sh
 build/caps_runtime --scenario scenarios/god.toml --set data.path=DIR
 ```
 END
-expect fails 'a block that is not run, with no scenario' <<'END'
+expect fails 'a skipped block with no scenario' <<'END'
 <!-- guide: not run here: it takes long -->
 ```sh
 build/caps_runtime --scenario scenarios/god.toml
 ```
 END
-expect fails 'a block that is not run, with a wrong program' <<'END'
+expect fails 'a skipped block with a wrong program' <<'END'
 <!-- guide: not run here: it takes long -->
 ```sh
 ./bootstrapp run && build/caps_runtime --scenario scenarios/good.toml
 ```
 END
-expect fails 'what is run instead fails' <<'END'
+expect fails 'a failing substitute command' <<'END'
 <!-- guide: not run here: it takes long -->
 <!-- guide: instead: build/caps_runtime fail 1 -->
 ```sh
@@ -218,13 +218,13 @@ nodes = 4
 grep 4 mine.toml
 ```
 END
-expect passes 'a part of a file' <<'END'
+expect passes 'a matching excerpt' <<'END'
 <!-- guide: part of scenarios/good.toml -->
 ```toml
 nodes   = 3
 ```
 END
-expect fails 'no part of a file' <<'END'
+expect fails 'a mismatched excerpt' <<'END'
 <!-- guide: part of scenarios/good.toml -->
 ```toml
 nodes = 4
@@ -259,8 +259,8 @@ expect passes 'links' <<'END'
 # A heading, with *more*
 [a](scenarios/good.toml) [b](#a-heading-with-more) [c](https://example.org/)
 END
-expect fails 'a link to nowhere' <<<'[a](scenarios/god.toml)'
-expect fails 'a link to no heading' <<<'[a](#heading)'
+expect fails 'a broken link' <<<'[a](scenarios/god.toml)'
+expect fails 'a broken anchor' <<<'[a](#heading)'
 
 ((failures == 0)) || exit 1
-echo "run_guide.sh finds what it should"
+echo "all run_guide.sh tests passed"

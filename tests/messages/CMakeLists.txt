@@ -1,4 +1,4 @@
-# Knows no LibTorch: starts in milliseconds.
+# Does not link LibTorch, so it starts in milliseconds.
 caps_test_program(tests_messages LINK caps::messages)
 
 caps_test(PROGRAM tests_messages FILE payload_chunks_test.cpp)

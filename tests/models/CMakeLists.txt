@@ -3,7 +3,7 @@ add_library(caps_test_reference STATIC support/reference.cpp)
 target_link_libraries(caps_test_reference PUBLIC caps::models
   PRIVATE Boost::headers)
 caps_optimize(caps_test_reference -O0)
-# Under sanitizers GCC takes an optional in Boost.PropertyTree for uninitialized.
+# Under sanitizers, GCC reports a false positive in Boost.PropertyTree.
 target_compile_options(caps_test_reference PRIVATE
   $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 target_compile_definitions(caps_test_reference PRIVATE
@@ -38,7 +38,8 @@ caps_test(PROGRAM tests_models FILE data/sampler_test.cpp)
 caps_test(PROGRAM tests_models FILE data/synthetic_test.cpp)
 caps_test(PROGRAM tests_models FILE data/partition_skew_test.cpp)
 caps_test(PROGRAM tests_models FILE data/cifar_test.cpp TIMEOUT 180)
-# Decoded once into the build folder, when a copy lies beside the repository.
+# If CIFAR-10 is found next to the repository, it is decoded once into the build
+# directory.
 set_source_files_properties(data/cifar_test.cpp PROPERTIES COMPILE_DEFINITIONS
   "CAPS_TEST_CIFAR10_CACHE=\"${PROJECT_BINARY_DIR}/tests/cifar10\";CAPS_TEST_CIFAR10_UNPACK=\"${PROJECT_SOURCE_DIR}/../shared/data/unpack_cifar10.py\"")
 caps_test(PROGRAM tests_models FILE compression/compression_test.cpp)
@@ -69,7 +70,7 @@ caps_test(PROGRAM tests_models FILE optim/optimizers_test.cpp)
 caps_test(PROGRAM tests_models FILE optim/outer_optimizer_test.cpp)
 caps_test(PROGRAM tests_models FILE optim/schedule_test.cpp)
 
-# On a device whose memory is out of reach.
+# Tests on an emulated device whose memory the host cannot access.
 target_sources(tests_models PRIVATE $<TARGET_OBJECTS:caps_far_device>)
 caps_test(PROGRAM tests_models FILE kernels/device/device_checksum_test.cpp LABELS device)
 caps_test(PROGRAM tests_models FILE kernels/device/device_codec_test.cpp LABELS device)

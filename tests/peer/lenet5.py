@@ -27,9 +27,9 @@ def read_idx(path):
 
 def load(folder):
     def part(name):
-        pictures = read_idx(folder / f"{name}-images-idx3-ubyte.gz")
+        images = read_idx(folder / f"{name}-images-idx3-ubyte.gz")
         labels = read_idx(folder / f"{name}-labels-idx1-ubyte.gz")
-        x = torch.from_numpy(pictures.astype("f4") / 255).unsqueeze(1)
+        x = torch.from_numpy(images.astype("f4") / 255).unsqueeze(1)
         return x, torch.from_numpy(labels.astype("i8"))
 
     train, test = part("train"), part("t10k")
@@ -84,8 +84,8 @@ def main():
                 for row in csv.DictReader(file)]
     theirs = numpy.array([train(seed, data, test) for seed in SEEDS])
     mean, std = theirs.mean(0), theirs.std(0, ddof=1)
-    # A single run beside three: four standard deviations, and never less than
-    # what one batch of test pictures or a digit of the loss amounts to.
+    # One run is compared with three, so allow four standard deviations, and at
+    # least 0.01 in loss and accuracy.
     allowed = numpy.maximum(4 * std, [0.01, 0.01])
     print("| epoch | loss | torch | test acc % | torch | within noise |")
     print("|---|---|---|---|---|---|")

@@ -8,7 +8,7 @@ endforeach()
 # Plugins under development are usually built without optimization.
 target_compile_options(fails_to_register PRIVATE -O0)
 
-# A device like a GPU, for machines without one.
+# An emulated GPU for machines without one.
 caps_add_plugin(far_device far_device.cpp $<TARGET_OBJECTS:caps_far_device>)
 target_link_libraries(far_device PRIVATE caps_options)
 

@@ -11,7 +11,7 @@ function(run out)
   execute_process(COMMAND ${ARGN} WORKING_DIRECTORY ${folder}
     OUTPUT_VARIABLE text ERROR_VARIABLE problem RESULT_VARIABLE code)
   if(NOT code EQUAL 0)
-    message(FATAL_ERROR "${ARGN}: ended with ${code}\n${text}\n${problem}")
+    message(FATAL_ERROR "${ARGN}: exited with ${code}\n${text}\n${problem}")
   endif()
   set(${out} "${text}" PARENT_SCOPE)
 endfunction()

@@ -1,14 +1,14 @@
 #!/usr/bin/env python3
-"""Writes the golden trajectories that follow from papers.
+"""Writes the golden trajectories derived from the papers' formulas.
 
     python3 tests/reference/make_papers.py
 
-Everything is computed from the formulas of the papers alone, element by element
-in double precision, with nothing of this project but the problems of
-ecl_dsgd_ring3.json and ecl_dsgd_chain3.json (and, for sparta, the numbers that
-say which elements are averaged). In each of the steps k = 0, 1, ... all nodes i
+All values are computed element by element in double precision. The only inputs
+from this project are the problems in
+ecl_dsgd_ring3.json and ecl_dsgd_chain3.json (and, for sparta, the random
+numbers that select elements). In each of the steps k = 0, 1, ... all nodes i
 take a local step from w_i with the gradient A_i^T (A_i w_i - b_i); then, after
-every step or every H-th, all set at once
+every step or every H-th, all nodes simultaneously compute
 
     x_i = sum_j W_ij w_j
 
@@ -20,33 +20,33 @@ with W uniform on the ring and Metropolis-Hastings weights on the chain:
     slowmo           u_i = beta u_i + (theta_i - x_i) / lr,
                      theta_i = theta_i - alpha lr u_i, w_i = theta_i
                                                              Wang et al. 2020
-    sparta           w_i = x_i, but only of the elements of the step
+    sparta           w_i = x_i, only for the step's random subset
                                                             Beton et al. 2025
 
-where theta_i is the w_i that the round began with, and the memory of outer
-optimizers, as that of the local ones, is kept from round to round. And
+where theta_i is w_i at the start of the round. Inner and outer optimizer state
+persists across rounds. The other protocols are:
 
-    exact_diffusion  psi = the local step, phi = psi + w - psi before, which is
-                     w at first, w_i = sum_j (I + W)_ij/2 phi_j
+    exact_diffusion  psi = the local step, phi = psi + w - previous psi
+                     (initially w), w_i = sum_j (I + W)_ij/2 phi_j
                                                              Yuan et al. 2019
 
-    easgd            a server's center c begins where all do; in every H-th step
-                     the workers meet it one after the other, in order:
+    easgd            the center c starts at the initial weights; in every H-th step
+                     the workers exchange with it in order:
                      d = alpha (w_i - c), c = c + d, and w_i - d takes the step
                      with the gradient at w_i                Zhang et al. 2015
-    async_diloco     the same server's theta: in every H-th step the workers push
+    async_diloco     the server holds theta; in every H-th step the workers push
                      theta_i - w_i one after the other, in order, the server
-                     makes a step with each, and they go on from what it is then
+                     applies each, and the worker continues from the result
                                                               Liu et al. 2024
     streaming_diloco the vector is cut into P fragments of equal size, and a
-                     server has theta_p of each. Fragment p has its turn after
+                     server has theta_p of each. Fragment p is synchronized after
                      the steps t = (p + 1) H/P, H more, and so on, and after the
-                     last one of all in place of the turn before it:
+                     final step, which replaces its last regular synchronization:
                      theta_p = outer(theta_p, mean of theta_p - w_ip), and tau
                      steps later (none at the end)
                      w_ip = alpha w_ip + (1 - alpha) theta_p
                                                         Douillard et al. 2025
-    ad_psgd          of two nodes: both set x = (w_0 + w_1)/2 while they compute,
+    ad_psgd          two nodes: both set x = (w_0 + w_1)/2 while they compute,
                      and step from there with the gradient at w_i
                                                               Lian et al. 2018
 """
@@ -69,14 +69,14 @@ class Sgd:
             self.velocity = [0.0] * len(w)
         self.velocity = [self.momentum * v + d
                          for v, d in zip(self.velocity, g)]
-        way = self.velocity
+        direction = self.velocity
         if self.nesterov:
-            way = [d + self.momentum * v for d, v in zip(g, self.velocity)]
-        return [x - self.lr * d for x, d in zip(w, way)]
+            direction = [d + self.momentum * v for d, v in zip(g, self.velocity)]
+        return [x - self.lr * d for x, d in zip(w, direction)]
 
 
 class DelayedNesterov:
-    """Momentum of the mean of every N gradients, none of which waits."""
+    """Applies each gradient at once; updates momentum every N gradients."""
 
     def __init__(self, lr, beta, delay, activation):
         self.lr, self.beta = lr, beta
@@ -100,7 +100,7 @@ class DelayedNesterov:
 
 
 class Adam:
-    """With the decay of AdamW, which shrinks the weights before the step."""
+    """Adam with decoupled weight decay (AdamW)."""
 
     def __init__(self, lr, beta1, beta2, eps, weight_decay=0.0):
         self.lr, self.beta1, self.beta2 = lr, beta1, beta2
@@ -130,15 +130,15 @@ def gradient(a, b, w):
     return [sum(row[i] * r for row, r in zip(a, rest)) for i in range(len(w))]
 
 
-def mixing(neighbours, kind):
-    n = len(neighbours)
+def mixing(neighbors, kind):
+    n = len(neighbors)
     w = [[0.0] * n for _ in range(n)]
     for i in range(n):
-        for j in neighbours[i]:
+        for j in neighbors[i]:
             if kind == "uniform":
-                w[i][j] = 1 / (len(neighbours[i]) + 1)
+                w[i][j] = 1 / (len(neighbors[i]) + 1)
             else:
-                w[i][j] = 1 / (1 + max(len(neighbours[i]), len(neighbours[j])))
+                w[i][j] = 1 / (1 + max(len(neighbors[i]), len(neighbors[j])))
         w[i][i] = 1 - sum(w[i])
     return w
 
@@ -163,7 +163,7 @@ def outer_optimizer(hyper):
 
 
 class SlowMo:
-    """Along delta = theta - x, in units of the local learning rate."""
+    """Steps along delta = theta - x, normalized by the local learning rate."""
 
     def __init__(self, lr, alpha, beta):
         self.lr, self.alpha, self.beta = lr, alpha, beta
@@ -239,7 +239,7 @@ def run_sparta(problem, weights, hyper, steps):
 
 
 def run_easgd(problem, hyper, steps):
-    """The workers after each step, and the center after each round of all."""
+    """Returns the workers' weights per step and the center per round."""
     w = [list(x) for x in problem["x0"]]
     inner = [inner_optimizer(hyper) for _ in w]
     c = list(w[0])
@@ -261,7 +261,7 @@ def run_easgd(problem, hyper, steps):
 
 
 def run_async_diloco(problem, hyper, steps):
-    """The workers after each step, and theta after each round of all."""
+    """Returns the workers' weights per step and theta per round."""
     w = [list(x) for x in problem["x0"]]
     inner = [inner_optimizer(hyper) for _ in w]
     outer = outer_optimizer(hyper)
@@ -281,7 +281,7 @@ def run_async_diloco(problem, hyper, steps):
 
 
 def run_streaming_diloco(problem, hyper, steps):
-    """The workers after each step, and theta after each step as well."""
+    """Returns the workers' weights and theta per step."""
     w = [list(x) for x in problem["x0"]]
     inner = [inner_optimizer(hyper) for _ in w]
     count, h = hyper["fragments"], hyper["local_steps"]
@@ -296,7 +296,7 @@ def run_streaming_diloco(problem, hyper, steps):
         turns.append(own + [steps])
     outer = [outer_optimizer(hyper) for _ in parts]
     theta = list(w[0])
-    on_its_way = {}
+    in_flight = {}
     trajectory, center = [list(w)], [list(theta)]
     for t in range(1, steps + 1):
         w = local_steps(problem, inner, w)
@@ -308,9 +308,9 @@ def run_streaming_diloco(problem, hyper, steps):
             for e, x in zip(part, outer[p].step(old, mean)):
                 theta[e] = x
             due = min(t + hyper["overlap"], steps)
-            on_its_way.setdefault(due, []).append(
+            in_flight.setdefault(due, []).append(
                 (part, [theta[e] for e in part]))
-        for part, values in on_its_way.pop(t, []):
+        for part, values in in_flight.pop(t, []):
             for x in w:
                 for e, new in zip(part, values):
                     x[e] = hyper["mix"] * x[e] + (1 - hyper["mix"]) * new
@@ -338,7 +338,7 @@ WORD = 2 ** 64 - 1
 
 
 def split_mix(x):
-    """splitmix64: the state after x, and the number it gives."""
+    """splitmix64: returns the next state and its output."""
     x = (x + 0x9E3779B97F4A7C15) & WORD
     z = x
     z = ((z ^ (z >> 30)) * 0xBF58476D1CE4E5B9) & WORD
@@ -347,7 +347,7 @@ def split_mix(x):
 
 
 def seed_of(purpose, seed=1, node=-1):
-    """A run's seed for a purpose of all nodes."""
+    """Derives the seed of a named random stream that all nodes share."""
     h = 0xCBF29CE484222325
     for c in purpose.encode():
         h = ((h ^ c) * 0x100000001B3) & WORD
@@ -424,7 +424,7 @@ def run(protocol, problem, weights, hyper, steps):
 
 def write(name, protocol, topology, hyper, steps=36, nodes=3):
     source = json.loads((FOLDER / f"ecl_dsgd_{topology}3.json").read_text())
-    neighbours = [[j for j in source["neighbours"][str(i)] if j < nodes]
+    neighbors = [[j for j in source["neighbours"][str(i)] if j < nodes]
                   for i in range(nodes)]
     problem = {key: all[:nodes] for key, all in source["problem"].items()}
     kind = "uniform" if topology == "ring" else "metropolis_hastings"
@@ -433,7 +433,7 @@ def write(name, protocol, topology, hyper, steps=36, nodes=3):
         "layout": source["layout"],
         "topology": topology,
         "nodes": nodes,
-        "neighbours": {str(i): x for i, x in enumerate(neighbours)},
+        "neighbours": {str(i): x for i, x in enumerate(neighbors)},
         "mixing": kind,
         "hyper": hyper,
         "problem": problem,
@@ -445,7 +445,7 @@ def write(name, protocol, topology, hyper, steps=36, nodes=3):
             problem, hyper, steps)
     else:
         result["trajectory"] = run(protocol, problem,
-                                   mixing(neighbours, kind), hyper, steps)
+                                   mixing(neighbors, kind), hyper, steps)
     (FOLDER / f"paper_{name}.json").write_text(json.dumps(result) + "\n")
 
 

@@ -1,18 +1,17 @@
 #!/usr/bin/env python3
-"""Writes the golden trajectories of nodes that come and go.
+"""Writes the golden trajectories for membership changes.
 
     python3 tests/reference/make_views.py
 
-Three nodes in a ring train on the problem of ecl_dsgd_ring3.json, as
-make_papers.py does: from the formulas of the papers alone, element by element in
-double precision. Node 2 crashes after 6 updates. The others go on with what they
-heard of it last until they agree to do without it, from update 8 on; they are a
-pair then. From update 12 on it is back with parameters and momentum of node 0.
-What becomes of all else at such a change is said in actors/membership/README.md.
+Three nodes in a ring train on the problem of ecl_dsgd_ring3.json. As in
+make_papers.py, values follow the papers' formulas, element by element in double
+precision. Node 2 crashes after 6 updates. The others use its last message until
+a new view excludes it at update 8. It rejoins at update 12 with the parameters
+and momentum of node 0. actors/membership/README.md describes how the remaining
+state is treated at a view change.
 
-The protocols are those of the published programs and of the papers that
-models/consensus names. Those of a server have no neighbours: worker 2 is missed at
-once, and asks for parameters when it is back.
+The protocols follow the sources cited in models/consensus. With a parameter
+server, worker 2 is excluded at once and pulls the parameters when it rejoins.
 """
 
 import json
@@ -23,32 +22,32 @@ CRASH, WITHOUT, BACK = 6, 8, 12
 
 
 class Peer:
-    """A node, and what it remembers of its neighbours."""
+    """A node with the last message from each neighbor."""
 
-    # Whether a step uses what neighbours sent after the one before; else what
-    # they send in its course.
+    # True if a step uses the neighbors' messages from the previous step, False
+    # if it uses those from the same step.
     sends_after = True
 
-    def __init__(self, own_id, w, hyper, neighbours):
+    def __init__(self, own_id, w, hyper, neighbors):
         self.id, self.w, self.hyper = own_id, list(w), hyper
         self.inner = inner_optimizer(hyper)
         self.heard = {}
         self.begin()
-        self.change(neighbours, neighbours)
+        self.change(neighbors, neighbors)
 
-    def change(self, neighbours, renewed):
+    def change(self, neighbors, renewed):
         self.heard = {j: self.unheard(j) if j in renewed else self.heard[j]
-                      for j in neighbours}
+                      for j in neighbors}
         self.restart()
 
     def begin(self):
-        """Makes what the node remembers of itself."""
+        """Initializes the node's own state."""
 
     def restart(self):
-        """Forgets what holds among the same neighbours only."""
+        """Resets the state that depends on the neighbor set."""
 
     def unheard(self, _):
-        """What is thought of a neighbour before it is heard."""
+        """Returns the value assumed for a neighbor before its first message."""
         return self.w
 
     def message(self, _):
@@ -58,7 +57,7 @@ class Peer:
         return self.inner.step(self.w, g)
 
     def mean(self, own, heard):
-        """With weights 1/(E + 1)."""
+        """Averages with uniform weights 1/(degree + 1)."""
         return [sum(x) / (len(heard) + 1) for x in zip(own, *heard)]
 
 
@@ -68,7 +67,7 @@ class Dsgd(Peer):
 
 
 class Gossip(Peer):
-    """One neighbour after the other; each gets what comes of its turn."""
+    """Averages with each neighbor in turn and sends it that result."""
 
     def begin(self):
         self.turns = {}
@@ -88,7 +87,7 @@ class Gossip(Peer):
 
 
 class Dual(Peer):
-    """A dual z for each edge, of which z - 2 a w is sent, with w."""
+    """Keeps a dual z per edge, and sends z - 2 a w together with w."""
 
     averaging = False
 
@@ -173,7 +172,7 @@ class CAdmm(Peer):
 
 
 class PushSum(Peer):
-    """Assran et al. 2019: a part that nobody sends is nothing."""
+    """Assran et al. 2019. A missing message contributes zero."""
 
     sends_after = False
 
@@ -242,7 +241,7 @@ class DSquared(Peer):
 
 
 class Choco(Peer):
-    """Koloskova et al. 2019. Who is heard again is heard whole."""
+    """Koloskova et al. 2019. A renewed edge transfers the full replica."""
 
     sends_after = False
 
@@ -275,7 +274,7 @@ def exchange(nodes, senders, lives):
 
 
 def run_peers(make, problem, hyper, steps):
-    """A node that does not live has no parameters."""
+    """Returns the parameters per step and node; empty for a crashed node."""
     nodes = [make(i, x, hyper, [j for j in range(3) if j != i])
              for i, x in enumerate(problem["x0"])]
     trajectory = [[x.w for x in nodes]]
@@ -322,7 +321,7 @@ def run_sync(problem, hyper, steps):
 
 
 def run_async(problem, hyper, steps):
-    """The same. A gradient takes 10 ms; worker 2 asks again at 103 ms."""
+    """Like run_sync. A gradient takes 10 ms; worker 2 asks again at 103 ms."""
     theta = list(problem["x0"][0])
     inner = inner_optimizer(hyper)
     due = [(10 * (k + 1), i) for i in (0, 1) for k in range(steps)]

@@ -1,5 +1,4 @@
-# A device like a GPU, for machines without one: part of whatever takes its
-# objects.
+# An emulated GPU for machines without one, as an object library.
 add_library(caps_far_device OBJECT
   far_device.cpp
   far_kernels.cpp

@@ -1,5 +1,5 @@
-# The messages of event files, as protoc makes classes of them: a library of its
-# own, whose sources nobody here has written and no warning is about.
+# Generated protobuf classes for event files. They are a separate library so
+# that the project's warning flags do not apply.
 set(events_folder ${PROJECT_BINARY_DIR}/generated)
 set(event_sources)
 foreach(name event hyperparameters)

@@ -1,5 +1,5 @@
 caps_test_program(tests_replay LINK caps::recording)
-# Cheap one by one, and each has a fixture.
+# No unity build: these files compile quickly and each defines a fixture.
 set_target_properties(tests_replay PROPERTIES UNITY_BUILD OFF)
 target_sources(tests_replay PRIVATE
   synthetic_recording.cpp speed_test.cpp terminal.cpp)

@@ -6,9 +6,8 @@ target_sources(tests_web PRIVATE
 caps_test(PROGRAM tests_web FILE view_api_test.cpp)
 caps_test(PROGRAM tests_web FILE web_server_test.cpp)
 
-# Browser tests of the viewer, on recordings of real runs. They are skipped if
-# Chromium, Node.js or npm is missing. Builds with
-# sanitizers are too slow for them.
+# Browser tests of the viewer on real recordings. Skipped if Chromium, Node.js
+# or npm is missing, and in sanitizer builds, which are too slow.
 if(NOT CAPS_SANITIZE)
   add_test(NAME web.page COMMAND bash
     ${CMAKE_CURRENT_SOURCE_DIR}/page_test.sh
