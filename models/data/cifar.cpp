@@ -15,9 +15,9 @@ namespace caps {
 
 namespace {
 
-constexpr int64_t channels = 3;
+constexpr int64_t cifar_channels = 3;
 constexpr int64_t side = 32;
-constexpr int64_t pixel_bytes = channels * side * side;
+constexpr int64_t pixel_bytes = cifar_channels * side * side;
 
 /// One of the label bytes of a record.
 struct label_kind {
@@ -77,7 +77,8 @@ void append(image_set& images, byte_source& source, int64_t count,
 image_set load(const data_directory& folder, const cifar_layout& layout,
                const std::vector<std::string>& files, int64_t published_records,
                size_t label) {
-  image_set result{channels, side, side, layout.labels[label].classes, {}, {}};
+  image_set result{
+    cifar_channels, side, side, layout.labels[label].classes, {}, {}};
   auto files_left = static_cast<int64_t>(files.size());
   for (const auto& name : files) {
     byte_source source{require_file(folder.path, {name})};

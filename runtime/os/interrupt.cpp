@@ -10,13 +10,13 @@ namespace caps {
 
 namespace {
 
-std::atomic<bool> interrupted{false};
+std::atomic<bool> interrupt_received{false};
 std::atomic<bool> prints_interrupt_notice{false};
 static_assert(std::atomic<bool>::is_always_lock_free,
               "must be safe to use in a signal handler");
 
 extern "C" void on_interrupt(int) {
-  if (interrupted.exchange(true))
+  if (interrupt_received.exchange(true))
     _exit(static_cast<int>(exit_code::interrupted));
   // Overwrites the progress bar.
   constexpr char text[] = "\r\x1b[Kinterrupted: saving results; press Ctrl-C "
@@ -36,7 +36,7 @@ const std::atomic<bool>& watch_interrupts(bool tell) {
   // Keep SIGHUP ignored under nohup.
   if (std::signal(SIGHUP, on_interrupt) == SIG_IGN)
     std::signal(SIGHUP, SIG_IGN);
-  return interrupted;
+  return interrupt_received;
 }
 
 void throw_if_interrupted(const std::atomic<bool>* flag) {

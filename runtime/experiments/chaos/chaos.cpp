@@ -19,7 +19,7 @@ namespace caps {
 namespace {
 
 /// Replaces the scenario's training task with a 100-parameter model.
-constexpr auto problem = R"([data]
+constexpr auto chaos_problem = R"([data]
 name = "synthetic"
 train = {}
 test = 10
@@ -41,7 +41,7 @@ rounds = {}
 )";
 
 /// Samples per node, batch size and number of epochs.
-constexpr int64_t samples = 32, batch = 16, epochs = 30;
+constexpr int64_t chaos_samples = 32, chaos_batch = 16, chaos_epochs = 30;
 
 /// A decaying learning rate lets nodes reach consensus despite gradient noise.
 constexpr auto cosine_decay_toml = R"([lr_schedule]
@@ -78,10 +78,12 @@ std::string chaos_scenario_text(scenario& x, const used_settings& used) {
     all.erase("optimizer");
   std::ostringstream text;
   text << all << "\n"
-       << fmt::format(fmt::runtime(problem), samples * x.nodes, epochs, batch,
-                      epochs, used.consensus ? 1 : 0)
-       << (used.optimizer ? fmt::format(fmt::runtime(cosine_decay_toml), epochs)
-                          : "");
+       << fmt::format(fmt::runtime(chaos_problem), chaos_samples * x.nodes,
+                      chaos_epochs, chaos_batch, chaos_epochs,
+                      used.consensus ? 1 : 0)
+       << (used.optimizer
+             ? fmt::format(fmt::runtime(cosine_decay_toml), chaos_epochs)
+             : "");
   return text.str();
 }
 

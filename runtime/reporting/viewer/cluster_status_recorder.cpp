@@ -20,7 +20,7 @@ namespace {
 constexpr auto status_poll_interval = std::chrono::seconds{1};
 
 /// Per-node status fields and their metric names in the recording.
-constexpr std::array curves{
+constexpr std::array status_curves{
   std::pair{"step", "steps"}, std::pair{"train_loss", "train_loss"},
   std::pair{"test_acc", "test_acc"}, std::pair{"bytes_sent", "bytes_sent"},
   std::pair{"messages_sent", "messages_sent"}};
@@ -102,7 +102,7 @@ bool cluster_status_recorder::write(const nlohmann::json& status) {
                              value.get<double>()});
   };
   for (const auto& x : status.at("nodes"))
-    for (auto [field, name] : curves)
+    for (auto [field, name] : status_curves)
       add(x.at("node").get<node_id>(), name, x.at(field),
           x.at("step").get<int64_t>());
   add(no_node, "steps_per_second", status.at("steps_per_second"), std::nullopt);
