@@ -1,5 +1,5 @@
 # The actors of a run and the built-in protocols.
-caps_library(actors OPTIMIZE -O2
+caps_library(actors OPTIMIZE -O1
   LINK caps::messages caps::models)
 
 caps_sources(actors GROUP protocols
