@@ -37,7 +37,6 @@ caps_sources(actors GROUP protocols
   protocols/primal_dual/primal_dual_protocol.cpp
   protocols/server/async_sgd.cpp
   protocols/server/gradient_worker.cpp
-  protocols/server/gradient_worker_state.cpp
   protocols/server/parameter_server.cpp
   protocols/server/parameter_server_options.cpp
   protocols/server/sync_server.cpp

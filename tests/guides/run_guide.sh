@@ -255,6 +255,12 @@ run_console_command() {
 run_console() {
   local line first=$at
   is_run || return 0
+  if [[ -n $not_run ]]; then
+    can_compare=0
+    skipped=$((skipped + 1))
+    note "not run: $not_run"
+    return 0
+  fi
   local prompt='^(start|#[0-9]+ [0-9.a-z]+)> (.*)$'
   : >"$work/command"
   local number=$first in_command=0

@@ -4,9 +4,9 @@ set(faulty broken_protocols fails_to_register missing_function no_entry
 foreach(fault ${faulty})
   caps_add_plugin(${fault} faulty/${fault}.cpp)
   target_link_libraries(${fault} PRIVATE caps_options)
+  # Plugins under development are usually built without optimization.
+  target_compile_options(${fault} PRIVATE -O0)
 endforeach()
-# Plugins under development are usually built without optimization.
-target_compile_options(fails_to_register PRIVATE -O0)
 
 # An emulated GPU for machines without one.
 caps_add_plugin(far_device far_device.cpp $<TARGET_OBJECTS:caps_far_device>)

@@ -191,7 +191,7 @@ private:
     if (x.outcome == pair_outcome::finished)
       from->finished = true;
     else if (std::exchange(from->given_up, false))
-      context_.note(fmt::format("node {} hears from node {} again",
+      context_.note(fmt::format("node {}: node {} is responding again",
                                 context_.id(), from->id));
     auto is_due
       = pending_peer_ == from->id

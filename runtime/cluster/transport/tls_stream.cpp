@@ -138,11 +138,10 @@ std::string handshake_problem(SSL* x, const boost::system::error_code& status) {
   if (verdict == X509_V_OK)
     return status.message();
   openssl_ptr<X509> certificate{SSL_get1_peer_certificate(x)};
-  auto result = fmt::format("the certificate of the other end: {}",
+  auto result = fmt::format("invalid peer certificate: {}",
                             X509_verify_cert_error_string(verdict));
   if (certificate != nullptr)
-    result
-      += fmt::format(" (it is good from {})", validity_of(certificate.get()));
+    result += fmt::format(" (valid from {})", validity_of(certificate.get()));
   return result;
 }
 

@@ -26,15 +26,16 @@ namespace {
 /// to the minimizer's norm.
 constexpr double convergence_tolerance = 0.1;
 
-using settings = std::vector<std::string>;
+using setting_list = std::vector<std::string>;
 
 /// Keeps messages in flight and randomizes the event order.
-const settings jitter_settings{"link.latency=\"4ms\"", "link.jitter=\"3ms\"",
-                               "compute.step_time_std=\"3ms\""};
+const setting_list jitter_settings{"link.latency=\"4ms\"",
+                                   "link.jitter=\"3ms\"",
+                                   "compute.step_time_std=\"3ms\""};
 
 /// Exchange schedules to try, in order. The options of some protocols require
 /// several local steps between exchanges.
-const std::vector<settings> rounds{
+const std::vector<setting_list> rounds{
   {},
   {"communication.kind=\"round\"", "communication.steps=2"},
   {"communication.kind=\"round\"", "communication.steps=8"},
@@ -87,8 +88,8 @@ public:
          {"link.reorder=0.3", "link.reorder_delay=\"25ms\"",
           "link.latency=\"2ms\""});
     check_each_node("crash of any one node", "crash", "kind=\"crash\"", {});
-    const settings fast_detection{"membership.elastic=true",
-                                  "membership.failure_timeout=\"25ms\""};
+    const setting_list fast_detection{"membership.elastic=true",
+                                      "membership.failure_timeout=\"25ms\""};
     check_each_node("any one node lost", "lost", "kind=\"crash\"",
                     fast_detection);
     check_each_node("any one node restarted", "back",
@@ -105,8 +106,8 @@ public:
   }
 
 private:
-  loaded_scenario scenario_with(const settings& more) const {
-    settings all{fmt::format("protocol.name=\"{}\"", options_.protocol)};
+  loaded_scenario scenario_with(const setting_list& more) const {
+    setting_list all{fmt::format("protocol.name=\"{}\"", options_.protocol)};
     all.insert(all.end(), round_.begin(), round_.end());
     all.insert(all.end(), options_.settings.begin(), options_.settings.end());
     all.insert(all.end(), more.begin(), more.end());
@@ -128,7 +129,7 @@ private:
   }
 
   /// Writes a scenario with these overrides and runs it.
-  conformance_run_outcome run(const std::string& name, const settings& more,
+  conformance_run_outcome run(const std::string& name, const setting_list& more,
                               size_t threads = 1, size_t processes = 1) const {
     auto loaded = scenario_with(more);
     settle(loaded);
@@ -181,7 +182,7 @@ private:
   }
 
   void ends(const std::string& check, const std::string& name,
-            const settings& more, bool may_abort = false) const {
+            const setting_list& more, bool may_abort = false) const {
     auto x = run(name, more);
     if (may_abort && aborted_cleanly(x)) {
       pass(check, "aborts cleanly: " + x.end.text);
@@ -214,10 +215,11 @@ private:
   /// abort cleanly.
   /// @param fault the fault's TOML fields, except the node and time
   void check_each_node(const std::string& check, const std::string& name,
-                       const std::string& fault, const settings& more) const {
+                       const std::string& fault,
+                       const setting_list& more) const {
     size_t finished = 0;
     for (size_t node = 0; node < nodes_; ++node) {
-      settings all{
+      setting_list all{
         fmt::format("fault=[{{node={}, at=\"105ms\", {}}}]", node, fault)};
       all.insert(all.end(), more.begin(), more.end());
       auto x = run(fmt::format("{}{}", name, node), all);
@@ -272,7 +274,7 @@ private:
     const std::string check = "convergence";
     // Drift is proportional to the learning rate and to the number of steps
     // between two averages of a parameter.
-    settings longer{
+    setting_list longer{
       fmt::format("training.epochs={}", 300 * steps_between_averages_),
       fmt::format("evaluation.every={}", 300 * steps_between_averages_),
       "training.batch_size=0"};
@@ -402,7 +404,7 @@ private:
   const std::function<void(conformance_check)>& on_result_;
   size_t nodes_ = 0;
   /// Exchange schedule of all scenarios, unless the user overrides it.
-  settings round_;
+  setting_list round_;
   used_settings used_;
   /// Local steps between two averages of the same parameter.
   int64_t steps_between_averages_ = 1;

@@ -144,16 +144,16 @@ private:
   /// requests.
   void load_more(viewed_run& run) {
     asio::post(indexer_thread_, [this, &run] {
-      using progress = viewed_run::progress;
-      auto left = progress::whole;
+      using load_progress = viewed_run::progress;
+      auto left = load_progress::whole;
       try {
         left = run.load_more();
       } catch (const std::exception&) {
         // Reported to the next request that needs the data.
       }
-      if (left == progress::reading && !canceled_)
+      if (left == load_progress::reading && !canceled_)
         load_more(run);
-      else if (left == progress::growing)
+      else if (left == load_progress::growing)
         later([this, &run] { load_more(run); });
     });
   }

@@ -1,26 +1,22 @@
 #include "actors/protocols/base/peer_protocol.hpp"
 #include "runtime/scenario/plugin/plugin.hpp"
 namespace momentum_gossip {
-struct state;
-}
-CAF_BEGIN_TYPE_ID_BLOCK(momentum_gossip, caf::id_block::caps_messages::end)
-  CAF_ADD_TYPE_ID(momentum_gossip, (momentum_gossip::state))
-CAF_END_TYPE_ID_BLOCK(momentum_gossip)
-namespace momentum_gossip {
 using namespace caps;
 struct state { // the message sent to each neighbor
   message_stamp stamp;
   tensor_payload weights, momentum;
 };
-template <class F>
-typename F::result_type inspect(F& f, state& x) {
+auto inspect(auto& f, state& x) {
   return f(caf::meta::type_name("state"), x.stamp, x.weights, x.momentum);
 }
-struct node final
-  : peer_protocol { // averages its momentum too (Yu et al. 2019)
-  node(node_context& context, double beta)
-    : peer_protocol(context, exchange_order::exchange_within_update),
-      beta_(beta) {}
+} // namespace momentum_gossip
+CAF_BEGIN_TYPE_ID_BLOCK(momentum_gossip, caf::id_block::caps_messages::end)
+  CAF_ADD_TYPE_ID(momentum_gossip, (momentum_gossip::state))
+CAF_END_TYPE_ID_BLOCK(momentum_gossip)
+namespace momentum_gossip {
+struct node final : peer_protocol { // also averages momentum (Yu et al. 2019)
+  node(node_context& ctx, double beta)
+    : peer_protocol(ctx, exchange_order::exchange_within_update), beta_(beta) {}
   caf::behavior behavior() override { // message handlers
     return handlers_for<state>([this](const state& x) {
       auto i = index_of(x.stamp.source);
@@ -51,9 +47,8 @@ struct node final
     weights().adopt(weights().read().sub(momentum_, rate));
   }
   void send_to(size_t i) override {
-    context().send(
-      context().out_neighbors()[i],
-      state{{}, context().weights_payload(), to_payload(momentum_)});
+    state message{{}, context().weights_payload(), to_payload(momentum_)};
+    context().send(context().out_neighbors()[i], std::move(message));
   }
   void update() override { // runs after the neighbors' messages arrive
     weights().adopt(averaged(weights().read(), weights_of_));

@@ -165,7 +165,7 @@ TEST_CASE("a crash is detected without a barrier", "[dropped_neighbor]") {
     CAPTURE(x.protocol, x.settings);
     trial got{x, {crash}};
     CHECK_THAT(got.log,
-               contains(mode == "async" ? "node 3 waits for node 2 no more"
+               contains(mode == "async" ? "node 3 stops waiting for node 2"
                                         : "node 3 gives up node 2"));
     CHECK(got.error({0, 1, 3}) < 1e-4);
   }
@@ -205,7 +205,7 @@ TEST_CASE("a dropped neighbor counts again after it returns",
                  "membership.failure_timeout=1000s"},
                 true};
       if (kind == "pause")
-        CHECK_THAT(got.log, contains("hears from node 2 again"));
+        CHECK_THAT(got.log, contains("node 2 is responding again"));
       CHECK(got.error({0, 1, 2, 3}) < 1.5 * undisturbed + 1e-4);
     }
   }

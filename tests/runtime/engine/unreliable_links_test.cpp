@@ -39,7 +39,7 @@ optimizer.lr = 0.002
 compute.step_time = "10ms"
 )";
 
-class recorder final : public run_observer {
+class link_observer final : public run_observer {
 public:
   void notify(const run_event& event) override {
     match(
@@ -80,11 +80,11 @@ public:
   std::map<node_id, at::Tensor> weights;
 };
 
-recorder execute(const std::vector<std::string>& settings,
-                 const std::string& more = "") {
+link_observer execute(const std::vector<std::string>& settings,
+                      const std::string& more = "") {
   auto plan = make_plan(
     parse_scenario(text + more, "test", settings, built_in_components()));
-  recorder result;
+  link_observer result;
   run_settings one_thread;
   result.end = run_virtual(plan, one_thread, result);
   return result;
@@ -325,7 +325,7 @@ TEST_CASE("async mode stops waiting for a dead responder",
     "communication.mode=async", "link.latency=20ms", "protocol.name=pdmm_isvr"};
   auto crash = execute(settings, "fault = [{node=1, at='105ms'}]\n");
   for (std::string id : {"0", "2"})
-    CHECK(crash.logged("node " + id + " waits for node 1 no more"));
+    CHECK(crash.logged("node " + id + " stops waiting for node 1"));
   // Waiting nodes still reply, so the timeouts do not spread.
   CHECK(crash.missed.at({0, 3}) + crash.missed.at({2, 3}) == 0);
   // With membership, the next view ends the wait.

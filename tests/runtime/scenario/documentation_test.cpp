@@ -7,8 +7,8 @@
 #include <iterator>
 #include <string>
 
-TEST_CASE("scenarios/README.md and the parser agree", "[documentation]") {
-  std::ifstream in{CAPS_SCENARIOS_README};
+TEST_CASE("scenarios/reference.md and the parser agree", "[documentation]") {
+  std::ifstream in{CAPS_SCENARIOS "/reference.md"};
   REQUIRE(in);
   std::string text{std::istreambuf_iterator<char>{in}, {}};
   constexpr std::string_view begin = "<!-- caps_runtime document -->\n";

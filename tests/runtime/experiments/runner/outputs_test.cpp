@@ -354,7 +354,7 @@ TEST_CASE("list shows every component of a kind", "[outputs]") {
   for (auto part :
        {"    on 1x28x28: 61706 parameters, 0 buffers, 246824 bytes, ",
         "    on 3x32x32: 11173962 parameters, 9600 buffers, 44734248 bytes, ",
-        "    on 16: 16 parameters, 0 buffers, 64 bytes, 16 multiply-adds"})
+        "    on 16: 17 parameters, 0 buffers, 68 bytes, 16 multiply-adds"})
     CHECK_THAT(models, contains(part));
   CHECK(sandbox.caps({"list", "rabbits"}).code == 2);
 }

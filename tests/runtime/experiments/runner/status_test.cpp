@@ -159,7 +159,8 @@ TEST_CASE_METHOD(status_fixture, "warnings reach console, reports and forks",
   auto last = summary["recording"]["events"].get<int>() - 1;
   auto forked = json_of(
     {"fork", "out/run.caps", "--at", std::to_string(last), "--out", "fork"});
-  CHECK_THAT(read_text(shop / "fork/log.txt"), contains("from the state"));
+  CHECK_THAT(read_text(shop / "fork/log.txt"),
+             contains("from the run snapshot"));
   for (auto key : {"status", "warnings"}) {
     CHECK(report["runs"][0][key] == summary[key]);
     CHECK(forked[key] == summary[key]);
