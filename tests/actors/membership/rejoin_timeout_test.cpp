@@ -16,7 +16,8 @@ namespace rejoin_timeout_test {
 using namespace caps;
 using namespace std::chrono_literals;
 
-TEST_CASE("each outage of a parameter server gets the full rejoin timeout") {
+TEST_CASE("each outage of a parameter server gets the full rejoin timeout",
+          "[rejoin_timeout]") {
   caf::actor_system_config config;
   virtual_scheduler::configure(config);
   caf::actor_system system{config};

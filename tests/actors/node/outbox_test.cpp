@@ -9,13 +9,15 @@
 
 #include <chrono>
 #include <map>
+#include <memory>
 
 namespace outbox_test {
 
 using namespace caps;
 using namespace std::chrono_literals;
 
-TEST_CASE("a link added at run time follows a change of the default model") {
+TEST_CASE("a link added at run time follows a change of the default model",
+          "[outbox]") {
   caf::actor_system_config config;
   virtual_scheduler::configure(config);
   caf::actor_system system{config};
@@ -25,13 +27,16 @@ TEST_CASE("a link added at run time follows a change of the default model") {
   auto sender = system.spawn([&](
                                caf::event_based_actor* self) -> caf::behavior {
     auto handle = caf::actor_cast<caf::actor>(self);
-    outbox links{*self, 0, 1};
-    links.open({{1, handle}}, {});
-    links.extend({2, 3}, [&](node_id) { return handle; }, {}, {});
-    links.change({{3, link_model{.latency = 7ms}}}, {.latency = 5ms});
+    auto links = std::make_shared<outbox>(*self, node_id{0}, uint64_t{1});
+    links->open({{1, handle}}, {});
+    links->extend({2, 3}, [&](node_id) { return handle; }, {}, {});
+    links->change({{3, link_model{.latency = 7ms}}}, {.latency = 5ms});
     for (node_id to : {1, 2, 3})
-      links.deliver(*links.find(to), caf::make_message(to), 4);
-    return {[&](node_id to) { latency[to] = scheduler.clock().now() - start; }};
+      links->deliver(*links->find(to), caf::make_message(to), 4);
+    // Keep the outbox alive: unreferenced injectors exit and stop their owner.
+    return {[&, links](node_id to) {
+      latency[to] = scheduler.clock().now() - start;
+    }};
   });
   do
     scheduler.run_ready();

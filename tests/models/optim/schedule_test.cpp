@@ -18,7 +18,7 @@ using std::numbers::pi;
 
 } // namespace
 
-TEST_CASE("schedules follow their formulas", "[lr_schedule]") {
+TEST_CASE("schedules follow their formulas", "[schedule]") {
   CHECK(make("constant", {}).rate(0.3, 1000) == 0.3);
 
   auto step = make("step", {{"step_size", int64_t{410}}, {"gamma", 0.9}});
@@ -46,7 +46,7 @@ TEST_CASE("schedules follow their formulas", "[lr_schedule]") {
   CHECK(polynomial.rate(0.1, 300) == 0);
 }
 
-TEST_CASE("any schedule composes with a warm-up", "[lr_schedule]") {
+TEST_CASE("any schedule composes with a warm-up", "[schedule]") {
   // As published with LARS: x5 over 5 epochs, then polynomial.
   auto published = make("polynomial", {{"length", int64_t{195}},
                                        {"warmup", int64_t{5}},
@@ -69,7 +69,7 @@ TEST_CASE("any schedule composes with a warm-up", "[lr_schedule]") {
   }
 }
 
-TEST_CASE("a warm-up rises from near 0 to the rate", "[lr_schedule]") {
+TEST_CASE("a warm-up rises from near 0 to the rate", "[schedule]") {
   auto usual = make("constant", {{"warmup", int64_t{5}}});
   for (int64_t t = 0; t <= 5; ++t)
     CHECK(usual.rate(0.1, t)
@@ -83,11 +83,11 @@ TEST_CASE("a warm-up rises from near 0 to the rate", "[lr_schedule]") {
   CHECK(both.rate(0.1, 4) == Approx(0.2));
 }
 
-TEST_CASE("a multiplier without a warm-up does nothing", "[lr_schedule]") {
+TEST_CASE("a multiplier without a warm-up does nothing", "[schedule]") {
   CHECK(make("constant", {{"warmup_multiplier", 5.0}}).rate(0.1, 0) == 0.1);
 }
 
-TEST_CASE("schedules count epochs, rounds or steps", "[lr_schedule]") {
+TEST_CASE("schedules count epochs, rounds or steps", "[schedule]") {
   CHECK(make("constant", {}).unit() == caps::schedule_unit::epoch);
   auto unit_of = [](const char* name) {
     return make("cosine", {{"unit", std::string{name}}}).unit();
@@ -97,7 +97,7 @@ TEST_CASE("schedules count epochs, rounds or steps", "[lr_schedule]") {
   CHECK_THROWS_AS(unit_of("minute"), caps::input_error);
 }
 
-TEST_CASE("schedule options are checked", "[lr_schedule]") {
+TEST_CASE("schedule options are checked", "[schedule]") {
   auto refuse = [](const char* name, caps::test::option_values values) {
     CHECK_THROWS_AS(make(name, std::move(values)), caps::input_error);
   };
