@@ -1,7 +1,6 @@
 # Output files, metrics, reports and the viewer.
 caps_library(reporting OPTIMIZE -Og
-  LINK caps::cluster caps::event_messages caps::prometheus-cpp-pull
-    caps::prometheus-cpp-core)
+  LINK caps::cluster caps::event_messages)
 
 caps_sources(reporting GROUP outputs
   metrics/live_status_tracker.cpp

@@ -1,31 +1,31 @@
 #pragma once
 
-#include "runtime/reporting/metrics/live_status_tracker.hpp"
-
-#include <prometheus/collectable.h>
-#include <prometheus/exposer.h>
-
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <string>
 
 namespace caps {
 
-/// Exposes a run's live status to Prometheus at `GET /metrics` on the loopback
-/// interface. Destruction waits up to 2 s for the server's threads.
+/// Serves Prometheus metrics at `GET /metrics` on the loopback interface, from
+/// a dedicated thread.
 class metrics_server {
 public:
   /// @param port 0 selects a free port
-  /// @param status called by server threads, once per scrape; must be
-  /// thread-safe
+  /// @param text returns the response body; called on the server thread
   /// @throws error if the port cannot be bound
-  metrics_server(uint16_t port, std::function<live_status()> status);
+  metrics_server(uint16_t port, std::function<std::string()> text);
+  ~metrics_server();
 
-  uint16_t port() const;
+  metrics_server(const metrics_server&) = delete;
+  metrics_server& operator=(const metrics_server&) = delete;
+
+  uint16_t port() const noexcept;
 
 private:
-  std::shared_ptr<prometheus::Collectable> collector_;
-  prometheus::Exposer exposer_;
+  class listener;
+
+  std::unique_ptr<listener> listener_;
 };
 
 } // namespace caps
