@@ -199,14 +199,19 @@ TEST_CASE("overlapped communication saturates a slow network", "[network]") {
            != std::string::npos;
   }));
   std::this_thread::sleep_for(1s);
+  // Reading a counter is slow on a loaded machine, so each reading is timed.
   std::vector<uint64_t> before;
-  for (size_t host = 0; host < 4; ++host)
-    before.push_back(hosts.net.sent(host));
-  constexpr auto watched = 5s;
-  std::this_thread::sleep_for(watched);
+  std::vector<std::chrono::steady_clock::time_point> since;
   for (size_t host = 0; host < 4; ++host) {
-    auto rate = static_cast<double>(hosts.net.sent(host) - before[host])
-                / static_cast<double>(watched.count());
+    before.push_back(hosts.net.sent(host));
+    since.push_back(std::chrono::steady_clock::now());
+  }
+  std::this_thread::sleep_for(5s);
+  for (size_t host = 0; host < 4; ++host) {
+    auto bytes = hosts.net.sent(host) - before[host];
+    std::chrono::duration<double> elapsed
+      = std::chrono::steady_clock::now() - since[host];
+    auto rate = static_cast<double>(bytes) / elapsed.count();
     INFO("host " << host << " sent at " << rate / 1e6 << " MB/s of 12.5");
     CHECK(rate == Approx(12.5e6).epsilon(0.1));
   }
