@@ -80,7 +80,7 @@ TEST_CASE("check as JSON", "[json]") {
            "bytes_a_round:number steps_a_round:integer bytes_sent:number "
            "train_samples:integer validation_samples:integer "
            "test_samples:integer shards:[{samples:integer "
-           "by_class:[integer]}] estimate:{memory_bytes:number "
+           "by_class:[integer]}] warnings:[] estimate:{memory_bytes:number "
            "recording_bytes:number wall_seconds:number}}");
   CHECK(got["steps"] == 10);
   CHECK(got["parameters"] == 386);

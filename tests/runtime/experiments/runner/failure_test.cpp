@@ -47,7 +47,9 @@ TEST_CASE("a diverged run reports the step and keeps its outputs",
                        std::vector<std::string>{"--clock", "real"},
                        std::vector<std::string>{"--processes", "3"});
   cli_sandbox sandbox;
-  more.insert(more.end(), {"--set", "optimizer.lr=1e30", "--threads", "1"});
+  // One thread per process.
+  auto threads = !more.empty() && more[0] == "--processes" ? "3" : "1";
+  more.insert(more.end(), {"--set", "optimizer.lr=1e30", "--threads", threads});
   auto got = sandbox.train(more);
   CHECK(got.code == 4);
   // On the real clock any node may be the first.
