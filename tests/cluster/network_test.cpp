@@ -208,10 +208,10 @@ TEST_CASE("overlapped communication saturates a slow network", "[network]") {
   }
   std::this_thread::sleep_for(5s);
   for (size_t host = 0; host < 4; ++host) {
-    auto bytes = hosts.net.sent(host) - before[host];
+    auto sent_bytes = hosts.net.sent(host) - before[host];
     std::chrono::duration<double> elapsed
       = std::chrono::steady_clock::now() - since[host];
-    auto rate = static_cast<double>(bytes) / elapsed.count();
+    auto rate = static_cast<double>(sent_bytes) / elapsed.count();
     INFO("host " << host << " sent at " << rate / 1e6 << " MB/s of 12.5");
     CHECK(rate == Approx(12.5e6).epsilon(0.1));
   }
