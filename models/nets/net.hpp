@@ -7,9 +7,11 @@
 #include <ATen/core/Generator.h>
 #include <ATen/core/Tensor.h>
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
+#include <string>
 #include <vector>
 
 namespace caps {
@@ -21,7 +23,15 @@ struct data_shape {
   std::vector<int64_t> sample;
   /// Number of classes; 0 for regression.
   int64_t classes = 0;
+  /// Number of distinct token ids if samples are token sequences, else 0.
+  int64_t vocabulary = 0;
+  /// Whether the loss is a cross entropy per token in nats, so that its
+  /// exponential is a perplexity.
+  bool has_perplexity = false;
 };
+
+/// Task-defined metrics by name.
+using named_metrics = std::map<std::string, double>;
 
 /// Per-node state for one forward pass. The model itself is shared by all nodes
 /// and threads of a process.
@@ -51,6 +61,8 @@ struct gradient_summary {
   int64_t correct = 0;
   /// Samples in the batch.
   int64_t samples = 0;
+  /// Means over the batch.
+  named_metrics metrics{};
 };
 
 /// A stateless model: a parameter layout and a function of (parameters, input).

@@ -24,6 +24,8 @@ struct evaluation_sum {
   int64_t correct = 0;
   /// Samples in the sum.
   int64_t count = 0;
+  /// Sums over the samples.
+  named_metrics metrics{};
 };
 
 /// The result of an evaluation.
@@ -32,6 +34,8 @@ struct evaluation {
   double loss = 0;
   /// Fraction of correctly classified samples; unset for regression.
   std::optional<double> accuracy;
+  /// Means over the samples.
+  named_metrics metrics{};
 };
 
 /// Splits `indices` into chunks of at most `size` for parallel evaluation.
