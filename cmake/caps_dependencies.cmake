@@ -52,6 +52,8 @@ foreach(module core imgcodecs imgproc)
   caps_import(opencv_${module} opencv2/${module}.hpp PATH_SUFFIXES opencv4)
 endforeach()
 find_package(JPEG REQUIRED)
+# prometheus-cpp's CMake package also looks for curl and CivetWeb.
+caps_import(prometheus-cpp-core prometheus/metric_family.h)
 
 # caps_use_jemalloc(executable): replaces malloc, unless a sanitizer does.
 # Plugins inherit the allocator from the program and must not link it.

@@ -1,10 +1,9 @@
 # Output files, metrics, reports and the viewer.
 caps_library(reporting OPTIMIZE -Og
-  LINK caps::cluster caps::event_messages)
+  LINK caps::cluster caps::event_messages caps::prometheus-cpp-core)
 
 caps_sources(reporting GROUP outputs
   metrics/live_status_tracker.cpp
-  metrics/metrics_server.cpp
   metrics/status_text.cpp
   outputs/append_only_file.cpp
   outputs/availability.cpp
@@ -67,6 +66,8 @@ caps_sources(reporting GROUP report
   report/tensorboard_export.cpp)
 
 caps_sources(reporting GROUP viewer
+  http/http_server.cpp
+  metrics/metrics_server.cpp
   viewer/background_runs.cpp
   viewer/cluster_status_recorder.cpp
   viewer/curves.cpp
@@ -75,7 +76,6 @@ caps_sources(reporting GROUP viewer
   viewer/event_index.cpp
   viewer/forked_run.cpp
   viewer/http_auth.cpp
-  viewer/http_session.cpp
   viewer/layer_statistics.cpp
   viewer/live_recording.cpp
   viewer/predictions.cpp

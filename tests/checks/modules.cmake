@@ -17,8 +17,8 @@ set(modules_runtime
   recording/format recording/debugger recording/store recording/merge
   recording/replay
   cluster/pki cluster/transport cluster/failover cluster/control cluster/hosts
-  reporting/outputs reporting/metrics reporting/tensorboard reporting/report
-  reporting/landscape reporting/viewer
+  reporting/outputs reporting/http reporting/metrics reporting/tensorboard
+  reporting/report reporting/landscape reporting/viewer
   experiments/calibration experiments/runner experiments/analysis
   experiments/study experiments/chaos experiments/conformance
   cli)

@@ -229,9 +229,8 @@ exit_code run_with_launch_spec(const run_options& options,
                                   plan.environment->nodes};
         std::optional<metrics_server> metrics;
         if (options.metrics_port)
-          metrics.emplace(*options.metrics_port, [&] {
-            return prometheus_text(board.current_status());
-          });
+          metrics.emplace(*options.metrics_port,
+                          [&] { return board.current_status(); });
         return execute(plan, settings, hosts, out / "scenario.toml",
                        std::move(copies), board);
       });

@@ -75,7 +75,4 @@ nlohmann::json to_json(const live_status& x);
 /// @throws nlohmann::json::exception if `status` is malformed
 std::string status_text(const nlohmann::json& status);
 
-/// Formats the status in the Prometheus text format 0.0.4.
-std::string prometheus_text(const live_status& x);
-
 } // namespace caps

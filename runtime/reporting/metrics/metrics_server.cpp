@@ -1,144 +1,177 @@
 #include "runtime/reporting/metrics/metrics_server.hpp"
 
-#include "models/base/errors.hpp"
+#include "runtime/reporting/http/http_server.hpp"
 
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/steady_timer.hpp>
-#include <boost/beast/core/flat_buffer.hpp>
-#include <boost/beast/core/tcp_stream.hpp>
-#include <boost/beast/http.hpp>
+#include <prometheus/metric_family.h>
+#include <prometheus/text_serializer.h>
 
-#include <fmt/format.h>
-
+#include <concepts>
 #include <optional>
+#include <string>
 #include <thread>
 #include <utility>
+#include <vector>
 
 namespace caps {
 
 namespace {
 
-namespace asio = boost::asio;
-namespace beast = boost::beast;
-namespace http = beast::http;
-using tcp = asio::ip::tcp;
+using prometheus::MetricType;
+using metric_families = std::vector<prometheus::MetricFamily>;
 
-constexpr auto request_time = std::chrono::seconds{5};
-constexpr uint32_t request_header_max = 8192;
-constexpr size_t requests_max = 32;
-constexpr auto pause_time = std::chrono::milliseconds{100};
+std::optional<double> number_of(const std::optional<double>& x) {
+  return x;
+}
 
-using page_text = std::function<std::string()>;
+template <std::integral T>
+std::optional<double> number_of(T x) {
+  return static_cast<double>(x);
+}
 
-/// One HTTP request and response.
-class exchange : public std::enable_shared_from_this<exchange> {
-public:
-  exchange(tcp::socket socket, const page_text& text)
-    : stream_(std::move(socket)), text_(text) {
-    parser_.emplace();
-    parser_->header_limit(request_header_max);
-    parser_->body_limit(0);
-  }
+void add_series(prometheus::MetricFamily& family, double value,
+                std::vector<prometheus::ClientMetric::Label> labels) {
+  auto& series = family.metric.emplace_back();
+  series.label = std::move(labels);
+  if (family.type == MetricType::Counter)
+    series.counter.value = value;
+  else
+    series.gauge.value = value;
+}
 
-  void start() {
-    stream_.expires_after(request_time);
-    http::async_read(
-      stream_, buffer_, *parser_,
-      [self = shared_from_this()](beast::error_code problem, size_t) {
-        if (!problem)
-          self->answer();
-      });
-  }
+/// Appends a metric of the whole run.
+void add_metric(metric_families& out, const char* name, MetricType type,
+                const char* help, double value) {
+  out.push_back({name, help, type, {}});
+  add_series(out.back(), value, {});
+}
 
-private:
-  void answer() {
-    const auto& request = parser_->get();
-    answer_.version(request.version());
-    answer_.keep_alive(false);
-    answer_.set(http::field::content_type, "text/plain; version=0.0.4");
-    if (request.method() != http::verb::get) {
-      answer_.result(http::status::method_not_allowed);
-    } else if (request.target() != "/metrics") {
-      answer_.result(http::status::not_found);
-      answer_.body() = "see /metrics\n";
-    } else {
-      answer_.body() = text_();
-    }
-    answer_.prepare_payload();
-    http::async_write(
-      stream_, answer_, [self = shared_from_this()](beast::error_code, size_t) {
-        beast::error_code ignored;
-        self->stream_.socket().shutdown(tcp::socket::shutdown_send, ignored);
-      });
-  }
+/// Appends a per-node metric, omitting nodes without a value.
+template <class T>
+void add_metric(metric_families& out, const live_status& x, const char* name,
+                MetricType type, const char* help, T node_status::* field) {
+  out.push_back({name, help, type, {}});
+  for (size_t i = 0; i < x.nodes.size(); ++i)
+    if (auto value = number_of(x.nodes[i].*field))
+      add_series(out.back(), *value, {{"node", std::to_string(i)}});
+}
 
-  beast::tcp_stream stream_;
-  const page_text& text_;
-  beast::flat_buffer buffer_{request_header_max};
-  std::optional<http::request_parser<http::empty_body>> parser_;
-  http::response<http::string_body> answer_;
-};
+/// Appends a metric for each inter-process edge whose `end` has reported.
+template <class End, class T>
+void add_metric(metric_families& out, const link_table& x, const char* name,
+                MetricType type, const char* help,
+                std::optional<End> edge_traffic::* end, T End::* field) {
+  if (x.all().empty())
+    return;
+  out.push_back({name, help, type, {}});
+  for (const auto& [edge, traffic] : x.all())
+    if (const auto& report = traffic.*end)
+      add_series(out.back(), static_cast<double>((*report).*field),
+                 {{"from", std::to_string(edge.first)},
+                  {"to", std::to_string(edge.second)}});
+}
+
+void add_links(metric_families& out, const link_table& x) {
+  using traffic = edge_traffic;
+  add_metric(out, x, "caps_link_bytes_total", MetricType::Counter,
+             "Bytes sent on an edge between two processes.", &traffic::sent,
+             &sent_on_edge::bytes);
+  add_metric(out, x, "caps_link_messages_total", MetricType::Counter,
+             "Messages sent on an edge between two processes.", &traffic::sent,
+             &sent_on_edge::messages);
+  add_metric(out, x, "caps_link_waiting", MetricType::Gauge,
+             "Messages in the send queue.", &traffic::sent,
+             &sent_on_edge::waiting);
+  add_metric(out, x, "caps_link_replaced_total", MetricType::Counter,
+             "Queued messages that were superseded by newer ones.",
+             &traffic::sent, &sent_on_edge::replaced);
+  add_metric(out, x, "caps_link_retransmissions_total", MetricType::Counter,
+             "TCP retransmissions between the two processes.", &traffic::sent,
+             &sent_on_edge::retransmissions);
+  add_metric(out, x, "caps_link_latency_median_seconds", MetricType::Gauge,
+             "Median time from sending a message to receiving it completely.",
+             &traffic::received, &received_on_edge::latency_median);
+  add_metric(out, x, "caps_link_latency_p99_seconds", MetricType::Gauge,
+             "99th percentile of the message latency.", &traffic::received,
+             &received_on_edge::latency_p99);
+}
+
+metric_families collect_metrics(const live_status& x) {
+  metric_families result;
+  add_metric(result, "caps_running", MetricType::Gauge,
+             "Whether training is in progress.", x.phase == "running" ? 1 : 0);
+  add_metric(result, "caps_run_seconds", MetricType::Gauge,
+             "Elapsed time since training started.", x.seconds);
+  add_metric(result, x, "caps_steps_total", MetricType::Counter,
+             "Training steps completed by the node.", &node_status::step);
+  add_metric(result, x, "caps_epoch", MetricType::Gauge,
+             "Latest evaluated epoch of the node.", &node_status::epoch);
+  add_metric(result, x, "caps_finished", MetricType::Gauge,
+             "Whether the node has finished training.", &node_status::finished);
+  add_metric(result, x, "caps_train_loss", MetricType::Gauge,
+             "Mean training loss in the latest evaluated epoch.",
+             &node_status::train_loss);
+  add_metric(result, x, "caps_test_accuracy_ratio", MetricType::Gauge,
+             "Test accuracy after the latest evaluated epoch.",
+             &node_status::test_accuracy);
+  add_metric(result, x, "caps_sent_bytes_total", MetricType::Counter,
+             "Bytes sent by the node up to the latest evaluated epoch.",
+             &node_status::bytes_sent);
+  add_metric(result, x, "caps_sent_messages_total", MetricType::Counter,
+             "Messages sent by the node up to the latest evaluated epoch.",
+             &node_status::messages_sent);
+  add_links(result, x.links);
+  return result;
+}
 
 } // namespace
 
-class metrics_server::listener {
+// prometheus::Exposer cannot start in this program: the thread-local storage of
+// OpenBLAS, glog and LibTorch exceeds the fixed 100 KiB thread stacks of its
+// web server, CivetWeb.
+class metrics_server::impl {
 public:
-  listener(uint16_t port, page_text text)
-    : text_(std::move(text)), acceptor_(io_) {
-    tcp::endpoint where{asio::ip::address_v4::loopback(), port};
-    beast::error_code problem;
-    acceptor_.open(where.protocol());
-    acceptor_.set_option(tcp::acceptor::reuse_address(true));
-    acceptor_.bind(where, problem);
-    if (!problem)
-      acceptor_.listen(static_cast<int>(requests_max), problem);
-    if (problem)
-      throw error(fmt::format("--metrics: cannot listen on 127.0.0.1:{}: {}",
-                              port, problem.message()));
-    accept();
-    thread_ = std::thread{[this] { io_.run(); }};
-  }
+  impl(uint16_t port, std::function<live_status()> status)
+    : status_(std::move(status)),
+      server_(
+        io_, port, "--metrics",
+        [this](const http_request& request, const http_responder& respond) {
+          respond(scrape(request));
+        }),
+      thread_([this] { io_.run(); }) {}
 
-  ~listener() {
+  ~impl() {
     io_.stop();
     thread_.join();
   }
 
-  uint16_t port() const { return acceptor_.local_endpoint().port(); }
+  uint16_t port() const { return server_.port(); }
 
 private:
-  void accept() {
-    acceptor_.async_accept(
-      [this](beast::error_code problem, tcp::socket socket) {
-        if (!problem) {
-          std::make_shared<exchange>(std::move(socket), text_)->start();
-          accept();
-          return;
-        }
-        // Back off until file descriptors are available.
-        pause_.expires_after(pause_time);
-        pause_.async_wait([this](beast::error_code stopped) {
-          if (!stopped)
-            accept();
-        });
-      });
+  http_response scrape(const http_request& request) const {
+    if (request.method != "GET")
+      return http_error(405, "expected GET");
+    if (request.path() != "/metrics")
+      return http_error(404, "see /metrics");
+    return {.content_type = "text/plain; version=0.0.4",
+            .body = prometheus::TextSerializer{}.Serialize(
+              collect_metrics(status_())),
+            .keep_alive = false};
   }
 
-  page_text text_;
-  asio::io_context io_{1};
-  tcp::acceptor acceptor_;
-  asio::steady_timer pause_{io_};
+  std::function<live_status()> status_;
+  boost::asio::io_context io_{1};
+  http_server server_;
   std::thread thread_;
 };
 
-metrics_server::metrics_server(uint16_t port, std::function<std::string()> text)
-  : listener_(std::make_unique<listener>(port, std::move(text))) {}
+metrics_server::metrics_server(uint16_t port,
+                               std::function<live_status()> status)
+  : impl_(std::make_unique<impl>(port, std::move(status))) {}
 
 metrics_server::~metrics_server() = default;
 
-uint16_t metrics_server::port() const noexcept {
-  return listener_->port();
+uint16_t metrics_server::port() const {
+  return impl_->port();
 }
 
 } // namespace caps

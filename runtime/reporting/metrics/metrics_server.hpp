@@ -1,9 +1,10 @@
 #pragma once
 
+#include "runtime/reporting/metrics/live_status_tracker.hpp"
+
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <string>
 
 namespace caps {
 
@@ -12,20 +13,20 @@ namespace caps {
 class metrics_server {
 public:
   /// @param port 0 selects a free port
-  /// @param text returns the response body; called on the server thread
+  /// @param status called on the server thread for each scrape
   /// @throws error if the port cannot be bound
-  metrics_server(uint16_t port, std::function<std::string()> text);
+  metrics_server(uint16_t port, std::function<live_status()> status);
   ~metrics_server();
 
   metrics_server(const metrics_server&) = delete;
   metrics_server& operator=(const metrics_server&) = delete;
 
-  uint16_t port() const noexcept;
+  uint16_t port() const;
 
 private:
-  class listener;
+  class impl;
 
-  std::unique_ptr<listener> listener_;
+  std::unique_ptr<impl> impl_;
 };
 
 } // namespace caps

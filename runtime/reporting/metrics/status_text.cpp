@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <concepts>
 
 namespace caps {
 
@@ -12,49 +11,6 @@ namespace {
 
 nlohmann::json json_of(const std::optional<double>& x) {
   return x && std::isfinite(*x) ? nlohmann::json(*x) : nlohmann::json(nullptr);
-}
-
-std::optional<double> number_of(const std::optional<double>& x) {
-  return x;
-}
-
-template <std::integral T>
-std::optional<double> number_of(T x) {
-  return static_cast<double>(x);
-}
-
-/// Returns the HELP and TYPE lines of a metric.
-std::string head_of(const char* name, const char* kind, const char* help) {
-  return fmt::format("# HELP {0} {1}\n# TYPE {0} {2}\n", name, help, kind);
-}
-
-/// Appends a per-node metric, omitting nodes without a value.
-template <class T>
-void add_metric(std::string& out, const live_status& x, const char* name,
-                const char* kind, const char* help, T node_status::* field) {
-  out += head_of(name, kind, help);
-  for (size_t i = 0; i < x.nodes.size(); ++i)
-    if (auto value = number_of(x.nodes[i].*field))
-      out += fmt::format("{}{{node=\"{}\"}} {}\n", name, i, *value);
-}
-
-void add_metric(std::string& out, const char* name, const char* kind,
-                const char* help, double value) {
-  out += head_of(name, kind, help) + fmt::format("{} {}\n", name, value);
-}
-
-/// Appends a metric for each inter-process edge whose `end` has reported.
-template <class End, class T>
-void add_metric(std::string& out, const link_table& x, const char* name,
-                const char* kind, const char* help,
-                std::optional<End> edge_traffic::* end, T End::* field) {
-  if (x.all().empty())
-    return;
-  out += head_of(name, kind, help);
-  for (const auto& [edge, traffic] : x.all())
-    if (traffic.*end)
-      out += fmt::format("{}{{from=\"{}\",to=\"{}\"}} {}\n", name, edge.first,
-                         edge.second, (*(traffic.*end)).*field);
 }
 
 nlohmann::json links_of(const link_table& x) {
@@ -97,31 +53,6 @@ std::string links_text(const nlohmann::json& links) {
       x.value("replaced", uint64_t{0}), time(x, "latency_median"),
       time(x, "latency_p99"));
   return result;
-}
-
-void add_links(std::string& out, const link_table& x) {
-  using traffic = edge_traffic;
-  add_metric(out, x, "caps_link_bytes_total", "counter",
-             "Bytes sent on an edge between two processes.", &traffic::sent,
-             &sent_on_edge::bytes);
-  add_metric(out, x, "caps_link_messages_total", "counter",
-             "Messages sent on an edge between two processes.", &traffic::sent,
-             &sent_on_edge::messages);
-  add_metric(out, x, "caps_link_waiting", "gauge",
-             "Messages in the send queue.", &traffic::sent,
-             &sent_on_edge::waiting);
-  add_metric(out, x, "caps_link_replaced_total", "counter",
-             "Queued messages that were superseded by newer ones.",
-             &traffic::sent, &sent_on_edge::replaced);
-  add_metric(out, x, "caps_link_retransmissions_total", "counter",
-             "TCP retransmissions between the two processes.", &traffic::sent,
-             &sent_on_edge::retransmissions);
-  add_metric(out, x, "caps_link_latency_median_seconds", "gauge",
-             "Median time from sending a message to receiving it completely.",
-             &traffic::received, &received_on_edge::latency_median);
-  add_metric(out, x, "caps_link_latency_p99_seconds", "gauge",
-             "99th percentile of the message latency.", &traffic::received,
-             &received_on_edge::latency_p99);
 }
 
 } // namespace
@@ -181,34 +112,6 @@ std::string status_text(const nlohmann::json& status) {
   }
   if (auto links = status.find("links"); links != status.end())
     result += links_text(*links);
-  return result;
-}
-
-std::string prometheus_text(const live_status& x) {
-  std::string result;
-  add_metric(result, "caps_running", "gauge",
-             "Whether training is in progress.", x.phase == "running" ? 1 : 0);
-  add_metric(result, "caps_run_seconds", "gauge",
-             "Elapsed time since training started.", x.seconds);
-  add_metric(result, x, "caps_steps_total", "counter",
-             "Training steps completed by the node.", &node_status::step);
-  add_metric(result, x, "caps_epoch", "gauge",
-             "Latest evaluated epoch of the node.", &node_status::epoch);
-  add_metric(result, x, "caps_finished", "gauge",
-             "Whether the node has finished training.", &node_status::finished);
-  add_metric(result, x, "caps_train_loss", "gauge",
-             "Mean training loss in the latest evaluated epoch.",
-             &node_status::train_loss);
-  add_metric(result, x, "caps_test_accuracy_ratio", "gauge",
-             "Test accuracy after the latest evaluated epoch.",
-             &node_status::test_accuracy);
-  add_metric(result, x, "caps_sent_bytes_total", "counter",
-             "Bytes sent by the node up to the latest evaluated epoch.",
-             &node_status::bytes_sent);
-  add_metric(result, x, "caps_sent_messages_total", "counter",
-             "Messages sent by the node up to the latest evaluated epoch.",
-             &node_status::messages_sent);
-  add_links(result, x.links);
   return result;
 }
 

@@ -1,16 +1,15 @@
 #include "runtime/reporting/viewer/web_server.hpp"
 
 #include "models/base/errors.hpp"
-#include "runtime/reporting/viewer/http_session.hpp"
+#include "runtime/reporting/http/http_server.hpp"
+#include "runtime/reporting/viewer/embedded_assets.hpp"
+#include "runtime/reporting/viewer/http_auth.hpp"
 
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/thread_pool.hpp>
-
-#include <fmt/format.h>
 
 #include <csignal>
 #include <functional>
@@ -21,45 +20,27 @@ namespace caps {
 namespace {
 
 namespace asio = boost::asio;
-using tcp = asio::ip::tcp;
 
-/// A browser typically opens six.
-constexpr size_t connections_max = 64;
-
-/// Delay before accepting again when out of descriptors or connections.
-constexpr auto accept_retry_delay = std::chrono::milliseconds{100};
+constexpr std::string_view api_path = "/api/1/";
+constexpr std::string_view bearer = "Bearer ";
 
 /// Interval between polls of a live recording.
 constexpr auto recording_poll_interval = std::chrono::milliseconds{400};
 
-tcp::acceptor listen(asio::io_context& io, uint16_t port) {
-  tcp::acceptor result{io};
-  tcp::endpoint where{asio::ip::address_v4::loopback(), port};
-  boost::system::error_code problem;
-  result.open(where.protocol());
-  result.set_option(tcp::acceptor::reuse_address(true));
-  result.bind(where, problem);
-  if (!problem)
-    result.listen(static_cast<int>(connections_max), problem);
-  if (problem)
-    throw error(fmt::format("--port: cannot listen on 127.0.0.1:{}: {}", port,
-                            problem.message()));
-  return result;
+http_response json_response(unsigned status, const nlohmann::ordered_json& x) {
+  return {
+    status, "application/json",
+    x.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace)};
 }
 
-std::string text_of(const nlohmann::ordered_json& x) {
-  return x.dump(-1, ' ', false,
-                nlohmann::ordered_json::error_handler_t::replace);
+http_response api_error_response(unsigned status, const std::string& what) {
+  return json_response(status, {{"error", what}});
 }
 
-api_response api_error_response(unsigned status, const std::string& what) {
-  return {status, text_of({{"error", what}})};
-}
-
-api_response answer_of(view_api& api, const std::string& view,
-                       const std::string& question) {
+http_response api_response(view_api& api, const std::string& view,
+                           const std::string& body) {
   try {
-    return {200, text_of(api.answer(view, nlohmann::json::parse(question)))};
+    return json_response(200, api.answer(view, nlohmann::json::parse(body)));
   } catch (const nlohmann::json::exception&) {
     return api_error_response(400, "the request body is not valid JSON");
   } catch (const input_error& e) {
@@ -69,27 +50,28 @@ api_response answer_of(view_api& api, const std::string& view,
   }
 }
 
+http_response asset_response(const http_request& request,
+                             const http_auth& auth) {
+  auto file = find_embedded_asset(request.path());
+  if (file == nullptr)
+    return http_error(404, "not found");
+  if (request.method != "GET")
+    return http_error(405, "expected GET");
+  if (request.path() == "/"
+      && !auth.is_token(http_auth::token_in(request.target)))
+    return http_error(403, "missing or invalid token; open the full URL that "
+                           "caps_runtime printed");
+  return {200, std::string{file->type}, std::string{file->content}};
+}
+
 } // namespace
 
 class web_server::state {
 public:
   state(view_api::options x, uint16_t port)
-    : api_(std::move(x), canceled_), acceptor_(listen(io_, port)),
-      service_(std::make_shared<web_service>(
-        web_service{http_auth{acceptor_.local_endpoint().port()}, {}, 0})) {
-    service_->ask = [this](const std::string& view, std::string question,
-                           std::function<void(api_response)> done) {
-      auto who = view_api::thread_of(view);
-      if (!who)
-        return false;
-      asio::post(thread_of(*who), [this, view, question = std::move(question),
-                                   done = std::move(done)] {
-        done(answer_of(api_, view, question));
-        asio::post(io_, [this] { follow_new(); });
-      });
-      return true;
-    };
-  }
+    : api_(std::move(x), canceled_),
+      server_(io_, port, "--port", std::bind_front(&state::route, this)),
+      auth_(server_.port()) {}
 
   ~state() {
     canceled_ = true;
@@ -101,10 +83,9 @@ public:
   state(const state&) = delete;
   state& operator=(const state&) = delete;
 
-  std::string address() const { return service_->auth.address(); }
+  std::string address() const { return auth_.address(); }
 
   void run() {
-    accept();
     follow_new();
     signals_.async_wait([this](boost::system::error_code problem, int) {
       if (!problem)
@@ -119,8 +100,35 @@ public:
   }
 
 private:
-  asio::thread_pool& thread_of(view_api::thread who) {
-    switch (who) {
+  void route(const http_request& request, http_responder respond) {
+    if (!auth_.is_same_origin(request.host, request.origin))
+      respond(http_error(403, "invalid Host or Origin header"));
+    else if (request.target.starts_with(api_path))
+      call_api(request, std::move(respond));
+    else
+      respond(asset_response(request, auth_));
+  }
+
+  void call_api(const http_request& request, http_responder respond) {
+    if (request.method != "POST")
+      return respond(http_error(405, "expected POST"));
+    if (!request.authorization.starts_with(bearer)
+        || !auth_.is_token(request.authorization.substr(bearer.size())))
+      return respond(http_error(401, "missing or invalid bearer token"));
+    std::string view{request.target.substr(api_path.size())};
+    auto thread = view_api::thread_of(view);
+    if (!thread)
+      return respond(http_error(404, "unknown API endpoint"));
+    asio::post(thread_of(*thread),
+               [this, view, body = std::string{request.body},
+                respond = std::move(respond)] {
+                 respond(api_response(api_, view, body));
+                 asio::post(io_, [this] { follow_new(); });
+               });
+  }
+
+  asio::thread_pool& thread_of(view_api::thread thread) {
+    switch (thread) {
       case view_api::thread::debugger:
         return debugger_thread_;
       case view_api::thread::launcher:
@@ -160,13 +168,13 @@ private:
 
   void refresh_debugger(viewed_run& run) {
     asio::post(debugger_thread_, [this, &run] {
-      auto goes_on = false;
+      auto is_live = false;
       try {
-        goes_on = run.refresh_debugger();
+        is_live = run.refresh_debugger();
       } catch (const std::exception&) {
         // As above.
       }
-      if (goes_on)
+      if (is_live)
         later([this, &run] { refresh_debugger(run); });
     });
   }
@@ -182,36 +190,12 @@ private:
     });
   }
 
-  void accept() {
-    acceptor_.async_accept(
-      [this](boost::system::error_code problem, tcp::socket socket) {
-        if (!problem)
-          serve(std::move(socket), service_);
-        if (!problem && service_->open < connections_max)
-          return accept();
-        pause();
-      });
-  }
-
-  void pause() {
-    pause_.expires_after(accept_retry_delay);
-    pause_.async_wait([this](boost::system::error_code stopped) {
-      if (stopped)
-        return;
-      if (service_->open < connections_max)
-        accept();
-      else
-        pause();
-    });
-  }
-
   std::atomic<bool> canceled_{false};
   view_api api_;
   asio::io_context io_{1};
   asio::signal_set signals_{io_, SIGINT, SIGTERM};
-  asio::steady_timer pause_{io_};
-  tcp::acceptor acceptor_;
-  std::shared_ptr<web_service> service_;
+  http_server server_;
+  http_auth auth_;
   /// Number of recordings whose loading has started.
   size_t followed_ = 0;
   asio::thread_pool indexer_thread_{1};

@@ -8,6 +8,7 @@
 #include "runtime/reporting/metrics/metrics_server.hpp"
 #include "tests/runtime/support/program.hpp"
 
+#include <atomic>
 #include <csignal>
 
 #include <sys/socket.h>
@@ -120,7 +121,9 @@ TEST_CASE("metrics use the Prometheus text format", "[metrics]") {
   board.notify(row(1, 4));
   board.notify(link_report{0, {{0, 1, 5'000'000, 10, 1, 2, 0}}, {}});
   board.notify(link_report{1, {}, {{0, 1, 0.002, 0.1}}});
-  auto text = prometheus_text(board.current_status());
+  metrics_server server{0, [&] { return board.current_status(); }};
+  auto response = response_to(server.port(), get("/metrics"));
+  auto text = response.substr(response.find("\r\n\r\n") + 4);
   CHECK_THAT(text, contains("# TYPE caps_steps_total counter\n"
                             "caps_steps_total{node=\"0\"} 0\n"
                             "caps_steps_total{node=\"1\"} 4\n"));
@@ -146,15 +149,17 @@ TEST_CASE("metrics use the Prometheus text format", "[metrics]") {
 }
 
 TEST_CASE("metrics are served on localhost", "[metrics]") {
-  int asked = 0;
+  std::atomic<int> asked = 0;
   metrics_server server{0, [&] {
                           ++asked;
-                          return std::string{"caps_running 1\n"};
+                          live_status status;
+                          status.phase = "running";
+                          return status;
                         }};
   auto got = response_to(server.port(), get("/metrics"));
   CHECK_THAT(got, contains("HTTP/1.1 200 OK"));
   CHECK_THAT(got, contains("text/plain; version=0.0.4"));
-  CHECK_THAT(got, contains("\r\n\r\ncaps_running 1\n"));
+  CHECK_THAT(got, contains("\ncaps_running 1\n"));
   CHECK_THAT(response_to(server.port(), get("/")), contains("404"));
   CHECK_THAT(
     response_to(server.port(), "POST /metrics HTTP/1.1\r\nHost: here\r\n\r\n"),
@@ -162,8 +167,8 @@ TEST_CASE("metrics are served on localhost", "[metrics]") {
   CHECK(
     response_to(server.port(), std::string(100'000, 'x')).find("caps_running")
     == std::string::npos);
-  CHECK(asked == 1);
-  CHECK_THROWS_WITH(metrics_server(server.port(), [] { return ""; }),
+  CHECK(asked.load() == 1);
+  CHECK_THROWS_WITH(metrics_server(server.port(), [] { return live_status{}; }),
                     contains("--metrics: cannot listen on 127.0.0.1"));
 }
 
