@@ -50,6 +50,28 @@ void compare_names(const std::vector<std::string>& missing,
       "{} contains {}, which the model does not have", origin, list(surplus)));
 }
 
+using tensors_by_name = std::map<std::string_view, const at::Tensor*>;
+
+/// Leaves each tied parameter under its primary name only.
+void resolve_aliases(const parameter_layout& layout, const std::string& origin,
+                     tensors_by_name& tensors) {
+  for (const auto& entry : layout.entries())
+    for (const auto& alias : entry.aliases) {
+      auto tied = tensors.extract(alias);
+      if (tied.empty())
+        continue;
+      const auto& value = *tied.mapped();
+      const auto& primary = *tensors.emplace(entry.name, &value).first->second;
+      if (primary.sizes() != value.sizes()
+          || !primary.allclose(value.type_as(primary), 0, 0,
+                               /*equal_nan=*/true))
+        throw input_error(
+          fmt::format("{} has different values for '{}' and '{}', which the "
+                      "model ties; remove one of them",
+                      origin, entry.name, alias));
+    }
+}
+
 } // namespace
 
 tensor_file export_weights(const parameter_layout& layout,
@@ -62,16 +84,20 @@ tensor_file export_weights(const parameter_layout& layout,
                 [&](const auto& name, const auto&, const at::Tensor& view) {
                   result.tensors.push_back({name, view});
                 });
+  for (size_t i = 0; i < layout.entries().size(); ++i)
+    for (const auto& alias : layout.entries()[i].aliases)
+      result.tensors.push_back({alias, result.tensors[i].value});
   return result;
 }
 
 void import_weights(const parameter_layout& layout, const tensor_file& contents,
                     const std::string& origin, const at::Tensor& weights,
                     const at::Tensor& buffers) {
-  std::map<std::string_view, const at::Tensor*> found;
+  tensors_by_name found;
   for (const auto& x : contents.tensors)
     if (!x.name.ends_with(".num_batches_tracked"))
       found.emplace(x.name, &x.value);
+  resolve_aliases(layout, origin, found);
   std::vector<std::pair<at::Tensor, const at::Tensor*>> copies;
   std::vector<std::string> missing;
   for_each_view(

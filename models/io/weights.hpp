@@ -11,13 +11,14 @@ namespace caps {
 
 /// Returns a model's parameters and buffers under their PyTorch `state_dict`
 /// names, compatible with `safetensors.torch.load_file`. The tensors are views
-/// of the flat vectors.
+/// of the flat vectors. A tied parameter appears under each of its names.
 tensor_file export_weights(const parameter_layout& layout,
                            const at::Tensor& weights,
                            const at::Tensor& buffers);
 
 /// Copies named tensors into the flat vectors, converting between
 /// floating-point types. Ignores PyTorch's "num_batches_tracked" counters.
+/// A tied parameter may be stored under any or all of its names.
 /// @param origin name of the file in errors
 /// @throws input_error before copying anything if a tensor is missing,
 ///   unexpected, misshapen or not floating-point

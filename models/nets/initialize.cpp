@@ -16,6 +16,10 @@ namespace {
 /// bound 1/sqrt(fan_in).
 void draw(const parameter_entry& entry, initialization how,
           const at::Generator& generator, at::Tensor& x) {
+  if (entry.initial_std) {
+    x.normal_(0, *entry.initial_std, generator);
+    return;
+  }
   auto fan_in = static_cast<double>(entry.fan_in);
   switch (entry.kind) {
     case parameter_kind::norm_weight:

@@ -65,6 +65,7 @@ uint64_t parameter_layout::digest() const {
 parameter_layout part_of(const parameter_layout& whole, int64_t offset,
                          int64_t numel) {
   parameter_layout result;
+  result.unsharded_ = std::make_shared<parameter_layout>(whole.unsharded());
   for (const auto& entry : whole.entries()) {
     auto first = std::max(entry.offset, offset);
     auto last = std::min(entry.offset + entry.numel, offset + numel);

@@ -1,6 +1,8 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -10,7 +12,7 @@ namespace caps {
 /// Role of a parameter. Determines its initialization and whether weight decay
 /// and LARS apply.
 enum class parameter_kind : uint8_t {
-  /// Kernel or matrix of a convolution or linear layer.
+  /// Kernel or matrix of a convolution, linear or embedding layer.
   weight,
   /// Bias of a convolution or linear layer.
   bias,
@@ -34,6 +36,13 @@ struct parameter_entry {
   /// the length of a 1-D tensor. A bias inherits the fan-in of the preceding
   /// weight.
   int64_t fan_in = 0;
+  /// Other state dictionary names of a tied parameter.
+  std::vector<std::string> aliases{};
+  /// Whether the weight is a lookup table.
+  bool is_embedding = false;
+  /// If set, the parameter starts from N(0, initial_std^2) whatever the
+  /// initialization scheme.
+  std::optional<double> initial_std{};
 };
 
 /// One buffer, such as BatchNorm statistics, within the flat buffer vector.
@@ -52,6 +61,17 @@ class parameter_layout {
 public:
   /// Appends a parameter and returns its index.
   size_t add(std::string name, std::vector<int64_t> shape, parameter_kind kind);
+
+  /// Ties `name` to the parameter at `index`.
+  void add_alias(std::string name, size_t index) {
+    entries_.at(index).aliases.push_back(std::move(name));
+  }
+
+  void mark_embedding(size_t index) { entries_.at(index).is_embedding = true; }
+
+  void set_initial_std(size_t index, double value) {
+    entries_.at(index).initial_std = value;
+  }
 
   /// Appends a buffer and returns its index.
   size_t add_buffer(std::string name, std::vector<int64_t> shape,
@@ -73,7 +93,15 @@ public:
   /// mismatched models early.
   uint64_t digest() const;
 
+  /// The layout of the entire model: this one, unless it describes a shard.
+  const parameter_layout& unsharded() const noexcept {
+    return unsharded_ != nullptr ? *unsharded_ : *this;
+  }
+
 private:
+  friend parameter_layout part_of(const parameter_layout&, int64_t, int64_t);
+
+  std::shared_ptr<const parameter_layout> unsharded_;
   std::vector<parameter_entry> entries_;
   std::vector<buffer_entry> buffers_;
   int64_t numel_ = 0;
