@@ -49,7 +49,7 @@ struct run_settings {
   /// Later configuration changes in the plan still apply.
   const run_snapshot* from = nullptr;
   /// Virtual clock only: dictates the order of the first events. May be null.
-  event_sequencer* guide = nullptr;
+  event_sequencer* sequencer = nullptr;
   /// Recording shards of a multi-process run.
   recording_shard_paths parts = {};
   /// Opaque reporting configuration, passed to a standby head for failover.

@@ -35,10 +35,10 @@ evaluator_state& evaluator_of(const cluster& actors) {
 
 } // namespace
 
-sim_snapshotter::sim_snapshotter(const run_plan& plan, const cluster& actors,
+sim_snapshotter::sim_snapshotter(const cluster& actors,
                                  caf::actor_system& system,
                                  virtual_clock& clock)
-  : plan_(plan), actors_(actors), system_(system), clock_(clock) {
+  : actors_(actors), system_(system), clock_(clock) {
   for (const auto& x : actors.nodes)
     ids_.emplace(x.id(), static_cast<node_id>(ids_.size()));
 }
@@ -133,7 +133,7 @@ void sim_snapshotter::visit(state_visitor& visitor,
 
 void sim_snapshotter::resume_from(const run_snapshot& state,
                                   run_observer& observer,
-                                  event_sequencer* guide) {
+                                  event_sequencer* sequencer) {
   observer.notify(run_started{});
   replay_observations(state, system_, observer);
   check_nodes(state, actors_.nodes.size());
@@ -147,7 +147,7 @@ void sim_snapshotter::resume_from(const run_snapshot& state,
   visit(reader, due);
   reader.finish();
   for (auto& x : due)
-    if (guide == nullptr || !guide->take_over(x))
+    if (sequencer == nullptr || !sequencer->take_over(x))
       deliver(std::move(x));
 }
 

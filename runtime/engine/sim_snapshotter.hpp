@@ -23,8 +23,8 @@ void schedule_on_clock(virtual_clock& clock, std::chrono::nanoseconds time,
 class sim_snapshotter {
 public:
   /// All arguments must outlive this object.
-  sim_snapshotter(const run_plan& plan, const cluster& actors,
-                  caf::actor_system& system, virtual_clock& clock);
+  sim_snapshotter(const cluster& actors, caf::actor_system& system,
+                  virtual_clock& clock);
 
   /// Takes a snapshot after waiting for running computations. Call it when no
   /// actor is ready. Returns `nullopt` while the run is stopping or
@@ -37,11 +37,12 @@ public:
   /// Restores a snapshot and re-emits its metrics. The nodes must be connected
   /// but not started, and their configuration must include all changes up to
   /// the snapshot.
-  /// @param guide receives the in-flight messages; null schedules them on the
+  /// @param sequencer receives the in-flight messages; null schedules them on
+  /// the
   ///   clock
   /// @throws input_error if the snapshot does not match the run
   void resume_from(const run_snapshot& state, run_observer& observer,
-                   event_sequencer* guide);
+                   event_sequencer* sequencer);
 
   /// Marks the start of a run whose nodes are started by the caller.
   void begin(run_observer& observer);
@@ -54,7 +55,6 @@ private:
   void deliver(due_delivery x);
   void visit(state_visitor& visitor, std::vector<due_delivery>& due);
 
-  const run_plan& plan_;
   const cluster& actors_;
   caf::actor_system& system_;
   virtual_clock& clock_;

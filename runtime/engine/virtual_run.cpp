@@ -107,8 +107,8 @@ run_end run_virtual(run_plan& plan, const run_settings& settings,
 
 virtual_end run_virtual(run_plan& plan, const run_settings& settings,
                         run_observer& observer, compute_service& clock) {
-  auto guide = settings.guide;
-  auto& compute = guide != nullptr ? guide->wrap_compute(clock) : clock;
+  auto sequencer = settings.sequencer;
+  auto& compute = sequencer != nullptr ? sequencer->wrap_compute(clock) : clock;
   observation_log log{observer};
   completion_observer watch{log};
   caf::actor_system_config config;
@@ -123,14 +123,14 @@ virtual_end run_virtual(run_plan& plan, const run_settings& settings,
     adopt_changes(plan, settings.from->position);
   if (settings.setup != nullptr)
     settings.setup->begin("spawning the nodes");
-  auto starts = settings.from == nullptr && guide == nullptr;
+  auto starts = settings.from == nullptr && sequencer == nullptr;
   scheduled_cluster actors{
     start_cluster(system, plan, {&compute, &watch, starts}), scheduler};
-  sim_snapshotter states{plan, actors.get(), system, time};
+  sim_snapshotter states{actors.get(), system, time};
   if (!starts)
     scheduler.run_ready(); // deliver the peer tables
   if (settings.from != nullptr)
-    states.resume_from(*settings.from, observer, guide);
+    states.resume_from(*settings.from, observer, sequencer);
   auto sink = plan.environment->events;
   bool stopping = false;
   bool takes_snapshots = sink != nullptr;
@@ -139,11 +139,11 @@ virtual_end run_virtual(run_plan& plan, const run_settings& settings,
   int64_t events = 0;
   if (settings.setup != nullptr)
     settings.setup->end();
-  if (guide != nullptr) {
+  if (sequencer != nullptr) {
     if (settings.from == nullptr)
       states.begin(watch);
     while (!should_stop_run(settings)
-           && guide->dispatch_next(actors.get(), time))
+           && sequencer->dispatch_next(actors.get(), time))
       scheduler.run_ready();
   }
   for (int iteration = 0; !watch.end(); ++iteration) {

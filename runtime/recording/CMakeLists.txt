@@ -45,7 +45,8 @@ caps_sources(recording GROUP replay
   replay/replay_driver.cpp
   replay/replay_prefix.cpp
   replay/rerun.cpp
-  replay/rerun_states.cpp)
+  replay/rerun_states.cpp
+  replay/resimulation.cpp)
 
 caps_sources(recording GROUP debugger
   debugger/commands/commands.cpp

@@ -93,7 +93,7 @@ exit_code fork_run(const fork_options& options, const components& known) {
   reports.quiet = options.quiet;
   reports.json = options.json;
   return run_and_report(plan, settings, reports, [&](run_observer& observer) {
-    return replay_driver{file, plan, settings, spec}.run(observer);
+    return resimulation{file, plan, settings, spec}.run(observer);
   });
 }
 

@@ -192,10 +192,10 @@ exit_code resume_run(const resume_options& options, const components& known) {
   // Without events to compare, only a finished run replaces the earlier
   // results.
   auto has_events = file.meta("level") != "metrics";
-  std::optional<replay_driver> driver;
+  std::optional<resimulation> replay;
   reports.caught_up = [&](int64_t recorded) {
     return has_events && recorded >= last
-           && (on_real_clock || (driver && driver->matched() >= last));
+           && (on_real_clock || (replay && replay->matched() >= last));
   };
   if (auto processes = file.meta("processes"))
     resume_point += fmt::format(", in one process (originally {})", *processes);
@@ -204,7 +204,7 @@ exit_code resume_run(const resume_options& options, const components& known) {
   return run_and_report(plan, settings, reports, [&](run_observer& observer) {
     if (on_real_clock)
       return run_real(plan, settings, observer);
-    return driver.emplace(file, plan, settings, spec).run(observer);
+    return replay.emplace(file, plan, settings, spec).run(observer);
   });
 }
 

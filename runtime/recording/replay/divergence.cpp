@@ -80,4 +80,13 @@ std::string event_text(const event_row& x) {
   return fmt::format("event {} ({})", x.sequence, who);
 }
 
+std::optional<divergence> compare_event(const event_row& recorded,
+                                        const event_end& replayed) {
+  auto row = row_of(replayed, recorded.wall);
+  auto found = differences(recorded, row);
+  if (found.empty())
+    return std::nullopt;
+  return divergence{recorded, std::move(row), std::move(found)};
+}
+
 } // namespace caps

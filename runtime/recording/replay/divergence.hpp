@@ -32,6 +32,10 @@ error divergence_error(const std::filesystem::path& recording,
 std::vector<std::string> differences(const event_row& recorded,
                                      const event_row& now);
 
+/// Returns the `differences` of a just-handled event as a divergence, if any.
+std::optional<divergence> compare_event(const event_row& recorded,
+                                        const event_end& replayed);
+
 /// Describes an event, e.g. "event 118 (gradient from node 2 to node 3)".
 std::string event_text(const event_row& x);
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "runtime/engine/scenario_change.hpp"
-#include "runtime/recording/replay/replay_driver.hpp"
+#include "runtime/recording/replay/resimulation.hpp"
 
 #include <string>
 #include <vector>

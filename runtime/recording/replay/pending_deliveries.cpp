@@ -5,6 +5,7 @@
 #include "actors/observation/event_sink.hpp"
 #include "messages/actors.hpp"
 #include "messages/membership.hpp"
+#include "runtime/engine/run.hpp"
 
 #include <caf/binary_deserializer.hpp>
 #include <caf/send.hpp>
@@ -104,16 +105,25 @@ void pending_deliveries::take(node_id to, const observed_message& x,
     messages[key] = {x, delay, copies};
 }
 
-void pending_deliveries::restore(node_id to, const observed_message& x,
-                                 std::chrono::nanoseconds delay) {
-  auto key = in_flight_key_of(to, x.origin);
+bool pending_deliveries::restore(const due_delivery& x) {
+  if (x.what == due_delivery::kind::crash)
+    return false;
+  auto due = x.time - virtual_start;
+  if (x.what == due_delivery::kind::computation) {
+    computations[x.to] = {nullptr, due.count()};
+    return true;
+  }
+  auto key = in_flight_key_of(x.to, x.msg.origin);
+  auto delay = due - std::chrono::nanoseconds{x.msg.origin.sent};
   if (copies_of(key) > 0)
-    ++messages.try_emplace(key, in_flight{x, delay, 0}).first->second.copies;
+    ++messages.try_emplace(key, in_flight{x.msg, delay, 0})
+        .first->second.copies;
+  return true;
 }
 
 void pending_deliveries::forget(node_id id, compute_pool& pool) {
   if (auto own = computations.extract(id))
-    pool.wait(own.mapped());
+    pool.wait(own.mapped().ticket);
   std::erase_if(messages, [id](const auto& x) {
     const auto& [destination, kind, source, number] = x.first;
     return destination == id && source == id;

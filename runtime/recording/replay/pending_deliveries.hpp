@@ -3,6 +3,7 @@
 #include "actors/compute/compute_pool.hpp"
 #include "messages/fwd.hpp"
 #include "runtime/engine/in_flight.hpp"
+#include "runtime/engine/run_archive.hpp"
 #include "runtime/recording/store/rows.hpp"
 
 #include <caf/actor.hpp>
@@ -27,7 +28,7 @@ using membership_payloads = std::map<int64_t, std::string>;
 using delivery_counts
   = std::map<std::tuple<node_id, node_id, int64_t>, int64_t>;
 
-/// The data that a `rerun` needs from a recording in addition to its events.
+/// The data that a replay needs from a recording in addition to its events.
 struct rerun_inputs {
   /// Set if links drop or duplicate messages, so that dropped messages are not
   /// buffered forever.
@@ -43,6 +44,13 @@ in_flight_key key_of(const event_row& x);
 /// events deliver them.
 class pending_deliveries {
 public:
+  struct computation {
+    /// Null if the node already has the result.
+    compute_pool::ticket ticket{};
+    /// Completion time by the compute model, in nanoseconds since the start.
+    int64_t due = 0;
+  };
+
   explicit pending_deliveries(rerun_inputs inputs)
     : inputs_(std::move(inputs)) {}
 
@@ -51,16 +59,9 @@ public:
   void take(node_id to, const observed_message& x,
             std::chrono::nanoseconds delay);
 
-  /// Like `take`, for an in-flight message from a run snapshot. Call once per
-  /// copy.
-  void restore(node_id to, const observed_message& x,
-               std::chrono::nanoseconds delay = {});
-
-  /// Registers a pending computation. The ticket is null if the node already
-  /// has the result.
-  void hold(node_id id, compute_pool::ticket x) {
-    computations[id] = std::move(x);
-  }
+  /// Buffers a message or computation from a run snapshot. Returns false for a
+  /// scheduled crash, which is not buffered.
+  bool restore(const due_delivery& x);
 
   /// Discards the timers and the computation of a terminated node.
   void forget(node_id id, compute_pool& pool);
@@ -72,7 +73,7 @@ public:
 
   std::map<in_flight_key, in_flight> messages;
   /// The pending computation of each node.
-  std::map<node_id, compute_pool::ticket> computations;
+  std::map<node_id, computation> computations;
 
 private:
   /// Returns the recorded number of deliveries of a message, or 1 if deliveries

@@ -5,7 +5,7 @@
 #include "runtime/os/interrupt.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
-#include "runtime/recording/replay/replay_driver.hpp"
+#include "runtime/recording/replay/resimulation.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
 
 #include <fmt/format.h>
@@ -111,7 +111,7 @@ std::vector<double> losses_after(recording_file& file, run_plan plan,
   replay_spec spec{.order_until = x.first.sequence - 1,
                    .extra_events = {events.begin(), events.end()}};
   std::vector<double> losses;
-  replay_driver{file, plan, settings, spec}.run_until([&](const event_end& y) {
+  resimulation{file, plan, settings, spec}.run_until([&](const event_end& y) {
     if (y.node == x.first.destination
         && y.ticket.sequence > events.back().sequence
         && y.origin.kind == event_kind::gradient_ready && y.loss)

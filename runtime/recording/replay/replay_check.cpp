@@ -8,7 +8,7 @@
 #include "runtime/recording/format/stored_snapshot.hpp"
 #include "runtime/recording/replay/divergence.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
-#include "runtime/recording/replay/replay_driver.hpp"
+#include "runtime/recording/replay/resimulation.hpp"
 #include "runtime/recording/store/verify.hpp"
 
 #include <ATen/ops/from_blob.h>
@@ -86,19 +86,19 @@ replay_report check_by_simulation(recording_file& file, run_plan& plan,
   tensor_search search{file, plan};
   replay_spec spec{.compare_until = file.last(),
                    .order_until = replay_prefix_length(file)};
-  replay_driver driver{file, plan, settings, spec};
-  driver.run_until([&](const event_end& x) {
-    const auto& first = driver.first_divergence();
+  resimulation replay{file, plan, settings, spec};
+  replay.run_until([&](const event_end& x) {
+    const auto& first = replay.first_divergence();
     if (!first)
-      return driver.matched() == spec.compare_until;
+      return replay.matched() == spec.compare_until;
     if (x.ticket.sequence == first->now->sequence)
       search.begin(first->recorded);
     if (search.wants(x.ticket.sequence) && x.snapshot)
       result.where = search.compare(to_tensor(x.snapshot->weights));
     return search.over(x.ticket.sequence);
   });
-  result.events = driver.matched();
-  result.first = driver.first_divergence();
+  result.events = replay.matched();
+  result.first = replay.first_divergence();
   return result;
 }
 

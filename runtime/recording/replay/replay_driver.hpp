@@ -1,72 +1,82 @@
 #pragma once
 
+#include "actors/compute/compute_service.hpp"
 #include "actors/observation/event_sink.hpp"
 #include "runtime/engine/run.hpp"
 #include "runtime/recording/replay/divergence.hpp"
-#include "runtime/recording/replay/replay_prefix.hpp"
-#include "runtime/recording/store/verify.hpp"
+#include "runtime/recording/replay/pending_deliveries.hpp"
 
-#include <atomic>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 namespace caps {
 
-/// How far a re-execution follows its recording. Bounds are inclusive event
-/// sequence numbers.
-struct replay_spec {
-  /// The last event that must match the recording.
-  int64_t compare_until = 0;
-  /// The last event ordered by the recording instead of the virtual clock.
-  int64_t order_until = 0;
-  /// Events to execute right after `order_until`, numbered consecutively.
-  std::vector<event_row> extra_events{};
-  /// Whether messages that the recording never delivers stay in flight. Ignored
-  /// if links can drop or duplicate messages.
-  bool keep_undelivered = false;
-};
-
-/// Re-executes a recorded run on the virtual clock, for verification, forking,
-/// resuming and race analysis. Compares events with the recording and applies
-/// the plan's scenario changes. Each object runs once.
-class replay_driver final : private event_sink {
+/// Drives the nodes of every re-execution: verification, the debugger, forks,
+/// resumed runs and race analysis.
+///
+/// The driver numbers the nodes' events and applies scenario changes between
+/// them. From `hold` to `release` it also dictates their order: messages,
+/// timers and gradients wait until `execute` delivers them. The actors belong
+/// to a `rerun` (only the nodes) or a `resimulation` (the entire run).
+class replay_driver final : private event_sink, private compute_service {
 public:
-  /// Called after each event; returns true to stop the run.
-  using stop_condition = std::function<bool(const event_end&)>;
+  struct options {
+    /// Receives and numbers all events; may be null.
+    event_sink* recorder = nullptr;
+    /// Without a recorder: how often events carry a snapshot of their node.
+    std::optional<snapshot_frequency> snapshots{};
+    /// Called after each event; may be empty.
+    std::function<void(const event_end&)> on_event{};
+  };
 
-  /// Starts at the run snapshot `settings.from`, if any. `file` and `plan` must
-  /// outlive this object.
-  replay_driver(recording_file& file, run_plan& plan, run_settings settings,
-                replay_spec spec);
+  /// Replaces the event sink of `environment` until destruction.
+  /// @param changes may be null
+  replay_driver(node_environment& environment,
+                std::shared_ptr<const change_schedule> changes, options how);
 
-  /// Runs to the end and forwards all events to the plan's event sink, if any.
-  /// @throws error if the run diverges from the recording
-  /// @throws input_error if the run snapshot does not match the plan
-  run_end run(run_observer& observer);
+  ~replay_driver() override;
 
-  /// Runs without outputs until `is_done` holds or the run ends, even past a
-  /// divergence. Removes the evaluation data from the plan.
-  /// @throws error with `exit_code::interrupted` if canceled
-  void run_until(stop_condition is_done);
+  replay_driver(const replay_driver&) = delete;
+  replay_driver& operator=(const replay_driver&) = delete;
 
-  /// The last event up to which the run is known to match the recording.
-  int64_t matched() const noexcept { return matched_; }
+  /// Returns the compute service that the nodes must use if `hold` is called.
+  compute_service& wrap_compute(compute_service& inner);
 
-  const std::optional<divergence>& first_divergence() const noexcept {
-    return divergence_;
-  }
+  /// The sequence number of the latest event; 0 before the first.
+  int64_t position() const noexcept { return position_; }
+
+  /// Continues after event `sequence`, for nodes restored from a snapshot.
+  void seek(int64_t sequence);
+
+  /// Starts holding back all deliveries.
+  void hold(rerun_inputs inputs) { held_.emplace(std::move(inputs)); }
+
+  /// @pre between `hold` and `release`
+  pending_deliveries& held() { return *held_; }
+
+  /// Delivers a recorded event at its recorded time, runs the node's handler
+  /// and returns the divergence from the recording, if any.
+  /// @param nodes idle node actors on a `virtual_scheduler`, indexed by id
+  /// @pre between `hold` and `release`
+  std::optional<divergence> execute(const event_row& recorded,
+                                    const std::vector<caf::actor>& nodes);
+
+  /// Leaves future deliveries to the links and the clock, and returns the held
+  /// ones.
+  pending_deliveries release();
 
 private:
-  run_end execute(run_observer& observer);
-  void compare(const event_end& x);
+  /// Numbers an event in the absence of a recorder.
+  event_ticket next_ticket(int64_t time);
 
   // -- implementation of event_sink -------------------------------------------
 
   event_ticket begin(const event_begin& x) override;
   void end(const event_end& x) override;
-  void note(node_id node, const event_ticket& event, bool failure,
+  void note(node_id id, const event_ticket& event, bool failure,
             const std::string& text) override;
   std::optional<snapshot_frequency> snapshots() const override;
   bool wants_run_snapshot() const override;
@@ -74,21 +84,25 @@ private:
   bool take(node_id to, const observed_message& x,
             std::chrono::nanoseconds delay) override;
 
-  recording_file& file_;
-  run_plan& plan_;
-  run_settings settings_;
-  int64_t compare_until_;
-  /// Without a recorder: the last sequence number assigned, and the clock time
-  /// in nanoseconds from which event times count.
-  int64_t sequence_;
+  // -- implementation of compute_service --------------------------------------
+
+  compute_pool::ticket compute(caf::event_based_actor* self, compute_work work,
+                               const cost& step_cost) override;
+  compute_pool& pool() override { return compute_->pool(); }
+
+  node_environment& environment_;
+  event_sink* previous_sink_;
+  std::shared_ptr<const change_schedule> changes_;
+  options options_;
+  compute_service* compute_ = nullptr;
+  std::optional<pending_deliveries> held_;
+  int64_t position_ = 0;
+  /// The clock time in nanoseconds from which event times count.
   int64_t time_origin_ = virtual_start.count();
-  std::atomic<int64_t> matched_;
-  event_reader rows_;
-  std::optional<replay_prefix> prefix_;
-  event_sink* recorder_ = nullptr;
-  stop_condition is_done_;
-  std::optional<divergence> divergence_;
-  std::atomic<bool> stop_ = false;
+  /// The event that `execute` has delivered, until the node has handled it.
+  std::optional<event_row> expected_;
+  /// The result of the current `execute` call.
+  std::optional<divergence> outcome_;
 };
 
 } // namespace caps

@@ -1,6 +1,5 @@
 #include "runtime/recording/replay/replay_prefix.hpp"
 
-#include "actors/node/node.hpp"
 #include "models/base/errors.hpp"
 #include "runtime/engine/run.hpp"
 #include "runtime/engine/sim_snapshotter.hpp"
@@ -20,61 +19,44 @@ int64_t replay_prefix_length(recording_file& file) {
   return std::atoll(file.meta("told").value_or("0").c_str());
 }
 
-replay_prefix::replay_prefix(recording_file& file, rerun_inputs inputs,
-                             int64_t from, int64_t until,
+replay_prefix::replay_prefix(recording_file& file, replay_driver& driver,
+                             rerun_inputs inputs, int64_t until,
                              std::vector<event_row> then)
-  : file_(file), rows_(file, from + 1), until_(until),
-    extra_events_(std::move(then)), deliveries_(std::move(inputs)) {}
-
-bool replay_prefix::take_over(const due_delivery& x) {
-  if (x.what == due_delivery::kind::crash)
-    return false;
-  if (x.what == due_delivery::kind::computation) {
-    computed_at_[x.to] = (x.time - virtual_start).count();
-    deliveries_.hold(x.to, nullptr);
-    return true;
-  }
-  auto sent = std::chrono::nanoseconds{x.msg.origin.sent};
-  deliveries_.restore(x.to, x.msg, x.time - virtual_start - sent);
-  return true;
+  : file_(file), driver_(driver), position_(driver.position()),
+    rows_(file, position_ + 1), until_(until), extra_events_(std::move(then)) {
+  driver_.hold(std::move(inputs));
 }
 
 std::optional<event_row> replay_prefix::next_prefix_event() {
-  event_row result;
-  if ((current_event_ ? current_event_->sequence : 0) < until_
-      && rows_.next(result))
-    return result;
+  if (event_row x; position_ < until_ && rows_.next(x)) {
+    position_ = x.sequence;
+    return x;
+  }
   if (next_extra_ < extra_events_.size())
     return extra_events_[next_extra_++];
   return std::nullopt;
 }
 
 bool replay_prefix::dispatch_next(const cluster& actors, virtual_clock& clock) {
-  auto cannot = [&](const std::string& why) {
-    return error(fmt::format("{}: {}: {}", file_.path().string(),
-                             event_text(*current_event_), why));
-  };
-  if (current_event_ && !has_begun_)
-    throw cannot("the node no longer accepts this message");
-  current_event_ = next_prefix_event();
-  has_begun_ = false;
-  if (!current_event_) {
+  auto event = next_prefix_event();
+  if (!event) {
     schedule_pending(actors, clock);
     return false;
   }
-  virtual_clock::time_point time{
-    virtual_start + std::chrono::nanoseconds{current_event_->time}};
+  virtual_clock::time_point time{virtual_start
+                                 + std::chrono::nanoseconds{event->time}};
   clock.now(std::max(clock.now(), time));
-  if (auto problem = deliveries_.deliver(*current_event_, actors.nodes);
-      !problem.empty())
-    throw cannot(problem);
+  // Results may differ, as in a swapped race, but the event must be possible.
+  if (auto found = driver_.execute(*event, actors.nodes); found && !found->now)
+    throw error(fmt::format("{}: {}: {}", file_.path().string(),
+                            event_text(*event), found->differences.front()));
   return true;
 }
 
 void replay_prefix::schedule_pending(const cluster& actors,
                                      virtual_clock& clock) {
-  finished_ = true;
   auto known = recorded_times();
+  auto pending = driver_.release();
   auto deliver = [&](const in_flight_key& key, int64_t otherwise,
                      caf::message content) {
     auto& all = known[key];
@@ -87,22 +69,21 @@ void replay_prefix::schedule_pending(const cluster& actors,
                       actors.nodes[static_cast<size_t>(std::get<0>(key))],
                       std::move(content));
   };
-  for (const auto& [key, x] : deliveries_.messages)
+  for (const auto& [key, x] : pending.messages)
     for (auto i = x.copies; i > 0; --i)
       deliver(key, x.msg.origin.sent + x.delay.count(),
               caf::make_message(x.msg));
-  for (const auto& [id, ticket] : deliveries_.computations)
-    deliver({id, in_flight_kind::computation, id, 0}, computed_at_[id],
+  for (const auto& [id, x] : pending.computations)
+    deliver({id, in_flight_kind::computation, id, 0}, x.due,
             computed_message());
-  deliveries_.messages.clear();
-  deliveries_.computations.clear();
 }
 
 std::map<in_flight_key, replay_prefix::times> replay_prefix::recorded_times() {
   std::map<in_flight_key, times> result;
-  for (const auto& [key, x] : deliveries_.messages)
+  const auto& pending = driver_.held();
+  for (const auto& [key, x] : pending.messages)
     result[key];
-  for (const auto& [id, ticket] : deliveries_.computations)
+  for (const auto& [id, x] : pending.computations)
     result[{id, in_flight_kind::computation, id, 0}];
   event_reader later{file_, until_ + 1};
   for (event_row x; later.next(x);) {
@@ -113,33 +94,6 @@ std::map<in_flight_key, replay_prefix::times> replay_prefix::recorded_times() {
     if (auto i = result.find(key); i != result.end())
       i->second.push_back(x.time);
   }
-  return result;
-}
-
-event_begin replay_prefix::begin(event_begin x) {
-  if (current_event_ && !std::exchange(has_begun_, true))
-    x.time = virtual_start.count() + current_event_->time;
-  return x;
-}
-
-bool replay_prefix::take(node_id to, const observed_message& x,
-                         std::chrono::nanoseconds delay) {
-  if (finished_)
-    return false;
-  deliveries_.take(to, x, delay);
-  return true;
-}
-
-compute_pool::ticket replay_prefix::compute(caf::event_based_actor* self,
-                                            compute_work work,
-                                            const cost& price) {
-  if (finished_)
-    return clock_->compute(self, std::move(work), price);
-  auto id = dynamic_cast<node&>(*self).id();
-  computed_at_[id]
-    = current_event_->time + (price.step_time + price.delay).count();
-  auto result = pool().submit(std::move(work));
-  deliveries_.hold(id, result);
   return result;
 }
 

@@ -6,8 +6,9 @@
 #include "actors/observation/start_sequence.hpp"
 #include "messages/actors.hpp"
 #include "models/io/state_archive.hpp"
-#include "runtime/engine/scenario_change.hpp"
 #include "runtime/engine/sim_snapshotter.hpp"
+#include "runtime/engine/virtual_compute.hpp"
+#include "runtime/recording/replay/replay_driver.hpp"
 #include "runtime/recording/store/verify.hpp"
 
 #include <caf/actor_system.hpp>
@@ -59,23 +60,23 @@ public:
   std::vector<node_id> computing;
 };
 
-/// Owns the node actors and intercepts their messages and computations.
-class rerun::impl final : public event_sink, public compute_service {
+/// Owns the node actors.
+class rerun::impl {
 public:
   impl(const run_plan& plan, size_t threads, rerun_inputs inputs)
-    : pool_(event_loop_pool_size(threads)),
+    : compute_(threads),
       environment_(std::make_shared<node_environment>(*plan.environment)),
-      deliveries_(std::move(inputs)), changes_(plan.changes),
+      driver_(*environment_, plan.changes, {}),
       system_(configured(config_, plan)),
       scheduler_(*virtual_scheduler::of(system_)) {
-    environment_->events = this;
-    environment_->compute = this;
+    driver_.hold(std::move(inputs));
+    environment_->compute = &driver_.wrap_compute(compute_);
     if (environment_->states) // do not share saved states with other runs
       environment_->states = std::make_shared<memory_state_store>();
     spawn(plan);
   }
 
-  ~impl() override {
+  ~impl() {
     for (const auto& x : nodes_)
       caf::anon_send_exit(x, caf::exit_reason::user_shutdown);
     caf::anon_send_exit(discard_, caf::exit_reason::user_shutdown);
@@ -85,10 +86,10 @@ public:
   void restore(const snapshot& from) {
     for (node_id id = 0; id < nodes(); ++id)
       restore(id, copy_of(from.nodes.at(static_cast<size_t>(id))));
-    deliveries_.messages = from.waiting;
+    driver_.held().messages = from.waiting;
     for (auto id : from.computing)
-      deliveries_.hold(id, nullptr);
-    set_position(from.position);
+      driver_.held().computations[id] = {};
+    driver_.seek(from.position);
   }
 
   void restore(const run_snapshot& from) {
@@ -99,20 +100,16 @@ public:
     for (node_id id = 0; id < nodes(); ++id)
       restore(id, from_safetensors(from.nodes.at(static_cast<size_t>(id)),
                                    snapshot_name(id)));
-    for (const auto& x : deliveries_of(from, system_)) {
-      if (x.what == due_delivery::kind::computation)
-        deliveries_.hold(x.to, nullptr);
-      else if (x.what == due_delivery::kind::message)
-        deliveries_.restore(x.to, x.msg);
-    }
-    set_position(from.position);
+    for (const auto& x : deliveries_of(from, system_))
+      driver_.held().restore(x);
+    driver_.seek(from.position);
   }
 
   std::shared_ptr<const snapshot> save() {
     auto result = std::make_shared<snapshot>();
-    result->position = position_;
-    for (const auto& [id, ticket] : deliveries_.computations) {
-      pool_.wait(ticket);
+    result->position = driver_.position();
+    for (const auto& [id, x] : driver_.held().computations) {
+      compute_.pool().wait(x.ticket);
       result->computing.push_back(id);
     }
     for (node_id id = 0; id < nodes(); ++id) {
@@ -121,37 +118,20 @@ public:
         return nullptr;
       result->nodes.push_back(copy_of(writer.contents()));
     }
-    result->waiting = deliveries_.messages;
+    result->waiting = driver_.held().messages;
     return result;
   }
 
   std::optional<divergence> handle(const event_row& next) {
     if (next.kind == event_kind::start) {
-      auto again = !started_.insert(next.destination).second;
-      if (again || next.message == int64_t{offline_start_sequence})
+      auto restarted = !started_.insert(next.destination).second;
+      if (restarted || next.message == int64_t{offline_start_sequence})
         respawn_node(next.destination);
     }
-    recorded_ = &next;
-    now_.reset();
-    auto problem = deliveries_.deliver(next, nodes_);
-    if (problem.empty()) {
-      scheduler_.run_ready();
-      if (!now_)
-        problem = "the node no longer accepts this message";
-    }
-    recorded_ = nullptr;
-    if (!problem.empty())
-      return divergence{next, std::nullopt, {problem}};
-    position_ = next.sequence;
-    if (changes_)
-      changes_->after(position_, *environment_);
-    auto found = differences(next, *now_);
-    if (found.empty())
-      return std::nullopt;
-    return divergence{next, now_, std::move(found)};
+    return driver_.execute(next, nodes_);
   }
 
-  int64_t position() const noexcept { return position_; }
+  int64_t position() const noexcept { return driver_.position(); }
 
   node& at(node_id id) {
     return actor_object<node>(nodes_.at(static_cast<size_t>(id)));
@@ -159,9 +139,9 @@ public:
 
   node_id nodes() const noexcept { return static_cast<node_id>(nodes_.size()); }
 
-  std::vector<pending> inbox(node_id id) const {
+  std::vector<pending> inbox(node_id id) {
     std::vector<pending> result;
-    for (const auto& [key, x] : deliveries_.messages) {
+    for (const auto& [key, x] : driver_.held().messages) {
       const auto& [destination, what, source, number] = key;
       if (destination != id)
         continue;
@@ -175,37 +155,6 @@ public:
     return result;
   }
 
-  // -- implementation of event_sink -------------------------------------------
-
-  event_ticket begin(const event_begin& x) override {
-    // Nodes only handle messages delivered by `handle`.
-    if (recorded_ == nullptr || now_)
-      return {position_, x.time};
-    return {recorded_->sequence, recorded_->time};
-  }
-
-  void end(const event_end& x) override {
-    if (recorded_ != nullptr && !now_)
-      now_ = row_of(x, recorded_->wall);
-  }
-
-  bool take(node_id to, const observed_message& x,
-            std::chrono::nanoseconds delay) override {
-    deliveries_.take(to, x, delay);
-    return true;
-  }
-
-  // -- implementation of compute_service --------------------------------------
-
-  compute_pool::ticket compute(caf::event_based_actor* self, compute_work work,
-                               const cost&) override {
-    auto result = pool_.submit(std::move(work));
-    deliveries_.hold(dynamic_cast<node&>(*self).id(), result);
-    return result;
-  }
-
-  compute_pool& pool() override { return pool_; }
-
 private:
   static std::string snapshot_name(node_id id) {
     return fmt::format("the snapshot of node {}", id);
@@ -216,12 +165,6 @@ private:
     state_reader reader{std::move(state), snapshot_name(id), restored.device()};
     restored.visit_state(reader);
     reader.finish();
-  }
-
-  void set_position(int64_t position) {
-    position_ = position;
-    if (changes_)
-      changes_->up_to(position_, *environment_);
   }
 
   void spawn(const run_plan& plan) {
@@ -248,7 +191,7 @@ private:
     x.coordinator = discard_;
     x.evaluator = discard_;
     x.membership = discard_;
-    // Never used for delivery: `take` intercepts all messages first.
+    // Never used for delivery: the driver intercepts all messages first.
     x.resolve_peer = [here = discard_](node_id) { return here; };
     caf::anon_send(nodes_[static_cast<size_t>(own.id)], std::move(x));
   }
@@ -258,7 +201,7 @@ private:
   void respawn_node(node_id id) {
     if (configs_.empty())
       return;
-    deliveries_.forget(id, pool_);
+    driver_.held().forget(id, compute_.pool());
     auto& own = configs_.at(static_cast<size_t>(id));
     own.absent = true;
     auto& handle = nodes_[static_cast<size_t>(id)];
@@ -269,10 +212,9 @@ private:
     scheduler_.run_ready();
   }
 
-  compute_pool pool_;
+  virtual_compute compute_;
   std::shared_ptr<node_environment> environment_;
-  pending_deliveries deliveries_;
-  std::shared_ptr<const change_schedule> changes_;
+  replay_driver driver_;
   caf::actor_system_config config_;
   caf::actor_system system_;
   virtual_scheduler& scheduler_;
@@ -281,9 +223,6 @@ private:
   /// Only set if nodes can rejoin the run.
   std::vector<node_config> configs_;
   std::set<node_id> started_;
-  int64_t position_ = 0;
-  const event_row* recorded_ = nullptr;
-  std::optional<event_row> now_;
 };
 
 rerun::rerun(const run_plan& plan, size_t threads, rerun_inputs inputs)

@@ -17,7 +17,7 @@
 
 namespace caps {
 
-/// Re-executes a recorded run one event at a time.
+/// The nodes of a recorded run, stepped event by event by a `replay_driver`.
 ///
 /// Each node receives its messages in the recorded order and at the recorded
 /// times, which reproduces runs from either clock. Only recorded deliveries
@@ -25,7 +25,7 @@ namespace caps {
 /// plan must be built from the recording's scenario. Not thread-safe.
 ///
 /// Only the nodes exist, so the run cannot continue past the recording; use
-/// `replay_driver` for that.
+/// `resimulation` for that.
 class rerun {
 public:
   /// Starts before the first event.

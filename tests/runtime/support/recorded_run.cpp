@@ -136,8 +136,8 @@ recorded_run fork(const recorded_run& original,
     run_settings own;
     own.threads = 2;
     own.from = state ? &*state : nullptr;
-    replay_driver driver{source, plan, own, fork_spec(source, after, own.from)};
-    return driver.run(all);
+    resimulation replay{source, plan, own, fork_spec(source, after, own.from)};
+    return replay.run(all);
   };
   auto result = record_as(file, plan, more, &source, from, run);
   result.from = from;

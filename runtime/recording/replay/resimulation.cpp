@@ -1,0 +1,97 @@
+#include "runtime/recording/replay/resimulation.hpp"
+
+#include "models/base/errors.hpp"
+#include "runtime/os/interrupt.hpp"
+#include "runtime/recording/replay/recorded_plan.hpp"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+namespace caps {
+
+resimulation::resimulation(recording_file& file, run_plan& plan,
+                           run_settings settings, replay_spec spec)
+  : file_(file), plan_(plan), settings_(std::move(settings)),
+    spec_(std::move(spec)),
+    matched_(settings_.from != nullptr ? settings_.from->position : 0),
+    rows_(file, matched_ + 1) {}
+
+run_end resimulation::run(run_observer& observer) {
+  is_done_ = [this](const event_end&) { return divergence_.has_value(); };
+  run_end result;
+  try {
+    result = execute(observer, plan_.environment->events);
+  } catch (const input_error& e) {
+    if (settings_.from == nullptr)
+      throw;
+    throw input_error(
+      fmt::format("{}: {}; use --from-start to ignore run snapshots",
+                  file_.path().string(), e.what()));
+  }
+  if (divergence_)
+    throw divergence_error(file_.path(), *divergence_);
+  return result;
+}
+
+void resimulation::run_until(stop_condition is_done) {
+  is_done_ = std::move(is_done);
+  // Evaluation does not affect the events, so skip it.
+  plan_.data.test = nullptr;
+  plan_.validation.clear();
+  null_observer no_outputs;
+  execute(no_outputs, nullptr);
+  throw_if_interrupted(settings_.interrupted);
+  event_row missing;
+  if (!stop_ && !divergence_ && matched_ < spec_.compare_until
+      && rows_.next(missing))
+    divergence_
+      = divergence{missing, std::nullopt, {"the run ends before this event"}};
+}
+
+run_end resimulation::execute(run_observer& observer, event_sink* recorder) {
+  snapshot_frequency snapshots{plan_.content.recording_snapshots,
+                               plan_.content.recording_snapshots_per_epoch};
+  replay_driver driver{
+    *plan_.environment,
+    plan_.changes,
+    {recorder, snapshots, std::bind_front(&resimulation::on_event, this)}};
+  if (settings_.from != nullptr)
+    driver.seek(settings_.from->position);
+  std::optional<replay_prefix> prefix;
+  if (spec_.order_until > driver.position() || !spec_.extra_events.empty())
+    prefix.emplace(file_, driver, prefix_inputs(), spec_.order_until,
+                   spec_.extra_events);
+  auto settings = settings_;
+  settings.interrupted = &stop_;
+  settings.sequencer = prefix ? &*prefix : nullptr;
+  return run_virtual(plan_, settings, observer);
+}
+
+rerun_inputs resimulation::prefix_inputs() const {
+  auto inputs = load_rerun_inputs(file_, plan_);
+  if (spec_.keep_undelivered && !is_lossy(plan_))
+    inputs.counts.reset();
+  return inputs;
+}
+
+void resimulation::compare(const event_end& x) {
+  event_row recorded;
+  if (divergence_ || x.ticket.sequence > spec_.compare_until
+      || !rows_.next(recorded))
+    return;
+  divergence_ = compare_event(recorded, x);
+  if (!divergence_)
+    matched_ = x.ticket.sequence;
+}
+
+void resimulation::on_event(const event_end& x) {
+  if (settings_.interrupted != nullptr && *settings_.interrupted)
+    stop_ = true;
+  if (stop_)
+    return; // the events of the shutdown are not in the recording
+  compare(x);
+  stop_ = is_done_(x);
+}
+
+} // namespace caps
