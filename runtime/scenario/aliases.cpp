@@ -63,6 +63,17 @@ constexpr scenario_alias alias_table[] = {
    "protocol.outer=lars"},
 };
 
+constexpr scenario_alias study_alias_table[] = {
+  {"value", "metric"},
+  {"also", "secondary"},
+  {"secondary.value", "secondary.metric"},
+  {"table.draws", "table.trials"},
+};
+
+constexpr scenario_alias hosts_alias_table[] = {
+  {"wait", "join_timeout"},
+};
+
 struct command_alias {
   /// The command whose argument is renamed; empty to rename a command.
   std::string_view command;
@@ -213,6 +224,14 @@ bool alias_applies(const scenario_alias& alias,
 
 std::span<const scenario_alias> scenario_aliases() {
   return alias_table;
+}
+
+std::span<const scenario_alias> study_aliases() {
+  return study_alias_table;
+}
+
+std::span<const scenario_alias> hosts_aliases() {
+  return hosts_alias_table;
 }
 
 std::vector<std::string>

@@ -27,8 +27,10 @@ struct scenario_alias {
   std::string_view old_behavior{};
 };
 
-/// All deprecated spellings, oldest first.
+/// The deprecated spellings of each kind of file, oldest first.
 std::span<const scenario_alias> scenario_aliases();
+std::span<const scenario_alias> study_aliases();
+std::span<const scenario_alias> hosts_aliases();
 
 /// Replaces deprecated spellings and preserves source locations.
 /// @param layers a scenario's files and settings, each overriding those before

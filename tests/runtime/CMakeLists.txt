@@ -1,8 +1,7 @@
 caps_test_program(tests_runtime LINK caps::runtime caps_test_reference)
 target_compile_definitions(tests_runtime PRIVATE
   CAPS_RUNTIME_PROGRAM="$<TARGET_FILE:caps_runtime_program>"
-  CAPS_SCENARIOS="${PROJECT_SOURCE_DIR}/scenarios"
-  CAPS_SCENARIOS_README="${PROJECT_SOURCE_DIR}/scenarios/README.md")
+  CAPS_SCENARIOS="${PROJECT_SOURCE_DIR}/scenarios")
 target_sources(tests_runtime PRIVATE
   support/recorded_run.cpp
   support/reference_run.cpp)

@@ -2,6 +2,7 @@
 
 #include "messages/compressed.hpp"
 #include "messages/exchange.hpp"
+#include "messages/has_any_type.hpp"
 #include "messages/membership.hpp"
 #include "messages/pairing.hpp"
 #include "messages/run_control.hpp"
@@ -19,11 +20,6 @@
 namespace caps {
 
 namespace {
-
-template <class... Ts>
-bool is_any(const caf::message& x) {
-  return (x.match_elements<Ts>() || ...);
-}
 
 /// If the message has type `T`, stores its claimed source node and returns
 /// true.
@@ -93,9 +89,9 @@ receiver_and_claimed_source(node_id receiver, const caf::message& x) {
 
 /// Whether `x` is a command to nodes that only the head may send.
 bool is_head_command(const caf::message& x) {
-  return is_any<start_training, stop_training, worker_lost, view_proposal,
-                node_view, inject_crash, pause_node, resume_node,
-                abandon_training, partition_links, heal_links>(x);
+  return has_any_type<start_training, stop_training, worker_lost, view_proposal,
+                      node_view, inject_crash, pause_node, resume_node,
+                      abandon_training, partition_links, heal_links>(x);
 }
 
 /// Returns a node in a link report that `process` may not report on, if any.
@@ -150,8 +146,9 @@ std::string authorization_error_at_worker(const placement& where,
   if (from_head) {
     auto known
       = to == to_host
-          ? is_any<all_joined, commit_ack, head_changed, run_over>(content)
-          : is_head_command(content) || is_any<snapshot_marker>(content);
+          ? has_any_type<all_joined, commit_ack, head_changed, run_over>(
+              content)
+          : is_head_command(content) || has_any_type<snapshot_marker>(content);
     return known ? "" : wrong_receiver_error(to == to_host ? "host" : "node");
   }
   if (to == to_host)
@@ -161,9 +158,9 @@ std::string authorization_error_at_worker(const placement& where,
   if (!where.is_placed_on(from, process) || claimed_source != from)
     return spoofed_node_error(claimed_source);
   if (is_head_command(content)
-      || is_any<deadline_tick, all_joined, run_over, process_joined,
-                process_connected, process_lost, link_report, snapshot_marker,
-                commit_ack, head_changed>(content))
+      || has_any_type<deadline_tick, all_joined, run_over, process_joined,
+                      process_connected, process_lost, link_report,
+                      snapshot_marker, commit_ack, head_changed>(content))
     return "a message that only the head of the run may send";
   if (auto inner = wrapped_message(content))
     return authorization_error_at_worker(where, process, from, to, *inner);

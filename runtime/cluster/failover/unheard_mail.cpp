@@ -1,5 +1,6 @@
 #include "runtime/cluster/failover/unheard_mail.hpp"
 
+#include "messages/has_any_type.hpp"
 #include "messages/membership.hpp"
 #include "messages/types.hpp"
 
@@ -9,11 +10,6 @@
 namespace caps {
 
 namespace {
-
-template <class... Ts>
-bool has_any_type(const caf::message& x) {
-  return (x.match_elements<Ts>() || ...);
-}
 
 /// What is said again soon, or was an answer to a head that is gone.
 bool is_of_the_moment(const caf::message& x) {

@@ -210,9 +210,8 @@ std::optional<size_t> find_round_robin(size_t begin, size_t count,
 
 hosts_file read_hosts_file(const std::filesystem::path& file) {
   auto content = parse_toml(read_toml_text(file, "hosts"), file.string());
-  constexpr scenario_alias aliases[] = {{"wait", "join_timeout"}};
   hosts_file result;
-  result.deprecations = apply_aliases({&content, 1}, false, aliases);
+  result.deprecations = apply_aliases({&content, 1}, false, hosts_aliases());
   known_keys keys{content};
   if (auto x = keys.take("listen")) {
     result.listen = parse_endpoint(

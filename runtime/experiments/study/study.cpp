@@ -339,13 +339,6 @@ study_table read_table(const toml::table& source, const study& of,
   return result;
 }
 
-constexpr scenario_alias study_aliases[] = {
-  {"value", "metric"},
-  {"also", "secondary"},
-  {"secondary.value", "secondary.metric"},
-  {"table.draws", "table.trials"},
-};
-
 toml::table parse_study(const std::filesystem::path& file) {
   return parse_toml(read_toml_text(file, "study"), file.string());
 }
@@ -355,7 +348,7 @@ toml::table parse_study(const std::filesystem::path& file) {
 study load_study(const std::filesystem::path& file) {
   auto source = parse_study(file);
   study result;
-  result.deprecations = apply_aliases({&source, 1}, false, study_aliases);
+  result.deprecations = apply_aliases({&source, 1}, false, study_aliases());
   key_reader keys{source};
   // delays.study.toml is called "delays".
   result.name = file.stem().stem().string();
