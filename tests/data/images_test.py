@@ -110,17 +110,17 @@ class Images(ReaderTest):
                     self.assert_reads_as(
                         content, image.resize(resized, Image.Resampling.BILINEAR).crop(box), 1)
 
-    def test_damaged_files_are_refused(self):
+    def test_corrupt_files_are_refused(self):
         image = self.noise(64, 64)
         files = [encode(image, x) for x in ["JPEG", "PNG", "BMP"]]
         jpeg, png = files[:2]
         stray_bytes = jpeg.replace(b"\xff\xdb", b"abc\xff\xdb", 1)
         self.assertIn("may be corrupt", self.load(self.folder_with(stray_bytes)).warnings)
         files += [stray_bytes, encode(image, "JPEG", progressive=True)]
-        damaged = [x[:size] for x in files for size in [0, 20, len(x) // 2, -30]]
-        damaged += [b"text", jpeg[:1000] + jpeg[2000:], png[:500] + b"xx" + png[502:],
+        corrupt = [x[:size] for x in files for size in [0, 20, len(x) // 2, -30]]
+        corrupt += [b"text", jpeg[:1000] + jpeg[2000:], png[:500] + b"xx" + png[502:],
                     encode(image, "TIFF"), encode(image, "WEBP")]
-        for content in damaged:
+        for content in corrupt:
             with self.subTest(start=content[:4], size=len(content)):
                 self.assert_refused(self.folder_with(content), "a/0.png: cannot decode")
 

@@ -30,7 +30,7 @@ size_t take_number(std::string_view& input, size_t bytes) {
 /// Applies the mutations in `input`. The first byte selects truncation at the
 /// offset that follows. Each mutation is a three-byte offset and one byte to
 /// add there.
-std::string damaged(std::string recording, std::string_view input) {
+std::string corrupt(std::string recording, std::string_view input) {
   if (caps::test::choose(input, 2) == 1)
     recording.resize(take_number(input, 3) % recording.size());
   while (!input.empty() && !recording.empty()) {
@@ -53,7 +53,7 @@ void caps::test::fuzz(std::string_view input) {
   static const temporary_folder folder;
   static const auto file = folder / "run.caps";
   static const auto sound = valid_recording();
-  write_text(file, damaged(sound, input));
+  write_text(file, corrupt(sound, input));
   try {
     recording_file recording{file};
     snapshot_states states{recording};

@@ -256,7 +256,7 @@ TEST_CASE_METHOD(payload_fixture,
                  "[tensor_payload]") {
   payload_limit limit{1 << 16};
   auto whole = write(floats({2, 3}, {1, 2, 3, 4, 5, 6}));
-  std::mt19937 random{12345}; // NOLINT: the same damage in every run
+  std::mt19937 random{12345}; // NOLINT: the same corruption in every run
   for (int round = 0; round < 20'000; ++round) {
     auto bytes = whole;
     for (int i = 0; i < 1 + round % 4; ++i)

@@ -155,11 +155,11 @@ exit_code resume_run(const resume_options& options, const components& known) {
   auto differs = select_kernels_for(file);
   if (differs && !options.quiet)
     std::fputs(fmt::format("warning: {}\n", *differs).c_str(), stderr);
-  if (!intact.damage.empty() && !options.quiet)
+  if (!intact.corruption.empty() && !options.quiet)
     std::fputs(
       fmt::format(
         "warning: {}; treating the recording as truncated after event {}\n",
-        intact.damage, std::min(intact.rows.events, file.last()))
+        intact.corruption, std::min(intact.rows.events, file.last()))
         .c_str(),
       stderr);
   file.end_at(intact.rows);

@@ -24,7 +24,7 @@ std::string_view name_of(stride unit) {
     ->first;
 }
 
-/// Guards against arbitrary values in a damaged scenario.
+/// Guards against arbitrary values in a corrupt scenario.
 constexpr int64_t round_steps_max = 1'000'000;
 
 /// Returns the steps per round K, or 1 for schedules without rounds.
@@ -35,7 +35,7 @@ int64_t round_length(recording_file& file) {
     scenario = parse_recorded_toml(text, "scenario");
   } catch (const input_error& e) {
     throw data_error(
-      fmt::format("{}: damaged: cannot parse the recorded scenario: {}",
+      fmt::format("{}: corrupt: cannot parse the recorded scenario: {}",
                   file.path().string(), e.what()));
   }
   auto communication = scenario["communication"];

@@ -51,7 +51,7 @@ public:
   /// Executes one command line. Empty lines and lines starting with # are
   /// ignored. On error, the position is unchanged.
   /// @throws input_error if the command is invalid
-  /// @throws error with the corresponding exit code on a damaged file, a
+  /// @throws error with the corresponding exit code on a corrupt file, a
   ///   timeout or cancellation
   answer execute(std::string_view line);
 

@@ -34,7 +34,7 @@ std::vector<double> widened(const recording_file& file,
     return widened<float>(x.bytes);
   if (x.content == "float64" && x.bytes.size() % sizeof(double) == 0)
     return widened<double>(x.bytes);
-  throw data_error(fmt::format("{}: damaged: the snapshot of node {} at event "
+  throw data_error(fmt::format("{}: corrupt: the snapshot of node {} at event "
                                "{} has {} bytes of '{}'",
                                file.path().string(), x.node, x.sequence,
                                x.bytes.size(), x.content));
@@ -49,7 +49,7 @@ snapshot_states::snapshot_states(recording_file& file) : file_(file) {
 void snapshot_states::read_layout() {
   auto refuse = [&] {
     return data_error(fmt::format(
-      "{}: damaged: cannot parse the parameter layout", file_.path().string()));
+      "{}: corrupt: cannot parse the parameter layout", file_.path().string()));
   };
   auto json = nlohmann::json::parse(file_.meta("layout").value_or("[]"),
                                     nullptr, false);

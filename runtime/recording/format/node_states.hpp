@@ -44,7 +44,7 @@ public:
 
   /// Returns the state of a node at `position`, or the latest available earlier
   /// state, or `nullopt` if there is none.
-  /// @throws data_error if the recording is damaged
+  /// @throws data_error if the recording is corrupt
   /// @throws input_error if the implementation does not support `kind`
   virtual std::optional<node_state> find(state_kind kind, int64_t node,
                                          int64_t position)

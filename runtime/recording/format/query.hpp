@@ -13,7 +13,7 @@ class recording_file;
 
 /// Executes a SELECT statement on a recording and iterates over its rows.
 /// SQLite failures are thrown by `recording_file::fail`: as `data_error` if the
-/// file is damaged, or as an `error` with exit code 130 if the user canceled.
+/// file is corrupt, or as an `error` with exit code 130 if the user canceled.
 class query {
 public:
   query(recording_file& file, const std::string& sql);

@@ -92,7 +92,7 @@ recording_file::recording_file(std::filesystem::path path)
   } catch (const input_error& e) {
     // No user query has run yet, so the file is at fault.
     throw data_error(
-      printable(fmt::format("{}: damaged: {}", path_.string(), e.what())));
+      printable(fmt::format("{}: corrupt: {}", path_.string(), e.what())));
   }
 }
 
@@ -135,7 +135,7 @@ void recording_file::fail(const SQLite::Exception& e) const {
   if (code == SQLITE_NOTADB)
     throw data_error(
       fmt::format("{}: not a recording: {}", path_.string(), e.what()));
-  throw data_error(fmt::format("{}: damaged: {}", path_.string(), e.what()));
+  throw data_error(fmt::format("{}: corrupt: {}", path_.string(), e.what()));
 }
 
 void recording_file::read_header() {
@@ -209,7 +209,7 @@ void recording_file::read_nodes() {
                    });
     if (!good)
       throw data_error(fmt::format(
-        "{}: damaged: the neighbors of node {} are not a list of node ids",
+        "{}: corrupt: the neighbors of node {} are not a list of node ids",
         path_.string(), x.id));
     for (const auto& id : json)
       x.neighbors.push_back(id.get<int64_t>());
@@ -235,7 +235,7 @@ void recording_file::check_range() {
   constexpr int64_t probes = 64;
   auto fail = [&] {
     throw data_error(
-      fmt::format("{}: damaged: events between {} and {} are missing",
+      fmt::format("{}: corrupt: events between {} and {} are missing",
                   path_.string(), first_, last_));
   };
   constexpr auto number_max = int64_t{1} << 48;

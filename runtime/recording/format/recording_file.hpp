@@ -35,7 +35,7 @@ struct readable_rows {
 ///
 /// The file is untrusted; see `read_guard`. Queries see the rows that a live
 /// run appends, but `last` is updated only on opening and by `refresh`.
-/// @throws data_error if the file is missing, damaged or not a recording, or
+/// @throws data_error if the file is missing, corrupt or not a recording, or
 ///   has an unsupported schema version
 class recording_file {
 public:
@@ -71,7 +71,7 @@ public:
   /// whether they changed.
   bool refresh();
 
-  /// Treats all rows after `x` as damaged: `events` and `last` exclude them,
+  /// Treats all rows after `x` as corrupt: `events` and `last` exclude them,
   /// and no run resumes from them.
   void end_at(const readable_rows& x);
   const readable_rows& readable() const noexcept { return readable_; }

@@ -32,14 +32,14 @@ public:
                      "bytes, checksum FROM snapshot WHERE id = ?"};
     row.bind(id);
     if (!row.next())
-      throw data_error(fmt::format("{}: damaged: snapshot {} is missing",
+      throw data_error(fmt::format("{}: corrupt: snapshot {} is missing",
                                    file_.path().string(), id));
     auto number = [&](int column) { return row.integer(column).value_or(0); };
     stored_snapshot result{number(0),   number(1),   number(2),   number(3),
                            row.text(4), row.text(5), row.bytes(6)};
     auto refuse = [&](const std::string& what) {
       return data_error(fmt::format(
-        "{}: damaged: snapshot {} (node {}, event {}) {}",
+        "{}: corrupt: snapshot {} (node {}, event {}) {}",
         file_.path().string(), id, result.node, result.sequence, what));
     };
     if (checksum_of(id, result) != static_cast<uint64_t>(number(7)))

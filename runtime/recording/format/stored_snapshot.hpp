@@ -50,7 +50,7 @@ struct stored_snapshot {
 
 /// Reads and decompresses the snapshot with row id `id`, verifying its checksum
 /// and those of its delta bases.
-/// @throws data_error naming the damaged snapshot
+/// @throws data_error naming the corrupt snapshot
 stored_snapshot read_snapshot(recording_file& file, int64_t id);
 
 } // namespace caps

@@ -37,7 +37,7 @@ struct merge_report {
 /// @param to the output file, replaced if it exists
 /// @throws input_error if a file is not a shard, or if shards belong to
 ///   different runs or to the same process
-/// @throws data_error if a shard is damaged
+/// @throws data_error if a shard is corrupt
 merge_report merge_recordings(const std::vector<std::filesystem::path>& parts,
                               const std::filesystem::path& to);
 

@@ -57,7 +57,7 @@ node_id source_in(const at::Tensor& stamp) {
   caf::binary_deserializer source{
     nullptr, static_cast<const char*>(stamp.data_ptr()), stamp.nbytes()};
   if (source(result))
-    throw data_error("the stamp of an in-flight message is damaged");
+    throw data_error("the stamp of an in-flight message is corrupt");
   return result.source;
 }
 

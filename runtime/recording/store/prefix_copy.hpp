@@ -24,7 +24,7 @@ struct copied_prefix {
 
 /// Copies all rows of a recording up to event `last` into an empty recording.
 /// @param pause called periodically so that the caller can commit
-/// @throws data_error if `original` is damaged
+/// @throws data_error if `original` is corrupt
 /// @throws error if writing fails
 copied_prefix copy_recording_prefix(recording_file& original, int64_t last,
                                     recording_writer& copy,

@@ -44,7 +44,7 @@ recording_shard::recording_shard(const std::filesystem::path& path)
     created = std::stoll(*created_text);
   } catch (const std::exception&) {
     throw data_error(
-      fmt::format("{}: damaged: invalid shard metadata", path.string()));
+      fmt::format("{}: corrupt: invalid shard metadata", path.string()));
   }
 }
 

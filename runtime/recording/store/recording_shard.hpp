@@ -31,7 +31,7 @@ inline constexpr auto shard_meta_keys
 /// One process's shard of a recording, verified and open for reading.
 struct recording_shard {
   /// @throws input_error if the recording is not a shard
-  /// @throws data_error if it is damaged
+  /// @throws data_error if it is corrupt
   explicit recording_shard(const std::filesystem::path& path);
 
   bool is_head() const noexcept { return process == processes; }
@@ -56,7 +56,7 @@ struct recording_shard {
 /// Recovers and opens the shards of one run, and returns them in process order.
 /// @throws input_error if `files` is empty, a file is not a shard, or shards
 ///   belong to different runs or to the same process
-/// @throws data_error if a shard is damaged
+/// @throws data_error if a shard is corrupt
 std::vector<std::unique_ptr<recording_shard>>
 open_shards(const std::vector<std::filesystem::path>& files);
 

@@ -128,7 +128,7 @@ void recording_writer::read_last_seal() {
                          "BY id DESC LIMIT 1"};
   if (!seal.executeStep())
     throw data_error(
-      fmt::format("{}: damaged: the seal table is empty", file_.string()));
+      fmt::format("{}: corrupt: the seal table is empty", file_.string()));
   auto number = [&](int column) { return seal.getColumn(column).getInt64(); };
   auto digest
     = [&](int column) { return static_cast<uint64_t>(number(column)); };

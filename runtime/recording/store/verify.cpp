@@ -23,7 +23,7 @@ namespace caps {
 namespace {
 
 /// Reads the columns of a recording row in order and checks their types. A type
-/// mismatch indicates a damaged file and throws `data_error`.
+/// mismatch indicates a corrupt file and throws `data_error`.
 class typed_columns {
 public:
   typed_columns(query& row, const std::string& path, const char* table)
@@ -72,7 +72,7 @@ private:
     auto number = next_ > 0 ? fmt::format(" {}", row_.integer(0).value_or(0))
                             : std::string{};
     throw data_error(
-      fmt::format("{}: damaged: {}{}: column {} has the wrong type", path_,
+      fmt::format("{}: corrupt: {}{}: column {} has the wrong type", path_,
                   table_, number, row_.name(next_)));
   }
 
@@ -119,13 +119,13 @@ public:
     keeps_chains_ = true;
     attempt(&verifier::read_seals);
     if (seals_.empty())
-      throw data_error(damage_);
+      throw data_error(corruption_);
     check_prefix_metadata();
     for (auto check : {&verifier::check_events, &verifier::check_metrics,
                        &verifier::check_notes, &verifier::check_snapshots,
                        &verifier::check_payloads, &verifier::check_rows})
       attempt(check);
-    if (damage_.empty())
+    if (corruption_.empty())
       return {{}, result_.ended, {}};
     auto metrics = rows_at_seals(chains_[0], &seal_row::metrics);
     auto notes = rows_at_seals(chains_[1], &seal_row::notes);
@@ -134,22 +134,22 @@ public:
     auto sound = std::min({sealed_, metrics.size(), notes.size(),
                            snapshots.size(), payloads.size()});
     if (sound == 0)
-      throw data_error(damage_);
+      throw data_error(corruption_);
     return {{seals_[sound - 1].events, metrics[sound - 1], notes[sound - 1],
              snapshots[sound - 1]},
             false,
-            damage_};
+            corruption_};
   }
 
 private:
   /// Runs a check without throwing `data_error`; keeps the first such error in
-  /// `damage_`.
+  /// `corruption_`.
   void attempt(void (verifier::*check)()) {
     try {
       (this->*check)();
     } catch (const data_error& e) {
-      if (damage_.empty())
-        damage_ = e.what();
+      if (corruption_.empty())
+        corruption_ = e.what();
     }
   }
 
@@ -182,7 +182,7 @@ private:
   template <class... Args>
   [[noreturn]] void fail(fmt::format_string<Args...> what, Args&&... args) {
     throw data_error(
-      fmt::format("{}: damaged: {}", path_,
+      fmt::format("{}: corrupt: {}", path_,
                   fmt::format(what, std::forward<Args>(args)...)));
   }
 
@@ -400,7 +400,7 @@ private:
   /// only if `keeps_chains_` is set.
   std::array<std::vector<int64_t>, 4> chains_;
   bool keeps_chains_ = false;
-  std::string damage_;
+  std::string corruption_;
   recording_contents result_;
 };
 

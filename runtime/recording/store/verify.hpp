@@ -24,23 +24,23 @@ struct recording_contents {
 
 /// Checks every row of a recording against its checksum. On success, the
 /// contents are exactly as written.
-/// @throws data_error naming the first damaged row
+/// @throws data_error naming the first corrupt row
 recording_contents verify(recording_file& file);
 
-/// The undamaged leading portion of a recording.
+/// The intact leading portion of a recording.
 struct intact_prefix {
-  /// The rows up to the last transaction before the damage; all rows if there
-  /// is no damage.
+  /// The rows up to the last transaction before the corruption; all rows if
+  /// there is no corruption.
   readable_rows rows;
   /// Whether the entire recording is intact and the run finished.
   bool ended = false;
-  /// A one-line description of the first damage; empty if there is none.
-  std::string damage;
+  /// A one-line description of the first corruption; empty if there is none.
+  std::string corruption;
 };
 
 /// Runs the checks of `verify` and returns the prefix that passes them. Later
 /// rows must not be trusted.
-/// @throws data_error if even the initial metadata is damaged
+/// @throws data_error if even the initial metadata is corrupt
 intact_prefix find_intact_prefix(recording_file& file);
 
 /// Reads the events of a recording in sequence order.

@@ -68,7 +68,7 @@ inline constexpr std::array<const char*, 2> write_ahead_log_suffixes{"-last0",
                                                                      "-last1"};
 
 /// Applies the write-ahead log of a killed process to its recording and removes
-/// the log files, if there are any. Each file is read up to its first damaged
+/// the log files, if there are any. Each file is read up to its first corrupt
 /// record. Propagates errors from `recording_file` and `recording_writer`.
 void recover_recording(const std::filesystem::path& recording);
 

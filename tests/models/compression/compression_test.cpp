@@ -397,7 +397,7 @@ TEST_CASE("compressors take flat vectors of float and double only",
 namespace {
 
 /// A corruption of a compressed vector of 1000 floats, and the expected error.
-struct damage {
+struct corruption {
   const char* name;
   std::function<void(compressed_vector&)> apply;
   const char* text;
@@ -409,7 +409,7 @@ TEST_CASE("malformed compressed vectors are rejected", "[compression]") {
   caps::random_stream stream{3};
   auto x = normal_vector(1000, at::kFloat);
   auto target = at::zeros_like(x);
-  const std::vector<damage> all{
+  const std::vector<corruption> all{
     {"none", [](auto& v) { v.values = at::Tensor{}; }, "values are missing"},
     {"none", [](auto& v) { v.values = at::zeros({999}); }, "999 values"},
     {"none", [](auto& v) { v.values = at::zeros({10, 100}); },

@@ -87,7 +87,7 @@ TEST_CASE("CIFAR-100 has fine and coarse labels", "[cifar]") {
   CHECK(images(coarse.train).labels == std::vector<int64_t>{19, 3});
 }
 
-TEST_CASE("damaged CIFAR files are refused", "[cifar]") {
+TEST_CASE("corrupt CIFAR files are refused", "[cifar]") {
   temporary_folder folder;
   write_cifar10(folder, "");
   auto batch = record({1}, 0) + record({2}, 0);

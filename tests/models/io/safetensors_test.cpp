@@ -81,9 +81,9 @@ TEST_CASE("a file in memory is the same as on disk", "[safetensors]") {
   CHECK(to_safetensors(from_safetensors(text, "x")) == text);
   for (size_t i = 0; i < text.size(); ++i) {
     INFO("byte " << i);
-    auto damaged = text;
-    damaged[i] = static_cast<char>(damaged[i] ^ 4);
-    REQUIRE_THROWS_AS(from_safetensors(damaged, "x"), data_error);
+    auto corrupt = text;
+    corrupt[i] = static_cast<char>(corrupt[i] ^ 4);
+    REQUIRE_THROWS_AS(from_safetensors(corrupt, "x"), data_error);
     REQUIRE_THROWS_AS(from_safetensors(text.substr(0, i), "x"), data_error);
   }
 }

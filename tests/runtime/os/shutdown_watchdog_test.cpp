@@ -52,7 +52,7 @@ TEST_CASE("a stalled shutdown exits with the run's code",
           shutdown_watchdog leaving{20ms};
           try {
             leaving.bound(
-              []() -> run_end { throw caps::data_error("damaged"); });
+              []() -> run_end { throw caps::data_error("corrupt"); });
           } catch (const caps::error&) {}
           wait_for_ever();
         })

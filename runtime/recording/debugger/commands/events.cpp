@@ -142,7 +142,7 @@ answer why_command(session& s, words& in) {
                     s.file().first(), s.file().last()));
     if (!event || (event->cause && *event->cause >= event->sequence))
       throw data_error(fmt::format(
-        "{}: damaged: the cause of event {} is not an earlier event",
+        "{}: corrupt: the cause of event {} is not an earlier event",
         s.file().path().string(),
         event ? event->sequence : chain.back().sequence));
     next = event->cause;

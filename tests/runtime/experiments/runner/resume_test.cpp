@@ -355,7 +355,7 @@ TEST_CASE("resume uses the events before a checksum mismatch", "[resume]") {
   INFO(got.err);
   REQUIRE(got.code == 0);
   CHECK_THAT(got.err, contains(fmt::format(
-                        "damaged: event {}: checksum mismatch", events - 2)));
+                        "corrupt: event {}: checksum mismatch", events - 2)));
   check_same(sandbox / "whole", sandbox / "out");
 }
 

@@ -130,7 +130,7 @@ TEST_CASE("corruption is detected or harmless", "[recording_file]") {
   made.commit();
   auto whole = read_text(made.file());
   std::mt19937_64 random{5};
-  auto damaged = made / "damaged.caps";
+  auto corrupt = made / "corrupt.caps";
   int found = 0;
   for (int round = 0; round < 500; ++round) {
     auto bytes = whole;
@@ -139,10 +139,10 @@ TEST_CASE("corruption is detected or harmless", "[recording_file]") {
     else
       bytes[random() % whole.size()]
         ^= static_cast<char>(1 << static_cast<int>(random() % 8));
-    write_text(damaged, bytes);
+    write_text(corrupt, bytes);
     INFO("round " << round);
     try {
-      recording_file file{damaged};
+      recording_file file{corrupt};
       run_all_commands(file);
     } catch (const error& e) {
       REQUIRE(e.code() == exit_code::bad_data);

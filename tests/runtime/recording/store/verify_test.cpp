@@ -86,32 +86,32 @@ TEST_CASE("verify detects and locates every modification", "[verify]") {
   auto problem = [&](const std::string& sql) {
     auto result = problem_after(run, sql);
     INFO(result);
-    REQUIRE(result.find("run.caps-changed: damaged: ") != std::string::npos);
-    return result.substr(result.find("damaged: "));
+    REQUIRE(result.find("run.caps-changed: corrupt: ") != std::string::npos);
+    return result.substr(result.find("corrupt: "));
   };
   for (auto column : {"time", "source", "destination", "message", "step",
                       "version", "bytes", "digest", "node_step"})
     CHECK(problem(fmt::format("UPDATE event SET {0} = {0} + 1 WHERE sequence = "
                               "40",
                               column))
-          == "damaged: event 40: checksum mismatch");
+          == "corrupt: event 40: checksum mismatch");
   for (auto column : {"staleness", "state", "cause", "sent", "loss", "norm"})
     CHECK(problem(fmt::format("UPDATE event SET {0} = iif({0} IS NULL, 1, "
                               "NULL) WHERE sequence = 40",
                               column))
-          == "damaged: event 40: checksum mismatch");
+          == "corrupt: event 40: checksum mismatch");
   CHECK_THAT(problem("UPDATE event SET wall = wall + 1 WHERE sequence = 40"),
              contains("in the wall times"));
   CHECK(problem("DELETE FROM event WHERE sequence = 40")
-        == "damaged: event 40: row is missing");
+        == "corrupt: event 40: row is missing");
   CHECK_THAT(problem("DELETE FROM event WHERE sequence > 100"),
              contains("event 101: row is missing"));
   CHECK(problem("UPDATE metric SET value = value + 1 WHERE id = 7")
-        == "damaged: metric 7: checksum mismatch");
+        == "corrupt: metric 7: checksum mismatch");
   CHECK_THAT(problem("DELETE FROM metric WHERE id > 7"),
              contains("metric 8: row is missing"));
   CHECK(problem("UPDATE snapshot SET bytes = zeroblob(56) WHERE id = 2")
-        == "damaged: snapshot 2: checksum mismatch");
+        == "corrupt: snapshot 2: checksum mismatch");
   CHECK_THAT(problem("UPDATE payload SET node = 1 - node"),
              contains("payload "));
   CHECK_THAT(problem("UPDATE meta SET value = 'x' WHERE key = 'scenario'"),
@@ -119,14 +119,14 @@ TEST_CASE("verify detects and locates every modification", "[verify]") {
   CHECK_THAT(problem("UPDATE node SET role = 'worker' WHERE id = 1"),
              contains("meta or node"));
   CHECK_THAT(problem("DELETE FROM seal WHERE id = 1"), contains("seal 1"));
-  CHECK_THAT(problem("DELETE FROM seal WHERE id > 1"), contains("damaged"));
+  CHECK_THAT(problem("DELETE FROM seal WHERE id > 1"), contains("corrupt"));
   CHECK_THAT(problem("INSERT INTO note VALUES(1, 1, 0, 0, 'note', 'x', 0)"),
              contains("note 1"));
   CHECK(problem("PRAGMA application_id = 7")
-        == "damaged: the header has application id 0x7, expected 0x43615053");
+        == "corrupt: the header has application id 0x7, expected 0x43615053");
   CHECK(
     problem("PRAGMA user_version = 1")
-    == "damaged: the header has schema version 1, but the meta table has 2");
+    == "corrupt: the header has schema version 1, but the meta table has 2");
 }
 
 TEST_CASE("a recording with a modified schema is rejected", "[verify]") {

@@ -75,9 +75,10 @@ TEST_CASE("a corrupt recording removes only its statistics from the report",
   cli_sandbox sandbox{reported_scenario};
   REQUIRE(sandbox.train().code == 0);
   auto whole = read_text(sandbox / "out" / "run.caps");
-  auto damage = GENERATE(as<std::string>{}, "half", "no recording", "");
-  write_text(sandbox / "out" / "run.caps",
-             damage == "half" ? whole.substr(0, whole.size() / 2) : damage);
+  auto corruption = GENERATE(as<std::string>{}, "half", "no recording", "");
+  write_text(sandbox / "out" / "run.caps", corruption == "half"
+                                             ? whole.substr(0, whole.size() / 2)
+                                             : corruption);
   auto alone = sandbox.caps({"report", "out/run.caps"});
   CHECK(alone.code == 3);
   CHECK_THAT(alone.err, starts_with("error: out/run.caps"));

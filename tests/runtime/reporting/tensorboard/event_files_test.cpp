@@ -80,10 +80,10 @@ TEST_CASE("records are framed by their length and checksums", "[event_files]") {
   // Check that the test reader detects corruption.
   text = read_text(folder / "records");
   for (size_t i : {0, 9, 13, 16, 20, 1'000}) {
-    auto damaged = text;
-    damaged[i] = static_cast<char>(damaged[i] ^ 4);
-    write_text(folder / "damaged", damaged);
-    CHECK_THROWS_AS(read_records(folder / "damaged"), std::runtime_error);
+    auto corrupt = text;
+    corrupt[i] = static_cast<char>(corrupt[i] ^ 4);
+    write_text(folder / "corrupt", corrupt);
+    CHECK_THROWS_AS(read_records(folder / "corrupt"), std::runtime_error);
   }
   CHECK_THROWS_AS(record_file(folder / "no" / "folder"), error);
 }

@@ -502,7 +502,7 @@ await test("shows the status and warnings of a degraded run", async () => {
 });
 
 await test("reports a corrupt recording", async () => {
-  const file = `${folder}/runs/damaged.caps`;
+  const file = `${folder}/runs/corrupt.caps`;
   copyFileSync(ring, file);
   // Corrupt a database page in the middle of the event table.
   const bytes = readFileSync(file);
@@ -521,11 +521,11 @@ await test("reports a corrupt recording", async () => {
     const other = await view([file]);
     const page = await (await browser.newContext()).newPage();
     await page.goto(other.address);
-    await page.waitForSelector('header :text("damaged")');
+    await page.waitForSelector('header :text("corrupt")');
     await other.end();
   } catch (error) {
     assert.equal(error.code, 3, error.stack);
-    assert.match(error.message, /damaged\.caps: damaged/);
+    assert.match(error.message, /corrupt\.caps: corrupt/);
   }
 });
 
