@@ -109,6 +109,7 @@ caps_sources(models GROUP nets
   torchscript/script_net.cpp
   torchscript/script_random.cpp
   torchscript/script_trial.cpp
+  training/accumulation.cpp
   training/classification.cpp
   training/confusion.cpp
   training/evaluation.cpp

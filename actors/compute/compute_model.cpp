@@ -26,7 +26,7 @@ duration draw(duration mean, duration deviation, random_stream& stream) {
 
 void compute_model::describe(option_visitor& visitor) {
   visitor.time("step_time", step_time,
-               "mean simulated time per gradient; the real clock uses the "
+               "mean simulated time per mini-batch; the real clock uses the "
                "actual compute time");
   visitor.time("step_time_std", step_time_std,
                "standard deviation of step_time (normal, clamped at 0)");
@@ -58,11 +58,14 @@ void compute_model::read_trace() {
       = std::make_shared<const std::vector<duration>>(read_times(trace));
 }
 
-duration compute_model::draw_step_time(random_stream& stream,
-                                       size_t gradients) const {
-  auto x = trace_times
-             ? (*trace_times)[(trace_start + gradients) % trace_times->size()]
-             : draw(step_time, step_time_std, stream);
+duration compute_model::draw_step_time(random_stream& stream, size_t gradients,
+                                       size_t batches) const {
+  duration x{0};
+  if (trace_times)
+    x = (*trace_times)[(trace_start + gradients) % trace_times->size()];
+  else
+    for (size_t i = 0; i < batches; ++i)
+      x += draw(step_time, step_time_std, stream);
   return duration{std::llround(static_cast<double>(x.count()) * slowdown)};
 }
 

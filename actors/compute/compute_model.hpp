@@ -14,7 +14,7 @@ namespace caps {
 struct compute_model {
   using duration = std::chrono::nanoseconds;
 
-  /// Mean simulated time per gradient. The real clock uses the actual compute
+  /// Mean simulated time per mini-batch. The real clock uses the actual compute
   /// time instead.
   duration step_time = std::chrono::milliseconds{10};
   /// Standard deviation of the step time (normal, clamped at 0).
@@ -44,7 +44,9 @@ struct compute_model {
 
   /// Samples the simulated time of one gradient.
   /// @param gradients number of gradients the node has computed before
-  duration draw_step_time(random_stream& stream, size_t gradients) const;
+  /// @param batches accumulated mini-batches; a trace already includes them
+  duration draw_step_time(random_stream& stream, size_t gradients,
+                          size_t batches = 1) const;
 
   /// Draws the additional delay of one gradient.
   duration draw_delay(random_stream& stream) const;

@@ -5,22 +5,32 @@
 #include "models/kernels/device/thread_stream.hpp"
 #include "models/tensor/random_state.hpp"
 #include "models/tensor/state_values.hpp"
+#include "models/training/accumulation.hpp"
 
 #include <caf/event_based_actor.hpp>
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace caps {
 
 void gradient_job::run() {
-  random_stream augmentation{augmentation_seed};
-  auto data = environment->train->gather_on(
-    tensors.weights.device(), samples,
-    c10::typeMetaToScalarType(environment->options.dtype()),
-    environment->change, &augmentation);
-  summary = compute_gradient(*environment->model, tensors, data, dropout_seed);
+  auto compute = [this](gradient_tensors& target, size_t index) {
+    const auto& next = batches[index];
+    random_stream augmentation{next.augmentation_seed};
+    auto data = environment->train->gather_on(
+      target.weights.device(), next.samples,
+      c10::typeMetaToScalarType(environment->options.dtype()),
+      environment->change, &augmentation);
+    return compute_gradient(*environment->model, target, data,
+                            next.dropout_seed);
+  };
+  summary = accumulate_gradient(tensors, batches.size(),
+                                environment->model->sums_loss(), compute);
+  if (environment->max_grad_norm > 0)
+    clip_gradient_norm(tensors.gradient, environment->max_grad_norm);
 }
 
 void gradient_job::commit(parameter_vector& target) {
@@ -124,6 +134,20 @@ std::shared_ptr<gradient_job> gradient_runner::acquire_job() {
   return result;
 }
 
+void gradient_runner::draw_batches(std::vector<mini_batch>& batches) {
+  // A step does not span two passes over the shard.
+  auto per_pass = sampler_->steps_per_epoch();
+  auto left = per_pass - sampler_->steps() % per_pass;
+  batches.resize(
+    static_cast<size_t>(std::min(environment_->accumulation_steps, left)));
+  for (auto& next : batches) {
+    auto samples = sampler_->next();
+    next.samples.assign(samples.begin(), samples.end());
+    next.augmentation_seed = dropout_stream_.next();
+    next.dropout_seed = dropout_stream_.next();
+  }
+}
+
 gradient_job& gradient_runner::start(caf::event_based_actor* self,
                                      parameter_vector& parameters,
                                      const compute_model& speed) {
@@ -132,13 +156,14 @@ gradient_job& gradient_runner::start(caf::event_based_actor* self,
     begin(*std::exchange(next_assignment_, std::nullopt));
   // Draw all random values here, in the node's own order, so that the result
   // does not depend on when or where the job runs.
-  auto samples = sampler_->next();
-  compute_service::cost step_cost;
-  step_cost.step_time = speed.draw_step_time(time_stream_, begun_++);
-  step_cost.delay = speed.draw_delay(time_stream_);
-  step_cost.slowdown = speed.slowdown;
   pending_ = acquire_job();
   const auto& job = pending_;
+  draw_batches(job->batches);
+  compute_service::cost step_cost;
+  step_cost.step_time
+    = speed.draw_step_time(time_stream_, begun_++, job->batches.size());
+  step_cost.delay = speed.draw_delay(time_stream_);
+  step_cost.slowdown = speed.slowdown;
   job->tensors.weights = parameters.weights().read();
   job->tensors.gradient = parameters.gradient().target();
   if (parameters.layout().buffer_numel() > 0) {
@@ -149,9 +174,6 @@ gradient_job& gradient_runner::start(caf::event_based_actor* self,
     job->tensors.buffers = buffers.target();
     job->tensors.buffers.copy_(job->buffers_before);
   }
-  job->samples.assign(samples.begin(), samples.end());
-  job->augmentation_seed = dropout_stream_.next();
-  job->dropout_seed = dropout_stream_.next();
   auto device = job->tensors.weights.device();
   auto work = compute_work::running(job);
   if (!device.is_cpu())

@@ -18,6 +18,13 @@ namespace caps {
 
 class state_visitor;
 
+/// The samples and random seeds of one forward and backward pass.
+struct mini_batch {
+  std::vector<int64_t> samples;
+  uint64_t augmentation_seed = 0;
+  uint64_t dropout_seed = 0;
+};
+
 /// The inputs and results of one gradient computation. Shared by the node and
 /// the compute thread.
 struct gradient_job {
@@ -28,9 +35,8 @@ struct gradient_job {
   /// the model has none.
   at::Tensor buffers_before;
   uint64_t buffers_version = 0;
-  std::vector<int64_t> samples;
-  uint64_t augmentation_seed = 0;
-  uint64_t dropout_seed = 0;
+  /// More than one with gradient accumulation.
+  std::vector<mini_batch> batches;
   gradient_summary summary;
   /// Origin of the completion event. Only the node accesses this and
   /// `abandoned`.
@@ -38,7 +44,7 @@ struct gradient_job {
   /// The job still runs to completion, but its result is discarded.
   bool abandoned = false;
 
-  /// Computes the gradient.
+  /// Computes, accumulates and clips the gradient.
   void run();
 
   /// Commits the computed gradient and buffer updates to `target` and releases
@@ -68,7 +74,7 @@ public:
   /// Implements `node_context::shard_weights`.
   std::vector<int64_t> shard_weights() const;
 
-  /// Starts computing the gradient of the next mini-batch at the current
+  /// Starts computing the gradient of the next step at the current
   /// parameters. `self` receives `computed` on completion.
   /// @pre no job is pending
   gradient_job& start(caf::event_based_actor* self,
@@ -116,6 +122,8 @@ private:
 
   /// Returns a recycled or new job.
   std::shared_ptr<gradient_job> acquire_job();
+  /// Draws the mini-batches of the next step, reusing the memory of `batches`.
+  void draw_batches(std::vector<mini_batch>& batches);
   std::vector<int64_t> inherited(const walk& x) const;
   void begin(walk x);
   void visit_assignment(state_visitor& visitor);

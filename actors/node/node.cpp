@@ -28,9 +28,6 @@ namespace caps {
 
 namespace {
 
-/// Progress messages per node and run.
-constexpr int64_t progress_reports = 100;
-
 /// Placeholder origin for untraced events.
 const event_origin unknown_origin;
 
@@ -369,19 +366,18 @@ bool node::finish_step() {
     end_training();
     return false;
   }
-  auto measured = training_.ends_epoch(environment_->snapshot_every);
+  auto measured = training_.is_evaluation_due();
   if (measured) {
     if (!ensure_finite(fmt::format("after step {}", step())))
       return false;
     report_epoch(node_reporter::trigger::end_of_epoch);
   }
   reporter_.record_weights_if_due();
-  if (environment_->states && training_.ends_epoch(1))
+  if (environment_->states && (measured || training_.ends_epoch()))
     join_state_.save_checkpoint(*environment_->states);
   // A worker restarts from its last reported step and must not report an epoch
   // twice.
-  if (step() % std::max<int64_t>(1, steps_total() / progress_reports) == 0
-      || (measured && role() == node_role::worker))
+  if (reporter_.is_progress_due() || (measured && role() == node_role::worker))
     reporter_.send_progress();
   enter_views();
   return phase_ == phase::training;

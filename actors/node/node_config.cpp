@@ -7,8 +7,6 @@ namespace caps {
 node_config complete(node_config own, const node_environment& environment) {
   if (own.part.numel == 0)
     own.part = {0, environment.model->layout().numel()};
-  if (own.updates_per_epoch == 0)
-    own.updates_per_epoch = environment.steps_per_epoch;
   if (!own.device)
     own.device = environment.options.device();
   return own;
@@ -19,13 +17,19 @@ std::vector<int64_t> shard_weights(const node_environment& environment,
   if (!environment.model->sums_loss())
     return sizes;
   auto batch_size = environment.sampling.batch_size;
+  auto steps_for = [n = environment.accumulation_steps](int64_t batches) {
+    return (batches + n - 1) / n;
+  };
   for (auto& size : sizes) {
-    if (batch_size == 0)
+    if (batch_size == 0) {
       size = 1;
-    else if (environment.sampling.drop_last)
+    } else if (environment.sampling.drop_last) {
       size = std::max(size, batch_size); // In units of 1 / batch_size.
-    else
-      size = (size + batch_size - 1) / batch_size;
+      auto batches = size / batch_size;
+      size = size * steps_for(batches) / batches;
+    } else {
+      size = steps_for((size + batch_size - 1) / batch_size);
+    }
   }
   return sizes;
 }

@@ -5,6 +5,7 @@
 #include "actors/node/protocol.hpp"
 #include "actors/node/state_store.hpp"
 #include "actors/observation/event_sink.hpp"
+#include "actors/observation/progress_unit.hpp"
 #include "models/data/dataset.hpp"
 #include "models/data/partition.hpp"
 #include "models/data/sampler.hpp"
@@ -55,6 +56,12 @@ struct node_environment {
   std::shared_ptr<const dataset> train;
   augmentation change;
   int64_t epochs = 0;
+  /// Optimizer steps per training node; overrides `epochs` unless 0.
+  int64_t steps = 0;
+  /// Mini-batches per optimizer step. The last step of a pass may have fewer.
+  int64_t accumulation_steps = 1;
+  /// Limit on the L2 norm of each step's gradient; 0 for none.
+  double max_grad_norm = 0;
   sampler_options sampling;
   /// Samples that each worker or peer trains on before any redistribution,
   /// indexed by node id.
@@ -64,8 +71,9 @@ struct node_environment {
   /// Steps per epoch, set by the largest shard so that all nodes make the same
   /// number. Smaller shards wrap around.
   int64_t steps_per_epoch = 0;
-  /// Epochs between two snapshots for the evaluator.
-  int64_t snapshot_every = 1;
+  progress_unit unit = progress_unit::epoch;
+  /// Nodes report to the evaluator at the multiples of these positions.
+  std::vector<int64_t> evaluation_intervals{1};
   exchange_plan communication;
   /// Rounds between two reports of the parameters for the consensus distance;
   /// 0 for none.
@@ -77,8 +85,8 @@ struct node_environment {
   compute_service* compute = nullptr;
   /// Whether membership is elastic.
   bool is_elastic = false;
-  /// Stores each node's state once per epoch. If null, rejoining nodes get a
-  /// neighbor's state.
+  /// Stores each node's state after every epoch and evaluation. If null,
+  /// rejoining nodes get a neighbor's state.
   std::shared_ptr<state_store> states;
   /// Receives all node events; null for none.
   event_sink* events = nullptr;
@@ -87,6 +95,18 @@ struct node_environment {
   /// reload the optimizer, learning rate and protocol options from this
   /// environment. Replace only while no node handles an event (virtual clock).
   std::shared_ptr<const std::vector<node_config>> changed;
+
+  /// Optimizer steps of each training node in the whole run.
+  int64_t steps_total() const noexcept {
+    return steps > 0 ? steps : epochs * steps_per_epoch;
+  }
+
+  int64_t steps_per_unit() const noexcept {
+    return unit == progress_unit::epoch ? steps_per_epoch : 1;
+  }
+
+  /// Length of the run in `unit`.
+  int64_t length() const noexcept { return steps_total() / steps_per_unit(); }
 };
 
 /// Per-node configuration.
@@ -95,9 +115,9 @@ struct node_config {
   node_role role = node_role::peer;
   /// The parameter range that the node holds; empty for all parameters.
   element_range part;
-  /// Updates per epoch, which at a parameter server result from all workers'
-  /// gradients; 0 selects `steps_per_epoch`.
-  int64_t updates_per_epoch = 0;
+  /// The number of workers at a server that applies each gradient separately;
+  /// otherwise 1.
+  int64_t updates_per_step = 1;
   /// The nodes that send to this node, by ascending id.
   std::vector<neighbor> in_neighbors;
   /// The nodes that this node sends to, by ascending id.

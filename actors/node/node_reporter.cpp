@@ -7,6 +7,7 @@
 #include <caf/send.hpp>
 
 #include <algorithm>
+#include <bit>
 #include <limits>
 #include <utility>
 
@@ -49,7 +50,7 @@ void node_reporter::send_epoch(trigger when, batch_metrics& batches,
                                const outbox& links) {
   node_snapshot x;
   x.stamp = next_stamp_();
-  reported_ = std::max(training_.epochs_begun(), reported_ + 1);
+  reported_ = std::max(training_.units_begun(), reported_ + 1);
   x.epoch = reported_;
   x.final = when != trigger::end_of_epoch;
   x.crashed = when == trigger::crash;
@@ -86,7 +87,7 @@ void node_reporter::send_offline() {
 }
 
 void node_reporter::send_online() {
-  caf::anon_send(evaluator_, node_online{next_stamp_(), training_.epoch()});
+  caf::anon_send(evaluator_, node_online{next_stamp_(), training_.position()});
 }
 
 void node_reporter::send_metrics(std::vector<metric_value> values) {
@@ -98,6 +99,18 @@ void node_reporter::send_metrics(std::vector<metric_value> values) {
   x.epoch = reported_;
   x.time = context_.now().count();
   caf::anon_send(coordinator_, std::move(x));
+}
+
+bool node_reporter::is_progress_due() const {
+  constexpr int64_t reports_per_span = 100;
+  auto step = training_.step();
+  // Progress messages consume sequence numbers. They must not depend on
+  // `training.steps`, or a recorded run could not be extended.
+  auto span
+    = environment_.steps > 0
+        ? static_cast<int64_t>(std::bit_ceil(static_cast<uint64_t>(step)))
+        : training_.steps_total();
+  return step % std::max<int64_t>(1, span / reports_per_span) == 0;
 }
 
 void node_reporter::send_progress() {
@@ -124,7 +137,7 @@ void node_reporter::record_weights(snapshot_reason reason, int64_t round) {
   // A worker holds only a stale copy of the servers' parameters.
   if (events_.is_traced() && events_.snapshots()
       && context_.role() != node_role::worker)
-    events_.keep({reason, training_.epoch(), round, {}, {}},
+    events_.keep({reason, training_.position(), round, {}, {}},
                  context_.parameters().buffers());
 }
 
@@ -134,8 +147,9 @@ void node_reporter::record_weights_if_due() {
     if (training_.ends_epoch_fraction(frequency.per_epoch))
       record_weights(snapshot_reason::epoch,
                      training_.parts(frequency.per_epoch));
-  } else if (frequency.every > 0 && training_.ends_epoch(frequency.every)) {
-    record_weights(snapshot_reason::epoch, training_.epoch() / frequency.every);
+  } else if (frequency.every > 0 && training_.ends_interval(frequency.every)) {
+    record_weights(snapshot_reason::epoch,
+                   training_.position() / frequency.every);
   }
 }
 

@@ -37,7 +37,7 @@ public:
   void close();
 
   /// Treats all completed epochs as reported; call after a restart.
-  void skip_completed_epochs() { reported_ = training_.epoch(); }
+  void skip_completed_epochs() { reported_ = training_.position(); }
 
   void visit_state(state_visitor& visitor);
 
@@ -59,6 +59,9 @@ public:
 
   /// Sends metrics, if there are any, for the last reported epoch.
   void send_metrics(std::vector<metric_value> values);
+
+  /// Whether the last update is followed by a periodic progress message.
+  bool is_progress_due() const;
 
   void send_progress();
 

@@ -55,9 +55,11 @@ int64_t count_budget_workers(const node_environment& environment,
 training_state::training_state(
   std::shared_ptr<const node_environment> environment, const node_config& own)
   : environment_(std::move(environment)),
-    steps_per_epoch_(own.updates_per_epoch),
+    steps_per_epoch_(environment_->steps_per_epoch * own.updates_per_step),
+    steps_per_unit_(environment_->steps_per_unit() * own.updates_per_step),
     budget_workers_(count_budget_workers(*environment_, own.role)),
-    steps_total_(environment_->epochs * steps_per_epoch_ * budget_workers_),
+    steps_total_(environment_->steps_total() * own.updates_per_step
+                 * budget_workers_),
     vectors_(initial_parameter_vector(*environment_, own)),
     optimizer_(environment_->optimizer->make(
       vectors_.layout_ptr(), vectors_.weights().read().options())),
@@ -68,6 +70,12 @@ training_state::training_state(
 bool training_state::are_finite() const {
   const auto& weights = vectors_.weights().read();
   return std::isfinite(caps::norm(weights, {0, weights.numel()}));
+}
+
+bool training_state::is_evaluation_due() const noexcept {
+  return std::ranges::any_of(
+    environment_->evaluation_intervals,
+    [this](int64_t units) { return ends_interval(units); });
 }
 
 void training_state::count_step() {
@@ -102,12 +110,15 @@ void training_state::set_learning_rate() {
 
 double training_state::rate_after(int64_t step) const {
   const auto& rates = *environment_->rates;
-  auto position = step;
   if (rates.unit() == schedule_unit::epoch)
-    position /= steps_per_epoch_;
-  else if (rates.unit() == schedule_unit::round)
-    position /= environment_->communication.schedule->round();
-  return rates.rate(base_rate_, position);
+    return rates.rate(base_rate_, step / steps_per_epoch_);
+  // A schedule that is as long as `training.steps` ends with the run, also at a
+  // server that makes several updates per step.
+  if (environment_->steps > 0)
+    step /= steps_per_unit_;
+  if (rates.unit() == schedule_unit::round)
+    step /= environment_->communication.schedule->round();
+  return rates.rate(base_rate_, step);
 }
 
 double training_state::last_rate() const {

@@ -16,7 +16,7 @@ class state_visitor;
 class training_state {
 public:
   /// Initializes the node's parameters or parameter shard.
-  /// @param own must have `part`, `updates_per_epoch` and `device` filled in
+  /// @param own must have `part` and `device` filled in
   training_state(std::shared_ptr<const node_environment> environment,
                  const node_config& own);
 
@@ -30,12 +30,12 @@ public:
   /// Updates made so far.
   int64_t step() const noexcept { return step_; }
 
-  /// Number of completed epochs.
-  int64_t epoch() const noexcept { return step_ / steps_per_epoch_; }
+  /// Number of completed progress units (`node_environment::unit`).
+  int64_t position() const noexcept { return step_ / steps_per_unit_; }
 
-  /// Number of epochs started, including a partial one.
-  int64_t epochs_begun() const noexcept {
-    return (step_ + steps_per_epoch_ - 1) / steps_per_epoch_;
+  /// Number of progress units started, including a partial one.
+  int64_t units_begun() const noexcept {
+    return (step_ + steps_per_unit_ - 1) / steps_per_unit_;
   }
 
   /// Learning rate of the last step, or of the first step if none was made.
@@ -46,10 +46,16 @@ public:
   /// See `node_context::set_global_step`.
   void set_global_step(int64_t step);
 
-  /// Whether the last update completed a multiple of `epochs` epochs.
-  bool ends_epoch(int64_t epochs) const noexcept {
-    return step_ % steps_per_epoch_ == 0 && epoch() % epochs == 0;
+  /// Whether the last update completed an epoch.
+  bool ends_epoch() const noexcept { return step_ % steps_per_epoch_ == 0; }
+
+  /// Whether the last update completed a multiple of `units` progress units.
+  bool ends_interval(int64_t units) const noexcept {
+    return step_ % steps_per_unit_ == 0 && position() % units == 0;
   }
+
+  /// Whether the last update is followed by a periodic evaluation.
+  bool is_evaluation_due() const noexcept;
 
   /// Number of completed intervals, with `per_epoch` intervals per epoch.
   int64_t parts(int64_t per_epoch) const noexcept {
@@ -89,6 +95,7 @@ private:
 
   std::shared_ptr<const node_environment> environment_;
   int64_t steps_per_epoch_;
+  int64_t steps_per_unit_;
   /// Number of workers that share the step budget; 1 if it is not shared.
   int64_t budget_workers_;
   int64_t steps_total_;

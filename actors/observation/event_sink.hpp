@@ -80,10 +80,13 @@ struct event_ticket {
 /// How often nodes record their parameters and buffers between the start and
 /// end of a run.
 struct snapshot_frequency {
-  /// Epochs between snapshots; 0 for none.
+  /// Progress units between snapshots; 0 for none.
   int64_t every = 1;
   /// Snapshots per epoch; overrides `every` unless 0.
   int64_t per_epoch = 0;
+  /// Whether the user asked for this interval, so that only the size budget may
+  /// skip parameter snapshots and run snapshots.
+  bool is_required = false;
 };
 
 /// The occasion of a `model_snapshot`.

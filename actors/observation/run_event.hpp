@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/observation/progress_unit.hpp"
 #include "messages/run_control.hpp"
 #include "messages/types.hpp"
 #include "models/base/errors.hpp"

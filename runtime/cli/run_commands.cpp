@@ -92,12 +92,8 @@ void declare_resume(CLI::App& app, resume_options& options) {
                 "Run directory, or the run.caps in it")
     ->required()
     ->type_name("PATH");
-  // Hidden option, accepted only to reject it with a hint.
-  auto reject = [](const std::vector<std::string>&) {
-    throw input_error(
-      "--set: 'resume' cannot change settings; use 'fork' instead");
-  };
-  app.add_option_function<std::vector<std::string>>("--set", reject)->group("");
+  add_settings_option(app, options.settings,
+                      "Extend the run, also a finished one (training.steps=N)");
   add_consent_options(app, options);
   app.add_flag(
     "--from-start", options.from_start,
@@ -117,7 +113,7 @@ void declare_fork(CLI::App& app, fork_options& options) {
     app, options.settings,
     "Override a key of [link], [edge], [fault], [compute], "
     "[node], [optimizer], [protocol] or [lr_schedule] after the "
-    "fork (key=value); repeatable");
+    "fork, or raise training.steps (key=value); repeatable");
   app
     .add_option("--out", options.out,
                 "Output directory [runs/<scenario>-fork-<time>]")

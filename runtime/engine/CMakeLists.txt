@@ -8,6 +8,7 @@ caps_sources(engine GROUP engine
   data_metadata.cpp
   devices.cpp
   distributed_snapshot.cpp
+  intervals.cpp
   key_checks.cpp
   membership_plan.cpp
   observation_log.cpp

@@ -1,5 +1,6 @@
 #include "runtime/engine/key_checks.hpp"
 
+#include "runtime/engine/intervals.hpp"
 #include "runtime/engine/plan.hpp"
 
 #include <fmt/format.h>
@@ -118,20 +119,19 @@ void throw_duplicate_entry(std::string_view table, const std::string& what,
 
 int64_t schedule_units(const run_plan& plan) {
   const auto& e = *plan.environment;
-  auto steps = e.steps_per_epoch;
-  if (!e.protocol->servers().workers_update)
+  auto steps = e.steps_total();
+  if (e.steps == 0 && !e.protocol->servers().workers_update)
     for (const auto& node : plan.nodes)
-      steps = std::max(steps, node.updates_per_epoch);
+      steps = std::max(steps, e.steps_total() * node.updates_per_step);
   switch (e.rates->unit()) {
     case schedule_unit::epoch:
-      return e.epochs;
+      return (e.steps_total() + e.steps_per_epoch - 1) / e.steps_per_epoch;
     case schedule_unit::round:
-      return std::max<int64_t>(1, steps * e.epochs
-                                    / e.communication.schedule->round());
+      return std::max<int64_t>(1, steps / e.communication.schedule->round());
     case schedule_unit::step:
       break;
   }
-  return steps * e.epochs;
+  return steps;
 }
 
 namespace {
@@ -142,12 +142,15 @@ void warn_unreached_milestones(const run_plan& plan, source_map& places) {
   auto name = unit == schedule_unit::epoch   ? "epoch"
               : unit == schedule_unit::round ? "round"
                                              : "step";
+  auto hint = unit == schedule_unit::epoch && plan.content.steps > 0
+                ? "; to count steps, set lr_schedule.unit = \"step\""
+                : "";
   for (const auto& x : plan.environment->rates->goals())
     if (x.position > units)
       places.warn(
         "lr_schedule." + x.option,
-        fmt::format("is never completed: it needs {} {}s, but the run has {}",
-                    x.position, name, units));
+        fmt::format("is never completed: it needs {} {}s, but the run has {}{}",
+                    x.position, name, units, hint));
 }
 
 /// Warns of values that the run limits or rounds.
@@ -164,9 +167,30 @@ void find_clamped_keys(const run_plan& plan, int64_t largest_shard,
                    : largest_shard;
   warn("training.batch_size", x.batch_size > samples,
        fmt::format("is reduced: no node has more than {} samples", samples));
-  warn("checkpoint.every", x.checkpoint_every > x.epochs,
-       fmt::format("is never reached: training.epochs is {}", x.epochs));
-  warn("checkpoint.every", x.checkpoint_every % x.evaluation_every != 0,
+  const auto& e = *plan.environment;
+  auto never_reached
+    = x.steps > 0
+        ? fmt::format("is never reached: training.steps is {}", x.steps)
+        : fmt::format("is never reached: training.epochs is {}", x.epochs);
+  for (auto key : {"checkpoint.every", "checkpoint.every_steps"})
+    warn(key, intervals_of(plan).checkpoint > e.length(), never_reached);
+  warn("recording.snapshot_every_steps",
+       x.recording_every_steps > e.steps_total(), never_reached);
+  auto round = e.servers.empty() ? 1 : x.protocol.factory()->local_steps();
+  auto within_round
+    = fmt::format("the server's model changes only once per round; use a "
+                  "multiple of protocol.local_steps ({})",
+                  round);
+  warn("evaluation.every_steps", x.evaluation_every_steps % round != 0,
+       within_round);
+  warn("checkpoint.every_steps", x.checkpoint_every_steps % round != 0,
+       within_round);
+  auto batches = x.batch_size > 0 ? (samples - 1) / x.batch_size + 1 : 1;
+  warn("training.accumulation_steps", x.accumulation_steps > batches,
+       fmt::format("is reduced to the mini-batches per epoch ({})", batches));
+  warn("checkpoint.every",
+       e.unit == progress_unit::epoch
+         && x.checkpoint_every % x.evaluation_every != 0,
        fmt::format("checkpoints are delayed until the next evaluation; use a "
                    "multiple of evaluation.every ({})",
                    x.evaluation_every));
@@ -242,8 +266,9 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
   idle("membership.standby", x.clock == "virtual",
        "the virtual clock runs in a single process");
   idle("recording.budget", x.recording == "off", level);
-  for (auto key : {"recording.snapshot_every", "recording.snapshot_steps",
-                   "recording.snapshots_per_epoch"})
+  for (auto key :
+       {"recording.snapshot_every", "recording.snapshot_steps",
+        "recording.snapshots_per_epoch", "recording.snapshot_every_steps"})
     idle(key, x.recording == "off" || x.recording == "metrics", level);
   for (std::string key : {"step_time", "step_time_std"}) {
     auto real = x.clock == "real";
@@ -260,7 +285,7 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
                 x.protocol.name() + " does not tolerate dropped messages");
   warn_unreached_milestones(plan, places);
   auto round = x.protocol.factory()->local_steps();
-  auto steps = plan.environment->steps_per_epoch * plan.environment->epochs;
+  auto steps = plan.environment->steps_total();
   if (peers && round > steps)
     places.warn(
       "protocol.local_steps",

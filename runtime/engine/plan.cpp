@@ -7,6 +7,7 @@
 #include "runtime/engine/communication_setup.hpp"
 #include "runtime/engine/data_metadata.hpp"
 #include "runtime/engine/devices.hpp"
+#include "runtime/engine/intervals.hpp"
 #include "runtime/engine/key_checks.hpp"
 #include "runtime/engine/membership_plan.hpp"
 #include "runtime/engine/start_weights.hpp"
@@ -112,13 +113,23 @@ shards partition_samples(const scenario& x, const dataset& train,
   });
 }
 
-/// Steps of one epoch over the largest shard.
-int64_t steps_per_epoch(const shards& all, const sampler_options& sampling) {
+/// Optimizer steps of one epoch over the largest shard.
+int64_t steps_per_epoch(const shards& all, const sampler_options& sampling,
+                        int64_t accumulation_steps) {
   int64_t result = 0;
   for (const auto& shard : all)
     result = std::max(
       result, sampler{shard, sampling, random_stream{0}}.steps_per_epoch());
-  return result;
+  return (result + accumulation_steps - 1) / accumulation_steps;
+}
+
+/// Checkpoints are written at evaluations. A run that counts steps adds an
+/// evaluation for each; a run that counts epochs waits for the next one.
+std::vector<int64_t> evaluation_intervals(const run_plan& plan) {
+  auto every = intervals_of(plan);
+  if (plan.environment->unit == progress_unit::step && every.checkpoint > 0)
+    return {every.evaluation, every.checkpoint};
+  return {every.evaluation};
 }
 
 /// Validates a compute model and loads its trace.
@@ -219,7 +230,7 @@ void make_servers(const run_plan& plan, std::vector<node_config>& nodes) {
     auto& node = nodes[static_cast<size_t>(x.server)];
     node.role = node_role::parameter_server;
     node.part = x.part;
-    node.updates_per_epoch = e.steps_per_epoch * (per_gradient ? workers : 1);
+    node.updates_per_step = per_gradient ? workers : 1;
   }
 }
 
@@ -298,17 +309,20 @@ std::shared_ptr<node_environment> make_environment(const run_plan& plan,
   result->train = plan.data.train;
   result->change = {x.crop_padding, x.flip};
   result->epochs = x.epochs;
+  result->steps = x.steps;
+  result->accumulation_steps = x.accumulation_steps;
+  result->max_grad_norm = x.max_grad_norm;
   result->sampling
     = {.batch_size = x.batch_size,
        .samples_per_node = x.samples_per_node,
        .drop_last = x.drop_last,
        .merge_single_sample = plan.model->layout().buffer_numel() > 0};
-  result->steps_per_epoch
-    = steps_per_epoch(plan.shard_of_node, result->sampling);
+  result->steps_per_epoch = steps_per_epoch(
+    plan.shard_of_node, result->sampling, x.accumulation_steps);
   for (const auto& shard : plan.shard_of_node)
     result->shard_sizes.push_back(
       sampler{shard, result->sampling, random_stream{0}}.samples_per_epoch());
-  result->snapshot_every = x.evaluation_every;
+  result->unit = x.unit();
   result->report_every = x.rounds_every;
   result->optimizer = x.optimizer.factory();
   result->protocol = x.protocol.factory();
@@ -438,6 +452,7 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   result.shard_of_node
     = partition_samples(x, *result.data.train, split.train, places);
   result.environment = make_environment(result, places);
+  result.environment->evaluation_intervals = evaluation_intervals(result);
   result.environment->servers = shard_parameters(
     x.nodes, servers, result.model->layout().numel(), places);
   result.environment->communication = std::move(communication);

@@ -2,6 +2,7 @@
 
 #include "models/training/evaluation.hpp"
 #include "models/training/gradient.hpp"
+#include "runtime/engine/intervals.hpp"
 
 #include <ATen/CPUGeneratorImpl.h>
 #include <ATen/ops/zeros.h>
@@ -94,6 +95,15 @@ step_times measure_step(const run_plan& plan) {
   return result;
 }
 
+/// Number of evaluations per model, including the final one.
+int64_t evaluation_count(const run_plan& plan) {
+  const auto& every = plan.environment->evaluation_intervals;
+  auto last = plan.environment->length() - 1;
+  auto a = every.front(), b = every.back();
+  auto common = last / a / (b / std::gcd(a, b));
+  return last / a + last / b - common + 1;
+}
+
 /// Total samples evaluated during a run.
 double evaluated_samples(const run_plan& plan) {
   const auto& x = plan.content;
@@ -102,8 +112,7 @@ double evaluated_samples(const run_plan& plan) {
     test = std::min(test, x.test_samples);
   auto measured = plan.environment->servers.empty() ? x.nodes : 1;
   auto models = measured + (x.evaluation_mean_model ? 1 : 0);
-  auto epochs = (x.epochs + x.evaluation_every - 1) / x.evaluation_every;
-  return static_cast<double>(epochs * models)
+  return static_cast<double>(evaluation_count(plan) * models)
          * static_cast<double>(test + std::ssize(plan.validation));
 }
 
@@ -115,7 +124,7 @@ double recording_bytes(const run_plan& plan, const traffic& sent) {
   const auto& x = plan.content;
   if (x.recording == "off")
     return 0;
-  auto metrics = 1e3 * static_cast<double>(x.epochs * x.nodes);
+  auto metrics = 1e3 * static_cast<double>(evaluation_count(plan) * x.nodes);
   if (x.recording == "metrics")
     return metrics;
   auto events = recorded_bytes_per_event * (steps_of_all(plan) + sent.messages);
@@ -123,19 +132,20 @@ double recording_bytes(const run_plan& plan, const traffic& sent) {
     = x.recording == "payloads" ? snapshot_compression_ratio * sent.bytes : 0;
   // The initial snapshot is negligible because all nodes have equal weights.
   // There is always a final one.
-  auto every = x.recording_snapshots;
-  auto wanted = every > 0 ? x.epochs / every : 0;
-  auto possible
-    = steps_per_node(plan) / std::max<int64_t>(1, x.recording_steps);
-  if (x.recording_snapshots_per_epoch > 0) {
-    wanted = x.epochs * x.recording_snapshots_per_epoch;
-    possible = steps_per_node(plan);
-  }
+  const auto& e = *plan.environment;
+  auto frequency = intervals_of(plan).snapshots;
+  auto wanted = frequency.every > 0 ? e.length() / frequency.every : 0;
+  auto possible = steps_per_node(plan);
+  if (frequency.per_epoch > 0)
+    wanted = possible * frequency.per_epoch / e.steps_per_epoch;
+  else if (!frequency.is_required)
+    possible /= std::max<int64_t>(1, x.recording_steps);
   auto rounds
     = static_cast<double>(std::max<int64_t>(1, std::min(wanted, possible)));
   auto snapshot = snapshot_compression_ratio * weights_bytes(plan);
   auto state = vectors_per_run_snapshot * snapshot;
-  auto states = x.clock == "virtual"
+  auto states = frequency.is_required ? rounds
+                : x.clock == "virtual"
                   ? std::min(rounds, std::floor(sent.bytes / 20 / state))
                   : 0;
   auto budget = static_cast<double>(x.recording_budget);
@@ -163,7 +173,7 @@ double weights_bytes(const run_plan& plan) {
 }
 
 int64_t steps_per_node(const run_plan& plan) {
-  return plan.environment->epochs * plan.environment->steps_per_epoch;
+  return plan.environment->steps_total();
 }
 
 traffic traffic_of(const run_plan& plan) {
@@ -199,6 +209,7 @@ run_estimate estimate_run(const run_plan& plan, size_t threads,
   auto cores = static_cast<double>(std::max<size_t>(1, threads));
   result.wall_seconds
     = (steps_of_all(plan) * times.gradient
+         * static_cast<double>(plan.content.accumulation_steps)
        + evaluated_samples(plan) * times.evaluated_sample)
         / cores
       + seconds_per_event * (steps_of_all(plan) + sent.messages)

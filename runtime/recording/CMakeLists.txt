@@ -46,7 +46,8 @@ caps_sources(recording GROUP replay
   replay/replay_prefix.cpp
   replay/rerun.cpp
   replay/rerun_states.cpp
-  replay/resimulation.cpp)
+  replay/resimulation.cpp
+  replay/run_extension.cpp)
 
 caps_sources(recording GROUP debugger
   debugger/commands/commands.cpp

@@ -103,6 +103,33 @@ void merge(toml::table& into, toml::table&& from) {
   }
 }
 
+/// Two keys of a table that set the same quantity in different units.
+struct alternative_keys {
+  std::string_view table;
+  std::string_view in_epochs;
+  std::string_view in_steps;
+};
+
+constexpr alternative_keys epochs_or_steps[]{
+  {"training", "epochs", "steps"},
+  {"evaluation", "every", "every_steps"},
+  {"checkpoint", "every", "every_steps"},
+  {"recording", "snapshot_every", "snapshot_every_steps"},
+  {"recording", "snapshots_per_epoch", "snapshot_every_steps"}};
+
+/// Removes the keys of `base` that `layer` overrides in the other unit.
+void erase_alternatives(toml::table& base, const toml::table& layer) {
+  for (const auto& keys : epochs_or_steps) {
+    auto table = base[keys.table].as_table();
+    if (table == nullptr)
+      continue;
+    if (layer[keys.table][keys.in_steps].value_or(int64_t{0}) > 0)
+      table->erase(keys.in_epochs);
+    else if (layer[keys.table][keys.in_epochs])
+      table->erase(keys.in_steps);
+  }
+}
+
 /// Returns the chain of included files, innermost first, then `content`.
 /// The number of files is bounded: they may include each other.
 std::vector<toml::table> with_includes(toml::table content,
@@ -175,8 +202,10 @@ loaded_scenario read_layers(std::string_view text, const std::string& origin,
   if (places.recorded())
     add_legacy_defaults(layers.front());
   toml::table source;
-  for (auto& layer : layers)
+  for (auto& layer : layers) {
+    erase_alternatives(source, layer);
     merge(source, std::move(layer));
+  }
   auto all = load_plugins(source, known);
   loaded_scenario result{scenario{all}, std::move(places)};
   result.places.add("", origin);

@@ -21,6 +21,13 @@ bool scenario::is_elastic() const {
             });
 }
 
+progress_unit scenario::unit() const {
+  auto counts_steps = steps > 0 || evaluation_every_steps > 0
+                      || checkpoint_every_steps > 0
+                      || recording_every_steps > 0;
+  return counts_steps ? progress_unit::step : progress_unit::epoch;
+}
+
 void scenario::compute_on_cpu() {
   device = "cpu";
   for (auto& own : node_overrides)
@@ -136,8 +143,18 @@ void scenario::visit(scenario_visitor& visitor) {
     "training", "Training length, batch size and loss.",
     [this](option_visitor& v) {
       v.integer("epochs", epochs, at_least(1), "passes over the largest shard");
+      v.integer("steps", steps, {.min = 0, .max = step_count_max},
+                "optimizer steps per node, instead of epochs; 0: use epochs");
+      if (steps > 0)
+        v.contradicts("epochs", "it conflicts with training.steps");
       v.integer("batch_size", batch_size, at_least(0),
                 "mini-batch size per node; 0: full batch");
+      v.integer(
+        "accumulation_steps", accumulation_steps, {.min = 1, .max = 1'000'000},
+        "mini-batches whose gradients are accumulated for one optimizer step");
+      v.real("max_grad_norm", max_grad_norm, {.min = 0},
+             "each node clips its accumulated gradient to this global L2 norm, "
+             "as clip_grad_norm_ does; 0 disables clipping");
       v.boolean("drop_last", drop_last,
                 "skip the incomplete last batch of each pass over a shard; a "
                 "shard smaller than a batch still forms one batch");
@@ -247,7 +264,8 @@ void scenario::visit(scenario_visitor& visitor) {
         "steps per epoch");
       v.choice("state_from", state_from, {"neighbor", "file"},
                "source of a rejoining peer's state: a live neighbor, or (file) "
-               "its own local checkpoint from the last epoch, with a neighbor "
+               "its own local checkpoint from the last epoch or evaluation, "
+               "with a neighbor "
                "as fallback");
       v.integer("min_nodes", min_nodes, at_least(1),
                 "minimum number of live training nodes; with fewer, the run "
@@ -265,6 +283,11 @@ void scenario::visit(scenario_visitor& visitor) {
     "evaluation", "Evaluation frequency and data.", [this](option_visitor& v) {
       v.integer("every", evaluation_every, at_least(1),
                 "epochs between evaluations");
+      v.integer("every_steps", evaluation_every_steps,
+                {.min = 0, .max = step_count_max},
+                "steps between evaluations; 0: use every");
+      if (evaluation_every_steps > 0)
+        v.contradicts("every", "it conflicts with evaluation.every_steps");
       v.integer("rounds", rounds_every, at_least(0),
                 "rounds between consensus distance measurements in rounds.csv; "
                 "0 disables them");
@@ -289,6 +312,10 @@ void scenario::visit(scenario_visitor& visitor) {
         "snapshot_every", recording_snapshots, at_least(0),
         "epochs between parameter snapshots and between run snapshots, from "
         "which forks resume; 0: only the initial and final parameters");
+      v.integer("snapshot_every_steps", recording_every_steps,
+                {.min = 0, .max = step_count_max},
+                "steps between snapshots; 0: use the other snapshot keys if "
+                "set, else checkpoint.every_steps or evaluation.every_steps");
       v.integer("snapshot_steps", recording_steps, at_least(0),
                 "minimum steps between two snapshots of a node; shorter spans "
                 "are cheap to replay");
@@ -299,6 +326,10 @@ void scenario::visit(scenario_visitor& visitor) {
       if (recording_snapshots_per_epoch > 0)
         for (auto key : {"snapshot_every", "snapshot_steps"})
           v.contradicts(key, "it conflicts with snapshots_per_epoch");
+      if (recording_every_steps > 0)
+        for (auto key :
+             {"snapshot_every", "snapshot_steps", "snapshots_per_epoch"})
+          v.contradicts(key, "it conflicts with snapshot_every_steps");
       v.integer("budget", recording_budget, at_least(0),
                 "target maximum file size in bytes; snapshots are thinned and "
                 "then stopped to meet it, but events are always recorded");
@@ -309,13 +340,19 @@ void scenario::visit(scenario_visitor& visitor) {
       v.integer("every", checkpoint_every, at_least(0),
                 "epochs between checkpoints of all nodes in checkpoints/, "
                 "written at evaluations (evaluation.every); 0 disables them");
+      v.integer("every_steps", checkpoint_every_steps,
+                {.min = 0, .max = step_count_max},
+                "steps between checkpoints, each with an evaluation and a "
+                "snapshot to resume from; 0: use every");
+      if (checkpoint_every_steps > 0)
+        v.contradicts("every", "it conflicts with checkpoint.every_steps");
       v.integer("keep", checkpoint_keep, at_least(0),
                 "number of recent checkpoints to keep; 0: all");
       v.boolean("best", checkpoint_best,
                 "save each node's best parameters on the validation set (or "
                 "else the test set) in checkpoints/best");
-      if (checkpoint_every == 0)
-        v.contradicts("keep", "it requires checkpoint.every");
+      if (checkpoint_every == 0 && checkpoint_every_steps == 0)
+        v.contradicts("keep", "it requires checkpoint.every or every_steps");
     });
   visitor.table(
     "report", "Reports generated from the results.", [this](option_visitor& v) {

@@ -2,6 +2,7 @@
 
 #include "actors/compute/compute_model.hpp"
 #include "actors/links/link_model.hpp"
+#include "actors/observation/progress_unit.hpp"
 #include "models/base/file_digest.hpp"
 #include "models/nets/loss.hpp"
 #include "models/training/evaluation.hpp"
@@ -13,6 +14,10 @@
 #include <vector>
 
 namespace caps {
+
+/// Upper limit of keys that count steps; keeps sums over nodes from
+/// overflowing.
+inline constexpr int64_t step_count_max = 1'000'000'000'000;
 
 /// Visitor over a scenario's tables, arrays of tables and their options.
 class scenario_visitor {
@@ -111,7 +116,10 @@ struct scenario {
   std::string device = "cpu";
 
   int64_t epochs = 1;
+  int64_t steps = 0;
   int64_t batch_size = 32;
+  int64_t accumulation_steps = 1;
+  double max_grad_norm = 0;
   bool drop_last = false;
   loss_options loss;
   std::string buffers = "averaged";
@@ -134,6 +142,7 @@ struct scenario {
   bool standby = false;
 
   int64_t evaluation_every = 1;
+  int64_t evaluation_every_steps = 0;
   int64_t rounds_every = 0;
   int64_t test_samples = 0;
   int64_t evaluation_batch_size = caps::evaluation_batch_size;
@@ -142,11 +151,13 @@ struct scenario {
 
   std::string recording = "events";
   int64_t recording_snapshots = 1;
+  int64_t recording_every_steps = 0;
   int64_t recording_snapshots_per_epoch = 0;
   int64_t recording_steps = 10;
   int64_t recording_budget = int64_t{1} << 30;
 
   int64_t checkpoint_every = 0;
+  int64_t checkpoint_every_steps = 0;
   int64_t checkpoint_keep = 0;
   bool checkpoint_best = false;
 
@@ -156,6 +167,9 @@ struct scenario {
   /// Whether membership is elastic, either explicitly or because a fault or the
   /// standby requires it.
   bool is_elastic() const;
+
+  /// Steps if the length or an interval is given in steps; otherwise epochs.
+  progress_unit unit() const;
 
   /// Moves all nodes to the CPU.
   void compute_on_cpu();

@@ -126,8 +126,8 @@ private:
         if (nodes.servers.empty() || x.role == node_role::parameter_server)
           counted.insert(x.id);
     for (auto id : counted) {
-      auto epoch = plan_.nodes[static_cast<size_t>(id)].updates_per_epoch;
-      auto all = nodes.epochs * (epoch > 0 ? epoch : nodes.steps_per_epoch);
+      auto all = nodes.steps_total()
+                 * plan_.nodes[static_cast<size_t>(id)].updates_per_step;
       auto made = steps_[static_cast<size_t>(id)];
       if (!gone_.contains(id) && made != all)
         report_violation(

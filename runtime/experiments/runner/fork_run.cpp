@@ -8,6 +8,7 @@
 #include "runtime/recording/replay/fork.hpp"
 #include "runtime/recording/replay/kernel_selection.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
+#include "runtime/recording/replay/run_extension.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
 #include "runtime/recording/store/verify.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
@@ -56,6 +57,13 @@ exit_code fork_run(const fork_options& options, const components& known) {
     = plan_of(file, known, consent_of(options, options.recording), &setup);
   setup.begin("preparing the fork");
   check_fork(file, plan, options.at);
+  auto changes = options.settings;
+  if (auto length = take_length_settings(changes); !length.empty())
+    if (auto last = extend_run(file, plan, length, known); options.at > last)
+      throw input_error(fmt::format(
+        "--at {}: training.steps cannot change in the run's final rounds, "
+        "which begin at event {}; choose an earlier event, or use 'resume'",
+        options.at, last + 1));
   report_options reports;
   reports.out = options.out.empty()
                   ? default_output_directory(plan.content.name + "-fork")
@@ -73,8 +81,7 @@ exit_code fork_run(const fork_options& options, const components& known) {
   }
   if (differs)
     plan.warnings.push_back(*differs);
-  reports.changes
-    = prepare_fork(file, plan, options.at, options.settings, known);
+  reports.changes = prepare_fork(file, plan, options.at, changes, known);
   if (plan.changes)
     for (const auto& x : plan.changes->warnings()) {
       plan.warnings.push_back(x);

@@ -4,6 +4,7 @@
 #include "models/kernels/norms.hpp"
 #include "runtime/cluster/pki/certificate.hpp"
 #include "runtime/engine/data_metadata.hpp"
+#include "runtime/engine/intervals.hpp"
 #include "runtime/engine/run_estimate.hpp"
 #include "runtime/experiments/runner/external_observer.hpp"
 #include "runtime/experiments/runner/optional_outputs.hpp"
@@ -207,8 +208,7 @@ void mute_until_takeover(observers& all,
 recorder_options recording_options(const run_plan& plan) {
   recorder_options result;
   result.level = parse_recording_level(plan.content.recording);
-  result.snapshots = {plan.content.recording_snapshots,
-                      plan.content.recording_snapshots_per_epoch};
+  result.snapshots = intervals_of(plan).snapshots;
   result.snapshot_steps = plan.content.recording_steps;
   result.budget = plan.content.recording_budget;
   return result;

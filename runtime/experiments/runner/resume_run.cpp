@@ -10,6 +10,7 @@
 #include "runtime/recording/replay/fork.hpp"
 #include "runtime/recording/replay/kernel_selection.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
+#include "runtime/recording/replay/run_extension.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
 #include "runtime/recording/store/verify.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"
@@ -19,6 +20,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <cstdio>
 #include <optional>
 #include <vector>
@@ -132,6 +134,12 @@ std::string describe_resume_point(recording_file& file,
 } // namespace
 
 exit_code resume_run(const resume_options& options, const components& known) {
+  auto others = options.settings;
+  auto length = take_length_settings(others);
+  if (!others.empty())
+    throw input_error(fmt::format(
+      "--set {}: resume can change only training.steps; use 'fork' instead",
+      others.front()));
   run_settings settings;
   settings.threads = options.thread_count();
   settings.interrupted = &watch_interrupts();
@@ -148,7 +156,7 @@ exit_code resume_run(const resume_options& options, const components& known) {
   auto intact = find_intact_prefix(file);
   // The run is complete only if its last output was written too.
   if (auto end = end_of(file, intact);
-      end && fs::exists(reports.out / "summary.json")) {
+      end && length.empty() && fs::exists(reports.out / "summary.json")) {
     setup.end();
     return report_already_finished(file, *end, options.json);
   }
@@ -166,10 +174,12 @@ exit_code resume_run(const resume_options& options, const components& known) {
   setup.begin(""); // loading plugins may prompt the user
   auto plan = plan_without_events_of(
     file, known, consent_of(options, options.recording), &setup);
-  if (differs)
-    plan.warnings.push_back(*differs);
   setup.begin("finding the resume point");
   auto last = last_before_stop(file);
+  if (!length.empty())
+    last = std::min(last, extend_run(file, plan, length, known));
+  if (differs)
+    plan.warnings.push_back(*differs);
   std::optional<run_snapshot> from;
   if (!options.from_start)
     from = run_snapshot_before(file, last);

@@ -5,6 +5,8 @@
 #include "runtime/scenario/plugin/components.hpp"
 
 #include <filesystem>
+#include <string>
+#include <vector>
 
 namespace caps {
 
@@ -13,6 +15,8 @@ struct external_observer;
 struct resume_options : common_options {
   /// The run directory, or the run.caps in it.
   std::filesystem::path recording;
+  /// Scenario overrides (key=value); only `training.steps` can be raised.
+  std::vector<std::string> settings;
   /// Re-execute from the first event instead of restoring a run snapshot.
   bool from_start = false;
   /// Receives the run's events and may cancel it; may be null.
@@ -20,7 +24,7 @@ struct resume_options : common_options {
 };
 
 /// Continues an interrupted or killed run in its own directory. A finished run
-/// is left unchanged.
+/// is left unchanged, unless `settings` extend it.
 /// @returns the outcome of the run
 /// @throws data_error if the run has no usable recording
 exit_code resume_run(const resume_options& options, const components& known);

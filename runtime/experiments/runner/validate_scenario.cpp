@@ -82,11 +82,19 @@ void print_cost(const run_plan& plan) {
         x.model.name(), layout.numel(), human_bytes(vector_bytes(plan)),
         layout.buffer_numel(), plan.model->multiply_adds());
   auto shared = plan.environment->protocol->servers().shared_steps;
-  print(
-    "# steps: {} per {}{} ({} epochs of {}), batch size {}\n",
-    steps_per_node(plan), plan.environment->servers.empty() ? "node" : "worker",
-    shared ? " on average, more on faster workers" : "",
-    plan.environment->epochs, plan.environment->steps_per_epoch, x.batch_size);
+  auto per_epoch = plan.environment->steps_per_epoch;
+  auto epochs = x.steps > 0
+                  ? fmt::format("{:.4g}", static_cast<double>(x.steps)
+                                            / static_cast<double>(per_epoch))
+                  : std::to_string(x.epochs);
+  print("# steps: {} per {}{} ({} epochs of {}), batch size {}{}\n",
+        steps_per_node(plan),
+        plan.environment->servers.empty() ? "node" : "worker",
+        shared ? " on average, more on faster workers" : "", epochs, per_epoch,
+        x.batch_size,
+        x.accumulation_steps > 1
+          ? fmt::format(" x {} accumulated", x.accumulation_steps)
+          : "");
   auto sent = traffic_of(plan);
   print("# traffic: {} messages and {} per round of {} step{}, {} in total\n",
         to_text(sent.messages_per_round), human_bytes(sent.bytes_per_round),

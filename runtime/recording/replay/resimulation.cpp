@@ -1,6 +1,7 @@
 #include "runtime/recording/replay/resimulation.hpp"
 
 #include "models/base/errors.hpp"
+#include "runtime/engine/intervals.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 
@@ -50,8 +51,7 @@ void resimulation::run_until(stop_condition is_done) {
 }
 
 run_end resimulation::execute(run_observer& observer, event_sink* recorder) {
-  snapshot_frequency snapshots{plan_.content.recording_snapshots,
-                               plan_.content.recording_snapshots_per_epoch};
+  auto snapshots = intervals_of(plan_).snapshots;
   replay_driver driver{
     *plan_.environment,
     plan_.changes,

@@ -57,9 +57,12 @@ int64_t nanoseconds(double seconds) {
 recorder::recorder(recorder_options options, recording_metadata facts)
   : options_(std::move(options)),
     budget_(static_cast<size_t>(options_.budget),
-            options_.snapshots.per_epoch > 0 ? 0 : options_.snapshot_steps),
+            options_.snapshots.per_epoch > 0 || options_.snapshots.is_required
+              ? 0
+              : options_.snapshot_steps),
     cadence_(count_snapshot_nodes(facts, options_.nodes),
-             static_cast<size_t>(options_.budget)) {
+             static_cast<size_t>(options_.budget),
+             options_.snapshots.is_required) {
   facts.meta["level"] = to_text(options_.level);
   if (!options_.part.empty()) {
     facts.meta["part"] = options_.part;

@@ -39,7 +39,7 @@ struct recorder_options {
   recording_file* original = nullptr;
   int64_t after = 0;
   /// Minimum number of a node's updates between snapshots. Ignored if
-  /// `snapshots.per_epoch` is set.
+  /// `snapshots.per_epoch` or `snapshots.is_required` is set.
   int64_t snapshot_steps = 0;
   /// File size in bytes beyond which snapshots are skipped.
   int64_t budget = int64_t{1} << 30;

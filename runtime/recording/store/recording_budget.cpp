@@ -54,8 +54,9 @@ bool run_snapshot_policy::is_due() const noexcept {
   auto bytes = state_bytes_ + next_state_bytes_;
   return snapshot_nodes_ > 0 && new_node_snapshots_ >= snapshot_nodes_
          && bytes <= bytes_max_
-         && bytes <= base_allowance_bytes
-                       + message_bytes_ / message_bytes_per_state_byte;
+         && (is_required_
+             || bytes <= base_allowance_bytes
+                           + message_bytes_ / message_bytes_per_state_byte);
 }
 
 } // namespace caps

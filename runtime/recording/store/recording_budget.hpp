@@ -65,8 +65,11 @@ public:
   /// @param snapshot_nodes number of nodes whose parameters are snapshotted
   /// @param budget the file size budget in bytes; run snapshots use at most a
   ///   quarter
-  run_snapshot_policy(int64_t snapshot_nodes, size_t budget)
-    : snapshot_nodes_(snapshot_nodes), bytes_max_(budget / 4) {}
+  /// @param is_required lifts the bound on the write time
+  run_snapshot_policy(int64_t snapshot_nodes, size_t budget,
+                      bool is_required = false)
+    : snapshot_nodes_(snapshot_nodes), bytes_max_(budget / 4),
+      is_required_(is_required) {}
 
   /// Restores the counters from a copied recording prefix.
   void resume_from(const copied_prefix& x);
@@ -83,6 +86,7 @@ public:
 private:
   int64_t snapshot_nodes_;
   size_t bytes_max_;
+  bool is_required_;
   /// Number of node snapshots since the last run snapshot.
   int64_t new_node_snapshots_ = 0;
   size_t message_bytes_ = 0;

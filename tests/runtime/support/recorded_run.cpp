@@ -3,6 +3,7 @@
 #include "tests/support/catch.hpp"
 
 #include "actors/node/payload_tensor.hpp"
+#include "runtime/engine/intervals.hpp"
 #include "runtime/recording/replay/fork.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/replay_check.hpp"
@@ -72,8 +73,7 @@ recorded_run record_as(const std::filesystem::path& file, run_plan& plan,
     recorder_options options{
       file,
       level,
-      {plan.content.recording_snapshots,
-       plan.content.recording_snapshots_per_epoch},
+      intervals_of(plan).snapshots,
       [&](const std::string& why) { result.failures.push_back(why); },
       after > 0 ? original : nullptr,
       after,

@@ -1,0 +1,59 @@
+#include "models/training/accumulation.hpp"
+
+#include "models/kernels/norms.hpp"
+
+#include <ATen/ops/empty_like.h>
+
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+/// Adds a batch to the running means in `total` and returns the batch's
+/// fraction of all samples so far.
+double add_batch_summary(gradient_summary& total,
+                         const gradient_summary& next) {
+  if (next.samples == 0)
+    return 0;
+  total.samples += next.samples;
+  total.correct += next.correct;
+  auto fraction
+    = static_cast<double>(next.samples) / static_cast<double>(total.samples);
+  total.loss += fraction * (next.loss - total.loss);
+  for (const auto& [name, value] : next.metrics) {
+    auto& mean = total.metrics.try_emplace(name, value).first->second;
+    mean += fraction * (value - mean);
+  }
+  return fraction;
+}
+
+} // namespace
+
+gradient_summary accumulate_gradient(gradient_tensors& tensors, size_t batches,
+                                     bool sums_loss,
+                                     const batch_gradient& compute) {
+  auto total = compute(tensors, 0);
+  if (batches == 1)
+    return total;
+  auto sum = std::exchange(tensors.gradient, at::empty_like(tensors.gradient));
+  for (size_t i = 1; i < batches; ++i) {
+    auto fraction = add_batch_summary(total, compute(tensors, i));
+    // Unlike `lerp_`, this keeps the -0.0 that marks an unused parameter.
+    if (!sums_loss)
+      sum.mul_(1 - fraction);
+    sum.add_(tensors.gradient, sums_loss ? 1.0 : fraction);
+  }
+  tensors.gradient = std::move(sum);
+  return total;
+}
+
+void clip_gradient_norm(const at::Tensor& gradient, double max_norm) {
+  constexpr double epsilon = 1e-6; // as in PyTorch
+  auto scale
+    = max_norm / (caps::norm(gradient, {0, gradient.numel()}) + epsilon);
+  if (scale < 1)
+    gradient.mul_(scale);
+}
+
+} // namespace caps

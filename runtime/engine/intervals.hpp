@@ -1,0 +1,22 @@
+#pragma once
+
+#include "actors/observation/event_sink.hpp"
+
+#include <cstdint>
+
+namespace caps {
+
+struct run_plan;
+
+/// The periods of a run's recurring work, in its `progress_unit`.
+struct run_intervals {
+  int64_t evaluation = 1;
+  /// 0 if there are no periodic checkpoints.
+  int64_t checkpoint = 0;
+  snapshot_frequency snapshots{};
+};
+
+/// Resolves the scenario's intervals, which may mix epochs and steps.
+run_intervals intervals_of(const run_plan& plan);
+
+} // namespace caps

@@ -1,0 +1,67 @@
+#include "runtime/recording/replay/run_extension.hpp"
+
+#include "models/base/errors.hpp"
+#include "runtime/recording/format/query.hpp"
+#include "runtime/scenario/overrides.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+/// Returns the last event before a node starts its final rounds.
+int64_t last_before_final_rounds(recording_file& file, const run_plan& plan) {
+  const auto& e = *plan.environment;
+  // Local-update protocols shorten or merge their last two rounds. Peers that
+  // do not wait suspend failure detection for the last eight.
+  auto rounds = e.communication.mode == communication_mode::sync ? 3 : 9;
+  auto step = e.steps_total() - rounds * e.communication.schedule->round();
+  query first{file, "SELECT min(sequence) FROM event WHERE node_step >= CASE "
+                    "WHEN destination < ? THEN ? ELSE ? END"};
+  first.bind(plan.content.nodes);
+  first.bind(step);
+  first.bind(step * plan.nodes.back().updates_per_step); // servers come last
+  auto found = first.next() ? first.integer(0) : std::nullopt;
+  return found ? *found - 1 : file.last();
+}
+
+} // namespace
+
+std::vector<std::string>
+take_length_settings(std::vector<std::string>& settings) {
+  std::vector<std::string> result;
+  for (auto& setting : std::exchange(settings, {})) {
+    auto keys = assigned_values({setting});
+    auto is_length = keys.size() == 1 && keys.contains("training.steps");
+    (is_length ? result : settings).push_back(std::move(setting));
+  }
+  return result;
+}
+
+int64_t extend_run(recording_file& file, run_plan& plan,
+                   const std::vector<std::string>& settings,
+                   const components& known) {
+  auto path = file.path().string();
+  if (plan.content.steps == 0)
+    throw input_error(fmt::format(
+      "--set training.steps: cannot extend {}, whose length was set by "
+      "training.epochs; start a new run from its weights with model.init_from",
+      path));
+  auto loaded = parse_recorded_scenario(file.meta("scenario").value_or(""),
+                                        path + " (scenario)", settings, known);
+  if (loaded.content.steps < plan.content.steps)
+    throw input_error(fmt::format(
+      "--set training.steps: cannot shorten {}; use at least its {} steps",
+      path, plan.content.steps));
+  auto result = last_before_final_rounds(file, plan);
+  auto changes = plan.changes;
+  plan = make_plan(std::move(loaded));
+  plan.changes = std::move(changes);
+  return result;
+}
+
+} // namespace caps
