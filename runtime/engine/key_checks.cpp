@@ -289,7 +289,8 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
   if (peers && round > steps)
     places.warn(
       "protocol.local_steps",
-      fmt::format("exceeds the run's {} steps, so nodes never average", steps));
+      fmt::format("exceeds the run's {} steps, so no round is completed",
+                  steps));
   find_clamped_keys(plan, largest, places);
   find_unused_defaults(plan, places);
   return places.warnings();

@@ -189,6 +189,10 @@ void add_legacy_defaults(toml::table& recorded) {
   if (model["name"] == "least_squares" && model["weight"]
       && !model["weight"][0])
     model.as_table()->insert("intercept", false); // keeps an existing value
+  auto protocol = recorded["protocol"];
+  for (auto name : {"local_sgd", "diloco", "slowmo"})
+    if (protocol["name"] == name && protocol["servers"].value_or(0) == 0)
+      protocol.as_table()->insert("final_sync", false);
 }
 
 loaded_scenario read_layers(std::string_view text, const std::string& origin,

@@ -245,7 +245,7 @@ void peer_protocol::take_gradient() {
   }
   if (order_ == exchange_order::exchange_within_update) {
     prepare();
-    send_due(context_.step());
+    send_due(expected_step());
   }
   proceed();
 }
@@ -320,13 +320,13 @@ void peer_protocol::finish() {
     return;
   }
   if (order_ == exchange_order::update_then_exchange)
-    send_due(step);
+    send_due(scheduled_step(step));
   compute();
 }
 
 int64_t peer_protocol::expected_step() const {
   auto is_before = order_ == exchange_order::update_then_exchange;
-  return context_.step() - (is_before ? 1 : 0);
+  return scheduled_step(context_.step() - (is_before ? 1 : 0));
 }
 
 bool peer_protocol::due(const inbox& x) const {

@@ -89,6 +89,7 @@ protected:
   peer_protocol(node_context& context, exchange_order order);
 
   node_context& context() noexcept { return context_; }
+  const node_context& context() const noexcept { return context_; }
 
   /// Returns the behavior of a protocol that receives `Messages`. Each message
   /// is queued until its step and then passed to the matching function in
@@ -155,9 +156,13 @@ protected:
       transmit(to, std::forward<Message>(content));
   }
 
-  /// The local step after which the messages for this update were sent;
-  /// negative before the first step.
+  /// The step of the exchange schedule after which the messages for this update
+  /// were sent; negative before the first step.
   int64_t expected_step() const;
+
+  /// Returns the step of the exchange schedule that applies after local step
+  /// `step`. All nodes must use the same mapping.
+  virtual int64_t scheduled_step(int64_t step) const { return step; }
 
   /// The position of an in-neighbor among `in_neighbors()`.
   size_t index_of(node_id in_neighbor) const;

@@ -10,9 +10,9 @@
 
 namespace caps {
 
-local_rounds::local_rounds(node_context& node, int64_t steps)
-  : peer_protocol(node, exchange_order::exchange_within_update), steps_(steps) {
-}
+local_rounds::local_rounds(node_context& node, int64_t steps, bool final_sync)
+  : peer_protocol(node, exchange_order::exchange_within_update), steps_(steps),
+    final_sync_(final_sync) {}
 
 caf::behavior local_rounds::behavior() {
   return handlers_for<parameters>([this](const parameters& x) { take(x); });
@@ -40,6 +40,12 @@ void local_rounds::take(const parameters& x) {
   fresh_[i] = true;
 }
 
+int64_t local_rounds::scheduled_step(int64_t step) const {
+  if (final_sync_ && step + 1 == context().steps_total())
+    return (step / steps_ + 1) * steps_ - 1; // the end of the incomplete round
+  return step;
+}
+
 void local_rounds::prepare() {
   if (context().step() % steps_ == 0)
     begin_round();
@@ -52,7 +58,7 @@ void local_rounds::send_to(size_t index) {
 }
 
 void local_rounds::update() {
-  if ((context().step() + 1) % steps_ != 0)
+  if ((expected_step() + 1) % steps_ != 0)
     return;
   auto& weights = context().parameters().weights();
   // Holding this reference makes `target` return a separate tensor.
@@ -78,6 +84,11 @@ void describe_local_steps(option_visitor& visitor, int64_t& steps) {
                   "local steps H between two synchronizations");
 }
 
+void describe_final_sync(option_visitor& visitor, bool& final_sync) {
+  visitor.boolean("final_sync", final_sync,
+                  "peers also synchronize after an incomplete last round");
+}
+
 used_settings used_in_local_rounds(const exchange_plan& communication) {
   return {.mixing = !communication.schedule->averages_in_groups(),
           .buffers = true};
@@ -85,7 +96,10 @@ used_settings used_in_local_rounds(const exchange_plan& communication) {
 
 void local_rounds_factory::describe(option_visitor& visitor) {
   describe_local_steps(visitor, options_.local_steps);
+  describe_final_sync(visitor, options_.final_sync);
   options_.serving.describe(visitor);
+  if (options_.serving.servers > 0)
+    visitor.idle("final_sync", "servers always receive the last round");
 }
 
 server_requirements local_rounds_factory::servers() const {

@@ -23,7 +23,8 @@ namespace caps {
 class local_rounds : public peer_protocol {
 public:
   /// @param steps local steps per round
-  local_rounds(node_context& node, int64_t steps);
+  /// @param final_sync whether the last step of the run also ends a round
+  local_rounds(node_context& node, int64_t steps, bool final_sync);
 
   caf::behavior behavior() final;
 
@@ -43,12 +44,14 @@ protected:
 private:
   void begin() final;
   void take(const parameters& x);
+  int64_t scheduled_step(int64_t step) const final;
   void prepare() final;
   void send_to(size_t index) final;
   void update() final;
   bool edges_changed(const edge_changes& x) final;
 
   int64_t steps_;
+  bool final_sync_;
   /// Latest parameters of each neighbor.
   std::vector<at::Tensor> received_;
   /// Per neighbor: whether a message arrived since the last average.
@@ -58,12 +61,16 @@ private:
 /// Declares the `local_steps` option.
 void describe_local_steps(option_visitor& visitor, int64_t& steps);
 
+/// Declares the `final_sync` option.
+void describe_final_sync(option_visitor& visitor, bool& final_sync);
+
 /// Returns the scenario settings that local-update peers use.
 used_settings used_in_local_rounds(const exchange_plan& communication);
 
 /// Options of local-update protocols that run with or without servers.
 struct local_rounds_options {
   int64_t local_steps = 10;
+  bool final_sync = true;
   /// Zero servers selects peer-to-peer averaging.
   parameter_server_options serving{
     .servers = 0, .servers_min = 0, .workers_update = true};
@@ -81,6 +88,9 @@ public:
   std::unique_ptr<protocol> make(node_context& node) const final;
   round_cost cost(const node_setting& node) const final;
   void check(const node_setting& node) const override;
+
+protected:
+  bool final_sync() const noexcept { return options_.final_sync; }
 
 private:
   virtual std::unique_ptr<protocol> make_peer(node_context& node) const = 0;

@@ -11,6 +11,7 @@ namespace {
 
 struct slowmo_options {
   int64_t local_steps = 10;
+  bool final_sync = true;
   /// Slow learning rate alpha.
   double rate = 1;
   /// Slow momentum beta.
@@ -20,7 +21,8 @@ struct slowmo_options {
 class slowmo_protocol final : public local_rounds {
 public:
   slowmo_protocol(node_context& node, const slowmo_options& options)
-    : local_rounds(node, options.local_steps), options_(options),
+    : local_rounds(node, options.local_steps, options.final_sync),
+      options_(options),
       slow_(std::make_unique<sgd>(sgd_options{.momentum = options.momentum})) {}
 
   void share_state(state_visitor& visitor) override {
@@ -62,6 +64,7 @@ class slowmo_factory final : public protocol_factory {
 public:
   void describe(option_visitor& visitor) override {
     describe_local_steps(visitor, options_.local_steps);
+    describe_final_sync(visitor, options_.final_sync);
     visitor.real(
       "slow_lr", options_.rate, positive(),
       "slow learning rate alpha, relative to the inner learning rate");

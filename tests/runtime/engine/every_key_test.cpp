@@ -93,6 +93,7 @@ const std::map<std::string, words> prerequisites{
   {"optimizer.decay_weights_only", {"optimizer.weight_decay=0.5"}},
   {"link.reorder", {"link.reorder_delay=15ms"}},
   {"link.reorder_delay", {"link.reorder=0.5"}},
+  {"protocol.final_sync", {"protocol.local_steps=4"}},
   {"protocol.compress_pulls", {"protocol.compressor=half"}},
   {"protocol.unchange_rate",
    {"protocol.lower_bound=0", "protocol.max_bound=100"}},

@@ -85,9 +85,10 @@ TEST_CASE("on a full graph all nodes are equal after a round",
   for (const auto& [node, weights] : x.weights)
     CHECK(at::equal(weights, x.weights.at(0)));
   // In the middle of a round they are not.
-  auto apart = run(full
-                   + list{fmt::format("protocol.name={}", protocol),
-                          "protocol.local_steps=5"});
+  auto apart
+    = run(full
+          + list{fmt::format("protocol.name={}", protocol),
+                 "protocol.local_steps=5", "protocol.final_sync=false"});
   CHECK(distance(apart.weights.at(0), apart.weights.at(1)) > 1e-6);
 }
 
@@ -106,6 +107,20 @@ TEST_CASE("server and peer-to-peer variants give the same result",
   REQUIRE(served.weights.size() == 1);
   for (const auto& [node, weights] : peers.weights)
     CHECK(distance(served.weights.at(4), weights) < 1e-12);
+}
+
+TEST_CASE("peers synchronize after an incomplete last round",
+          "[local_rounds]") {
+  auto name = GENERATE("protocol.name=local_sgd", "protocol.name=diloco");
+  auto common = list{name, "protocol.local_steps=5", "training.steps=13"};
+  auto peers = run(full + common);
+  auto served = run(
+    common + list{"nodes.count=4", "data.groups=4", "protocol.servers=1"});
+  CHECK(at::equal(peers.weights.at(0), peers.weights.at(3)));
+  CHECK(distance(peers.weights.at(0), served.weights.at(4)) < 1e-12);
+  CHECK(peers.messages() == 3 * 12);
+  CHECK(run(full + common + list{"protocol.final_sync=false"}).messages()
+        == 2 * 12);
 }
 
 TEST_CASE("with servers the last round covers the remaining updates",
@@ -179,7 +194,8 @@ TEST_CASE("neighbors that time out are excluded from the average",
                 "communication.max_missed=9"};
   list own{"protocol.name=local_sgd", "protocol.local_steps=8"};
   auto x = run(own + isolated);
-  auto alone = run({"protocol.name=local_sgd", "protocol.local_steps=25"});
+  auto alone = run({"protocol.name=local_sgd", "protocol.local_steps=25",
+                    "protocol.final_sync=false"});
   for (const auto& [node, weights] : x.weights)
     CHECK(at::equal(weights, alone.weights.at(node)));
 }
