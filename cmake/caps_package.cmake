@@ -17,5 +17,5 @@ set(CPACK_DEBIAN_PACKAGE_DEPENDS libopenblas0-pthread)
 string(APPEND CPACK_DEBIAN_PACKAGE_DEPENDS ", gnuplot-nox")
 # For the example scenarios and for figures in reports.
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS
-  "dataset-fashion-mnist, librsvg2-bin")
+  "dataset-fashion-mnist, fortunes, librsvg2-bin")
 include(CPack)

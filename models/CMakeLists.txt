@@ -42,6 +42,7 @@ caps_sources(models GROUP data
   data/built_in_datasets.cpp
   data/built_in_partitions.cpp
   data/byte_source.cpp
+  data/character_tokenizer.cpp
   data/cifar.cpp
   data/class_labels.cpp
   data/csv_data.cpp
@@ -69,6 +70,9 @@ caps_sources(models GROUP data
   data/sampler.cpp
   data/synthetic.cpp
   data/table_split.cpp
+  data/text_data.cpp
+  data/token_dataset.cpp
+  data/token_sequence.cpp
   io/atomic_file.cpp
   io/csv_records.cpp
   io/csv_table.cpp
@@ -88,6 +92,7 @@ caps_sources(models GROUP data
 caps_sources(models GROUP nets
   nets/alexnet.cpp
   nets/built_in_nets.cpp
+  nets/gpt.cpp
   nets/initialize.cpp
   nets/layers.cpp
   nets/least_squares.cpp
@@ -141,9 +146,11 @@ caps_sources(models GROUP rules
   optim/delayed_nesterov.cpp
   optim/direction.cpp
   optim/lars.cpp
+  optim/muon.cpp
   optim/optimizer.cpp
   optim/outer_optimizer.cpp
   optim/outer_step.cpp
+  optim/per_tensor_optimizer.cpp
   optim/schedule.cpp
   optim/sgd.cpp
   optim/update.cpp)
@@ -175,7 +182,8 @@ caps_sources(models GROUP compression
   compression/varint.cpp)
 
 target_link_libraries(caps_models PRIVATE caps::csv caps::minizip caps::xxhash
-  caps::opencv_imgcodecs caps::opencv_imgproc caps::opencv_core JPEG::JPEG)
+  caps::opencv_imgcodecs caps::opencv_imgproc caps::opencv_core JPEG::JPEG
+  Boost::headers)
 
 if(TARGET torch_cuda)
   find_package(CUDAToolkit REQUIRED)

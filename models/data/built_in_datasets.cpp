@@ -43,6 +43,10 @@ registry<dataset_factory> built_in_datasets() {
               "your own images, train/CLASS/* and test/CLASS/*, or "
               "CLASS/* alone",
               make_image_folder_factory});
+  result.add({"text",
+              "next-token prediction on a text or token file, or on a folder "
+              "with train and test files",
+              make_text_factory});
   return result;
 }
 

@@ -20,10 +20,15 @@ struct preprocessing;
 
 /// A batch of model inputs and targets.
 struct batch {
-  /// [n, sample...], floating point, normalized.
+  /// [n, sample...], floating point, normalized; int64 token ids for text.
   at::Tensor input;
   /// [n]: class indices (int64), or floating-point targets for regression.
+  /// For text, the next token ids [n, length].
   at::Tensor target;
+
+  bool is_text() const {
+    return target.dim() == 2 && target.scalar_type() == at::kLong;
+  }
 };
 
 /// Random data augmentation for training images.

@@ -18,5 +18,6 @@ std::unique_ptr<dataset_factory> make_npz_factory();
 std::unique_ptr<dataset_factory> make_safetensors_factory();
 std::unique_ptr<dataset_factory> make_csv_factory();
 std::unique_ptr<dataset_factory> make_image_folder_factory();
+std::unique_ptr<dataset_factory> make_text_factory();
 
 } // namespace caps

@@ -52,6 +52,10 @@ std::string preprocessing::json(const std::string& origin) const {
   for (const auto& x : columns)
     result["columns"].push_back(
       {{"name", x.name}, {"categories", x.categories}, {"fill", x.fill}});
+  if (vocabulary.size > 0)
+    result["vocabulary"] = {{"kind", vocabulary.kind},
+                            {"size", vocabulary.size},
+                            {"characters", vocabulary.characters}};
   try {
     return result.dump();
   } catch (const nlohmann::json::type_error&) {
@@ -84,6 +88,11 @@ preprocessing preprocessing::parse(const std::string& text,
       column.at("categories").get_to(x.categories);
       column.at("fill").get_to(x.fill);
     }
+    if (auto x = object.find("vocabulary"); x != object.end()) {
+      x->at("kind").get_to(result.vocabulary.kind);
+      x->at("size").get_to(result.vocabulary.size);
+      x->at("characters").get_to(result.vocabulary.characters);
+    }
     return result;
   } catch (const nlohmann::json::exception& e) {
     throw malformed(e.what());
@@ -99,6 +108,11 @@ std::vector<std::string> index_names(int64_t count) {
 
 std::string preprocessing_mismatch(const preprocessing& saved,
                                    const preprocessing& actual) {
+  if (saved.vocabulary != actual.vocabulary)
+    return fmt::format(
+      "trained on a vocabulary of {} {}, but the data has {} {}",
+      saved.vocabulary.size, saved.vocabulary.kind, actual.vocabulary.size,
+      actual.vocabulary.kind);
   if (!columns_match(saved, actual))
     return fmt::format("trained on the columns {}, but the data has {}",
                        column_list(saved), column_list(actual));

@@ -27,6 +27,18 @@ struct column_encoding {
   bool operator==(const column_encoding&) const = default;
 };
 
+/// The meaning of a language model's token ids.
+struct token_vocabulary {
+  /// "characters", "bytes", or "ids" of an external tokenizer.
+  std::string kind{};
+  /// 0 if the data is not text.
+  int64_t size = 0;
+  /// The UTF-8 character of each id; empty for other kinds.
+  std::vector<std::string> characters{};
+
+  bool operator==(const token_vocabulary&) const = default;
+};
+
 /// Everything besides the weights that is needed to apply a model to raw data:
 /// input = (raw / divisor - mean) / standard deviation.
 struct preprocessing {
@@ -38,12 +50,14 @@ struct preprocessing {
   std::vector<std::string> class_names{};
   /// The feature columns of a table, in input order; empty for other data.
   std::vector<column_encoding> columns{};
+  token_vocabulary vocabulary{};
 
   /// Takes the statistics of `saved` if it describes the same kind of input.
   /// @param saved may be null
   void reuse_statistics(const preprocessing* saved);
 
-  /// A JSON object with the keys divisor, mean, std, class_names and columns.
+  /// A JSON object with the keys divisor, mean, std, class_names, columns and,
+  /// for text, vocabulary.
   /// @throws data_error naming `origin` if a name is not UTF-8
   std::string json(const std::string& origin) const;
 

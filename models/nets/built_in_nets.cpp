@@ -1,4 +1,5 @@
 #include "models/nets/alexnet.hpp"
+#include "models/nets/gpt.hpp"
 #include "models/nets/least_squares.hpp"
 #include "models/nets/lenet5.hpp"
 #include "models/nets/logistic.hpp"
@@ -126,6 +127,10 @@ registry<net_factory> built_in_nets() {
       vgg("vgg13", vgg13_depth));
   add("vgg16", "VGG-16 for 32 x 32 pixels (Simonyan and Zisserman 2015)",
       vgg("vgg16", vgg16_depth));
+  add("gpt",
+      "decoder-only transformer language model, as in nanoGPT (Radford et al. "
+      "2019)",
+      with_options<gpt_options>(make_gpt));
   add("least_squares",
       "linear least squares, a convex problem with a known minimizer",
       least_squares());

@@ -6,6 +6,7 @@
 #include <ATen/ops/conv2d.h>
 #include <ATen/ops/empty.h>
 #include <ATen/ops/group_norm.h>
+#include <ATen/ops/layer_norm.h>
 #include <ATen/ops/linear.h>
 #include <ATen/ops/mul.h>
 
@@ -37,15 +38,18 @@ int64_t window::positions(int64_t extent) const noexcept {
 }
 
 linear::linear(parameter_layout& layout, const std::string& name,
-               int64_t inputs, int64_t outputs)
+               int64_t inputs, int64_t outputs, bool bias)
   : weight_(
       layout.add(name + ".weight", {outputs, inputs}, parameter_kind::weight)),
-    bias_(layout.add(name + ".bias", {outputs}, parameter_kind::bias)),
-    multiply_adds_(inputs * outputs) {}
+    multiply_adds_(inputs * outputs) {
+  if (bias)
+    bias_ = layout.add(name + ".bias", {outputs}, parameter_kind::bias);
+}
 
 at::Tensor linear::operator()(const forward_pass& pass,
                               const at::Tensor& x) const {
-  return at::linear(x, pass.parameters[weight_], pass.parameters[bias_]);
+  return at::linear(x, pass.parameters[weight_],
+                    bias_ ? pass.parameters[*bias_] : at::Tensor{});
 }
 
 conv2d::conv2d(parameter_layout& layout, const std::string& name,
@@ -100,6 +104,21 @@ at::Tensor group_norm::operator()(const forward_pass& pass,
                                   const at::Tensor& x) const {
   return at::group_norm(x, groups_, pass.parameters[weight_],
                         pass.parameters[bias_], norm_epsilon, with_cudnn);
+}
+
+layer_norm::layer_norm(parameter_layout& layout, const std::string& name,
+                       int64_t features, bool bias)
+  : weight_(
+      layout.add(name + ".weight", {features}, parameter_kind::norm_weight)) {
+  if (bias)
+    bias_ = layout.add(name + ".bias", {features}, parameter_kind::norm_bias);
+}
+
+at::Tensor layer_norm::operator()(const forward_pass& pass,
+                                  const at::Tensor& x) const {
+  return at::layer_norm(x, {x.size(-1)}, pass.parameters[weight_],
+                        bias_ ? pass.parameters[*bias_] : at::Tensor{},
+                        norm_epsilon, with_cudnn);
 }
 
 at::Tensor dropout::operator()(const forward_pass& pass,

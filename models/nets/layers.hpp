@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 namespace caps {
@@ -45,7 +46,7 @@ inline constexpr window pool_2x2{.size = 2, .stride = 2};
 class linear {
 public:
   linear(parameter_layout& layout, const std::string& name, int64_t inputs,
-         int64_t outputs);
+         int64_t outputs, bool bias = true);
 
   at::Tensor operator()(const forward_pass& pass, const at::Tensor& x) const;
 
@@ -54,7 +55,7 @@ public:
 
 private:
   size_t weight_;
-  size_t bias_;
+  std::optional<size_t> bias_;
   int64_t multiply_adds_;
 };
 
@@ -119,6 +120,19 @@ private:
   size_t weight_;
   size_t bias_;
   int64_t groups_;
+};
+
+/// Layer normalization over the last dimension (Ba et al. 2016), epsilon 1e-5.
+class layer_norm {
+public:
+  layer_norm(parameter_layout& layout, const std::string& name,
+             int64_t features, bool bias);
+
+  at::Tensor operator()(const forward_pass& pass, const at::Tensor& x) const;
+
+private:
+  size_t weight_;
+  std::optional<size_t> bias_;
 };
 
 /// Dropout (Srivastava et al. 2014). In training, zeroes each unit with

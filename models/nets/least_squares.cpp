@@ -46,6 +46,8 @@ private:
 };
 
 void expect_regression_rows(const data_shape& data, int64_t features) {
+  if (data.vocabulary > 0)
+    throw input_error("model 'least_squares' cannot train on text; use 'gpt'");
   if (data.classes != 0)
     throw input_error(fmt::format("model 'least_squares' requires regression "
                                   "targets, but the data has {} classes",

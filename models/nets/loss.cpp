@@ -70,6 +70,13 @@ std::shared_ptr<const net> with_loss(std::shared_ptr<const net> model,
                                      const data_shape& data) {
   if (options.kind == "default" && options.label_smoothing == 0)
     return model;
+  if (data.vocabulary > 0
+      && (options.label_smoothing > 0 || options.kind != "cross_entropy"))
+    throw input_error(
+      "text requires plain cross entropy, which defines perplexity; remove "
+      "training.loss and training.label_smoothing");
+  if (data.vocabulary > 0)
+    return model;
   if (data.classes == 0 && options.kind != "mse")
     throw input_error(
       fmt::format("training.loss: cross entropy requires class labels, but the "

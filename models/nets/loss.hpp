@@ -20,7 +20,8 @@ struct loss_options {
 
 /// Wraps `model` with the configured loss, or returns it unchanged for the
 /// defaults.
-/// @throws input_error for a classification loss on regression data
+/// @throws input_error for a classification loss on regression data, or any
+///   loss but plain cross entropy on text
 std::shared_ptr<const net> with_loss(std::shared_ptr<const net> model,
                                      const loss_options& options,
                                      const data_shape& data);

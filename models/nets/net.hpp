@@ -81,13 +81,13 @@ public:
   }
 
   /// Maps a batch [n, sample...] to logits [n, classes], or to [n] for
-  /// regression.
+  /// regression. A language model returns [n, length, vocabulary].
   virtual at::Tensor forward(const forward_pass& pass,
                              const at::Tensor& input) const
     = 0;
 
   /// Returns the scalar training loss. The default is the mean cross entropy of
-  /// the logits against class indices.
+  /// the logits against class indices or token ids.
   virtual at::Tensor loss(const at::Tensor& output,
                           const at::Tensor& target) const;
 

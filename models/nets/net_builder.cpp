@@ -41,6 +41,9 @@ net_builder::net_builder(std::string model, const data_shape& data,
                          bool supports_regression)
   : model_(std::move(model)), layout_(std::make_shared<parameter_layout>()),
     shape_(data.sample), classes_(data.classes) {
+  if (data.vocabulary > 0)
+    throw input_error(
+      fmt::format("model '{}' cannot train on text; use 'gpt'", model_));
   if (classes_ == 0 && !supports_regression)
     throw input_error(
       fmt::format("model '{}' is a classifier, but the data has regression "

@@ -1,6 +1,7 @@
 #include "models/optim/adam.hpp"
 #include "models/optim/delayed_nesterov.hpp"
 #include "models/optim/lars.hpp"
+#include "models/optim/muon.hpp"
 #include "models/optim/optimizer.hpp"
 #include "models/optim/sgd.hpp"
 
@@ -23,6 +24,11 @@ registry<optimizer_factory> built_in_optimizers() {
               "Nesterov momentum updated every N gradients, for asynchronous "
               "workers (Liu et al. 2024)",
               [] { return std::make_unique<delayed_nesterov_factory>(); }});
+  result.add(
+    {"muon",
+     "orthogonalized momentum for hidden matrices, as torch.optim.Muon, and "
+     "AdamW for other parameters (Jordan et al. 2024)",
+     [] { return std::make_unique<muon_factory>(); }});
   return result;
 }
 

@@ -26,6 +26,9 @@ public:
   /// Whether a step is exactly w - learning_rate g.
   virtual bool is_plain() const noexcept { return false; }
 
+  /// Whether the parameters may be sharded only between tensors.
+  virtual bool needs_whole_tensors() const noexcept { return false; }
+
   /// Saves or restores the optimizer state, including the learning rate.
   virtual void visit_state(state_visitor& visitor);
 
@@ -44,8 +47,7 @@ using optimizer_factory
   = factory<std::unique_ptr<optimizer>, std::shared_ptr<const parameter_layout>,
             at::TensorOptions /* of the parameters */>;
 
-/// The built-in optimizers: sgd, adam, adamw, lars,
-/// delayed_nesterov.
+/// The built-in optimizers.
 registry<optimizer_factory> built_in_optimizers();
 
 } // namespace caps

@@ -43,4 +43,9 @@ confusion_matrix confusion_of_chunk(const net& model, const at::Tensor& weights,
   return result;
 }
 
+double token_accuracy(const at::Tensor& logits, const at::Tensor& tokens) {
+  return logits.argmax(-1).eq(tokens).sum().item().toDouble()
+         / static_cast<double>(tokens.numel());
+}
+
 } // namespace caps

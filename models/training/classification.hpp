@@ -39,4 +39,8 @@ confusion_matrix confusion_of_chunk(const net& model, const at::Tensor& weights,
                                     const dataset& data,
                                     std::span<const int64_t> indices);
 
+/// Returns the fraction of tokens [n, length] that have the largest of their
+/// logits [n, length, vocabulary].
+double token_accuracy(const at::Tensor& logits, const at::Tensor& tokens);
+
 } // namespace caps

@@ -24,6 +24,25 @@ int64_t count_correct(const at::Tensor& logits, const at::Tensor& target,
   return at::eq(best, target.unsqueeze(1)).sum().item().toLong();
 }
 
+/// Evaluates a few sequences at a time, because the logits of a whole batch can
+/// take many gigabytes.
+evaluation_sum evaluate_text(const net& model, const at::Tensor& weights,
+                             const at::Tensor& buffers, const batch& samples) {
+  constexpr int64_t tokens_per_pass = 1024;
+  auto step = std::max<int64_t>(1, tokens_per_pass / samples.target.size(1));
+  evaluation_sum result{.count = samples.target.size(0)};
+  for (int64_t i = 0; i < result.count; i += step) {
+    auto [logits, tokens]
+      = predict_batch(model, weights, buffers,
+                      {samples.input.slice(0, i, i + step),
+                       samples.target.slice(0, i, i + step)});
+    auto count = static_cast<double>(tokens.size(0));
+    result.loss += count * model.loss(logits, tokens).item().toDouble();
+    result.metrics["accuracy"] += count * token_accuracy(logits, tokens);
+  }
+  return result;
+}
+
 } // namespace
 
 std::vector<std::span<const int64_t>>
@@ -50,6 +69,8 @@ evaluation_sum evaluate_batch(const net& model, const at::Tensor& weights,
                               const at::Tensor& buffers, const batch& samples,
                               int64_t top) {
   at::NoGradGuard no_grad;
+  if (samples.is_text())
+    return evaluate_text(model, weights, buffers, samples);
   auto [output, target] = predict_batch(model, weights, buffers, samples);
   evaluation_sum result;
   result.count = samples.target.size(0);

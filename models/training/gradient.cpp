@@ -1,5 +1,7 @@
 #include "models/training/gradient.hpp"
 
+#include "models/training/classification.hpp"
+
 #include <ATen/CPUGeneratorImpl.h>
 #include <ATen/core/grad_mode.h>
 #include <ATen/ops/argmax.h>
@@ -43,7 +45,9 @@ gradient_summary by_autograd(const net& model, const gradient_tensors& tensors,
   result.samples = data.target.size(0);
   if (model.sums_loss())
     result.loss /= static_cast<double>(result.samples);
-  if (data.target.scalar_type() == at::kLong)
+  if (data.is_text())
+    result.metrics["accuracy"] = token_accuracy(output.detach(), data.target);
+  else if (data.target.scalar_type() == at::kLong)
     result.correct
       = output.detach().argmax(1).eq(data.target).sum().item().toLong();
   return result;

@@ -12,6 +12,7 @@ caps_sources(engine GROUP engine
   key_checks.cpp
   membership_plan.cpp
   observation_log.cpp
+  parameter_shards.cpp
   plan.cpp
   real_compute.cpp
   real_run.cpp

@@ -259,6 +259,8 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
     idle(key, has_start, "the initial weights are loaded from a file");
   idle("evaluation.top_k", plan.data.train->shape().classes == 0,
        "the data has no classes");
+  idle("model.initialization", !has_start && x.model.name() == "gpt",
+       "gpt has its own initialization");
   idle("training.drop_last", x.batch_size <= 1, "every batch is complete");
   idle("training.buffers", plan.model->layout().buffer_numel() == 0,
        "the model has no buffers");

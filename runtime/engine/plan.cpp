@@ -10,6 +10,7 @@
 #include "runtime/engine/intervals.hpp"
 #include "runtime/engine/key_checks.hpp"
 #include "runtime/engine/membership_plan.hpp"
+#include "runtime/engine/parameter_shards.hpp"
 #include "runtime/engine/start_weights.hpp"
 #include "runtime/os/cpu_kernels.hpp"
 #include "runtime/os/setup_phase.hpp"
@@ -28,23 +29,29 @@ namespace caps {
 
 namespace {
 
-/// Shards the parameters across the servers; sizes differ by at most one.
-std::vector<server_shard> shard_parameters(int64_t workers, int64_t servers,
-                                           int64_t numel,
+/// Returns an instance of the scenario's optimizer, to query its properties.
+std::unique_ptr<optimizer> probe_optimizer(const run_plan& plan,
                                            const source_map& places) {
-  return places.locate("protocol.servers", [&] {
-    if (servers > numel)
-      throw input_error(fmt::format(
-        "protocol.servers: cannot shard {1} parameters across {0} servers",
-        servers, numel));
-    std::vector<server_shard> result;
-    for (int64_t i = 0; i < servers; ++i) {
-      auto first = numel * i / servers;
-      result.push_back({static_cast<node_id>(workers + i),
-                        {first, numel * (i + 1) / servers - first}});
-    }
-    return result;
+  return places.locate("optimizer", [&] {
+    return plan.content.optimizer.factory()->make(plan.model->layout_ptr(),
+                                                  at::kFloat);
   });
+}
+
+std::vector<server_shard> shard_parameters(const run_plan& plan,
+                                           int64_t servers,
+                                           const source_map& places) {
+  if (servers == 0)
+    return {};
+  auto whole_tensors = probe_optimizer(plan, places)->needs_whole_tensors();
+  auto offsets = places.locate("protocol.servers", [&] {
+    return shard_boundaries(plan.model->layout(), servers, whole_tensors);
+  });
+  std::vector<server_shard> result;
+  auto id = static_cast<node_id>(plan.content.nodes);
+  for (size_t i = 0; i + 1 < offsets.size(); ++i)
+    result.push_back({id++, {offsets[i], offsets[i + 1] - offsets[i]}});
+  return result;
 }
 
 /// Applies per-edge weight overrides to the mixing matrix.
@@ -266,11 +273,7 @@ std::vector<node_config> make_nodes(const run_plan& plan,
 }
 
 void check_protocol(const run_plan& plan, const source_map& places) {
-  auto learning_rate = places.locate("optimizer", [&] {
-    return plan.content.optimizer.factory()
-      ->make(plan.model->layout_ptr(), at::kFloat)
-      ->learning_rate();
-  });
+  auto learning_rate = probe_optimizer(plan, places)->learning_rate();
   auto check = [&](const node_config& node, double rate) {
     plan.content.protocol.factory()->check(setting_of(plan, node, rate));
   };
@@ -453,8 +456,7 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
     = partition_samples(x, *result.data.train, split.train, places);
   result.environment = make_environment(result, places);
   result.environment->evaluation_intervals = evaluation_intervals(result);
-  result.environment->servers = shard_parameters(
-    x.nodes, servers, result.model->layout().numel(), places);
+  result.environment->servers = shard_parameters(result, servers, places);
   result.environment->communication = std::move(communication);
   result.environment->averages_buffers
     = used.buffers && x.buffers == "averaged"

@@ -226,7 +226,7 @@ std::vector<net_cost> costs_of(const registry<net_factory>::entry& entry) {
   std::vector<net_cost> result;
   for (const data_shape& data :
        {data_shape{{1, 28, 28}, 10}, data_shape{{3, 32, 32}, 10},
-        data_shape{{16}, 0}}) {
+        data_shape{{16}, 0}, data_shape{.sample = {64}, .vocabulary = 256}}) {
     try {
       result.push_back(
         {data.sample, summarize(*entry.factory()->make(data), at::kFloat)});

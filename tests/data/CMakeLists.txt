@@ -6,7 +6,7 @@ caps_optimize(dump_dataset -O0)
 # Debian's packages are installed for the system interpreter.
 set(CAPS_TEST_PYTHON /usr/bin/python3 CACHE FILEPATH "Python with NumPy, pandas and Pillow")
 
-foreach(name arrays images saved_metadata tables)
+foreach(name arrays images saved_metadata tables text)
   add_test(NAME data.${name} COMMAND ${CMAKE_COMMAND} -E env
     DUMP_DATASET=$<TARGET_FILE:dump_dataset>
     CAPS_RUNTIME=$<TARGET_FILE:caps_runtime_program>
@@ -15,6 +15,6 @@ foreach(name arrays images saved_metadata tables)
   caps_test_timeout(data.${name} 180)
   set_tests_properties(data.${name} PROPERTIES LABELS "data;reference")
 endforeach()
-caps_set_test_environment(data.arrays data.saved_metadata data.tables)
+caps_set_test_environment(data.arrays data.saved_metadata data.tables data.text)
 # This one needs the real OpenCV.
 set_tests_properties(data.images PROPERTIES ENVIRONMENT "${caps_test_environment}")

@@ -201,6 +201,7 @@ TEST_CASE("every optimizer resumes bit for bit", "[state_archive]") {
   auto layout = std::make_shared<parameter_layout>();
   layout->add("fc.weight", {3, 4}, parameter_kind::weight);
   layout->add("fc.bias", {3}, parameter_kind::bias);
+  layout->add("head.weight", {2, 3}, parameter_kind::weight);
   auto n = layout->numel();
   auto random = [&](uint64_t seed) {
     auto generator = at::make_generator<at::CPUGeneratorImpl>(seed);

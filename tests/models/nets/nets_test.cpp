@@ -70,6 +70,8 @@ TEST_CASE("the list of published models is complete", "[nets]") {
     if (name == "torchscript") // size depends on the file
       continue;
     INFO(name);
+    if (name == "gpt") // takes token ids; see gpt_test.cpp
+      continue;
     CHECK(std::any_of(published_nets.begin(), published_nets.end(),
                       [&](const published& x) { return x.name == name; }));
   }

@@ -115,10 +115,6 @@ void read_cluster(const ptree& tree, reference& result) {
     result.center = read_matrix(*center);
 }
 
-std::filesystem::path built_in_folder() {
-  return CAPS_REFERENCE_FOLDER;
-}
-
 void add_files(const std::filesystem::path& folder,
                std::vector<std::filesystem::path>& result) {
   if (!std::filesystem::is_directory(folder))
@@ -132,6 +128,10 @@ void add_files(const std::filesystem::path& folder,
 }
 
 } // namespace
+
+std::filesystem::path reference_folder() {
+  return CAPS_REFERENCE_FOLDER;
+}
 
 reference read_reference(const std::filesystem::path& file) {
   ptree tree;
@@ -150,14 +150,14 @@ reference read_reference(const std::filesystem::path& file) {
 
 std::vector<std::filesystem::path> reference_files() {
   std::vector<std::filesystem::path> result;
-  add_files(built_in_folder(), result);
+  add_files(reference_folder(), result);
   if (auto folder = std::getenv("CAPS_REFERENCE_DIR"); folder && *folder)
     add_files(folder, result);
   return result;
 }
 
 reference built_in_reference(const std::string& name) {
-  return read_reference(built_in_folder() / (name + ".json"));
+  return read_reference(reference_folder() / (name + ".json"));
 }
 
 vector minimizer(const reference& x, const vector& weights) {

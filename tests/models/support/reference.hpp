@@ -131,6 +131,9 @@ struct reference {
   }
 };
 
+/// The path of tests/reference.
+std::filesystem::path reference_folder();
+
 /// Reads a golden file.
 /// @throws std::runtime_error if it is missing or malformed
 reference read_reference(const std::filesystem::path& file);

@@ -65,6 +65,8 @@ std::string times_file() {
 /// Alternative values that cannot be derived automatically.
 const std::map<std::string, words> other_values{
   {"model.hidden", {"[5]", "[]"}},
+  {"optimizer.adamw_parameters", {"[\"fc1.*\"]"}},
+  {"data.format", {"\"bytes\""}},
   {"partition.min_samples", {"30", "50"}},
   {"partition.shift", {"1", "3"}},
   {"protocol.servers", {"2"}},
@@ -436,8 +438,12 @@ TEST_CASE("no protocol silently ignores a key", "[every_key]") {
 
 TEST_CASE("no component silently ignores a key", "[every_key]") {
   auto known = built_in_components();
-  for (const auto& name : known.optimizers->names())
-    check_keys({{"optimizer={name=\"" + name + "\"}"}, {"optimizer"}});
+  for (const auto& name : known.optimizers->names()) {
+    words more{"optimizer={name=\"" + name + "\"}"};
+    if (name == "muon")
+      more.insert(more.end(), {"model.name=mlp", "model.hidden=[5, 5]"});
+    check_keys({more, {"optimizer"}});
+  }
   for (const auto& name : known.schedules->names()) {
     words more{"lr_schedule.kind=" + name};
     if (name == "step")
@@ -469,6 +475,12 @@ TEST_CASE("no component silently ignores a key", "[every_key]") {
   check_keys({{"data={name=\"least_squares\", groups=4}",
                "model.name=least_squares", "partition.kind=contiguous"},
               {"data"}});
+  check_keys(
+    {{fmt::format(
+        "data={{name=\"text\", path={}, context_length=1, test_fraction=0.4}}",
+        times_file()),
+      "model={name=\"gpt\", layers=1, heads=2, width=4}"},
+     {"data", "model"}});
   for (auto model : {"mlp", "alexnet", "vgg11", "resnet10_gn"})
     check_keys({{fmt::format("model.name={}", model), "data.height=32",
                  "data.width=32", "training.epochs=1", "training.batch_size=4",
