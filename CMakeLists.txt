@@ -13,7 +13,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU
   set(caps_werror ON)
 endif()
 option(CAPS_WERROR "Turn warnings into errors" ${caps_werror})
-option(CAPS_FUZZ "Make the fuzzers look for inputs (libFuzzer; clang)" OFF)
+option(CAPS_FUZZ "Build the fuzzers with libFuzzer (requires Clang)" OFF)
 set(CAPS_SANITIZE "" CACHE STRING "Sanitizers, e.g. address,undefined")
 
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}")

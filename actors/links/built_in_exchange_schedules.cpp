@@ -95,11 +95,12 @@ class rounds_factory final : public exchange_schedule_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.integer("steps", steps_, at_least(1), "K, local steps per round");
-    visitor.integers("positions", positions_, at_least(0),
-                     "three numbers per swap [i, j, c, ...]: the edge of i and "
-                     "j swaps after step c of every round, initiated by i in "
-                     "async mode; empty: the edges "
-                     "take turns");
+    visitor.integers(
+      "positions", positions_, at_least(0),
+      "triples [i, j, c, ...]: nodes i and "
+      "j exchange after step c of every round, initiated by i in "
+      "async mode; empty: the edges "
+      "take turns");
   }
 
   schedule_ptr make(const exchange_graph& g) const override {

@@ -69,7 +69,7 @@ struct preprocessing {
 /// "0", "1", ...: the names of classes that only have an index.
 std::vector<std::string> index_names(int64_t count);
 
-/// Says why weights trained with `saved` do not apply to data prepared with
+/// Explains why weights trained with `saved` do not apply to data prepared with
 /// `actual`; empty if they do.
 std::string preprocessing_mismatch(const preprocessing& saved,
                                    const preprocessing& actual);

@@ -15,7 +15,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Empty where the user has none.
+/// Returns the user's cache directory; empty if there is none.
 fs::path cache_folder() {
   auto variable = [](const char* name) -> fs::path {
     auto value = std::getenv(name);
@@ -40,7 +40,7 @@ int open_cache(const fs::path& path, uint64_t content) {
     if (count == 0
         && ::pwrite(file, &content, sizeof content, 0) == sizeof content)
       return file;
-    // Whoever reads the old one keeps it.
+    // Existing mappings of the old file stay valid.
     ::close(file);
     ::unlink(path.c_str());
   }

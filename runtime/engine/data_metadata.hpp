@@ -27,7 +27,7 @@ file_metadata data_metadata(const run_plan& plan);
 std::shared_ptr<const preprocessing>
 saved_preprocessing(const std::string& file);
 
-/// Says why the weights in `file` do not apply to `data`; empty if they do.
+/// Explains why the weights in `file` do not apply to `data`; empty if they do.
 std::string weights_mismatch(const std::string& file, const dataset_pair& data);
 
 /// Names the split of `plan` that no longer has the saved digest; empty if

@@ -233,7 +233,7 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
   auto peers = plan.environment->servers.empty();
   auto never_waits = peers && x.mode == "overlap";
   idle("communication.max_missed", never_waits,
-       "nobody waits with mode = \"overlap\"");
+       "nodes never wait with mode = \"overlap\"");
   idle("communication.dual_relaxation",
        !never_waits
          || !x.protocol.factory()->uses(plan.environment->communication).duals,

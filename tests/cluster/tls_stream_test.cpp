@@ -22,13 +22,13 @@ namespace {
 std::string noise(size_t bytes) {
   std::minstd_rand random;
   std::string result(bytes, '\0');
-  // Many zeros, which padding is made of as well.
+  // Include many zeros, since TLS padding also consists of zeros.
   for (auto& x : result)
     x = random() % 2 == 0 ? '\0' : static_cast<char>(random());
   return result;
 }
 
-/// Some parts of `all` from `at` on, with sizes around those that matter.
+/// Returns slices of `all` from offset `at`, with boundary sizes.
 std::vector<iovec> parts_of(std::string& all, size_t at,
                             std::minstd_rand& random) {
   constexpr std::array<size_t, 10> sizes{0,    1,     32,    4095,  4095,
@@ -67,11 +67,11 @@ struct openssl_pair {
   std::unique_ptr<tls_stream> ours;
 };
 
-/// Our end, and one of OpenSSL whose records do not go out by themselves.
+/// A stream and an OpenSSL peer whose records the test forwards manually.
 struct tapped_cable {
   tapped_cable() { SSL_set0_wbio(theirs, BIO_new(BIO_s_mem())); }
 
-  /// All that OpenSSL has written, up to this text.
+  /// Encrypts the text and returns all of the peer's pending records.
   std::string records_of(const std::string& text) const {
     SSL_write(theirs, text.data(), static_cast<int>(text.size()));
     std::string result(BIO_ctrl_pending(SSL_get_wbio(theirs)), '\0');
@@ -80,7 +80,7 @@ struct tapped_cable {
     return result;
   }
 
-  /// What our end reads once these bytes have come.
+  /// Delivers `bytes` to the stream and returns the plaintext.
   std::string read_after(const std::string& bytes, size_t room = 100) const {
     REQUIRE(::send(pair.sockets[0], bytes.data(), bytes.size(), 0)
             == std::ssize(bytes));
@@ -95,7 +95,7 @@ struct tapped_cable {
   byte_stream* ours = pair.ours.get();
 };
 
-/// Counts the new keys that OpenSSL's end is told of.
+/// Counts the key updates that the OpenSSL peer receives.
 void count_keys(SSL* at, int& count) {
   SSL_set_msg_callback(at, [](int writes, int, int type, const void* message,
                               size_t, SSL*, void* result) {
@@ -108,7 +108,7 @@ void count_keys(SSL* at, int& count) {
 
 } // namespace
 
-TEST_CASE("OpenSSL and a stream understand each other", "[tls_stream]") {
+TEST_CASE("a TLS stream interoperates with OpenSSL", "[tls_stream]") {
   auto cipher
     = GENERATE(as<const char*>{}, "TLS_AES_128_GCM_SHA256",
                "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
@@ -123,7 +123,7 @@ TEST_CASE("OpenSSL and a stream understand each other", "[tls_stream]") {
   std::string got(text.size(), 'x');
   std::minstd_rand random;
   size_t sent = 0, received = 0, count = 0;
-  SECTION("when it writes, with ever new keys, and takes its leave") {
+  SECTION("writing, with key updates and close_notify") {
     while (received < text.size()) {
       sent += ours->write(parts_of(text, sent, random)).value();
       auto result
@@ -138,7 +138,7 @@ TEST_CASE("OpenSSL and a stream understand each other", "[tls_stream]") {
     CHECK(SSL_get_error(theirs, SSL_read(theirs, &count, 1))
           == SSL_ERROR_ZERO_RETURN);
   }
-  SECTION("when it reads, padded records and new keys as well") {
+  SECTION("reading, with padded records and key updates") {
     while (sent < text.size()) {
       SSL_set_block_padding(theirs, random() % 2 * 512);
       if (random() % 8 == 0)
@@ -155,7 +155,7 @@ TEST_CASE("OpenSSL and a stream understand each other", "[tls_stream]") {
   CHECK((got == text));
 }
 
-TEST_CASE_METHOD(tapped_cable, "who asks for a new key gets one",
+TEST_CASE_METHOD(tapped_cable, "a key update request is answered",
                  "[tls_stream]") {
   int keys = 0;
   count_keys(theirs, keys);
@@ -171,7 +171,7 @@ TEST_CASE_METHOD(tapped_cable, "who asks for a new key gets one",
   }
 }
 
-TEST_CASE_METHOD(tapped_cable, "records may come in any pieces",
+TEST_CASE_METHOD(tapped_cable, "records may arrive fragmented",
                  "[tls_stream]") {
   auto [bytes, piece]
     = GENERATE(table<size_t, size_t>({{9, 1}, {900'000, 9973}}));
@@ -183,8 +183,7 @@ TEST_CASE_METHOD(tapped_cable, "records may come in any pieces",
   CHECK((got == text));
 }
 
-TEST_CASE("nothing is read of a record that was changed, nor after it",
-          "[tls_stream]") {
+TEST_CASE("reading stops at a tampered record", "[tls_stream]") {
   constexpr size_t record_overhead = 22; // header, content type, tag
   auto room = GENERATE(size_t{2}, size_t{100});
   for (size_t i = 0; i < 3 + record_overhead; ++i) {
@@ -198,7 +197,7 @@ TEST_CASE("nothing is read of a record that was changed, nor after it",
   }
 }
 
-TEST_CASE_METHOD(tapped_cable, "what is not the next record ends a stream",
+TEST_CASE_METHOD(tapped_cable, "an unexpected record closes the stream",
                  "[tls_stream]") {
   auto first = records_of("one");
   REQUIRE(read_after(first) == "one");
@@ -215,13 +214,13 @@ TEST_CASE_METHOD(tapped_cable, "what is not the next record ends a stream",
     other.records_of("one");
     next = other.records_of("two");
   }
-  SECTION("one that is too long") {
+  SECTION("oversized record") {
     next = "\x17\x03\x03\x41\x01";
   }
-  SECTION("one that is too short") {
+  SECTION("undersized record") {
     next = std::string{"\x17\x03\x03\x00\x10", 5} + noise(16);
   }
-  SECTION("ever new keys for next to no data") {
+  SECTION("excessive key updates") {
     for (int i = 0; i < 40; ++i) {
       REQUIRE(SSL_key_update(theirs, SSL_KEY_UPDATE_NOT_REQUESTED) == 1);
       next += records_of("x");

@@ -49,7 +49,7 @@ struct evaluated_checkpoint {
   evaluation found;
   /// Top-k accuracy in [0, 1].
   std::optional<double> top;
-  /// Says which values are not finite; empty if all are.
+  /// Names the non-finite values; empty if there are none.
   std::string divergence;
 };
 

@@ -39,9 +39,8 @@ public:
   /// Subdirectory of the output directory.
   static constexpr auto folder_name = "checkpoints";
 
-  /// @param earlier the results of the run that this one goes on with; empty
-  /// for none. Of its checkpoints those stay that were made before the state
-  /// that this one begins with.
+  /// @param earlier the output directory of the resumed run, or empty. Its
+  ///   checkpoints from before the resume point are kept.
   /// @param run_metadata saved in every file
   checkpoint_files(const std::filesystem::path& results,
                    std::filesystem::path earlier,

@@ -12,8 +12,8 @@ namespace caps {
 /// name.
 std::string class_label(const std::vector<std::string>& names, int64_t which);
 
-/// A confusion matrix as a picture: a row per actual class, the darker the
-/// larger the share of the row.
+/// A heat map of a confusion matrix, with one row per true class. Shading is
+/// normalized by row.
 ///
 /// @param names the class names; may be empty
 std::string confusion_svg(const confusion_matrix& counts,

@@ -129,7 +129,7 @@ TEST_CASE("compare as JSON", "[json]") {
   CHECK(line["consensus_distance"]["mean"] == summary["consensus_distance"]);
 }
 
-TEST_CASE("a comparison with a run that fails as JSON", "[json]") {
+TEST_CASE("compare --json reports a failed run", "[json]") {
   cli_sandbox sandbox;
   auto got = sandbox.caps(
     {"compare", "scenario.toml", "--json", "--set", "optimizer.lr=1e30"});

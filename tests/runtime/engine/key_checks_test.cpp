@@ -64,7 +64,7 @@ TEST_CASE("ineffective keys cause a warning", "[key_checks]") {
              contains("rate is constant"));
   CHECK_THAT(
     first_warning({"communication.max_missed=1", "communication.mode=overlap"}),
-    contains("communication.max_missed: has no effect: nobody waits"));
+    contains("communication.max_missed: has no effect: nodes never wait"));
   CHECK_THAT(first_warning({"data.samples_per_node=100000"}),
              contains("largest shard"));
   CHECK_THAT(

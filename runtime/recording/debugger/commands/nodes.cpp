@@ -160,7 +160,7 @@ answer show_summary(session& s, const recorded_node& node) {
 answer nodes_command(session& s, words&) {
   auto progress = s.place().nodes();
   table nodes{
-    {"node", "role", "step", "last event", "kind", "at", "neighbours"}};
+    {"node", "role", "step", "last event", "kind", "at", "neighbors"}};
   for (size_t i = 0; i < progress.size(); ++i) {
     const auto& node = s.file().nodes()[i];
     auto event = find_event(s.file(), progress[i].sequence);
