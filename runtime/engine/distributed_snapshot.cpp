@@ -228,9 +228,9 @@ void distributed_snapshot::save_finished_node(node_id node, int64_t number,
 
 template <class Head>
 void distributed_snapshot::save_head_actor(const char* name, Head& x,
-                                           observation_log& told) {
+                                           observation_log& observations) {
   if (!enabled_) {
-    told.stop();
+    observations.stop();
     return;
   }
   try {
@@ -242,7 +242,7 @@ void distributed_snapshot::save_head_actor(const char* name, Head& x,
       x.visit_state(own);
     own.leave();
     state_writer log;
-    told.visit_state(log, system_);
+    observations.visit_state(log, system_);
     auto observed = to_safetensors(log.contents());
     std::lock_guard lock{mutex_};
     auto number = x.gate.number();
@@ -257,7 +257,7 @@ void distributed_snapshot::save_head_actor(const char* name, Head& x,
     abandon_snapshots();
     return;
   }
-  told.clear();
+  observations.clear();
   finish();
 }
 
@@ -290,14 +290,14 @@ run_snapshot distributed_snapshot::assemble_snapshot(partial_snapshot x) {
   };
   auto now = on_clock(x.time);
   std::vector<due_delivery> due;
-  for (auto& [key, thing] : x.in_flight_messages) {
+  for (auto& [key, item] : x.in_flight_messages) {
     auto time = std::get<in_flight_kind>(key) == in_flight_kind::timer
-                  ? on_clock(thing.msg.origin.sent) + thing.delay
+                  ? on_clock(item.msg.origin.sent) + item.delay
                   : now;
     due.push_back({std::max(time, now),
                    std::get<0>(key),
                    due_delivery::kind::message,
-                   std::move(thing.msg),
+                   std::move(item.msg),
                    {}});
   }
   for (auto id : x.computing)

@@ -116,7 +116,8 @@ private:
   void close_edges(Predicate which);
   void prune_dropped_messages();
   template <class Head>
-  void save_head_actor(const char* name, Head& x, observation_log& told);
+  void save_head_actor(const char* name, Head& x,
+                       observation_log& observations);
   /// Whether all parts of the current snapshot have arrived.
   bool is_complete() const;
   /// Passes the snapshot to the recorder if it is complete.

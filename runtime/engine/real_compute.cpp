@@ -16,18 +16,18 @@ using machine_clock = std::chrono::steady_clock;
 
 compute_pool::ticket real_compute::compute(caf::event_based_actor* self,
                                            compute_work work,
-                                           const cost& price) {
+                                           const cost& step_cost) {
   auto spent = std::make_shared<machine_clock::duration>(0);
   auto timed = [spent, work = std::move(work)] {
     auto begin = machine_clock::now();
     work();
     *spent = machine_clock::now() - begin;
   };
-  auto answer = [spent, price, handle = caf::actor_cast<caf::actor>(self)](
+  auto answer = [spent, step_cost, handle = caf::actor_cast<caf::actor>(self)](
                   const compute_pool::ticket&) {
     auto stretch = std::chrono::duration_cast<duration>(
-      *spent * (price.slowdown > 1 ? price.slowdown - 1 : 0));
-    auto wait = price.delay + stretch;
+      *spent * (step_cost.slowdown > 1 ? step_cost.slowdown - 1 : 0));
+    auto wait = step_cost.delay + stretch;
     if (wait.count() > 0)
       caf::delayed_anon_send(handle, wait, computed_message());
     else

@@ -12,7 +12,7 @@ public:
   explicit real_compute(size_t threads) : pool_(threads) {}
 
   compute_pool::ticket compute(caf::event_based_actor* self, compute_work work,
-                               const cost& price) override;
+                               const cost& step_cost) override;
 
   compute_pool& pool() override { return pool_; }
 

@@ -19,8 +19,8 @@ void schedule_computed(compute_service::duration time,
 
 compute_pool::ticket virtual_compute::compute(caf::event_based_actor* self,
                                               compute_work work,
-                                              const cost& price) {
-  schedule_computed(price.step_time + price.delay, self);
+                                              const cost& step_cost) {
+  schedule_computed(step_cost.step_time + step_cost.delay, self);
   return pool_.submit(std::move(work));
 }
 

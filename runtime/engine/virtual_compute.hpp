@@ -20,7 +20,7 @@ public:
     : pool_(event_loop_pool_size(threads)) {}
 
   compute_pool::ticket compute(caf::event_based_actor* self, compute_work work,
-                               const cost& price) override;
+                               const cost& step_cost) override;
 
   compute_pool& pool() override { return pool_; }
 

@@ -29,8 +29,8 @@ extern "C" void on_interrupt(int) {
 
 } // namespace
 
-const std::atomic<bool>& watch_interrupts(bool tell) {
-  prints_interrupt_notice = tell && isatty(STDERR_FILENO) != 0;
+const std::atomic<bool>& watch_interrupts(bool print_notice) {
+  prints_interrupt_notice = print_notice && isatty(STDERR_FILENO) != 0;
   std::signal(SIGINT, on_interrupt);
   std::signal(SIGTERM, on_interrupt);
   // Keep SIGHUP ignored under nohup.

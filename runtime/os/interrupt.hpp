@@ -8,7 +8,7 @@ namespace caps {
 /// they set. A second signal exits immediately. If the argument is true and
 /// standard error is a terminal, the first signal prints a notice, because
 /// shutdown may take as long as one evaluation.
-const std::atomic<bool>& watch_interrupts(bool tell = true);
+const std::atomic<bool>& watch_interrupts(bool print_notice = true);
 
 /// @param interrupted the flag to check; may be null
 /// @throws error with `exit_code::interrupted` if the flag is set

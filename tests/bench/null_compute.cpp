@@ -10,8 +10,8 @@ namespace {
 class null_compute final : public compute_service {
 public:
   compute_pool::ticket compute(caf::event_based_actor* self, compute_work,
-                               const cost& price) override {
-    schedule_computed(price.step_time, self);
+                               const cost& step_cost) override {
+    schedule_computed(step_cost.step_time, self);
     return nullptr;
   }
 

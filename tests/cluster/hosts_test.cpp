@@ -27,7 +27,7 @@ nlohmann::json summary_of(const host_cluster& x) {
 bool wait_for_host_log(host_cluster& x, const std::string& host,
                        const std::string& text) {
   return wait_until(
-    [&] { return x.said(host).find(text) != std::string::npos; }, 20s);
+    [&] { return x.output_of(host).find(text) != std::string::npos; }, 20s);
 }
 
 bool wait_for_start(host_cluster& x) {
@@ -146,12 +146,13 @@ TEST_CASE("hosts serve consecutive runs", "[hosts]") {
   hosts.add("b");
   for (int i = 0; i < 2; ++i) {
     auto got = hosts.train({"--head-only", "--set", "training.epochs=1"});
-    INFO(got.err << hosts.said("b"));
+    INFO(got.err << hosts.output_of("b"));
     REQUIRE(got.code == 0);
   }
   CHECK(hosts.is_running("b"));
   hosts.leave("b", SIGINT);
-  CHECK_THAT(hosts.said("b"), contains("worker process exited with code 0"));
+  CHECK_THAT(hosts.output_of("b"),
+             contains("worker process exited with code 0"));
 }
 
 TEST_CASE("a new host enrolls with a token", "[hosts]") {
@@ -167,9 +168,9 @@ TEST_CASE("a new host enrolls with a token", "[hosts]") {
   hosts.join("c", {}, {"--token", token, "--once"});
   hosts.write_hosts();
   auto got = hosts.train();
-  INFO(got.err << hosts.said("c"));
+  INFO(got.err << hosts.output_of("c"));
   CHECK(got.code == 0);
-  CHECK_THAT(hosts.said("c"), contains("enrolled as host c"));
+  CHECK_THAT(hosts.output_of("c"), contains("enrolled as host c"));
   CHECK(exists(hosts / "c" / "host.key"));
   // The token is single-use.
   hosts.join("d", {}, {"--token", token});
@@ -177,7 +178,7 @@ TEST_CASE("a new host enrolls with a token", "[hosts]") {
   got = hosts.train({"--set", "nodes.count=4"});
   CHECK(got.code == 5);
   CHECK_THAT(got.err, contains("waiting for hosts c, d; run"));
-  CHECK_THAT(hosts.said("d"), contains("unknown token"));
+  CHECK_THAT(hosts.output_of("d"), contains("unknown token"));
   CHECK_FALSE(hosts.is_running("d"));
 }
 
@@ -297,15 +298,15 @@ TEST_CASE("the head serves the run status to hosts", "[hosts]") {
   CHECK(status["hosts"][0]["name"] == "b");
   got = ask("nothing", {});
   CHECK(got.code == 2);
-  process_options told;
-  told.output = elsewhere / "address";
-  write_text(told.output, "");
+  process_options launch_options;
+  launch_options.output = elsewhere / "address";
+  write_text(launch_options.output, "");
   process page{{program_path(), "view", "--live",
                 "127.0.0.1:" + std::to_string(hosts.port()), "--identity",
                 (hosts / "b").string()},
-               told};
-  CHECK(
-    wait_until([&] { return read_text(told.output).starts_with("http://"); }));
+               launch_options};
+  CHECK(wait_until(
+    [&] { return read_text(launch_options.output).starts_with("http://"); }));
   page.send_signal(SIGINT);
   auto seen = page.wait(20s);
   INFO(seen.err);
@@ -333,7 +334,7 @@ TEST_CASE("a cluster run works over IPv6", "[hosts]") {
   host_cluster hosts{"::1"};
   hosts.add("b");
   auto got = hosts.train();
-  INFO(got.err << hosts.said("b"));
+  INFO(got.err << hosts.output_of("b"));
   CHECK(got.code == 0);
 }
 
@@ -357,7 +358,7 @@ TEST_CASE("the head reports connection and identity errors", "[hosts]") {
   got = hosts_with("127.0.0.1:" + std::to_string(hosts.port()));
   CHECK(got.code == 5);
   CHECK_THAT(got.err, contains("timed out after 1s waiting for host x; run"));
-  CHECK_THAT(hosts.said("b"), contains("host 'b' is not listed"));
+  CHECK_THAT(hosts.output_of("b"), contains("host 'b' is not listed"));
   std::filesystem::remove_all(hosts / "cluster");
   got = hosts_with("127.0.0.1:7470");
   CHECK(got.code == 2);
@@ -427,9 +428,11 @@ TEST_CASE("a host can leave gracefully and rejoin", "[hosts]") {
   REQUIRE(wait_for_host_log(hosts, "b", "host b: left the run"));
   REQUIRE(wait_until([&] { return !hosts.is_running("b"); }));
   CHECK(wait_for_log(hosts / "out", "process 1 is draining: node 1 leaving"));
-  CHECK_THAT(hosts.said("b"), contains("worker process exited with code 0"));
-  auto said = [&] { return read_text(hosts / "out" / "log.txt").size(); };
-  CHECK(wait_until([&, then = said()] { return said() > then + 2000; }));
+  CHECK_THAT(hosts.output_of("b"),
+             contains("worker process exited with code 0"));
+  auto output_of = [&] { return read_text(hosts / "out" / "log.txt").size(); };
+  CHECK(
+    wait_until([&, then = output_of()] { return output_of() > then + 2000; }));
   hosts.join("b");
   CHECK(wait_for_log(hosts / "out", "node 1 begins in view"));
   run->send_signal(SIGINT);
@@ -454,8 +457,8 @@ TEST_CASE("a standby host takes over when the head dies", "[hosts]") {
   CHECK_NOTHROW(::close(caps::listen_on({"127.0.0.1", metrics})));
   const std::string sign = "takes its place, and ends the run with `kill -INT ";
   REQUIRE(wait_for_host_log(hosts, "b", sign));
-  auto said = hosts.said("b");
-  auto next = std::stoi(said.substr(said.find(sign) + sign.size()));
+  auto output_of = hosts.output_of("b");
+  auto next = std::stoi(output_of.substr(output_of.find(sign) + sign.size()));
   std::filesystem::path results;
   REQUIRE(wait_until([&] {
     for (const auto& x : std::filesystem::directory_iterator{hosts / ""})

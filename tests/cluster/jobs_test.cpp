@@ -172,12 +172,12 @@ TEST_CASE("pods of a StatefulSet wait for runs", "[jobs]") {
 
 TEST_CASE("a host of a job waits for its head", "[jobs]") {
   job_hosts all;
-  auto said = all.sandbox / "said";
-  write_text(said, "");
-  auto b
-    = all.start(run_with({"--slurm", "--port", all.port}), slurm("b"), said);
+  auto log_file = all.sandbox / "host.log";
+  write_text(log_file, "");
+  auto b = all.start(run_with({"--slurm", "--port", all.port}), slurm("b"),
+                     log_file);
   CHECK(wait_until([&] {
-    return read_text(said).find("host b: waiting for a head at localhost:")
+    return read_text(log_file).find("host b: waiting for a head at localhost:")
            != std::string::npos;
   }));
   CHECK(b->running());

@@ -53,7 +53,7 @@ TEST_CASE("a cluster run is recorded and replays", "[recorded_hosts]") {
   hosts.add("b");
   hosts.add("c");
   auto got = hosts.train({"--set", std::string{"protocol.name="} + protocol});
-  INFO(got.err << hosts.said("b"));
+  INFO(got.err << hosts.output_of("b"));
   REQUIRE(got.code == 0);
   CHECK(shards_in(hosts / "").empty());
   CHECK(shards_in(hosts / "out").empty());
@@ -79,13 +79,13 @@ TEST_CASE("clock offsets between hosts are corrected", "[recorded_hosts]") {
   hosts.add("b", an_hour_ahead);
   hosts.add("c");
   auto got = hosts.train({"--set", "training.epochs=20"});
-  INFO(got.err << hosts.said("b"));
+  INFO(got.err << hosts.output_of("b"));
   REQUIRE(got.code == 0);
   auto log = read_text(hosts / "out" / "log.txt");
   CHECK_THAT(log, contains(" read 3600.0") || contains(" read 3599.9"));
-  auto sound = command(hosts, {"verify", "out/run.caps"});
-  INFO(sound.err);
-  CHECK(sound.code == 0);
+  auto verified = command(hosts, {"verify", "out/run.caps"});
+  INFO(verified.err);
+  CHECK(verified.code == 0);
   auto again = command(hosts, {"replay", "out/run.caps", "--verify"});
   INFO(again.out << again.err);
   CHECK(again.code == 0);
@@ -109,7 +109,7 @@ TEST_CASE("shards can be merged after the head is killed", "[recorded_hosts]") {
   for (auto host : {"b", "c"})
     CHECK(wait_until(
       [&] {
-        return hosts.said(host).find("recording shard kept in")
+        return hosts.output_of(host).find("recording shard kept in")
                != std::string::npos;
       },
       30s));
@@ -123,9 +123,9 @@ TEST_CASE("shards can be merged after the head is killed", "[recorded_hosts]") {
   auto merged = command(hosts, parts);
   INFO(merged.out << merged.err);
   CHECK(merged.code == 0);
-  auto sound = command(hosts, {"verify", "whole.caps"});
-  INFO(sound.err);
-  CHECK(sound.code == 0);
+  auto verified = command(hosts, {"verify", "whole.caps"});
+  INFO(verified.err);
+  CHECK(verified.code == 0);
 }
 
 TEST_CASE("a killed cluster run can be resumed", "[recorded_hosts]") {
@@ -143,7 +143,7 @@ TEST_CASE("a killed cluster run can be resumed", "[recorded_hosts]") {
   for (auto host : {"b", "c"}) {
     REQUIRE(wait_until(
       [&] {
-        return hosts.said(host).find("recording shard kept in")
+        return hosts.output_of(host).find("recording shard kept in")
                != std::string::npos;
       },
       30s));
@@ -175,7 +175,8 @@ TEST_CASE("a host uploads its shard before it leaves", "[recorded_hosts]") {
   auto head = "127.0.0.1:" + std::to_string(hosts.port());
   REQUIRE(command(hosts, {"leave", head, "--identity", "b"}).code == 0);
   REQUIRE(wait_until([&] { return !hosts.is_running("b"); }, 30s));
-  CHECK_THAT(hosts.said("b"), contains("recording shard sent to the head"));
+  CHECK_THAT(hosts.output_of("b"),
+             contains("recording shard sent to the head"));
   if (rejoins) {
     hosts.join("b");
     CHECK(wait_for_log(hosts / "out", "node 1 begins in view"));
@@ -183,7 +184,7 @@ TEST_CASE("a host uploads its shard before it leaves", "[recorded_hosts]") {
   }
   run->send_signal(SIGINT);
   auto got = run->wait();
-  INFO(got.err << hosts.said("b"));
+  INFO(got.err << hosts.output_of("b"));
   CHECK(got.code == 130);
   CHECK(shards_in(hosts / "out").empty());
   CHECK_FALSE(fs::exists(hosts / "out" / "part-1.caps.earlier"));

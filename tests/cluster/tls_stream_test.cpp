@@ -68,8 +68,8 @@ struct openssl_pair {
 };
 
 /// A stream and an OpenSSL peer whose records the test forwards manually.
-struct tapped_cable {
-  tapped_cable() { SSL_set0_wbio(theirs, BIO_new(BIO_s_mem())); }
+struct intercepted_stream {
+  intercepted_stream() { SSL_set0_wbio(theirs, BIO_new(BIO_s_mem())); }
 
   /// Encrypts the text and returns all of the peer's pending records.
   std::string records_of(const std::string& text) const {
@@ -81,11 +81,12 @@ struct tapped_cable {
   }
 
   /// Delivers `bytes` to the stream and returns the plaintext.
-  std::string read_after(const std::string& bytes, size_t room = 100) const {
+  std::string read_after(const std::string& bytes,
+                         size_t capacity = 100) const {
     REQUIRE(::send(pair.sockets[0], bytes.data(), bytes.size(), 0)
             == std::ssize(bytes));
-    std::string result(room, '\0');
-    iovec part{result.data(), room};
+    std::string result(capacity, '\0');
+    iovec part{result.data(), capacity};
     auto count = ours->read({&part, 1});
     return count ? result.substr(0, *count) : "gone";
   }
@@ -155,7 +156,7 @@ TEST_CASE("a TLS stream interoperates with OpenSSL", "[tls_stream]") {
   CHECK((got == text));
 }
 
-TEST_CASE_METHOD(tapped_cable, "a key update request is answered",
+TEST_CASE_METHOD(intercepted_stream, "a key update request is answered",
                  "[tls_stream]") {
   int keys = 0;
   count_keys(theirs, keys);
@@ -171,7 +172,7 @@ TEST_CASE_METHOD(tapped_cable, "a key update request is answered",
   }
 }
 
-TEST_CASE_METHOD(tapped_cable, "records may arrive fragmented",
+TEST_CASE_METHOD(intercepted_stream, "records may arrive fragmented",
                  "[tls_stream]") {
   auto [bytes, piece]
     = GENERATE(table<size_t, size_t>({{9, 1}, {900'000, 9973}}));
@@ -185,32 +186,32 @@ TEST_CASE_METHOD(tapped_cable, "records may arrive fragmented",
 
 TEST_CASE("reading stops at a tampered record", "[tls_stream]") {
   constexpr size_t record_overhead = 22; // header, content type, tag
-  auto room = GENERATE(size_t{2}, size_t{100});
+  auto capacity = GENERATE(size_t{2}, size_t{100});
   for (size_t i = 0; i < 3 + record_overhead; ++i) {
-    CAPTURE(room, i);
-    tapped_cable x;
+    CAPTURE(capacity, i);
+    intercepted_stream x;
     auto record = x.records_of("one");
     auto changed = record + x.records_of(noise(1000));
     changed.at(i) ^= 1;
-    CHECK(x.read_after(changed, room) == "gone");
-    CHECK(x.read_after(record + x.records_of("two"), room) == "gone");
+    CHECK(x.read_after(changed, capacity) == "gone");
+    CHECK(x.read_after(record + x.records_of("two"), capacity) == "gone");
   }
 }
 
-TEST_CASE_METHOD(tapped_cable, "an unexpected record closes the stream",
+TEST_CASE_METHOD(intercepted_stream, "an unexpected record closes the stream",
                  "[tls_stream]") {
   auto first = records_of("one");
   REQUIRE(read_after(first) == "one");
   std::string next;
-  SECTION("the same again") {
+  SECTION("replayed record") {
     next = first;
   }
-  SECTION("the one after it") {
+  SECTION("skipped record") {
     records_of("two");
     next = records_of("three");
   }
-  SECTION("one of another connection") {
-    tapped_cable other;
+  SECTION("record of another connection") {
+    intercepted_stream other;
     other.records_of("one");
     next = other.records_of("two");
   }

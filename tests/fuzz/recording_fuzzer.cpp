@@ -52,8 +52,8 @@ constexpr const char* lines[]
 void caps::test::fuzz(std::string_view input) {
   static const temporary_folder folder;
   static const auto file = folder / "run.caps";
-  static const auto sound = valid_recording();
-  write_text(file, corrupt(sound, input));
+  static const auto pristine = valid_recording();
+  write_text(file, corrupt(pristine, input));
   try {
     recording_file recording{file};
     snapshot_states states{recording};

@@ -40,9 +40,9 @@ unique_fd open_pidfd(pid_t pid) {
   return result;
 }
 
-bool has_ended(int process, std::chrono::milliseconds patience) {
+bool has_ended(int process, std::chrono::milliseconds timeout) {
   pollfd what{process, POLLIN, 0};
-  return ::poll(&what, 1, static_cast<int>(patience.count())) > 0;
+  return ::poll(&what, 1, static_cast<int>(timeout.count())) > 0;
 }
 
 void kill_process(int process) {
@@ -52,8 +52,8 @@ void kill_process(int process) {
 adopted_member::adopted_member(std::string name, const member_files& files,
                                failure_detector allowed)
   : name_(std::move(name)), pidfd_(files[member_files::itself].get()),
-    pid_(pid_of(pidfd_)),
-    pulse_(::dup(files[member_files::pulse].get()), {}, std::move(allowed)) {}
+    pid_(pid_of(pidfd_)), pulse_(::dup(files[member_files::heartbeat_fd].get()),
+                                 {}, std::move(allowed)) {}
 
 std::optional<std::string> adopted_member::loss() {
   if (has_ended(pidfd_))

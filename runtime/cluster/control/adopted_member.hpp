@@ -40,7 +40,7 @@ private:
 unique_fd open_pidfd(pid_t pid);
 
 /// Whether the process behind a pidfd exits within the given timeout.
-bool has_ended(int process, std::chrono::milliseconds patience = {});
+bool has_ended(int process, std::chrono::milliseconds timeout = {});
 
 void kill_process(int process);
 

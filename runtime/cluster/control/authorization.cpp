@@ -129,8 +129,8 @@ std::string authorization_error_at_head(const placement& where, size_t process,
     if (*claimed != process)
       return fmt::format("a message with the forged source process {}",
                          *claimed);
-    auto stranger = foreign_node_in(where, process, content);
-    return stranger ? spoofed_node_error(*stranger) : "";
+    auto foreign = foreign_node_in(where, process, content);
+    return foreign ? spoofed_node_error(*foreign) : "";
   }
   auto [name, node] = receiver_and_claimed_source(to, content);
   if (!node)

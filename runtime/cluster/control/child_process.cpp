@@ -80,10 +80,11 @@ child_process::child_process(const std::vector<std::string>& arguments,
                                            std::move(allowed));
 }
 
-child_process::child_process(pid_t pid, int pulse, failure_detector allowed)
+child_process::child_process(pid_t pid, int heartbeat_fd,
+                             failure_detector allowed)
   : pid_(pid), pause_(pid),
-    heartbeat_(std::make_unique<heartbeat>(pulse, std::function<void()>{},
-                                           std::move(allowed))) {}
+    heartbeat_(std::make_unique<heartbeat>(
+      heartbeat_fd, std::function<void()>{}, std::move(allowed))) {}
 
 child_process::~child_process() {
   if (pid_ > 0)

@@ -33,7 +33,7 @@ public:
                          int output = -1, bool outlives = false);
 
   /// Takes ownership of an existing child and this end of its heartbeat socket.
-  child_process(pid_t pid, int pulse, failure_detector allowed);
+  child_process(pid_t pid, int heartbeat_fd, failure_detector allowed);
 
   ~child_process();
 

@@ -76,23 +76,24 @@ void await_parent(pid_t parent, pid_t between) {
 
 /// The single-threaded server loop. Double-forks for each request, so that the
 /// worker is reparented to `parent`, which can then wait for it.
-[[noreturn]] void serve(int talk, pid_t parent, const fork_server::task& what) {
+[[noreturn]] void serve(int channel, pid_t parent,
+                        const fork_server::task& what) {
   ::setpgid(0, 0);
   ::prctl(PR_SET_NAME, server_name);
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::getppid() != parent)
     ::_exit(0);
-  while (auto x
-         = receive_fds(talk, fork_request_bytes_max, fork_server::files_max)) {
+  while (auto x = receive_fds(channel, fork_request_bytes_max,
+                              fork_server::files_max)) {
     auto between = ::fork();
     if (between == 0) {
       auto own = ::getpid();
       auto copy = ::fork();
       if (copy == 0) {
-        ::close(talk);
+        ::close(channel);
         forked_worker_main(*x, parent, own, what);
       }
-      ::send(talk, &copy, sizeof copy, MSG_NOSIGNAL);
+      ::send(channel, &copy, sizeof copy, MSG_NOSIGNAL);
       ::_exit(0);
     }
     for (auto file : x->files)
@@ -100,7 +101,7 @@ void await_parent(pid_t parent, pid_t between) {
     if (between > 0)
       ::waitpid(between, nullptr, 0);
     else
-      ::send(talk, &between, sizeof between, MSG_NOSIGNAL);
+      ::send(channel, &between, sizeof between, MSG_NOSIGNAL);
   }
   ::_exit(0);
 }
@@ -111,7 +112,7 @@ fork_server::fork_server(const task& what, const std::vector<int>& closed) {
   int ends[2];
   if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
     throw_fork_server_error("connect to a process");
-  talk_ = unique_fd{ends[0]};
+  channel_ = unique_fd{ends[0]};
   unique_fd there{ends[1]};
   if (::prctl(PR_SET_CHILD_SUBREAPER, 1) != 0)
     throw_fork_server_error("become a subreaper");
@@ -121,7 +122,7 @@ fork_server::fork_server(const task& what, const std::vector<int>& closed) {
   if (pid_ < 0)
     throw_fork_server_error("start a process");
   if (pid_ == 0) {
-    talk_ = {};
+    channel_ = {};
     for (auto file : closed)
       ::close(file);
     serve(there.get(), parent, what);
@@ -147,11 +148,12 @@ child_process fork_server::start(const std::filesystem::path& scenario_file,
     {"files", files}}.dump();
   files.insert(files.begin(), {text.get(), there.get()});
   pid_t copy = -1;
-  pollfd answer{talk_.get(), POLLIN, 0};
+  pollfd answer{channel_.get(), POLLIN, 0};
   if (files.size() > files_max || fork_request.size() > fork_request_bytes_max
-      || !send_fds(talk_.get(), fork_request, files)
+      || !send_fds(channel_.get(), fork_request, files)
       || ::poll(&answer, 1, fork_timeout_ms) <= 0
-      || ::recv(talk_.get(), &copy, sizeof copy, 0) != sizeof copy || copy < 0)
+      || ::recv(channel_.get(), &copy, sizeof copy, 0) != sizeof copy
+      || copy < 0)
     throw error("cannot fork a worker process");
   allowed.expect_fast_start();
   return child_process{copy, here.release(), std::move(allowed)};

@@ -45,7 +45,7 @@ public:
 
 private:
   pid_t pid_ = -1;
-  unique_fd talk_;
+  unique_fd channel_;
 };
 
 } // namespace caps

@@ -155,30 +155,31 @@ head_actors spawn_actors(caf::actor_system& system, const run_plan& plan,
     measure.from = evaluator_after(*past, gone, plan);
   result.evaluator
     = caf::actor_cast<caf::actor>(system.spawn(evaluator, std::move(measure)));
-  coordinator_config everybody;
+  coordinator_config coordination;
   for (node_id id = 0; id < plan.environment->nodes; ++id)
-    everybody.nodes.push_back(
+    coordination.nodes.push_back(
       {id, plane.make_proxy(to_coordinator, id, all.where.process_of(id))});
-  everybody.evaluator = result.evaluator;
+  coordination.evaluator = result.evaluator;
   for (const auto& x : plan.environment->servers)
-    everybody.servers.push_back(x.server);
-  everybody.shared_steps = plan.environment->protocol->servers().shared_steps;
-  everybody.observer = services.observer;
+    coordination.servers.push_back(x.server);
+  coordination.shared_steps
+    = plan.environment->protocol->servers().shared_steps;
+  coordination.observer = services.observer;
   if (plan.membership != nullptr) {
-    auto rules = make_membership_config(plan, everybody);
+    auto rules = make_membership_config(plan, coordination);
     rules.proposal_timeout = std::max<std::chrono::nanoseconds>(
       plan.membership->deadline, failure_detector::adaptive_max);
     rules.released = [&released](uint32_t x) { released.add(x); };
     if (past)
       rules.past = std::make_shared<membership_history>(past->members);
-    everybody.membership = system.spawn(membership, std::move(rules));
+    coordination.membership = system.spawn(membership, std::move(rules));
   }
-  result.membership = caf::actor_cast<caf::actor>(everybody.membership);
-  install_snapshot_hooks(services, everybody);
+  result.membership = caf::actor_cast<caf::actor>(coordination.membership);
+  install_snapshot_hooks(services, coordination);
   if (past)
-    everybody.from = coordinator_after(*past, gone, plan);
+    coordination.from = coordinator_after(*past, gone, plan);
   result.coordinator
-    = caf::actor_cast<caf::actor>(system.spawn(coordinator, everybody));
+    = caf::actor_cast<caf::actor>(system.spawn(coordinator, coordination));
   hub_config own;
   for (size_t i = 0; i < all.members.size(); ++i)
     own.processes.push_back(
@@ -187,7 +188,7 @@ head_actors spawn_actors(caf::actor_system& system, const run_plan& plan,
        participates(past, all.where.nodes_of(i))});
   own.identity = identity_of(plan);
   own.coordinator = result.coordinator;
-  own.membership = everybody.membership;
+  own.membership = coordination.membership;
   own.observer = services.observer;
   result.hub = caf::actor_cast<caf::actor>(system.spawn(hub, own));
   return result;

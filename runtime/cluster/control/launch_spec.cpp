@@ -31,7 +31,7 @@ network_spec network_from(const nlohmann::json& x) {
 }
 
 nlohmann::json json_of(const standby_order& x) {
-  return {{"talk", x.talk},
+  return {{"talk", x.channel},
           {"files", x.files},
           {"head", x.head},
           {"heads", x.heads},
@@ -64,7 +64,7 @@ void for_each_file(Order& x, F f) {
   if (x.network)
     f(x.network->listener);
   if (x.standby) {
-    f(x.standby->talk);
+    f(x.standby->channel);
     f(x.standby->files);
   }
 }

@@ -37,7 +37,7 @@ struct network_spec {
 /// Configuration of a standby, which takes over if the head fails.
 struct standby_order {
   /// Sockets for receiving the replicated log and the workers' descriptors.
-  int talk = -1;
+  int channel = -1;
   int files = -1;
   /// PID of the head.
   int64_t head = 0;

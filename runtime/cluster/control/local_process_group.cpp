@@ -114,15 +114,15 @@ public:
   }
 
   std::shared_ptr<standby_line> start_standby() {
-    auto talk = make_socket_pair(SOCK_STREAM);
+    auto channel = make_socket_pair(SOCK_STREAM);
     auto files = make_socket_pair(SOCK_SEQPACKET);
     auto order = order_of(count(), {});
-    order.standby = {talk.there.get(), files.there.get(), ::getpid(),
-                     settings_.heads,  settings_.reports, {},
+    order.standby = {channel.there.get(), files.there.get(), ::getpid(),
+                     settings_.heads,     settings_.reports, {},
                      settings_.allowed};
     auto result = std::make_shared<local_standby>(
       start_process(order, settings_.head_threads),
-      std::make_unique<plain_stream>(talk.here.release()),
+      std::make_unique<plain_stream>(channel.here.release()),
       std::move(files.here));
     for (size_t i = 0; i < count(); ++i)
       result->give(i, files_[i]);
@@ -189,7 +189,8 @@ private:
     files[member_files::streams] = std::move(streams.here);
     if (settings_.head_failover) {
       files[member_files::itself] = open_pidfd(child.pid());
-      files[member_files::pulse] = unique_fd{::dup(child.heartbeat_socket())};
+      files[member_files::heartbeat_fd]
+        = unique_fd{::dup(child.heartbeat_socket())};
     }
     return std::make_unique<local_member>(name_of(process), std::move(child));
   }

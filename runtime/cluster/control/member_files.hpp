@@ -14,7 +14,7 @@ struct member_files {
     /// The process's pidfd.
     itself,
     /// The head's end of the heartbeat socket.
-    pulse,
+    heartbeat_fd,
     /// Socket for passing the worker connections to restarted processes or a
     /// new head.
     streams,
@@ -27,7 +27,7 @@ struct member_files {
   unique_fd& operator[](kind x) { return all[x]; }
 
   bool complete() const noexcept {
-    return all[itself] && all[pulse] && all[streams];
+    return all[itself] && all[heartbeat_fd] && all[streams];
   }
 };
 

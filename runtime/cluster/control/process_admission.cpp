@@ -93,9 +93,9 @@ std::vector<size_t> process_admission::missing() {
   return result;
 }
 
-void process_admission::wait(std::chrono::milliseconds patience) {
+void process_admission::wait(std::chrono::milliseconds timeout) {
   std::unique_lock lock{mutex_};
-  connected_.wait_for(lock, patience);
+  connected_.wait_for(lock, timeout);
 }
 
 std::unique_ptr<byte_stream>

@@ -53,7 +53,7 @@ public:
   std::vector<size_t> missing();
 
   /// Waits for a new connection, up to the given timeout.
-  void wait(std::chrono::milliseconds patience);
+  void wait(std::chrono::milliseconds timeout);
 
   /// Registers an outgoing connection to an incarnation of `process`. Returns
   /// the stream to use: `stream`, or the incoming one if it wins a simultaneous

@@ -35,7 +35,7 @@ public:
 private:
   using clock = std::chrono::steady_clock;
 
-  struct life {
+  struct incarnation_state {
     clock::time_point began;
     bool lost = false;
     /// When the process was last seen alive.
@@ -50,7 +50,7 @@ private:
 
   process_group& all_;
   events events_;
-  std::vector<life> incarnations_;
+  std::vector<incarnation_state> incarnations_;
 };
 
 } // namespace caps

@@ -32,7 +32,7 @@ constexpr auto dial_patience = 10s;
 
 std::unique_ptr<byte_stream> talk_to_head(const launch_spec& order) {
   if (!order.network)
-    return std::make_unique<plain_stream>(order.standby->talk);
+    return std::make_unique<plain_stream>(order.standby->channel);
   const auto& network = *order.network;
   const auto& head = network.peers.back();
   tls_context tls{load_identity(network.identity)};

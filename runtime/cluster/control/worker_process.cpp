@@ -80,13 +80,13 @@ run_over report_links(run_outcome_latch& over, data_plane& plane,
   constexpr std::chrono::milliseconds interval{250};
   auto head = order.where.processes();
   auto delay = interval;
-  auto heard = std::chrono::steady_clock::now();
+  auto last_contact = std::chrono::steady_clock::now();
   for (;;) {
     if (auto end = over.wait_for(delay))
       return *end;
     if (plane.is_open(head) || plane.is_opening(head))
-      heard = std::chrono::steady_clock::now();
-    else if (std::chrono::steady_clock::now() - heard > failover_timeout)
+      last_contact = std::chrono::steady_clock::now();
+    else if (std::chrono::steady_clock::now() - last_contact > failover_timeout)
       return {static_cast<int32_t>(exit_code::lost),
               "lost the head of the run, and no standby took over"};
     auto all = plane.traffic();
@@ -113,10 +113,10 @@ worker_data_plane_settings(const run_plan& plan, const launch_spec& order,
         return authorization_error_at_worker(where, process, from, to, content);
       };
   result.broken = [over, head](size_t process, const std::string& text) {
-    auto who = process == head ? std::string{"the head of the run"}
-                               : fmt::format("process {}", process);
+    auto peer_name = process == head ? std::string{"the head of the run"}
+                                     : fmt::format("process {}", process);
     over->set({static_cast<int32_t>(exit_code::lost),
-               fmt::format("{}: {}", who, text)});
+               fmt::format("{}: {}", peer_name, text)});
   };
   result.closed = [over, head, changes = order.head_failover](size_t process) {
     // The head detects the loss of other workers.

@@ -60,12 +60,12 @@ void serve_job(const job& where, const join_options& options,
 /// Sends one authenticated request to the head and returns the reply.
 nlohmann::json request_from_head(const std::string& head,
                                  const std::filesystem::path& identity,
-                                 const nlohmann::json& question) {
-  constexpr auto patience = std::chrono::seconds{10};
+                                 const nlohmann::json& request) {
+  constexpr auto timeout = std::chrono::seconds{10};
   tls_context tls{load_identity(identity_or_default(identity))};
   auto place = dial(parse_endpoint(head, "head", head_port), tls,
-                    {"", cluster_role::head}, question,
-                    std::chrono::steady_clock::now() + patience);
+                    {"", cluster_role::head}, request,
+                    std::chrono::steady_clock::now() + timeout);
   return std::move(place.reply);
 }
 

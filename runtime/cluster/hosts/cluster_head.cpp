@@ -96,7 +96,7 @@ public:
     for (auto& x : waiting) {
       threads_.push_back(x.threads);
       start_remote_process(result, process_of(threads_.size() - 1),
-                           std::move(x.talk));
+                           std::move(x.session));
     }
     wait_for_processes(result);
     if (settings_.parts)
@@ -262,13 +262,13 @@ private:
   }
 
   void start_remote_process(process_group& result, size_t process,
-                            std::shared_ptr<control_session> talk) {
+                            std::shared_ptr<control_session> session) {
     auto order = launch_request_for(process, process);
     order["life"] = incarnations_[process];
-    talk->set_failure_detector(allowed_);
-    talk->post({{"run", order}});
+    session->set_failure_detector(allowed_);
+    session->post({{"run", order}});
     result.members[process] = std::make_unique<remote_member>(
-      all_[process].name, std::move(talk),
+      all_[process].name, std::move(session),
       settings_.parts ? settings_.parts.file(process)
                       : std::filesystem::path{});
   }
@@ -278,17 +278,18 @@ private:
   std::shared_ptr<standby_line> start_standby(process_group& all) {
     for (auto i = process_of(0); i < all_.size(); ++i) {
       auto& member = dynamic_cast<remote_member&>(*all.members[i]);
-      auto talk = member.loss() ? nullptr : member.host();
-      if (talk == nullptr)
+      auto session = member.loss() ? nullptr : member.host();
+      if (session == nullptr)
         continue;
       auto order = launch_request_for(all_.size(), i);
       order["life"] = ++standbys_;
       order["reports"] = settings_.reports;
-      talk->post({{"standby", order}});
+      session->post({{"standby", order}});
       return std::make_shared<remote_standby>(
         all_[i].name, [this] { return admission_.take(all_.size()); },
-        [&all, i, talk] {
-          return dynamic_cast<remote_member&>(*all.members[i]).host() == talk;
+        [&all, i, session] {
+          return dynamic_cast<remote_member&>(*all.members[i]).host()
+                 == session;
         });
     }
     throw error("no other host is available");
@@ -297,19 +298,19 @@ private:
   /// Restarts a process; returns false if its host is not connected.
   bool restart_process(process_group& all, size_t process) {
     auto local = hosts_.head && process == 0;
-    std::shared_ptr<control_session> talk;
+    std::shared_ptr<control_session> session;
     if (!local) {
-      talk = dynamic_cast<remote_member&>(*all.members[process]).host();
-      if (talk == nullptr)
-        talk = take_reconnected_host(process);
-      if (talk == nullptr)
+      session = dynamic_cast<remote_member&>(*all.members[process]).host();
+      if (session == nullptr)
+        session = take_reconnected_host(process);
+      if (session == nullptr)
         return false;
     }
     ++incarnations_[process];
     if (local)
       start_local_process(all);
     else
-      start_remote_process(all, process, std::move(talk));
+      start_remote_process(all, process, std::move(session));
     return true;
   }
 
@@ -322,7 +323,7 @@ private:
     peers_[process].address = host->address;
     peers_[process].port = host->port;
     threads_[process - process_of(0)] = host->threads;
-    return std::move(host->talk);
+    return std::move(host->session);
   }
 
   std::optional<process_group::arrival> next_arrival() {

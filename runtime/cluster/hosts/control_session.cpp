@@ -23,7 +23,7 @@ constexpr size_t control_message_bytes_max = size_t{64} << 20;
 } // namespace
 
 control_session::control_session(std::unique_ptr<byte_stream> stream)
-  : box_(std::move(stream), control_message_bytes_max) {}
+  : channel_(std::move(stream), control_message_bytes_max) {}
 
 std::optional<nlohmann::json> control_session::take() {
   auto now = clock::now();
@@ -31,12 +31,12 @@ std::optional<nlohmann::json> control_session::take() {
   last_poll_ = now;
   if (now - last_beat_ >= session_heartbeat_interval) {
     last_beat_ = now;
-    box_.post({{"beat", true}});
+    channel_.post({{"beat", true}});
   }
-  while (auto letter = box_.take()) {
+  while (auto message = channel_.take()) {
     allowed_.record_heartbeat(std::exchange(silent_, clock::duration{0}));
-    if (!letter->contains("beat"))
-      return letter;
+    if (!message->contains("beat"))
+      return message;
   }
   if (silent_ >= allowed_.limit())
     throw error(fmt::format("sent no heartbeat for {:.2g} s",

@@ -22,12 +22,12 @@ public:
     allowed_ = std::move(limit);
   }
 
-  int handle() const noexcept { return box_.handle(); }
+  int handle() const noexcept { return channel_.handle(); }
 
-  void post(const nlohmann::json& letter) { box_.post(letter); }
+  void post(const nlohmann::json& message) { channel_.post(message); }
 
   /// Sends buffered messages; returns whether the buffer is now empty.
-  bool flush() { return box_.flush(); }
+  bool flush() { return channel_.flush(); }
 
   /// Time since the last message from the peer.
   std::chrono::nanoseconds silent_for() const noexcept { return silent_; }
@@ -39,7 +39,7 @@ public:
 private:
   using clock = std::chrono::steady_clock;
 
-  letterbox box_;
+  letterbox channel_;
   clock::time_point last_poll_ = clock::now();
   clock::time_point last_beat_ = clock::now();
   failure_detector allowed_{heartbeat::limit};

@@ -169,36 +169,37 @@ public:
   host_service& operator=(const host_service&) = delete;
 
   void serve() {
-    std::string told;
-    auto patience = settings_.patience;
-    auto give_up = patience == patience.zero() ? clock::time_point::max()
-                                               : clock::now() + patience;
+    std::string last_error;
+    auto connect_timeout = settings_.connect_timeout;
+    auto give_up = connect_timeout == connect_timeout.zero()
+                     ? clock::time_point::max()
+                     : clock::now() + connect_timeout;
     while (!interrupted(settings_)) {
-      if (told.empty())
-        log_host_message(told = fmt::format("host {}: waiting for a head at {}",
-                                            own_.subject.name,
-                                            settings_.head.text()));
+      if (last_error.empty())
+        log_host_message(
+          last_error = fmt::format("host {}: waiting for a head at {}",
+                                   own_.subject.name, settings_.head.text()));
       try {
-        auto talk = visit();
-        told.clear();
+        auto session = visit();
+        last_error.clear();
         give_up = clock::time_point::max();
-        if (serve_session(talk) && (settings_.once || leaving_))
+        if (serve_session(session) && (settings_.once || leaving_))
           return;
         // The run that this service was started for is unlikely to start now.
         if (settings_.once)
-          give_up = clock::now() + (patience = head_reconnect_timeout);
+          give_up = clock::now() + (connect_timeout = head_reconnect_timeout);
       } catch (const retryable_error&) {
         // Retry silently.
       } catch (const error& e) {
         auto text = fmt::format("warning: {}", e.what());
-        if (told != text)
-          log_host_message(told = text);
+        if (last_error != text)
+          log_host_message(last_error = text);
       }
       if (clock::now() > give_up)
         throw error(
           fmt::format("host {}: could not reach a head at {} within {}",
                       own_.subject.name, settings_.head.text(),
-                      to_text(patience)),
+                      to_text(connect_timeout)),
           exit_code::lost);
       std::this_thread::sleep_for(dial_interval);
     }
@@ -220,7 +221,7 @@ private:
 
   /// Handles the head's requests until it disconnects. Returns whether a run
   /// was started.
-  bool serve_session(control_session& talk) {
+  bool serve_session(control_session& session) {
     std::optional<hosted_process> part;
     std::optional<hosted_process> standby;
     std::optional<shard_offer> recording;
@@ -228,24 +229,24 @@ private:
     bool had_run = false;
     try {
       while (!interrupted(settings_) && (part || recording || !leaving_)) {
-        wait_for_socket(talk.handle(), !talk.flush(),
+        wait_for_socket(session.handle(), !session.flush(),
                         clock::now() + session_poll_interval);
-        while (auto letter = talk.take()) {
+        while (auto message = session.take()) {
           if (recording)
-            serve_shard_request(recording, *letter, talk);
-          if (letter->contains("run") && !part) {
+            serve_shard_request(recording, *message, session);
+          if (message->contains("run") && !part) {
             recording.reset(); // the restarted process appends to the shard
             kill_deadline = clock::time_point::max();
-            begin(letter->at("run"), part, talk);
+            begin(message->at("run"), part, session);
             had_run = true;
           }
-          leaving_ = leaving_ || letter->contains("leave");
-          if (letter->contains("standby"))
-            standby.emplace(letter->at("standby"), settings_, -1);
-          if (letter->contains("over"))
+          leaving_ = leaving_ || message->contains("leave");
+          if (message->contains("standby"))
+            standby.emplace(message->at("standby"), settings_, -1);
+          if (message->contains("over"))
             kill_deadline
               = clock::now()
-                + std::chrono::milliseconds{letter->at("over").get<int64_t>()};
+                + std::chrono::milliseconds{message->at("over").get<int64_t>()};
         }
         if (part && clock::now() > kill_deadline)
           part->kill();
@@ -259,16 +260,16 @@ private:
             recording = stop_and_offer_shard(part);
             if (recording)
               end["part"] = recording->description();
-            talk.post(end);
+            session.post(end);
           }
       }
     } catch (const error& e) {
-      auto goes_on = part && part->outlives_head();
+      auto continues = part && part->outlives_head();
       if (part)
-        log_host_message(
-          fmt::format("host {}: the head {}; the run {}", own_.subject.name,
-                      e.what(), goes_on ? "continues" : "stops on this host"));
-      if (goes_on)
+        log_host_message(fmt::format(
+          "host {}: the head {}; the run {}", own_.subject.name, e.what(),
+          continues ? "continues" : "stops on this host"));
+      if (continues)
         wait_for_orphans(part, standby);
     } catch (const nlohmann::json::exception&) {
       log_host_message("warning: malformed control message from the head");
@@ -290,20 +291,20 @@ private:
   /// Waits for the processes that keep running through a head failover.
   void wait_for_orphans(std::optional<hosted_process>& part,
                         std::optional<hosted_process>& standby) const {
-    auto lives = [](std::optional<hosted_process>& x) {
+    auto is_running = [](std::optional<hosted_process>& x) {
       return x && !x->ended().has_value();
     };
-    while ((lives(part) || lives(standby)) && !interrupted(settings_))
+    while ((is_running(part) || is_running(standby)) && !interrupted(settings_))
       std::this_thread::sleep_for(session_poll_interval);
   }
 
   /// Handles the head's request for a shard chunk, or its acknowledgment.
   void serve_shard_request(std::optional<shard_offer>& recording,
-                           const nlohmann::json& letter,
-                           control_session& talk) const {
-    if (auto piece = recording->answer(letter))
-      talk.post(*piece);
-    if (!letter.contains("part taken"))
+                           const nlohmann::json& message,
+                           control_session& session) const {
+    if (auto piece = recording->answer(message))
+      session.post(*piece);
+    if (!message.contains("part taken"))
       return;
     if (leaving_)
       log_host_message(fmt::format("host {}: recording shard sent to the head; "
@@ -316,7 +317,7 @@ private:
   }
 
   void begin(const nlohmann::json& order, std::optional<hosted_process>& part,
-             control_session& talk) {
+             control_session& session) {
     try {
       part.emplace(order, settings_, listener_);
       log_host_message(fmt::format("host {}: running '{}' as process {}",
@@ -324,7 +325,7 @@ private:
                                    order.value("name", std::string{}),
                                    order.at("process").get<uint32_t>()));
     } catch (const std::exception& e) {
-      talk.post({{"ended", std::string{"cannot start: "} + e.what()}});
+      session.post({{"ended", std::string{"cannot start: "} + e.what()}});
     }
   }
 
@@ -348,7 +349,7 @@ void enroll_this_host(const host_service_settings& settings) {
                   settings.identity.string()));
   }
   auto key = make_key();
-  bool told = false;
+  bool announced = false;
   while (!interrupted(settings)) {
     try {
       auto taken = enroll(settings.head, token, key.get(),
@@ -357,11 +358,11 @@ void enroll_this_host(const host_service_settings& settings) {
                      key.get());
       break;
     } catch (const retryable_error&) {
-      if (!told)
+      if (!announced)
         log_host_message(
           fmt::format("waiting for a head at {} to enroll this host",
                       settings.head.text()));
-      told = true;
+      announced = true;
       std::this_thread::sleep_for(dial_interval);
     }
   }

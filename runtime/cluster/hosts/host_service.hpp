@@ -26,7 +26,7 @@ struct host_service_settings {
   /// Exit after the first run.
   bool once = false;
   /// Timeout for the first connection to the head; 0 waits forever.
-  std::chrono::nanoseconds patience{0};
+  std::chrono::nanoseconds connect_timeout{0};
   const std::atomic<bool>* interrupted = nullptr;
 };
 

@@ -267,7 +267,7 @@ std::vector<host_entry> hosts_file::all() const {
 placement place_nodes(const std::vector<host_entry>& hosts, node_id nodes,
                       const std::set<node_id>& servers) {
   auto owner = pinned_nodes(hosts, nodes);
-  auto room
+  auto free_slots
     = host_capacities(hosts, nodes,
                       static_cast<node_id>(std::ranges::count_if(
                         owner, [](const auto& x) { return !x.has_value(); })));
@@ -281,14 +281,14 @@ placement place_nodes(const std::vector<host_entry>& hosts, node_id nodes,
     if (!x) {
       auto wants_gpu = !servers.contains(id);
       auto right = [&](size_t i) {
-        return room[i] > 0 && has_gpu(hosts[i]) == wants_gpu;
+        return free_slots[i] > 0 && has_gpu(hosts[i]) == wants_gpu;
       };
-      auto any = [&](size_t i) { return room[i] > 0; };
+      auto any = [&](size_t i) { return free_slots[i] > 0; };
       auto i = find_round_robin(next, hosts.size(), right);
       if (!i)
         i = find_round_robin(next, hosts.size(), any);
       x = static_cast<uint32_t>(*i);
-      --room[*i];
+      --free_slots[*i];
       next = *i + 1;
     }
     result.push_back(*x);

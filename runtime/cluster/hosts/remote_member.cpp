@@ -30,9 +30,9 @@ std::filesystem::path earlier(const std::filesystem::path& part) {
 } // namespace
 
 remote_member::remote_member(std::string host,
-                             std::shared_ptr<control_session> talk,
+                             std::shared_ptr<control_session> session,
                              std::filesystem::path recording)
-  : host_(std::move(host)), talk_(std::move(talk)),
+  : host_(std::move(host)), session_(std::move(session)),
     recording_(std::move(recording)) {
   // The shard collected when the host left is incomplete now that it has
   // rejoined.
@@ -44,10 +44,10 @@ std::optional<std::string> remote_member::loss() {
   if (fetch_) // incoming messages belong to the download
     return loss_;
   try {
-    while (auto letter = talk_->take())
-      if (letter->contains("ended")) {
-        loss_ = letter->value("ended", std::string{});
-        offer_ = letter->value("part", nlohmann::json{});
+    while (auto message = session_->take())
+      if (message->contains("ended")) {
+        loss_ = message->value("ended", std::string{});
+        offer_ = message->value("part", nlohmann::json{});
       }
   } catch (const error& e) {
     connected_ = false;
@@ -64,9 +64,9 @@ void remote_member::poll_cleanup() {
 void remote_member::finish(std::chrono::milliseconds grace) {
   auto deadline = clock::now() + grace;
   try {
-    talk_->post({{"over", grace.count()}});
+    session_->post({{"over", grace.count()}});
     while (!loss() && clock::now() < deadline)
-      wait_for_socket(talk_->handle(), false,
+      wait_for_socket(session_->handle(), false,
                       std::min(deadline, clock::now() + 100ms));
   } catch (const error&) {
     // The process exits on its own when it loses the head.
@@ -76,7 +76,7 @@ void remote_member::finish(std::chrono::milliseconds grace) {
 void remote_member::dismiss() {
   leaving_ = true;
   try {
-    talk_->post({{"leave", true}});
+    session_->post({{"leave", true}});
   } catch (const error&) {
     // Already disconnected.
   }
@@ -92,7 +92,7 @@ bool remote_member::collect() {
       throw error("the host offered no shard");
     if (!fetch_)
       fetch_.emplace(offer_, recording_);
-    collected_ = fetch_->step(*talk_);
+    collected_ = fetch_->step(*session_);
     if (collected_)
       remove_shard(earlier(recording_));
   } catch (const error& e) {

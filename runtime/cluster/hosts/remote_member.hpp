@@ -19,7 +19,7 @@ class remote_member final : public group_member {
 public:
   /// @param recording local destination of the process's recording shard; empty
   ///   if it does not record
-  remote_member(std::string host, std::shared_ptr<control_session> talk,
+  remote_member(std::string host, std::shared_ptr<control_session> session,
                 std::filesystem::path recording);
 
   std::string name() const override { return "host " + host_; }
@@ -27,7 +27,7 @@ public:
   std::optional<std::string> loss() override;
 
   std::chrono::nanoseconds silent_for() const override {
-    return talk_->silent_for();
+    return session_->silent_for();
   }
 
   /// Advances the shard download if the host is leaving.
@@ -38,7 +38,7 @@ public:
   /// Returns the host's control session, which may outlive the process; null if
   /// the host is disconnected or leaving.
   std::shared_ptr<control_session> host() const {
-    return connected_ && !leaving_ ? talk_ : nullptr;
+    return connected_ && !leaving_ ? session_ : nullptr;
   }
 
   /// Releases the host once its process has exited and its shard is downloaded.
@@ -46,7 +46,7 @@ public:
   void dismiss();
 
   /// The control socket, for polling.
-  int handle() const noexcept { return talk_->handle(); }
+  int handle() const noexcept { return session_->handle(); }
 
   /// Advances the shard download and returns whether it has finished or failed.
   /// A failure is logged as a warning.
@@ -54,7 +54,7 @@ public:
 
 private:
   std::string host_;
-  std::shared_ptr<control_session> talk_;
+  std::shared_ptr<control_session> session_;
   bool connected_ = true;
   bool leaving_ = false;
   std::optional<std::string> loss_;

@@ -13,7 +13,7 @@ namespace {
 
 bool gone(waiting_host& x) {
   try {
-    x.talk->take();
+    x.session->take();
     return false;
   } catch (const error&) {
     return true;
@@ -66,7 +66,7 @@ connection_decision rendezvous::admit_host(const std::string& name,
     return refused(
       fmt::format("host '{}' is not listed in the hosts file", name));
   if (auto i = connected_.find(name); i != connected_.end())
-    return i->second.talk == nullptr
+    return i->second.session == nullptr
              ? refused_temporarily("a run is in progress without this host")
              : refused(
                  fmt::format("a host named '{}' is already connected", name));
@@ -113,9 +113,9 @@ std::map<std::string, std::string> rendezvous::states() {
   std::map<std::string, std::string> result;
   for (const auto& name : expected_) {
     auto i = connected_.find(name);
-    result[name] = i == connected_.end()       ? "has not come"
-                   : i->second.talk == nullptr ? "takes part"
-                                               : "waits";
+    result[name] = i == connected_.end()          ? "has not come"
+                   : i->second.session == nullptr ? "takes part"
+                                                  : "waits";
   }
   return result;
 }
@@ -132,7 +132,7 @@ rendezvous::take_reconnected(const std::string& name) {
   auto i = connected_.find(name);
   if (i == connected_.end())
     return std::nullopt;
-  if (i->second.talk == nullptr || gone(i->second)) {
+  if (i->second.session == nullptr || gone(i->second)) {
     connected_.erase(i);
     return std::nullopt;
   }

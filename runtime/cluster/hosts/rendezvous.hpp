@@ -18,7 +18,7 @@ namespace caps {
 
 /// A connected host that is waiting for a run.
 struct waiting_host {
-  std::unique_ptr<control_session> talk;
+  std::unique_ptr<control_session> session;
   std::string address;
   uint16_t port = 0;
   size_t threads = 1;

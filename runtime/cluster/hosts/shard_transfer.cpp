@@ -94,11 +94,11 @@ nlohmann::json shard_offer::description() const {
 }
 
 std::optional<nlohmann::json>
-shard_offer::answer(const nlohmann::json& letter) const {
-  if (!letter.contains("piece of"))
+shard_offer::answer(const nlohmann::json& message) const {
+  if (!message.contains("piece of"))
     return std::nullopt;
-  auto number = letter.at("piece of").get<size_t>();
-  auto from = letter.at("from").get<uint64_t>();
+  auto number = message.at("piece of").get<size_t>();
+  auto from = message.at("from").get<uint64_t>();
   auto path
     = with_shard_suffix(file_, std::min(number, shard_suffixes.size() - 1));
   std::ifstream in{path, std::ios::binary};
@@ -127,7 +127,7 @@ shard_download::~shard_download() {
   remove_shard(partial_path_);
 }
 
-bool shard_download::step(control_session& talk) {
+bool shard_download::step(control_session& session) {
   // Bound the work per call: other hosts are waiting for heartbeats.
   for (auto rest = window_bytes / shard_chunk_bytes; rest > 0; --rest) {
     while (current_ < files_.size()
@@ -136,15 +136,15 @@ bool shard_download::step(control_session& talk) {
       ++current_;
     }
     if (current_ == files_.size()) {
-      finish(talk);
+      finish(session);
       return true;
     }
-    ask(talk);
-    auto letter = talk.take();
-    if (!letter)
+    ask(session);
+    auto message = session.take();
+    if (!message)
       break;
-    if (letter->contains("piece of"))
-      take(*letter);
+    if (message->contains("piece of"))
+      take(*message);
   }
   if (clock::now() - last_chunk_time_ > shard_chunk_timeout)
     throw error(fmt::format("no shard data received for {} s",
@@ -152,30 +152,30 @@ bool shard_download::step(control_session& talk) {
   return false;
 }
 
-void shard_download::finish(control_session& talk) {
+void shard_download::finish(control_session& session) {
   move_shard(partial_path_, to_);
   try {
-    talk.post({{"part taken", true}});
+    session.post({{"part taken", true}});
   } catch (const error&) {
     // Harmless: the host keeps its copy.
   }
 }
 
-void shard_download::ask(control_session& talk) {
+void shard_download::ask(control_session& session) {
   auto& x = files_[current_];
-  while (x.asked < x.bytes && x.asked - x.taken < window_bytes) {
-    talk.post({{"piece of", current_}, {"from", x.asked}});
-    x.asked = std::min(x.bytes, x.asked + shard_chunk_bytes);
+  while (x.requested < x.bytes && x.requested - x.taken < window_bytes) {
+    session.post({{"piece of", current_}, {"from", x.requested}});
+    x.requested = std::min(x.bytes, x.requested + shard_chunk_bytes);
   }
 }
 
-void shard_download::take(const nlohmann::json& letter) {
+void shard_download::take(const nlohmann::json& message) {
   auto& x = files_[current_];
   std::string bytes;
   try {
-    if (letter.at("piece of") != current_ || letter.at("from") != x.taken)
+    if (message.at("piece of") != current_ || message.at("from") != x.taken)
       throw error("received a shard chunk out of order");
-    bytes = from_base64(letter.at("bytes"));
+    bytes = from_base64(message.at("bytes"));
   } catch (const nlohmann::json::exception&) {
     throw error("malformed shard chunk");
   }

@@ -39,7 +39,7 @@ public:
   nlohmann::json description() const;
 
   /// Returns the reply to a chunk request; `nullopt` for other messages.
-  std::optional<nlohmann::json> answer(const nlohmann::json& letter) const;
+  std::optional<nlohmann::json> answer(const nlohmann::json& message) const;
 
   const std::filesystem::path& file() const noexcept { return file_; }
 
@@ -65,7 +65,7 @@ public:
   /// @returns whether the download is complete
   /// @throws error if the host disconnects, times out or sends invalid data, or
   ///   if the disk is full
-  bool step(control_session& talk);
+  bool step(control_session& session);
 
   /// The shard's path on the host.
   const std::string& place() const noexcept { return place_; }
@@ -76,13 +76,13 @@ private:
   struct download_file {
     std::filesystem::path path;
     uint64_t bytes = 0;
-    uint64_t asked = 0;
+    uint64_t requested = 0;
     uint64_t taken = 0;
   };
 
-  void finish(control_session& talk);
-  void ask(control_session& talk);
-  void take(const nlohmann::json& letter);
+  void finish(control_session& session);
+  void ask(control_session& session);
+  void take(const nlohmann::json& message);
 
   std::filesystem::path to_;
   /// Temporary path during the download.

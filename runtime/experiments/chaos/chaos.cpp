@@ -52,7 +52,7 @@ length = {}
 /// A run counts as hung after 5 times the fault-free duration. The failure
 /// detection timeout is 1/12 of that duration, so that some faults heal before
 /// they are detected and others do not.
-constexpr int64_t patience = 5, deadlines = 12;
+constexpr int64_t duration_factor = 5, deadlines = 12;
 
 /// Tables of the user's scenario that the test problem replaces.
 const std::vector<std::string> replaced_tables{
@@ -90,8 +90,8 @@ std::string chaos_scenario_text(scenario& x, const used_settings& used) {
 class chaos_runner {
 public:
   chaos_runner(const chaos_options& options, const components& known,
-               const std::function<void(const chaos_summary&)>& tell)
-    : options_(options), known_(known), on_progress_(tell) {
+               const std::function<void(const chaos_summary&)>& on_progress)
+    : options_(options), known_(known), on_progress_(on_progress) {
     reject_replaced_settings(options.settings);
     auto loaded = load_scenario(options.scenario, options.settings, known);
     settle(loaded);
@@ -115,7 +115,8 @@ public:
       if (number > drawn)
         throw input_error(fmt::format("--faults {}: seed {} has faults 1 to {}",
                                       number, options.first_seed, drawn));
-    limits_ = {patience * result.duration, result.max_consensus_distance};
+    limits_
+      = {duration_factor * result.duration, result.max_consensus_distance};
     if (x.failure_timeout == "adaptive")
       deadline_ = to_text(result.duration / deadlines);
   }
@@ -224,9 +225,10 @@ private:
 
 } // namespace
 
-chaos_summary chaos(const chaos_options& options, const components& known,
-                    const std::function<void(const chaos_summary&)>& tell) {
-  return chaos_runner{options, known, tell}.run();
+chaos_summary
+chaos(const chaos_options& options, const components& known,
+      const std::function<void(const chaos_summary&)>& on_progress) {
+  return chaos_runner{options, known, on_progress}.run();
 }
 
 } // namespace caps

@@ -65,7 +65,8 @@ struct chaos_summary {
 /// `run_with_invariant_checks`. The progress callback is never invoked
 /// concurrently.
 /// @throws input_error if the scenario is unsuitable or fails without faults
-chaos_summary chaos(const chaos_options& options, const components& known,
-                    const std::function<void(const chaos_summary&)>& tell);
+chaos_summary
+chaos(const chaos_options& options, const components& known,
+      const std::function<void(const chaos_summary&)>& on_progress);
 
 } // namespace caps

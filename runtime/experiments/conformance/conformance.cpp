@@ -65,8 +65,8 @@ struct conformance_run_outcome {
 class checker {
 public:
   checker(const conformance_options& options, const components& known,
-          const std::function<void(conformance_check)>& tell)
-    : options_(options), known_(known), on_result_(tell) {}
+          const std::function<void(conformance_check)>& on_result)
+    : options_(options), known_(known), on_result_(on_result) {}
 
   void run() {
     // Reject invalid settings before the first run.
@@ -412,10 +412,10 @@ private:
 
 } // namespace
 
-void check_conformance(const conformance_options& options,
-                       const components& known,
-                       const std::function<void(conformance_check)>& tell) {
-  checker{options, known, tell}.run();
+void check_conformance(
+  const conformance_options& options, const components& known,
+  const std::function<void(conformance_check)>& on_result) {
+  checker{options, known, on_result}.run();
 }
 
 } // namespace caps

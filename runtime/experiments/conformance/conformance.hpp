@@ -41,11 +41,11 @@ struct conformance_check {
 /// child process, from a scenario file that remains in the output directory.
 /// All runs solve one least-squares problem, split over four nodes. Every check
 /// runs even if the protocol crashes or hangs.
-/// @param tell called after each check
+/// @param on_result called after each check
 /// @pre the process is single-threaded
 /// @throws input_error if the protocol is unknown or rejects the settings
 void check_conformance(const conformance_options& options,
                        const components& known,
-                       const std::function<void(conformance_check)>& tell);
+                       const std::function<void(conformance_check)>& on_result);
 
 } // namespace caps

@@ -112,7 +112,7 @@ exit_code run_forked_worker(run_plan& plan, const launch_spec& order,
   settings.processes = order.where.processes();
   settings.interrupted = &watch_interrupts(false);
   if (!order.standby) {
-    auto pulse = start_parent_heartbeat(order);
+    auto parent_heartbeat = start_parent_heartbeat(order);
     return run_launched_worker(plan, settings, order, scenario_file);
   }
   standby_post post{order, *settings.interrupted};
@@ -143,7 +143,7 @@ std::shared_ptr<fork_server> make_fork_server(run_plan& plan,
 exit_code join_head(const job& where, const run_options& options) {
   host_service_settings how;
   how.once = true;
-  how.patience = std::chrono::minutes{2};
+  how.connect_timeout = std::chrono::minutes{2};
   how.interrupted = &watch_interrupts(false);
   ignore_sigpipe();
   join_job(where, options, how);
@@ -167,8 +167,9 @@ exit_code run_with_launch_spec(const run_options& options,
   auto post = order.standby
                 ? std::make_unique<standby_post>(order, *settings.interrupted)
                 : nullptr;
-  auto pulse = joins && (!post || order.network) ? start_parent_heartbeat(order)
-                                                 : nullptr;
+  auto parent_heartbeat = joins && (!post || order.network)
+                            ? start_parent_heartbeat(order)
+                            : nullptr;
   setup_phase setup{
     {joins ? nullptr : settings.interrupted, !joins && !options.quiet}};
   settings.setup = &setup;
@@ -225,14 +226,14 @@ exit_code run_with_launch_spec(const run_options& options,
         // Earlier results have been moved aside by now.
         if (options.view)
           page.emplace(out, options.json);
-        live_status_tracker board{observer, plan.content.name,
-                                  plan.environment->nodes};
+        live_status_tracker tracker{observer, plan.content.name,
+                                    plan.environment->nodes};
         std::optional<metrics_server> metrics;
         if (options.metrics_port)
           metrics.emplace(*options.metrics_port,
-                          [&] { return board.current_status(); });
+                          [&] { return tracker.current_status(); });
         return execute(plan, settings, hosts, out / "scenario.toml",
-                       std::move(copies), board);
+                       std::move(copies), tracker);
       });
   if (page)
     page->wait_for_interrupt();

@@ -41,10 +41,10 @@ std::string gnuplot_script(const std::vector<series>& all,
     for (const auto& point : all[i].points)
       result += fmt::format("{} {}\n", to_text(point.x), to_text(point.y));
     result += "EOD\n";
-    auto who
+    auto series_name
       = all[i].node < 0 ? "all nodes" : fmt::format("node {}", all[i].node);
     plots += fmt::format("{}$data{} with linespoints pointsize 0.4 title {}",
-                         i == 0 ? "" : ", ", i, in_quotes(who));
+                         i == 0 ? "" : ", ", i, in_quotes(series_name));
   }
   return result + "plot " + plots + "\n";
 }

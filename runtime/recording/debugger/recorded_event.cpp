@@ -75,11 +75,12 @@ nlohmann::ordered_json to_json(const recorded_event& x) {
 }
 
 std::string to_text(const recorded_event& x) {
-  auto who = x.is_between_nodes()
-               ? fmt::format("from node {} to node {}", x.source, x.destination)
-               : fmt::format("at node {}", x.destination);
+  auto description
+    = x.is_between_nodes()
+        ? fmt::format("from node {} to node {}", x.source, x.destination)
+        : fmt::format("at node {}", x.destination);
   return fmt::format("#{} at {}: {} {}", x.sequence, time_text(x.time), x.kind,
-                     who);
+                     description);
 }
 
 std::string time_text(int64_t nanoseconds) {

@@ -152,10 +152,10 @@ state_term state_condition::term_of(std::string_view name,
 void state_condition::parse_target(std::string_view text,
                                    state_term& to) const {
   auto dot = text.find('.');
-  auto who = trimmed(text.substr(0, dot));
+  auto selector = trimmed(text.substr(0, dot));
   if (dot != std::string_view::npos)
     to.layer = trimmed(text.substr(dot + 1));
-  to.nodes = who == "any" ? training_ : std::vector{node_of(who)};
+  to.nodes = selector == "any" ? training_ : std::vector{node_of(selector)};
   if (to.nodes.empty())
     throw input_error("this recording has no training nodes");
 }

@@ -39,9 +39,10 @@ char mark_of(size_t index) {
 std::string legend(const std::vector<series>& all) {
   std::string result;
   for (size_t i = 0; i < all.size(); ++i) {
-    auto who
+    auto series_name
       = all[i].node < 0 ? "all nodes" : fmt::format("node {}", all[i].node);
-    result += fmt::format("{}{} {}", i == 0 ? "" : ", ", mark_of(i), who);
+    result
+      += fmt::format("{}{} {}", i == 0 ? "" : ", ", mark_of(i), series_name);
   }
   return result;
 }

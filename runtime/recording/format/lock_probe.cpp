@@ -37,12 +37,12 @@ std::optional<pid_t> lock_probe::find() const {
 }
 
 void throw_if_in_use(const std::filesystem::path& recording) {
-  auto who = lock_probe{recording}.find();
-  if (!who)
+  auto holder = lock_probe{recording}.find();
+  if (!holder)
     return;
   throw error(fmt::format(
     "{}: in use by {}; the run may still be active", recording.string(),
-    *who > 0 ? fmt::format("process {}", *who) : "another process"));
+    *holder > 0 ? fmt::format("process {}", *holder) : "another process"));
 }
 
 } // namespace caps

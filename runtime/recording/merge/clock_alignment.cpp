@@ -31,7 +31,7 @@ constexpr double drift_max = 500e-6;
 struct offset_sample {
   int64_t at = 0;
   double offset = 0;
-  double way = 0;
+  double round_trip = 0;
 };
 
 /// Returns the offset of clock b from the reference, given the offset `x` of b
@@ -154,8 +154,8 @@ void clock_alignment::add(size_t from, size_t to, int64_t sent,
   auto forward = from < to;
   auto& all = pairs_[std::minmax(from, to)];
   auto& own = all[(forward ? sent : received) / one_second];
-  auto& way = forward ? own.there : own.back;
-  way = std::min(way.value_or(received - sent), received - sent);
+  auto& fastest = forward ? own.outbound : own.inbound;
+  fastest = std::min(fastest.value_or(received - sent), received - sent);
 }
 
 std::optional<clock_offset> clock_alignment::fit(const seconds& all) {
@@ -166,26 +166,28 @@ std::optional<clock_offset> clock_alignment::fit(const seconds& all) {
       to = std::min(to.value_or(*x), *x);
   };
   for (const auto& [number, x] : all) {
-    take(over_all.there, x.there);
-    take(over_all.back, x.back);
-    if (x.there && x.back)
+    take(over_all.outbound, x.outbound);
+    take(over_all.inbound, x.inbound);
+    if (x.outbound && x.inbound)
       seen.push_back({number * one_second + one_second / 2,
-                      static_cast<double>(*x.there - *x.back) / 2,
-                      static_cast<double>(*x.there + *x.back)});
+                      static_cast<double>(*x.outbound - *x.inbound) / 2,
+                      static_cast<double>(*x.outbound + *x.inbound)});
   }
-  if (!over_all.there || !over_all.back)
+  if (!over_all.outbound || !over_all.inbound)
     return std::nullopt;
   clock_offset result;
   auto middle = (all.begin()->first + all.rbegin()->first) / 2 * one_second;
-  result.offset = static_cast<double>(*over_all.there - *over_all.back) / 2;
-  result.uncertainty
-    = std::max(0., static_cast<double>(*over_all.there + *over_all.back) / 2);
+  result.offset
+    = static_cast<double>(*over_all.outbound - *over_all.inbound) / 2;
+  result.uncertainty = std::max(
+    0., static_cast<double>(*over_all.outbound + *over_all.inbound) / 2);
   result.at = middle + std::llround(result.offset);
   if (seen.empty())
     return result;
-  auto shortest = std::ranges::min(seen, {}, &offset_sample::way);
+  auto shortest = std::ranges::min(seen, {}, &offset_sample::round_trip);
   std::erase_if(seen, [&](const offset_sample& x) {
-    return x.way > round_trip_factor_max * std::max(shortest.way, 0.);
+    return x.round_trip
+           > round_trip_factor_max * std::max(shortest.round_trip, 0.);
   });
   if (seen.size() < fit_samples_min
       || seen.back().at - seen.front().at < fit_duration_min)
@@ -205,7 +207,7 @@ std::optional<clock_offset> clock_alignment::fit(const seconds& all) {
   }
   result.drift = std::clamp(products / squares, -drift_max, drift_max);
   result.offset = mean_offset - result.drift * mean_at;
-  result.uncertainty = std::max(0., shortest.way / 2);
+  result.uncertainty = std::max(0., shortest.round_trip / 2);
   result.at = middle + std::llround(result.offset);
   return result;
 }
@@ -231,9 +233,9 @@ clock_alignment::offsets(size_t clocks) const {
       auto [from, to] = pair;
       if (from >= clocks || to >= clocks || !result[from] || result[to])
         continue;
-      auto way = chained(x, *result[from]);
-      if (!best || way.uncertainty < best->uncertainty) {
-        best = way;
+      auto candidate = chained(x, *result[from]);
+      if (!best || candidate.uncertainty < best->uncertainty) {
+        best = candidate;
         next = to;
       }
     }

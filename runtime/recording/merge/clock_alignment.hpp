@@ -48,8 +48,8 @@ private:
   /// The minimum one-way delays within one second. Both include the clock
   /// offset.
   struct min_delays {
-    std::optional<int64_t> there;
-    std::optional<int64_t> back;
+    std::optional<int64_t> outbound;
+    std::optional<int64_t> inbound;
   };
   /// Keyed by the second on the lower-numbered clock.
   using seconds = std::map<int64_t, min_delays>;

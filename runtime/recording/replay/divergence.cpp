@@ -73,11 +73,11 @@ std::vector<std::string> differences(const event_row& recorded,
 }
 
 std::string event_text(const event_row& x) {
-  auto who = x.source >= 0 && x.source != x.destination
-               ? fmt::format("{} from node {} to node {}", x.kind, x.source,
-                             x.destination)
-               : fmt::format("{} at node {}", x.kind, x.destination);
-  return fmt::format("event {} ({})", x.sequence, who);
+  auto description = x.source >= 0 && x.source != x.destination
+                       ? fmt::format("{} from node {} to node {}", x.kind,
+                                     x.source, x.destination)
+                       : fmt::format("{} at node {}", x.kind, x.destination);
+  return fmt::format("event {} ({})", x.sequence, description);
 }
 
 std::optional<divergence> compare_event(const event_row& recorded,

@@ -131,12 +131,12 @@ public:
     auto notes = rows_at_seals(chains_[1], &seal_row::notes);
     auto snapshots = rows_at_seals(chains_[2], &seal_row::snapshots);
     auto payloads = rows_at_seals(chains_[3], &seal_row::payloads);
-    auto sound = std::min({sealed_, metrics.size(), notes.size(),
-                           snapshots.size(), payloads.size()});
-    if (sound == 0)
+    auto intact_seals = std::min({sealed_, metrics.size(), notes.size(),
+                                  snapshots.size(), payloads.size()});
+    if (intact_seals == 0)
       throw data_error(corruption_);
-    return {{seals_[sound - 1].events, metrics[sound - 1], notes[sound - 1],
-             snapshots[sound - 1]},
+    return {{seals_[intact_seals - 1].events, metrics[intact_seals - 1],
+             notes[intact_seals - 1], snapshots[intact_seals - 1]},
             false,
             corruption_};
   }

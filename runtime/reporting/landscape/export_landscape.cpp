@@ -170,9 +170,9 @@ void print_landscape_json(const landscape_options& options,
   auto finite = [](double y) {
     return std::isfinite(y) ? json_object(y) : json_object(nullptr);
   };
-  auto ways = json_object::array();
-  for (const auto& way : x.plan.trajectories)
-    ways.push_back({{"name", way.name}, {"points", way.points.size()}});
+  auto tracks = json_object::array();
+  for (const auto& track : x.plan.trajectories)
+    tracks.push_back({{"name", track.name}, {"points", track.points.size()}});
   json_object result{
     {"landscape", folder.string()},
     {"directions", options.directions},
@@ -190,7 +190,7 @@ void print_landscape_json(const landscape_options& options,
     {"rows_before", x.outcome.rows_before},
     {"rows_computed", x.outcome.rows_computed},
     {"wall_seconds", x.seconds},
-    {"trajectories", ways},
+    {"trajectories", tracks},
     {"files", files}};
   print_json(result);
 }
@@ -217,9 +217,9 @@ void print_landscape_summary(const landscape_options& options,
     print("{}: {:.4g} to {:.4g}, {}\n", i == 0 ? "alpha" : "beta",
           i == 0 ? plan.alpha.min : plan.beta.min,
           i == 0 ? plan.alpha.max : plan.beta.max, axis_text(plan, i));
-  for (const auto& way : plan.trajectories)
-    print("{}: {} points, final distance to the plane {:.4g}\n", way.name,
-          way.points.size(), way.points.back().distance);
+  for (const auto& track : plan.trajectories)
+    print("{}: {} points, final distance to the plane {:.4g}\n", track.name,
+          track.points.size(), track.points.back().distance);
   print_text(fmt::format("{}\n", fmt::join(files, ", ")));
   flush_standard_output();
 }

@@ -46,8 +46,8 @@ void find_directions(const landscape_inputs& subject, landscape_plan& plan) {
     return;
   }
   std::vector<at::Tensor> points;
-  for (const auto& way : subject.trajectories)
-    for (const auto& x : way.points)
+  for (const auto& track : subject.trajectories)
+    for (const auto& x : track.points)
       points.push_back(x.weights);
   if (points.size() < 3)
     throw input_error(
@@ -64,9 +64,9 @@ void find_directions(const landscape_inputs& subject, landscape_plan& plan) {
 
 void project_trajectories(const landscape_inputs& subject,
                           landscape_plan& plan) {
-  for (const auto& way : subject.trajectories) {
-    projected_trajectory x{way.name, {}, {}, {}};
-    for (const auto& point : way.points) {
+  for (const auto& track : subject.trajectories) {
+    projected_trajectory x{track.name, {}, {}, {}};
+    for (const auto& point : track.points) {
       x.epochs.push_back(point.epoch);
       x.steps.push_back(point.step);
       x.points.push_back(project(plan.plane, point.weights));
@@ -78,10 +78,10 @@ void project_trajectories(const landscape_inputs& subject,
 /// Returns an axis that covers [low, high] with a margin and has a grid point
 /// at the origin.
 grid_axis axis_around(double low, double high, int64_t points) {
-  auto room = margin * (high - low);
-  auto step = (high - low + 2 * room) / static_cast<double>(points - 1);
+  auto padding = margin * (high - low);
+  auto step = (high - low + 2 * padding) / static_cast<double>(points - 1);
   auto before
-    = std::clamp<int64_t>(std::llround((room - low) / step), 0, points - 1);
+    = std::clamp<int64_t>(std::llround((padding - low) / step), 0, points - 1);
   return {-static_cast<double>(before) * step,
           static_cast<double>(points - 1 - before) * step, points};
 }
@@ -98,8 +98,8 @@ void choose_range(landscape_plan& plan) {
   auto is_random = plan.settings.directions == landscape_directions::random;
   auto choose = [&](double plane_point::* which) {
     double low = 0, high = 0;
-    for (const auto& way : plan.trajectories)
-      for (const auto& x : way.points) {
+    for (const auto& track : plan.trajectories)
+      for (const auto& x : track.points) {
         low = std::min(low, x.*which);
         high = std::max(high, x.*which);
       }
@@ -238,11 +238,11 @@ report_table trajectory_table(const landscape_plan& plan) {
                        {"alpha", "alpha"},
                        {"beta", "beta"},
                        {"distance to the plane", "distance"}}};
-  for (const auto& way : plan.trajectories)
-    for (size_t i = 0; i < way.points.size(); ++i) {
-      const auto& x = way.points[i];
-      result.add({cell_of(way.name), cell_of(way.epochs[i]),
-                  cell_of(way.steps[i]), cell_of(x.a, 6), cell_of(x.b, 6),
+  for (const auto& track : plan.trajectories)
+    for (size_t i = 0; i < track.points.size(); ++i) {
+      const auto& x = track.points[i];
+      result.add({cell_of(track.name), cell_of(track.epochs[i]),
+                  cell_of(track.steps[i]), cell_of(x.a, 6), cell_of(x.b, 6),
                   cell_of(x.distance, 6)});
     }
   return result;

@@ -41,7 +41,7 @@ public:
 
 private:
   /// The interval between two metrics rows of a node.
-  struct stretch {
+  struct row_span {
     double begin = 0;
     double end = 0;
     double updates = 0;
@@ -62,7 +62,7 @@ private:
   std::set<node_id> absent_;
   bool has_servers_;
   std::map<node_id, line> last_;
-  std::vector<stretch> intervals_;
+  std::vector<row_span> intervals_;
   std::vector<view_row> views_;
   double longest_stall_ = 0;
   std::optional<double> longest_transfer_;

@@ -18,9 +18,9 @@ std::shared_ptr<spdlog::logger> open_log(const std::filesystem::path& file,
     result->set_level(spdlog::level::from_str(level));
     result->flush_on(spdlog::level::info);
     // Report only the first failure; spdlog would repeat it every second.
-    result->set_error_handler([told = std::make_shared<std::once_flag>()](
+    result->set_error_handler([warned = std::make_shared<std::once_flag>()](
                                 const std::string& what) {
-      std::call_once(*told, [&] {
+      std::call_once(*warned, [&] {
         std::fputs(fmt::format("error: {}; the run continues\n", what).c_str(),
                    stderr);
       });

@@ -17,11 +17,11 @@ namespace caps {
 
 namespace {
 
-using way = std::pair<int64_t, int64_t>;
+using directed_edge = std::pair<int64_t, int64_t>;
 
 /// Returns the receiver's mixing weight for the sender; `nullopt` if unknown or
 /// unused.
-using weight_of = std::function<std::optional<double>(const way&)>;
+using weight_of = std::function<std::optional<double>(const directed_edge&)>;
 
 graph_figure::node
 to_graph_element(const finished_run& run, int64_t id,
@@ -53,7 +53,7 @@ std::string weight_text(const std::optional<double>& x) {
 }
 
 /// Returns the weight if it is the same for all edges.
-std::optional<double> common_weight(const std::vector<way>& arcs,
+std::optional<double> common_weight(const std::vector<directed_edge>& arcs,
                                     const weight_of& weight) {
   std::optional<double> result;
   for (const auto& x : arcs) {
@@ -65,7 +65,7 @@ std::optional<double> common_weight(const std::vector<way>& arcs,
   return result;
 }
 
-graph_figure::edge to_graph_element(const way& x, bool bidirectional,
+graph_figure::edge to_graph_element(const directed_edge& x, bool bidirectional,
                                     bool labeled, double max_weight,
                                     const weight_of& weight) {
   auto there = weight(x);
@@ -89,7 +89,8 @@ graph_figure::edge to_graph_element(const way& x, bool bidirectional,
 }
 
 graph_figure draw(const finished_run& run, int64_t nodes,
-                  const std::vector<way>& arcs, const weight_of& weight) {
+                  const std::vector<directed_edge>& arcs,
+                  const weight_of& weight) {
   graph_figure result;
   result.file = "graph";
   std::map<int64_t, metrics_row> last;
@@ -101,7 +102,7 @@ graph_figure draw(const finished_run& run, int64_t nodes,
   double max_weight = 0;
   for (const auto& x : arcs)
     max_weight = std::max(max_weight, weight(x).value_or(0));
-  std::set<way> known{arcs.begin(), arcs.end()};
+  std::set<directed_edge> known{arcs.begin(), arcs.end()};
   for (const auto& x : arcs) {
     auto bidirectional = known.contains({x.second, x.first});
     if (!bidirectional || x.first < x.second)
@@ -120,7 +121,8 @@ graph_figure draw(const finished_run& run, int64_t nodes,
   return result;
 }
 
-report_table edge_table(const finished_run& run, const std::vector<way>& arcs,
+report_table edge_table(const finished_run& run,
+                        const std::vector<directed_edge>& arcs,
                         const weight_of& weight) {
   report_table result{"edges",
                       "Final metrics by edge",
@@ -131,7 +133,7 @@ report_table edge_table(const finished_run& run, const std::vector<way>& arcs,
                        {"sent", "bytes_sent"},
                        {"messages", "messages_sent"},
                        {"missed", "missed"}}};
-  std::map<way, edge_row> last;
+  std::map<directed_edge, edge_row> last;
   for (const auto& x : run.edges)
     last[{x.from, x.to}] = x;
   for (const auto& x : arcs) {
@@ -147,7 +149,7 @@ report_table edge_table(const finished_run& run, const std::vector<way>& arcs,
 }
 
 run_graph make(const finished_run& run, int64_t nodes,
-               const std::vector<way>& arcs, const weight_of& weight,
+               const std::vector<directed_edge>& arcs, const weight_of& weight,
                std::vector<std::string> facts) {
   run_graph result{std::nullopt, std::move(facts),
                    edge_table(run, arcs, weight)};
@@ -185,7 +187,7 @@ std::vector<std::string> mixing_properties(const run_plan& plan) {
 } // namespace
 
 run_graph graph_of(const run_plan& plan, const finished_run& run) {
-  std::vector<way> arcs;
+  std::vector<directed_edge> arcs;
   for (size_t i = 0; i < plan.topology.out.size(); ++i)
     for (auto to : plan.topology.out[i])
       arcs.emplace_back(static_cast<int64_t>(i), to);
@@ -193,7 +195,7 @@ run_graph graph_of(const run_plan& plan, const finished_run& run) {
   auto uses_mixing
     = e.servers.empty()
       && plan.content.protocol.factory()->uses(e.communication).mixing;
-  weight_of weight = [&](const way& x) -> std::optional<double> {
+  weight_of weight = [&](const directed_edge& x) -> std::optional<double> {
     if (!uses_mixing)
       return std::nullopt;
     return weight_between(plan.mixing, static_cast<size_t>(x.second),
@@ -211,18 +213,19 @@ run_graph graph_of(const run_plan& plan, const finished_run& run) {
 }
 
 run_graph graph_of(const recording_file& file, const finished_run& run) {
-  std::vector<way> arcs;
+  std::vector<directed_edge> arcs;
   auto nodes = static_cast<int64_t>(file.nodes().size());
   for (const auto& x : file.nodes())
     for (auto to : x.neighbors)
       if (x.id >= 0 && x.id < nodes && to >= 0 && to < nodes)
         arcs.emplace_back(x.id, to);
-  return make(run, nodes, arcs, [](const way&) { return std::nullopt; },
+  return make(run, nodes, arcs,
+              [](const directed_edge&) { return std::nullopt; },
               {"mixing weights are unknown: the scenario could not be loaded"});
 }
 
 run_graph graph_of(const finished_run& run) {
-  std::set<way> known;
+  std::set<directed_edge> known;
   int64_t nodes = run.nodes;
   for (const auto& x : run.edges)
     if (x.from >= 0 && x.to >= 0) {
@@ -230,7 +233,7 @@ run_graph graph_of(const finished_run& run) {
       nodes = std::max({nodes, int64_t{x.from} + 1, int64_t{x.to} + 1});
     }
   return make(run, nodes, {known.begin(), known.end()},
-              [](const way&) { return std::nullopt; },
+              [](const directed_edge&) { return std::nullopt; },
               {"mixing weights are unknown: the scenario could not be loaded"});
 }
 

@@ -71,9 +71,9 @@ void cluster_status_recorder::work() {
     std::unique_lock lock{mutex_};
     while (!stopping_) {
       lock.unlock();
-      auto goes_on = write(query_status_());
+      auto is_live = write(query_status_());
       lock.lock();
-      if (!goes_on)
+      if (!is_live)
         break;
       stop_requested_.wait_for(lock, status_poll_interval,
                                [this] { return stopping_; });

@@ -80,7 +80,7 @@ recording_file& live_recording::file() {
   return *file_;
 }
 
-live_recording::news live_recording::release_for_finalization() {
+live_recording::poll_result live_recording::release_for_finalization() {
   file_.reset();
   auto end = std::chrono::steady_clock::now() + finalization_timeout;
   while (has_log(opened_) && !canceled_
@@ -90,31 +90,31 @@ live_recording::news live_recording::release_for_finalization() {
   if (!fs::exists(opened_))
     return replace();
   open(opened_);
-  return news::more;
+  return poll_result::appended;
 }
 
-live_recording::news live_recording::replace() {
+live_recording::poll_result live_recording::replace() {
   auto part = opened_;
   try {
     open(path_);
-    return news::another;
+    return poll_result::replaced;
   } catch (const data_error&) {
     open(part); // the merged recording is not readable yet
-    return news::nothing;
+    return poll_result::unchanged;
   }
 }
 
-live_recording::news live_recording::look() {
+live_recording::poll_result live_recording::poll() {
   if (opened_ != path_ && fs::exists(path_))
     return replace();
   if (has_ended_)
-    return news::nothing;
+    return poll_result::unchanged;
   if (file().meta("ended"))
     return release_for_finalization();
-  return file().refresh() ? news::more : news::nothing;
+  return file().refresh() ? poll_result::appended : poll_result::unchanged;
 }
 
-bool live_recording::goes_on() const {
+bool live_recording::is_live() const {
   // A finalized shard is about to be merged.
   if (has_ended_)
     return opened_ != path_;

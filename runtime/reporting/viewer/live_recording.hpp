@@ -17,12 +17,12 @@ namespace caps {
 class live_recording {
 public:
   /// The change since the previous poll.
-  enum class news : uint8_t {
-    nothing,
+  enum class poll_result : uint8_t {
+    unchanged,
     /// Events or metrics were added, or the recording was finalized.
-    more,
+    appended,
     /// The file was replaced.
-    another,
+    replaced,
   };
 
   /// Opens the recording. Throws like `recording_file`.
@@ -35,15 +35,15 @@ public:
   /// Throws like `recording_file` if reopening fails.
   recording_file& file();
 
-  news look();
+  poll_result poll();
 
   /// Whether the run is in progress and may write more.
-  bool goes_on() const;
+  bool is_live() const;
 
 private:
   void open(const std::filesystem::path& path);
-  news release_for_finalization();
-  news replace();
+  poll_result release_for_finalization();
+  poll_result replace();
 
   std::filesystem::path path_;
   const std::atomic<bool>& canceled_;

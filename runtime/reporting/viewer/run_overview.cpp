@@ -21,7 +21,7 @@ constexpr size_t edges_max = 20'000;
 struct edge_sum {
   int64_t messages = 0;
   int64_t bytes = 0;
-  int64_t way = 0;
+  int64_t latency = 0;
 };
 
 /// Returns the names of the protocol, topology, model and dataset.
@@ -76,7 +76,7 @@ json edges_json(const recording_file& file, const event_index& events) {
       = sums[key(static_cast<size_t>(x.source), static_cast<size_t>(x.node))];
     ++sum.messages;
     sum.bytes += x.bytes;
-    sum.way += x.time - events.begin_of(x);
+    sum.latency += x.time - events.begin_of(x);
   }
   auto all = json::array();
   if (sums.size() > edges_max)
@@ -88,7 +88,7 @@ json edges_json(const recording_file& file, const event_index& events) {
   for (auto edge : keys) {
     const auto& sum = sums[edge];
     all.push_back({edge >> 32, edge & 0xffffffff, sum.messages, sum.bytes,
-                   sum.messages == 0 ? 0 : sum.way / sum.messages});
+                   sum.messages == 0 ? 0 : sum.latency / sum.messages});
   }
   return all;
 }

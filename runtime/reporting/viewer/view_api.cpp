@@ -292,7 +292,7 @@ json tour_view(view_api& api, const fields&) {
 struct view {
   std::string_view name;
   json (*answer)(view_api&, const fields&);
-  view_api::thread who = view_api::thread::indexer;
+  view_api::thread runs_on = view_api::thread::indexer;
 };
 
 constexpr std::array views{
@@ -345,14 +345,15 @@ std::optional<view_api::thread> view_api::thread_of(std::string_view name) {
   auto i = std::ranges::find(views, name, &view::name);
   if (i == views.end())
     return std::nullopt;
-  return i->who;
+  return i->runs_on;
 }
 
-json view_api::answer(std::string_view name, const nlohmann::json& question) {
+json view_api::answer(std::string_view name,
+                      const nlohmann::json& request_body) {
   auto i = std::ranges::find(views, name, &view::name);
   if (i == views.end())
     throw input_error("unknown API endpoint");
-  return i->answer(*this, fields{question});
+  return i->answer(*this, fields{request_body});
 }
 
 } // namespace caps

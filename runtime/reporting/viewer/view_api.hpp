@@ -46,7 +46,7 @@ public:
   /// Handles a request.
   /// @throws input_error if the request is invalid
   nlohmann::ordered_json answer(std::string_view view,
-                                const nlohmann::json& question);
+                                const nlohmann::json& request_body);
 
   // -- thread-safe ------------------------------------------------------------
 

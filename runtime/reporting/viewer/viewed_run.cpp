@@ -52,17 +52,17 @@ run_views& viewed_run::views(int64_t until) {
 }
 
 viewed_run::progress viewed_run::load_more() {
-  using news = live_recording::news;
+  using poll_result = live_recording::poll_result;
   if (views().read(reading_time))
     return state_ = progress::reading;
-  auto what = seen_.look();
-  if (what == news::another) {
+  auto what = seen_.poll();
+  if (what == poll_result::replaced) {
     views_.reset();
     ++generation_;
   }
-  if (what != news::nothing)
+  if (what != poll_result::unchanged)
     return state_ = progress::reading;
-  return state_ = seen_.goes_on() ? progress::growing : progress::whole;
+  return state_ = seen_.is_live() ? progress::growing : progress::whole;
 }
 
 void viewed_run::reset_debugger() {
@@ -76,14 +76,14 @@ void viewed_run::reset_debugger() {
 
 bool viewed_run::refresh_debugger() {
   auto marks = debugger_->commands.marks();
-  auto what = debugger_recording_.look();
-  if (what != live_recording::news::nothing) {
+  auto what = debugger_recording_.poll();
+  if (what != live_recording::poll_result::unchanged) {
     // The debugger's caches refer to the old file contents.
     reset_debugger();
-    if (what == live_recording::news::more)
+    if (what == live_recording::poll_result::appended)
       debugger_->commands.marks() = std::move(marks);
   }
-  return debugger_recording_.goes_on();
+  return debugger_recording_.is_live();
 }
 
 bool viewed_run::is_command_allowed(std::string_view command) const {

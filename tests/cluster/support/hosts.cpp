@@ -54,7 +54,7 @@ void host_cluster::leave(const std::string& name, int signal) {
   hosts_.at(name)->wait();
 }
 
-std::string host_cluster::said(const std::string& name) const {
+std::string host_cluster::output_of(const std::string& name) const {
   return read_text(sandbox_ / (name + ".log"));
 }
 

@@ -43,7 +43,7 @@ public:
   pid_t pid_of(const std::string& name) const { return hosts_.at(name)->pid(); }
 
   /// Returns the standard error output of a host's `join` process.
-  std::string said(const std::string& name) const;
+  std::string output_of(const std::string& name) const;
 
   /// Writes hosts.toml with extra TOML for the head (`head`) and per host
   /// (`keys`).

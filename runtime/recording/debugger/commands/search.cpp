@@ -250,12 +250,13 @@ answer blame_command(session& s, words& in) {
   std::ranges::stable_sort(rows, [](const auto& x, const auto& y) {
     return x.second.moved > y.second.moved;
   });
-  table who{
+  table source_table{
     {"by", "events", "writes", "moved", "share", "net", "largest", "at event"}};
   for (const auto& [name, x] : rows)
-    who.add({name, x.events, x.writes, x.moved,
-             path > 0 ? json(x.moved / path) : json(nullptr), norm_of(x.change),
-             x.largest, x.writes > 0 ? json(x.largest_at) : json(nullptr)});
+    source_table.add({name, x.events, x.writes, x.moved,
+                      path > 0 ? json(x.moved / path) : json(nullptr),
+                      norm_of(x.change), x.largest,
+                      x.writes > 0 ? json(x.largest_at) : json(nullptr)});
   for (size_t i = 0; i < begin.size(); ++i)
     begin[i] = before[i] - begin[i];
   auto net = norm_of(begin);
@@ -264,12 +265,12 @@ answer blame_command(session& s, words& in) {
     = fmt::format("{} of node {} in its {} events from #{} to #{}:\n"
                   "{}  path length {:.6g}, net displacement {:.6g}\n",
                   layer, node.id, events.size(), events.front().sequence,
-                  events.back().sequence, who.text(), path, net);
+                  events.back().sequence, source_table.text(), path, net);
   result.json["node"] = node.id;
   result.json["layer"] = layer;
   result.json["first"] = events.front().sequence;
   result.json["last"] = events.back().sequence;
-  result.json["by"] = who.json();
+  result.json["by"] = source_table.json();
   result.json["moved"] = path;
   result.json["net"] = net;
   return result;

@@ -67,9 +67,9 @@ public:
 
   /// Checks that the recording verifies and replays.
   void check_recording() const {
-    auto sound = sandbox_.caps({"verify", "out/run.caps"});
-    INFO(sound.out << sound.err);
-    CHECK(sound.code == 0);
+    auto verified = sandbox_.caps({"verify", "out/run.caps"});
+    INFO(verified.out << verified.err);
+    CHECK(verified.code == 0);
     auto again = sandbox_.caps({"replay", "out/run.caps", "--verify"});
     INFO(again.out << again.err);
     CHECK(again.code == 0);

@@ -93,16 +93,16 @@ TEST_CASE("a multi-process run is recorded and replays", "[recording_shards]") {
   REQUIRE(got.code == 0);
   for (const auto& x : fs::directory_iterator{sandbox / "out"})
     CHECK_FALSE(x.path().filename().string().starts_with("part-"));
-  auto sound = sandbox.caps({"verify", "out/run.caps", "--json"});
-  REQUIRE(sound.code == 0);
-  auto contents = nlohmann::json::parse(sound.out);
+  auto verified = sandbox.caps({"verify", "out/run.caps", "--json"});
+  REQUIRE(verified.code == 0);
+  auto contents = nlohmann::json::parse(verified.out);
   CHECK(contents["ended"] == true);
   CHECK(contents["metrics"] > 0);
-  auto told = summary_of(sandbox)["recording"];
-  CHECK(told["file"] == "run.caps");
-  CHECK(told["error"].is_null());
-  CHECK(told["events"] == contents["events"]);
-  CHECK(told["bytes"] == fs::file_size(sandbox / "out" / "run.caps"));
+  auto reported = summary_of(sandbox)["recording"];
+  CHECK(reported["file"] == "run.caps");
+  CHECK(reported["error"].is_null());
+  CHECK(reported["events"] == contents["events"]);
+  CHECK(reported["bytes"] == fs::file_size(sandbox / "out" / "run.caps"));
   auto again = sandbox.caps({"replay", "out/run.caps", "--verify"});
   INFO(again.out);
   CHECK(again.code == 0);
@@ -166,9 +166,9 @@ TEST_CASE("the shards of a killed run can be merged", "[recording_shards]") {
   CHECK_THAT(got.out, contains("events from 3 processes"));
   CHECK_THAT(got.out,
              contains("process 0 of 3: shard is truncated after event "));
-  auto sound = sandbox.caps({"verify", "whole.caps"});
-  CHECK(sound.code == 0);
-  CHECK_THAT(sound.out, contains("was killed"));
+  auto verified = sandbox.caps({"verify", "whole.caps"});
+  CHECK(verified.code == 0);
+  CHECK_THAT(verified.out, contains("was killed"));
   auto again = sandbox.caps({"replay", "whole.caps", "--verify"});
   INFO(again.out << again.err);
   CHECK(again.code == 0);

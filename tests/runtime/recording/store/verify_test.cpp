@@ -160,13 +160,13 @@ TEST_CASE("bit flips and truncation are detected or harmless", "[verify]") {
       == 0);
     file = folder / "out" / "run.caps";
   }
-  auto sound = read_text(file);
+  auto pristine = read_text(file);
   auto expected = contents(file);
   random_stream stream{20};
   auto changed = folder / "changed.caps";
   int harmless = 0;
   for (int i = 0; i < flips; ++i) {
-    auto bytes = sound;
+    auto bytes = pristine;
     auto at = stream.below(bytes.size());
     auto bit = stream.below(8);
     auto cut = i % 10 == 9;

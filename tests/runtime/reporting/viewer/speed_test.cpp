@@ -53,11 +53,11 @@ TEST_CASE("the viewer stays responsive with two million events", "[.speed]") {
       auto width = end >> (i % 20);
       auto from
         = std::uniform_int_distribution<int64_t>{0, end - width}(random);
-      nlohmann::json question{{"from", from},  {"to", from + width + 1},
-                              {"count", 3},    {"columns", 700},
-                              {"limit", 4000}, {"metric", "loss"},
-                              {"time", from}};
-      times.push_back(seconds([&] { api.answer(view, question).dump(); }));
+      nlohmann::json request_body{{"from", from},  {"to", from + width + 1},
+                                  {"count", 3},    {"columns", 700},
+                                  {"limit", 4000}, {"metric", "loss"},
+                                  {"time", from}};
+      times.push_back(seconds([&] { api.answer(view, request_body).dump(); }));
     }
     std::ranges::sort(times);
     fmt::print("{:<8} p95 {:7.2f} ms, longest {:7.2f} ms\n", view,

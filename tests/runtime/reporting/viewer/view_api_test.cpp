@@ -27,17 +27,18 @@ struct fixture {
     made.commit();
   }
 
-  json ask(const std::string& view, const std::string& question) {
+  json ask(const std::string& view, const std::string& request_body) {
     if (!api) {
       shown.recordings.insert(shown.recordings.begin(), made.file());
       api.emplace(shown, canceled);
     }
-    return api->answer(view, nlohmann::json::parse(question));
+    return api->answer(view, nlohmann::json::parse(request_body));
   }
 
-  std::string refusal(const std::string& view, const std::string& question) {
+  std::string refusal(const std::string& view,
+                      const std::string& request_body) {
     try {
-      ask(view, question);
+      ask(view, request_body);
     } catch (const input_error& e) {
       return e.what();
     }

@@ -64,12 +64,12 @@ struct fixture {
                                    target, port, fields));
   }
 
-  std::string ask(const std::string& view, const std::string& question,
+  std::string ask(const std::string& view, const std::string& request_body,
                   const std::string& fields) {
     return response_to(fmt::format(
       "POST /api/1/{} HTTP/1.1\r\nHost: 127.0.0.1:{}\r\nContent-Length: {}\r\n"
       "Connection: close\r\n{}\r\n{}",
-      view, port, question.size(), fields, question));
+      view, port, request_body.size(), fields, request_body));
   }
 
   std::string auth_header() const {

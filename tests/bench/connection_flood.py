@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures how unauthenticated connections to the head slow down a cluster run.
 
-    tests/bench/strangers.py PAIRS PROGRAM
+    tests/bench/connection_flood.py PAIRS PROGRAM
 
 Two local hosts run scenarios/ring3.toml repeatedly under a flood of 1,000
 connections: 900 are idle and 100 send a byte ten times per second. Another ten per
