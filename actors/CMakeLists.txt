@@ -71,6 +71,8 @@ caps_sources(actors GROUP node
   node/training_state.cpp
   node/view_tracker.cpp
   observation/event_sink.cpp
+  observation/metric_columns.cpp
+  observation/metric_set.cpp
   observation/row_state.cpp)
 
 caps_sources(actors GROUP coordination

@@ -109,6 +109,12 @@ struct edge_record {
   uint64_t missed = 0;
 };
 
+/// A training metric other than loss and classification accuracy.
+struct training_metric {
+  std::string name;
+  double mean = 0;
+};
+
 /// A node's model and training metrics at the end of an epoch or of training.
 struct node_snapshot {
   message_stamp stamp;
@@ -139,6 +145,8 @@ struct node_snapshot {
   tensor_payload buffers;
   /// Number of samples that `train_loss` and `train_accuracy` average over.
   int64_t train_samples = 0;
+  /// Perplexity and task-defined metrics of the same samples.
+  std::vector<training_metric> train_metrics{};
 };
 
 /// The parameters of a node at the end of a round.
@@ -329,12 +337,18 @@ typename Inspector::result_type inspect(Inspector& f, node_event& x) {
 }
 
 template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, training_metric& x) {
+  return f(caf::meta::type_name("training_metric"), x.name,
+           double_bits{x.mean});
+}
+
+template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, node_snapshot& x) {
   return f(caf::meta::type_name("node_snapshot"), x.stamp, x.epoch, x.final,
            x.crashed, x.time, double_bits{x.train_loss},
            double_bits{x.train_accuracy}, double_bits{x.learning_rate},
            x.bytes_sent, x.messages_sent, x.edges, x.weights, x.buffers,
-           x.train_samples);
+           x.train_samples, x.train_metrics);
 }
 
 template <class Inspector>

@@ -36,8 +36,10 @@ metrics_row row_of(const node_snapshot& x) {
   row.epoch = x.epoch;
   row.step = x.stamp.step;
   row.time = seconds(x.time);
-  row.train.loss = unless_nan(x.train_loss);
-  row.train.accuracy = unless_nan(x.train_accuracy);
+  row.train.set(loss_metric, unless_nan(x.train_loss));
+  row.train.set(accuracy_metric, unless_nan(x.train_accuracy));
+  for (const auto& [name, mean] : x.train_metrics)
+    row.train.set(name, mean);
   row.train_samples = x.train_samples;
   row.learning_rate = unless_nan(x.learning_rate);
   row.bytes_sent = x.bytes_sent;
@@ -87,6 +89,16 @@ constexpr auto final_shards_key = std::numeric_limits<int64_t>::max();
 
 } // namespace
 
+metric_set to_metric_set(const evaluation& x) {
+  metric_set result;
+  for (const auto& [name, value] : x.metrics)
+    result.set(name, value);
+  result.set(loss_metric, x.loss);
+  if (x.accuracy)
+    result.set(accuracy_metric, x.accuracy);
+  return result;
+}
+
 void evaluator_state::take(node_snapshot x) {
   add_earlier_traffic(x);
   if (config.servers.empty())
@@ -104,9 +116,9 @@ metrics_row evaluator_state::measured(const node_snapshot& x) const {
   return row;
 }
 
-quality evaluator_state::measure(const sample_set& samples,
-                                 const at::Tensor& weights,
-                                 const at::Tensor& buffers) const {
+metric_set evaluator_state::measure(const sample_set& samples,
+                                    const at::Tensor& weights,
+                                    const at::Tensor& buffers) const {
   if (samples.indices.empty())
     return {};
   auto chunks = evaluation_chunks(samples.indices, config.chunk);
@@ -130,7 +142,7 @@ quality evaluator_state::measure(const sample_set& samples,
   if (failure)
     std::rethrow_exception(failure);
   auto result = to_evaluation(combine(sums), samples.data->shape());
-  return {result.loss, result.accuracy};
+  return to_metric_set(result);
 }
 
 // -- with parameter servers ---------------------------------------------------
@@ -162,7 +174,7 @@ void evaluator_state::handle_server_shard(const node_snapshot& x) {
   auto row = measured(whole);
   config.observer->notify(snapshot_evaluated{whole, row});
   if (config.mean_model)
-    row.mean_model_accuracy = row.test.accuracy;
+    row.mean_model = row.test;
   report_centralized(whole, row);
   config.observer->notify(reports_complete{whole.epoch, closed_round});
 }
@@ -238,35 +250,36 @@ void evaluator_state::close(int64_t epoch, epoch_record& record) {
   for (const auto& [id, x] : ended)
     if (x.epoch < epoch && x.last)
       nodes.emplace(id, *x.last);
-  std::optional<double> disagreement, mean_accuracy;
+  std::optional<double> disagreement;
+  metric_set mean_model;
   if (!nodes.empty()) {
     auto weights = tensors(nodes, &vectors::weights, config.options.device());
     auto mean = mean_of(weights);
     disagreement = consensus_distance(weights, mean);
     if (config.mean_model)
-      mean_accuracy = evaluate_mean_model(nodes, record, mean);
+      mean_model = evaluate_mean_model(nodes, record, mean);
   }
   for (auto& [id, row] : record.rows) {
     row.consensus_distance = disagreement;
-    row.mean_model_accuracy = mean_accuracy;
+    row.mean_model = mean_model;
     config.observer->notify(row);
   }
   report_edges(record, nodes);
 }
 
-std::optional<double>
+metric_set
 evaluator_state::evaluate_mean_model(const std::map<node_id, vectors>& nodes,
                                      const epoch_record& record,
                                      const at::Tensor& weights) const {
-  if (config.test.indices.empty() || config.test.data->shape().classes == 0)
-    return std::nullopt; // there is no accuracy
+  if (config.test.indices.empty())
+    return {};
   auto only = record.rows.find(nodes.begin()->first);
   if (nodes.size() == 1 && only != record.rows.end())
-    return only->second.test.accuracy;
+    return only->second.test;
   auto buffers
     = mean_of(tensors(nodes, &vectors::buffers, config.options.device()));
   auto type = config.options.dtype();
-  return measure(config.test, weights.to(type), buffers.to(type)).accuracy;
+  return measure(config.test, weights.to(type), buffers.to(type));
 }
 
 void evaluator_state::report_edges(const epoch_record& record,

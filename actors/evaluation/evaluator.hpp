@@ -29,6 +29,9 @@ struct sample_set {
   std::vector<int64_t> indices;
 };
 
+/// Returns all results of an evaluation by name.
+metric_set to_metric_set(const evaluation& x);
+
 struct evaluator_state;
 
 struct evaluator_config {
@@ -137,8 +140,8 @@ struct evaluator_state {
   void handle_centralized_snapshot(const node_snapshot& x);
   void handle_server_shard(const node_snapshot& x);
   metrics_row measured(const node_snapshot& x) const;
-  quality measure(const sample_set& samples, const at::Tensor& weights,
-                  const at::Tensor& buffers) const;
+  metric_set measure(const sample_set& samples, const at::Tensor& weights,
+                     const at::Tensor& buffers) const;
   void take(const node_report& x);
   void take(const node_offline& x);
   void take(const node_online& x);
@@ -154,11 +157,10 @@ struct evaluator_state {
   /// Reports an epoch. Nodes that finished earlier contribute their final
   /// parameters.
   void close(int64_t epoch, epoch_record& record);
-  /// Returns the test accuracy of `weights`, the average of `nodes`.
-  std::optional<double>
-  evaluate_mean_model(const std::map<node_id, vectors>& nodes,
-                      const epoch_record& record,
-                      const at::Tensor& weights) const;
+  /// Returns the test metrics of `weights`, the average of `nodes`.
+  metric_set evaluate_mean_model(const std::map<node_id, vectors>& nodes,
+                                 const epoch_record& record,
+                                 const at::Tensor& weights) const;
   void report_edges(const epoch_record& record,
                     const std::map<node_id, vectors>& nodes);
   void close_complete_rounds();

@@ -1,20 +1,40 @@
 #include "actors/node/batch_metrics.hpp"
 
+#include "actors/observation/metric_set.hpp"
+#include "models/io/state_archive.hpp"
 #include "models/tensor/state_values.hpp"
 
+#include <algorithm>
+#include <cmath>
 #include <limits>
 
 namespace caps {
 
-void batch_metrics::move_to(node_snapshot& x, int64_t classes) {
+void batch_metrics::add(const gradient_summary& summary) {
+  auto weight = static_cast<double>(summary.samples);
+  loss_ += summary.loss * weight;
+  correct_ += summary.correct;
+  samples_ += summary.samples;
+  for (const auto& [name, mean] : summary.metrics) {
+    metric_sums_[name] += mean * weight;
+    metric_samples_[name] += weight;
+  }
+}
+
+void batch_metrics::move_to(node_snapshot& x, const data_shape& shape) {
   constexpr auto unknown = std::numeric_limits<double>::quiet_NaN();
   auto share = [](double part, int64_t whole) {
     return whole > 0 ? part / static_cast<double>(whole) : unknown;
   };
   x.train_samples = samples_;
   x.train_loss = share(loss_, samples_);
-  x.train_accuracy
-    = classes == 0 ? unknown : share(static_cast<double>(correct_), samples_);
+  x.train_accuracy = shape.classes == 0
+                       ? unknown
+                       : share(static_cast<double>(correct_), samples_);
+  for (const auto& [name, sum] : metric_sums_)
+    x.train_metrics.push_back({name, sum / metric_samples_[name]});
+  if (shape.has_perplexity && samples_ > 0)
+    x.train_metrics.push_back({perplexity_metric, std::exp(x.train_loss)});
   *this = {};
 }
 
@@ -23,7 +43,17 @@ void batch_metrics::visit_state(state_visitor& visitor) {
   visit_value(visitor, "loss", loss_);
   visit_value(visitor, "correct", correct_);
   visit_value(visitor, "samples", samples_);
+  visit_named_values(visitor, "metric_sums", metric_sums_);
+  visit_named_values(visitor, "metric_samples", metric_samples_);
   visitor.leave();
+}
+
+int64_t correct_predictions(const gradient_summary& summary) {
+  auto i = summary.metrics.find("accuracy");
+  if (i == summary.metrics.end() || std::isnan(i->second))
+    return summary.correct;
+  return std::llround(std::clamp(i->second, 0.0, 1.0)
+                      * static_cast<double>(summary.samples));
 }
 
 } // namespace caps

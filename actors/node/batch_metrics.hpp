@@ -1,6 +1,7 @@
 #pragma once
 
 #include "messages/types.hpp"
+#include "models/nets/net.hpp"
 
 #include <cstdint>
 
@@ -8,23 +9,15 @@ namespace caps {
 
 class state_visitor;
 
-/// Accumulates training loss and accuracy over the batches since the last
-/// snapshot.
+/// Accumulates training metrics over the batches since the last snapshot.
 class batch_metrics {
 public:
-  /// Adds a batch.
-  /// @param loss mean loss per sample
-  /// @param correct number of correctly classified samples
-  void add(double loss, int64_t correct, int64_t samples) {
-    loss_ += loss * static_cast<double>(samples);
-    correct_ += correct;
-    samples_ += samples;
-  }
+  /// Adds a batch, weighted by its number of samples.
+  void add(const gradient_summary& summary);
 
-  /// Writes loss and accuracy to `x` (NaN if undefined) and resets the
-  /// accumulator.
-  /// @param classes 0 for regression, which has no accuracy
-  void move_to(node_snapshot& x, int64_t classes);
+  /// Writes the means to `x` and resets the accumulator. Loss and accuracy are
+  /// NaN if they are undefined.
+  void move_to(node_snapshot& x, const data_shape& shape);
 
   void visit_state(state_visitor& visitor);
 
@@ -32,6 +25,13 @@ private:
   double loss_ = 0;
   int64_t correct_ = 0;
   int64_t samples_ = 0;
+  /// Sums of the task's metrics, and the number of samples in each.
+  named_metrics metric_sums_;
+  named_metrics metric_samples_;
 };
+
+/// Returns the number of correct predictions that protocols see. A task's
+/// "accuracy" metric is rounded to whole samples.
+int64_t correct_predictions(const gradient_summary& summary);
 
 } // namespace caps

@@ -2,6 +2,7 @@
 
 #include "actors/node/serialized_state.hpp"
 #include "models/data/resharding.hpp"
+#include "models/io/state_archive.hpp"
 #include "models/kernels/device/thread_stream.hpp"
 #include "models/tensor/random_state.hpp"
 #include "models/tensor/state_values.hpp"
@@ -52,6 +53,7 @@ void gradient_job::visit_state(state_visitor& visitor,
   visit_value(visitor, "loss", summary.loss);
   visit_value(visitor, "correct", summary.correct);
   visit_value(visitor, "samples", summary.samples);
+  visit_named_values(visitor, "metrics", summary.metrics);
   visit_serialized(system, visitor, "stamp", origin.stamp);
   visit_value(visitor, "cause", origin.cause);
   visit_value(visitor, "sent", origin.sent);

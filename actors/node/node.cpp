@@ -332,9 +332,9 @@ void node::use_gradient() {
   gradients_.recycle(std::move(job));
   if (events_.is_traced())
     events_.add_gradient(summary.loss, parameters().gradient().read());
-  batch_metrics_.add(summary.loss, summary.correct, summary.samples);
-  protocol_.handle(
-    gradient_ready{summary.loss, summary.correct, summary.samples});
+  batch_metrics_.add(summary);
+  protocol_.handle(gradient_ready{summary.loss, correct_predictions(summary),
+                                  summary.samples});
 }
 
 // -- training -----------------------------------------------------------------
@@ -386,7 +386,7 @@ bool node::finish_step() {
 void node::count_gradient(const gradient& x) {
   if (events_.is_traced())
     events_.add_loss(x.loss);
-  batch_metrics_.add(x.loss, x.correct, x.samples);
+  batch_metrics_.add({x.loss, x.correct, x.samples});
 }
 
 // -- sending and payload validation -------------------------------------------

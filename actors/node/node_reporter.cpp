@@ -55,7 +55,7 @@ void node_reporter::send_epoch(trigger when, batch_metrics& batches,
   x.final = when != trigger::end_of_epoch;
   x.crashed = when == trigger::crash;
   x.time = context_.now().count();
-  batches.move_to(x, environment_.train->shape().classes);
+  batches.move_to(x, environment_.train->shape());
   x.bytes_sent = links.bytes_sent();
   x.messages_sent = links.messages_sent();
   x.edges = links.records();

@@ -1,10 +1,14 @@
 #include "actors/observation/row_state.hpp"
 
+#include "actors/observation/metric_columns.hpp"
+#include "models/io/state_archive.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <fmt/format.h>
 
 #include <array>
+#include <map>
+#include <string>
 #include <vector>
 
 namespace caps {
@@ -17,13 +21,20 @@ struct numbers {
   std::vector<double> reals;
 };
 
-void visit(state_visitor& visitor, std::string_view name, numbers& x) {
+/// @param added number of trailing integers and reals that older snapshots lack
+void visit(state_visitor& visitor, std::string_view name, numbers& x,
+           size_t added = 0) {
   auto integers = x.integers.size();
   auto reals = x.reals.size();
   visitor.enter(name);
   visitor.integers("integers", x.integers);
   visit_value(visitor, "reals", x.reals);
   visitor.leave();
+  if (x.integers.size() + added == integers
+      && x.reals.size() + added == reals) {
+    x.integers.resize(integers);
+    x.reals.resize(reals);
+  }
   if (x.integers.size() != integers || x.reals.size() != reals)
     throw input_error(
       fmt::format("the state '{}' has {} integers and {} reals, expected {} "
@@ -31,11 +42,37 @@ void visit(state_visitor& visitor, std::string_view name, numbers& x) {
                   name, x.integers.size(), x.reals.size(), integers, reals));
 }
 
-std::array<std::optional<double>*, 9> measured(metrics_row& x) {
-  return {
-    &x.train.loss,          &x.train.accuracy,      &x.validation.loss,
-    &x.validation.accuracy, &x.test.loss,           &x.test.accuracy,
-    &x.learning_rate,       &x.mean_model_accuracy, &x.consensus_distance};
+/// Columns that are stored by position. All others are stored by name.
+constexpr std::array positional_columns{"train_loss",
+                                        "train_acc",
+                                        "val_loss",
+                                        "val_acc",
+                                        "test_loss",
+                                        "test_acc",
+                                        "lr",
+                                        "mean_model_test_acc",
+                                        "consensus_distance",
+                                        "mean_model_test_loss"};
+
+std::map<std::string, double> optional_columns(const metrics_row& row) {
+  auto metrics = metric_columns(row);
+  std::map<std::string, double> result{metrics.begin(), metrics.end()};
+  if (row.learning_rate)
+    result["lr"] = *row.learning_rate;
+  if (row.consensus_distance)
+    result["consensus_distance"] = *row.consensus_distance;
+  return result;
+}
+
+void set_optional_columns(metrics_row& row,
+                          const std::map<std::string, double>& columns) {
+  for (const auto& [name, value] : columns)
+    if (auto column = parse_metric_column(name))
+      column->set(row, value);
+    else if (name == "lr")
+      row.learning_rate = value;
+    else if (name == "consensus_distance")
+      row.consensus_distance = value;
 }
 
 } // namespace
@@ -47,12 +84,16 @@ void visit_value(state_visitor& visitor, std::string_view name,
              static_cast<int64_t>(value.messages_sent), value.crashed,
              value.train_samples},
             {value.time}};
-  for (auto number : measured(value)) {
-    x.integers.push_back(number->has_value());
-    x.reals.push_back(number->value_or(0));
+  auto columns = optional_columns(value);
+  for (auto column : positional_columns) {
+    auto entry = columns.extract(column);
+    x.integers.push_back(entry ? 1 : 0);
+    x.reals.push_back(entry ? entry.mapped() : 0);
   }
-  visit(visitor, name, x);
+  visit(visitor, name, x, 1);
+  visit_named_values(visitor, fmt::format("{}.metrics", name), columns);
   auto integer = x.integers.begin();
+  value = {};
   value.node = static_cast<node_id>(*integer++);
   value.epoch = *integer++;
   value.step = *integer++;
@@ -62,10 +103,12 @@ void visit_value(state_visitor& visitor, std::string_view name,
   value.train_samples = *integer++;
   auto real = x.reals.begin();
   value.time = *real++;
-  for (auto number : measured(value)) {
-    *number = *integer++ != 0 ? std::optional{*real} : std::nullopt;
+  for (auto column : positional_columns) {
+    if (*integer++ != 0)
+      columns[column] = *real;
     ++real;
   }
+  set_optional_columns(value, columns);
 }
 
 void visit_value(state_visitor& visitor, std::string_view name,

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/observation/metric_set.hpp"
 #include "actors/observation/progress_unit.hpp"
 #include "messages/run_control.hpp"
 #include "messages/types.hpp"
@@ -15,13 +16,6 @@
 
 namespace caps {
 
-/// Loss and accuracy on a set of samples. The accuracy is empty for regression;
-/// both are empty for an empty set.
-struct quality {
-  std::optional<double> loss;
-  std::optional<double> accuracy;
-};
-
 /// A node's metrics at the end of an epoch or of its training: a line of
 /// metrics.csv.
 struct metrics_row {
@@ -31,14 +25,14 @@ struct metrics_row {
   int64_t step = 0;
   /// Simulated or elapsed time in seconds.
   double time = 0;
-  quality train;
-  quality validation;
-  quality test;
+  metric_set train;
+  metric_set validation;
+  metric_set test;
   /// Mean distance of the live nodes' parameters from their average; empty if
   /// no node completed the epoch.
   std::optional<double> consensus_distance;
-  /// Test accuracy of the average model; empty if disabled.
-  std::optional<double> mean_model_accuracy;
+  /// Test metrics of the averaged model; empty if disabled.
+  metric_set mean_model;
   /// Learning rate of the last step; empty if the node applies no optimizer.
   std::optional<double> learning_rate;
   uint64_t bytes_sent = 0;

@@ -2,6 +2,7 @@
 
 #include "models/base/errors.hpp"
 #include "models/tensor/parameter_layout.hpp"
+#include "models/tensor/state_values.hpp"
 
 #include <ATen/ops/empty.h>
 #include <ATen/ops/full.h>
@@ -12,6 +13,8 @@
 #include <algorithm>
 #include <cassert>
 #include <cstring>
+#include <iomanip>
+#include <sstream>
 
 namespace caps {
 
@@ -165,6 +168,32 @@ at::Tensor state_reader::take(const std::string& name) {
   auto result = std::move(i->second);
   tensors_.erase(i);
   return result;
+}
+
+void visit_named_values(state_visitor& visitor, std::string_view name,
+                        std::map<std::string, double>& values) {
+  if (values.empty() && dynamic_cast<state_writer*>(&visitor) != nullptr)
+    return;
+  std::map<std::string, double> visited;
+  visit_added(visitor, name, [&] {
+    std::stringstream names;
+    std::vector<double> numbers;
+    for (const auto& [key, number] : values) {
+      names << std::quoted(key);
+      numbers.push_back(number);
+    }
+    auto text = names.str();
+    visitor.bytes("names", text);
+    visit_value(visitor, "values", numbers);
+    names.str(text);
+    for (std::string key; auto number : numbers) {
+      if (!(names >> std::quoted(key)))
+        throw input_error(
+          fmt::format("snapshot field '{}' has more values than names", name));
+      visited[key] = number;
+    }
+  });
+  values = std::move(visited);
 }
 
 } // namespace caps

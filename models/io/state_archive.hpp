@@ -99,4 +99,9 @@ void visit_added(state_visitor& visitor, std::string_view name, F visit) {
   visitor.leave();
 }
 
+/// Visits numbers with arbitrary names. An empty map is omitted from archives.
+/// @throws input_error if the restored names and values do not match
+void visit_named_values(state_visitor& visitor, std::string_view name,
+                        std::map<std::string, double>& values);
+
 } // namespace caps

@@ -10,6 +10,9 @@
 #include <ATen/ops/topk.h>
 
 #include <algorithm>
+#include <cmath>
+#include <map>
+#include <string>
 #include <tuple>
 
 namespace caps {
@@ -85,11 +88,21 @@ evaluation_sum evaluate_batch(const net& model, const at::Tensor& weights,
 
 evaluation_sum combine(std::span<const evaluation_sum> sums) {
   evaluation_sum result;
+  std::map<std::string, int64_t> counts;
   for (const auto& sum : sums) {
     result.loss += sum.loss;
     result.correct += sum.correct;
     result.count += sum.count;
+    if (sum.count == 0)
+      continue;
+    for (const auto& [name, value] : sum.metrics) {
+      result.metrics[name] += value;
+      counts[name] += sum.count;
+    }
   }
+  for (const auto& [name, count] : counts)
+    result.metrics[name]
+      *= static_cast<double>(result.count) / static_cast<double>(count);
   return result;
 }
 
@@ -101,6 +114,13 @@ evaluation to_evaluation(const evaluation_sum& sum, const data_shape& shape) {
   result.loss = sum.loss / count;
   if (shape.classes > 0)
     result.accuracy = static_cast<double>(sum.correct) / count;
+  for (const auto& [name, value] : sum.metrics)
+    if (name == "accuracy")
+      result.accuracy = value / count;
+    else
+      result.metrics[name] = value / count;
+  if (shape.has_perplexity)
+    result.metrics["perplexity"] = std::exp(result.loss);
   return result;
 }
 

@@ -34,7 +34,7 @@ struct evaluation {
   double loss = 0;
   /// Fraction of correctly classified samples; unset for regression.
   std::optional<double> accuracy;
-  /// Means over the samples.
+  /// Perplexity, and the means of task-defined metrics other than accuracy.
   named_metrics metrics{};
 };
 
@@ -60,10 +60,11 @@ evaluation_sum evaluate_batch(const net& model, const at::Tensor& weights,
                               int64_t top = 1);
 
 /// Adds partial sums in order, so the result depends on the chunking but not on
-/// thread scheduling.
+/// thread scheduling. A metric that only some parts report is scaled so that
+/// its mean is the mean over those parts.
 evaluation_sum combine(std::span<const evaluation_sum> sums);
 
-/// Converts sums to mean loss and accuracy.
+/// Converts sums to means. Perplexity is the exponential of the mean loss.
 /// @throws input_error if there are no samples
 evaluation to_evaluation(const evaluation_sum& sum, const data_shape& shape);
 

@@ -10,6 +10,7 @@ caps_sources(engine GROUP engine
   distributed_snapshot.cpp
   intervals.cpp
   key_checks.cpp
+  metric_probe.cpp
   membership_plan.cpp
   observation_log.cpp
   parameter_shards.cpp

@@ -43,6 +43,7 @@ caps_sources(experiments GROUP runner
   study/run_study.cpp
   study/study_charts.cpp
   study/study_executor.cpp
+  study/study_objective.cpp
   study/study_page.cpp
   study/study_run.cpp
   study/study_tables.cpp

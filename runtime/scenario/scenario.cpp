@@ -300,7 +300,17 @@ void scenario::visit(scenario_visitor& visitor) {
                 "k of the top-k accuracy");
       v.boolean("mean_model", evaluation_mean_model,
                 "also evaluate the average of all peers' parameters "
-                "(mean_model_test_acc)");
+                "(the mean_model_test columns)");
+      v.text("metric", evaluation_metric.name,
+             "primary metric, which ranks checkpoints and study runs: loss, "
+             "accuracy, perplexity or a metric of the task; auto: accuracy if "
+             "available, else perplexity, else loss");
+      v.choice(
+        "mode", evaluation_metric.mode, {"auto", "min", "max"},
+        "whether the primary metric is minimized or maximized; auto: min if "
+        "its name has a word such as loss, perplexity, error, mse or mae");
+      if (evaluation_metric.name == "auto")
+        v.contradicts("mode", "it requires evaluation.metric");
     });
   visitor.table(
     "recording", "Contents of the recording, run.caps.",
@@ -349,8 +359,8 @@ void scenario::visit(scenario_visitor& visitor) {
       v.integer("keep", checkpoint_keep, at_least(0),
                 "number of recent checkpoints to keep; 0: all");
       v.boolean("best", checkpoint_best,
-                "save each node's best parameters on the validation set (or "
-                "else the test set) in checkpoints/best");
+                "save each node's best parameters by evaluation.metric on the "
+                "validation set (or else the test set) in checkpoints/best");
       if (checkpoint_every == 0 && checkpoint_every_steps == 0)
         v.contradicts("keep", "it requires checkpoint.every or every_steps");
     });

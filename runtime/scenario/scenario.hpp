@@ -2,6 +2,7 @@
 
 #include "actors/compute/compute_model.hpp"
 #include "actors/links/link_model.hpp"
+#include "actors/observation/metric_set.hpp"
 #include "actors/observation/progress_unit.hpp"
 #include "models/base/file_digest.hpp"
 #include "models/nets/loss.hpp"
@@ -148,6 +149,7 @@ struct scenario {
   int64_t evaluation_batch_size = caps::evaluation_batch_size;
   int64_t evaluation_top_k = 1;
   bool evaluation_mean_model = true;
+  metric_selection evaluation_metric;
 
   std::string recording = "events";
   int64_t recording_snapshots = 1;

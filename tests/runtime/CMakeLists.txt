@@ -92,6 +92,7 @@ caps_test(PROGRAM tests_runtime FILE experiments/runner/recording_shards_test.cp
 caps_test(PROGRAM tests_runtime FILE experiments/analysis/race_test.cpp TIMEOUT 240)
 caps_test(PROGRAM tests_runtime FILE experiments/runner/real_fork_test.cpp TIMEOUT 300)
 caps_test(PROGRAM tests_runtime FILE reporting/outputs/availability_test.cpp)
+caps_test(PROGRAM tests_runtime FILE reporting/outputs/named_metrics_test.cpp)
 caps_test(PROGRAM tests_runtime FILE cluster/control/fork_server_test.cpp)
 caps_test(PROGRAM tests_runtime FILE cluster/control/file_state_store_test.cpp)
 caps_test(PROGRAM tests_runtime FILE experiments/analysis/replay_test.cpp TIMEOUT 240)

@@ -49,9 +49,8 @@ void fields(F& f, T& x) {
 
 template <class F, is<metrics_row> T>
 void fields(F& f, T& x) {
-  f(x.node, x.epoch, x.step, x.time, x.train.loss, x.train.accuracy,
-    x.validation.loss, x.validation.accuracy, x.test.loss, x.test.accuracy,
-    x.consensus_distance, x.mean_model_accuracy, x.learning_rate, x.bytes_sent,
+  f(x.node, x.epoch, x.step, x.time, x.train, x.validation, x.test,
+    x.consensus_distance, x.mean_model, x.learning_rate, x.bytes_sent,
     x.messages_sent, x.crashed, x.train_samples);
 }
 
@@ -136,6 +135,13 @@ struct writer {
     return result;
   }
 
+  static nlohmann::json text_of(const metric_set& xs) {
+    auto result = nlohmann::json::object();
+    for (const auto& [name, value] : xs)
+      result[name] = text_of(value);
+    return result;
+  }
+
   static nlohmann::json text_of(const std::map<node_id, node_id>& xs) {
     auto result = nlohmann::json::array();
     for (const auto& [from, to] : xs)
@@ -183,6 +189,12 @@ struct reader {
     xs.clear();
     for (const auto& x : from)
       read(x, xs.emplace_back());
+  }
+
+  static void read(const nlohmann::json& from, metric_set& xs) {
+    xs = {};
+    for (const auto& [name, bits] : from.items())
+      xs.set(name, std::bit_cast<double>(bits.get<uint64_t>()));
   }
 
   static void read(const nlohmann::json& from, std::map<node_id, node_id>& xs) {

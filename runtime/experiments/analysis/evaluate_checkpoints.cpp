@@ -12,6 +12,7 @@
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"
+#include "runtime/reporting/outputs/metric_format.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -196,29 +197,28 @@ json_object json_of(const evaluated_checkpoint& x) {
           {"samples", x.samples},
           {"loss", json_number(x.found.loss)},
           {"accuracy", json_number(x.found.accuracy)},
-          {"top_accuracy", json_number(x.top)}};
+          {"top_accuracy", json_number(x.top)},
+          {"metrics", x.found.metrics}};
 }
 
-void print_evaluation_header(const evaluate_options& options, size_t width) {
-  print("{:{}} {:>5} {:>6} {:>8} {:>10} {:>10}", "file", width, "node", "epoch",
-        "step", "loss", "accuracy %");
+void print_evaluation_header(const evaluate_options& options,
+                             const metric_text_columns& columns, size_t width) {
+  print("{:{}} {:>5} {:>6} {:>8}{}", "file", width, "node", "epoch", "step",
+        columns.header());
   if (options.top_k > 1)
     print(" {:>10}", fmt::format("top {} %", options.top_k));
   print("\n");
 }
 
-void print_row(const evaluated_checkpoint& x, size_t width) {
-  auto percent = [](const std::optional<double>& share) {
-    return share ? fmt::format("{:.2f}", 100 * *share) : "-";
-  };
+void print_row(const evaluated_checkpoint& x,
+               const metric_text_columns& columns, size_t width) {
   auto or_dash = [](const std::string& text) {
     return text.empty() ? std::string{"-"} : text;
   };
-  print("{:{}} {:>5} {:>6} {:>8} {:>10.4f} {:>10}", x.file.string(), width,
-        or_dash(x.node), or_dash(x.epoch), or_dash(x.step), x.found.loss,
-        percent(x.found.accuracy));
+  print("{:{}} {:>5} {:>6} {:>8}{}", x.file.string(), width, or_dash(x.node),
+        or_dash(x.epoch), or_dash(x.step), columns.row(to_metric_set(x.found)));
   if (x.top)
-    print(" {:>10}", percent(x.top));
+    print(" {:>10}", metric_format{accuracy_metric}.text(x.top));
   print("\n");
   flush_standard_output();
 }
@@ -237,7 +237,7 @@ exit_code evaluate_checkpoints(const evaluate_options& options,
   for (const auto& x : files)
     width = std::max(width, x.string().size());
   auto list = json_object::array();
-  auto header_printed = false;
+  metric_text_columns columns;
   auto code = exit_code::success;
   for (const auto& file : files) {
     auto scenario = scenario_of(file, options);
@@ -268,9 +268,10 @@ exit_code evaluate_checkpoints(const evaluate_options& options,
       list.push_back(json_of(found));
       continue;
     }
-    if (!std::exchange(header_printed, true))
-      print_evaluation_header(options, width);
-    print_row(found, width);
+    auto names = to_metric_set(found.found).names();
+    if (std::exchange(columns.names, names) != names)
+      print_evaluation_header(options, columns, width);
+    print_row(found, columns, width);
   }
   if (options.json)
     print_json({{"samples_of", options.split}, {"files", list}});

@@ -5,6 +5,7 @@
 #include "runtime/cluster/pki/certificate.hpp"
 #include "runtime/engine/data_metadata.hpp"
 #include "runtime/engine/intervals.hpp"
+#include "runtime/engine/metric_probe.hpp"
 #include "runtime/engine/run_estimate.hpp"
 #include "runtime/experiments/runner/external_observer.hpp"
 #include "runtime/experiments/runner/optional_outputs.hpp"
@@ -18,6 +19,7 @@
 #include "runtime/reporting/outputs/checkpoint_files.hpp"
 #include "runtime/reporting/outputs/console.hpp"
 #include "runtime/reporting/outputs/csv_outputs.hpp"
+#include "runtime/reporting/outputs/metrics_csv.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/outputs/run_log.hpp"
 #include "runtime/reporting/outputs/status_tracker.hpp"
@@ -48,7 +50,9 @@ summary_metadata summary_facts(const run_plan& plan,
           settings.threads,
           settings.processes,
           plan.model->layout().numel(),
-          x.nodes};
+          x.nodes,
+          x.evaluation_metric,
+          declared_metrics(plan)};
 }
 
 /// Returns the factor by which mixing alone shrinks the consensus distance
@@ -335,7 +339,7 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
     = all.add<output_committer>(results, options, plan.nodes.size());
   auto recording = record(plan, settings, options, log, all);
   earlier.watch(recording);
-  add_metrics_csv(all, out / "metrics.csv");
+  all.add<metrics_csv>(out / "metrics.csv", declared_metrics(plan));
   add_edges_csv(all, out / "edges.csv");
   if (x.rounds_every > 0)
     add_rounds_csv(all, out / "rounds.csv", predicted_contraction(plan));
@@ -353,7 +357,7 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
   add_weights_files(all, out, plan.model->layout_ptr(), run_metadata);
   if (checkpoint_options keep{x.checkpoint_every, x.evaluation_every,
                               x.checkpoint_keep, x.checkpoint_best,
-                              plan.nodes.size()};
+                              plan.nodes.size(), x.evaluation_metric};
       keep.wanted())
     all.add<checkpoint_files>(out, previous_results_directory(results, options),
                               keep, plan.model->layout_ptr(), run_metadata);

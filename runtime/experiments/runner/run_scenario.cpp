@@ -4,6 +4,7 @@
 #include "models/tensor/threads.hpp"
 #include "runtime/cluster/control/launch.hpp"
 #include "runtime/cluster/hosts/cluster_head.hpp"
+#include "runtime/engine/metric_probe.hpp"
 #include "runtime/engine/run.hpp"
 #include "runtime/experiments/runner/external_observer.hpp"
 #include "runtime/experiments/runner/reported_run.hpp"
@@ -181,6 +182,7 @@ exit_code run_with_launch_spec(const run_options& options,
   if (!joins && options.processes > 1)
     ensure_files_for_launch(options.processes);
   auto plan = make_plan(std::move(loaded), &setup);
+  check_primary_metric(plan);
   if (hosts)
     place_nodes(hosts->all(), plan.environment->nodes, servers_of(plan));
   if (joins) {

@@ -3,6 +3,7 @@
 #include "models/data/partition.hpp"
 #include "models/tensor/memory.hpp"
 #include "runtime/cluster/hosts/cluster_head.hpp"
+#include "runtime/engine/metric_probe.hpp"
 #include "runtime/engine/run_estimate.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
@@ -197,6 +198,7 @@ exit_code validate_scenario(const run_options& options,
   setup.begin("reading the scenario");
   auto hosts = hosts_of(options, job_of(options, !options.hosts.empty()));
   auto plan = make_plan(load_run(options, known), &setup);
+  check_primary_metric(plan);
   setup.end();
   if (hosts)
     place_nodes(hosts->all(), plan.environment->nodes, servers_of(plan));

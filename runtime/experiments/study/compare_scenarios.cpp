@@ -1,6 +1,7 @@
 #include "runtime/experiments/study/compare_scenarios.hpp"
 
 #include "runtime/engine/key_checks.hpp"
+#include "runtime/engine/metric_probe.hpp"
 #include "runtime/engine/plan.hpp"
 #include "runtime/experiments/study/study_executor.hpp"
 #include "runtime/experiments/study/study_tables.hpp"
@@ -10,16 +11,18 @@
 #include "runtime/recording/replay/kernel_selection.hpp"
 #include "runtime/reporting/outputs/console.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"
+#include "runtime/reporting/outputs/metric_format.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/outputs/sample.hpp"
 #include "runtime/reporting/outputs/stopwatch.hpp"
+#include "runtime/reporting/report/final_metrics.hpp"
 #include "runtime/scenario/reader.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include <cstdio>
-#include <iterator>
+#include <functional>
 #include <optional>
 #include <set>
 #include <string>
@@ -29,31 +32,36 @@ namespace caps {
 namespace {
 
 struct compared_metric {
-  const char* summary_key;
-  const char* json_key;
-  const char* title;
-  std::string (*format)(const sample&);
+  std::string summary_key;
+  std::string json_key;
+  std::string title;
+  std::function<std::string(const sample&)> format;
 };
 
-template <int Scale, int Digits>
-std::string format_scaled(const sample& x) {
-  return x.text(Scale, Digits);
+auto format_scaled(double scale, int digits) {
+  return [=](const sample& x) { return x.text(scale, digits); };
 }
 
 std::string format_mean_bytes(const sample& x) {
   return x.empty() ? "-" : human_bytes(x.mean());
 }
 
-constexpr compared_metric compared_metrics[] = {
-  {"mean_test_acc", "mean_test_acc", "mean test acc %", format_scaled<100, 2>},
-  {"worst_test_acc", "worst_test_acc", "worst node %", format_scaled<100, 2>},
-  {"mean_test_loss", "test_loss", "test loss", format_scaled<1, 4>},
-  {"consensus_distance", "consensus_distance", "consensus distance",
-   format_scaled<1, 4>},
-  {"bytes_sent", "bytes_sent", "sent", format_mean_bytes},
-  {"virtual_seconds", "virtual_seconds", "virtual s", format_scaled<1, 1>},
-  {"wall_seconds", "wall_seconds", "wall s", format_scaled<1, 1>},
-};
+std::vector<compared_metric> compared_metrics(const metric_names& primary,
+                                              const metric_names& tested) {
+  std::vector<compared_metric> result;
+  for (const auto& x : result_columns(primary, tested))
+    if (metric_format format{x.metric}; !x.field.starts_with("mean_model_"))
+      result.push_back({x.field, x.header.key, x.header.title,
+                        format_scaled(format.scale, format.digits)});
+  auto add = [&](const char* key, const char* title, auto format) {
+    result.push_back({key, key, title, format});
+  };
+  add("consensus_distance", "consensus distance", format_scaled(1, 4));
+  add("bytes_sent", "sent", format_mean_bytes);
+  add("virtual_seconds", "virtual s", format_scaled(1, 1));
+  add("wall_seconds", "wall s", format_scaled(1, 1));
+  return result;
+}
 
 /// Returns `name`, with a numeric suffix if it is already in use.
 std::string unused_name(const std::string& name, std::set<std::string>& used) {
@@ -65,6 +73,7 @@ std::string unused_name(const std::string& name, std::set<std::string>& used) {
 
 struct comparison_plan {
   study definition;
+  std::vector<compared_metric> columns;
   /// By row.
   std::vector<int64_t> first_seeds;
 };
@@ -73,16 +82,15 @@ struct comparison_plan {
 comparison_plan plan_comparison(const compare_options& options,
                                 const components& known) {
   comparison_plan result;
-  // Every run must have the primary metric, and a regression has no accuracy.
+  // Every run must have the study's metric, whatever its task.
   result.definition.metric = "wall_seconds";
-  for (const auto& x : compared_metrics)
-    result.definition.secondary_metrics.push_back({x.summary_key, x.title});
   auto& table = result.definition.tables.emplace_back();
   table.columns.emplace_back();
 
   setup_phase setup{{&watch_interrupts(), !options.quiet}};
   std::optional<std::string> kernels;
   std::set<std::string> names, warnings;
+  metric_names primary, tested;
   for (const auto& file : options.scenarios) {
     setup.begin("reading the scenarios");
     auto loaded = load_scenario(file, options.settings, known);
@@ -102,37 +110,46 @@ comparison_plan plan_comparison(const compare_options& options,
     result.first_seeds.push_back(loaded.content.seed);
     auto plan = make_plan(std::move(loaded), &setup);
     warnings.insert(plan.warnings.begin(), plan.warnings.end());
+    check_primary_metric(plan);
+    auto available = probe_metrics(plan);
+    primary.insert(plan.content.evaluation_metric.primary(available).name);
+    tested.merge(available);
   }
   setup.end();
+  result.columns = compared_metrics(primary, tested);
+  for (const auto& x : result.columns)
+    result.definition.secondary_metrics.push_back({x.summary_key, x.title});
   for (const auto& x : warnings)
     std::fputs(fmt::format("warning: {}\n", x).c_str(), stderr);
   return result;
 }
 
-std::string comparison_header() {
+std::string comparison_header(const std::vector<compared_metric>& columns) {
   std::string titles = "| scenario |";
   std::string rule = "|---|";
-  for (const auto& x : compared_metrics) {
+  for (const auto& x : columns) {
     titles += fmt::format(" {} |", x.title);
     rule += "---|";
   }
   return fmt::format("{}\n{}\n", titles, rule);
 }
 
-std::string comparison_row(const study_cell& cell, const cell_result& x) {
+std::string comparison_row(const std::vector<compared_metric>& columns,
+                           const study_cell& cell, const cell_result& x) {
   auto result = "| " + cell.name;
   if (x.degraded > 0)
     result += fmt::format(" ({} degraded)", x.degraded);
-  for (size_t i = 0; i < std::size(compared_metrics); ++i)
-    result += " | " + compared_metrics[i].format(x.secondary_metrics[i]);
+  for (size_t i = 0; i < columns.size(); ++i)
+    result += " | " + columns[i].format(x.secondary_metrics[i]);
   return fmt::format("{} |{}\n", result,
                      x.last_error.empty() ? "" : " failed: " + x.last_error);
 }
 
-json_object comparison_json(const study_cell& cell, const cell_result& x) {
+json_object comparison_json(const std::vector<compared_metric>& columns,
+                            const study_cell& cell, const cell_result& x) {
   json_object result{{"name", cell.name}, {"scenario", cell.scenario.string()}};
-  for (size_t i = 0; i < std::size(compared_metrics); ++i)
-    result[compared_metrics[i].json_key] = json_sample(x.secondary_metrics[i]);
+  for (size_t i = 0; i < columns.size(); ++i)
+    result[columns[i].json_key] = json_sample(x.secondary_metrics[i]);
   result["degraded"] = x.degraded;
   result["error"]
     = x.last_error.empty() ? json_object(nullptr) : json_object(x.last_error);
@@ -165,7 +182,7 @@ exit_code compare_scenarios(const compare_options& options,
       std::fflush(stdout);
     }
   };
-  append(comparison_header());
+  append(comparison_header(plan.columns));
   auto rows = json_object::array();
   auto code = exit_code::success;
   for (size_t row = 0; row < table.rows.size(); ++row) {
@@ -191,8 +208,8 @@ exit_code compare_scenarios(const compare_options& options,
         code = run.outcome->code;
     }
     if (auto x = results.find(cell)) {
-      append(comparison_row(cell, *x));
-      rows.push_back(comparison_json(cell, *x));
+      append(comparison_row(plan.columns, cell, *x));
+      rows.push_back(comparison_json(plan.columns, cell, *x));
     }
   }
   write_file(out / "table.md", markdown);

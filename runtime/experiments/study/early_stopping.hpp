@@ -8,7 +8,8 @@
 
 namespace caps {
 
-/// A run's metric by evaluated epoch. Larger is better.
+/// A run's metric by evaluated epoch. The rules below prefer larger values, so
+/// they are given `metric_objective::score`.
 using learning_curve = std::map<int64_t, double>;
 
 /// The early stopping policy of a hyperparameter search.

@@ -6,6 +6,7 @@
 #include "runtime/experiments/study/study.hpp"
 #include "runtime/experiments/study/study_charts.hpp"
 #include "runtime/experiments/study/study_executor.hpp"
+#include "runtime/experiments/study/study_objective.hpp"
 #include "runtime/experiments/study/study_page.hpp"
 #include "runtime/experiments/study/study_tables.hpp"
 #include "runtime/experiments/study/successive_halving.hpp"
@@ -77,11 +78,19 @@ private:
   int handle_ = -1;
 };
 
+study load_study_with_metric(const study_options& options,
+                             const components& known) {
+  return load_study(options.file, [&](const study& of, const auto& metric) {
+    return find_study_objective(of, metric, options.settings, known);
+  });
+}
+
 /// Schedules the runs of a study and writes its tables.
 class study_runner {
 public:
   study_runner(const study_options& options, const components& known)
-    : options_(options), known_(known), study_(load_study(options.file)),
+    : options_(options), known_(known),
+      study_(load_study_with_metric(options, known)),
       out_(options.out.empty() ? checked_subdirectory("runs", study_.name)
                                : options.out),
       jobs_(std::max<size_t>(1, options.jobs)) {
@@ -115,6 +124,8 @@ public:
     }
     for (const auto& x : runs_)
       record(x);
+    if (code_ == exit_code::success && diverged_ > 0 && completed_ == 0)
+      code_ = exit_code::diverged;
     auto text = tables() + best_scenarios();
     write_file(out_ / "study.md", text);
     for (const auto& table : study_.tables) {
@@ -220,7 +231,7 @@ private:
     }
     if (table.stopping.what == stopping_rule::kind::halving)
       for (auto& x : columns)
-        halvings_.emplace_back(table.stopping, std::move(x));
+        halvings_.emplace_back(table.stopping, std::move(x), study_.objective);
   }
 
   loaded_scenario load(const study_cell& cell,
@@ -263,6 +274,7 @@ private:
     run.measured = has_servers ? 1 : static_cast<size_t>(content.nodes);
     run.has_events
       = parse_recording_level(content.recording) >= recording_level::events;
+    run.selection = content.evaluation_metric;
     read_results(study_, run);
     return run;
   }
@@ -317,7 +329,7 @@ private:
                              run.values.rbegin()->first);
     const auto& x = *run.outcome;
     auto what = x.value      ? shown(*x.value)
-                : x.diverged ? "NC"
+                : x.diverged ? "diverged (NC)"
                              : "failed: " + x.failure;
     if (x.degraded)
       what += ", degraded";
@@ -335,8 +347,8 @@ private:
     }
     const auto& x = *run.outcome;
     results_.add(*run.cell, x);
-    if (x.diverged && wanted(*run.cell) && code_ == exit_code::success)
-      code_ = exit_code::diverged;
+    if (wanted(*run.cell) && x.is_final())
+      ++(x.diverged ? diverged_ : completed_);
     if (x.wall_seconds > 0)
       wall_.add(x.wall_seconds);
     longest_ = std::max(longest_, x.wall_seconds);
@@ -370,6 +382,9 @@ private:
         to, "{} runs: {} on average, {} at most, {} in total.\n", wall_.size(),
         human_seconds(wall_.mean()), human_seconds(longest_),
         human_seconds(wall_.mean() * static_cast<double>(wall_.size())));
+    if (diverged_ > 0)
+      fmt::format_to(to, "{} of {} finished runs diverged.\n", diverged_,
+                     diverged_ + completed_);
     return result;
   }
 
@@ -413,6 +428,9 @@ private:
   /// Number of runs completed earlier, and number scheduled so far.
   size_t done_ = 0;
   size_t due_ = 0;
+  /// Number of selected runs that ended with a value, and that diverged.
+  size_t completed_ = 0;
+  size_t diverged_ = 0;
   sample wall_;
   double longest_ = 0;
 

@@ -28,7 +28,8 @@ struct study_options : common_options {
 
 /// Executes the runs of a study that are missing from its output directory,
 /// then writes and prints its tables.
-/// @returns the exit code of a run that failed or diverged, if any
+/// @returns the exit code of a run that failed, if any. Divergence is a result:
+///   it yields `exit_code::diverged` only if no selected run completed
 /// @throws input_error before any run if the study or a scenario is invalid
 exit_code run_study(const study_options& options, const components& known);
 

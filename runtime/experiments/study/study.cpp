@@ -5,6 +5,8 @@
 #include "runtime/experiments/study/cell_name.hpp"
 #include "runtime/experiments/study/epoch_metric_observer.hpp"
 #include "runtime/experiments/study/search_space.hpp"
+#include "runtime/reporting/outputs/metric_aggregate.hpp"
+#include "runtime/reporting/outputs/metric_format.hpp"
 #include "runtime/scenario/aliases.hpp"
 #include "runtime/scenario/toml_file.hpp"
 #include "runtime/scenario/toml_location.hpp"
@@ -13,6 +15,7 @@
 #include <toml++/toml.h>
 
 #include <algorithm>
+#include <cmath>
 #include <limits>
 #include <set>
 
@@ -103,8 +106,8 @@ private:
 };
 
 /// Reads the number of decimal places.
-int64_t read_digits(key_reader& keys) {
-  int64_t result = 2;
+int64_t read_digits(key_reader& keys, int64_t fallback = 2) {
+  auto result = fallback;
   keys.read("digits", result, "an integer");
   if (result < 0 || result > 9)
     fail(*keys.find("digits"), "digits: expected an integer from 0 to 9");
@@ -128,7 +131,7 @@ std::vector<study_metric> parse_secondary_metrics(key_reader& keys,
       own.finish();
       if (figure.needs_target() && target == nullptr)
         fail(*own.find("metric"),
-             figure.name + ": requires the top-level key target (an accuracy)");
+             figure.name + ": requires the top-level key target");
       result.push_back(std::move(figure));
     }
   if (target != nullptr
@@ -234,11 +237,11 @@ stopping_rule read_stopping(key_reader& keys, const study& of, bool is_search) {
   if (!is_search)
     fail(*keys.find("stopping"),
          "stopping: requires a search; add grid or random");
-  if (!epoch_metric_observer::knows(of.metric) || of.smallest)
+  if (!epoch_metric_observer::knows(of.metric))
     fail(*keys.find("stopping"),
-         fmt::format(
-           "stopping: metric must be measured per epoch and maximized: {}",
-           join(epoch_metric_observer::keys())));
+         "stopping: metric must be measured at every evaluation: mean_test_M, "
+         "worst_test_M, mean_val_M or mean_model_test_M for a metric M such as "
+         "acc or loss");
   return result;
 }
 
@@ -339,13 +342,53 @@ study_table read_table(const toml::table& source, const study& of,
   return result;
 }
 
+/// Reads the keys whose defaults depend on the metric. Requires the tables.
+void read_metric_keys(key_reader& keys, const objective_lookup& lookup,
+                      study& to) {
+  auto is_given = keys.find("metric") != nullptr;
+  auto name = is_given ? metric_of_field(to.metric) : std::nullopt;
+  to.objective
+    = lookup ? lookup(to, name)
+             : metric_selection{}.objective(name.value_or(accuracy_metric));
+  if (!is_given) {
+    name = to.objective.name;
+    to.metric = "mean_test_" + *name;
+  }
+  metric_format format{to.objective.name};
+  to.scale = name ? format.scale : 1;
+  keys.read("scale", to.scale, "a number");
+  to.digits = name ? read_digits(keys, format.digits) : read_digits(keys);
+  std::string best = name && to.objective.minimize ? "smallest" : "largest";
+  keys.read("best", best, "a string");
+  to.smallest = best == "smallest";
+  if (!to.smallest && best != "largest")
+    fail(*keys.find("best"), "best: expected \"largest\" or \"smallest\"");
+  if (name)
+    to.objective.minimize = to.smallest;
+}
+
+std::optional<double> read_target(key_reader& keys, const std::string& metric) {
+  auto entry = keys.find("target");
+  if (entry == nullptr)
+    return std::nullopt;
+  double result = 0;
+  keys.read("target", result, "a number");
+  if (metric == accuracy_metric && !(result > 0 && result <= 1))
+    fail(*entry, "target: expected an accuracy in (0, 1]; for another target, "
+                 "set metric, such as \"mean_test_loss\"");
+  if (!std::isfinite(result))
+    fail(*entry, "target: expected a finite number");
+  return result;
+}
+
 toml::table parse_study(const std::filesystem::path& file) {
   return parse_toml(read_toml_text(file, "study"), file.string());
 }
 
 } // namespace
 
-study load_study(const std::filesystem::path& file) {
+study load_study(const std::filesystem::path& file,
+                 const objective_lookup& lookup) {
   auto source = parse_study(file);
   study result;
   result.deprecations = apply_aliases({&source, 1}, false, study_aliases());
@@ -362,24 +405,15 @@ study load_study(const std::filesystem::path& file) {
       || std::ranges::any_of(result.seeds, [](int64_t x) { return x < 0; }))
     fail(seeds, "seeds: expected one or more non-negative integers");
   keys.read("metric", result.metric, "a string");
-  keys.read("scale", result.scale, "a number");
   keys.read("tolerance", result.tolerance, "a number");
-  std::string best = "largest";
-  keys.read("best", best, "a string");
-  result.smallest = best == "smallest";
-  if (!result.smallest && best != "largest")
-    fail(*keys.find("best"), "best: expected \"largest\" or \"smallest\"");
-  result.digits = read_digits(keys);
-  keys.read("target", result.target, "a number");
-  auto target = keys.find("target");
-  if (target != nullptr && !(result.target > 0 && result.target <= 1))
-    fail(*target, "target: expected an accuracy in (0, 1]");
-  result.secondary_metrics = parse_secondary_metrics(keys, target);
   shared_lines columns{keys, "column"};
   shared_lines rows{keys, "row"};
   std::set<std::string> names;
   for (auto x : keys.tables("table"))
     result.tables.push_back(read_table(*x, result, columns, rows, names));
+  read_metric_keys(keys, lookup, result);
+  result.target = read_target(keys, result.objective.name);
+  result.secondary_metrics = parse_secondary_metrics(keys, keys.find("target"));
   keys.finish();
   columns.finish();
   rows.finish();

@@ -1,9 +1,12 @@
 #pragma once
 
+#include "actors/observation/metric_set.hpp"
 #include "runtime/experiments/study/early_stopping.hpp"
 
 #include <cstdint>
 #include <filesystem>
+#include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -67,7 +70,7 @@ struct study_table {
 
 /// A secondary metric, shown in separate tables.
 struct study_metric {
-  /// A key of summary.json, or the cost of reaching the target accuracy:
+  /// A key of summary.json, or the cost of reaching the target:
   /// `seconds_to_target` or `bytes_to_target`.
   std::string name;
   std::string title;
@@ -94,20 +97,30 @@ struct study {
   /// A difference from the published value is flagged if it is at least this
   /// large and exceeds two standard errors.
   double tolerance = 2;
-  /// Target mean test accuracy in (0, 1]; 0 for none.
-  double target = 0;
+  /// The metric of `target` and of the learning curves: the one that `metric`
+  /// aggregates, or else the scenario's primary metric.
+  metric_objective objective{};
+  /// Target for the mean of `objective` on the test set.
+  std::optional<double> target{};
   std::vector<study_metric> secondary_metrics;
   std::vector<study_table> tables;
   /// One warning per deprecated key in the study file.
   std::vector<std::string> deprecations{};
 };
 
+/// Looks up a metric and its direction in the scenarios of a study; `nullopt`
+/// stands for their primary metric.
+using objective_lookup = std::function<metric_objective(
+  const study&, const std::optional<std::string>& metric)>;
+
 /// Reads a study file (TOML):
 ///
 ///     base = "base.toml"          # a scenario, relative to this file
 ///     seeds = [1, 2, 3]
-///     metric = "mean_test_acc"    # key of summary.json, times scale
-///     scale = 100
+///     metric = "mean_test_acc"    # key of summary.json, times scale; default:
+///                                 # mean_test_<the scenario's primary metric>
+///     best = "largest"            # default: the metric's direction
+///     scale = 100                 # default: 100 for accuracy, else 1
 ///     digits = 2
 ///     tolerance = 2
 ///     [[table]]
@@ -127,7 +140,7 @@ struct study {
 ///
 /// Secondary metrics get separate tables:
 ///
-///     target = 0.8                # mean test accuracy
+///     target = 0.8                # mean test value of the metric, unscaled
 ///     [[secondary]]
 ///     metric = "seconds_to_target" # or bytes_to_target, or a summary key
 ///     title = "Seconds to 80 %"
@@ -147,8 +160,10 @@ struct study {
 ///     min_epochs = 1              # before trials are compared
 ///     eta = 3                     # halving promotes one in three
 ///
+/// @param lookup if empty, the primary metric is accuracy
 /// @throws input_error with file, line, column and key if the file is invalid
 ///   or two cells have the same name
-study load_study(const std::filesystem::path& file);
+study load_study(const std::filesystem::path& file,
+                 const objective_lookup& lookup = {});
 
 } // namespace caps

@@ -1,5 +1,6 @@
 #include "runtime/experiments/study/study_charts.hpp"
 
+#include "runtime/reporting/outputs/metric_format.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 
 #include <fmt/format.h>
@@ -55,14 +56,14 @@ std::vector<dot_chart> study_charts(const study& of,
   for (const auto& column : table.columns)
     empty.columns.push_back(column.name);
   std::vector<dot_chart> all(1 + of.secondary_metrics.size(), empty);
-  all[0].file = of.metric;
+  all[0].file = metric_file_stem(of.metric);
   all[0].title = table.title;
   all[0].label = of.scale == 100 ? of.metric + " (%)" : of.metric;
   all[0].scale = axis_scale::linear;
   all[0].without = "NC";
   for (size_t i = 0; i < of.secondary_metrics.size(); ++i) {
     const auto& what = of.secondary_metrics[i];
-    all[i + 1].file = what.name;
+    all[i + 1].file = metric_file_stem(what.name);
     all[i + 1].title = fmt::format("{}: {}", table.title, what.title);
     all[i + 1].label = what.title;
     all[i + 1].without = what.needs_target() ? "not always" : "-";

@@ -26,10 +26,10 @@ bool is_compared(const study_run& run, int64_t epoch) {
 
 /// Whether a run has reached its target epoch or is stopped by the median rule.
 bool should_stop_trial(study_run& run, int64_t until, int64_t epoch,
-                       double value) {
+                       double value, const metric_objective& objective) {
   if (run.others == nullptr)
     return until > 0 && epoch >= until && epoch < run.epochs;
-  run.others->report(run.number, epoch, value);
+  run.others->report(run.number, epoch, objective.score(value));
   if (!is_compared(run, epoch)
       || !run.others->wait_should_stop(run.number, epoch))
     return false;
@@ -87,7 +87,7 @@ bool study_executor::apply_median_rule(study_run& run, Judge is_behind) {
   auto& others = *run.others;
   others.start(run.number);
   for (const auto& [epoch, value] : run.values) {
-    others.report(run.number, epoch, value);
+    others.report(run.number, epoch, study_.objective.score(value));
     if (!is_compared(run, epoch))
       continue;
     auto behind = is_behind(epoch);
@@ -176,7 +176,7 @@ std::unique_ptr<external_observer> study_executor::watch(study_run& run,
     return nullptr;
   ensure_directory(run.out);
   auto file = std::make_shared<csv_file>(run.out / values_name,
-                                         "epoch," + study_.metric);
+                                         "epoch," + csv_text(study_.metric));
   run.values.clear();
   if (run.others != nullptr)
     run.others->start(run.number);
@@ -188,10 +188,11 @@ std::unique_ptr<external_observer> study_executor::watch(study_run& run,
           return; // ignore the evaluation triggered by stopping
         file->append(fmt::format("{},{}\n", epoch, to_text(value)));
         run.values[epoch] = value;
-        cancel_requested = should_stop_trial(run, until, epoch, value);
+        cancel_requested
+          = should_stop_trial(run, until, epoch, value, study_.objective);
       };
   result->observer = std::make_shared<epoch_metric_observer>(
-    study_.metric, run.measured, tell);
+    study_.metric, run.measured, tell, run.selection);
   return result;
 }
 

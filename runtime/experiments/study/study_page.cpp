@@ -52,11 +52,12 @@ bool has_multiple_points(const line_chart& x) {
     x.lines, [](const chart_line& line) { return line.points.size() > 1; });
 }
 
-/// Adds overlaid test accuracy curves by epoch, time and bytes sent.
-void add_curves(const std::string& column, std::span<const finished_run> runs,
+/// Adds overlaid curves of a test metric by epoch, time and bytes sent.
+void add_curves(const std::string& metric, const std::string& column,
+                std::span<const finished_run> runs,
                 std::vector<line_chart>& to) {
-  for (auto& x : overlaid_curves(runs))
-    if (x.file.starts_with("test_accuracy") && has_multiple_points(x)) {
+  for (auto& x : overlaid_test_curves(runs, metric))
+    if (has_multiple_points(x)) {
       if (!column.empty())
         x.title = fmt::format("{}: {}", column, x.title);
       to.push_back(std::move(x));
@@ -65,14 +66,16 @@ void add_curves(const std::string& column, std::span<const finished_run> runs,
 
 /// Renders the curves, with at most as many runs per figure as the palette has
 /// colors.
-std::string curves_of(const study_table& table, const std::vector<size_t>& rows,
+std::string curves_of(const std::string& metric, const study_table& table,
+                      const std::vector<size_t>& rows,
                       const std::deque<study_run>& runs) {
   std::vector<line_chart> charts;
   for (size_t column = 0; column < table.columns.size(); ++column) {
     std::vector<finished_run> shown;
     auto draw = [&] {
       auto is_single = table.columns.size() == 1;
-      add_curves(is_single ? "" : table.columns[column].name, shown, charts);
+      add_curves(metric, is_single ? "" : table.columns[column].name, shown,
+                 charts);
       shown.clear();
     };
     for (auto row : rows) {
@@ -117,9 +120,10 @@ std::string study_page(const study& of, const study_tables& results,
                      html_of(primary), escaped(table.folder()));
     if (pictures.size() > 1)
       content += figure_grid({pictures.begin() + 1, pictures.end()});
-    parts.push_back({fmt::format("table-{}", parts.size() + 1),
-                     escaped(table.title),
-                     content + curves_of(table, results.rows_of(table), runs)});
+    parts.push_back(
+      {fmt::format("table-{}", parts.size() + 1), escaped(table.title),
+       content
+         + curves_of(of.objective.name, table, results.rows_of(table), runs)});
   }
   auto subtitle
     = fmt::format("{} from {}, seeds {}", of.metric,

@@ -2,6 +2,7 @@
 
 #include "models/base/file_text.hpp"
 #include "runtime/reporting/report/csv_reader.hpp"
+#include "runtime/reporting/report/final_metrics.hpp"
 #include "runtime/reporting/report/run_reader.hpp"
 #include "runtime/reporting/report/run_summary.hpp"
 #include "runtime/reporting/report/target_cost.hpp"
@@ -34,9 +35,9 @@ std::vector<std::optional<double>>
 read_secondary_metrics(const study& of, const std::filesystem::path& folder,
                        const run_summary& summary) {
   std::optional<target_cost> cost;
-  if (of.target > 0)
+  if (of.target)
     cost = cost_of_target(run_reader::without_recording(folder).run().rows,
-                          of.target);
+                          *of.target, of.objective);
   std::vector<std::optional<double>> result;
   for (const auto& x : of.secondary_metrics) {
     auto& to = result.emplace_back();
@@ -48,6 +49,13 @@ read_secondary_metrics(const study& of, const std::filesystem::path& folder,
       to = summary.number(x.name);
   }
   return result;
+}
+
+/// Whether a run measured the field `key`. Its summary cannot tell, because
+/// JSON has only null for both missing and non-finite values.
+bool was_measured(const std::filesystem::path& folder, const std::string& key) {
+  auto run = run_reader::without_recording(folder).run();
+  return final_metrics_of(run).metrics.field(key, run.selection).has_value();
 }
 
 } // namespace
@@ -73,6 +81,11 @@ std::optional<study_outcome> read_outcome(const study& of,
     return result;
   }
   result.value = summary->number(of.metric);
+  if (!result.value && was_measured(folder, of.metric)) {
+    result.diverged = true;
+    result.failure = of.metric + " is not finite";
+    return result;
+  }
   if (!result.value)
     throw input_error(
       fmt::format("{}: the run summary has no numeric field '{}'; see {}",

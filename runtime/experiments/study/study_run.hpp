@@ -50,6 +50,7 @@ struct study_run {
   size_t measured = 0;
   /// Whether the run records events, which resuming requires.
   bool has_events = false;
+  metric_selection selection{};
 
   /// In a search: the metric by epoch so far.
   learning_curve values = {};

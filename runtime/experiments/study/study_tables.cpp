@@ -97,7 +97,7 @@ std::pair<double, double> study_tables::rank_of(const study_cell& x) const {
     epochs.add(static_cast<double>(run.epoch));
     values.add(run.value);
   }
-  return {epochs.mean(), values.mean()};
+  return {epochs.mean(), study_->objective.score(values.mean())};
 }
 
 std::vector<size_t> study_tables::rows_of(const study_table& x) const {

@@ -6,9 +6,10 @@ namespace caps {
 
 namespace {
 
-/// Returns the mean metric of a configuration's runs at `epoch`, or `nullopt`
+/// Returns the mean score of a configuration's runs at `epoch`, or `nullopt`
 /// if a run failed or diverged.
-std::optional<double> value_of(const halving::setting& runs, int64_t epoch) {
+std::optional<double> value_of(const halving::setting& runs, int64_t epoch,
+                               const metric_objective& objective) {
   double sum = 0;
   for (auto x : runs) {
     auto value = value_at(x->values, epoch);
@@ -16,7 +17,7 @@ std::optional<double> value_of(const halving::setting& runs, int64_t epoch) {
       return std::nullopt;
     sum += *value;
   }
-  return sum / static_cast<double>(runs.size());
+  return objective.score(sum / static_cast<double>(runs.size()));
 }
 
 /// Whether a run is over or has reached `epoch`.
@@ -28,8 +29,10 @@ bool has_reached_rung(const study_run& x, int64_t epoch) {
 
 } // namespace
 
-halving::halving(const stopping_rule& rule, std::vector<setting> settings)
-  : eta_(rule.eta), settings_(std::move(settings)) {
+halving::halving(const stopping_rule& rule, std::vector<setting> settings,
+                 metric_objective objective)
+  : eta_(rule.eta), objective_(std::move(objective)),
+    settings_(std::move(settings)) {
   int64_t epochs = 0;
   for (const auto& runs : settings_)
     for (auto x : runs)
@@ -59,7 +62,7 @@ void halving::prune_rung() {
   auto epoch = until();
   std::vector<std::optional<double>> values;
   for (const auto& runs : settings_)
-    values.push_back(value_of(runs, epoch));
+    values.push_back(value_of(runs, epoch, objective_));
   std::vector<setting> kept;
   for (auto i : select_promoted(values, eta_))
     kept.push_back(settings_[i]);

@@ -16,7 +16,8 @@ public:
 
   /// @param settings configurations in row order; the runs must outlive this
   ///   object
-  halving(const stopping_rule& rule, std::vector<setting> settings);
+  halving(const stopping_rule& rule, std::vector<setting> settings,
+          metric_objective objective = {});
 
   /// Returns the runs to train up to epoch `until()`; empty once the search is
   /// complete. Marks pruned runs as stopped.
@@ -29,6 +30,7 @@ private:
   void prune_rung();
 
   int64_t eta_;
+  metric_objective objective_;
   std::vector<setting> settings_;
   std::vector<int64_t> rungs_;
   size_t rung_ = 0;

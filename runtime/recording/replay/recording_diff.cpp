@@ -1,5 +1,6 @@
 #include "runtime/recording/replay/recording_diff.hpp"
 
+#include "actors/observation/metric_columns.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/replay/divergence.hpp"
 #include "runtime/recording/store/verify.hpp"
@@ -7,8 +8,8 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include <array>
-#include <string_view>
+#include <cmath>
+#include <set>
 
 namespace caps {
 
@@ -16,11 +17,20 @@ namespace {
 
 /// The training metrics to compare. The many edge and protocol metrics are
 /// omitted.
-constexpr std::array curves{"train_loss",        "train_acc", "val_loss",
-                            "val_acc",           "test_loss", "test_acc",
-                            "consensus_distance"};
+std::set<std::string> compared_curves(const recording_file& a,
+                                      const recording_file& b) {
+  std::set<std::string> result{"consensus_distance"};
+  for (auto file : {&a, &b})
+    for (const auto& name : file->metrics())
+      if (auto column = parse_metric_column(name);
+          column && column->split != &metrics_row::mean_model)
+        result.insert(name);
+  return result;
+}
 
-std::map<int64_t, double> curve_of(recording_file& file, const char* name) {
+/// Returns a metric's mean over the nodes, by epoch.
+std::map<int64_t, double> curve_of(recording_file& file,
+                                   const std::string& name) {
   std::map<int64_t, double> result;
   // Training metrics are weighted by samples, where those were recorded. A
   // server reports the samples of its workers again, so it is left out.
@@ -33,17 +43,24 @@ std::map<int64_t, double> curve_of(recording_file& file, const char* name) {
   constexpr auto uniform
     = "SELECT epoch, avg(value) FROM metric WHERE name = ? AND epoch IS NOT "
       "NULL AND value IS NOT NULL GROUP BY epoch";
-  query rows{file,
-             std::string_view{name}.starts_with("train_") ? weighted : uniform};
-  rows.bind(std::string{name});
+  query rows{file, name.starts_with("train_") ? weighted : uniform};
+  rows.bind(name);
   while (rows.next())
     if (auto value = rows.real(1))
       result[rows.integer(0).value_or(0)] = *value;
+  // Perplexity follows from the mean loss; it is not averaged itself.
+  if (auto column = parse_metric_column(name);
+      column && column->metric == perplexity_metric) {
+    auto losses
+      = curve_of(file, name.substr(0, name.rfind('_') + 1) + loss_metric);
+    for (auto& [epoch, value] : result)
+      value = std::exp(losses[epoch]);
+  }
   return result;
 }
 
 void add_curve(recording_diff& to, recording_file& a, recording_file& b,
-               const char* name) {
+               const std::string& name) {
   std::map<int64_t, metric_pair> pairs;
   for (auto [epoch, value] : curve_of(a, name))
     pairs[epoch].a = value;
@@ -96,7 +113,7 @@ recording_diff diff(recording_file& a, recording_file& b) {
       result.b = y;
     break;
   }
-  for (auto name : curves)
+  for (const auto& name : compared_curves(a, b))
     add_curve(result, a, b, name);
   return result;
 }

@@ -1,6 +1,7 @@
 #include "runtime/recording/store/recorder.hpp"
 
 #include "actors/node/node_context.hpp"
+#include "actors/observation/metric_columns.hpp"
 #include "models/base/errors.hpp"
 #include "runtime/engine/run.hpp"
 #include "runtime/os/monotonic_clock_id.hpp"
@@ -453,18 +454,13 @@ void recorder::notify(const run_event& event) {
 
 void recorder::record_row(const metrics_row& x) {
   row_seconds_ = x.time;
-  auto add = [&](const char* name, std::optional<double> value) {
+  auto add = [&](const std::string& name, std::optional<double> value) {
     put(name, value, x.node, x.time, x.epoch, x.step);
   };
-  add("train_loss", x.train.loss);
-  add("train_acc", x.train.accuracy);
+  for (const auto& [column, value] : metric_columns(x))
+    add(column, value);
   add("train_samples", static_cast<double>(x.train_samples));
-  add("val_loss", x.validation.loss);
-  add("val_acc", x.validation.accuracy);
-  add("test_loss", x.test.loss);
-  add("test_acc", x.test.accuracy);
   add("consensus_distance", x.consensus_distance);
-  add("mean_model_test_acc", x.mean_model_accuracy);
   add("lr", x.learning_rate);
   add("bytes_sent", static_cast<double>(x.bytes_sent));
   add("messages_sent", static_cast<double>(x.messages_sent));

@@ -64,8 +64,8 @@ void live_status_tracker::update(const run_event& event) {
       if (auto status = find(x.node)) {
         status->step = std::max(status->step, x.step);
         status->epoch = x.epoch;
-        status->train_loss = x.train.loss;
-        status->test_accuracy = x.test.accuracy;
+        status->train = x.train;
+        status->test = x.test;
         status->bytes_sent = x.bytes_sent;
         status->messages_sent = x.messages_sent;
       }

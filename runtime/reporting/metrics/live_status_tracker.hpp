@@ -21,8 +21,8 @@ struct node_status {
   bool finished = false;
   /// The latest epoch that all nodes completed, and its metrics.
   int64_t epoch = 0;
-  std::optional<double> train_loss;
-  std::optional<double> test_accuracy;
+  metric_set train;
+  metric_set test;
   uint64_t bytes_sent = 0;
   uint64_t messages_sent = 0;
 };

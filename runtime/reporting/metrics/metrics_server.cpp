@@ -6,6 +6,7 @@
 #include <prometheus/text_serializer.h>
 
 #include <concepts>
+#include <functional>
 #include <optional>
 #include <string>
 #include <thread>
@@ -46,13 +47,24 @@ void add_metric(metric_families& out, const char* name, MetricType type,
 }
 
 /// Appends a per-node metric, omitting nodes without a value.
-template <class T>
+template <class Getter>
 void add_metric(metric_families& out, const live_status& x, const char* name,
-                MetricType type, const char* help, T node_status::* field) {
+                MetricType type, const char* help, Getter field) {
   out.push_back({name, help, type, {}});
   for (size_t i = 0; i < x.nodes.size(); ++i)
-    if (auto value = number_of(x.nodes[i].*field))
+    if (auto value = number_of(std::invoke(field, x.nodes[i])))
       add_series(out.back(), *value, {{"node", std::to_string(i)}});
+}
+
+/// Appends a gauge with one series per node and metric name.
+void add_named_metrics(metric_families& out, const live_status& x,
+                       const char* name, const char* help,
+                       metric_set node_status::* split) {
+  out.push_back({name, help, MetricType::Gauge, {}});
+  for (size_t i = 0; i < x.nodes.size(); ++i)
+    for (const auto& [metric, value] : x.nodes[i].*split)
+      add_series(out.back(), value,
+                 {{"node", std::to_string(i)}, {"metric", metric}});
 }
 
 /// Appends a metric for each inter-process edge whose `end` has reported.
@@ -107,12 +119,20 @@ metric_families collect_metrics(const live_status& x) {
              "Latest evaluated epoch of the node.", &node_status::epoch);
   add_metric(result, x, "caps_finished", MetricType::Gauge,
              "Whether the node has finished training.", &node_status::finished);
-  add_metric(result, x, "caps_train_loss", MetricType::Gauge,
-             "Mean training loss in the latest evaluated epoch.",
-             &node_status::train_loss);
-  add_metric(result, x, "caps_test_accuracy_ratio", MetricType::Gauge,
-             "Test accuracy after the latest evaluated epoch.",
-             &node_status::test_accuracy);
+  add_metric(
+    result, x, "caps_train_loss", MetricType::Gauge,
+    "Mean training loss in the latest evaluated epoch.",
+    [](const node_status& node) { return node.train.get(loss_metric); });
+  add_metric(
+    result, x, "caps_test_accuracy_ratio", MetricType::Gauge,
+    "Test accuracy after the latest evaluated epoch.",
+    [](const node_status& node) { return node.test.get(accuracy_metric); });
+  add_named_metrics(result, x, "caps_train_metric",
+                    "Training metrics at the latest evaluation.",
+                    &node_status::train);
+  add_named_metrics(result, x, "caps_test_metric",
+                    "Test metrics at the latest evaluation.",
+                    &node_status::test);
   add_metric(result, x, "caps_sent_bytes_total", MetricType::Counter,
              "Bytes sent by the node up to the latest evaluated epoch.",
              &node_status::bytes_sent);

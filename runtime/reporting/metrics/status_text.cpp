@@ -1,5 +1,8 @@
 #include "runtime/reporting/metrics/live_status_tracker.hpp"
 
+#include "actors/observation/metric_columns.hpp"
+#include "runtime/reporting/outputs/metric_format.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -55,6 +58,15 @@ std::string links_text(const nlohmann::json& links) {
   return result;
 }
 
+/// Reads the metrics of one node's JSON status.
+metrics_row parse_status_metrics(const nlohmann::json& node) {
+  metrics_row result;
+  for (const auto& [name, value] : node.items())
+    if (auto column = parse_metric_column(name); column && value.is_number())
+      column->set(result, value.get<double>());
+  return result;
+}
+
 } // namespace
 
 nlohmann::json to_json(const live_status& x) {
@@ -71,20 +83,17 @@ nlohmann::json to_json(const live_status& x) {
                      {"step", node.step},
                      {"finished", node.finished},
                      {"epoch", node.epoch},
-                     {"train_loss", json_of(node.train_loss)},
-                     {"test_acc", json_of(node.test_accuracy)},
+                     {"train_loss", json_of(node.train.get(loss_metric))},
                      {"bytes_sent", node.bytes_sent},
                      {"messages_sent", node.messages_sent}});
+    for (const auto& [name, value] : node.test)
+      nodes.back()["test_" + name] = json_of(value);
   }
   result["links"] = links_of(x.links);
   return result;
 }
 
 std::string status_text(const nlohmann::json& status) {
-  auto number = [](const nlohmann::json& x, double scale) {
-    return x.is_number() ? fmt::format("{:.4g}", scale * x.get<double>())
-                         : std::string{"-"};
-  };
   auto result = fmt::format("{}: {}, {:.1f} s, {:.1f} steps/s\n",
                             status.at("scenario").get<std::string>(),
                             status.at("phase").get<std::string>(),
@@ -94,21 +103,25 @@ std::string status_text(const nlohmann::json& status) {
     for (const auto& x : *hosts)
       result += fmt::format("{:>8}  {}\n", x.at("name").get<std::string>(),
                             x.at("state").get<std::string>());
-  result += fmt::format("{:>8}{:>10}{:>7}{:>12}{:>12}  {}\n", "node", "step",
-                        "epoch", "train loss", "test acc %", "");
   const auto& behind = status.at("behind");
   const auto& nodes = status.at("nodes");
+  metric_text_columns train{"train", {loss_metric}, 11}, test{"test", {}, 11};
+  for (const auto& x : nodes)
+    test.names.merge(parse_status_metrics(x).test.names());
+  result += fmt::format("{:>8}{:>10}{:>7}{}{}\n", "node", "step", "epoch",
+                        train.header(), test.header());
   for (const auto& x : nodes) {
     const auto& id = x.at("node");
     auto is_behind = std::find(behind.begin(), behind.end(), id) != behind.end()
                      && behind.size() < nodes.size();
-    result += fmt::format(
-      "{:>8}{:>10}{:>7}{:>12}{:>12}  {}\n", id.get<int64_t>(),
-      x.at("step").get<int64_t>(), x.at("epoch").get<int64_t>(),
-      number(x.at("train_loss"), 1), number(x.at("test_acc"), 100),
-      x.at("finished").get<bool>() ? "finished"
-      : is_behind                  ? "slowest"
-                                   : "");
+    auto metrics = parse_status_metrics(x);
+    result
+      += fmt::format("{:>8}{:>10}{:>7}{}{}  {}\n", id.get<int64_t>(),
+                     x.at("step").get<int64_t>(), x.at("epoch").get<int64_t>(),
+                     train.row(metrics.train), test.row(metrics.test),
+                     x.at("finished").get<bool>() ? "finished"
+                     : is_behind                  ? "slowest"
+                                                  : "");
   }
   if (auto links = status.find("links"); links != status.end())
     result += links_text(*links);

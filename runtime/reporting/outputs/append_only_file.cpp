@@ -1,6 +1,7 @@
 #include "runtime/reporting/outputs/append_only_file.hpp"
 
 #include "models/base/errors.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
 
 #include <fmt/format.h>
 
@@ -48,6 +49,15 @@ void append_only_file::append(std::string_view bytes) {
     at += n;
   }
   size_ = end;
+}
+
+void append_only_file::replace(std::string_view bytes) {
+  write_file(file_, bytes);
+  ::close(descriptor_);
+  descriptor_ = ::open(file_.c_str(), O_WRONLY | O_CLOEXEC);
+  if (descriptor_ < 0)
+    throw refused(file_);
+  size_ = static_cast<off_t>(bytes.size());
 }
 
 } // namespace caps

@@ -24,6 +24,12 @@ public:
   ///   may succeed
   void append(std::string_view bytes);
 
+  /// Atomically replaces the contents. Later appends follow `bytes`.
+  /// @throws error if writing fails
+  void replace(std::string_view bytes);
+
+  const std::filesystem::path& path() const noexcept { return file_; }
+
 private:
   std::filesystem::path file_;
   int descriptor_;

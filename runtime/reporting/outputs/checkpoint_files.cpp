@@ -37,16 +37,6 @@ std::optional<int64_t> epoch_in(const std::string& name) {
   return std::strtoll(name.c_str() + epoch_prefix.size(), nullptr, 10);
 }
 
-/// Returns a node's score (larger is better), if it was evaluated.
-std::optional<double> score_of(const metrics_row& x) {
-  const auto& on = x.validation.loss ? x.validation : x.test;
-  if (on.accuracy)
-    return on.accuracy;
-  if (on.loss)
-    return -*on.loss;
-  return std::nullopt;
-}
-
 std::vector<fs::path> files_in(const fs::directory_entry& folder) {
   std::vector<fs::path> result;
   if (folder.is_directory())
@@ -148,13 +138,17 @@ void checkpoint_files::save(const node_snapshot& x, const metrics_row& row) {
     write(folder_ / name_of(x.epoch), x, {});
     drop_old();
   }
-  auto score = score_of(row);
-  if (!options_.best || !score)
+  const auto& held_out = row.validation.empty() ? row.test : row.validation;
+  auto objective = options_.selection.primary(held_out.names());
+  auto value = held_out.get(objective.name);
+  if (!options_.best || !value)
     return;
-  auto [best, first] = best_.try_emplace(x.stamp.source, *score);
-  if (first || *score > best->second) {
-    best->second = *score;
-    write(folder_ / best_name, x, {{score_key, to_text(*score)}});
+  auto score = objective.score(*value);
+  auto [best, first] = best_.try_emplace(x.stamp.source, score);
+  if (first || score > best->second) {
+    best->second = score;
+    write(folder_ / best_name, x,
+          {{"metric", objective.name}, {score_key, to_text(score)}});
   }
 }
 

@@ -25,15 +25,18 @@ struct checkpoint_options {
   bool best = false;
   /// Number of nodes, including servers.
   size_t nodes = 0;
+  /// Selects the best checkpoint.
+  metric_selection selection{};
 
   bool wanted() const noexcept { return every > 0 || best; }
 };
 
 /// Writes each node's parameters and buffers to
 /// "checkpoints/epoch-00012/3.safetensors", and its best ones to
-/// "checkpoints/best/3.safetensors". The best checkpoint is chosen by accuracy
-/// (loss for regression) on the validation set, or on the test set if there is
-/// none. The file metadata holds node, step, epoch and score.
+/// "checkpoints/best/3.safetensors". The best checkpoint is chosen by the
+/// primary metric on the validation set, or on the test set if there is
+/// none. The file metadata holds node, step, epoch, metric and score (the
+/// metric, negated if it is minimized).
 class checkpoint_files final : public run_observer {
 public:
   /// Subdirectory of the output directory.

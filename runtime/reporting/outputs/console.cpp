@@ -1,6 +1,7 @@
 #include "runtime/reporting/outputs/console.hpp"
 
-#include "runtime/reporting/outputs/weighted_mean.hpp"
+#include "runtime/reporting/outputs/metric_aggregate.hpp"
+#include "runtime/reporting/outputs/metric_format.hpp"
 
 #include <fmt/format.h>
 
@@ -22,14 +23,26 @@ constexpr size_t table_rows_max = 32;
 
 constexpr size_t printed_warnings_max = 10;
 
-std::string percent(const std::optional<double>& x) {
-  return x ? fmt::format("{:.2f}", 100 * *x) : "-";
+std::string train_loss_text(const metric_set& train) {
+  return metric_format{loss_metric}.text(train.get(loss_metric));
 }
 
-std::string decimal(const std::optional<double>& x) {
-  if (!x)
-    return "-";
-  return std::isnan(*x) ? "nan" : fmt::format("{:.4f}", *x);
+/// Formats the training loss and all metrics of one split: test if available,
+/// else validation, else training.
+std::string progress_metrics(const metric_aggregate& x) {
+  auto train = x.train.mean();
+  auto result = "  train loss " + train_loss_text(train);
+  train.set(loss_metric, std::nullopt);
+  for (const auto& [split, metrics] :
+       {std::pair{"test", x.test.mean()}, std::pair{"val", x.validation.mean()},
+        std::pair{"train", train}}) {
+    for (const auto& [name, value] : metrics)
+      result
+        += fmt::format("  {} {}", split, metric_format{name}.phrase(value));
+    if (!metrics.empty())
+      break;
+  }
+  return result;
 }
 
 } // namespace
@@ -161,23 +174,16 @@ void console::clear_bar() {
 
 void console::print_epoch(const std::vector<metrics_row>& rows) {
   clear_bar();
-  weighted_mean train_loss, test_loss, test_accuracy;
-  for (const auto& row : rows) {
-    train_loss.add(row.train.loss, train_weight(row));
-    test_loss.add(row.test.loss);
-    test_accuracy.add(row.test.accuracy);
-  }
+  metric_aggregate metrics;
+  for (const auto& row : rows)
+    metrics.add(row);
   const auto& first = rows.front();
   auto text = fmt::format("epoch {}/{}  {:.1f} s (run time {} s)", first.epoch,
                           run_.epochs, watch_.seconds(),
                           fmt::format("{:.2f}", first.time));
   if (!run_.served && rows.size() < static_cast<size_t>(run_.nodes))
     text += fmt::format("  {} of {} nodes", rows.size(), run_.nodes);
-  text += fmt::format("  train loss {}", decimal(train_loss.value()));
-  if (first.test.loss)
-    text += fmt::format("  test loss {}", decimal(test_loss.value()));
-  if (first.test.accuracy)
-    text += fmt::format("  test accuracy {} %", percent(test_accuracy.value()));
+  text += progress_metrics(metrics);
   if (!run_.served && first.consensus_distance)
     text
       += fmt::format("  consensus distance {:.4g}", *first.consensus_distance);
@@ -186,9 +192,12 @@ void console::print_epoch(const std::vector<metrics_row>& rows) {
 }
 
 void console::print_table() {
-  print(fmt::format("\n{:>6} {:>7} {:>11} {:>10} {:>10} {:>12} {:>10}\n",
-                    "node", "step", "train loss", "test loss", "test acc %",
-                    "sent", "messages"));
+  metric_names names;
+  for (const auto& [node, row] : last_)
+    names.merge(row.test.names());
+  metric_text_columns test{"test", names};
+  print(fmt::format("\n{:>6} {:>7} {:>11}{} {:>12} {:>10}\n", "node", "step",
+                    "train loss", test.header(), "sent", "messages"));
   size_t shown = 0;
   for (const auto& [node, row] : last_) {
     if (++shown > table_rows_max) {
@@ -196,9 +205,8 @@ void console::print_table() {
                         last_.size() - table_rows_max));
       break;
     }
-    print(fmt::format("{:>6} {:>7} {:>11} {:>10} {:>10} {:>12} {:>10}{}\n",
-                      node, row.step, decimal(row.train.loss),
-                      decimal(row.test.loss), percent(row.test.accuracy),
+    print(fmt::format("{:>6} {:>7} {:>11}{} {:>12} {:>10}{}\n", node, row.step,
+                      train_loss_text(row.train), test.row(row.test),
                       human_bytes(static_cast<double>(row.bytes_sent)),
                       row.messages_sent, row.crashed ? "  crashed" : ""));
   }

@@ -1,5 +1,6 @@
 #include "runtime/reporting/outputs/csv_file.hpp"
 
+#include "models/base/file_text.hpp"
 #include "models/base/options.hpp"
 
 #include <fmt/format.h>
@@ -13,8 +14,35 @@ csv_file::csv_file(std::filesystem::path file, std::string_view header)
   append(fmt::format("{}\n", header));
 }
 
+void csv_file::add_columns(const std::vector<std::string>& names) {
+  std::string suffix, text;
+  for (const auto& name : names)
+    suffix += ',' + csv_text(name);
+  auto in_quotes = false;
+  for (auto c : text_of_file(out_.path())) {
+    if (c == '"')
+      in_quotes = !in_quotes;
+    else if (c == '\n' && !in_quotes)
+      text += std::exchange(suffix, std::string(names.size(), ','));
+    text += c;
+  }
+  out_.replace(text);
+}
+
 std::string csv_field(const std::optional<double>& x) {
   return x ? to_text(*x) : std::string{};
+}
+
+std::string csv_text(const std::string& text) {
+  if (text.find_first_of(",\"\r\n") == std::string::npos)
+    return text;
+  std::string result = "\"";
+  for (auto c : text) {
+    result += c;
+    if (c == '"')
+      result += c;
+  }
+  return result + '"';
 }
 
 } // namespace caps

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace caps {
 
@@ -21,11 +22,18 @@ public:
   ///   may succeed
   void append(std::string_view lines) { out_.append(lines); }
 
+  /// Atomically rewrites the file with more columns, empty in existing rows.
+  /// @throws error if writing fails
+  void add_columns(const std::vector<std::string>& names);
+
 private:
   append_only_file out_;
 };
 
 /// Formats a number; `nullopt` gives an empty field.
 std::string csv_field(const std::optional<double>& x);
+
+/// Quotes a field if RFC 4180 requires it.
+std::string csv_text(const std::string& text);
 
 } // namespace caps

@@ -4,7 +4,6 @@
 #include "actors/observation/link_table.hpp"
 #include "models/base/options.hpp"
 #include "runtime/reporting/outputs/csv_file.hpp"
-#include "runtime/reporting/outputs/stopwatch.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -13,26 +12,6 @@
 #include <string>
 
 namespace caps {
-
-void add_metrics_csv(observers& all, const std::filesystem::path& file) {
-  auto out = std::make_shared<csv_file>(
-    file, "node,epoch,step,virtual_time,wall_time,train_loss,val_loss,"
-          "test_loss,train_acc,val_acc,test_acc,consensus_distance,"
-          "bytes_sent,lr,mean_model_test_acc,train_samples");
-  auto watch = std::make_shared<stopwatch>();
-  all.subscribe([watch](const run_started&) { *watch = {}; },
-                [out, watch](const metrics_row& x) {
-                  out->append(fmt::format(
-                    "{},{},{},{},{:.3f},{},{},{},{},{},{},{},{},{},{},{}\n",
-                    x.node, x.epoch, x.step, to_text(x.time), watch->seconds(),
-                    csv_field(x.train.loss), csv_field(x.validation.loss),
-                    csv_field(x.test.loss), csv_field(x.train.accuracy),
-                    csv_field(x.validation.accuracy),
-                    csv_field(x.test.accuracy), csv_field(x.consensus_distance),
-                    x.bytes_sent, csv_field(x.learning_rate),
-                    csv_field(x.mean_model_accuracy), x.train_samples));
-                });
-}
 
 void add_edges_csv(observers& all, const std::filesystem::path& file) {
   auto out = std::make_shared<csv_file>(

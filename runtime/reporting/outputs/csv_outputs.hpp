@@ -10,11 +10,6 @@ namespace caps {
 // Each function adds the writer of one CSV file to `all`. Failing to create or
 // write the file throws `error`.
 
-/// Writes metrics.csv incrementally, with one row per node and epoch. Times are
-/// in seconds and accuracies in [0, 1]. Undefined values, such as accuracy in
-/// regression, are empty fields.
-void add_metrics_csv(observers& all, const std::filesystem::path& file);
-
 /// Writes edges.csv, with one row per directed edge and epoch. Inter-process
 /// edges include their latest link statistics.
 void add_edges_csv(observers& all, const std::filesystem::path& file);

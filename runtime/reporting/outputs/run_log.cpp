@@ -1,5 +1,7 @@
 #include "runtime/reporting/outputs/run_log.hpp"
 
+#include "runtime/reporting/outputs/metric_format.hpp"
+
 #include <fmt/format.h>
 #include <spdlog/sinks/basic_file_sink.h>
 
@@ -44,12 +46,14 @@ void add_run_log(observers& all, const std::shared_ptr<spdlog::logger>& log) {
     [log](const metrics_row& x) {
       if (x.crashed)
         return; // the crash was already logged
+      std::string test;
+      for (const auto& [name, value] : x.test)
+        test += fmt::format("test {} {}, ", metric_format{name}.label, value);
       log->info(
         "node {} finished epoch {} at step {}, {:.3f} s: train loss {}, "
-        "test loss {}, test accuracy {}, consensus distance {}",
-        x.node, x.epoch, x.step, x.time, x.train.loss.value_or(NAN),
-        x.test.loss.value_or(NAN), x.test.accuracy.value_or(NAN),
-        x.consensus_distance.value_or(NAN));
+        "{}consensus distance {}",
+        x.node, x.epoch, x.step, x.time, x.train.get(loss_metric).value_or(NAN),
+        test, x.consensus_distance.value_or(NAN));
     },
     [log_line](const node_loss& x) { log_line(x.report); },
     [log](const view_row& x) {

@@ -117,8 +117,8 @@ void status_tracker::check_row(const metrics_row& row) {
         "optimizer.lr, or check the {1} data for extreme values",
         row.node, split, to_text(*loss), row.epoch);
   };
-  check("validation", row.validation.loss);
-  check("test", row.test.loss);
+  check("validation", row.validation.get(loss_metric));
+  check("test", row.test.get(loss_metric));
   consensus_distance_ = row.consensus_distance.value_or(consensus_distance_);
 }
 

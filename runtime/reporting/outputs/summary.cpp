@@ -5,7 +5,6 @@
 #include "runtime/os/version.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
-#include "runtime/reporting/outputs/weighted_mean.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -29,20 +28,24 @@ json_object to_json(const std::optional<double>& x) {
   return x ? json_object(*x) : json_object(nullptr);
 }
 
-json_object to_json(const metrics_row& x) {
-  return {{"node", x.node},
-          {"epoch", x.epoch},
-          {"step", x.step},
-          {"lr", to_json(x.learning_rate)},
-          {"train_loss", to_json(x.train.loss)},
-          {"train_acc", to_json(x.train.accuracy)},
-          {"train_samples", x.train_samples},
-          {"val_loss", to_json(x.validation.loss)},
-          {"val_acc", to_json(x.validation.accuracy)},
-          {"test_loss", to_json(x.test.loss)},
-          {"test_acc", to_json(x.test.accuracy)},
-          {"bytes_sent", x.bytes_sent},
-          {"messages_sent", x.messages_sent}};
+json_object to_json(const metrics_row& x, const metric_names& names) {
+  json_object result{{"node", x.node},
+                     {"epoch", x.epoch},
+                     {"step", x.step},
+                     {"lr", to_json(x.learning_rate)},
+                     {"train_samples", x.train_samples},
+                     {"bytes_sent", x.bytes_sent},
+                     {"messages_sent", x.messages_sent}};
+  for (const auto& name : names) {
+    result["train_" + name] = to_json(x.train.get(name));
+    result["val_" + name] = to_json(x.validation.get(name));
+    result["test_" + name] = to_json(x.test.get(name));
+  }
+  return result;
+}
+
+json_object to_json(const metric_objective& x) {
+  return {{"name", x.name}, {"mode", x.minimize ? "min" : "max"}};
 }
 
 json_object to_json(const node_event& x, int64_t step) {
@@ -145,36 +148,31 @@ void summary::add_row(const metrics_row& row) {
   last_[row.node] = row;
   if (row.consensus_distance)
     consensus_distance_ = row.consensus_distance;
-  if (row.mean_model_accuracy)
-    mean_model_accuracy_ = row.mean_model_accuracy;
+  if (!row.mean_model.empty())
+    mean_model_ = row.mean_model;
   count_steps(row.node, row.step);
+}
+
+metric_aggregate summary::aggregate() const {
+  metric_aggregate result;
+  result.names.insert(facts_.declared.begin(), facts_.declared.end());
+  for (const auto& [node, row] : last_)
+    result.add(row, node < facts_.training_nodes);
+  result.mean_model = mean_model_;
+  return result;
 }
 
 void summary::finish(const run_end& end) {
   auto seconds = since_start_.seconds();
-  double accuracy_sum = 0, accuracy_min = 1, virtual_seconds = 0;
-  double validation_sum = 0;
-  size_t measured = 0, validated = 0;
-  weighted_mean train_loss, test_loss;
+  auto metrics = aggregate();
+  double virtual_seconds = 0;
   uint64_t bytes = 0, messages = 0;
   auto nodes = json_object::array();
   for (const auto& [node, row] : last_) {
-    nodes.push_back(to_json(row));
+    nodes.push_back(to_json(row, metrics.names));
     virtual_seconds = std::max(virtual_seconds, row.time);
     bytes += row.bytes_sent;
     messages += row.messages_sent;
-    if (node < facts_.training_nodes)
-      train_loss.add(row.train.loss, train_weight(row));
-    test_loss.add(row.test.loss);
-    if (row.validation.accuracy) {
-      ++validated;
-      validation_sum += *row.validation.accuracy;
-    }
-    if (row.test.accuracy) {
-      ++measured;
-      accuracy_sum += *row.test.accuracy;
-      accuracy_min = std::min(accuracy_min, *row.test.accuracy);
-    }
   }
   json_object out;
   out["scenario"] = facts_.scenario;
@@ -203,18 +201,9 @@ void summary::finish(const run_end& end) {
   out["bytes_sent"] = bytes;
   out["messages_sent"] = messages;
   out["consensus_distance"] = to_json(consensus_distance_);
-  out["mean_test_acc"]
-    = measured > 0 ? json_object(accuracy_sum / static_cast<double>(measured))
-                   : json_object(nullptr);
-  out["worst_test_acc"]
-    = measured > 0 ? json_object(accuracy_min) : json_object(nullptr);
-  out["mean_model_test_acc"] = to_json(mean_model_accuracy_);
-  out["mean_val_acc"]
-    = validated > 0
-        ? json_object(validation_sum / static_cast<double>(validated))
-        : json_object(nullptr);
-  out["mean_train_loss"] = to_json(train_loss.value());
-  out["mean_test_loss"] = to_json(test_loss.value());
+  out["primary_metric"] = to_json(facts_.selection.primary(metrics.names));
+  for (const auto& [key, value] : metrics.fields(facts_.selection))
+    out[key] = to_json(value);
   out["nodes"] = nodes;
   auto& lost = out["lost_nodes"] = json_object::array();
   for (const auto& x : lost_)

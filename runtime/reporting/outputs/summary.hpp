@@ -3,6 +3,7 @@
 #include "actors/observation/run_observer.hpp"
 #include "runtime/recording/store/recorder.hpp"
 #include "runtime/reporting/outputs/availability.hpp"
+#include "runtime/reporting/outputs/metric_aggregate.hpp"
 #include "runtime/reporting/outputs/stopwatch.hpp"
 
 #include <filesystem>
@@ -25,6 +26,9 @@ struct summary_metadata {
   int64_t parameters = 0;
   /// Number of training nodes; parameter servers have higher ids.
   int64_t training_nodes = 0;
+  metric_selection selection{};
+  /// Metrics that are listed even if the run ends before measuring them.
+  metric_names declared{};
 };
 
 /// Collects a run's results and writes summary.json at the end. Also provides
@@ -59,6 +63,9 @@ private:
   /// Steps of all nodes so far.
   int64_t steps() const;
 
+  /// Aggregates the last row of each node.
+  metric_aggregate aggregate() const;
+
   std::filesystem::path file_;
   summary_metadata facts_;
   stopwatch since_start_;
@@ -71,7 +78,7 @@ private:
   std::map<node_id, node_metrics> metrics_;
   /// Latest available values.
   std::optional<double> consensus_distance_;
-  std::optional<double> mean_model_accuracy_;
+  metric_set mean_model_;
   /// Lost nodes, in order of loss.
   std::vector<node_event> lost_;
   std::vector<view_row> views_;

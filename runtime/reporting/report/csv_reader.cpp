@@ -34,6 +34,13 @@ csv_reader::csv_reader(std::filesystem::path file,
       fail(fmt::format("missing column '{}'", name));
 }
 
+std::vector<std::string> csv_reader::columns() const {
+  std::vector<std::string> result;
+  for (const auto& [name, index] : columns_)
+    result.push_back(name);
+  return result;
+}
+
 bool csv_reader::next() {
   if (!records_.next())
     return false;

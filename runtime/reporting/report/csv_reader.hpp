@@ -22,6 +22,9 @@ public:
   csv_reader(std::filesystem::path file,
              const std::vector<std::string_view>& required);
 
+  /// Returns the column names in alphabetical order.
+  std::vector<std::string> columns() const;
+
   /// Advances to the next row. Returns false after the last newline-terminated
   /// row.
   bool next();

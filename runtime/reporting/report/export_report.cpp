@@ -110,24 +110,24 @@ json_object report_json(const run_report& x) {
   auto models = json_object::array();
   for (const auto& model : x.classified)
     models.push_back(report_json(model));
-  return {
+  json_object result{
     {"name", x.run.name},
     {"source", x.run.source.string()},
     {"status", x.run.ended ? json_object(x.run.status) : json_object(nullptr)},
     {"warnings", x.run.warnings},
     {"problem",
      x.run.problem.empty() ? json_object(nullptr) : json_object(x.run.problem)},
-    {"mean_test_acc", json_number(figures.mean_test_accuracy)},
-    {"worst_test_acc", json_number(figures.worst_test_accuracy)},
-    {"mean_model_test_acc", json_number(figures.mean_model_accuracy)},
-    {"test_loss", json_number(figures.mean_test_loss)},
-    {"train_loss", json_number(figures.mean_train_loss)},
+    {"test_loss", json_number(figures.metrics.test.mean().get(loss_metric))},
+    {"train_loss", json_number(figures.metrics.train.mean().get(loss_metric))},
     {"consensus_distance", json_number(figures.consensus_distance)},
     {"bytes_sent", figures.bytes_sent},
     {"epochs", figures.epochs},
     {"virtual_seconds", figures.seconds},
     {"classification", models},
     {"remarks", x.remarks}};
+  for (const auto& [key, value] : figures.metrics.fields(x.run.selection))
+    result[key] = json_number(value);
+  return result;
 }
 
 void print_export_summary(const std::vector<run_report>& all,

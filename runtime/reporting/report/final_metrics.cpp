@@ -1,6 +1,6 @@
 #include "runtime/reporting/report/final_metrics.hpp"
 
-#include "runtime/reporting/outputs/weighted_mean.hpp"
+#include "runtime/reporting/outputs/metric_format.hpp"
 
 #include <fmt/format.h>
 
@@ -11,29 +11,20 @@ namespace caps {
 
 final_metrics final_metrics_of(const finished_run& run) {
   final_metrics result;
-  weighted_mean accuracy, test_loss, train_loss;
   for (const auto& x : last_rows(run)) {
-    accuracy.add(x.test.accuracy);
-    test_loss.add(x.test.loss);
+    result.metrics.add(x, !run.is_server(x.node));
     result.bytes_sent += x.bytes_sent;
     result.seconds = std::max(result.seconds, x.time);
-    if (x.test.accuracy)
-      result.worst_test_accuracy
-        = std::min(*x.test.accuracy, result.worst_test_accuracy.value_or(1));
-    if (run.is_server(x.node))
-      continue;
-    train_loss.add(x.train.loss, train_weight(x));
-    result.steps += x.step;
+    if (!run.is_server(x.node))
+      result.steps += x.step;
   }
-  result.mean_test_accuracy = accuracy.value();
-  result.mean_test_loss = test_loss.value();
-  result.mean_train_loss = train_loss.value();
+  result.primary = run.selection.primary(result.metrics.names);
   auto served = has_servers(run);
   for (const auto& x : run.rows) {
     if (x.consensus_distance)
       result.consensus_distance = x.consensus_distance;
-    if (x.mean_model_accuracy)
-      result.mean_model_accuracy = x.mean_model_accuracy;
+    if (!x.mean_model.empty())
+      result.metrics.mean_model = x.mean_model;
     // Fast workers may complete more epochs than the run has.
     if (!served || run.is_server(x.node))
       result.epochs = std::max(result.epochs, x.epoch);
@@ -75,60 +66,96 @@ std::vector<std::string> names_of(std::span<const finished_run> runs) {
   return result;
 }
 
+std::vector<result_column> result_columns(const metric_names& primary,
+                                          const metric_names& tested) {
+  std::vector<result_column> result;
+  for (const auto& name : primary) {
+    metric_format format{name};
+    auto suffix = (primary.size() > 1 ? ' ' + name : "") + format.unit;
+    auto add = [&](const std::string& title, const char* prefix) {
+      result.push_back({{title, prefix + name}, name, prefix + name});
+    };
+    add(format.title("mean test"), "mean_test_");
+    add("worst node" + suffix, "worst_test_");
+    add("mean model" + suffix, "mean_model_test_");
+  }
+  for (const auto& name : tested)
+    if (!primary.contains(name))
+      result.push_back({{metric_format{name}.title("test"), "test_" + name},
+                        name,
+                        "mean_test_" + name});
+  return result;
+}
+
 report_table final_table(std::span<const finished_run> runs) {
-  report_table result{"final",
-                      "Final metrics",
-                      {{"run", "run"},
-                       {"protocol", "protocol"},
-                       {"nodes", "nodes"},
-                       {"seed", "seed"},
-                       {"epochs", "epochs"},
-                       {"mean test acc %", "mean_test_acc"},
-                       {"worst node %", "worst_test_acc"},
-                       {"mean model %", "mean_model_test_acc"},
-                       {"test loss", "test_loss"},
-                       {"train loss", "train_loss"},
-                       {"consensus distance", "consensus_distance"},
-                       {"sent", "bytes_sent"},
-                       {"training time", "virtual_seconds"},
-                       {"wall", "wall_seconds"},
-                       {"status", "status"}}};
+  std::vector<final_metrics> finals;
+  metric_names primary, tested;
+  for (const auto& run : runs) {
+    const auto& x = finals.emplace_back(final_metrics_of(run));
+    primary.insert(x.primary.name);
+    tested.merge(x.metrics.test.mean().names());
+  }
+  auto metrics = result_columns(primary, tested);
+  metrics.push_back(
+    {{"train loss", "train_loss"}, loss_metric, "mean_train_loss"});
+  std::vector<report_column> columns{{"run", "run"},
+                                     {"protocol", "protocol"},
+                                     {"nodes", "nodes"},
+                                     {"seed", "seed"},
+                                     {"epochs", "epochs"}};
+  for (const auto& x : metrics)
+    columns.push_back(x.header);
+  columns.insert(columns.end(), {{"consensus distance", "consensus_distance"},
+                                 {"sent", "bytes_sent"},
+                                 {"training time", "virtual_seconds"},
+                                 {"wall", "wall_seconds"},
+                                 {"status", "status"}});
+  report_table result{"final", "Final metrics", columns};
   auto names = names_of(runs);
   for (size_t i = 0; i < runs.size(); ++i) {
-    auto x = final_metrics_of(runs[i]);
-    result.add(
-      {cell_of(names[i]), cell_of(runs[i].protocol), cell_of(runs[i].nodes),
-       cell_of(runs[i].seed), cell_of(x.epochs),
-       cell_of(x.mean_test_accuracy, 2, 100),
-       cell_of(x.worst_test_accuracy, 2, 100),
-       cell_of(x.mean_model_accuracy, 2, 100), cell_of(x.mean_test_loss, 4),
-       cell_of(x.mean_train_loss, 4), significant_cell(x.consensus_distance, 4),
-       bytes_cell(static_cast<double>(x.bytes_sent)), seconds_cell(x.seconds),
-       seconds_cell(runs[i].wall_seconds), cell_of(runs[i].status)});
+    const auto& x = finals[i];
+    std::vector cells{cell_of(names[i]), cell_of(runs[i].protocol),
+                      cell_of(runs[i].nodes), cell_of(runs[i].seed),
+                      cell_of(x.epochs)};
+    for (const auto& column : metrics)
+      cells.push_back(metric_cell(
+        column.metric, x.metrics.field(column.field, runs[i].selection)));
+    cells.insert(cells.end(),
+                 {significant_cell(x.consensus_distance, 4),
+                  bytes_cell(static_cast<double>(x.bytes_sent)),
+                  seconds_cell(x.seconds), seconds_cell(runs[i].wall_seconds),
+                  cell_of(runs[i].status)});
+    result.add(std::move(cells));
   }
   return result;
 }
 
 report_table node_table(const finished_run& run) {
-  report_table result{"nodes",
-                      "Final metrics by node",
-                      {{"node", "node"},
-                       {"epochs", "epochs"},
-                       {"steps", "steps"},
-                       {"train loss", "train_loss"},
-                       {"train acc %", "train_acc"},
-                       {"test loss", "test_loss"},
-                       {"test acc %", "test_acc"},
-                       {"learning rate", "lr"},
-                       {"sent", "bytes_sent"},
-                       {"training time", "virtual_seconds"}}};
-  for (const auto& x : last_rows(run))
-    result.add(
-      {cell_of(name_of(run, x.node)), cell_of(x.epoch), cell_of(x.step),
-       cell_of(x.train.loss, 4), cell_of(x.train.accuracy, 2, 100),
-       cell_of(x.test.loss, 4), cell_of(x.test.accuracy, 2, 100),
-       significant_cell(x.learning_rate, 4),
-       bytes_cell(static_cast<double>(x.bytes_sent)), seconds_cell(x.time)});
+  auto metrics = final_metrics_of(run).metrics;
+  auto trained = metrics.train.mean().names();
+  auto tested = metrics.test.mean().names();
+  std::vector<report_column> columns{
+    {"node", "node"}, {"epochs", "epochs"}, {"steps", "steps"}};
+  for (const auto& name : trained)
+    columns.push_back({metric_format{name}.title("train"), "train_" + name});
+  for (const auto& name : tested)
+    columns.push_back({metric_format{name}.title("test"), "test_" + name});
+  columns.insert(columns.end(), {{"learning rate", "lr"},
+                                 {"sent", "bytes_sent"},
+                                 {"training time", "virtual_seconds"}});
+  report_table result{"nodes", "Final metrics by node", columns};
+  for (const auto& x : last_rows(run)) {
+    std::vector cells{cell_of(name_of(run, x.node)), cell_of(x.epoch),
+                      cell_of(x.step)};
+    for (const auto& name : trained)
+      cells.push_back(metric_cell(name, x.train.get(name)));
+    for (const auto& name : tested)
+      cells.push_back(metric_cell(name, x.test.get(name)));
+    cells.insert(cells.end(), {significant_cell(x.learning_rate, 4),
+                               bytes_cell(static_cast<double>(x.bytes_sent)),
+                               seconds_cell(x.time)});
+    result.add(std::move(cells));
+  }
   return result;
 }
 

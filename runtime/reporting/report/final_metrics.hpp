@@ -1,5 +1,6 @@
 #pragma once
 
+#include "runtime/reporting/outputs/metric_aggregate.hpp"
 #include "runtime/reporting/report/finished_run.hpp"
 #include "runtime/reporting/report/report_table.hpp"
 
@@ -13,15 +14,11 @@ namespace caps {
 
 /// The final metrics of a run, as in summary.json.
 struct final_metrics {
-  /// Over the last rows of all evaluated nodes.
-  std::optional<double> mean_test_accuracy;
-  std::optional<double> worst_test_accuracy;
-  std::optional<double> mean_test_loss;
-  /// Over the nodes that train.
-  std::optional<double> mean_train_loss;
-  /// From the last epoch in which they were measured.
+  /// Over the last row of each node.
+  metric_aggregate metrics;
+  metric_objective primary;
+  /// From the last epoch in which it was measured.
   std::optional<double> consensus_distance;
-  std::optional<double> mean_model_accuracy;
   uint64_t bytes_sent = 0;
   /// Total over the nodes that train.
   int64_t steps = 0;
@@ -45,6 +42,19 @@ std::string name_of(const finished_run& run, node_id node);
 /// Returns display names for runs: the scenario name, plus the source path if
 /// the name is ambiguous.
 std::vector<std::string> names_of(std::span<const finished_run> runs);
+
+/// A metric column of a table that compares runs.
+struct result_column {
+  report_column header;
+  std::string metric;
+  /// The field of summary.json that the column shows.
+  std::string field;
+};
+
+/// Returns columns for the mean, the worst node and the averaged model of each
+/// `primary` metric, then for the mean of the other `tested` metrics.
+std::vector<result_column> result_columns(const metric_names& primary,
+                                          const metric_names& tested);
 
 /// Tabulates the final metrics of each run.
 report_table final_table(std::span<const finished_run> runs);

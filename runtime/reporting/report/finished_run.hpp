@@ -54,6 +54,7 @@ struct finished_run {
   int64_t epochs = 0;
   /// Nodes that joined after the start.
   std::set<node_id> joining;
+  metric_selection selection;
 
   /// Why the run is incomplete; empty if it succeeded.
   std::string problem;

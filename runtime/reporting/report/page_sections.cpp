@@ -1,6 +1,7 @@
 #include "runtime/reporting/report/page_sections.hpp"
 
 #include "runtime/reporting/outputs/availability.hpp"
+#include "runtime/reporting/outputs/metric_format.hpp"
 #include "runtime/reporting/report/confusion_figure.hpp"
 #include "runtime/reporting/report/final_metrics.hpp"
 #include "runtime/reporting/report/markup.hpp"
@@ -32,6 +33,24 @@ std::string tile(const std::string& name, const report_cell& x,
     return "";
   return fmt::format("<div class=\"tile\"><span>{}</span><b>{}{}</b></div>\n",
                      escaped(name), escaped(x.shown), unit);
+}
+
+/// Shows the primary metric in detail, then the mean of each other test metric.
+std::string metric_tiles(const final_metrics& x) {
+  auto test = x.metrics.test.mean();
+  metric_format primary{x.primary.name};
+  std::string result;
+  auto add = [&](const std::string& title, const metric_format& format,
+                 std::optional<double> value) {
+    result += tile(title, metric_cell(format.name, value), format.unit);
+  };
+  add("mean test " + primary.label, primary, test.get(primary.name));
+  add("worst node", primary, x.metrics.test.worst(x.primary));
+  add("averaged model", primary, x.metrics.mean_model.get(primary.name));
+  for (const auto& [name, value] : test)
+    if (metric_format format{name}; name != primary.name)
+      add("test " + format.label, format, value);
+  return result;
 }
 
 /// Quotes a path for the shell if needed.
@@ -91,11 +110,7 @@ std::string warnings_of(const run_report& x) {
 std::string headline_metrics(const finished_run& run) {
   auto x = final_metrics_of(run);
   return "<div class=\"tiles\">\n" + tile("status", cell_of(run.status))
-         + tile("mean test accuracy", cell_of(x.mean_test_accuracy, 2, 100),
-                " %")
-         + tile("worst node", cell_of(x.worst_test_accuracy, 2, 100), " %")
-         + tile("averaged model", cell_of(x.mean_model_accuracy, 2, 100), " %")
-         + tile("test loss", cell_of(x.mean_test_loss, 4))
+         + metric_tiles(x)
          + tile("consensus distance", significant_cell(x.consensus_distance, 4))
          + tile("sent", bytes_cell(static_cast<double>(x.bytes_sent)))
          + tile("epochs",

@@ -2,6 +2,8 @@
 
 #include "models/base/options.hpp"
 #include "runtime/reporting/outputs/console.hpp"
+#include "runtime/reporting/outputs/csv_file.hpp"
+#include "runtime/reporting/outputs/metric_format.hpp"
 #include "runtime/reporting/report/markup.hpp"
 
 #include <fmt/format.h>
@@ -11,18 +13,6 @@
 namespace caps {
 
 namespace {
-
-std::string csv_text(const std::string& text) {
-  if (text.find_first_of(",\"\r\n") == std::string::npos)
-    return text;
-  std::string result = "\"";
-  for (auto c : text) {
-    result += c;
-    if (c == '"')
-      result += c;
-  }
-  return result + '"';
-}
 
 std::string markdown_text(const std::string& text) {
   std::string result;
@@ -78,6 +68,11 @@ report_cell cell_of(const std::optional<double>& x, int digits, double scale) {
   if (!x)
     return {"-", "", true};
   return {fmt::format("{:.{}f}", *x * scale, digits), to_text(*x), true};
+}
+
+report_cell metric_cell(const std::string& metric,
+                        const std::optional<double>& x) {
+  return {metric_format{metric}.text(x), csv_field(x), true};
 }
 
 report_cell significant_cell(const std::optional<double>& x, int digits) {

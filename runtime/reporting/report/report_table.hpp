@@ -24,6 +24,10 @@ report_cell cell_of(int64_t x);
 report_cell cell_of(const std::optional<double>& x, int digits,
                     double scale = 1);
 
+/// Displays a value in the format of `metric`.
+report_cell metric_cell(const std::string& metric,
+                        const std::optional<double>& x);
+
 /// Displays `digits` significant digits: 0.018, 1.23e-07.
 report_cell significant_cell(const std::optional<double>& x, int digits);
 

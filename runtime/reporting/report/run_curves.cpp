@@ -1,12 +1,12 @@
 #include "runtime/reporting/report/run_curves.hpp"
 
-#include "runtime/reporting/outputs/weighted_mean.hpp"
+#include "runtime/reporting/outputs/metric_aggregate.hpp"
+#include "runtime/reporting/outputs/metric_format.hpp"
 #include "runtime/reporting/report/final_metrics.hpp"
 #include "runtime/reporting/report/node_lines.hpp"
 #include "runtime/reporting/report/protocol_curves.hpp"
 
 #include <algorithm>
-#include <array>
 #include <functional>
 #include <map>
 #include <utility>
@@ -17,39 +17,78 @@ namespace {
 
 /// Describes the chart of one column of metrics.csv.
 struct curve_kind {
-  const char* file;
-  const char* title;
-  const char* label;
+  std::string file;
+  std::string title;
+  std::string label;
   axis_scale scale;
-  std::optional<double> (*value)(const metrics_row&);
+  /// Returns the set that contains `metric`.
+  std::function<metric_set(const metrics_row&)> values;
+  std::string metric;
   /// Whether the value is a mean over training samples.
   bool of_training = false;
+  /// Whether the averaged model has this metric too.
+  bool has_mean_model = false;
+  /// Whether it is also plotted by time and, in comparisons, by bytes sent.
+  bool by_cost = false;
+
+  std::optional<double> value(const metrics_row& x) const {
+    return values(x).get(metric);
+  }
+
+  line_chart empty_chart() const {
+    return {file, title, "", label, axis_scale::linear, scale, {}};
+  }
 };
 
-constexpr std::array curve_kinds{
-  curve_kind{"test_accuracy", "Test accuracy", "accuracy", axis_scale::percent,
-             [](const metrics_row& x) { return x.test.accuracy; }},
-  curve_kind{"test_loss", "Test loss", "loss", axis_scale::linear,
-             [](const metrics_row& x) { return x.test.loss; }},
-  curve_kind{"train_loss", "Training loss", "loss", axis_scale::linear,
-             [](const metrics_row& x) { return x.train.loss; }, true},
-  curve_kind{"train_accuracy", "Training accuracy", "accuracy",
-             axis_scale::percent,
-             [](const metrics_row& x) { return x.train.accuracy; }, true},
-  curve_kind{"val_accuracy", "Validation accuracy", "accuracy",
-             axis_scale::percent,
-             [](const metrics_row& x) { return x.validation.accuracy; }},
-  curve_kind{"val_loss", "Validation loss", "loss", axis_scale::linear,
-             [](const metrics_row& x) { return x.validation.loss; }},
-  curve_kind{"learning_rate", "Learning rate", "rate", axis_scale::logarithmic,
-             [](const metrics_row& x) { return x.learning_rate; }},
-  curve_kind{"bytes_sent", "Cumulative bytes sent per node", "bytes",
-             axis_scale::bytes, [](const metrics_row& x) {
-               return std::optional{static_cast<double>(x.bytes_sent)};
-             }}};
+curve_kind metric_curve(const char* file_prefix, const char* title_prefix,
+                        metric_set metrics_row::* split,
+                        const std::string& metric) {
+  auto label = metric_format{metric}.label;
+  return {.file = file_prefix + metric_file_stem(label),
+          .title = title_prefix + label,
+          .label = label,
+          .scale = metric == accuracy_metric ? axis_scale::percent
+                                             : axis_scale::linear,
+          .values = split,
+          .metric = metric,
+          .of_training = split == &metrics_row::train,
+          .has_mean_model = split == &metrics_row::test};
+}
 
-/// The curves that are also plotted by time and, in comparisons, by bytes sent.
-constexpr std::array by_time{&curve_kinds[0], &curve_kinds[1]};
+curve_kind test_curve(const std::string& metric, bool by_cost) {
+  auto result = metric_curve("test_", "Test ", &metrics_row::test, metric);
+  result.by_cost = by_cost;
+  return result;
+}
+
+/// Lists the charts of all metrics in `runs`, starting with the primary ones.
+std::vector<curve_kind> curve_kinds(std::span<const finished_run> runs) {
+  metric_names primary, all;
+  for (const auto& run : runs) {
+    metric_aggregate metrics;
+    for (const auto& row : run.rows)
+      metrics.add(row);
+    primary.insert(run.selection.primary(metrics.names).name);
+    all.merge(metrics.names);
+  }
+  std::vector<curve_kind> result;
+  for (const auto& name : primary)
+    result.push_back(test_curve(name, true));
+  for (const auto& name : all)
+    if (!primary.contains(name))
+      result.push_back(test_curve(name, name == loss_metric));
+  for (const auto& name : all)
+    result.push_back(
+      metric_curve("train_", "Training ", &metrics_row::train, name));
+  for (const auto& name : all)
+    result.push_back(
+      metric_curve("val_", "Validation ", &metrics_row::validation, name));
+  result.push_back({"learning_rate", "Learning rate", "rate",
+                    axis_scale::logarithmic, progress_values, "learning_rate"});
+  result.push_back({"bytes_sent", "Cumulative bytes sent per node", "bytes",
+                    axis_scale::bytes, progress_values, "bytes_sent"});
+  return result;
+}
 
 using row_x_coordinate = std::function<double(const metrics_row&)>;
 
@@ -72,7 +111,7 @@ chart_line mean_line(const finished_run& run, const curve_kind& kind,
                      const row_x_coordinate& place) {
   struct sums {
     double x = 0;
-    weighted_mean y;
+    metric_statistics y;
     double count = 0;
     chart_range range;
   };
@@ -86,13 +125,13 @@ chart_line mean_line(const finished_run& run, const curve_kind& kind,
     to.range.low = to.count == 0 ? *y : std::min(*y, to.range.low);
     to.range.high = to.count == 0 ? *y : std::max(*y, to.range.high);
     to.x += place(row);
-    to.y.add(y, kind.of_training ? train_weight(row) : 1);
+    to.y.add(kind.values(row), kind.of_training ? train_weight(row) : 1);
     ++to.count;
   }
   chart_line result;
   for (auto& [epoch, x] : epochs) {
     x.range.x = x.x / x.count;
-    result.points.push_back({x.range.x, *x.y.value()});
+    result.points.push_back({x.range.x, *x.y.mean().get(kind.metric)});
     result.range.push_back(x.range);
   }
   return result;
@@ -101,11 +140,7 @@ chart_line mean_line(const finished_run& run, const curve_kind& kind,
 /// Plots each node and the mean over nodes.
 line_chart curve(const finished_run& run, const curve_kind& kind,
                  const row_x_coordinate& place) {
-  line_chart result;
-  result.file = kind.file;
-  result.title = kind.title;
-  result.y_label = kind.label;
-  result.y_scale = kind.scale;
+  auto result = kind.empty_chart();
   auto nodes = points_of(run, kind, place);
   add_node_lines(run, nodes, result);
   add_mean_line(mean_line(run, kind, place), nodes.size(), result);
@@ -119,18 +154,19 @@ line_chart over_time(line_chart x) {
   return x;
 }
 
-/// Adds the accuracy of the averaged model.
-void add_mean_model(const finished_run& run, const row_x_coordinate& place,
-                    line_chart& to) {
+/// Adds a metric of the averaged model.
+void add_mean_model(const finished_run& run, const std::string& metric,
+                    const row_x_coordinate& place, line_chart& to) {
   chart_line line;
   line.name = "averaged model";
   line.color = 1;
   if (to.lines.size() > 2)
     line.color = palette_size - 1;
   for (const auto& x : run.rows)
-    if (x.mean_model_accuracy && to.lines.size() > 1
+    if (auto y = x.mean_model.get(metric);
+        y && to.lines.size() > 1
         && (line.points.empty() || line.points.back().x < place(x)))
-      line.points.push_back({place(x), *x.mean_model_accuracy});
+      line.points.push_back({place(x), *y});
   if (!line.points.empty())
     to.lines.push_back(std::move(line));
 }
@@ -184,19 +220,58 @@ std::map<int64_t, double> bytes_by_epoch(const finished_run& run) {
   return result;
 }
 
+/// Adds `chart` with one line per run, unless it would be empty.
+void add_overlay(std::span<const finished_run> runs, line_chart chart,
+                 const std::function<chart_line(const finished_run&)>& line_of,
+                 std::vector<line_chart>& to) {
+  auto names = names_of(runs);
+  for (size_t i = 0; i < runs.size(); ++i) {
+    auto line = line_of(runs[i]);
+    line.name = names[i];
+    line.color = i % palette_size;
+    chart.lines.push_back(std::move(line));
+  }
+  if (!chart.empty())
+    to.push_back(std::move(chart));
+}
+
+void add_overlays(std::span<const finished_run> runs, const curve_kind& kind,
+                  std::vector<line_chart>& to) {
+  auto overlay = [&](line_chart chart, auto line_of) {
+    add_overlay(runs, std::move(chart), line_of, to);
+  };
+  overlay(by_epoch(kind.empty_chart()), [&](const finished_run& run) {
+    return mean_line(run, kind, epoch_of);
+  });
+  if (!kind.by_cost)
+    return;
+  overlay(over_time(kind.empty_chart()), [&](const finished_run& run) {
+    return mean_line(run, kind, [](const metrics_row& x) { return x.time; });
+  });
+  auto by_bytes = kind.empty_chart();
+  by_bytes.file += "_by_bytes";
+  by_bytes.title += " by total bytes sent";
+  by_bytes.x_label = "bytes";
+  by_bytes.x_scale = axis_scale::bytes;
+  overlay(by_bytes, [&](const finished_run& run) {
+    auto bytes = bytes_by_epoch(run);
+    return mean_line(run, kind,
+                     [&](const metrics_row& x) { return bytes[x.epoch]; });
+  });
+}
+
 } // namespace
 
 std::vector<line_chart> curves_of(const finished_run& run,
                                   const event_statistics& times) {
   std::vector<line_chart> result;
   auto time_of = [](const metrics_row& x) { return x.time; };
-  for (const auto& kind : curve_kinds) {
-    auto accuracy = &kind == &curve_kinds[0];
+  for (const auto& kind : curve_kinds({&run, 1})) {
     auto chart = by_epoch(curve(run, kind, epoch_of));
-    if (accuracy)
-      add_mean_model(run, epoch_of, chart);
+    if (kind.has_mean_model)
+      add_mean_model(run, kind.metric, epoch_of, chart);
     result.push_back(std::move(chart));
-    if (std::ranges::find(by_time, &kind) != by_time.end())
+    if (kind.by_cost)
       result.push_back(over_time(curve(run, kind, time_of)));
   }
   add_consensus(run, result);
@@ -208,43 +283,16 @@ std::vector<line_chart> curves_of(const finished_run& run,
 
 std::vector<line_chart> overlaid_curves(std::span<const finished_run> runs) {
   std::vector<line_chart> result;
-  auto names = names_of(runs);
-  auto overlay = [&](line_chart chart, auto line_of) {
-    for (size_t i = 0; i < runs.size(); ++i) {
-      chart_line line = line_of(runs[i]);
-      line.name = names[i];
-      line.color = i % palette_size;
-      chart.lines.push_back(std::move(line));
-    }
-    if (!chart.empty())
-      result.push_back(std::move(chart));
-  };
-  for (const auto& kind : curve_kinds) {
-    line_chart chart;
-    chart.file = kind.file;
-    chart.title = kind.title;
-    chart.y_label = kind.label;
-    chart.y_scale = kind.scale;
-    overlay(by_epoch(chart), [&](const finished_run& run) {
-      return mean_line(run, kind, epoch_of);
-    });
-    if (std::ranges::find(by_time, &kind) == by_time.end())
-      continue;
-    overlay(over_time(chart), [&](const finished_run& run) {
-      return mean_line(run, kind, [](const metrics_row& x) { return x.time; });
-    });
-    auto by_bytes = chart;
-    by_bytes.file += "_by_bytes";
-    by_bytes.title += " by total bytes sent";
-    by_bytes.x_label = "bytes";
-    by_bytes.x_scale = axis_scale::bytes;
-    overlay(by_bytes, [&](const finished_run& run) {
-      auto bytes = bytes_by_epoch(run);
-      return mean_line(run, kind,
-                       [&](const metrics_row& x) { return bytes[x.epoch]; });
-    });
-  }
-  overlay(consensus_chart(), consensus_line);
+  for (const auto& kind : curve_kinds(runs))
+    add_overlays(runs, kind, result);
+  add_overlay(runs, consensus_chart(), consensus_line, result);
+  return result;
+}
+
+std::vector<line_chart> overlaid_test_curves(std::span<const finished_run> runs,
+                                             const std::string& metric) {
+  std::vector<line_chart> result;
+  add_overlays(runs, test_curve(metric, true), result);
   return result;
 }
 

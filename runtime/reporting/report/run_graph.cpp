@@ -1,6 +1,7 @@
 #include "runtime/reporting/report/run_graph.hpp"
 
 #include "actors/links/node_grid.hpp"
+#include "runtime/reporting/outputs/metric_format.hpp"
 #include "runtime/reporting/report/final_metrics.hpp"
 #include "runtime/scenario/topology/degrees.hpp"
 
@@ -34,9 +35,9 @@ to_graph_element(const finished_run& run, int64_t id,
   if (auto i = last.find(id); i != last.end()) {
     const auto& x = i->second;
     result.about += fmt::format(", {} epochs, {} steps", x.epoch, x.step);
-    if (x.test.accuracy)
-      result.about
-        += fmt::format(", test accuracy {:.2f} %", 100 * *x.test.accuracy);
+    auto primary = run.selection.primary(x.test.names()).name;
+    if (auto value = x.test.get(primary))
+      result.about += ", test " + metric_format{primary}.phrase(*value);
   }
   if (!run.views.empty() && !result.central) {
     const auto& live_nodes = run.views.back().live_nodes;

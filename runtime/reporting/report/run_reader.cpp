@@ -1,5 +1,6 @@
 #include "runtime/reporting/report/run_reader.hpp"
 
+#include "actors/observation/metric_columns.hpp"
 #include "models/base/errors.hpp"
 #include "models/base/file_text.hpp"
 #include "runtime/engine/data_metadata.hpp"
@@ -39,18 +40,18 @@ node_id node_of(const csv_reader& file, std::string_view column) {
 void read_rows(const fs::path& file, finished_run& to) {
   csv_reader in{file, {"node", "epoch", "step", "virtual_time"}};
   std::optional<double> wall;
+  auto names = in.columns();
   while (in.next()) {
     metrics_row x;
     x.node = node_of(in, "node");
     x.epoch = in.integer("epoch");
     x.step = in.integer("step");
     x.time = in.real("virtual_time").value_or(0);
-    x.train = {in.real("train_loss"), in.real("train_acc")};
+    for (const auto& name : names)
+      if (auto column = parse_metric_column(name))
+        column->set(x, in.real(name));
     x.train_samples = in.integer("train_samples");
-    x.validation = {in.real("val_loss"), in.real("val_acc")};
-    x.test = {in.real("test_loss"), in.real("test_acc")};
     x.consensus_distance = in.real("consensus_distance");
-    x.mean_model_accuracy = in.real("mean_model_test_acc");
     x.learning_rate = in.real("lr");
     x.bytes_sent = count_of(in, "bytes_sent");
     wall = in.real("wall_time");
@@ -136,6 +137,8 @@ void read_scenario_metadata(const std::string& origin, finished_run& to) {
   to.seed = table["seed"].value_or(int64_t{0});
   to.nodes = table["nodes"]["count"].value_or(int64_t{0});
   to.epochs = table["training"]["epochs"].value_or(int64_t{0});
+  to.selection = {table["evaluation"]["metric"].value_or("auto"),
+                  table["evaluation"]["mode"].value_or("auto")};
   if (auto faults = table["fault"].as_array())
     for (auto& x : *faults)
       if (auto one = x.as_table(); one && one->at_path("kind") == "join")
@@ -253,9 +256,10 @@ private:
 
   /// Stores a column of metrics.csv; returns false for other metrics.
   bool take_row(const recorded_metric& x) {
-    metrics_row unused;
-    auto known = field(unused, x.name) != nullptr || x.name == "bytes_sent"
-                 || x.name == "messages_sent" || x.name == "train_samples";
+    auto column = parse_metric_column(x.name);
+    auto known = column || x.name == "lr" || x.name == "consensus_distance"
+                 || x.name == "bytes_sent" || x.name == "messages_sent"
+                 || x.name == "train_samples";
     if (!known)
       return false;
     auto [place, is_new]
@@ -275,26 +279,13 @@ private:
       row.messages_sent = rounded_count(x.value);
     else if (x.name == "train_samples")
       row.train_samples = static_cast<int64_t>(rounded_count(x.value));
-    else
-      *field(row, x.name) = x.value;
+    else if (x.name == "lr")
+      row.learning_rate = x.value;
+    else if (x.name == "consensus_distance")
+      row.consensus_distance = x.value;
+    else // SQLite stores NaN as NULL
+      column->set(row, x.value.value_or(std::nan("")));
     return true;
-  }
-
-  static std::optional<double>* field(metrics_row& x, const std::string& name) {
-    const std::pair<const char*, std::optional<double>*> all[]{
-      {"train_loss", &x.train.loss},
-      {"train_acc", &x.train.accuracy},
-      {"val_loss", &x.validation.loss},
-      {"val_acc", &x.validation.accuracy},
-      {"test_loss", &x.test.loss},
-      {"test_acc", &x.test.accuracy},
-      {"consensus_distance", &x.consensus_distance},
-      {"mean_model_test_acc", &x.mean_model_accuracy},
-      {"lr", &x.learning_rate}};
-    for (const auto& [own, place] : all)
-      if (name == own)
-        return place;
-    return nullptr;
   }
 
   /// Parses "<metric>[.<subject>][.<histogram bin>]". Only staleness and

@@ -1,6 +1,9 @@
 #include "runtime/reporting/report/target_cost.hpp"
 
+#include "runtime/reporting/outputs/metric_aggregate.hpp"
+
 #include <algorithm>
+#include <cmath>
 #include <cstdint>
 #include <map>
 
@@ -10,41 +13,39 @@ namespace {
 
 /// Sums over the nodes that completed an epoch.
 struct measured_epoch {
-  double accuracy = 0;
-  double measured = 0;
+  metric_statistics test;
   target_cost cost;
 };
 
 } // namespace
 
 std::optional<target_cost> cost_of_target(std::span<const metrics_row> rows,
-                                          double accuracy) {
+                                          double target,
+                                          const metric_objective& objective) {
   std::map<int64_t, measured_epoch> epochs;
   for (const auto& row : rows) {
     auto& to = epochs[row.epoch];
     to.cost.seconds = std::max(to.cost.seconds, row.time);
     to.cost.bytes += static_cast<double>(row.bytes_sent);
-    if (row.test.accuracy) {
-      to.accuracy += *row.test.accuracy;
-      ++to.measured;
-    }
+    to.test.add(row.test);
   }
-  std::optional<measured_epoch> before;
-  for (auto& [epoch, now] : epochs) {
-    if (now.measured == 0)
+  auto previous = std::nan("");
+  target_cost before;
+  for (const auto& [epoch, now] : epochs) {
+    auto value = now.test.mean().get(objective.name);
+    if (!value)
       continue;
-    now.accuracy /= now.measured;
-    if (now.accuracy < accuracy) {
-      before = now;
+    if (objective.score(*value) < objective.score(target)) {
+      previous = *value;
+      before = now.cost;
       continue;
     }
-    if (!before)
+    if (!std::isfinite(previous))
       return now.cost;
-    auto share
-      = (accuracy - before->accuracy) / (now.accuracy - before->accuracy);
-    auto between = [&](double a, double b) { return a + share * (b - a); };
-    return target_cost{between(before->cost.seconds, now.cost.seconds),
-                       between(before->cost.bytes, now.cost.bytes)};
+    auto fraction = (target - previous) / (*value - previous);
+    auto between = [&](double a, double b) { return a + fraction * (b - a); };
+    return target_cost{between(before.seconds, now.cost.seconds),
+                       between(before.bytes, now.cost.bytes)};
   }
   return std::nullopt;
 }

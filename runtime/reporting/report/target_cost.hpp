@@ -7,7 +7,7 @@
 
 namespace caps {
 
-/// The time and communication that a run needed to reach a target accuracy.
+/// The time and communication that a run needed to reach a target.
 struct target_cost {
   /// Simulated or elapsed time of the slowest node.
   double seconds = 0;
@@ -15,12 +15,12 @@ struct target_cost {
   double bytes = 0;
 };
 
-/// Returns the cost at which the mean test accuracy first reached `accuracy`,
+/// Returns the cost at which the mean of a test metric first reached `target`,
 /// interpolated linearly between evaluations but never before the first.
 /// Returns `nullopt` if it was not reached.
 /// @param rows all metrics of the run, in any order
-/// @param accuracy a fraction in [0, 1]
-std::optional<target_cost> cost_of_target(std::span<const metrics_row> rows,
-                                          double accuracy);
+std::optional<target_cost>
+cost_of_target(std::span<const metrics_row> rows, double target,
+               const metric_objective& objective = {});
 
 } // namespace caps

@@ -97,16 +97,18 @@ void export_tensorboard(const std::vector<run_report>& all,
                         output_directory& to) {
   std::vector<tensorboard_run_info> runs;
   std::vector<hyperparameters> sessions;
+  metric_names test_metrics;
   for (const auto& x : all) {
     runs.push_back(event_run_of(x.run));
     sessions.push_back(runs.back().settings);
+    test_metrics.merge(final_metrics_of(x.run).metrics.test.mean().names());
   }
   auto started
     = std::ranges::min(runs, {}, &tensorboard_run_info::started).started;
   auto columns = event_file_name(started);
   to.claim({columns});
   event_file{to.path() / columns, started}.append_plugin(
-    {started, 0}, experiment_value(sessions, started));
+    {started, 0}, experiment_value(sessions, test_metrics, started));
   std::set<std::string> names;
   for (size_t i = 0; i < all.size(); ++i) {
     auto name = folder_name_of(all[i].run);

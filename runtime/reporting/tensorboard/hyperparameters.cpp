@@ -87,6 +87,7 @@ hyperparameters hyperparameters_of(const std::string& scenario,
 }
 
 plugin_value experiment_value(std::span<const hyperparameters> sessions,
+                              const metric_names& test_metrics,
                               double created) {
   // A key with mixed types is shown as a string.
   std::map<std::string, int32_t> types;
@@ -103,7 +104,7 @@ plugin_value experiment_value(std::span<const hyperparameters> sessions,
     x.set_name(name);
     x.set_type(type);
   }
-  for (const auto& outcome : outcomes) {
+  for (const auto& outcome : outcome_tags(test_metrics)) {
     auto& x = *experiment.add_metrics();
     x.mutable_name()->set_folder(mean_folder);
     x.mutable_name()->set_tag(outcome.tag);

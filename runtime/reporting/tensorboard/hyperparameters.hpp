@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/observation/metric_set.hpp"
 #include "runtime/reporting/tensorboard/event_file.hpp"
 
 #include <map>
@@ -27,7 +28,7 @@ hyperparameters hyperparameters_of(const std::string& scenario,
 /// hyperparameters of `sessions` and the result metrics in `mean_folder`.
 /// @param created Unix time
 plugin_value experiment_value(std::span<const hyperparameters> sessions,
-                              double created);
+                              const metric_names& test_metrics, double created);
 
 /// Returns the HParams summary that starts or ends a session, one table row.
 plugin_value session_start_value(const hyperparameters& x, double started);

@@ -1,30 +1,43 @@
 #include "runtime/reporting/tensorboard/row_scalars.hpp"
 
+#include "runtime/reporting/outputs/metric_format.hpp"
+
 #include <algorithm>
 
 namespace caps {
 
 namespace {
 
-void add_scalar_if_set(const char* tag, const std::optional<double>& value,
-                       std::vector<tagged_scalar>& to) {
-  if (value)
-    to.push_back({tag, *value});
+constexpr auto mean_model_suffix = "/test_of_mean_model";
+
+void add_scalars(const metric_set& metrics, const char* suffix,
+                 std::vector<tagged_scalar>& to) {
+  for (const auto& [name, value] : metrics)
+    to.push_back({metric_format{name}.label + suffix, value});
 }
 
 } // namespace
 
+std::vector<outcome_tag> outcome_tags(const metric_names& names) {
+  std::vector<outcome_tag> result;
+  for (const auto& name : names) {
+    auto label = metric_format{name}.label;
+    result.push_back({label + "/test", "test " + label});
+    result.push_back(
+      {label + mean_model_suffix, "test " + label + " of the mean model"});
+  }
+  result.push_back({"loss/train", "training loss"});
+  result.push_back({"consensus_distance", "consensus distance"});
+  result.push_back({"bytes_sent", "bytes sent per node"});
+  return result;
+}
+
 std::vector<tagged_scalar> scalars_of(const metrics_row& x) {
-  std::vector<tagged_scalar> result{
-    {"epoch", static_cast<double>(x.epoch)},
-    {"bytes_sent", static_cast<double>(x.bytes_sent)}};
-  add_scalar_if_set("learning_rate", x.learning_rate, result);
-  add_scalar_if_set("loss/train", x.train.loss, result);
-  add_scalar_if_set("loss/validation", x.validation.loss, result);
-  add_scalar_if_set("loss/test", x.test.loss, result);
-  add_scalar_if_set("accuracy/train", x.train.accuracy, result);
-  add_scalar_if_set("accuracy/validation", x.validation.accuracy, result);
-  add_scalar_if_set("accuracy/test", x.test.accuracy, result);
+  std::vector<tagged_scalar> result;
+  add_scalars(progress_values(x), "", result);
+  add_scalars(x.train, "/train", result);
+  add_scalars(x.validation, "/validation", result);
+  add_scalars(x.test, "/test", result);
   return result;
 }
 
@@ -35,25 +48,21 @@ void row_mean::add(const metrics_row& x, double seconds, bool trains) {
   else if (trains)
     when_.step = x.step;
   trains_ = trains_ || trains;
-  for (const auto& y : scalars_of(x)) {
-    if (!y.tag.ends_with("/train"))
-      means_[y.tag].add(y.value);
-    else if (trains) // a server reports the samples of its workers again
-      means_[y.tag].add(y.value, train_weight(x));
-  }
+  progress_.add(progress_values(x));
+  metrics_.add(x, trains);
   if (x.consensus_distance)
     consensus_distance_ = x.consensus_distance;
-  if (x.mean_model_accuracy)
-    mean_model_accuracy_ = x.mean_model_accuracy;
 }
 
 std::vector<tagged_scalar> row_mean::scalars() const {
   std::vector<tagged_scalar> result;
-  for (const auto& [tag, x] : means_)
-    result.push_back({tag, *x.value()});
-  add_scalar_if_set("consensus_distance", consensus_distance_, result);
-  add_scalar_if_set("accuracy/test_of_mean_model", mean_model_accuracy_,
-                    result);
+  add_scalars(progress_.mean(), "", result);
+  add_scalars(metrics_.train.mean(), "/train", result);
+  add_scalars(metrics_.validation.mean(), "/validation", result);
+  add_scalars(metrics_.test.mean(), "/test", result);
+  add_scalars(metrics_.mean_model, mean_model_suffix, result);
+  if (consensus_distance_)
+    result.push_back({"consensus_distance", *consensus_distance_});
   return result;
 }
 

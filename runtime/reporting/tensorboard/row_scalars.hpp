@@ -1,11 +1,11 @@
 #pragma once
 
 #include "actors/observation/run_event.hpp"
-#include "runtime/reporting/outputs/weighted_mean.hpp"
+#include "runtime/reporting/outputs/metric_aggregate.hpp"
 #include "runtime/reporting/tensorboard/event_file.hpp"
 
-#include <array>
 #include <optional>
+#include <string>
 #include <vector>
 
 namespace caps {
@@ -15,17 +15,12 @@ inline constexpr auto mean_folder = "mean";
 
 /// A result column of the HParams table: an aggregate tag and its display name.
 struct outcome_tag {
-  const char* tag;
-  const char* name;
+  std::string tag;
+  std::string name;
 };
 
-inline constexpr std::array outcomes{
-  outcome_tag{"accuracy/test", "test accuracy"},
-  outcome_tag{"accuracy/test_of_mean_model", "test accuracy of the mean model"},
-  outcome_tag{"loss/test", "test loss"},
-  outcome_tag{"loss/train", "training loss"},
-  outcome_tag{"consensus_distance", "consensus distance"},
-  outcome_tag{"bytes_sent", "bytes sent per node"}};
+/// Returns the result columns for runs with the given test metrics.
+std::vector<outcome_tag> outcome_tags(const metric_names& names);
 
 /// Returns the per-node values of a metrics row as scalars, omitting unset
 /// ones.
@@ -48,10 +43,10 @@ public:
 private:
   event_time when_;
   bool trains_ = false;
-  /// Keyed by tag.
-  std::map<std::string, weighted_mean> means_;
+  metric_aggregate metrics_;
+  /// Epoch, traffic and learning rate.
+  metric_statistics progress_;
   std::optional<double> consensus_distance_;
-  std::optional<double> mean_model_accuracy_;
 };
 
 } // namespace caps

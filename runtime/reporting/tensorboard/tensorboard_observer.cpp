@@ -23,7 +23,6 @@ tensorboard_session& tensorboard_observer::events() {
   if (!events_) {
     about_.started = unix_time_seconds();
     events_.emplace(folder_, about_);
-    events_->describe_columns();
     events_->write_means_when_complete();
   }
   return *events_;
@@ -32,7 +31,11 @@ tensorboard_session& tensorboard_observer::events() {
 void tensorboard_observer::notify(const run_event& event) {
   match(
     event, [&](const run_started&) { events(); },
-    [&](const metrics_row& x) { events().add(x); },
+    [&](const metrics_row& x) {
+      if (!x.test.empty())
+        events().describe_columns(x.test.names());
+      events().add(x);
+    },
     [&](const round_row& x) { events().add(x); },
     [&](const node_metrics& x) {
       events().add(protocol_metrics_row{x.stamp.source, x.stamp.step,
@@ -44,6 +47,7 @@ void tensorboard_observer::notify(const run_event& event) {
     [&](const run_end& x) {
       if (!events_)
         return;
+      events_->describe_columns({});
       events_->write_means();
       events_->end(x.code == exit_code::success, unix_time_seconds());
     });

@@ -50,9 +50,12 @@ void tensorboard_session::write_means_when_complete() {
     expect_node(i);
 }
 
-void tensorboard_session::describe_columns() {
+void tensorboard_session::describe_columns(const metric_names& test_metrics) {
+  if (std::exchange(columns_described_, true))
+    return;
   session_.file.append_plugin(
-    when(0, 0), experiment_value({&about_.settings, 1}, about_.started));
+    when(0, 0),
+    experiment_value({&about_.settings, 1}, test_metrics, about_.started));
 }
 
 tensorboard_session::place& tensorboard_session::part(const std::string& name) {

@@ -54,8 +54,9 @@ public:
   /// Creates the directory if necessary and starts the session.
   tensorboard_session(std::filesystem::path folder, tensorboard_run_info about);
 
-  /// Writes the column definitions of the HParams table.
-  void describe_columns();
+  /// Writes the column definitions of the HParams table. Only the first call
+  /// has an effect.
+  void describe_columns(const metric_names& test_metrics);
 
   /// Enables writing each epoch's mean as soon as all nodes have completed it.
   /// If some nodes are absent, also waits until one node completes the next
@@ -113,6 +114,7 @@ private:
 
   tensorboard_run_info about_;
   place session_;
+  bool columns_described_ = false;
   std::map<std::string, std::unique_ptr<place>> parts_;
   /// Pending means by epoch, and the last written epoch.
   std::map<int64_t, row_mean> open_;

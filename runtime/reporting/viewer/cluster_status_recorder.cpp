@@ -1,5 +1,6 @@
 #include "runtime/reporting/viewer/cluster_status_recorder.hpp"
 
+#include "actors/observation/metric_columns.hpp"
 #include "models/base/errors.hpp"
 #include "runtime/os/version.hpp"
 #include "runtime/recording/format/schema.hpp"
@@ -19,11 +20,10 @@ namespace {
 
 constexpr auto status_poll_interval = std::chrono::seconds{1};
 
-/// Per-node status fields and their metric names in the recording.
-constexpr std::array status_curves{
-  std::pair{"step", "steps"}, std::pair{"train_loss", "train_loss"},
-  std::pair{"test_acc", "test_acc"}, std::pair{"bytes_sent", "bytes_sent"},
-  std::pair{"messages_sent", "messages_sent"}};
+/// Per-node counters of the status and their metric names in the recording.
+constexpr std::array status_curves{std::pair{"step", "steps"},
+                                   std::pair{"bytes_sent", "bytes_sent"},
+                                   std::pair{"messages_sent", "messages_sent"}};
 
 recording_metadata facts_of(const nlohmann::json& status) {
   recording_metadata result;
@@ -95,16 +95,21 @@ void cluster_status_recorder::work() {
 
 bool cluster_status_recorder::write(const nlohmann::json& status) {
   auto time = std::llround(1e9 * status.at("seconds").get<double>());
-  auto add = [&](node_id node, const char* name, const nlohmann::json& value,
-                 std::optional<int64_t> step) {
+  auto add = [&](node_id node, const std::string& name,
+                 const nlohmann::json& value, std::optional<int64_t> step) {
     if (value.is_number())
       writer_.add(metric_row{0, time, node, std::nullopt, step, name,
                              value.get<double>()});
   };
-  for (const auto& x : status.at("nodes"))
+  for (const auto& x : status.at("nodes")) {
+    auto node = x.at("node").get<node_id>();
+    auto step = x.at("step").get<int64_t>();
     for (auto [field, name] : status_curves)
-      add(x.at("node").get<node_id>(), name, x.at(field),
-          x.at("step").get<int64_t>());
+      add(node, name, x.at(field), step);
+    for (const auto& [name, value] : x.items())
+      if (parse_metric_column(name))
+        add(node, name, value, step);
+  }
   add(no_node, "steps_per_second", status.at("steps_per_second"), std::nullopt);
   writer_.commit();
   return status.at("phase") != "over";

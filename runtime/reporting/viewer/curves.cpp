@@ -1,5 +1,6 @@
 #include "runtime/reporting/viewer/curves.hpp"
 
+#include "actors/observation/metric_columns.hpp"
 #include "models/base/errors.hpp"
 #include "runtime/recording/debugger/series.hpp"
 #include "runtime/recording/format/query.hpp"
@@ -80,6 +81,8 @@ std::vector<std::string> curves::names() const {
     if (events_.size() == 0
         && std::ranges::find(metrics, name) == metrics.end())
       return true;
+    if (parse_metric_column(name))
+      return false; // a name such as "test_map@0.5" has no histogram bin
     auto last = name.rfind('.') + 1; // 0 if there is no dot
     return name.starts_with("edge.")
            || (last > 0 && name.find_first_not_of(digits, last) == name.npos);

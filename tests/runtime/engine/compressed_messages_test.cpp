@@ -58,7 +58,7 @@ public:
       },
       [&](const metrics_row& x) {
         bytes[x.node] = x.bytes_sent;
-        loss[x.node] = x.train.loss.value_or(0);
+        loss[x.node] = x.train.get(loss_metric).value_or(0);
       });
   }
 

@@ -52,6 +52,7 @@ const std::set<std::string> neutral{
   "report.html",  // only affects the output files
   "data.path",    // only a location
   "report.tensorboard",
+  "evaluation.metric", // only ranks results
 };
 
 /// Returns the TOML-quoted path of a timing trace that exists until exit.

@@ -171,7 +171,7 @@ TEST_CASE("sharded servers match a single server", "[parameter_server]") {
     several.rows, [](const metrics_row& x) { return x.epoch == 25; });
   CHECK(last == 4 + servers);
   for (const auto& x : several.rows)
-    CHECK(x.test.loss.has_value() == (x.node == 4));
+    CHECK(x.test.get(loss_metric).has_value() == (x.node == 4));
 }
 
 TEST_CASE("sync_sgd gives the same result on both clocks",

@@ -27,6 +27,7 @@ const std::map<std::string, std::string> node_columns{
 /// Run-wide columns and their tags.
 const std::map<std::string, std::string> common_columns{
   {"consensus_distance", "consensus_distance"},
+  {"mean_model_test_loss", "loss/test_of_mean_model"},
   {"mean_model_test_acc", "accuracy/test_of_mean_model"}};
 
 /// Columns that say where a line stands and how much it weighs.

@@ -35,7 +35,7 @@ metrics_row row_of(node_id node, int64_t epoch) {
   metrics_row result;
   result.node = node;
   result.epoch = epoch;
-  result.train.loss = std::numeric_limits<double>::quiet_NaN();
+  result.train.set(loss_metric, std::numeric_limits<double>::quiet_NaN());
   result.bytes_sent = 100 * static_cast<uint64_t>(epoch);
   return result;
 }

@@ -92,7 +92,7 @@ TEST_CASE("metrics.csv has a line per node and epoch", "[outputs]") {
           "node", "epoch", "step", "virtual_time", "wall_time", "train_loss",
           "val_loss", "test_loss", "train_acc", "val_acc", "test_acc",
           "consensus_distance", "bytes_sent", "lr", "mean_model_test_acc",
-          "train_samples"});
+          "train_samples", "mean_model_test_loss"});
   REQUIRE(table.rows.size() == 6);
   for (size_t i = 0; i < table.rows.size(); ++i) {
     auto& row = table.rows[i];
@@ -116,13 +116,16 @@ TEST_CASE("metrics.csv has a line per node and epoch", "[outputs]") {
   }
 }
 
-TEST_CASE("unavailable metrics are empty fields", "[outputs]") {
+TEST_CASE("a regression has no accuracy columns", "[outputs]") {
   cli_sandbox sandbox{"[data]\nname = \"least_squares\"\n[model]\n"
                       "name = \"least_squares\"\n[optimizer]\nlr = 1e-4\n"};
   REQUIRE(sandbox.train().code == 0);
-  for (auto& row : read_csv(sandbox / "out" / "metrics.csv").rows)
-    for (auto column : {"val_loss", "train_acc", "val_acc", "test_acc"})
-      CHECK(row[column] == "");
+  for (auto& row : read_csv(sandbox / "out" / "metrics.csv").rows) {
+    CHECK(row.at("val_loss") == "");
+    CHECK(std::stod(row.at("mean_model_test_loss")) > 0);
+    for (auto column : {"train_acc", "val_acc", "test_acc"})
+      CHECK_FALSE(row.contains(column));
+  }
 }
 
 TEST_CASE("summary.json contains the final results", "[outputs]") {

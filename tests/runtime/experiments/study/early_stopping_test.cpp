@@ -27,7 +27,7 @@ learning_curve curve(const std::vector<double>& values) {
 metrics_row row(int64_t epoch, double accuracy) {
   metrics_row result;
   result.epoch = epoch;
-  result.test.accuracy = accuracy;
+  result.test.set(accuracy_metric, accuracy);
   return result;
 }
 

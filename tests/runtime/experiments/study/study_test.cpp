@@ -161,7 +161,7 @@ metric = "bytes_sent"
 scale = 1e-3
 )";
   replace_in(options.file, "seeds =", "target = 0.01\nseeds =");
-  CHECK(run() == exit_code::diverged);
+  CHECK(run() == exit_code::success);
   auto text = read_text(folder / "out/study.md");
   INFO(text);
   auto after = [&](const char* run, const char* key) {
@@ -224,7 +224,7 @@ TEST_CASE("invalid studies are rejected", "[study]") {
 
 TEST_CASE_METHOD(study_fixture,
                  "a study shows results next to published values", "[study]") {
-  CHECK(run() == exit_code::diverged);
+  CHECK(run() == exit_code::success);
   auto text = read_text(folder / "out/study.md");
   // Steps of two workers with 20 samples each, scaled by 2.
   CHECK_THAT(text, contains("|  | 1 epoch | 2 epochs |"));
@@ -233,6 +233,38 @@ TEST_CASE_METHOD(study_fixture,
   CHECK_THAT(text, contains("| large, broken | NC (NC) | NC |"));
   CHECK_THAT(text, contains("seeds 3, 4 (published values in parentheses)"));
   CHECK_THAT(text, contains("8 runs: "));
+  CHECK_THAT(text, contains("4 of 8 finished runs diverged."));
+  options.only = {"broken"};
+  CHECK(run() == exit_code::diverged);
+}
+
+TEST_CASE_METHOD(study_fixture, "a search without accuracy minimizes the loss",
+                 "[study]") {
+  auto stopping = GENERATE("median", "halving");
+  folder.write_text("base.toml", R"(
+nodes.count = 1
+data.name = "least_squares"
+model.name = "least_squares"
+training.epochs = 2
+)");
+  folder.write_text("steps.study.toml", fmt::format(R"(
+base = "base.toml"
+seeds = [1]
+target = 1e6
+secondary = [{{metric = "seconds_to_target"}}]
+[[table]]
+title = "Rates"
+grid = {{"optimizer.lr" = [1e-5, 1e-4, 2e-5, 1e-9, 1e300]}}
+stopping = "{}"
+)",
+                                                    stopping));
+  CHECK(run() == exit_code::success);
+  auto text = read_text(folder / "out/study.md");
+  CHECK_THAT(text, contains("|---|---|\n| lr 0.0001 | "));
+  CHECK_THAT(text, contains("| lr 1e-09 | stopped after"));
+  CHECK_THAT(text, contains("| lr 1e+300 | NC |") && !contains("never"));
+  CHECK_THAT(read_text(folder / "out/study.html"),
+             contains("mean_test_loss") && contains("Test loss by time"));
 }
 
 TEST_CASE_METHOD(study_fixture, "a cell can have several published values",

@@ -48,8 +48,8 @@ metrics_row row(node_id node, int64_t step) {
   result.node = node;
   result.epoch = 2;
   result.step = step;
-  result.train.loss = 0.5;
-  result.test.accuracy = 0.75;
+  result.train.set(loss_metric, 0.5);
+  result.test.set(accuracy_metric, 0.75);
   result.bytes_sent = 1000;
   result.messages_sent = 10;
   return result;
@@ -81,7 +81,7 @@ TEST_CASE("the status tracker follows the progress of a run", "[metrics]") {
   auto text = status_text(to_json(board.current_status()));
   CHECK_THAT(text, contains("ring: over"));
   CHECK_THAT(text, contains("slowest"));
-  CHECK_THAT(text, contains("1         4      2         0.5          75"));
+  CHECK_THAT(text, contains("1         4      2      0.5000       75.00"));
 }
 
 TEST_CASE("link statistics combine both endpoints", "[metrics]") {

@@ -4,6 +4,7 @@
 
 #include "runtime/reporting/report/target_cost.hpp"
 
+#include <cmath>
 #include <vector>
 
 namespace target_cost_test {
@@ -19,7 +20,7 @@ metrics_row row(node_id node, int64_t epoch, double time, uint64_t bytes,
   result.epoch = epoch;
   result.time = time;
   result.bytes_sent = bytes;
-  result.test.accuracy = accuracy;
+  result.test.set(accuracy_metric, accuracy);
   return result;
 }
 
@@ -45,6 +46,17 @@ TEST_CASE("the first evaluation can already meet the target", "[target_cost]") {
   REQUIRE(x);
   CHECK(x->seconds == Approx(2));
   CHECK(x->bytes == Approx(400));
+}
+
+TEST_CASE("a minimized metric reaches its target from above", "[target_cost]") {
+  auto losses = rows;
+  for (auto& x : losses)
+    x.test.set(loss_metric, x.epoch == 1 ? std::nan("")
+                                         : 6.0 / static_cast<double>(x.epoch));
+  metric_objective loss{loss_metric, true};
+  CHECK(cost_of_target(losses, 2.5, loss).value().seconds == Approx(5));
+  CHECK(cost_of_target(losses, 10, loss).value().seconds == Approx(4));
+  CHECK_FALSE(cost_of_target(losses, 1.9, loss));
 }
 
 TEST_CASE("an unreached target has no cost", "[target_cost]") {

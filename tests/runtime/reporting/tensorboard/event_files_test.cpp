@@ -27,7 +27,7 @@ metrics_row row_of(node_id node, int64_t epoch, double loss) {
   result.epoch = epoch;
   result.step = 10 * epoch;
   result.time = static_cast<double>(epoch) + 0.1 * node;
-  result.train.loss = loss;
+  result.train.set(loss_metric, loss);
   result.bytes_sent = 8;
   return result;
 }
@@ -174,7 +174,7 @@ TEST_CASE("HPARAMS columns are the union over all sessions", "[event_files]") {
   std::vector<hyperparameters> sessions{
     {{"a", 1.}, {"b", true}, {"c", 2.}},
     {{"c", std::string{"inf"}}, {"d", std::string{"ring"}}}};
-  auto value = experiment_value(sessions, 5);
+  auto value = experiment_value(sessions, {loss_metric, accuracy_metric}, 5);
   CHECK(value.tag == "_hparams_/experiment");
   parsed_summary_value read;
   read.plugin = value.plugin;

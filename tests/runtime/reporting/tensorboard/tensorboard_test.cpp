@@ -158,7 +158,7 @@ TEST_CASE("a run has a row in the HPARAMS table", "[tensorboard]") {
   CHECK(columns["model.shared_init"] == 2);
   // Every HPARAMS metric refers to an existing tag.
   auto outcomes = read_metric_tags(experiment);
-  CHECK(outcomes.size() == 6);
+  CHECK(outcomes.size() == 7);
   auto mean = read_event_folder(sandbox / "out" / "tensorboard" / "mean");
   for (const auto& x : outcomes) {
     REQUIRE(x.starts_with("mean/"));

@@ -1,0 +1,36 @@
+#include "actors/observation/metric_columns.hpp"
+
+#include <array>
+#include <cstring>
+
+namespace caps {
+
+namespace {
+
+constexpr std::array column_prefixes{
+  std::pair{"train_", &metrics_row::train},
+  std::pair{"val_", &metrics_row::validation},
+  std::pair{"test_", &metrics_row::test},
+  std::pair{"mean_model_test_", &metrics_row::mean_model}};
+
+} // namespace
+
+std::optional<metric_column> parse_metric_column(const std::string& name) {
+  if (name == "train_samples")
+    return std::nullopt;
+  for (auto [prefix, split] : column_prefixes)
+    if (name.starts_with(prefix))
+      return metric_column{split, name.substr(std::strlen(prefix))};
+  return std::nullopt;
+}
+
+std::vector<std::pair<std::string, double>>
+metric_columns(const metrics_row& row) {
+  std::vector<std::pair<std::string, double>> result;
+  for (auto [prefix, split] : column_prefixes)
+    for (const auto& [name, value] : row.*split)
+      result.emplace_back(prefix + name, value);
+  return result;
+}
+
+} // namespace caps

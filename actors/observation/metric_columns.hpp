@@ -1,0 +1,36 @@
+#pragma once
+
+#include "actors/observation/run_event.hpp"
+
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace caps {
+
+// metrics.csv, recordings and snapshots store a metric M in the columns
+// train_M, val_M, test_M and mean_model_test_M.
+
+/// The location of a column in a `metrics_row`.
+struct metric_column {
+  metric_set metrics_row::* split;
+  std::string metric;
+
+  std::optional<double> get(const metrics_row& row) const {
+    return (row.*split).get(metric);
+  }
+
+  void set(metrics_row& row, std::optional<double> value) const {
+    (row.*split).set(metric, value);
+  }
+};
+
+/// Parses a name such as "test_acc"; `nullopt` for other columns, such as "lr".
+std::optional<metric_column> parse_metric_column(const std::string& name);
+
+/// Returns the column name and value of each metric in `row`.
+std::vector<std::pair<std::string, double>>
+metric_columns(const metrics_row& row);
+
+} // namespace caps

@@ -1,0 +1,69 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+
+namespace caps {
+
+// Names of the built-in metrics. A task may report any others.
+inline constexpr auto loss_metric = "loss";
+/// A fraction in [0, 1].
+inline constexpr auto accuracy_metric = "acc";
+/// The exponential of the mean loss.
+inline constexpr auto perplexity_metric = "perplexity";
+
+/// Display order: loss, accuracy, perplexity, then the others alphabetically.
+struct metric_order {
+  bool operator()(std::string_view a, std::string_view b) const;
+};
+
+using metric_names = std::set<std::string, metric_order>;
+
+/// A model's metrics on one set of samples, by name. Values may be non-finite.
+class metric_set {
+public:
+  std::optional<double> get(const std::string& name) const;
+
+  /// Sets a metric, or removes it if `value` is empty. "accuracy" is stored as
+  /// `accuracy_metric`.
+  void set(const std::string& name, std::optional<double> value);
+
+  metric_names names() const;
+
+  bool empty() const noexcept { return values_.empty(); }
+  auto begin() const noexcept { return values_.begin(); }
+  auto end() const noexcept { return values_.end(); }
+
+private:
+  std::map<std::string, double, metric_order> values_;
+};
+
+/// A metric and the direction in which it improves.
+struct metric_objective {
+  std::string name = accuracy_metric;
+  bool minimize = false;
+
+  /// Maps a value to a scale on which larger is better and NaN is worst.
+  double score(double value) const;
+};
+
+/// The scenario keys `evaluation.metric` and `evaluation.mode`.
+struct metric_selection {
+  /// The primary metric, or "auto".
+  std::string name = "auto";
+  /// Direction of `name`: "min", "max" or "auto".
+  std::string mode = "auto";
+
+  /// Returns the selected metric. "auto" selects accuracy if it is available,
+  /// else perplexity, else loss.
+  metric_objective primary(const metric_names& available) const;
+
+  /// Returns any metric with its direction. Unless `mode` applies, names with a
+  /// word such as "loss", "error" or "mse" are minimized and others maximized.
+  metric_objective objective(const std::string& metric) const;
+};
+
+} // namespace caps

@@ -1,0 +1,49 @@
+#include "runtime/engine/metric_probe.hpp"
+
+#include "actors/evaluation/evaluator.hpp"
+#include "actors/node/initial_weights.hpp"
+#include "runtime/engine/cluster.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+namespace caps {
+
+metric_names declared_metrics(const run_plan& plan) {
+  const auto& shape = plan.data.train->shape();
+  metric_names result{loss_metric};
+  if (shape.classes > 0)
+    result.insert(accuracy_metric);
+  if (shape.has_perplexity)
+    result.insert(perplexity_metric);
+  return result;
+}
+
+metric_names probe_metrics(const run_plan& plan) {
+  auto samples = plan.validation.empty()
+                   ? test_samples(plan)
+                   : sample_set{plan.data.train, plan.validation};
+  if (samples.indices.empty() || samples.data->shape().classes > 0)
+    return declared_metrics(plan);
+  const auto& environment = *plan.environment;
+  auto initial = environment.first->of(environment, 0);
+  auto chunks
+    = evaluation_chunks(samples.indices, plan.content.evaluation_batch_size);
+  auto sum = evaluate_chunk(*plan.model, initial.weights, initial.buffers,
+                            *samples.data, chunks.front());
+  return to_metric_set(to_evaluation(sum, samples.data->shape())).names();
+}
+
+void check_primary_metric(const run_plan& plan) {
+  const auto& selection = plan.content.evaluation_metric;
+  auto declared = declared_metrics(plan);
+  auto name = selection.primary(declared).name;
+  if (declared.contains(name))
+    return;
+  if (auto available = probe_metrics(plan); !available.contains(name))
+    throw input_error(fmt::format("evaluation.metric: the evaluation reports "
+                                  "no metric '{}'; choose one of: {}",
+                                  selection.name, fmt::join(available, ", ")));
+}
+
+} // namespace caps

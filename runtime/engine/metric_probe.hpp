@@ -1,0 +1,19 @@
+#pragma once
+
+#include "actors/observation/metric_set.hpp"
+#include "runtime/engine/plan.hpp"
+
+namespace caps {
+
+/// Returns the metrics that follow from the kind of data. A task may add
+/// others.
+metric_names declared_metrics(const run_plan& plan);
+
+/// Returns the metrics that a run will report. Unless the model is a built-in
+/// classifier, this evaluates one batch with the initial weights.
+metric_names probe_metrics(const run_plan& plan);
+
+/// @throws input_error if `evaluation.metric` is not among `probe_metrics`
+void check_primary_metric(const run_plan& plan);
+
+} // namespace caps

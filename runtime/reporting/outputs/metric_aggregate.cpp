@@ -1,0 +1,100 @@
+#include "runtime/reporting/outputs/metric_aggregate.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+#include <cstring>
+
+namespace caps {
+
+namespace {
+
+constexpr std::array field_prefixes{"mean_train_", "mean_val_", "mean_test_",
+                                    "worst_test_", "mean_model_test_"};
+
+} // namespace
+
+void metric_statistics::add(const metric_set& metrics, double weight) {
+  for (const auto& [name, value] : metrics) {
+    auto& x = totals_[name];
+    auto replaces = x.weight == 0 || std::isnan(value);
+    x.min = replaces ? value : std::min(x.min, value);
+    x.max = replaces ? value : std::max(x.max, value);
+    x.sum += weight * value;
+    x.weight += weight;
+  }
+}
+
+metric_set metric_statistics::mean() const {
+  metric_set result;
+  for (const auto& [name, x] : totals_)
+    result.set(name, x.sum / x.weight);
+  if (auto loss = result.get(loss_metric);
+      loss && result.get(perplexity_metric))
+    result.set(perplexity_metric, std::exp(*loss));
+  return result;
+}
+
+std::optional<double>
+metric_statistics::worst(const metric_objective& objective) const {
+  auto i = totals_.find(objective.name);
+  if (i == totals_.end())
+    return std::nullopt;
+  return objective.minimize ? i->second.max : i->second.min;
+}
+
+void metric_aggregate::add(const metrics_row& row, bool trains) {
+  if (trains)
+    train.add(row.train, train_weight(row));
+  validation.add(row.validation);
+  test.add(row.test);
+  if (!row.mean_model.empty())
+    mean_model = row.mean_model;
+  for (auto split : {&row.train, &row.validation, &row.test})
+    for (const auto& [name, value] : *split)
+      names.insert(name);
+}
+
+std::vector<std::pair<std::string, std::optional<double>>>
+metric_aggregate::fields(const metric_selection& selection) const {
+  metric_set worst;
+  for (const auto& name : names)
+    worst.set(name, test.worst(selection.objective(name)));
+  std::array<metric_set, field_prefixes.size()> values{
+    train.mean(), validation.mean(), test.mean(), worst, mean_model};
+  std::vector<std::pair<std::string, std::optional<double>>> result;
+  for (const auto& name : names)
+    for (size_t i = 0; i < values.size(); ++i)
+      result.emplace_back(field_prefixes[i] + name, values[i].get(name));
+  return result;
+}
+
+std::optional<double>
+metric_aggregate::field(const std::string& key,
+                        const metric_selection& selection) const {
+  for (const auto& [name, value] : fields(selection))
+    if (name == key)
+      return value;
+  return std::nullopt;
+}
+
+double train_weight(const metrics_row& row) {
+  return static_cast<double>(std::max<int64_t>(1, row.train_samples));
+}
+
+metric_set progress_values(const metrics_row& x) {
+  metric_set result;
+  result.set("epoch", static_cast<double>(x.epoch));
+  result.set("bytes_sent", static_cast<double>(x.bytes_sent));
+  result.set("learning_rate", x.learning_rate);
+  return result;
+}
+
+std::optional<std::string> metric_of_field(const std::string& key) {
+  for (auto prefix : field_prefixes)
+    if (key.starts_with(prefix))
+      return key.substr(std::strlen(prefix));
+  return std::nullopt;
+}
+
+} // namespace caps

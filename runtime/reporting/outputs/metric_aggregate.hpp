@@ -1,0 +1,73 @@
+#pragma once
+
+#include "actors/observation/run_event.hpp"
+
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace caps {
+
+/// The running mean and range of each metric of several nodes.
+class metric_statistics {
+public:
+  /// @pre weight > 0
+  void add(const metric_set& metrics, double weight = 1);
+
+  /// Averages each metric over the nodes that report it. Perplexity is the
+  /// exponential of the mean loss, not a mean of perplexities.
+  metric_set mean() const;
+
+  /// Returns a metric's worst value, which is NaN if any value is.
+  std::optional<double> worst(const metric_objective& objective) const;
+
+private:
+  struct totals {
+    double sum = 0;
+    double weight = 0;
+    double min = 0;
+    double max = 0;
+  };
+
+  std::map<std::string, totals> totals_;
+};
+
+/// Aggregates one row per node. All outputs use it, so that they agree.
+struct metric_aggregate {
+  /// Weighted by samples. The other splits are the same for all nodes.
+  metric_statistics train;
+  metric_statistics validation;
+  metric_statistics test;
+  metric_set mean_model;
+  /// The metrics of all splits.
+  metric_names names{loss_metric};
+
+  /// @param trains false for a parameter server, whose training metrics repeat
+  ///   those of its workers
+  void add(const metrics_row& row, bool trains = true);
+
+  /// Returns the fields of summary.json for each metric M: mean_train_M,
+  /// mean_val_M, mean_test_M, worst_test_M and mean_model_test_M.
+  std::vector<std::pair<std::string, std::optional<double>>>
+  fields(const metric_selection& selection) const;
+
+  /// Returns one of `fields`; `nullopt` if it is unknown or was not measured.
+  std::optional<double> field(const std::string& key,
+                              const metric_selection& selection) const;
+};
+
+/// Weight of `row.train` in a mean over nodes: its sample count, or 1 if that
+/// was not recorded.
+double train_weight(const metrics_row& row);
+
+/// Returns "epoch", "bytes_sent" and "learning_rate", which are plotted and
+/// averaged like metrics.
+metric_set progress_values(const metrics_row& x);
+
+/// Returns the metric of a summary field, such as "f1" for "mean_test_f1";
+/// `nullopt` for other fields, such as "steps".
+std::optional<std::string> metric_of_field(const std::string& key);
+
+} // namespace caps

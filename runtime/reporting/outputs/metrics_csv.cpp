@@ -1,0 +1,88 @@
+#include "runtime/reporting/outputs/metrics_csv.hpp"
+
+#include "actors/observation/metric_columns.hpp"
+#include "models/base/options.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+
+namespace caps {
+
+namespace {
+
+std::vector<std::string> initial_columns(const metric_names& declared) {
+  std::vector<std::string> result{"node",
+                                  "epoch",
+                                  "step",
+                                  "virtual_time",
+                                  "wall_time",
+                                  "train_loss",
+                                  "val_loss",
+                                  "test_loss",
+                                  "train_acc",
+                                  "val_acc",
+                                  "test_acc",
+                                  "consensus_distance",
+                                  "bytes_sent",
+                                  "lr",
+                                  "mean_model_test_acc",
+                                  "train_samples",
+                                  "mean_model_test_loss"};
+  std::erase_if(result, [&](const std::string& name) {
+    auto column = parse_metric_column(name);
+    return column && !declared.contains(column->metric);
+  });
+  return result;
+}
+
+} // namespace
+
+metrics_csv::metrics_csv(const std::filesystem::path& file,
+                         const metric_names& declared)
+  : columns_(initial_columns(declared)),
+    out_(file, fmt::format("{}", fmt::join(columns_, ","))) {}
+
+void metrics_csv::notify(const run_event& event) {
+  match(
+    event, [&](const run_started&) { watch_ = {}; },
+    [&](const metrics_row& row) {
+      add_missing_columns(row);
+      append(row);
+    });
+}
+
+void metrics_csv::add_missing_columns(const metrics_row& row) {
+  std::vector<std::string> missing;
+  for (const auto& [name, value] : metric_columns(row))
+    if (std::ranges::find(columns_, name) == columns_.end())
+      missing.push_back(name);
+  if (missing.empty())
+    return;
+  out_.add_columns(missing);
+  columns_.insert(columns_.end(), missing.begin(), missing.end());
+}
+
+void metrics_csv::append(const metrics_row& row) {
+  std::map<std::string, std::string> fields{
+    {"node", std::to_string(row.node)},
+    {"epoch", std::to_string(row.epoch)},
+    {"step", std::to_string(row.step)},
+    {"virtual_time", to_text(row.time)},
+    {"wall_time", fmt::format("{:.3f}", watch_.seconds())},
+    {"consensus_distance", csv_field(row.consensus_distance)},
+    {"bytes_sent", std::to_string(row.bytes_sent)},
+    {"lr", csv_field(row.learning_rate)},
+    {"train_samples", std::to_string(row.train_samples)}};
+  for (const auto& [name, value] : metric_columns(row))
+    fields.emplace(name, to_text(value));
+  std::string line;
+  for (const auto& name : columns_)
+    line += fields[name] + ',';
+  line.back() = '\n';
+  out_.append(line);
+}
+
+} // namespace caps

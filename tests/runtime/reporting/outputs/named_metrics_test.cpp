@@ -1,0 +1,134 @@
+// Tests named metrics on their way from batches to the output files.
+
+#include "tests/support/catch.hpp"
+
+#include "actors/evaluation/evaluator.hpp"
+#include "actors/node/batch_metrics.hpp"
+#include "actors/observation/metric_columns.hpp"
+#include "actors/observation/row_state.hpp"
+#include "models/io/state_archive.hpp"
+#include "runtime/cluster/failover/chronicle_text.hpp"
+#include "runtime/reporting/outputs/metric_aggregate.hpp"
+#include "runtime/reporting/outputs/metrics_csv.hpp"
+#include "runtime/reporting/report/run_curves.hpp"
+#include "runtime/reporting/report/run_reader.hpp"
+#include "tests/support/files.hpp"
+
+#include <cmath>
+#include <limits>
+
+namespace named_metrics_test {
+
+using namespace caps;
+
+namespace {
+
+constexpr auto odd_name = "a/b, \"c\"\n";
+
+const data_shape text_shape{.sample = {}, .has_perplexity = true};
+
+metrics_row language_model_row(node_id node, double loss) {
+  metrics_row result;
+  result.node = node;
+  result.test = to_metric_set(to_evaluation({loss, 0, 1}, text_shape));
+  return result;
+}
+
+} // namespace
+
+TEST_CASE("the primary metric has a default and a direction",
+          "[named_metrics]") {
+  metric_selection automatic;
+  CHECK(automatic.primary({"loss", "perplexity", "acc"}).name == "acc");
+  CHECK(automatic.primary({"loss", "perplexity", "f1"}).name == "perplexity");
+  CHECK(automatic.primary({"loss", "f1"}).name == "loss");
+  for (auto name : {"perplexity", "aux_loss", "RMSE", "top5/error"})
+    CHECK(automatic.objective(name).minimize);
+  for (auto name : {"accuracy", "f1", "answer_match"})
+    CHECK_FALSE(automatic.objective(name).minimize);
+  metric_selection fid{"fid", "min"};
+  CHECK(fid.primary({"acc", "fid"}).minimize);
+  CHECK_FALSE(fid.objective("acc").minimize);
+  CHECK(fid.primary({}).score(std::nan("")) < fid.primary({}).score(1e300));
+}
+
+TEST_CASE("perplexity over nodes follows from the mean loss",
+          "[named_metrics]") {
+  metric_aggregate nodes;
+  nodes.add(language_model_row(0, 1));
+  nodes.add(language_model_row(1, 3));
+  CHECK(nodes.field("mean_test_perplexity", {}).value() == Approx(7.389056));
+  CHECK(nodes.field("worst_test_perplexity", {}).value() == Approx(20.085537));
+  nodes.add(language_model_row(2, std::nan("")));
+  nodes.add(language_model_row(3, 4));
+  CHECK(std::isnan(nodes.field("worst_test_loss", {}).value()));
+}
+
+TEST_CASE("a metric is averaged over the batches that report it",
+          "[named_metrics]") {
+  std::vector<evaluation_sum> sums{{3, 0, 3, {{"accuracy", 3}, {"f1", 1.5}}},
+                                   {5, 0, 1, {{"accuracy", 0}}}};
+  auto evaluated = to_metric_set(to_evaluation(combine(sums), text_shape));
+  CHECK(evaluated.get("acc") == 0.75);
+  CHECK(evaluated.get("f1").value() == Approx(0.5));
+  CHECK(evaluated.get("perplexity").value() == Approx(7.389056));
+
+  batch_metrics saved, restored;
+  saved.add({1, 0, 3, {{"accuracy", 1}, {"f1", 0.5}}});
+  state_writer writer;
+  saved.visit_state(writer);
+  state_reader reader{writer.contents(), "snapshot"};
+  restored.visit_state(reader);
+  restored.add({5, 0, 1, {{"accuracy", 0}}});
+  node_snapshot snapshot;
+  restored.move_to(snapshot, text_shape);
+  CHECK(snapshot.train_metrics.size() == 3);
+  for (const auto& [name, mean] : snapshot.train_metrics)
+    CHECK(evaluated.get(name).value() == Approx(mean));
+}
+
+TEST_CASE("protocols see the accuracy of a task", "[named_metrics]") {
+  CHECK(correct_predictions({1, 0, 8, {{"accuracy", 0.75}}}) == 6);
+  CHECK(correct_predictions({1, 5, 8}) == 5);
+}
+
+TEST_CASE("custom metrics survive snapshots and failover", "[named_metrics]") {
+  auto row = language_model_row(0, 1);
+  row.mean_model.set(odd_name, std::numeric_limits<double>::infinity());
+  state_writer writer;
+  auto saved = row;
+  visit_value(writer, "row", saved);
+  state_reader reader{writer.contents(), "snapshot"};
+  metrics_row restored;
+  visit_value(reader, "row", restored);
+  reader.finish();
+  CHECK(metric_columns(restored) == metric_columns(row));
+  auto text = to_json(chronicle::entry{row}).dump();
+  auto replicated = chronicle_entry_from(nlohmann::json::parse(text));
+  CHECK(metric_columns(std::get<metrics_row>(replicated))
+        == metric_columns(row));
+}
+
+TEST_CASE("metrics that appear late get columns and charts",
+          "[named_metrics]") {
+  test::temporary_folder folder;
+  folder.write_text("scenario.toml", "nodes.count = 3");
+  auto directory = folder / ".";
+  std::vector rows{language_model_row(0, 1), language_model_row(1, 2),
+                   language_model_row(2, 6)};
+  rows[1].test.set(odd_name, 0.25);
+  rows[2].train.set("f1", -std::numeric_limits<double>::infinity());
+  metrics_csv file{directory / "metrics.csv", {loss_metric}};
+  for (const auto& row : rows)
+    file.notify(row);
+  auto run = run_reader::without_recording(directory).run();
+  for (size_t i = 0; i < rows.size(); ++i)
+    CHECK(metric_columns(run.rows.at(i)) == metric_columns(rows[i]));
+
+  auto charts = curves_of(run, {});
+  CHECK(charts.at(0).file == "test_perplexity");
+  CHECK(charts[0].lines.back().points.at(0).y == Approx(20.085537));
+  CHECK(charts.at(4).file == "test_a%2Fb%2C%20%22c%22%0A");
+}
+
+} // namespace named_metrics_test
