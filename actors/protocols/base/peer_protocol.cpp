@@ -439,6 +439,12 @@ void peer_protocol::handle_timeout() {
 }
 
 void peer_protocol::detect_silence(inbox& x) {
+  // A short run can end before the timeout.
+  if (context_.step() + 1 == context_.steps_total() && x.silence.never_heard()
+      && !x.gone && !x.from.down())
+    context_.degrade(
+      fmt::format("node {} finishes without any message from node {}",
+                  context_.id(), x.from.id()));
   // A neighbor that was heard in its last rounds has finished normally, even if
   // its very last messages were lost. Its final state stays in use.
   constexpr int64_t last_rounds = 8;

@@ -22,7 +22,8 @@ silence_detector::exchange_due(duration now, duration timeout) noexcept {
     return verdict::alive;
   if (now - since_ > timeout)
     return verdict::failed;
-  return knows_pace() ? verdict::suspected : verdict::alive;
+  return knows_pace() || now - since_ > startup_grace ? verdict::suspected
+                                                      : verdict::alive;
 }
 
 void silence_detector::visit_state(state_visitor& visitor) {

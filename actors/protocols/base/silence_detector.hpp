@@ -18,20 +18,24 @@ public:
 
   enum class verdict : uint8_t {
     alive,
-    /// Silent for `tolerance` times as long as ever before.
+    /// Silent for `tolerance` times as long as ever before and, while its pace
+    /// is unknown, for longer than `startup_grace`.
     suspected,
-    /// Also silent for longer than the timeout. A neighbor whose pace is still
-    /// unknown counts as alive until then.
+    /// Also silent for longer than the timeout.
     failed,
   };
 
   static constexpr int64_t tolerance = 16;
+  static constexpr duration startup_grace = std::chrono::seconds{1};
 
   /// Records a message from the neighbor.
   void record_message() noexcept;
 
   /// Records an exchange that was due at time `now`.
   verdict exchange_due(duration now, duration timeout) noexcept;
+
+  /// Whether even the first message is overdue.
+  bool never_heard() const noexcept { return messages_ == 0 && overdue(); }
 
   void visit_state(state_visitor& visitor);
 

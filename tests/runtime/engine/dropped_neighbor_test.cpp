@@ -171,6 +171,24 @@ TEST_CASE("a crash is detected without a barrier", "[dropped_neighbor]") {
   }
 }
 
+TEST_CASE("a neighbor that never sends is dropped before the timeout",
+          "[dropped_neighbor]") {
+  trial got{{"dsgd"},
+            {"communication.mode=overlap", "communication.timeout=100s",
+             "fault=[{node=2, at='5ms'}]", "training.epochs=400"}};
+  CHECK(got.error({0, 1, 3}) < 1e-4);
+}
+
+TEST_CASE("a short run in which no message arrives is degraded",
+          "[dropped_neighbor]") {
+  trial got{{"dsgd"},
+            {"communication.mode=overlap", "communication.timeout=100s",
+             "link.drop=1", "training.epochs=30"}};
+  CHECK_THAT(got.log,
+             contains("node 3 finishes without any message from node 2"));
+  CHECK(got.severity == event_severity::degraded);
+}
+
 TEST_CASE("a responder detects a crashed initiator", "[dropped_neighbor]") {
   trial got{{"dsgd"},
             {crash, "communication={mode='async', kind='round'}",
