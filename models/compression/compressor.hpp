@@ -28,6 +28,10 @@ public:
   /// Whether the error never exceeds the input in norm, as error feedback
   /// requires.
   virtual bool is_contraction() const noexcept { return true; }
+
+  /// Estimates the fraction of the squared norm of a vector of `numel` elements
+  /// that sparsification retains, in (0, 1]; 1 if every element is sent.
+  virtual double retained_fraction(int64_t /*numel*/) const { return 1; }
 };
 
 using compressor_factory = factory<std::unique_ptr<compressor>>;

@@ -7,6 +7,8 @@
 #include <ATen/ops/empty.h>
 #include <ATen/ops/tensor.h>
 
+#include <algorithm>
+
 namespace caps {
 
 namespace {
@@ -34,6 +36,11 @@ at::Tensor gather(const at::Tensor& x, const std::vector<int32_t>& indices,
   return result;
 }
 
+/// At least one element is always sent.
+double effective_ratio(double ratio, int64_t numel) {
+  return std::max(ratio, 1 / static_cast<double>(numel));
+}
+
 class top_k_compressor final : public compressor {
 public:
   top_k_compressor(double share, value_format format)
@@ -47,6 +54,12 @@ public:
             .numel = x.numel(),
             .values = format_.encode(chosen.values),
             .indices = chosen.indices};
+  }
+
+  /// For Gaussian elements, the largest 1 % hold 8 % of the squared norm, and
+  /// the largest 10 % hold 44 %.
+  double retained_fraction(int64_t numel) const override {
+    return std::min(1., 5 * effective_ratio(ratio_, numel));
   }
 
 private:
@@ -75,6 +88,10 @@ public:
   }
 
   bool is_contraction() const noexcept override { return !unbiased_; }
+
+  double retained_fraction(int64_t numel) const override {
+    return effective_ratio(ratio_, numel);
+  }
 
 private:
   double ratio_;

@@ -153,6 +153,17 @@ void warn_unreached_milestones(const run_plan& plan, source_map& places) {
                     x.position, name, units, hint));
 }
 
+void warn_of_lossy_links(const scenario& x, source_map& places) {
+  if (x.protocol.factory()->tolerates_drops())
+    return;
+  auto text = x.protocol.name() + " does not tolerate dropped messages";
+  if (x.link.drop > 0)
+    return places.warn("link.drop", text);
+  for (size_t i = 0; i < x.link_overrides.size(); ++i)
+    if (x.link_overrides[i].link.drop > 0)
+      places.warn(fmt::format("edge[{}].drop", i), text);
+}
+
 /// Warns of values that the run limits or rounds.
 void find_clamped_keys(const run_plan& plan, int64_t largest_shard,
                        source_map& places) {
@@ -282,9 +293,7 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
   for (size_t i = 0; i < x.link_overrides.size(); ++i)
     idle(fmt::format("edge[{}].bidirectional", i), plan.topology.directed,
          "the topology is directed");
-  if (x.link.drop > 0 && !x.protocol.factory()->tolerates_drops())
-    places.warn("link.drop",
-                x.protocol.name() + " does not tolerate dropped messages");
+  warn_of_lossy_links(x, places);
   warn_unreached_milestones(plan, places);
   auto round = x.protocol.factory()->local_steps();
   auto steps = plan.environment->steps_total();

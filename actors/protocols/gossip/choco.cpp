@@ -13,12 +13,15 @@
 #include <ATen/ops/empty_like.h>
 #include <ATen/ops/zeros_like.h>
 
+#include <algorithm>
+
 namespace caps {
 
 namespace {
 
 struct choco_options {
-  double step_size = 0.5;
+  /// 0 derives it from the compressor.
+  double step_size = 0;
   std::string compressor = "top_k";
   /// Factory and options of the selected compressor.
   std::shared_ptr<compressor_factory> factory
@@ -30,7 +33,13 @@ public:
   choco_protocol(node_context& node, const choco_options& options)
     : peer_protocol(node, exchange_order::exchange_within_update),
       step_size_(options.step_size), compressor_(options.factory->make()),
-      sync_(node) {}
+      sync_(node) {
+    // The iteration diverges if nodes move toward the public copies faster than
+    // the copies follow them.
+    if (step_size_ == 0)
+      step_size_ = std::min(0.5, compressor_->retained_fraction(
+                                   node.parameters().layout().numel()));
+  }
 
   caf::behavior behavior() override {
     return handlers_for<compressed_difference, parameters>(
@@ -141,9 +150,9 @@ private:
 class choco_factory final : public protocol_factory {
 public:
   void describe(option_visitor& visitor) override {
-    visitor.real(
-      "step_size", options_.step_size, {.min = 0, .max = 1, .min_open = true},
-      "consensus step size gamma; use smaller values for stronger compression");
+    visitor.real("step_size", options_.step_size, {.min = 0, .max = 1},
+                 "consensus step size gamma; 0: ratio for random_k, 5 times "
+                 "ratio for top_k, and at most 0.5");
     auto known = built_in_compressors();
     auto names = known.names();
     auto before = options_.compressor;

@@ -20,6 +20,9 @@ namespace {
 /// all in-neighbors have finished.
 constexpr double smallest_weight = 1e-6;
 
+/// A step on x moves the parameters 1/y times as far; warn below this y.
+constexpr double unstable_weight = 0.01;
+
 struct push_sum_options {
   std::string step_on = "sum";
 };
@@ -177,7 +180,14 @@ private:
     auto& weights = context().parameters().weights();
     auto sum = sum_.target();
     auto quotient = weights.target();
+    auto was_stable = weight_ >= unstable_weight;
     weight_ = push_sum_gather(kept_, received_, sum, quotient).y;
+    if (!steps_on_ratio_ && was_stable && weight_ < unstable_weight)
+      context().note(
+        fmt::format("a push-sum weight fell below {}, which amplifies the "
+                    "learning rate by its inverse; with lost or late messages, "
+                    "set protocol.step_on = \"ratio\"",
+                    unstable_weight));
     sum_.commit(std::move(sum));
     weights.commit(std::move(quotient));
     received_.clear();

@@ -186,6 +186,26 @@ TEST_CASE_METHOD(status_fixture,
         == "degraded");
 }
 
+TEST_CASE_METHOD(status_fixture, "the default step size of CHOCO-SGD is stable",
+                 "[status]") {
+  std::string compressor = GENERATE("top_k", "random_k");
+  auto summary
+    = run({"model={name='logistic'}", "training.batch_size=2",
+           "training.epochs=8", "optimizer.lr=0.01",
+           "protocol={name='choco_sgd', compressor='" + compressor + "'}"});
+  CHECK(summary["consensus_distance"].get<double>() < 2);
+}
+
+TEST_CASE_METHOD(status_fixture, "push-sum reports a vanishing weight",
+                 "[status]") {
+  auto summary
+    = run({"protocol={name='push_sum'}", "training.batch_size=2",
+           "edge=[{from=0, to=1, drop=0.4}]", "communication.max_missed=100"});
+  CHECK_THAT(summary["warnings"].dump(),
+             contains("edge[0].drop: push_sum does not tolerate")
+               && contains("set protocol.step_on"));
+}
+
 TEST_CASE_METHOD(status_fixture, "a study marks runs whose peers drift apart",
                  "[status]") {
   write_text(shop / "x.study.toml", R"(base = "scenario.toml"
