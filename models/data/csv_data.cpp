@@ -36,10 +36,10 @@ public:
     data.train = train.read_labels(data.integer_labels);
     if (test)
       data.test = test->read_labels(data.integer_labels);
-    // Encodings are fitted without the test rows.
+    auto rows = split_samples(data, options_, source);
     data.columns = source.saved != nullptr && train.fits(source.saved->columns)
                      ? source.saved->columns
-                     : train.fit(split_samples(data, options_, source).train);
+                     : train.fit(rows_to_fit(rows, options_, source));
     data.train.samples = train.encode(data.columns);
     if (test)
       data.test->samples = test->encode(data.columns);

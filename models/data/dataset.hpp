@@ -8,6 +8,7 @@
 #include <ATen/core/Tensor.h>
 #include <c10/core/Device.h>
 
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -116,6 +117,9 @@ struct data_source {
   /// The preprocessing of the initial weights, or null. The parts that fit the
   /// data are reused instead of being fitted again.
   std::shared_ptr<const preprocessing> saved{};
+  /// Given the size of the training split, returns the indices that are not
+  /// held out for validation. If empty, none are held out.
+  std::function<std::vector<int64_t>(int64_t)> without_validation{};
 };
 
 /// Loads one kind of dataset. Throws `data_error` for missing or corrupt files.

@@ -167,6 +167,9 @@ void file_data_options::describe(option_visitor& visitor) {
   visitor.reals(
     "std", deviation, positive(),
     "normalization standard deviation; empty: computed from the training set");
+  visitor.boolean("fit_on_validation", fit_on_validation,
+                  "also fit the normalization, categories and fill values on "
+                  "the validation samples");
 }
 
 bool is_exact_integer(double x) {
@@ -195,6 +198,17 @@ split_rows split_samples(const raw_data& data, const file_data_options& options,
   return {std::move(split.train), std::move(split.validation)};
 }
 
+std::vector<int64_t> rows_to_fit(const split_rows& rows,
+                                 const file_data_options& options,
+                                 const data_source& source) {
+  if (options.fit_on_validation || !source.without_validation)
+    return rows.train;
+  auto result = source.without_validation(std::ssize(rows.train));
+  for (auto& i : result)
+    i = rows.train[static_cast<size_t>(i)];
+  return result;
+}
+
 dataset_pair make_file_datasets(raw_data data, const file_data_options& options,
                                 const data_source& source) {
   check_sizes(data.train);
@@ -210,7 +224,11 @@ dataset_pair make_file_datasets(raw_data data, const file_data_options& options,
   if (!train.labels.empty())
     transform->class_names = fit_classes(data, rows, options.classes, source);
   auto train_summary = summarize_channels(*train.samples, rows.train);
-  for (const auto& x : train_summary)
+  auto fitted = rows_to_fit(rows, options, source);
+  auto fitted_summary = fitted == rows.train
+                          ? train_summary
+                          : summarize_channels(*train.samples, fitted);
+  for (const auto& x : fitted_summary)
     transform->statistics.push_back(x.statistics);
   transform->reuse_statistics(source.saved.get());
   override_statistics(transform->statistics, options);

@@ -37,6 +37,7 @@ struct file_data_options {
   double test_fraction = 0.1;
   std::vector<double> mean;
   std::vector<double> deviation;
+  bool fit_on_validation = false;
 
   void describe(option_visitor& visitor);
 };
@@ -52,9 +53,14 @@ struct split_rows {
 split_rows split_samples(const raw_data& data, const file_data_options& options,
                          const data_source& source);
 
+/// Selects the rows of `rows.train` that preprocessing is fitted on.
+std::vector<int64_t> rows_to_fit(const split_rows& rows,
+                                 const file_data_options& options,
+                                 const data_source& source);
+
 /// Validates, splits and standardizes raw data, and numbers its classes.
-/// Statistics come from the options, else from `source.saved`, else from the
-/// training split. Suspect differences between the splits become warnings.
+/// Statistics come from the options, else from `source.saved`, else from
+/// `rows_to_fit`. Suspect differences between the splits become warnings.
 /// @throws data_error for non-finite values and for incompatible splits
 dataset_pair make_file_datasets(raw_data data, const file_data_options& options,
                                 const data_source& source);

@@ -260,6 +260,8 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
        !peers && !plan.environment->shared
          && std::ranges::min(weights) == std::ranges::max(weights),
        "all shards already have the same weight");
+  idle("data.fit_on_validation", plan.validation.empty(),
+       "there is no validation split");
   idle("data.path", !x.data.factory()->reads_files(),
        "the dataset is synthetic");
   if (plan.data.test)

@@ -110,6 +110,12 @@ mixing_report analyze_mixing(const mixing_matrix& mixing) {
   return result;
 }
 
+held_out validation_split(const scenario& x, int64_t size) {
+  random_stream stream{static_cast<uint64_t>(x.seed), no_node, "validation"};
+  return x.folds > 0 ? hold_out_fold(size, x.folds, x.fold, stream)
+                     : hold_out(size, x.validation, stream);
+}
+
 shards partition_samples(const scenario& x, const dataset& train,
                          std::span<const int64_t> samples,
                          const source_map& places) {
@@ -425,7 +431,9 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   check_arithmetic(x, places);
   begin("loading the data");
   result.data = places.locate("data", [&] {
-    return x.data.factory()->make({x.data_path, seed, start_preprocessing(x)});
+    return x.data.factory()->make(
+      {x.data_path, seed, start_preprocessing(x),
+       [&](int64_t size) { return validation_split(x, size).train; }});
   });
   result.model = places.locate("model", [&] {
     auto shape = result.data.train->shape();
@@ -446,10 +454,7 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
     result.mixing_properties = analyze_mixing(result.mixing);
   begin("partitioning the data");
   auto split = places.locate("data.validation", [&] {
-    random_stream stream{seed, no_node, "validation"};
-    auto size = result.data.train->size();
-    return x.folds > 0 ? hold_out_fold(size, x.folds, x.fold, stream)
-                       : hold_out(size, x.validation, stream);
+    return validation_split(x, result.data.train->size());
   });
   result.validation = std::move(split.validation);
   result.shard_of_node

@@ -193,6 +193,12 @@ void add_legacy_defaults(toml::table& recorded) {
   for (auto name : {"local_sgd", "diloco", "slowmo"})
     if (protocol["name"] == name && protocol["servers"].value_or(0) == 0)
       protocol.as_table()->insert("final_sync", false);
+  auto data = recorded["data"];
+  auto validates
+    = data["validation"].value_or(0) > 0 || data["folds"].value_or(0) > 0;
+  for (auto name : {"npz", "safetensors", "csv", "image_folder"})
+    if (validates && data["name"].value_or(std::string{}) == name)
+      data.as_table()->insert("fit_on_validation", true);
 }
 
 loaded_scenario read_layers(std::string_view text, const std::string& origin,

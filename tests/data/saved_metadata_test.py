@@ -61,6 +61,19 @@ class SavedMetadata(FolderTest):
             self.assertEqual([saved["class_names"][i] for i in logits.argmax(axis=1)],
                              list(self.frame.fruit))
 
+    def test_validation_samples_are_not_fitted(self):
+        # The bits of a sum of masses identify the rows that it includes.
+        mass = self.frame["mass"] = 2.0 ** np.arange(40)
+        self.write_data(self.frame)
+        self.caps("--scenario s.toml --out out --set data.folds=5")
+        saved, _ = self.read_weights("out/0.safetensors")
+        fitted = mass[mass.astype(int) & round(saved["mean"][0] * 32) > 0]
+        self.assertEqual(len(fitted), 32)
+        assert_allclose([saved["std"][0], saved["columns"][0]["fill"]],
+                        [fitted.std(), fitted.mean()])
+        result = self.caps("evaluate out/0.safetensors --split train --json")
+        self.assertEqual(json.loads(result.stdout)["files"][0]["samples"], 32)
+
     def test_loaded_weights_bring_their_preprocessing(self):
         self.caps("--scenario s.toml --out out")
         # Fitting again would change the statistics, classes, categories and order.

@@ -124,6 +124,9 @@ make_checkpoint_eval_context(const fs::path& scenario, const fs::path& weights,
         static_cast<size_t>(plan.data.train->size()));
       std::iota(result.samples.indices.begin(), result.samples.indices.end(),
                 0);
+      std::erase_if(result.samples.indices, [&](int64_t i) {
+        return std::ranges::binary_search(plan.validation, i);
+      });
     }
   }
   if (result.samples.data == nullptr || result.samples.indices.empty())
