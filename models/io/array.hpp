@@ -72,6 +72,10 @@ auto with_type_of(const file_array& x, F&& f) {
   }
 }
 
+/// Reinterprets an int16, int32 or int64 array as unsigned and converts it to a
+/// type that holds its values: a signed one, or float64 from 2^63.
+file_array widen_unsigned(file_array x);
+
 /// Reads the arrays of an .npz file (`numpy.savez` or `savez_compressed`) or a
 /// directory of .npy files. Uncompressed arrays are memory-mapped.
 /// @throws data_error naming the file and array if either is invalid

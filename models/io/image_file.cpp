@@ -25,24 +25,82 @@ namespace {
 /// Bounds the memory that resizing takes.
 constexpr int64_t image_pixels_max = int64_t{1} << 28;
 
+/// Reads an unsigned integer of `size` bytes; 0 beyond the end.
+size_t unsigned_at(std::string_view bytes, size_t offset, size_t size,
+                   bool big_endian = false) {
+  if (offset + size > bytes.size())
+    return 0;
+  size_t result = 0;
+  for (size_t i = 0; i < size; ++i)
+    result
+      = result << 8
+        | static_cast<uint8_t>(bytes[offset + (big_endian ? i : size - 1 - i)]);
+  return result;
+}
+
+/// Returns the EXIF chunk of a WebP file (RFC 9649); empty if there is none.
+std::string_view webp_exif(std::string_view file) {
+  for (size_t chunk = 12; chunk + 8 <= file.size();) {
+    auto size = unsigned_at(file, chunk + 4, 4);
+    if (file.substr(chunk, 4) == "EXIF")
+      return file.substr(chunk + 8, size);
+    chunk += 8 + size + size % 2;
+  }
+  return {};
+}
+
+/// Returns the orientation tag of EXIF data; 1 (upright) if there is none.
+size_t exif_orientation(std::string_view exif) {
+  constexpr size_t orientation_tag = 0x112;
+  if (std::string_view prefix{"Exif\0\0", 6}; exif.starts_with(prefix))
+    exif.remove_prefix(prefix.size());
+  auto field = [&](size_t offset, size_t size) {
+    return unsigned_at(exif, offset, size, exif.starts_with("MM"));
+  };
+  auto directory = field(4, 4);
+  for (size_t i = 0; i < field(directory, 2); ++i)
+    if (auto entry = directory + 2 + 12 * i; field(entry, 2) == orientation_tag)
+      return field(entry + 8, 2);
+  return 1;
+}
+
+void apply_orientation(cv::Mat& image, size_t orientation) {
+  if (orientation >= 5 && orientation <= 8) {
+    image = image.t();
+    orientation -= 4;
+  }
+  if (orientation == 2 || orientation == 3)
+    cv::flip(image, image, 1);
+  if (orientation == 3 || orientation == 4)
+    cv::flip(image, image, 0);
+}
+
 /// Decodes to 8-bit BGR and sets the flags of `result`.
 cv::Mat decode_bgr(std::span<const std::byte> file, decoded_image& result) {
   std::string_view bytes{reinterpret_cast<const char*>(file.data()),
                          file.size()};
   auto is_jpeg = bytes.starts_with("\xff\xd8");
-  // OpenCV's other decoders disagree with Pillow: for example, it ignores the
-  // orientation of WebP files and premultiplies the alpha of TIFF files.
-  if (!is_jpeg && !bytes.starts_with("\x89PNG") && !bytes.starts_with("BM"))
+  auto is_webp = bytes.starts_with("RIFF");
+  // OpenCV's other decoders disagree with Pillow: for example, it accepts
+  // corrupt TIFF files and premultiplies their alpha.
+  if (!is_jpeg && !is_webp && !bytes.starts_with("\x89PNG")
+      && !bytes.starts_with("BM"))
     throw data_error(fmt::format("not a {} file", image_formats));
   if (!std::in_range<int>(bytes.size()))
     throw data_error("larger than 2 GiB");
   if (is_jpeg)
     result.irregular = check_jpeg(file) == jpeg_state::irregular;
+  // Whether OpenCV applies the orientation of a WebP file depends on its
+  // version.
+  auto flags = cv::IMREAD_COLOR | cv::IMREAD_ANYDEPTH
+               | (is_webp ? cv::IMREAD_IGNORE_ORIENTATION : 0);
   auto image = cv::imdecode({reinterpret_cast<const uint8_t*>(file.data()),
                              static_cast<int>(file.size())},
-                            cv::IMREAD_COLOR | cv::IMREAD_ANYDEPTH);
+                            flags);
   if (image.empty())
     throw data_error("truncated, corrupt or in an unsupported encoding");
+  if (is_webp)
+    apply_orientation(image, exif_orientation(webp_exif(bytes)));
   if (image.type() == CV_8UC3)
     return image;
   constexpr double ratio = 65535.0 / 255;
@@ -80,7 +138,8 @@ at::Tensor resize_and_crop(at::Tensor image, const image_size& size) {
 } // namespace
 
 bool has_image_extension(const std::filesystem::path& file) {
-  static const std::set<std::string> known{".jpg", ".jpeg", ".png", ".bmp"};
+  static const std::set<std::string> known{".jpg", ".jpeg", ".png", ".webp",
+                                           ".bmp"};
   auto extension = file.extension().string();
   std::ranges::transform(extension, extension.begin(), [](unsigned char c) {
     return static_cast<char>(std::tolower(c));

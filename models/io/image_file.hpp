@@ -10,7 +10,7 @@
 
 namespace caps {
 
-inline constexpr std::string_view image_formats = "JPEG, PNG or BMP";
+inline constexpr std::string_view image_formats = "JPEG, PNG, WebP or BMP";
 
 struct image_size {
   /// 3 for RGB, 1 for grayscale.

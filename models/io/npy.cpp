@@ -159,6 +159,15 @@ int64_t file_array::numel() const {
                          std::multiplies<>{});
 }
 
+file_array widen_unsigned(file_array x) {
+  for (const auto& dtype : npy_dtypes)
+    if (dtype.kind == 'u' && dtype.size == c10::elementSize(x.type)) {
+      dtype.convert(x);
+      break;
+    }
+  return x;
+}
+
 file_array parse_npy(std::span<const std::byte> content, std::string origin,
                      std::shared_ptr<const void> owner) {
   std::string_view text{reinterpret_cast<const char*>(content.data()),

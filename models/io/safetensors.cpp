@@ -151,6 +151,8 @@ public:
     read_header(how);
   }
 
+  const std::string& name() const noexcept { return name_; }
+
   const safetensors_header& header() const noexcept { return header_; }
 
   /// Reads the next bytes of tensor data.
@@ -324,6 +326,10 @@ void format(const tensor_file& contents, const std::string& name, B begin,
 tensor_file read_all(reader in) {
   tensor_file result;
   for (const auto& slot : in.header().tensors) {
+    if (slot.needs_widening)
+      throw data_error(fmt::format(
+        "{}: '{}' has an unsigned dtype, which only datasets may use",
+        in.name(), slot.name));
     auto value = at::empty(slot.shape, slot.dtype);
     in.read_data(bytes_of(value));
     result.tensors.push_back({slot.name, std::move(value)});

@@ -19,7 +19,9 @@ file_arrays map_safetensors(const std::string& path) {
                      data.subspan(static_cast<size_t>(x.begin),
                                   static_cast<size_t>(x.end - x.begin)),
                      file};
-    result[x.name] = [array] { return array; };
+    result[x.name] = [array, widen = x.needs_widening] {
+      return widen ? widen_unsigned(array) : array;
+    };
   }
   return result;
 }

@@ -21,14 +21,17 @@ namespace {
 struct dtype_entry {
   std::string_view name;
   at::ScalarType dtype;
+  bool needs_widening = false;
 };
 
 constexpr std::array dtypes{
-  dtype_entry{"F64", at::kDouble}, dtype_entry{"F32", at::kFloat},
-  dtype_entry{"F16", at::kHalf},   dtype_entry{"BF16", at::kBFloat16},
-  dtype_entry{"I64", at::kLong},   dtype_entry{"I32", at::kInt},
-  dtype_entry{"I16", at::kShort},  dtype_entry{"I8", at::kChar},
-  dtype_entry{"U8", at::kByte},
+  dtype_entry{"F64", at::kDouble},      dtype_entry{"F32", at::kFloat},
+  dtype_entry{"F16", at::kHalf},        dtype_entry{"BF16", at::kBFloat16},
+  dtype_entry{"I64", at::kLong},        dtype_entry{"I32", at::kInt},
+  dtype_entry{"I16", at::kShort},       dtype_entry{"I8", at::kChar},
+  dtype_entry{"U8", at::kByte},         dtype_entry{"BOOL", at::kBool},
+  dtype_entry{"U16", at::kShort, true}, dtype_entry{"U32", at::kInt, true},
+  dtype_entry{"U64", at::kLong, true},
 };
 
 /// LibTorch's kernels support at most 64 dimensions.
@@ -118,6 +121,7 @@ public:
     if (entry == dtypes.end())
       fail(offset, fmt::format("unknown dtype '{}'", value));
     slots_.back().slot.dtype = entry->dtype;
+    slots_.back().slot.needs_widening = entry->needs_widening;
     return true;
   }
 

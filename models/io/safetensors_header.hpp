@@ -18,6 +18,9 @@ struct tensor_slot {
   /// Half-open byte range, relative to the end of the header.
   int64_t begin = 0;
   int64_t end = 0;
+  /// U16, U32 or U64, which LibTorch lacks; `dtype` is the signed type of that
+  /// size.
+  bool needs_widening = false;
 };
 
 /// The header of a safetensors file (Hugging Face, 2022). The file holds an

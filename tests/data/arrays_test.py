@@ -1,5 +1,6 @@
 """Compares the array reader with NumPy."""
 
+import json
 from itertools import product
 
 import numpy as np
@@ -32,6 +33,21 @@ class Arrays(ReaderTest):
                 assert_array_equal(data.train.y, y)
                 self.assertEqual(data.divisor, 255 if code == "B" else 1)
                 self.assertEqual(data.warnings, "")
+
+    def test_boolean_and_unsigned_safetensors(self):
+        self.dataset = "safetensors"
+        for name, dtype in dict(BOOL="?", U16="u2", U32="u4", U64="u8").items():
+            x, y = np.array([[0, -1], [7, 0]]).astype(dtype), np.array([1, 0], dtype)
+            entries, content = {}, b""
+            for key, array in dict(x_train=x, y_train=y, x_test=x, y_test=y).items():
+                entries[key] = dict(dtype=name, shape=array.shape,
+                                    data_offsets=[len(content), len(content) + array.nbytes])
+                content += array.tobytes()
+            header = json.dumps(entries).encode()
+            path = self.write(name, len(header).to_bytes(8, "little") + header + content)
+            data = self.load(path, **RAW)
+            assert_array_equal(data.train.x, x.astype(float))
+            assert_array_equal(data.train.y, y)
 
     def test_other_dtypes_are_refused(self):
         for dtype in complex, "U3", object, "M8[s]", "i4,f4":

@@ -81,10 +81,11 @@ class Images(ReaderTest):
                         encode_png(samples, depth, color_type, interlaced, chunks),
                         tolerance=int(depth == 16))
 
-    def test_jpeg_and_bmp(self):
+    def test_jpeg_webp_and_bmp(self):
         for codec, modes, variants in [
                 ("JPEG", "L RGB CMYK", [dict(progressive=p, subsampling=s)
                                         for p, s in product([False, True], range(3))]),
+                ("WEBP", "L RGB RGBA", [{}, dict(lossless=True)]),
                 ("BMP", "1 L P RGB RGBA", [{}])]:
             for mode, options in product(modes.split(), variants):
                 with self.subTest(codec=codec, mode=mode, **options):
@@ -92,7 +93,7 @@ class Images(ReaderTest):
                                             tolerance=2 if mode == "CMYK" else 0)
 
     def test_exif_orientations(self):
-        for codec, orientation in product(["JPEG", "PNG"], range(1, 9)):
+        for codec, orientation in product(["JPEG", "PNG", "WEBP"], range(1, 9)):
             exif = Image.Exif()
             exif[ORIENTATION] = orientation
             with self.subTest(codec=codec, orientation=orientation):
@@ -112,14 +113,14 @@ class Images(ReaderTest):
 
     def test_corrupt_files_are_refused(self):
         image = self.noise(64, 64)
-        files = [encode(image, x) for x in ["JPEG", "PNG", "BMP"]]
+        files = [encode(image, x) for x in ["JPEG", "PNG", "BMP", "WEBP"]]
         jpeg, png = files[:2]
         stray_bytes = jpeg.replace(b"\xff\xdb", b"abc\xff\xdb", 1)
         self.assertIn("may be corrupt", self.load(self.folder_with(stray_bytes)).warnings)
         files += [stray_bytes, encode(image, "JPEG", progressive=True)]
         corrupt = [x[:size] for x in files for size in [0, 20, len(x) // 2, -30]]
         corrupt += [b"text", jpeg[:1000] + jpeg[2000:], png[:500] + b"xx" + png[502:],
-                    encode(image, "TIFF"), encode(image, "WEBP")]
+                    encode(image, "TIFF")]
         for content in corrupt:
             with self.subTest(start=content[:4], size=len(content)):
                 self.assert_refused(self.folder_with(content), "a/0.png: cannot decode")
@@ -132,7 +133,7 @@ class Images(ReaderTest):
     def test_every_entry_is_used_or_reported(self):
         reported = ["train/a/scan.tiff", "train/a/._0.png", "train/loose.png"]
         for name in ["train/a/0.png", "train/a/more/1.JPEG", "train/b/0.bmp",
-                     "valid/b/0.png", "extra/a/0.png", *reported]:
+                     "valid/b/0.webp", "extra/a/0.png", *reported]:
             self.write(name, encode(self.noise(), "PNG"))
         data = self.load(self.folder)
         self.assertEqual((data.train.y, data.test.y), ([0, 0, 1], [1]))

@@ -186,6 +186,8 @@ TEST_CASE("invalid headers are rejected with their location", "[safetensors]") {
         == "f: byte 9: 'x' needs a dtype, a shape and data_offsets");
   CHECK(entry(R"("dtype":"F31","shape":[1],"data_offsets":[0,4])")
         == "f: byte 22: unknown dtype 'F31'");
+  CHECK(entry(R"("dtype":"U32","shape":[1],"data_offsets":[0,4])")
+        == "f: 'x' has an unsigned dtype, which only datasets may use");
   CHECK(entry(R"("dtype":"F32","size":1)")
         == "f: byte 28: expected dtype, shape or data_offsets, found 'size'");
   CHECK(entry(R"("dtype":"F32","shape":[2],"data_offsets":[0,4])")
@@ -272,7 +274,7 @@ TEST_CASE("invalid paths and unsupported tensors are rejected",
   CHECK_THROWS_AS(write_safetensors(path, {{{"x", one}, {"x", one}}, {}}),
                   input_error);
   CHECK_THROWS_AS(
-    write_safetensors(path, {{{"x", at::ones({1}, at::kBool)}}, {}}),
+    write_safetensors(path, {{{"x", at::ones({1}, at::kComplexFloat)}}, {}}),
     input_error);
   CHECK_FALSE(std::filesystem::exists(path));
 }
