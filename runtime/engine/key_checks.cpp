@@ -257,7 +257,7 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
   auto weights
     = shard_weights(*plan.environment, plan.environment->shard_sizes);
   idle("protocol.weighting",
-       !peers && !plan.environment->shared
+       !peers && !places.recorded() && !plan.environment->shared
          && std::ranges::min(weights) == std::ranges::max(weights),
        "all shards already have the same weight");
   idle("data.fit_on_validation", plan.validation.empty(),

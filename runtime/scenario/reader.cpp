@@ -193,11 +193,15 @@ void add_legacy_defaults(toml::table& recorded) {
   for (auto name : {"local_sgd", "diloco", "slowmo"})
     if (protocol["name"] == name && protocol["servers"].value_or(0) == 0)
       protocol.as_table()->insert("final_sync", false);
+  for (auto name : {"sync_sgd", "async_sgd", "local_sgd", "diloco",
+                    "async_diloco", "streaming_diloco", "easgd"})
+    if (protocol["name"] == name && protocol["servers"].value_or(0) > 0)
+      protocol.as_table()->insert("weighting", "uniform");
   auto data = recorded["data"];
   auto validates
     = data["validation"].value_or(0) > 0 || data["folds"].value_or(0) > 0;
   for (auto name : {"npz", "safetensors", "csv", "image_folder"})
-    if (validates && data["name"].value_or(std::string{}) == name)
+    if (validates && data["name"] == name)
       data.as_table()->insert("fit_on_validation", true);
 }
 

@@ -189,3 +189,13 @@ TEST_CASE("no shipped scenario or study uses a deprecated key", "[aliases]") {
   }
   CHECK(checked > 100);
 }
+
+TEST_CASE("recordings that predate a key keep their arithmetic", "[aliases]") {
+  auto loaded = caps::parse_recorded_scenario(
+    "protocol = {name = 'sync_sgd', servers = 1}\n"
+    "data = {name = 'csv', validation = 5}",
+    "old", {}, caps::built_in_components());
+  CHECK_THAT(caps::to_toml(loaded.content),
+             contains("weighting = \"uniform\"")
+               && contains("fit_on_validation = true"));
+}
