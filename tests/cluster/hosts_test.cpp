@@ -9,6 +9,7 @@
 
 #include <csignal>
 #include <set>
+#include <thread>
 #include <utility>
 
 #include <unistd.h>
@@ -153,6 +154,24 @@ TEST_CASE("hosts serve consecutive runs", "[hosts]") {
   hosts.leave("b", SIGINT);
   CHECK_THAT(hosts.output_of("b"),
              contains("worker process exited with code 0"));
+}
+
+TEST_CASE("the summary lists refused connections", "[hosts]") {
+  host_cluster hosts;
+  hosts.add("b");
+  hosts.leave("b", SIGINT);
+  hosts.add("unlisted");
+  write_text(hosts / "hosts.toml",
+             "listen = '127.0.0.1:" + std::to_string(hosts.port())
+               + "'\nhost = [{name = 'b'}]\n");
+  auto head = hosts.start();
+  while (head->running()
+         && hosts.said("unlisted").find("is not listed") == std::string::npos)
+    std::this_thread::sleep_for(20ms);
+  hosts.join("b");
+  REQUIRE(head->wait().code == 0);
+  CHECK_THAT(read_text(hosts / "out/summary.json"),
+             contains("host 'unlisted' is not listed"));
 }
 
 TEST_CASE("a new host enrolls with a token", "[hosts]") {

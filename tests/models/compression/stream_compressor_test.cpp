@@ -310,26 +310,23 @@ TEST_CASE("the replica error of caps is bounded by its rounding step",
   CHECK(record.bytes_sent > 0);
 }
 
-TEST_CASE("without a residual caps misses slow drift", "[stream_compressor]") {
+TEST_CASE("without error feedback caps misses slow drift",
+          "[stream_compressor]") {
   caps::random_stream stream{4};
-  auto sender = make("caps", fixed(2, 100, {{"error_feedback", false}}));
-  auto kept = make("caps", fixed(2, 100));
-  // Start midway between rounding boundaries, so that no step of 0.0001 crosses
-  // one.
-  auto weights = at::full({layout().numel()}, 0.5, at::kDouble);
-  sender->start(weights);
-  kept->start(weights);
-  int64_t sent = 0;
-  for (int step = 0; step < 40; ++step) {
-    weights += 0.0001;
-    sent += sender->encode_parameters(weights, stream).values.numel();
-    static_cast<void>(kept->encode_parameters(weights, stream));
+  auto published = make("caps", fixed(2, 50, {{"error_feedback", false}}));
+  auto corrected = make("caps", fixed(2, 50));
+  auto start = normal_vector(1, stream);
+  published->start(start);
+  corrected->start(start);
+  // Only 5 % of the elements cross a rounding boundary in any one step.
+  auto weights = start.clone();
+  for (int step = 0; step < 100; ++step) {
+    weights += 0.0005;
+    static_cast<void>(published->encode_parameters(weights, stream));
+    static_cast<void>(corrected->encode_parameters(weights, stream));
   }
-  CHECK(sent == 0);
-  CHECK(largest(sender->copy() - 0.5) == 0);
-  CHECK(largest(kept->copy() - 0.5) == 0); // 0.504 still rounds to 0.50
-  weights += 0.002;
-  CHECK(kept->encode_parameters(weights, stream).values.numel() == 1320);
+  CHECK(largest(published->copy() - start) == 0);
+  CHECK(largest(corrected->copy() - weights) < 0.01);
 }
 
 TEST_CASE("the threshold of caps follows next_threshold",

@@ -3,6 +3,7 @@
 
 #include "tests/support/catch.hpp"
 
+#include "models/kernels/device/device.hpp"
 #include "tests/runtime/support/program.hpp"
 
 #include <nlohmann/json.hpp>
@@ -63,6 +64,9 @@ TEST_CASE("a scenario that exceeds the memory is rejected up front",
   CHECK_FALSE(std::filesystem::exists(sandbox / "out"));
   more.insert(more.begin(), {"check", "scenario.toml"});
   CHECK(sandbox.caps(more).err == got.err);
+  more.insert(more.end(), {"--set", "model.device=auto"});
+  if (caps::count_gpus() == 0)
+    CHECK(sandbox.caps(more).err == got.err);
 }
 
 } // namespace estimate_test
