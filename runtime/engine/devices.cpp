@@ -11,10 +11,14 @@ void check_memory_limit(const run_plan& plan, const source_map& places) {
   const auto& x = plan.content;
   auto numel = plan.model->layout().numel();
   auto width = x.dtype == "float64" ? 8 : 4;
-  auto here = x.device == "cpu" ? x.nodes : 0;
+  auto is_cpu = [](const std::string& device) {
+    return device == "cpu"
+           || (device == "auto" && find_device(device).is_cpu());
+  };
+  auto here = is_cpu(x.device) ? x.nodes : 0;
   for (const auto& own : x.node_overrides)
-    if (!own.device.empty() && (own.device == "cpu") != (x.device == "cpu"))
-      here += own.device == "cpu" ? 1 : -1;
+    if (!own.device.empty() && is_cpu(own.device) != is_cpu(x.device))
+      here += is_cpu(own.device) ? 1 : -1;
   auto needed
     = 2. * width * static_cast<double>(numel) * static_cast<double>(here);
   auto limit = static_cast<double>(memory_limit_bytes());

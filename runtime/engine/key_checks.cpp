@@ -304,6 +304,10 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
       "protocol.local_steps",
       fmt::format("exceeds the run's {} steps, so no round is completed",
                   steps));
+  if (places.changes("communication.steps")
+      && plan.environment->communication.schedule->round() > steps)
+    places.warn("communication.steps",
+                fmt::format("a round exceeds the run's {} steps", steps));
   find_clamped_keys(plan, largest, places);
   find_unused_defaults(plan, places);
   return places.warnings();

@@ -55,6 +55,9 @@ public:
     warnings_.push_back(where(key) + ": " + key + ": " + text);
   }
 
+  /// Records a warning that has no location in the scenario.
+  void warn(std::string text) { warnings_.push_back(std::move(text)); }
+
   const std::vector<std::string>& warnings() const noexcept {
     return warnings_;
   }

@@ -194,6 +194,12 @@ head_actors spawn_actors(caf::actor_system& system, const run_plan& plan,
   return result;
 }
 
+void forward_warnings(process_group& all, run_observer& observer) {
+  if (all.take_warnings)
+    for (const auto& text : all.take_warnings())
+      observer.notify(node_event{{}, 0, text, event_severity::warning});
+}
+
 /// Monitors the processes until the run ends.
 run_end supervise_run(completion_observer& watch, const run_settings& settings,
                       process_group& all, hub_handle& hub, data_plane& plane,
@@ -219,6 +225,7 @@ run_end supervise_run(completion_observer& watch, const run_settings& settings,
                       }});
   bool stopping = false;
   while (!watch.wait_for(process_poll_interval)) {
+    forward_warnings(all, watch);
     processes.look(watch.started() && !stopping);
     if (watch.started()) {
       if (standby)
@@ -305,6 +312,7 @@ run_end run_head(run_plan& plan, const run_settings& settings,
                                             {to_evaluator, own.evaluator}};
     if (own.membership)
       receivers[to_membership] = own.membership;
+    forward_warnings(all, watch);
     plane.start(std::move(receivers));
     if (past)
       caf::anon_send(own.hub, head_changed{});

@@ -71,6 +71,9 @@ struct process_group {
   /// failover.
   std::function<std::shared_ptr<standby_line>(process_group& all)>
     start_standby{};
+  /// Returns the launcher's warnings since the last call, such as refused
+  /// connections. May be empty.
+  std::function<std::vector<std::string>()> take_warnings{};
   /// The current standby, if any.
   std::shared_ptr<standby_line> standby{};
 };

@@ -24,7 +24,9 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <mutex>
 #include <thread>
+#include <utility>
 
 #include <unistd.h>
 
@@ -54,10 +56,7 @@ public:
       listener_(listen_on(hosts.listen)), head_port_(port_of(listener_)),
       tls_listener_({listener_, std::make_shared<tls_context>(own_),
                      [this](const connection_request& x) { return decide(x); },
-                     [](const std::string& line) {
-                       std::fputs(fmt::format("warning: {}\n", line).c_str(),
-                                  stderr);
-                     }}) {
+                     [this](const std::string& line) { warn(line); }}) {
     // Always admit standbys, which connect here to follow the run.
     admission_.watch_head([] { return false; });
   }
@@ -99,6 +98,10 @@ public:
                            std::move(x.session));
     }
     wait_for_processes(result);
+    result.take_warnings = [this] {
+      std::lock_guard lock{warnings_mutex_};
+      return std::exchange(warnings_, {});
+    };
     if (settings_.parts)
       result.collect = [](process_group& all) { collect_recordings(all); };
     if (can_restart_processes(plan_)) {
@@ -118,6 +121,13 @@ public:
   }
 
 private:
+  /// Called on the listener's thread, possibly long before the run starts.
+  void warn(const std::string& line) {
+    std::fputs(fmt::format("warning: {}\n", line).c_str(), stderr);
+    std::lock_guard lock{warnings_mutex_};
+    warnings_.push_back(line);
+  }
+
   connection_decision decide(const connection_request& x) {
     if (x.request.contains("run"))
       return admission_.decide(x);
@@ -370,6 +380,8 @@ private:
   process_admission admission_;
   int listener_;
   uint16_t head_port_;
+  std::mutex warnings_mutex_;
+  std::vector<std::string> warnings_;
   tls_listener tls_listener_;
   failure_detector allowed_ = make_failure_detector(plan_.membership);
   placement where_{{}, 0};

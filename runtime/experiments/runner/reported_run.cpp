@@ -208,6 +208,16 @@ void mute_until_takeover(observers& all,
   });
 }
 
+void watch_faults(const run_plan& plan, status_tracker& status) {
+  if (plan.changes)
+    return; // A fork may have replaced the faults.
+  for (const auto& x : plan.content.faults)
+    status.warn_unless_reached(
+      to_seconds(x.at), fmt::format("[[fault]] entries at {} or later had no "
+                                    "effect: training had already ended",
+                                    to_text(x.at)));
+}
+
 /// Returns the scenario's recording options, without an output file.
 recorder_options recording_options(const run_plan& plan) {
   recorder_options result;
@@ -335,6 +345,7 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
       !why.empty()
       && x.protocol.factory()->uses(plan.environment->communication).mixing)
     all.warn("the mixing weights are not doubly stochastic: " + why);
+  watch_faults(plan, all);
   auto& earlier
     = all.add<output_committer>(results, options, plan.nodes.size());
   auto recording = record(plan, settings, options, log, all);

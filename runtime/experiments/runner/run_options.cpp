@@ -41,9 +41,8 @@ loaded_scenario load_run(const run_options& options, const components& known) {
                                   options.processes, nodes));
   if (options.launch_spec_fd < 0 && options.threads > 0
       && options.threads < options.processes)
-    result.places.warn(
-      "--threads",
-      fmt::format("is raised to {}, one per process", options.processes));
+    result.places.warn(fmt::format(
+      "--threads: is raised to {}, one per process", options.processes));
   x.clock = "real";
   return result;
 }

@@ -36,6 +36,10 @@ void status_tracker::warn(std::string text) {
   record(event_severity::warning, std::move(text));
 }
 
+void status_tracker::warn_unless_reached(double seconds, std::string text) {
+  timed_warnings_.emplace(seconds, std::move(text));
+}
+
 void status_tracker::record(event_severity severity, std::string text) {
   if (severity == event_severity::info)
     return;
@@ -73,6 +77,9 @@ run_end status_tracker::assess(run_end end) const {
     end.degraded = true;
     end.warnings.insert(end.warnings.begin(), *text);
   }
+  if (auto first = timed_warnings_.upper_bound(time_);
+      first != timed_warnings_.end() && end.code == exit_code::success)
+    end.warnings.push_back(first->second);
   if (omitted_warnings_ > 0)
     end.warnings.push_back(
       fmt::format("{} more warnings are in log.txt", omitted_warnings_));
@@ -85,7 +92,10 @@ void status_tracker::notify(const run_event& event) {
     [&](const head_takeover&) {
       warn("the head of the run was lost, and a standby took over");
     },
-    [&](const metrics_row& x) { check_row(x); },
+    [&](const metrics_row& x) {
+      time_ = std::max(time_, x.time);
+      check_row(x);
+    },
     [&](const view_row& view) {
       if (view.after_failure)
         record(event_severity::degraded,

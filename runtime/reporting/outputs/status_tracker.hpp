@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -21,6 +22,10 @@ public:
 
   /// Adds a one-line warning.
   void warn(std::string text);
+
+  /// Adds the warning only if the run succeeds before `seconds` on its clock.
+  /// Of several such warnings, only the earliest is reported.
+  void warn_unless_reached(double seconds, std::string text);
 
   /// Adds status and warnings to `end`. A successful run becomes a diverged one
   /// if any evaluation loss was not finite.
@@ -41,6 +46,9 @@ private:
   double consensus_distance_ = 0;
   /// The largest L2 norm among the final weights of the nodes.
   double final_norm_ = 0;
+  /// The latest time of any node, in seconds.
+  double time_ = 0;
+  std::multimap<double, std::string> timed_warnings_;
   bool messages_replaced_ = false;
   bool degraded_ = false;
   std::vector<std::string> warnings_;

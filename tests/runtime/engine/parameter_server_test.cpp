@@ -319,7 +319,7 @@ TEST_CASE("min_workers decides whether losing a worker fails the run",
     CHECK(result.logged("server 4 continues without worker 2"));
   }
   SECTION("async_sgd continues") {
-    auto more = GENERATE(as<std::string>{}, "protocol.max_staleness=2");
+    auto more = GENERATE(as<std::string>{}, "", "protocol.max_staleness=2");
     auto result = execute(
       silent + std::vector<std::string>{"protocol.name=async_sgd"}
       + (more.empty() ? std::vector<std::string>{} : std::vector{more}));

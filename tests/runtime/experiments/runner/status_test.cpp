@@ -172,8 +172,9 @@ TEST_CASE_METHOD(status_fixture,
                  "[status]") {
   auto summary = run({"link.drop=0.99", "communication.timeout=10ms",
                       "communication.max_missed=1"},
-                     {"--processes", "2"});
+                     {"--processes", "2", "--threads", "1"});
   CHECK(summary["status"] == "degraded");
+  CHECK_THAT(printed.err, contains("warning: --threads: is raised to 2"));
   CHECK(summary["lost_nodes"].empty());
 }
 
@@ -204,6 +205,15 @@ TEST_CASE_METHOD(status_fixture, "push-sum reports a vanishing weight",
   CHECK_THAT(summary["warnings"].dump(),
              contains("edge[0].drop: push_sum does not tolerate")
                && contains("set protocol.step_on"));
+}
+
+TEST_CASE_METHOD(status_fixture,
+                 "settings that a run never reaches are reported", "[status]") {
+  auto summary = run({"fault=[{node=1, at='20ms'}, {node=2, at='900s'}]",
+                      "communication={kind='round', steps=1000}"});
+  CHECK_THAT(summary["warnings"].dump(),
+             contains("[[fault]] entries at 900s or later had no effect")
+               && contains("communication.steps: a round exceeds"));
 }
 
 TEST_CASE_METHOD(status_fixture, "a study marks runs whose peers drift apart",
