@@ -125,7 +125,9 @@ private:
   void warn(const std::string& line) {
     std::fputs(fmt::format("warning: {}\n", line).c_str(), stderr);
     std::lock_guard lock{warnings_mutex_};
-    warnings_.push_back(line);
+    // A port scanner must not crowd out the warnings of the run itself.
+    if (constexpr size_t reported_max = 10; ++warning_count_ <= reported_max)
+      warnings_.push_back(line);
   }
 
   connection_decision decide(const connection_request& x) {
@@ -382,6 +384,7 @@ private:
   uint16_t head_port_;
   std::mutex warnings_mutex_;
   std::vector<std::string> warnings_;
+  size_t warning_count_ = 0;
   tls_listener tls_listener_;
   failure_detector allowed_ = make_failure_detector(plan_.membership);
   placement where_{{}, 0};
