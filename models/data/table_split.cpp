@@ -195,10 +195,13 @@ void table_split::warn_of_identifiers() const {
   if (rows_.size() < rows_min || features_.size() < 2)
     return;
   for (auto c : features_) {
+    auto ascends
+      = parse_real(value(rows_[0], c)) < parse_real(value(rows_[1], c));
     auto breaks_sequence = [&](size_t row, size_t next_row) {
-      auto a = parse_field<int64_t>(value(row, c));
-      auto b = parse_field<int64_t>(value(next_row, c));
-      return !a || !b || *a >= *b;
+      auto a = parse_real(value(row, c));
+      auto b = parse_real(value(next_row, c));
+      return !a || !b || *b != std::trunc(*b)
+             || (ascends ? *a >= *b : *a <= *b);
     };
     if (std::ranges::adjacent_find(rows_, breaks_sequence) == rows_.end())
       warn(fmt::format("column {:?} looks like a row index, which can leak the "

@@ -107,6 +107,7 @@ class Tables(ReaderTest):
         for text, message in [
                 ("1.5,2.5,0\n3,4,1\n5,6,0\n", "data.header = false"),
                 ("id,a,y\n" + "".join(f"{i},1,{i // 6}\n" for i in range(12)), "row index"),
+                ("id,a,y\n" + "".join(f"{-i}.0,1,{i // 6}\n" for i in range(12)), "row index"),
                 ("a,y\n" + "".join(f"1,{i + 5}\n" for i in range(30)), "data.regression"),
                 ("a,y\n1,0\n2,1\n3,-\n", "mix numbers and text")]:
             self.assertIn(message, self.load(self.splits(text)).warnings)
