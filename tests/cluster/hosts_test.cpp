@@ -166,7 +166,8 @@ TEST_CASE("the summary lists refused connections", "[hosts]") {
                + "'\nhost = [{name = 'b'}]\n");
   auto head = hosts.start();
   while (head->running()
-         && hosts.said("unlisted").find("is not listed") == std::string::npos)
+         && hosts.output_of("unlisted").find("is not listed")
+              == std::string::npos)
     std::this_thread::sleep_for(20ms);
   hosts.join("b");
   REQUIRE(head->wait().code == 0);
