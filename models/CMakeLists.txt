@@ -107,13 +107,6 @@ caps_sources(models GROUP nets
   nets/resnet.cpp
   nets/small_cnn.cpp
   nets/vgg.cpp
-  torchscript/multiply_adds.cpp
-  torchscript/script_file.cpp
-  torchscript/script_graph.cpp
-  torchscript/script_lowering.cpp
-  torchscript/script_net.cpp
-  torchscript/script_random.cpp
-  torchscript/script_trial.cpp
   training/accumulation.cpp
   training/classification.cpp
   training/confusion.cpp
@@ -121,7 +114,8 @@ caps_sources(models GROUP nets
   training/finite.cpp
   training/gradient.cpp
   training/landscape/directions.cpp
-  training/landscape/plane_losses.cpp)
+  training/landscape/plane_losses.cpp
+  training/native_task.cpp)
 
 caps_sources(models GROUP rules
   consensus/averaging.cpp
@@ -197,5 +191,5 @@ endif()
 
 # These define or include macros that would leak into a unity group.
 set_source_files_properties(
-  io/image_file.cpp io/jpeg_check.cpp torchscript/multiply_adds.cpp
+  io/image_file.cpp io/jpeg_check.cpp
   PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -127,8 +127,8 @@ metric_set evaluator_state::measure(const sample_set& samples,
   for (size_t i = 0; i < chunks.size(); ++i)
     tickets.push_back(
       config.pool->submit(on_thread_stream(weights.device(), [&, i] {
-        sums[i] = evaluate_chunk(*config.model, weights, buffers, *samples.data,
-                                 chunks[i], config.top);
+        sums[i] = config.model->evaluate(weights, buffers, *samples.data,
+                                         chunks[i], config.top);
       })));
   // All jobs refer to this frame: nothing may throw before the last has ended.
   std::exception_ptr failure;

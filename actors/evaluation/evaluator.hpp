@@ -6,9 +6,9 @@
 #include "actors/observation/run_observer.hpp"
 #include "messages/actors.hpp"
 #include "models/data/dataset.hpp"
-#include "models/nets/net.hpp"
 #include "models/tensor/state.hpp"
 #include "models/training/evaluation.hpp"
+#include "models/training/task.hpp"
 
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
@@ -35,7 +35,7 @@ metric_set to_metric_set(const evaluation& x);
 struct evaluator_state;
 
 struct evaluator_config {
-  std::shared_ptr<const net> model;
+  std::shared_ptr<const task> model;
   at::TensorOptions options;
   sample_set validation;
   sample_set test;

@@ -17,27 +17,43 @@
 
 namespace caps {
 
+namespace {
+
+/// Returns `after - before`; undefined if they are the same tensor.
+at::Tensor forward_change(const node_environment& environment,
+                          const at::Tensor& before, const at::Tensor& after) {
+  if (after.is_same(before))
+    return {};
+  if (!environment.servers.empty())
+    throw input_error("the forward pass modified the parameters (as Embedding "
+                      "does with max_norm), which is not supported with "
+                      "parameter servers; use a decentralized protocol");
+  return after.sub(before);
+}
+
+} // namespace
+
 void gradient_job::run() {
   auto compute = [this](gradient_tensors& target, size_t index) {
     const auto& next = batches[index];
-    random_stream augmentation{next.augmentation_seed};
-    auto data = environment->train->gather_on(
-      target.weights.device(), next.samples,
-      c10::typeMetaToScalarType(environment->options.dtype()),
-      environment->change, &augmentation);
-    return compute_gradient(*environment->model, target, data,
-                            next.dropout_seed);
+    return environment->model->gradient(
+      target, {*environment->train, next.samples, environment->change,
+               next.augmentation_seed, next.dropout_seed});
   };
-  summary = accumulate_gradient(tensors, batches.size(),
-                                environment->model->sums_loss(), compute);
+  auto weights = tensors.weights;
+  summary = accumulate_gradient(
+    tensors, batches.size(), environment->model->describe().sums_loss, compute);
   if (environment->max_grad_norm > 0)
     clip_gradient_norm(tensors.gradient, environment->max_grad_norm);
+  weights_change = forward_change(*environment, weights, tensors.weights);
 }
 
 void gradient_job::commit(parameter_vector& target) {
   auto held = std::exchange(tensors, {});
   auto before = std::exchange(buffers_before, {});
   target.gradient().commit(std::move(held.gradient));
+  if (weights_change.defined())
+    target.weights().writable().add_(std::exchange(weights_change, {}));
   if (!before.defined())
     return;
   auto& buffers = target.buffers();
@@ -50,6 +66,8 @@ void gradient_job::commit(parameter_vector& target) {
 void gradient_job::visit_state(state_visitor& visitor,
                                caf::actor_system& system) {
   visit_value(visitor, "gradient", tensors.gradient);
+  if (environment->model->describe().is_dynamic)
+    visit_value(visitor, "weights_change", weights_change);
   visit_value(visitor, "loss", summary.loss);
   visit_value(visitor, "correct", summary.correct);
   visit_value(visitor, "samples", summary.samples);

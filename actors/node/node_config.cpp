@@ -14,7 +14,7 @@ node_config complete(node_config own, const node_environment& environment) {
 
 std::vector<int64_t> shard_weights(const node_environment& environment,
                                    std::vector<int64_t> sizes) {
-  if (!environment.model->sums_loss())
+  if (!environment.model->describe().sums_loss)
     return sizes;
   auto batch_size = environment.sampling.batch_size;
   auto steps_for = [n = environment.accumulation_steps](int64_t batches) {

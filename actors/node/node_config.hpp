@@ -9,8 +9,8 @@
 #include "models/data/dataset.hpp"
 #include "models/data/partition.hpp"
 #include "models/data/sampler.hpp"
-#include "models/nets/net.hpp"
 #include "models/optim/schedule.hpp"
+#include "models/training/task.hpp"
 
 #include <chrono>
 #include <map>
@@ -39,7 +39,7 @@ struct node_environment {
   std::vector<server_shard> servers;
   /// The seed of the scenario; every random stream derives from it.
   uint64_t seed = 0;
-  std::shared_ptr<const net> model;
+  std::shared_ptr<const task> model;
   initialization start = initialization::uniform_fan_in;
   /// Whether all nodes start from the same parameters.
   bool shared_init = true;

@@ -7,6 +7,7 @@
 
 #include <ATen/ops/zeros.h>
 
+#include "models/optim/per_tensor_optimizer.hpp"
 #include <algorithm>
 #include <cmath>
 #include <iterator>
@@ -50,6 +51,16 @@ int64_t count_budget_workers(const node_environment& environment,
   return environment.nodes - std::ssize(environment.servers);
 }
 
+std::unique_ptr<optimizer>
+make_node_optimizer(const node_environment& environment,
+                    const parameter_vector& vectors) {
+  const auto& rule = *environment.optimizer;
+  auto like = vectors.weights().read().options();
+  if (environment.model->describe().is_dynamic)
+    return std::make_unique<per_tensor_optimizer>(rule, vectors.layout(), like);
+  return rule.make(vectors.layout_ptr(), like);
+}
+
 } // namespace
 
 training_state::training_state(
@@ -61,8 +72,7 @@ training_state::training_state(
     steps_total_(environment_->steps_total() * own.updates_per_step
                  * budget_workers_),
     vectors_(initial_parameter_vector(*environment_, own)),
-    optimizer_(environment_->optimizer->make(
-      vectors_.layout_ptr(), vectors_.weights().read().options())),
+    optimizer_(make_node_optimizer(*environment_, vectors_)),
     base_rate_(optimizer_->learning_rate()) {
   set_learning_rate();
 }
@@ -131,7 +141,7 @@ void training_state::change_optimizer() {
   state_writer memory;
   optimizer_->visit_state(memory);
   auto options = vectors_.weights().read().options();
-  auto rule = environment_->optimizer->make(vectors_.layout_ptr(), options);
+  auto rule = make_node_optimizer(*environment_, vectors_);
   base_rate_ = rule->learning_rate();
   state_reader reader{memory.contents(), "the optimizer", options.device()};
   rule->visit_state(reader);

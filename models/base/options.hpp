@@ -81,6 +81,19 @@ public:
     text(name, value, doc);
   }
 
+  /// "file.py:function", with the path resolved as for `file`, or
+  /// "module:function".
+  virtual void entry_point(std::string_view name, std::string& value,
+                           std::string_view doc) {
+    text(name, value, doc);
+  }
+
+  /// A table with arbitrary keys; `value` is its text in inline TOML syntax.
+  virtual void inline_table(std::string_view name, std::string& value,
+                            std::string_view doc) {
+    text(name, value, doc);
+  }
+
   /// One of `choices`.
   virtual void choice(std::string_view name, std::string& value,
                       const std::vector<std::string_view>& choices,

@@ -105,6 +105,9 @@ struct dataset_pair {
   std::shared_ptr<const preprocessing> transform{};
   /// One line for each part of the data that was skipped or is suspect.
   std::vector<std::string> warnings{};
+  /// For data that is already partitioned: the number of consecutive training
+  /// samples that belong to each node. Otherwise empty.
+  std::vector<int64_t> node_sizes{};
 };
 
 /// Where a run looks for data files.

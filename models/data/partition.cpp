@@ -54,9 +54,31 @@ held_out hold_out_fold(int64_t size, int64_t folds, int64_t fold,
                  size * (fold + 1) / folds);
 }
 
+shards partition_by_node(std::span<const int64_t> samples,
+                         std::span<const int64_t> node_sizes) {
+  shards result;
+  int64_t first = 0;
+  for (auto size : node_sizes) {
+    result.emplace_back(std::ranges::lower_bound(samples, first),
+                        std::ranges::lower_bound(samples, first + size));
+    if (result.back().empty())
+      throw input_error(
+        fmt::format("node {} has no training samples", result.size() - 1));
+    first += size;
+  }
+  return result;
+}
+
+size_t label_count(const dataset& data) {
+  auto classes = data.shape().classes;
+  if (classes == 0 && !data.labels().empty())
+    classes = std::ranges::max(data.labels()) + 1;
+  return static_cast<size_t>(classes);
+}
+
 std::vector<int64_t> class_histogram(const dataset& data,
                                      std::span<const int64_t> shard) {
-  std::vector<int64_t> result(static_cast<size_t>(data.shape().classes));
+  std::vector<int64_t> result(label_count(data));
   auto labels = data.labels();
   if (!labels.empty())
     for (auto i : shard)

@@ -46,6 +46,15 @@ held_out hold_out(int64_t size, int64_t validation, random_stream& stream);
 held_out hold_out_fold(int64_t size, int64_t folds, int64_t fold,
                        random_stream& stream);
 
+/// Splits ascending `samples` at the boundaries of `dataset_pair::node_sizes`.
+/// @throws input_error if a shard would be empty
+shards partition_by_node(std::span<const int64_t> samples,
+                         std::span<const int64_t> node_sizes);
+
+/// Returns the number of classes in `data.labels()`, which need not be the
+/// targets of a classifier.
+size_t label_count(const dataset& data);
+
 /// Returns a shard's sample count per class; empty for regression.
 std::vector<int64_t> class_histogram(const dataset& data,
                                      std::span<const int64_t> shard);

@@ -46,8 +46,7 @@ shards split_by_weights(std::span<const int64_t> samples,
 std::vector<std::vector<int64_t>>
 samples_by_class(const partition_request& request) {
   auto labels = request.data.labels();
-  std::vector<std::vector<int64_t>> result(
-    static_cast<size_t>(request.data.shape().classes));
+  std::vector<std::vector<int64_t>> result(label_count(request.data));
   for (auto i : request.samples)
     result[static_cast<size_t>(labels[static_cast<size_t>(i)])].push_back(i);
   return result;
@@ -68,9 +67,10 @@ void require_samples(const partition_request& request, int64_t parts,
 void require_classes(const partition_request& request,
                      std::string_view scheme) {
   if (request.data.labels().empty())
-    throw input_error(fmt::format(
-      "partition '{}' requires class labels, but the dataset has none",
-      scheme));
+    throw input_error(
+      fmt::format("partition '{}' requires class labels, but the dataset has "
+                  "none (a Python task provides them as Task.labels)",
+                  scheme));
 }
 
 void require_nonempty_shards(const shards& xs, std::string_view scheme) {

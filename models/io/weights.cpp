@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <fstream>
 #include <map>
 
 namespace caps {
@@ -125,6 +126,12 @@ void import_weights(const parameter_layout& layout, const tensor_file& contents,
   at::NoGradGuard no_grad;
   for (auto& [view, value] : copies)
     view.copy_(*value);
+}
+
+bool is_torch_archive(const std::string& file) {
+  std::string magic(4, '\0');
+  std::ifstream{file, std::ios::binary}.read(magic.data(), std::ssize(magic));
+  return magic == "PK\3\4";
 }
 
 } // namespace caps

@@ -26,4 +26,7 @@ void import_weights(const parameter_layout& layout, const tensor_file& contents,
                     const std::string& origin, const at::Tensor& weights,
                     const at::Tensor& buffers);
 
+/// Whether `file` starts like the zip archives that `torch.save` writes.
+bool is_torch_archive(const std::string& file);
+
 } // namespace caps

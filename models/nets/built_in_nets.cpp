@@ -7,8 +7,8 @@
 #include "models/nets/net.hpp"
 #include "models/nets/resnet.hpp"
 #include "models/nets/small_cnn.hpp"
+#include "models/nets/torchscript.hpp"
 #include "models/nets/vgg.hpp"
-#include "models/torchscript/script_net.hpp"
 
 #include <functional>
 #include <memory>
@@ -135,7 +135,7 @@ registry<net_factory> built_in_nets() {
       "linear least squares, a convex problem with a known minimizer",
       least_squares());
   nets.add({"torchscript", "a custom model from a TorchScript file",
-            make_script_factory});
+            [] { return std::make_unique<torchscript_options>(); }});
   return nets;
 }
 

@@ -65,7 +65,9 @@ uint64_t parameter_layout::digest() const {
 parameter_layout part_of(const parameter_layout& whole, int64_t offset,
                          int64_t numel) {
   parameter_layout result;
-  result.unsharded_ = std::make_shared<parameter_layout>(whole.unsharded());
+  result.unsharded_ = whole.unsharded_ != nullptr
+                        ? whole.unsharded_
+                        : std::make_shared<const parameter_layout>(whole);
   for (const auto& entry : whole.entries()) {
     auto first = std::max(entry.offset, offset);
     auto last = std::min(entry.offset + entry.numel, offset + numel);

@@ -26,19 +26,13 @@ model_prediction predict_batch(const net& model, const at::Tensor& weights,
           samples.target.to(weights.device())};
 }
 
-confusion_matrix confusion_of_chunk(const net& model, const at::Tensor& weights,
-                                    const at::Tensor& buffers,
-                                    const dataset& data,
-                                    std::span<const int64_t> indices) {
-  confusion_matrix result{data.shape().classes};
-  if (indices.empty())
-    return result;
-  auto got = predict_batch(model, weights, buffers, data, indices);
+confusion_matrix confusion_of(const model_prediction& got) {
+  confusion_matrix result{got.output.size(1)};
   auto predicted = got.output.argmax(1).to(at::kCPU, at::kLong).contiguous();
   auto actual = got.target.to(at::kCPU, at::kLong).contiguous();
   const auto* p = predicted.data_ptr<int64_t>();
   const auto* a = actual.data_ptr<int64_t>();
-  for (size_t i = 0; i < indices.size(); ++i)
+  for (int64_t i = 0; i < actual.numel(); ++i)
     result.add(a[i], p[i]);
   return result;
 }

@@ -31,13 +31,9 @@ model_prediction predict_batch(const net& model, const at::Tensor& weights,
 model_prediction predict_batch(const net& model, const at::Tensor& weights,
                                const at::Tensor& buffers, const batch& samples);
 
-/// Returns the confusion matrix of the argmax predictions for the samples at
-/// `indices`.
-/// @pre `data` is a classification dataset
-confusion_matrix confusion_of_chunk(const net& model, const at::Tensor& weights,
-                                    const at::Tensor& buffers,
-                                    const dataset& data,
-                                    std::span<const int64_t> indices);
+/// Returns the confusion matrix of the argmax predictions.
+/// @pre `got.output` holds logits of shape [n, classes]
+confusion_matrix confusion_of(const model_prediction& got);
 
 /// Returns the fraction of tokens [n, length] that have the largest of their
 /// logits [n, length, vocabulary].

@@ -2,13 +2,13 @@
 
 namespace caps {
 
-bool buffers_are_finite(const net& model, const at::Tensor& buffers) {
+bool buffers_are_finite(const task& model, const at::Tensor& buffers) {
   if (buffers.numel() == 0)
     return true;
   auto values = buffers.cpu();
   auto valid = values.isfinite();
-  if (auto start = model.start(); start != nullptr && start->buffers.defined())
-    valid.logical_or_(values.eq(start->buffers));
+  if (const auto& start = model.describe().start.buffers; start.defined())
+    valid.logical_or_(values.eq(start));
   return valid.all().item<bool>();
 }
 

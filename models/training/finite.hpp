@@ -1,6 +1,6 @@
 #pragma once
 
-#include "models/nets/net.hpp"
+#include "models/training/task.hpp"
 
 #include <ATen/core/Tensor.h>
 
@@ -8,6 +8,6 @@ namespace caps {
 
 /// Whether the flat `buffers` of `model` are free of NaN and infinity.
 /// Infinities that ship with the model, as in an attention mask, are allowed.
-bool buffers_are_finite(const net& model, const at::Tensor& buffers);
+bool buffers_are_finite(const task& model, const at::Tensor& buffers);
 
 } // namespace caps

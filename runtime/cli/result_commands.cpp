@@ -87,7 +87,9 @@ void declare_evaluate(CLI::App& app, evaluate_options& options) {
     ->type_name("PATH");
   app.add_option("--split", options.split, "Dataset split [test]")
     ->check(CLI::IsMember({"test", "validation", "train"}));
-  app.add_option("--batch-size", options.batch_size, "Batch size [100]")
+  app
+    .add_option("--batch-size", options.batch_size,
+                "Batch size [evaluation.batch_size]")
     ->check(CLI::Range(1, 1'000'000));
   app
     .add_option("--top-k", options.top_k,

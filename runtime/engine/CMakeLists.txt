@@ -10,8 +10,9 @@ caps_sources(engine GROUP engine
   distributed_snapshot.cpp
   intervals.cpp
   key_checks.cpp
-  metric_probe.cpp
+  loaded_task.cpp
   membership_plan.cpp
+  metric_probe.cpp
   observation_log.cpp
   parameter_shards.cpp
   plan.cpp
@@ -23,6 +24,28 @@ caps_sources(engine GROUP engine
   scenario_change.cpp
   sim_snapshotter.cpp
   stall_notice.cpp
-  start_weights.cpp
   virtual_compute.cpp
   virtual_run.cpp)
+
+caps_sources(engine GROUP python
+  python/python_task.cpp
+  python/python_worker.cpp
+  python/worker_channel.cpp
+  python/worker_pool.cpp)
+
+# The program embeds the worker's code, so the two always match and tasks run
+# without the Python package.
+set(package ${PROJECT_SOURCE_DIR}/runtime/python/caps_runtime)
+set(embed ${PROJECT_SOURCE_DIR}/cmake/caps_embed_worker.cmake)
+set(archive ${CMAKE_CURRENT_BINARY_DIR}/worker_archive.cpp)
+file(GLOB worker_files CONFIGURE_DEPENDS RELATIVE ${package}
+  ${package}/task.py ${package}/_worker/*.py)
+list(TRANSFORM worker_files PREPEND ${package}/ OUTPUT_VARIABLE worker_paths)
+add_custom_command(OUTPUT ${archive}
+  COMMAND ${CMAKE_COMMAND} -DOUTPUT=${archive} "-DFILES=${worker_files}"
+    -P ${embed}
+  DEPENDS ${embed} ${worker_paths}
+  WORKING_DIRECTORY ${package}
+  VERBATIM)
+target_sources(caps_engine PRIVATE ${archive})
+set_source_files_properties(${archive} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -5,6 +5,7 @@
 #include "models/data/preprocessing.hpp"
 #include "models/io/safetensors.hpp"
 
+#include "models/io/weights.hpp"
 #include <fmt/format.h>
 
 namespace caps {
@@ -22,7 +23,8 @@ file_metadata data_metadata(const run_plan& plan) {
   const auto& data = plan.data;
   if (data.transform != nullptr)
     result[preprocessing_key] = data.transform->json(plan.content.data_path);
-  if (plan.content.data.factory()->reads_files())
+  if (!plan.content.task.python.empty()
+      || plan.content.data.factory()->reads_files())
     result[data_digest_key]
       = fmt::format("{}-{}", split_digest(data.train), split_digest(data.test));
   return result;
@@ -30,6 +32,8 @@ file_metadata data_metadata(const run_plan& plan) {
 
 std::shared_ptr<const preprocessing>
 saved_preprocessing(const std::string& file) {
+  if (is_torch_archive(file))
+    return nullptr;
   auto header = read_safetensors_header(file, checksums::verified_if_present);
   auto entry = header.metadata.find(preprocessing_key);
   if (entry == header.metadata.end())

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "runtime/engine/loaded_task.hpp"
 #include <algorithm>
 
 namespace caps {
@@ -215,6 +216,31 @@ void find_clamped_keys(const run_plan& plan, int64_t largest_shard,
        fmt::format("is raised to protocol.min_workers ({})", min_workers));
 }
 
+/// Warns of keys that a Python task replaces, or that only apply to one.
+void find_task_conflicts(const run_plan& plan, source_map& places) {
+  auto idle = [&](const std::string& key, std::string_view why,
+                  std::initializer_list<std::string_view> except = {}) {
+    for (const auto& name : places.changed_in(key))
+      // A task may replace the model and data of an included scenario.
+      if (std::ranges::count(except, name) == 0
+          && !places.overrides_key("task.python", name))
+        places.warn(name, fmt::format("has no effect: {}", why));
+  };
+  if (!uses_python(plan.content))
+    idle("task", "task.python is not set");
+  if (plan.content.task.python.empty())
+    return;
+  idle("data", "the task provides the data",
+       {"data.samples_per_node", "data.validation", "data.folds", "data.fold"});
+  idle("model", "the task provides the model",
+       {"model.init_from", "model.init_from_digest", "model.dtype",
+        "model.device"});
+  for (auto key : {"training.loss", "training.label_smoothing"})
+    idle(key, "the task provides the loss");
+  if (!plan.data.node_sizes.empty())
+    idle("partition", "the task provides the data of each node");
+}
+
 /// Warns of unused keys that the command line sets to their default value.
 /// `reset_unused_keys` accepts these, since they can reset a file's value.
 void find_unused_defaults(const run_plan& plan, source_map& places) {
@@ -267,9 +293,12 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
   if (plan.data.test)
     idle("evaluation.test_samples", x.test_samples >= plan.data.test->size(),
          fmt::format("there are {} test samples", plan.data.test->size()));
-  auto has_start = plan.environment->start_weights.defined();
-  for (auto key : {"model.initialization", "model.shared_init"})
-    idle(key, has_start, "the initial weights are loaded from a file");
+  auto has_start
+    = x.task.python.empty() && plan.environment->start_weights.defined();
+  auto is_fresh = places.changes("model.fresh") && x.init_from.empty();
+  auto preset = "the initial weights are loaded from a file";
+  idle("model.initialization", has_start && !is_fresh, preset);
+  idle("model.shared_init", has_start, preset);
   idle("evaluation.top_k", plan.data.train->shape().classes == 0,
        "the data has no classes");
   idle("model.initialization", !has_start && x.model.name() == "gpt",
@@ -310,6 +339,7 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
                 fmt::format("a round exceeds the run's {} steps", steps));
   find_clamped_keys(plan, largest, places);
   find_unused_defaults(plan, places);
+  find_task_conflicts(plan, places);
   return places.warnings();
 }
 

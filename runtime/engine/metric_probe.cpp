@@ -29,8 +29,8 @@ metric_names probe_metrics(const run_plan& plan) {
   auto initial = environment.first->of(environment, 0);
   auto chunks
     = evaluation_chunks(samples.indices, plan.content.evaluation_batch_size);
-  auto sum = evaluate_chunk(*plan.model, initial.weights, initial.buffers,
-                            *samples.data, chunks.front());
+  auto sum = plan.model->evaluate(initial.weights, initial.buffers,
+                                  *samples.data, chunks.front(), 1);
   return to_metric_set(to_evaluation(sum, samples.data->shape())).names();
 }
 

@@ -9,13 +9,11 @@
 #include "runtime/engine/devices.hpp"
 #include "runtime/engine/intervals.hpp"
 #include "runtime/engine/key_checks.hpp"
+#include "runtime/engine/loaded_task.hpp"
 #include "runtime/engine/membership_plan.hpp"
 #include "runtime/engine/parameter_shards.hpp"
-#include "runtime/engine/start_weights.hpp"
 #include "runtime/os/cpu_kernels.hpp"
 #include "runtime/os/setup_phase.hpp"
-
-#include <ATen/CPUGeneratorImpl.h>
 
 #include <fmt/format.h>
 
@@ -110,19 +108,15 @@ mixing_report analyze_mixing(const mixing_matrix& mixing) {
   return result;
 }
 
-held_out validation_split(const scenario& x, int64_t size) {
-  random_stream stream{static_cast<uint64_t>(x.seed), no_node, "validation"};
-  return x.folds > 0 ? hold_out_fold(size, x.folds, x.fold, stream)
-                     : hold_out(size, x.validation, stream);
-}
-
-shards partition_samples(const scenario& x, const dataset& train,
+shards partition_samples(const scenario& x, const dataset_pair& data,
                          std::span<const int64_t> samples,
                          const source_map& places) {
   auto key = places.knows("partition") ? "partition" : "nodes.count";
   return places.locate(key, [&] {
+    if (!data.node_sizes.empty())
+      return partition_by_node(samples, data.node_sizes);
     random_stream stream{static_cast<uint64_t>(x.seed), no_node, "partition"};
-    return x.partition.factory()->make({train, samples, x.nodes}, stream);
+    return x.partition.factory()->make({*data.train, samples, x.nodes}, stream);
   });
 }
 
@@ -305,9 +299,7 @@ std::shared_ptr<node_environment> make_environment(const run_plan& plan,
   result->start = x.initialization == "he" ? initialization::he
                                            : initialization::uniform_fan_in;
   result->shared_init = x.shared_init;
-  auto start = places.locate("model.init_from", [&] {
-    return load_initial_weights(plan.content, *plan.model);
-  });
+  const auto& start = plan.model->describe().start;
   result->start_weights = start.weights;
   result->start_buffers = start.buffers;
   result->first = std::make_shared<initial_weights>();
@@ -338,19 +330,15 @@ std::shared_ptr<node_environment> make_environment(const run_plan& plan,
   return result;
 }
 
-/// Tries a training-mode forward pass on one sample. Batch normalization over a
+/// Tries a training step on one sample. Batch normalization over a
 /// single value throws, or in a traced model makes the running variance NaN.
 bool trains_on_single_sample(node_environment environment, int64_t sample) {
   environment.options = environment.options.device(at::kCPU);
   const auto& model = *environment.model;
   auto start = initial_weights{}.of(environment, 0);
-  auto weights = parameter_views(model.layout(), start.weights);
-  auto buffers = buffer_views(model.layout(), start.buffers);
-  auto data
-    = environment.train->gather({&sample, 1}, start.weights.scalar_type());
+  gradient_tensors tensors{start.weights, start.weights.clone(), start.buffers};
   try {
-    model.forward({weights, buffers, true, at::detail::createCPUGenerator()},
-                  data.input);
+    model.gradient(tensors, {*environment.train, {&sample, 1}});
   } catch (const std::exception&) {
     return false;
   }
@@ -427,18 +415,13 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   run_plan result{
     std::move(loaded.content), {}, {}, {}, {}, {}, {}, {}, {}, {}};
   auto& x = result.content;
-  auto seed = static_cast<uint64_t>(x.seed);
   check_arithmetic(x, places);
-  begin("loading the data");
-  result.data = places.locate("data", [&] {
-    return x.data.factory()->make(
-      {x.data_path, seed, start_preprocessing(x),
-       [&](int64_t size) { return validation_split(x, size).train; }});
-  });
-  result.model = places.locate("model", [&] {
-    auto shape = result.data.train->shape();
-    return with_loss(x.model.factory()->make(shape), x.loss, shape);
-  });
+  begin(uses_python(x) ? "loading the task" : "loading the data");
+  auto [model, data, needs_float64] = load_task(x, places);
+  result.model = std::move(model);
+  result.data = std::move(data);
+  if (needs_float64)
+    x.dtype = "float64";
   check_memory_limit(result, places);
   auto servers = x.protocol.factory()->servers().servers;
   begin("building the topology");
@@ -457,8 +440,7 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
     return validation_split(x, result.data.train->size());
   });
   result.validation = std::move(split.validation);
-  result.shard_of_node
-    = partition_samples(x, *result.data.train, split.train, places);
+  result.shard_of_node = partition_samples(x, result.data, split.train, places);
   result.environment = make_environment(result, places);
   result.environment->evaluation_intervals = evaluation_intervals(result);
   result.environment->servers = shard_parameters(result, servers, places);

@@ -31,7 +31,7 @@ struct run_plan {
   graph topology;
   mixing_matrix mixing;
   mixing_report mixing_properties;
-  std::shared_ptr<const net> model;
+  std::shared_ptr<const task> model;
   dataset_pair data;
   /// Indices of the training samples held out for validation.
   std::vector<int64_t> validation;

@@ -74,6 +74,7 @@ run_end run_real(run_plan& plan, const run_settings& settings,
   // Compute threads plus the evaluator; scheduler and clock threads.
   ensure_threads(settings.threads + 1, settings.threads + 4);
   shutdown_watchdog leaving;
+  plan.model->reserve(settings.threads);
   real_compute compute{settings.threads};
   stall_notice notice{plan.environment->nodes};
   completion_observer watch{observer, &notice};

@@ -4,9 +4,7 @@
 #include "models/training/gradient.hpp"
 #include "runtime/engine/intervals.hpp"
 
-#include <ATen/CPUGeneratorImpl.h>
-#include <ATen/ops/zeros.h>
-
+#include "actors/node/initial_weights.hpp"
 #include <algorithm>
 #include <chrono>
 #include <cmath>
@@ -69,29 +67,21 @@ struct step_times {
 step_times measure_step(const run_plan& plan) {
   const auto& e = *plan.environment;
   step_times result;
-  const auto& layout = plan.model->layout();
-  auto generator = at::detail::createCPUGenerator();
-  gradient_tensors tensors{at::zeros({layout.numel()}, e.options),
-                           at::zeros({layout.numel()}, e.options),
-                           at::zeros({layout.buffer_numel()}, e.options)};
-  initialize(layout, e.start, generator, tensors.weights, tensors.buffers);
-  auto dtype = c10::typeMetaToScalarType(e.options.dtype());
+  auto start = initial_weights{}.of(e, 0);
+  gradient_tensors tensors{start.weights, start.weights.clone(), start.buffers};
   auto indices = first_samples(plan.shard_of_node, plan.content.batch_size);
-  random_stream stream{e.seed};
-  result.gradient = seconds_of([&] {
-    auto data = plan.data.train->gather_on(e.options.device(), indices, dtype,
-                                           e.change, &stream);
-    compute_gradient(*plan.model, tensors, data, generator);
-  });
+  result.gradient = seconds_of(
+    [&] { plan.model->gradient(tensors, {*e.train, indices, e.change}); });
   const auto& tested = plan.data.test ? *plan.data.test : *plan.data.train;
   std::vector<int64_t> chunk(static_cast<size_t>(
     std::min(plan.content.evaluation_batch_size, tested.size())));
   std::iota(chunk.begin(), chunk.end(), 0);
-  result.evaluated_sample = seconds_of([&] {
-                              evaluate_chunk(*plan.model, tensors.weights,
-                                             tensors.buffers, tested, chunk);
-                            })
-                            / static_cast<double>(chunk.size());
+  result.evaluated_sample
+    = seconds_of([&] {
+        plan.model->evaluate(tensors.weights, tensors.buffers, tested, chunk,
+                             1);
+      })
+      / static_cast<double>(chunk.size());
   return result;
 }
 

@@ -101,6 +101,7 @@ bool take_run_snapshot(sim_snapshotter& run, observation_log& log,
 run_end run_virtual(run_plan& plan, const run_settings& settings,
                     run_observer& observer) {
   ensure_threads(settings.threads);
+  plan.model->reserve(settings.threads);
   virtual_compute compute{settings.threads};
   return run_virtual(plan, settings, observer, compute).end;
 }

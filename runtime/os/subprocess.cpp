@@ -1,18 +1,19 @@
 #include "runtime/os/subprocess.hpp"
 
 #include "models/base/errors.hpp"
-#include "runtime/os/unique_fd.hpp"
 
 #include <boost/algorithm/string/trim.hpp>
 #include <fmt/format.h>
 
-#include <array>
 #include <cerrno>
 #include <csignal>
 #include <cstring>
 #include <thread>
 #include <utility>
 
+#include <algorithm>
+#include <fcntl.h>
+#include <iterator>
 #include <spawn.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
@@ -27,13 +28,7 @@ namespace {
 class stream_buffer {
 public:
   explicit stream_buffer(std::string_view content = {})
-    : file_(::memfd_create("subprocess", MFD_CLOEXEC)) {
-    if (!file_
-        || ::pwrite(fd(), content.data(), content.size(), 0)
-             != std::ssize(content))
-      throw error(fmt::format("cannot buffer the streams of a subprocess: {}",
-                              std::strerror(errno)));
-  }
+    : file_(make_memory_file(content)) {}
 
   int fd() const noexcept { return file_.get(); }
 
@@ -48,25 +43,46 @@ private:
   unique_fd file_;
 };
 
-/// @param streams descriptors for standard input, output and error
+/// Returns a null-terminated environment that points into `overrides`.
+std::vector<char*> environment_with(const std::vector<std::string>& overrides) {
+  std::vector<char*> result;
+  for (auto entry = environ; *entry != nullptr; ++entry)
+    result.push_back(*entry);
+  for (const auto& x : overrides) {
+    auto prefix = x.substr(0, x.find('=') + 1);
+    std::erase_if(result,
+                  [&](std::string_view y) { return y.starts_with(prefix); });
+    result.push_back(const_cast<char*>(x.c_str()));
+  }
+  result.push_back(nullptr);
+  return result;
+}
+
+/// @param inherited descriptors that become 0, 1, 2 and so on
 pid_t spawn_program(const std::vector<std::string>& arguments,
-                    std::array<int, 3> streams, std::string_view package = {}) {
+                    const std::vector<int>& inherited,
+                    const std::vector<std::string>& environment,
+                    std::string_view package = {}) {
   std::vector<char*> argv;
   for (const auto& x : arguments)
     argv.push_back(const_cast<char*>(x.c_str()));
   argv.push_back(nullptr);
   posix_spawn_file_actions_t files;
   posix_spawn_file_actions_init(&files);
-  int target = 0;
-  for (auto stream : streams)
-    posix_spawn_file_actions_adddup2(&files, stream, target++);
-  posix_spawn_file_actions_addclosefrom_np(&files, target);
+  // Go through unused numbers, because a source may also be a target.
+  auto count = static_cast<int>(inherited.size());
+  auto unused = std::max(count, std::ranges::max(inherited) + 1);
+  for (auto target = unused; auto file : inherited)
+    posix_spawn_file_actions_adddup2(&files, file, target++);
+  for (int i = 0; i < count; ++i)
+    posix_spawn_file_actions_adddup2(&files, unused + i, i);
+  posix_spawn_file_actions_addclosefrom_np(&files, count);
   posix_spawnattr_t attributes;
   posix_spawnattr_init(&attributes);
   posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);
   pid_t pid = -1;
-  auto code
-    = posix_spawnp(&pid, argv[0], &files, &attributes, argv.data(), environ);
+  auto code = posix_spawnp(&pid, argv[0], &files, &attributes, argv.data(),
+                           environment_with(environment).data());
   posix_spawnattr_destroy(&attributes);
   posix_spawn_file_actions_destroy(&files);
   if (code == ENOENT && !package.empty())
@@ -86,11 +102,52 @@ int reap_program(pid_t pid) {
   return status;
 }
 
+std::string wait_status_text(int status) {
+  if (WIFSIGNALED(status))
+    return fmt::format("was killed by signal {}", WTERMSIG(status));
+  return fmt::format("failed with exit code {}", WEXITSTATUS(status));
+}
+
+/// Makes the kernel kill `group` when the write end of a pipe closes. Unlike
+/// PR_SET_PDEATHSIG, this covers grandchildren and does not fire when the
+/// spawning thread exits.
+void kill_group_on_hangup(int read_end, pid_t group) {
+  ::fcntl(read_end, F_SETOWN, -group);
+  ::fcntl(read_end, F_SETSIG, SIGKILL);
+  ::fcntl(read_end, F_SETFL, O_ASYNC);
+}
+
 } // namespace
 
-subprocess::subprocess(const std::vector<std::string>& arguments)
-  : pid_(spawn_program(arguments,
-                       {stream_buffer{}.fd(), STDERR_FILENO, STDERR_FILENO})) {}
+unique_fd make_memory_file(std::string_view content) {
+  unique_fd result{::memfd_create("subprocess", MFD_CLOEXEC)};
+  if (!result
+      || ::pwrite(result.get(), content.data(), content.size(), 0)
+           != std::ssize(content))
+    throw error(fmt::format("cannot create a file for a subprocess: {}",
+                            std::strerror(errno)));
+  return result;
+}
+
+subprocess::subprocess(const std::vector<std::string>& arguments,
+                       const subprocess_options& options) {
+  auto input = make_memory_file(options.input);
+  std::vector inherited{input.get(), STDERR_FILENO, STDERR_FILENO};
+  std::ranges::copy(options.files, std::back_inserter(inherited));
+  unique_fd watched;
+  if (options.dies_with_parent) {
+    int ends[2];
+    if (::pipe2(ends, O_CLOEXEC) != 0)
+      throw error(
+        fmt::format("cannot start {}: {}", arguments[0], std::strerror(errno)));
+    watched = unique_fd{ends[0]};
+    lifeline_ = unique_fd{ends[1]};
+    inherited.push_back(watched.get());
+  }
+  pid_ = spawn_program(arguments, inherited, options.environment);
+  if (watched)
+    kill_group_on_hangup(watched.get(), pid_);
+}
 
 subprocess::~subprocess() {
   if (ended())
@@ -104,12 +161,17 @@ subprocess::~subprocess() {
 }
 
 subprocess::subprocess(subprocess&& other) noexcept
-  : pid_(std::exchange(other.pid_, -1)) {}
+  : pid_(std::exchange(other.pid_, -1)), status_(other.status_),
+    lifeline_(std::move(other.lifeline_)) {}
 
 bool subprocess::ended() {
-  if (pid_ > 0 && ::waitpid(pid_, nullptr, WNOHANG) == pid_)
+  if (pid_ > 0 && ::waitpid(pid_, &status_, WNOHANG) == pid_)
     pid_ = -1;
   return pid_ < 0;
+}
+
+std::string subprocess::exit_text() const {
+  return wait_status_text(status_);
 }
 
 void subprocess::wait(std::chrono::milliseconds timeout) {
@@ -122,13 +184,11 @@ std::string run_subprocess(const std::vector<std::string>& arguments,
                            std::string_view package, std::string_view input) {
   stream_buffer in{input}, out, err;
   auto status = reap_program(
-    spawn_program(arguments, {in.fd(), out.fd(), err.fd()}, package));
+    spawn_program(arguments, {in.fd(), out.fd(), err.fd()}, {}, package));
   if (WIFSIGNALED(status))
-    throw error(fmt::format("{} was killed by signal {}", arguments[0],
-                            WTERMSIG(status)));
+    throw error(fmt::format("{} {}", arguments[0], wait_status_text(status)));
   if (status != 0)
-    throw error(fmt::format("{} failed with exit code {}: {}", arguments[0],
-                            WEXITSTATUS(status),
+    throw error(fmt::format("{} {}: {}", arguments[0], wait_status_text(status),
                             boost::trim_copy(err.content())));
   return out.content();
 }

@@ -5,19 +5,36 @@
 #include <string_view>
 #include <vector>
 
+#include "runtime/os/unique_fd.hpp"
 #include <sys/types.h>
 
 namespace caps {
 
+/// Creates an anonymous in-memory file to pass to a subprocess.
+/// @throws error if that fails
+unique_fd make_memory_file(std::string_view content = {});
+
+struct subprocess_options {
+  /// Contents of standard input.
+  std::string input{};
+  /// Descriptors that the program inherits as 3, 4 and so on.
+  std::vector<int> files{};
+  /// "NAME=value" entries that override the environment of this process.
+  std::vector<std::string> environment{};
+  /// Whether the kernel kills the program's group when this process dies.
+  bool dies_with_parent = false;
+};
+
 /// An external program, started without a shell and searched for in `PATH`. It
-/// inherits only the standard streams and gets its own process group, so that
+/// inherits no unlisted descriptors and gets its own process group, so that
 /// Ctrl-C reaches only the caller. The destructor terminates the group.
 class subprocess {
 public:
   /// Starts a program in the background, with its output on standard error.
   /// @param arguments the program, followed by its arguments
   /// @throws error if the program cannot be started
-  explicit subprocess(const std::vector<std::string>& arguments);
+  explicit subprocess(const std::vector<std::string>& arguments,
+                      const subprocess_options& options = {});
   ~subprocess();
 
   subprocess(subprocess&& other) noexcept;
@@ -25,6 +42,10 @@ public:
 
   /// Whether the program has exited.
   bool ended();
+
+  /// Describes the exit, such as "failed with exit code 1".
+  /// @pre `ended()`
+  std::string exit_text() const;
 
   /// Waits up to `timeout` for the program to exit.
   void wait(std::chrono::milliseconds timeout);
@@ -34,6 +55,9 @@ public:
 
 private:
   pid_t pid_ = -1;
+  int status_ = 0;
+  /// Closing this pipe kills the group; see `dies_with_parent`.
+  unique_fd lifeline_;
 };
 
 /// Runs a program like `subprocess`, with `input` on its standard input, waits

@@ -76,6 +76,11 @@ public:
     add(name, "path", toml_string(value), doc);
   }
 
+  void inline_table(std::string_view name, std::string& value,
+                    std::string_view doc) override {
+    add(name, "table", value, doc);
+  }
+
   void choice(std::string_view name, std::string& value,
               const std::vector<std::string_view>& choices,
               std::string_view doc) override {

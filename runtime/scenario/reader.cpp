@@ -229,6 +229,11 @@ loaded_scenario read_layers(std::string_view text, const std::string& origin,
   // Store absolute paths, because the scenario may be reloaded from another
   // directory.
   result.content.plugins = all.plugins;
+  // Only the training batch of an unknown model is known to fit in memory.
+  if (auto& x = result.content;
+      !x.task.python.empty() && x.batch_size > 0
+      && !result.places.knows("evaluation.batch_size"))
+    x.evaluation_batch_size = x.batch_size;
   return result;
 }
 

@@ -28,6 +28,14 @@ progress_unit scenario::unit() const {
   return counts_steps ? progress_unit::step : progress_unit::epoch;
 }
 
+std::string scenario::model_name() const {
+  return task.python.empty() ? model.name() : entry_point_name(task.python);
+}
+
+std::string scenario::data_name() const {
+  return task.python.empty() ? data.name() : task_data_name;
+}
+
 void scenario::compute_on_cpu() {
   device = "cpu";
   for (auto& own : node_overrides)
@@ -89,6 +97,8 @@ void scenario::visit(scenario_visitor& visitor) {
                 "consecutive timeouts after which a neighbor is skipped until "
                 "it responds again; 0: the first timeout fails the run");
     });
+  visitor.table("task", "A model, data and loss defined in Python.",
+                [this](option_visitor& v) { task.describe(v); });
   visitor.table(
     "data", "Dataset, validation split and augmentation.",
     [this](option_visitor& v) {
@@ -129,8 +139,9 @@ void scenario::visit(scenario_visitor& visitor) {
                 "initialize all nodes with the same weights");
       v.file("init_from", init_from,
              "initial checkpoint for all nodes: a safetensors state_dict from "
-             "a run or from PyTorch; empty: random initialization, or the "
-             "weights in model.file");
+             "a run or from PyTorch (Python models also accept torch.save "
+             "files); empty: random initialization, or the weights of the task "
+             "or model.file");
       init_from_digest.describe(v, "init_from_digest", "model.init_from",
                                 init_from);
       v.choice("dtype", dtype, {"float32", "float64"},
@@ -295,7 +306,8 @@ void scenario::visit(scenario_visitor& visitor) {
         "test_samples", test_samples, at_least(0),
         "size of a fixed random subset of the test set to evaluate on; 0: all");
       v.integer("batch_size", evaluation_batch_size, at_least(1),
-                "evaluation batch size; affects only speed and memory");
+                "evaluation batch size; affects only speed and memory; with "
+                "task.python, the default is training.batch_size");
       v.integer("top_k", evaluation_top_k, at_least(1),
                 "k of the top-k accuracy");
       v.boolean("mean_model", evaluation_mean_model,

@@ -10,6 +10,7 @@
 #include "runtime/scenario/component.hpp"
 #include "runtime/scenario/plugin/components.hpp"
 
+#include "runtime/scenario/task_options.hpp"
 #include <functional>
 #include <string>
 #include <vector>
@@ -98,6 +99,8 @@ struct scenario {
   std::chrono::nanoseconds exchange_timeout_max = std::chrono::seconds{10};
   int64_t max_missed = 3;
 
+  task_options task;
+
   component<dataset_factory> data;
   std::string data_path;
   int64_t samples_per_node = 0;
@@ -172,6 +175,10 @@ struct scenario {
 
   /// Steps if the length or an interval is given in steps; otherwise epochs.
   progress_unit unit() const;
+
+  /// The names of the model and the dataset in outputs.
+  std::string model_name() const;
+  std::string data_name() const;
 
   /// Moves all nodes to the CPU.
   void compute_on_cpu();

@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <limits>
 #include <set>
+#include <sstream>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -77,6 +78,29 @@ public:
                  .string();
       put(name, value, std::move(path));
     }
+  }
+
+  void entry_point(std::string_view name, std::string& value,
+                   std::string_view doc) override {
+    text(name, value, doc);
+    if (!entry_point_file(value).empty())
+      file(name, value, doc);
+  }
+
+  void inline_table(std::string_view name, std::string& value,
+                    std::string_view) override {
+    auto x = find(name);
+    if (x == nullptr)
+      return;
+    if (!x->is_table())
+      fail(*x, fmt::format("{}: expected a table, found {}", full(name),
+                           found(*x)));
+    auto copy = *x->as_table();
+    copy.is_inline(true);
+    std::ostringstream out;
+    out << toml::toml_formatter{copy,
+                                toml::format_flags::allow_unicode_strings};
+    put(name, value, out.str());
   }
 
   void choice(std::string_view name, std::string& value,

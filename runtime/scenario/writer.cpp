@@ -33,6 +33,11 @@ public:
     line(name, toml_string(value));
   }
 
+  void inline_table(std::string_view name, std::string& value,
+                    std::string_view) override {
+    line(name, value);
+  }
+
   void choice(std::string_view name, std::string& value,
               const std::vector<std::string_view>&, std::string_view) override {
     line(name, toml_string(value));

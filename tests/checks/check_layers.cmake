@@ -41,7 +41,7 @@ function(check_project_include layer file rank header)
   if(NOT header_layer IN_LIST layers_${layer})
     message(SEND_ERROR "${file} includes ${header}: ${layer}/ may include only "
       "${layers_${layer}}, by their path from the root")
-  elseif(header_rank GREATER rank AND NOT file IN_LIST upward_includes_allowed)
+  elseif(header_rank GREATER rank)
     message(SEND_ERROR "${file} includes ${header} from a higher module")
   elseif(file MATCHES "^actors/protocols/" AND header_layer STREQUAL "actors"
          AND NOT header MATCHES "^actors/(node|protocols)/")

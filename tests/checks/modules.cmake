@@ -2,8 +2,7 @@
 # before it, so the include graph has no cycles.
 
 set(modules_models
-  base tensor kernels io nets data optim consensus compression training
-  torchscript)
+  base tensor kernels io nets data optim consensus compression training)
 
 set(modules_actors
   links clock compute observation node membership evaluation coordination
@@ -22,6 +21,3 @@ set(modules_runtime
   experiments/calibration experiments/runner experiments/analysis
   experiments/study experiments/chaos experiments/conformance
   cli)
-
-# The registry of built-in models lists the TorchScript loader.
-set(upward_includes_allowed models/nets/built_in_nets.cpp)

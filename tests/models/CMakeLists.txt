@@ -52,11 +52,9 @@ caps_test(PROGRAM tests_models FILE io/weights_test.cpp)
 caps_test(PROGRAM tests_models FILE training/landscape/directions_test.cpp)
 caps_test(PROGRAM tests_models FILE training/landscape/plane_losses_test.cpp TIMEOUT 300)
 target_sources(tests_models PRIVATE
-  ../support/array_maker.cpp
-  ../support/script_maker.cpp)
+  ../support/array_maker.cpp)
 target_link_libraries(tests_models PRIVATE caps::minizip)
 caps_test(PROGRAM tests_models FILE data/file_data_test.cpp)
-caps_test(PROGRAM tests_models FILE torchscript/script_net_test.cpp)
 caps_test(PROGRAM tests_models FILE consensus/reference_test.cpp LABELS reference)
 target_sources(tests_models PRIVATE
   support/simulate.cpp

@@ -6,24 +6,20 @@
 
 namespace caps {
 
-plane_losses::plane_losses(std::shared_ptr<const net> model,
+plane_losses::plane_losses(std::shared_ptr<const task> model,
                            parameter_plane plane, at::Tensor buffers,
-                           const dataset& data,
-                           std::span<const int64_t> indices)
+                           std::shared_ptr<const dataset> data,
+                           std::vector<int64_t> indices, int64_t batch_size)
   : model_(std::move(model)), plane_(std::move(plane)),
-    buffers_(std::move(buffers)) {
-  at::NoGradGuard no_grad;
-  auto type = plane_.origin.scalar_type();
-  for (auto chunk : evaluation_chunks(indices))
-    batches_.push_back(data.gather(chunk, type));
-}
+    buffers_(std::move(buffers)), data_(std::move(data)),
+    indices_(std::move(indices)), batch_size_(batch_size) {}
 
 evaluation_sum plane_losses::at(double a, double b) const {
   at::NoGradGuard no_grad;
   auto weights = point_of(plane_, a, b);
   std::vector<evaluation_sum> sums;
-  for (const auto& x : batches_)
-    sums.push_back(evaluate_batch(*model_, weights, buffers_, x));
+  for (auto chunk : evaluation_chunks(indices_, batch_size_))
+    sums.push_back(model_->evaluate(weights, buffers_, *data_, chunk, 1));
   return combine(sums);
 }
 

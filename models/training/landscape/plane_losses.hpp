@@ -1,34 +1,35 @@
 #pragma once
 
 #include "models/data/dataset.hpp"
-#include "models/nets/net.hpp"
 #include "models/training/evaluation.hpp"
 #include "models/training/landscape/directions.hpp"
+#include "models/training/task.hpp"
 
 #include <cstdint>
 #include <memory>
-#include <span>
 #include <vector>
 
 namespace caps {
 
-/// Evaluates a model's loss on a plane in parameter space, using batches that
-/// are prepared once. Buffers (BatchNorm statistics) are fixed across the
-/// plane.
+/// Evaluates a model's loss on a plane in parameter space. Buffers
+/// (BatchNorm statistics) are fixed across the plane.
 class plane_losses {
 public:
-  plane_losses(std::shared_ptr<const net> model, parameter_plane plane,
-               at::Tensor buffers, const dataset& data,
-               std::span<const int64_t> indices);
+  plane_losses(std::shared_ptr<const task> model, parameter_plane plane,
+               at::Tensor buffers, std::shared_ptr<const dataset> data,
+               std::vector<int64_t> indices,
+               int64_t batch_size = evaluation_batch_size);
 
   /// Evaluates the parameters at (a, b). Thread-safe and deterministic.
   evaluation_sum at(double a, double b) const;
 
 private:
-  std::shared_ptr<const net> model_;
+  std::shared_ptr<const task> model_;
   parameter_plane plane_;
   at::Tensor buffers_;
-  std::vector<batch> batches_;
+  std::shared_ptr<const dataset> data_;
+  std::vector<int64_t> indices_;
+  int64_t batch_size_;
 };
 
 } // namespace caps

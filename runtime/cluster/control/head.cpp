@@ -275,6 +275,7 @@ run_end run_head(run_plan& plan, const run_settings& settings,
     settings.setup->begin("setting up the processes");
     settings.setup->delegate_interrupts();
   }
+  plan.model->reserve(settings.threads);
   real_compute compute{settings.threads};
   std::optional<run_past> past;
   if (told) {

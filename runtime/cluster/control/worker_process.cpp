@@ -140,6 +140,7 @@ run_end run_worker_process(run_plan& plan, const run_settings& settings,
   // Actors, network and clocks need threads in addition to the compute threads.
   ensure_threads(settings.threads, settings.threads + 4);
   shutdown_watchdog leaving;
+  plan.model->reserve(settings.threads);
   real_compute compute{settings.threads};
   plan.environment->compute = &compute;
   if (plan.environment->states)

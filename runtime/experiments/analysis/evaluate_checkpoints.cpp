@@ -1,7 +1,6 @@
 #include "runtime/experiments/analysis/evaluate_checkpoints.hpp"
 
 #include "models/base/file_text.hpp"
-#include "models/io/weights.hpp"
 #include "models/training/evaluation.hpp"
 #include "models/training/finite.hpp"
 #include "runtime/engine/cluster.hpp"
@@ -149,20 +148,23 @@ evaluated_checkpoint measure(const fs::path& file,
                              const checkpoint_eval_context& by,
                              const evaluate_options& options) {
   const auto& plan = by.plan;
-  const auto& net = *plan.model;
+  const auto& model = *plan.model;
   auto like = plan.environment->options.device(at::kCPU);
-  auto weights = at::zeros({net.layout().numel()}, like);
-  auto buffers = at::zeros({net.layout().buffer_numel()}, like);
+  auto weights = at::zeros({model.layout().numel()}, like);
+  auto buffers = at::zeros({model.layout().buffer_numel()}, like);
   auto contents = read_safetensors(file);
-  import_weights(net.layout(), contents, file.string(), weights, buffers);
-  auto chunks = evaluation_chunks(by.samples.indices, options.batch_size);
+  model.load_state_dict(contents, file.string(), weights, buffers);
+  auto chunks = evaluation_chunks(by.samples.indices,
+                                  options.batch_size > 0
+                                    ? options.batch_size
+                                    : plan.content.evaluation_batch_size);
   auto sum_of = [&](int64_t top) {
     std::vector<evaluation_sum> parts(chunks.size());
-    run_jobs(parts.size(), options.thread_count(), &watch_interrupts(),
-             [&](size_t i) {
-               parts[i] = evaluate_chunk(net, weights, buffers,
-                                         *by.samples.data, chunks[i], top);
-             });
+    run_jobs(
+      parts.size(), options.thread_count(), &watch_interrupts(), [&](size_t i) {
+        parts[i]
+          = model.evaluate(weights, buffers, *by.samples.data, chunks[i], top);
+      });
     if (watch_interrupts())
       throw error("interrupted", exit_code::interrupted);
     return combine(parts);
@@ -177,11 +179,11 @@ evaluated_checkpoint measure(const fs::path& file,
   result.epoch = metadata_value("epoch");
   result.step = metadata_value("step");
   auto sum = sum_of(1);
-  result.samples = sum.count;
+  result.samples = std::ssize(by.samples.indices);
   result.found = to_evaluation(sum, by.samples.data->shape());
   if (!weights.isfinite().all().item<bool>())
     result.divergence = "its weights are not finite";
-  else if (!buffers_are_finite(net, buffers))
+  else if (!buffers_are_finite(model, buffers))
     result.divergence = "its buffers are not finite";
   else if (!std::isfinite(result.found.loss))
     result.divergence = "its loss is not finite";

@@ -19,7 +19,8 @@ struct evaluate_options : common_options {
   std::filesystem::path scenario;
   /// "test", "validation" or "train".
   std::string split = "test";
-  int64_t batch_size = 100;
+  /// 0: the scenario's `evaluation.batch_size`.
+  int64_t batch_size = 0;
   /// Above 1, top-k accuracy is also reported.
   int64_t top_k = 1;
 };

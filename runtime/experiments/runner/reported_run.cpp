@@ -46,7 +46,7 @@ summary_metadata summary_facts(const run_plan& plan,
           static_cast<uint64_t>(x.seed),
           x.clock,
           x.protocol.name(),
-          x.model.name(),
+          x.model_name(),
           settings.threads,
           settings.processes,
           plan.model->layout().numel(),
@@ -98,8 +98,8 @@ std::string header(const run_plan& plan, const run_settings& settings,
                  : count(settings.threads, "thread", "threads");
   return fmt::format("{}: {}, {}, {} ({} parameters) on {}, {} clock, {}\n"
                      "results in {}\n",
-                     x.name, who, x.protocol.name(), x.model.name(),
-                     plan.model->layout().numel(), x.data.name(), x.clock,
+                     x.name, who, x.protocol.name(), x.model_name(),
+                     plan.model->layout().numel(), x.data_name(), x.clock,
                      where, out.string());
 }
 
@@ -365,13 +365,13 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
                                      : nullptr;
   auto run_metadata = data_metadata(plan);
   run_metadata["scenario"] = x.name;
-  add_weights_files(all, out, plan.model->layout_ptr(), run_metadata);
+  add_weights_files(all, out, plan.model, run_metadata);
   if (checkpoint_options keep{x.checkpoint_every, x.evaluation_every,
                               x.checkpoint_keep, x.checkpoint_best,
                               plan.nodes.size(), x.evaluation_metric};
       keep.wanted())
     all.add<checkpoint_files>(out, previous_results_directory(results, options),
-                              keep, plan.model->layout_ptr(), run_metadata);
+                              keep, plan.model, run_metadata);
   auto& outcome
     = all.add<summary>(out / "summary.json", summary_facts(plan, settings));
   if (recording != nullptr)

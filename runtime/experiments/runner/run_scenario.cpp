@@ -126,7 +126,7 @@ exit_code run_forked_worker(run_plan& plan, const launch_spec& order,
 /// `own`.
 std::shared_ptr<fork_server> make_fork_server(run_plan& plan,
                                               const launch_spec& own) {
-  if (!autograd_is_fork_safe())
+  if (!autograd_is_fork_safe() || !plan.model->describe().is_fork_safe)
     return nullptr;
   try {
     return std::make_shared<fork_server>(

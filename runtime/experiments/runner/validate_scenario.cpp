@@ -78,10 +78,12 @@ void print_estimate(const run_plan& plan, const run_options& options) {
 void print_cost(const run_plan& plan) {
   const auto& x = plan.content;
   const auto& layout = plan.model->layout();
-  print("# model: {}, {} parameters ({}), {} buffers, {} multiply-adds per "
-        "sample\n",
-        x.model.name(), layout.numel(), human_bytes(vector_bytes(plan)),
-        layout.buffer_numel(), plan.model->multiply_adds());
+  auto multiply_adds = plan.model->describe().multiply_adds;
+  print("# model: {}, {} parameters ({}), {} buffers{}\n", x.model_name(),
+        layout.numel(), human_bytes(vector_bytes(plan)), layout.buffer_numel(),
+        multiply_adds > 0
+          ? fmt::format(", {} multiply-adds per sample", multiply_adds)
+          : "");
   auto shared = plan.environment->protocol->servers().shared_steps;
   auto per_epoch = plan.environment->steps_per_epoch;
   auto epochs = x.steps > 0
@@ -171,7 +173,7 @@ json_object plan_json(run_plan& plan, const run_options& options) {
           {"parameters", layout.numel()},
           {"parameter_bytes", vector_bytes(plan)},
           {"buffers", layout.buffer_numel()},
-          {"multiply_adds", plan.model->multiply_adds()},
+          {"multiply_adds", plan.model->describe().multiply_adds},
           {"steps", steps_per_node(plan)},
           {"steps_per_epoch", plan.environment->steps_per_epoch},
           {"messages_a_round", sent.messages_per_round},

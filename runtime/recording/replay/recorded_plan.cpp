@@ -33,11 +33,13 @@ void check_files(const std::string& scenario, const std::string& path,
   if (table.contains("include"))
     throw data_error(fmt::format(
       "{}: a recorded scenario must not include other files", path));
-  auto script = table["model"]["file"].value_or(std::string{});
-  if (!script.empty() && !(may_load && may_load(script)))
-    throw input_error(fmt::format("{}: loading the model {} would execute its "
-                                  "code; pass --trust if you trust its source",
-                                  path, script));
+  for (auto key : {"task.python", "model.file"}) {
+    auto code = table.at_path(key).value_or(std::string{});
+    if (!code.empty() && !(may_load && may_load(code)))
+      throw input_error(fmt::format("{}: loading {} would execute its code; "
+                                    "pass --trust if you trust its source",
+                                    path, code));
+  }
   auto plugins = table["plugins"]["load"].as_array();
   if (plugins == nullptr)
     return;
@@ -60,9 +62,8 @@ bool ask_to_load(const std::string& recording, const std::string& plugin) {
   std::fstream terminal{"/dev/tty", std::ios::in | std::ios::out};
   if (!terminal)
     return false;
-  terminal << recording << " was recorded with the plugin " << plugin
-           << ".\nLoading it executes its code in this process. Load it? [y/N] "
-           << std::flush;
+  terminal << recording << " was recorded with " << plugin
+           << ".\nLoading it executes its code. Load it? [y/N] " << std::flush;
   std::string answer;
   std::getline(terminal, answer);
   return answer == "y" || answer == "Y" || answer == "yes";

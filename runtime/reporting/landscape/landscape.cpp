@@ -211,8 +211,8 @@ landscape_outcome compute_landscape(const landscape_inputs& subject,
   write_results_manifest(how.folder, landscape_file_names());
   auto plain = (how.folder / "").parent_path();
   add_to_manifest(plain.parent_path(), plain.filename());
-  plane_losses losses{subject.model, plan.plane, subject.buffers, *subject.data,
-                      plan.indices};
+  plane_losses losses{subject.model, plan.plane,   subject.buffers,
+                      subject.data,  plan.indices, subject.batch_size};
   landscape_outcome result;
   result.rows_before = file.rows();
   auto shape = subject.data->shape();

@@ -102,6 +102,7 @@ private:
     first_ = x.run().source;
     result_.title = x.run().name;
     result_.model = plan.model;
+    result_.batch_size = plan.content.evaluation_batch_size;
     if (how_.samples == landscape_samples::test) {
       auto test = test_samples(plan);
       result_.data = test.data;

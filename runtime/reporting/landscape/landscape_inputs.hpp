@@ -1,7 +1,7 @@
 #pragma once
 
 #include "models/data/dataset.hpp"
-#include "models/nets/net.hpp"
+#include "models/training/task.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/reporting/landscape/trajectory.hpp"
@@ -35,8 +35,9 @@ struct landscape_input_settings {
 struct landscape_inputs {
   /// Name of the first run.
   std::string title;
-  std::shared_ptr<const net> model;
+  std::shared_ptr<const task> model;
   std::shared_ptr<const dataset> data;
+  int64_t batch_size = evaluation_batch_size;
   /// Indices of the samples that the run was trained or evaluated on.
   std::vector<int64_t> indices;
   /// Final parameters of the first run, of shape [P].

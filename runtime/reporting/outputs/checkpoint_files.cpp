@@ -61,10 +61,10 @@ int64_t number_in(const std::map<std::string, std::string>& x,
 
 checkpoint_files::checkpoint_files(
   const fs::path& results, fs::path earlier, const checkpoint_options& options,
-  std::shared_ptr<const parameter_layout> layout,
+  std::shared_ptr<const task> model,
   std::map<std::string, std::string> run_metadata)
   : folder_(results / folder_name), earlier_(std::move(earlier)),
-    options_(options), layout_(std::move(layout)),
+    options_(options), model_(std::move(model)),
     run_metadata_(std::move(run_metadata)) {
   if (!earlier_.empty())
     earlier_ /= folder_name;
@@ -178,7 +178,7 @@ void checkpoint_files::write(const fs::path& folder, const node_snapshot& x,
     more[last_key] = "yes";
   more.insert(run_metadata_.begin(), run_metadata_.end());
   more["epoch"] = std::to_string(x.epoch);
-  write_weights(folder, *layout_, x, std::move(more));
+  write_weights(folder, *model_, x, std::move(more));
 }
 
 void checkpoint_files::drop_old() {

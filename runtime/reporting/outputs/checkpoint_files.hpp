@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/observation/run_observer.hpp"
-#include "models/tensor/parameter_layout.hpp"
+#include "models/training/task.hpp"
 
 #include <cstdint>
 #include <filesystem>
@@ -48,7 +48,7 @@ public:
   checkpoint_files(const std::filesystem::path& results,
                    std::filesystem::path earlier,
                    const checkpoint_options& options,
-                   std::shared_ptr<const parameter_layout> layout,
+                   std::shared_ptr<const task> model,
                    std::map<std::string, std::string> run_metadata);
 
   void notify(const run_event& event) override;
@@ -75,7 +75,7 @@ private:
   std::filesystem::path folder_;
   std::filesystem::path earlier_;
   checkpoint_options options_;
-  std::shared_ptr<const parameter_layout> layout_;
+  std::shared_ptr<const task> model_;
   std::map<std::string, std::string> run_metadata_;
   /// Step counts and finished nodes at the resume point.
   std::map<node_id, int64_t> steps_;

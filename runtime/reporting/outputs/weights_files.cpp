@@ -1,7 +1,6 @@
 #include "runtime/reporting/outputs/weights_files.hpp"
 
 #include "actors/node/payload_tensor.hpp"
-#include "models/io/weights.hpp"
 
 #include <fmt/format.h>
 
@@ -9,11 +8,11 @@
 
 namespace caps {
 
-void write_weights(const std::filesystem::path& folder,
-                   const parameter_layout& layout, const node_snapshot& x,
+void write_weights(const std::filesystem::path& folder, const task& model,
+                   const node_snapshot& x,
                    std::map<std::string, std::string> more, fsync_mode when) {
-  auto contents = export_weights(layout, to_tensor(x.weights).cpu(),
-                                 to_tensor(x.buffers).cpu());
+  auto contents
+    = model.state_dict(to_tensor(x.weights).cpu(), to_tensor(x.buffers).cpu());
   contents.metadata.merge(std::move(more));
   contents.metadata["node"] = std::to_string(x.stamp.source);
   contents.metadata["step"] = std::to_string(x.stamp.step);
@@ -22,12 +21,12 @@ void write_weights(const std::filesystem::path& folder,
 }
 
 void add_weights_files(observers& all, const std::filesystem::path& folder,
-                       const std::shared_ptr<const parameter_layout>& layout,
+                       const std::shared_ptr<const task>& model,
                        const std::map<std::string, std::string>& run_metadata) {
   all.subscribe(
     [=](const node_snapshot& x) {
       if (x.final)
-        write_weights(folder, *layout, x, run_metadata, fsync_mode::later);
+        write_weights(folder, *model, x, run_metadata, fsync_mode::later);
     },
     [folder](const run_end&) { sync_file_system(folder); });
 }

@@ -40,8 +40,10 @@ std::vector<classified_model> classify(const run_plan& plan,
   std::vector<confusion_matrix> parts(all.size() * chunks.size(), none);
   run_jobs(parts.size(), how.threads, nullptr, [&](size_t i) {
     const auto& model = all[i / chunks.size()];
-    parts[i] = confusion_of_chunk(*plan.model, model.weights, model.buffers,
-                                  *samples.data, chunks[i % chunks.size()]);
+    auto chunk = samples.data->gather(chunks[i % chunks.size()],
+                                      model.weights.scalar_type());
+    parts[i]
+      = confusion_of(plan.model->predict(model.weights, model.buffers, chunk));
   });
   for (size_t i = 0; i < parts.size(); ++i)
     result[i / chunks.size()].counts += parts[i];

@@ -2,7 +2,6 @@
 
 #include "models/base/errors.hpp"
 #include "models/consensus/distance.hpp"
-#include "models/io/weights.hpp"
 #include "runtime/engine/data_metadata.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/reporting/report/snapshot_vector.hpp"
@@ -72,8 +71,8 @@ models_from_checkpoints(const run_plan& plan,
     if (result.empty()) // All nodes have the same data.
       check_data_digest(plan, contents.metadata[data_digest_key],
                         file.string());
-    import_weights(plan.model->layout(), contents, file.string(), model.weights,
-                   model.buffers);
+    plan.model->load_state_dict(contents, file.string(), model.weights,
+                                model.buffers);
     result.push_back(std::move(model));
   }
   return result;

@@ -131,6 +131,11 @@ void read_scenario_metadata(const std::string& origin, finished_run& to) {
   to.protocol = text("protocol", "name");
   to.model = text("model", "name");
   to.data = text("data", "name");
+  if (auto python = table["task"]["python"].value_or(std::string{});
+      !python.empty()) {
+    to.model = entry_point_name(python);
+    to.data = task_data_name;
+  }
   to.topology = text("topology", "kind");
   to.topology_rows = table["topology"]["rows"].value_or(int64_t{0});
   to.clock = text("clock", "kind");

@@ -61,7 +61,7 @@ json to_grayscale(const at::Tensor& x) {
 
 /// Returns the first layer's feature maps for an image, if that layer is a
 /// convolution.
-json first_layer_feature_maps(const net& model, const at::Tensor& weights,
+json first_layer_feature_maps(const task& model, const at::Tensor& weights,
                               const at::Tensor& picture) {
   const auto& entries = model.layout().entries();
   const auto& first = entries.front();
@@ -126,7 +126,7 @@ json predictions::of(recording_file& file, const node_state& weights,
   auto own = flat(weights, layout.numel(), type);
   auto state = buffers != nullptr ? flat(*buffers, layout.buffer_numel(), type)
                                   : at::empty({0}, type);
-  auto [output, target] = predict_batch(*x.model, own, state, x.samples);
+  auto [output, target] = x.model->predict(own, state, x.samples);
   auto has_classes = x.shape.classes > 0 && output.dim() == 2;
   auto classes = has_classes ? top_classes(output) : json::array();
   auto all = json::array();

@@ -34,7 +34,7 @@ public:
 private:
   /// A recording's model and the batch to evaluate.
   struct subject {
-    std::shared_ptr<const net> model;
+    std::shared_ptr<const task> model;
     data_shape shape;
     batch samples;
   };

@@ -73,8 +73,8 @@ plugin_consent viewer_plugin_consent(const viewer_options& options) {
   return [trusts = options.trust](const std::string& plugin) {
     if (!trusts)
       throw input_error(
-        fmt::format("the recording requires the plugin {}; start `view` with "
-                    "--plugin or --trust to load it",
+        fmt::format("the recording requires the code in {}; start `view` with "
+                    "--trust (or --plugin) to load it",
                     plugin));
     return true;
   };

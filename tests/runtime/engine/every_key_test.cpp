@@ -384,7 +384,7 @@ TEST_CASE("no key of a peer-to-peer run is silently ignored", "[every_key]") {
     {{},
      {"", "nodes", "topology", "communication", "data", "partition", "model",
       "training", "optimizer", "lr_schedule", "protocol", "compute", "node",
-      "link", "edge", "fault", "evaluation", "recording"},
+      "link", "edge", "fault", "evaluation", "recording", "task"},
      {{"node", "id = 1, slowdown = 2"},
       {"edge", "from = 0, to = 1, drop = 0.5"},
       {"fault", "node = 3, at = \"35ms\""}}});

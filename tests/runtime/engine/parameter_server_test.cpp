@@ -113,9 +113,9 @@ std::vector<std::string> operator+(std::vector<std::string> x,
 at::Tensor gradient_at(const run_plan& plan, const at::Tensor& weights,
                        const std::vector<int64_t>& samples) {
   auto result = at::zeros_like(weights);
-  auto copy = weights.clone();
-  compute_gradient(*plan.model, {copy, result, at::zeros({0}, at::kDouble)},
-                   plan.data.train->gather(samples, at::kDouble), {});
+  gradient_tensors tensors{weights.clone(), result,
+                           at::zeros({0}, at::kDouble)};
+  plan.model->gradient(tensors, {*plan.data.train, samples});
   return result;
 }
 

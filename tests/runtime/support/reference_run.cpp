@@ -12,6 +12,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "models/training/native_task.hpp"
 #include <algorithm>
 #include <array>
 
@@ -237,7 +238,7 @@ run_plan plan_of(const reference& x, int64_t steps,
                  const std::vector<std::string>& settings) {
   auto plan = make_plan(parse_scenario(scenario_of(x, steps), x.name, settings,
                                        built_in_components()));
-  plan.model = std::make_shared<flat_regression>(x.layout);
+  plan.model = make_native_task(std::make_shared<flat_regression>(x.layout));
   plan.environment->model = plan.model;
   inject_losses(x, plan);
   if (x.center.empty())

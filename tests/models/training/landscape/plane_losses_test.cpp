@@ -12,6 +12,7 @@
 #include <ATen/ops/argmax.h>
 #include <ATen/ops/cross_entropy_loss.h>
 
+#include "models/training/native_task.hpp"
 #include <cmath>
 #include <thread>
 
@@ -57,7 +58,7 @@ struct subject {
   }
 
   plane_losses losses() const {
-    return {model, plane, buffers, *data.train, indices};
+    return {make_native_task(model), plane, buffers, data.train, indices};
   }
 };
 

@@ -1,0 +1,62 @@
+#include "models/training/native_task.hpp"
+
+#include "models/io/weights.hpp"
+
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+class native_task final : public task {
+public:
+  native_task(std::shared_ptr<const net> model, preset_weights start)
+    : task({.layout = model->layout_ptr(),
+            .start = std::move(start),
+            .multiply_adds = model->multiply_adds(),
+            .sums_loss = model->sums_loss()}),
+      model_(std::move(model)) {}
+
+  gradient_summary gradient(gradient_tensors& tensors,
+                            const gradient_request& request) const override {
+    return compute_gradient(*model_, tensors,
+                            request.gather(tensors.weights.options()),
+                            request.dropout_seed);
+  }
+
+  evaluation_sum evaluate(const at::Tensor& weights, const at::Tensor& buffers,
+                          const dataset& data, std::span<const int64_t> samples,
+                          int64_t top) const override {
+    return evaluate_chunk(*model_, weights, buffers, data, samples, top);
+  }
+
+  model_prediction predict(const at::Tensor& weights, const at::Tensor& buffers,
+                           const batch& samples) const override {
+    return predict_batch(*model_, weights, buffers, samples);
+  }
+
+  tensor_file state_dict(const at::Tensor& weights,
+                         const at::Tensor& buffers) const override {
+    return export_weights(layout(), weights, buffers);
+  }
+
+  void load_state_dict(const tensor_file& contents, const std::string& origin,
+                       const at::Tensor& weights,
+                       const at::Tensor& buffers) const override {
+    import_weights(layout(), contents, origin, weights, buffers);
+  }
+
+private:
+  std::shared_ptr<const net> model_;
+};
+
+} // namespace
+
+std::shared_ptr<const task> make_native_task(std::shared_ptr<const net> model,
+                                             preset_weights start) {
+  if (!start.weights.defined() && model->start() != nullptr)
+    start = *model->start();
+  return std::make_shared<native_task>(std::move(model), std::move(start));
+}
+
+} // namespace caps

@@ -1,0 +1,14 @@
+#pragma once
+
+#include "models/training/task.hpp"
+
+#include <memory>
+
+namespace caps {
+
+/// Returns a task that runs a C++ model on the calling thread.
+/// @param start initial values; by default those supplied with the model
+std::shared_ptr<const task> make_native_task(std::shared_ptr<const net> model,
+                                             preset_weights start = {});
+
+} // namespace caps

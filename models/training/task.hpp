@@ -1,0 +1,112 @@
+#pragma once
+
+#include "models/data/dataset.hpp"
+#include "models/io/safetensors.hpp"
+#include "models/training/classification.hpp"
+#include "models/training/evaluation.hpp"
+#include "models/training/gradient.hpp"
+
+#include <memory>
+#include <span>
+#include <string>
+#include <utility>
+
+namespace caps {
+
+/// The properties of a task that are fixed for a run.
+struct task_description {
+  std::shared_ptr<const parameter_layout> layout{};
+  /// Initial values; undefined tensors request random initialization.
+  preset_weights start{};
+  /// Multiply-adds per sample in the forward pass; 0 if unknown.
+  int64_t multiply_adds = 0;
+  /// Whether the gradient is that of the summed loss instead of the mean.
+  bool sums_loss = false;
+  /// Whether a step may modify parameters or leave some without a gradient; see
+  /// `task::gradient`.
+  bool is_dynamic = false;
+  /// Whether a forked copy of this process can use the task.
+  bool is_fork_safe = true;
+};
+
+/// A training batch and the seeds of all its random choices.
+struct gradient_request {
+  const dataset& data;
+  /// Indices into `data`; not empty.
+  std::span<const int64_t> samples;
+  augmentation change{};
+  uint64_t augmentation_seed = 0;
+  uint64_t dropout_seed = 0;
+
+  /// Gathers the augmented batch with the dtype and device of `like`.
+  batch gather(const at::TensorOptions& like) const {
+    random_stream stream{augmentation_seed};
+    return data.gather_on(like.device(), samples, like.dtype().toScalarType(),
+                          change, &stream);
+  }
+};
+
+/// What a run trains: a model and its loss, as functions of flat parameters
+/// [P], flat buffers [B] and sample indices. A task keeps no node state, so all
+/// nodes of a process share one. All functions are thread-safe and
+/// deterministic. Datasets must be those that the task was created with.
+class task {
+public:
+  explicit task(task_description description)
+    : description_(std::move(description)) {}
+
+  virtual ~task() = default;
+
+  const task_description& describe() const noexcept { return description_; }
+
+  const parameter_layout& layout() const noexcept { return *layout_ptr(); }
+
+  const std::shared_ptr<const parameter_layout>& layout_ptr() const noexcept {
+    return description_.layout;
+  }
+
+  /// Prepares for `threads` concurrent calls, so that setup does not delay the
+  /// first steps. Further concurrent calls may have to wait.
+  virtual void reserve(size_t /*threads*/) const {}
+
+  /// Overwrites `tensors.gradient` and updates `tensors.buffers` in place.
+  ///
+  /// A dynamic task marks parameters without a gradient as described at
+  /// `per_tensor_optimizer`. If its forward pass modifies parameters, it
+  /// replaces `tensors.weights` with a new tensor.
+  virtual gradient_summary gradient(gradient_tensors& tensors,
+                                    const gradient_request& request) const
+    = 0;
+
+  /// Evaluates `samples` as one batch in evaluation mode.
+  /// @param top k of the top-k accuracy
+  virtual evaluation_sum
+  evaluate(const at::Tensor& weights, const at::Tensor& buffers,
+           const dataset& data, std::span<const int64_t> samples,
+           int64_t top) const
+    = 0;
+
+  /// Returns the model's outputs for a gathered batch in evaluation mode.
+  virtual model_prediction predict(const at::Tensor& weights,
+                                   const at::Tensor& buffers,
+                                   const batch& samples) const
+    = 0;
+
+  /// Returns the model's PyTorch state dictionary with the given values.
+  virtual tensor_file state_dict(const at::Tensor& weights,
+                                 const at::Tensor& buffers) const
+    = 0;
+
+  /// Copies a state dictionary into `weights` and `buffers`.
+  /// @param origin name of the file in errors
+  /// @throws input_error if it does not match the model
+  virtual void
+  load_state_dict(const tensor_file& contents, const std::string& origin,
+                  const at::Tensor& weights, const at::Tensor& buffers) const
+    = 0;
+
+private:
+  task_description description_;
+};
+
+} // namespace caps

@@ -1,0 +1,52 @@
+#pragma once
+
+#include "models/base/errors.hpp"
+#include "models/data/dataset.hpp"
+#include "runtime/engine/python/worker_channel.hpp"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace caps {
+
+/// Stands for a split of a Python task, whose samples exist only in the
+/// workers.
+class remote_dataset final : public dataset {
+public:
+  /// @param description a worker's reply to "describe"
+  /// @param split "train" or "test"
+  remote_dataset(const worker_message& description, std::string split,
+                 std::string origin)
+    : split_(std::move(split)), origin_(std::move(origin)) {
+    const auto& own = description.fields.at(split_);
+    own.at("size").get_to(size_);
+    own.at("digest").get_to(digest_);
+    description.fields.at("perplexity").get_to(shape_.has_perplexity);
+    if (auto x = description.tensor(split_ + ".labels"); x.defined())
+      labels_.assign(x.data_ptr<int64_t>(), x.data_ptr<int64_t>() + x.numel());
+  }
+
+  const std::string& split() const noexcept { return split_; }
+
+  int64_t size() const override { return size_; }
+  data_shape shape() const override { return shape_; }
+  std::span<const int64_t> labels() const override { return labels_; }
+  uint64_t digest() const override { return digest_; }
+  std::string origin() const override { return origin_; }
+
+  batch gather(std::span<const int64_t>, at::ScalarType, const augmentation&,
+               random_stream*) const override {
+    throw input_error("the samples of a Python task cannot be displayed");
+  }
+
+private:
+  std::string split_;
+  std::string origin_;
+  int64_t size_ = 0;
+  uint64_t digest_ = 0;
+  data_shape shape_;
+  std::vector<int64_t> labels_;
+};
+
+} // namespace caps

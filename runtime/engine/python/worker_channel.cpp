@@ -1,0 +1,148 @@
+#include "runtime/engine/python/worker_channel.hpp"
+
+#include "models/base/options.hpp"
+#include "runtime/engine/python/worker_archive.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+
+#include <poll.h>
+#include <sys/socket.h>
+
+namespace caps {
+
+namespace {
+
+/// Imports the archive as a package. The descriptors are those of the socket,
+/// the shared memory and the archive.
+constexpr auto worker_bootstrap
+  = "import sys; sys.path[:] = filter(None, sys.path); "
+    "package = sys.modules['_caps_runtime'] = type(sys)('_caps_runtime'); "
+    "package.__path__ = ['/proc/self/fd/5']; "
+    "from _caps_runtime._worker import main; main(3, 4)";
+
+constexpr std::chrono::seconds python_exit_grace{3};
+
+std::string python_interpreter() {
+  const auto* chosen = std::getenv("CAPS_PYTHON");
+  return chosen != nullptr && *chosen != '\0' ? chosen : "python3";
+}
+
+} // namespace
+
+at::Tensor worker_message::tensor(std::string_view name) const {
+  auto i = std::ranges::find(tensors, name, &named_tensor::name);
+  return i != tensors.end() ? i->value : at::Tensor{};
+}
+
+worker_channel::worker_channel(int memory)
+  : interpreter_(python_interpreter()) {
+  int ends[2];
+  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
+    throw error(fmt::format("cannot connect to a Python worker: {}",
+                            std::strerror(errno)));
+  socket_ = unique_fd{ends[0]};
+  unique_fd remote{ends[1]};
+  auto archive = make_memory_file(python_worker_archive());
+  subprocess_options options{
+    .files = {remote.get(), memory, archive.get()},
+    // Results must depend neither on the core count nor on the order of sets.
+    .environment = {"OMP_NUM_THREADS=1", "OPENBLAS_NUM_THREADS=1",
+                    "MKL_NUM_THREADS=1", "PYTHONHASHSEED=0"},
+    .dies_with_parent = true};
+  try {
+    process_.emplace(
+      std::vector<std::string>{interpreter_, "-u", "-c", worker_bootstrap},
+      options);
+  } catch (const error& e) {
+    throw input_error(fmt::format(
+      "{}; set CAPS_PYTHON to a Python interpreter with PyTorch and NumPy",
+      e.what()));
+  }
+}
+
+worker_channel::~worker_channel() {
+  close();
+  if (process_)
+    process_->wait(python_exit_grace);
+}
+
+void worker_channel::close() noexcept {
+  socket_ = {};
+}
+
+worker_message worker_channel::call(const std::string& method,
+                                    const worker_message& request,
+                                    std::chrono::nanoseconds timeout) {
+  timeout_ = timeout;
+  auto body = to_safetensors(
+    {request.tensors, {{"method", method}, {"fields", request.fields.dump()}}});
+  uint64_t size = body.size();
+  send(body.insert(0, reinterpret_cast<const char*>(&size), sizeof size));
+  std::memcpy(&size, receive(sizeof size).data(), sizeof size);
+  auto reply = from_safetensors(receive(size), "the reply of a Python worker",
+                                checksums::verified_if_present);
+  if (auto i = reply.metadata.find("error"); i != reply.metadata.end())
+    throw input_error(i->second);
+  return {nlohmann::json::parse(reply.metadata.at("fields")),
+          std::move(reply.tensors)};
+}
+
+void worker_channel::send(std::string_view bytes) {
+  while (!bytes.empty()) {
+    auto count = ::send(socket_.get(), bytes.data(), bytes.size(),
+                        MSG_NOSIGNAL | MSG_DONTWAIT);
+    if (count >= 0)
+      bytes.remove_prefix(static_cast<size_t>(count));
+    else if (errno == EAGAIN)
+      await(POLLOUT);
+    else
+      fail_with_exit_status();
+  }
+}
+
+std::string worker_channel::receive(size_t size) {
+  std::string result(size, '\0');
+  for (size_t done = 0; done < size;) {
+    auto count
+      = ::recv(socket_.get(), result.data() + done, size - done, MSG_DONTWAIT);
+    if (count > 0)
+      done += static_cast<size_t>(count);
+    else if (count < 0 && errno == EAGAIN)
+      await(POLLIN);
+    else
+      fail_with_exit_status();
+  }
+  return result;
+}
+
+void worker_channel::await(short events) {
+  // Counting intervals excludes the time for which this process is suspended.
+  constexpr std::chrono::milliseconds interval{100};
+  pollfd watched{socket_.get(), events, 0};
+  for (auto waited = interval; ::poll(&watched, 1, interval.count()) <= 0;
+       waited += interval) {
+    if (process_->ended()) // its children may keep the socket open
+      fail_with_exit_status();
+    if (timeout_.count() > 0 && waited >= timeout_) {
+      process_.reset(); // the worker prints its stack on SIGTERM
+      throw worker_lost_error(
+        fmt::format("the Python worker did not respond within {}; if the task "
+                    "is only slow, increase task.timeout",
+                    to_text(timeout_)));
+    }
+  }
+}
+
+void worker_channel::fail_with_exit_status() {
+  process_->wait(python_exit_grace);
+  throw worker_lost_error(fmt::format(
+    "the Python worker ({}) {}", interpreter_,
+    process_->ended() ? process_->exit_text() : "closed its connection"));
+}
+
+} // namespace caps

@@ -1,0 +1,174 @@
+"""Finds out, by trial forward passes, which values of a model belong to a node.
+
+Workers serve all nodes, so whatever training changes must travel with each request. The rest,
+such as frozen weights and attention masks, stays in the workers.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+
+import torch
+
+from .errors import TaskError
+from .objective import Objective
+from .slots import Slot, attribute_slots, buffer_slots, parameter_slots
+from .tensors import have_same_bits, is_storable
+
+#: Runs the same forward pass on every call and returns its loss.
+TrialPass = Callable[[], torch.Tensor]
+
+
+@dataclass
+class Inventory:
+    """A model's values by owner."""
+
+    #: Trainable parameters; they form a node's weight vector.
+    parameters: list[Slot]
+    #: Other values that training changes; they form a node's buffer vector.
+    state: list[Slot]
+    #: Values that all nodes share and that must not change.
+    constants: list[Slot]
+    #: The keys of the model's state dictionary.
+    persistent: set[str]
+    #: Trainable parameters that another tensor of the model is a view of.
+    aliased: set[Slot]
+
+
+def take_inventory(objective: Objective, trial_pass: TrialPass) -> Inventory:
+    """Classifies the values of a model and leaves them unchanged."""
+    model = objective.model
+    parameters = parameter_slots(model)
+    trainable = [x for x in parameters if x.value.requires_grad]
+    _check_trainable(model, trainable)
+    registered = [x for x in parameters if not x.value.requires_grad] + buffer_slots(model)
+    attributes = attribute_slots(model)
+    shapes = _state_dict_shapes(model)
+    trial = _Trial(trainable, registered, attributes)
+    trial.changed.update(_named(registered + attributes, objective.task.state))
+    trial.run(objective, trial_pass)
+    if resized := shapes.items() ^ _state_dict_shapes(model).items():
+        raise TaskError(
+            f"the forward pass creates or resizes '{min(x for x, _ in resized)}'; "
+            "call the model once before returning the task"
+        )
+    views = _views_of(trainable, registered + attributes)
+    registered, attributes = ([x for x in xs if x not in views] for xs in (registered, attributes))
+    result = Inventory(trainable, [], [], set(shapes), set(views.values()))
+    counting = {x.module for x in trial.changed}
+    for slot in filter(Slot.has_original_shape, registered):
+        likely = slot.name in shapes and _resembles_statistic(slot, slot.module in counting)
+        is_state = likely or slot in trial.changed
+        (result.state if is_state else result.constants).append(slot)
+    for slot in filter(Slot.has_original_shape, attributes):
+        if slot in trial.changed:
+            result.state.append(slot)
+        elif slot.module in counting and not trial.has_written(slot):
+            result.constants.append(slot)  # the module may change it at a later step
+    return result
+
+
+class _Trial:
+    """Repeats one forward pass and records which values carry over between passes."""
+
+    def __init__(
+        self, trainable: list[Slot], registered: list[Slot], attributes: list[Slot]
+    ) -> None:
+        self._trainable, self._registered, self._attributes = trainable, registered, attributes
+        self._initial = _copy_values(trainable + registered + attributes)
+        self._fingerprints = {x: x.fingerprint() for x in registered + attributes}
+        self.changed: set[Slot] = set()
+
+    def run(self, objective: Objective, trial_pass: TrialPass) -> None:
+        first = self._perturbed(trial_pass)
+        with objective.evaluating():  # an override of train() may modify weights
+            pass
+        self.changed.update(
+            x for x in self._registered if x.has_original_shape() and self.has_written(x)
+        )
+        # Unlike a counter, a cached attribute has the same value after each pass.
+        after_first = _copy_values(self._attributes)
+        last = self._perturbed(trial_pass)
+        after_second = _copy_values(list(after_first))
+        if counters := [
+            x for x, y in after_second.items() if not have_same_bits(y, after_first[x])
+        ]:
+            self.changed.update(counters)
+            last = self._perturbed(trial_pass)
+        self._restore()
+        if objective.device.type == "cpu" and not have_same_bits(first, last):
+            raise TaskError(
+                f"the same batch, weights and seed gave the losses {first.item()} and "
+                f"{last.item()}, so the task has state that cannot be kept per node; store it "
+                "with register_buffer, and use the global random generators"
+            )
+
+    def has_written(self, slot: Slot) -> bool:
+        return slot.fingerprint() != self._fingerprints[slot] or not have_same_bits(
+            slot.tensor(), self._initial[slot]
+        )
+
+    def _perturbed(self, trial_pass: TrialPass) -> torch.Tensor:
+        """Moves the weights as a step would, which exposes moving averages of them."""
+        self._restore()
+        for slot in self._trainable:
+            slot.tensor().mul_(0.99).add_(1e-3)
+        return trial_pass()
+
+    def _restore(self) -> None:
+        for slot, value in self._initial.items():
+            if slot in self.changed:
+                slot.assign(value)
+        for slot in self._trainable:
+            slot.assign(self._initial[slot])
+
+
+def _views_of(parameters: list[Slot], others: list[Slot]) -> dict[Slot, Slot]:
+    """Maps those of `others` that share memory with a parameter to that parameter."""
+    owners = {x: x.addresses() for x in parameters}
+    starts = {x: x.value.data_ptr() for x in others if is_storable(x.value)}
+    return {x: y for x, start in starts.items() for y, owned in owners.items() if start in owned}
+
+
+def _named(slots: list[Slot], names: Sequence[str]) -> list[Slot]:
+    if unknown := set(names) - {x.name for x in slots}:
+        raise TaskError(
+            f"Task.state: '{min(unknown)}' is not a buffer, frozen parameter or numeric attribute"
+        )
+    return [x for x in slots if x.name in names]
+
+
+def _copy_values(slots: list[Slot]) -> dict[Slot, torch.Tensor]:
+    return {x: x.tensor().clone() for x in slots if x.has_original_shape()}
+
+
+def _state_dict_shapes(model: torch.nn.Module) -> dict[str, torch.Size | None]:
+    return {name: getattr(x, "shape", None) for name, x in model.state_dict().items()}
+
+
+def _resembles_statistic(slot: Slot, has_changing_sibling: bool) -> bool:
+    """Whether a buffer that the trial left alone, as in a skipped layer, may change later."""
+    if slot.is_parameter or not slot.module.training or "Frozen" in slot.layer_type():
+        return False
+    if len(slot.shape) > 1 and not has_changing_sibling:  # a mask or table
+        return False
+    return bool(slot.tensor().double().abs().max() < 2**24)  # survives averaging in float32
+
+
+def _check_trainable(model: torch.nn.Module, trainable: list[Slot]) -> None:
+    for name, x in model.named_parameters():
+        if x.requires_grad and not is_storable(x):
+            raise TaskError(
+                f"the parameter '{name}' is {x.dtype} with layout {x.layout}; only dense real "
+                "parameters can be trained (see torch.view_as_complex)"
+            )
+    if not trainable:
+        raise TaskError("the model has no parameters with requires_grad = True")
+    ordered = sorted(trainable, key=lambda x: x.value.data_ptr())
+    for a, b in zip(ordered, ordered[1:]):
+        if b.value.data_ptr() in a.addresses():
+            raise TaskError(
+                f"the distinct parameters '{a.name}' and '{b.name}' overlap in memory; "
+                "to tie them, use the same nn.Parameter for both"
+            )

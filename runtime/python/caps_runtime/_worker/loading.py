@@ -1,0 +1,109 @@
+"""Imports and calls the function that ``task.python`` names."""
+
+from __future__ import annotations
+
+import importlib
+import importlib.util
+import json
+import os
+import sys
+from dataclasses import dataclass
+from pathlib import Path
+from types import ModuleType
+from typing import Any
+
+import torch
+
+from ..task import Task
+from .errors import TaskError
+
+
+@dataclass(frozen=True)
+class Settings:
+    """The scenario's keys that a worker needs."""
+
+    seed: int
+    nodes: int
+    batch_size: int
+    dtype: str
+    autocast: str
+    init_from: str
+    entry_point: str = ""
+    #: Keyword arguments of the entry point, in JSON.
+    options: str = "{}"
+    #: Arguments of `ScriptObjective`, if there is no entry point.
+    torchscript: dict[str, Any] | None = None
+
+
+def load_task(settings: Settings) -> tuple[Task, list[bytes]]:
+    """Returns the task and the source code of its own modules."""
+    source, _, name = settings.entry_point.rpartition(":")
+    if not source or not name:
+        raise TaskError(
+            'task.python: expected "file.py:function" or "module:function", '
+            f'found "{settings.entry_point}"'
+        )
+    _provide_package()
+    is_file = source.endswith(".py")
+    root = os.path.dirname(source) if is_file else os.getcwd()
+    sys.path.insert(0, root)  # as with `python file.py` and `python -m module`
+    module = _import_file(Path(source)) if is_file else importlib.import_module(source)
+    function = getattr(module, name, None)
+    if not callable(function):
+        raise TaskError(f"task.python: {source} has no function '{name}'")
+    task = function(**json.loads(settings.options))
+    _check(task, name)
+    return task, _source_code(module, root)
+
+
+def _provide_package() -> None:
+    """Makes ``caps_runtime.Task`` available if the package is not installed."""
+    spec = importlib.util.find_spec("caps_runtime")
+    if spec is None or spec.origin is None:
+        sys.modules["caps_runtime"] = sys.modules["caps_runtime.task"] = sys.modules[
+            Task.__module__
+        ]
+
+
+def _import_file(path: Path) -> ModuleType:
+    sys.argv = [str(path)]
+    name = path.stem if path.stem not in sys.modules else "__task__"
+    spec = importlib.util.spec_from_file_location(name, path)
+    module = sys.modules[name] = importlib.util.module_from_spec(spec)
+    # Cached bytecode could differ from the source, whose digest was verified.
+    exec(compile(path.read_bytes(), str(path), "exec", dont_inherit=True), vars(module))
+    return module
+
+
+def _check(task: Any, function: str) -> None:
+    version = getattr(task, "protocol_version", None)
+    if version is None:
+        raise TaskError(f"{function} returned {type(task).__name__}, expected a caps_runtime.Task")
+    if version != Task.protocol_version:
+        raise TaskError(
+            f"the Python package caps_runtime has protocol version {version}, but the program "
+            f"has version {Task.protocol_version}; install both from the same release"
+        )
+    if not isinstance(task.model, torch.nn.Module):
+        raise TaskError(f"Task.model is {type(task.model).__name__}, expected a torch.nn.Module")
+    for field in ("loss", "metrics", "collate", "count"):
+        value = getattr(task, field)
+        if value is not None and not callable(value):
+            raise TaskError(f"Task.{field} is {type(value).__name__}, expected a function")
+    if type(task.loss).__module__ == torch.nn.modules.loss.__name__:
+        raise TaskError(
+            "Task.loss is called as loss(model, batch); wrap the criterion, as in "
+            "lambda model, batch: criterion(model(batch[0]), batch[1])"
+        )
+
+
+def _source_code(module: ModuleType, root: str) -> list[bytes]:
+    """Reads a module and the modules that were imported from the directory `root`."""
+    files = [getattr(module, "__file__", None) or ""]
+    local = {x.removesuffix(".py") for x in os.listdir(root)} - {"caps_runtime"}
+    for name, other in sorted(sys.modules.items()):
+        package = name.partition(".")[0]
+        file = getattr(other, "__file__", None) if package in local else None
+        if file and file.startswith(os.path.join(root, package)):
+            files.append(file)
+    return [Path(x).read_bytes() for x in dict.fromkeys(files) if os.path.isfile(x)]

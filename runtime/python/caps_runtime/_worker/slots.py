@@ -1,0 +1,111 @@
+"""Uniform access to the parameters, buffers and attributes of a model."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+import torch
+
+from .tensors import as_array, is_storable
+
+_FINGERPRINT_ELEMENTS = 64
+
+
+class Slot:
+    """A named tensor or number in a module. The module may modify or replace it."""
+
+    def __init__(self, prefix: str, module: torch.nn.Module, table: Any, key: str) -> None:
+        self.name = f"{prefix}.{key}" if prefix else key
+        self.module = module
+        self.key = key
+        self._table = table
+        self.is_parameter = table is module._parameters
+        self.shape = self.tensor().shape
+        self._original = self.value
+        self._address = self.tensor().data_ptr()
+
+    @property
+    def value(self) -> Any:
+        return self._table[self.key]
+
+    def tensor(self) -> torch.Tensor:
+        value = self.value
+        if torch.is_tensor(value):
+            return value.data
+        return torch.tensor(value, dtype=torch.float64 if isinstance(value, float) else None)
+
+    def has_original_shape(self) -> bool:
+        return _is_numeric(self.value) and getattr(self.value, "shape", ()) == self.shape
+
+    def assign(self, source: torch.Tensor) -> None:
+        """Sets the value, keeping its type. Integers are rounded, since nodes average them."""
+        current = self.tensor()
+        if source.is_floating_point() and not current.is_floating_point():
+            source = source.round()
+        if not torch.is_tensor(self.value):
+            self._table[self.key] = type(self.value)(source.item())
+        elif self.value is self._original and current.data_ptr() == self._address:
+            current.copy_(source)
+        elif self.is_parameter:  # a replacement may alias any other tensor
+            self.value.data = torch.empty_like(current).copy_(source)
+        else:
+            self._table[self.key] = source.to(current, copy=True)
+
+    def fingerprint(self) -> Any:
+        """Returns a cheap summary that changes when the value is written."""
+        value = self.value
+        if not torch.is_tensor(value):
+            return repr(value)
+        version = 0 if value.is_inference() else value._version
+        summary = (version, value.data_ptr(), value.requires_grad)
+        if not value.is_cpu:
+            return summary
+        # Writes through `.data` do not advance the version.
+        stride = value.numel() // _FINGERPRINT_ELEMENTS | 1
+        return summary, as_array(value).flat[::stride].tobytes()
+
+    def addresses(self) -> range:
+        """The memory of a dense tensor."""
+        first = self.value.data_ptr()
+        return range(first, first + self.value.numel() * self.value.element_size())
+
+    def layer_type(self) -> str:
+        """The class name of the module, also if it is scripted."""
+        return getattr(self.module, "original_name", type(self.module).__name__)
+
+
+def parameter_slots(model: torch.nn.Module) -> list[Slot]:
+    """Lists parameters in the order of ``named_parameters``; tied ones appear once."""
+    unique: dict[torch.Tensor, Slot] = {}
+    for slot in _slots(model, "_parameters"):
+        unique.setdefault(slot.value, slot)
+    return list(unique.values())
+
+
+def buffer_slots(model: torch.nn.Module) -> list[Slot]:
+    return list(_slots(model, "_buffers"))
+
+
+def attribute_slots(model: torch.nn.Module) -> list[Slot]:
+    """Lists the numbers and tensors that are plain Python attributes."""
+    inherited = vars(torch.nn.Module())
+    return [x for x in _slots(model, "__dict__") if x.key not in inherited]
+
+
+def total_numel(slots: list[Slot]) -> int:
+    return sum(x.shape.numel() for x in slots)
+
+
+def _slots(model: torch.nn.Module, table_name: str) -> Iterator[Slot]:
+    for prefix, module in model.named_modules():
+        table = getattr(module, table_name)
+        for key, value in table.items():
+            if _is_numeric(value):
+                yield Slot(prefix, module, table, key)
+
+
+def _is_numeric(value: Any) -> bool:
+    if type(value) is int:
+        return abs(value) < 2**63
+    return isinstance(value, (bool, float)) or (is_storable(value) and value.numel() > 0)

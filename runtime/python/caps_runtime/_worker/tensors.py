@@ -1,0 +1,74 @@
+"""The safetensors format, without a dependency on its package."""
+
+from __future__ import annotations
+
+import json
+from typing import Any
+
+import numpy as np
+import torch
+
+from .wire import encode_header
+
+Tensors = dict[str, torch.Tensor]
+
+_DTYPES = {
+    "F64": torch.float64,
+    "F32": torch.float32,
+    "F16": torch.float16,
+    "BF16": torch.bfloat16,
+    "I64": torch.int64,
+    "I32": torch.int32,
+    "I16": torch.int16,
+    "I8": torch.int8,
+    "U8": torch.uint8,
+    "BOOL": torch.bool,
+}
+_DTYPE_NAMES = {dtype: name for name, dtype in _DTYPES.items()}
+
+
+def is_storable(value: Any) -> bool:
+    """Whether `value` is a dense tensor with a dtype of the format."""
+    return torch.is_tensor(value) and value.layout == torch.strided and value.dtype in _DTYPE_NAMES
+
+
+def as_array(tensor: torch.Tensor) -> np.ndarray:
+    """Returns a NumPy view of a CPU tensor's bits."""
+    return (
+        tensor.data.view(torch.int16) if tensor.dtype == torch.bfloat16 else tensor.data
+    ).numpy()
+
+
+def raw_bytes(tensor: torch.Tensor) -> np.ndarray:
+    """Returns the elements in row-major order as a uint8 vector."""
+    return as_array(tensor.cpu()).ravel().view(np.uint8)
+
+
+def have_same_bits(a: torch.Tensor, b: torch.Tensor) -> bool:
+    return np.array_equal(raw_bytes(a), raw_bytes(b))
+
+
+def encode(metadata: dict[str, str], tensors: Tensors) -> list[bytes | memoryview]:
+    """Returns the consecutive parts of a file."""
+    header: dict[str, Any] = {"__metadata__": metadata}
+    parts, offset = [], 0
+    for name, tensor in tensors.items():
+        parts.append(raw_bytes(tensor).data)
+        end = offset + len(parts[-1])
+        dtype = _DTYPE_NAMES[tensor.dtype]
+        header[name] = {"dtype": dtype, "shape": tensor.shape, "data_offsets": [offset, end]}
+        offset = end
+    return [encode_header(header), *parts]
+
+
+def decode(content: bytearray) -> tuple[dict[str, str], Tensors]:
+    """Returns the metadata and tensors of a file that the program has validated."""
+    start = 8 + int.from_bytes(content[:8], "little")
+    header = json.loads(content[8:start])
+    metadata = header.pop("__metadata__", {})
+    data = np.frombuffer(content, np.uint8)[start:]
+    tensors = {}
+    for name, entry in header.items():
+        tensors[name] = torch.empty(entry["shape"], dtype=_DTYPES[entry["dtype"]], device="cpu")
+        raw_bytes(tensors[name])[:] = data[slice(*entry["data_offsets"])]
+    return metadata, tensors

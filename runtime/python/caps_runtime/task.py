@@ -1,0 +1,52 @@
+"""The model, data and loss that a scenario's ``task.python`` returns."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, ClassVar
+
+if TYPE_CHECKING:
+    import torch
+    from torch.utils.data import Dataset
+
+
+@dataclass
+class Task:
+    """What a run trains. Each worker process builds its own instance.
+
+    Attributes:
+        model: Any module. Parameters with ``requires_grad`` are trained. Submodules in eval
+            mode stay in it, unless the model itself is in eval mode.
+        train: A map-style dataset or a list, which ``[partition]`` divides among the nodes,
+            or a function from a node id to that node's dataset.
+        test: Like ``train``. Every node is evaluated on the concatenation of per-node sets.
+        loss: ``loss(model, batch)`` returns the mean loss as a scalar tensor, or a pair of it
+            and a dictionary of metrics. By default, a batch is ``(input, target)``, the loss
+            is the cross entropy of ``model(input)``, and accuracy is reported.
+        metrics: ``metrics(model, batch)`` returns batch means by name. It is called only
+            during evaluation. ``"accuracy"`` is a fraction.
+        collate: Turns a list of samples into a batch; ``default_collate`` by default.
+        labels: The class of each training sample, for label-based partitions.
+        count: ``count(batch)`` returns the number of terms in the means, such as unmasked
+            tokens, which weights the batch in an evaluation; the sample count by default.
+        perplexity: Whether to report ``exp(loss)``.
+        device: Where the model and batches are moved; by default, where the model is.
+        state: Names of buffers, frozen parameters or numeric attributes that each node needs
+            its own copy of. Those that change in the first steps are found automatically.
+    """
+
+    #: Incremented whenever older programs would misinterpret a task.
+    protocol_version: ClassVar[int] = 1
+
+    model: torch.nn.Module
+    train: Dataset | Sequence[Any] | Callable[[int], Dataset]
+    test: Dataset | Sequence[Any] | Callable[[int], Dataset] | None = None
+    loss: Callable[[Any, Any], torch.Tensor | tuple[torch.Tensor, Mapping[str, Any]]] | None = None
+    metrics: Callable[[Any, Any], Mapping[str, Any]] | None = None
+    collate: Callable[[list[Any]], Any] | None = None
+    labels: Sequence[Any] | torch.Tensor | None = None
+    count: Callable[[Any], int | torch.Tensor] | None = None
+    perplexity: bool = False
+    device: torch.device | str | None = None
+    state: Sequence[str] = ()

@@ -1,0 +1,33 @@
+#include "runtime/scenario/task_options.hpp"
+
+#include <filesystem>
+
+namespace caps {
+
+void task_options::describe(option_visitor& visitor) {
+  visitor.entry_point("python", python,
+                      "the function that returns a caps_runtime.Task: "
+                      "\"file.py:function\", relative to this file, or "
+                      "\"module:function\"; empty: use [model] and [data]");
+  digest.describe(visitor, "digest", "the file in task.python",
+                  entry_point_file(python));
+  visitor.inline_table("options", arguments,
+                       "keyword arguments of the function");
+  if (python.empty())
+    visitor.contradicts("options", "task.python is not set");
+  visitor.choice("autocast", autocast, {"none", "bfloat16"},
+                 "mixed precision: run forward passes under torch.autocast");
+  visitor.time("timeout", timeout,
+               "time limit for one batch in a Python worker; \"0s\": none");
+}
+
+std::string entry_point_file(std::string_view entry_point) {
+  auto source = entry_point.substr(0, entry_point.rfind(':'));
+  return std::string{source.ends_with(".py") ? source : ""};
+}
+
+std::string entry_point_name(std::string_view entry_point) {
+  return std::filesystem::path{entry_point}.filename().string();
+}
+
+} // namespace caps
