@@ -1,6 +1,7 @@
 #include "runtime/reporting/viewer/predictions.hpp"
 
 #include "models/base/errors.hpp"
+#include "models/data/preprocessing.hpp"
 #include "models/training/classification.hpp"
 #include "runtime/engine/cluster.hpp"
 
@@ -25,6 +26,7 @@ using json = nlohmann::ordered_json;
 
 constexpr size_t samples_shown = 12;
 constexpr int64_t classes_shown = 3;
+constexpr int64_t tokens_shown = 32;
 /// Maximum number of feature maps, and of values per image, to display.
 constexpr int64_t maps_shown = 64;
 constexpr int64_t pixels_max = 3 * 128 * 128;
@@ -100,6 +102,56 @@ json top_classes(const at::Tensor& scores) {
   return result;
 }
 
+/// Describes the class or value predicted for each sample.
+json predicted_samples(const batch& samples, const at::Tensor& output,
+                       const data_shape& shape) {
+  auto has_classes = shape.classes > 0 && output.dim() == 2;
+  auto classes = has_classes ? top_classes(output) : json::array();
+  auto all = json::array();
+  for (int64_t i = 0; i < samples.target.size(0); ++i) {
+    auto sample = samples.input.select(0, i);
+    json one{{"pixels", sample.dim() == 3 && sample.numel() <= pixels_max
+                          ? to_grayscale(sample)
+                          : json(nullptr)},
+             {"target", samples.target[i].item().toDouble()}};
+    if (has_classes)
+      one["classes"] = classes[static_cast<size_t>(i)];
+    else
+      one["output"] = output[i].item().toDouble();
+    all.push_back(std::move(one));
+  }
+  return all;
+}
+
+/// A token's character if it has one, otherwise its id in angle brackets.
+std::string token_label(const token_vocabulary& vocabulary, int64_t id) {
+  if (!vocabulary.characters.empty())
+    return vocabulary.characters.at(static_cast<size_t>(id));
+  if (vocabulary.kind == "bytes" && id < 128)
+    return {static_cast<char>(id)};
+  return fmt::format("<{}>", id);
+}
+
+/// Describes the prediction of each sample's last target token.
+json next_token_samples(const batch& samples, const at::Tensor& logits,
+                        const token_vocabulary& vocabulary) {
+  auto result = json::array();
+  int64_t i = 0;
+  for (auto& candidates : top_classes(logits.select(1, -1))) {
+    for (auto& x : candidates)
+      x[0] = token_label(vocabulary, x[0].get<int64_t>());
+    std::string context;
+    for (const auto& id : samples.input[i].slice(0, -tokens_shown).unbind())
+      context += token_label(vocabulary, id.item().toLong());
+    auto target = samples.target[i++][-1].item().toLong();
+    result.push_back({{"pixels", nullptr},
+                      {"context", context},
+                      {"target", token_label(vocabulary, target)},
+                      {"classes", candidates}});
+  }
+  return result;
+}
+
 } // namespace
 
 const predictions::subject& predictions::subject_of(recording_file& file) {
@@ -114,7 +166,8 @@ const predictions::subject& predictions::subject_of(recording_file& file) {
   auto type = c10::typeMetaToScalarType(plan.environment->options.dtype());
   return subjects_[file.path().string()]
          = {plan.model, test.data->shape(),
-            test.data->gather(std::span{test.indices}.first(count), type)};
+            test.data->gather(std::span{test.indices}.first(count), type), type,
+            plan.data.transform};
 }
 
 json predictions::of(recording_file& file, const node_state& weights,
@@ -122,26 +175,16 @@ json predictions::of(recording_file& file, const node_state& weights,
   at::NoGradGuard no_grad;
   const auto& x = subject_of(file);
   const auto& layout = x.model->layout();
-  auto type = x.samples.input.scalar_type();
+  auto type = x.dtype;
   auto own = flat(weights, layout.numel(), type);
   auto state = buffers != nullptr ? flat(*buffers, layout.buffer_numel(), type)
                                   : at::empty({0}, type);
-  auto [output, target] = x.model->predict(own, state, x.samples);
-  auto has_classes = x.shape.classes > 0 && output.dim() == 2;
-  auto classes = has_classes ? top_classes(output) : json::array();
-  auto all = json::array();
-  for (int64_t i = 0; i < target.size(0); ++i) {
-    auto sample = x.samples.input.select(0, i);
-    json one{{"pixels", sample.dim() == 3 && sample.numel() <= pixels_max
-                          ? to_grayscale(sample)
-                          : json(nullptr)},
-             {"target", target[i].item().toDouble()}};
-    if (has_classes)
-      one["classes"] = classes[static_cast<size_t>(i)];
-    else
-      one["output"] = output[i].item().toDouble();
-    all.push_back(std::move(one));
-  }
+  auto output = x.model->predict(own, state, x.samples).output;
+  auto all = x.samples.is_text()
+               ? next_token_samples(x.samples, output,
+                                    x.transform ? x.transform->vocabulary
+                                                : token_vocabulary{})
+               : predicted_samples(x.samples, output, x.shape);
   return {{"event", weights.sequence},
           {"exact", weights.exact},
           {"shape", x.shape.sample},

@@ -37,6 +37,8 @@ private:
     std::shared_ptr<const task> model;
     data_shape shape;
     batch samples;
+    at::ScalarType dtype;
+    std::shared_ptr<const preprocessing> transform;
   };
 
   const subject& subject_of(recording_file& file);

@@ -146,9 +146,11 @@ export interface Predictions {
   shape: number[];
   samples: {
     pixels: number[] | null;
-    target: number;
-    /** The top classes, as [class, probability]. */
-    classes?: [number, number][];
+    /** The text before the target token, for a language model. */
+    context?: string;
+    target: number | string;
+    /** The top classes or tokens, as [label, probability]. */
+    classes?: [number | string, number][];
     output?: number;
   }[];
   maps: {

@@ -4,6 +4,11 @@ import { Pixels } from "./pixels";
 import type { Store } from "./store";
 import { formatNumber } from "./format";
 
+/** Formats a class or token with visible whitespace. */
+function label(x: number | string) {
+  return String(x).replace(" ", "␣").replace("\n", "↵").replace("\t", "⇥");
+}
+
 /** Shows a node's predictions on test samples, and first-layer activations for
  * the first sample. */
 export function PredictionsTab({
@@ -34,7 +39,7 @@ export function PredictionsTab({
         </p>
       )}
       <ul class="samples">
-        {response.samples.map(({ pixels, target, classes, output }) => (
+        {response.samples.map(({ pixels, context, target, classes, output }) => (
           <li class={classes && classes[0]?.[0] !== target ? "wrong" : ""}>
             {pixels && (
               <Pixels
@@ -45,13 +50,19 @@ export function PredictionsTab({
                 label={`True class: ${target}`}
               />
             )}
+            {context && (
+              <samp>
+                {context}
+                <mark>{label(target)}</mark>
+              </samp>
+            )}
             {classes
               ? classes.map(([name, probability]) => (
                   <span aria-current={name === target}>
-                    {name} <meter min={0} max={1} value={probability} />
+                    {label(name)} <meter min={0} max={1} value={probability} />
                   </span>
                 ))
-              : `${formatNumber(output)} (target ${formatNumber(target)})`}
+              : `${formatNumber(output)} (target ${formatNumber(Number(target))})`}
           </li>
         ))}
       </ul>
