@@ -154,10 +154,10 @@ struct node_offline {
   bool counters_reset = false;
 };
 
-/// A node has rejoined with `epoch` completed epochs.
+/// A node has rejoined with `position` completed epochs or steps.
 struct node_online {
   message_stamp stamp;
-  int64_t epoch = 0;
+  int64_t position = 0;
 };
 
 template <class Inspector>
@@ -259,7 +259,7 @@ typename Inspector::result_type inspect(Inspector& f, node_offline& x) {
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, node_online& x) {
-  return f(caf::meta::type_name("node_online"), x.stamp, x.epoch);
+  return f(caf::meta::type_name("node_online"), x.stamp, x.position);
 }
 
 } // namespace caps

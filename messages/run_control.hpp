@@ -97,10 +97,10 @@ struct link_report {
   uint32_t incarnation = 0;
 };
 
-/// Commit acknowledgment: the head has received all reports up to this epoch
+/// Commit acknowledgment: the head has received all reports up to this position
 /// and round, and replicated them to its standby.
 struct commit_ack {
-  int64_t epoch = 0;
+  int64_t position = 0;
   /// Identified by the step count at its end.
   int64_t round = -1;
 };
@@ -161,7 +161,7 @@ typename Inspector::result_type inspect(Inspector& f, run_over& x) {
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, commit_ack& x) {
-  return f(caf::meta::type_name("commit_ack"), x.epoch, x.round);
+  return f(caf::meta::type_name("commit_ack"), x.position, x.round);
 }
 
 template <class Inspector>

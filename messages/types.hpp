@@ -115,12 +115,12 @@ struct training_metric {
   double mean = 0;
 };
 
-/// A node's model and training metrics at the end of an epoch or of training.
+/// A node's model and training metrics at an evaluation or at its end.
 struct node_snapshot {
   message_stamp stamp;
-  /// The completed epoch, or the epoch in which the node ends. Starts at 1;
-  /// unique among a node's snapshots.
-  int64_t epoch = 0;
+  /// The completed epoch or global step, or the one in which the node ends.
+  /// Starts at 1; unique among a node's snapshots.
+  int64_t position = 0;
   /// Whether this is the node's last snapshot.
   bool final = false;
   /// Whether the node crashed: counters are valid, but parameters and buffers
@@ -190,8 +190,8 @@ struct metric_value {
 /// A node's protocol metrics since training started.
 struct node_metrics {
   message_stamp stamp;
-  /// Epoch of the accompanying snapshot.
-  int64_t epoch = 0;
+  /// Position of the accompanying snapshot.
+  int64_t position = 0;
   /// Simulated or elapsed nanoseconds since training started.
   int64_t time = 0;
   std::vector<metric_value> values;
@@ -315,7 +315,7 @@ typename Inspector::result_type inspect(Inspector& f, metric_value& x) {
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, node_metrics& x) {
-  return f(caf::meta::type_name("node_metrics"), x.stamp, x.epoch, x.time,
+  return f(caf::meta::type_name("node_metrics"), x.stamp, x.position, x.time,
            x.values);
 }
 
@@ -344,7 +344,7 @@ typename Inspector::result_type inspect(Inspector& f, training_metric& x) {
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, node_snapshot& x) {
-  return f(caf::meta::type_name("node_snapshot"), x.stamp, x.epoch, x.final,
+  return f(caf::meta::type_name("node_snapshot"), x.stamp, x.position, x.final,
            x.crashed, x.time, double_bits{x.train_loss},
            double_bits{x.train_accuracy}, double_bits{x.learning_rate},
            x.bytes_sent, x.messages_sent, x.edges, x.weights, x.buffers,

@@ -33,7 +33,7 @@ double seconds(int64_t nanoseconds) {
 metrics_row row_of(const node_snapshot& x) {
   metrics_row row;
   row.node = x.stamp.source;
-  row.epoch = x.epoch;
+  row.position = x.position;
   row.step = x.stamp.step;
   row.time = seconds(x.time);
   row.train.set(loss_metric, unless_nan(x.train_loss));
@@ -70,10 +70,10 @@ const edge_record* record_of(const std::vector<edge_record>& edges,
 
 /// Builds an edge's row from the sender's counters. The number of missed
 /// messages comes from `receiver`, which may be null.
-edge_row row_of(int64_t epoch, node_id from, const edge_record& edge,
+edge_row row_of(int64_t position, node_id from, const edge_record& edge,
                 const std::vector<edge_record>* receiver) {
   edge_row row;
-  row.epoch = epoch;
+  row.position = position;
   row.from = from;
   row.to = edge.peer;
   row.bytes_sent = edge.bytes_sent;
@@ -84,7 +84,7 @@ edge_row row_of(int64_t epoch, node_id from, const edge_record& edge,
 }
 
 /// Groups the final parameter shards of all servers, which may be in different
-/// epochs when a run is stopped.
+/// positions when a run is stopped.
 constexpr auto final_shards_key = std::numeric_limits<int64_t>::max();
 
 } // namespace
@@ -157,8 +157,8 @@ void evaluator_state::handle_centralized_snapshot(const node_snapshot& x) {
 }
 
 void evaluator_state::handle_server_shard(const node_snapshot& x) {
-  auto epoch = x.final ? final_shards_key : x.epoch;
-  auto& known = parts[epoch];
+  auto position = x.final ? final_shards_key : x.position;
+  auto& known = parts[position];
   known[x.stamp.source] = x;
   if (known.size() < config.servers.size())
     return;
@@ -169,14 +169,14 @@ void evaluator_state::handle_server_shard(const node_snapshot& x) {
       pieces.push_back(to_tensor(part.weights));
     whole.weights = to_payload(at::cat(pieces));
   }
-  parts.erase(epoch);
+  parts.erase(position);
   config.observer->notify(whole);
   auto row = measured(whole);
   config.observer->notify(snapshot_evaluated{whole, row});
   if (config.mean_model)
     row.mean_model = row.test;
   report_centralized(whole, row);
-  config.observer->notify(reports_complete{whole.epoch, closed_round});
+  config.observer->notify(reports_complete{whole.position, closed_round});
 }
 
 void evaluator_state::report_centralized(const node_snapshot& x,
@@ -186,7 +186,7 @@ void evaluator_state::report_centralized(const node_snapshot& x,
   for (const auto& edge : x.edges)
     if (edge.messages_sent > 0)
       config.observer->notify(
-        row_of(x.epoch, x.stamp.source, edge, &edge_counters[edge.peer]));
+        row_of(x.position, x.stamp.source, edge, &edge_counters[edge.peer]));
 }
 
 // -- decentralized runs -------------------------------------------------------
@@ -194,17 +194,17 @@ void evaluator_state::report_centralized(const node_snapshot& x,
 void evaluator_state::handle_peer_snapshot(const node_snapshot& x) {
   auto id = x.stamp.source;
   auto row = x.crashed ? row_of(x) : measured(x);
-  if (x.epoch <= closed_epoch) {
+  if (x.position <= closed_position) {
     report_late(x, row);
   } else {
-    auto& record = open[x.epoch];
+    auto& record = open[x.position];
     record.rows[id] = row;
     record.edges[id] = x.edges;
     if (!x.crashed)
       record.parameters[id] = {x.weights, x.buffers};
   }
   if (x.final) {
-    auto& last = ended[id] = {x.epoch, std::nullopt, x.edges};
+    auto& last = ended[id] = {x.position, std::nullopt, x.edges};
     // Exclude a node that has left from later averages.
     if (!x.crashed && !offline.contains(id))
       last.last = {x.weights, x.buffers};
@@ -214,7 +214,7 @@ void evaluator_state::handle_peer_snapshot(const node_snapshot& x) {
     config.observer->notify(snapshot_evaluated{x, row});
   }
   count(x);
-  close_complete_epochs();
+  close_complete_positions();
   if (x.final)
     close_complete_rounds();
 }
@@ -226,29 +226,29 @@ void evaluator_state::report_late(const node_snapshot& x,
     auto other = last_sent.find(edge.peer);
     if (edge.messages_sent > 0)
       config.observer->notify(
-        row_of(x.epoch, x.stamp.source, edge,
+        row_of(x.position, x.stamp.source, edge,
                other != last_sent.end() ? &other->second.edges : nullptr));
   }
 }
 
-void evaluator_state::close_complete_epochs() {
-  // Nodes report epochs in order.
+void evaluator_state::close_complete_positions() {
+  // Nodes report positions in order.
   while (!open.empty()) {
-    auto& [epoch, record] = *open.begin();
-    if (!live_count_by_epoch.empty()
-        && live_count_by_epoch.begin()->first < epoch)
+    auto& [position, record] = *open.begin();
+    if (!live_count_by_position.empty()
+        && live_count_by_position.begin()->first < position)
       return;
-    close(epoch, record);
-    closed_epoch = epoch;
+    close(position, record);
+    closed_position = position;
     open.erase(open.begin());
-    config.observer->notify(reports_complete{closed_epoch, closed_round});
+    config.observer->notify(reports_complete{closed_position, closed_round});
   }
 }
 
-void evaluator_state::close(int64_t epoch, epoch_record& record) {
+void evaluator_state::close(int64_t position, position_record& record) {
   auto nodes = record.parameters;
   for (const auto& [id, x] : ended)
-    if (x.epoch < epoch && x.last)
+    if (x.position < position && x.last)
       nodes.emplace(id, *x.last);
   std::optional<double> disagreement;
   metric_set mean_model;
@@ -269,7 +269,7 @@ void evaluator_state::close(int64_t epoch, epoch_record& record) {
 
 metric_set
 evaluator_state::evaluate_mean_model(const std::map<node_id, vectors>& nodes,
-                                     const epoch_record& record,
+                                     const position_record& record,
                                      const at::Tensor& weights) const {
   if (config.test.indices.empty())
     return {};
@@ -282,7 +282,7 @@ evaluator_state::evaluate_mean_model(const std::map<node_id, vectors>& nodes,
   return measure(config.test, weights.to(type), buffers.to(type));
 }
 
-void evaluator_state::report_edges(const epoch_record& record,
+void evaluator_state::report_edges(const position_record& record,
                                    const std::map<node_id, vectors>& nodes) {
   auto device = config.options.device();
   auto counters_of = [&](node_id id) -> const std::vector<edge_record>* {
@@ -296,7 +296,7 @@ void evaluator_state::report_edges(const epoch_record& record,
     for (const auto& edge : edges) {
       if (edge.messages_sent == 0)
         continue;
-      auto row = row_of(record.rows.at(from).epoch, from, edge,
+      auto row = row_of(record.rows.at(from).position, from, edge,
                         counters_of(edge.peer));
       auto other = nodes.find(edge.peer);
       if (own != nodes.end() && other != nodes.end())
@@ -339,7 +339,7 @@ void evaluator_state::close_complete_rounds() {
       round_row{step, seconds(record.time), disagreement});
     closed_round = step;
     rounds.erase(rounds.begin());
-    config.observer->notify(reports_complete{closed_epoch, closed_round});
+    config.observer->notify(reports_complete{closed_position, closed_round});
   }
 }
 
@@ -347,11 +347,11 @@ void evaluator_state::close_complete_rounds() {
 
 void evaluator_state::count(const node_snapshot& x) {
   auto& last = reported[x.stamp.source];
-  if (offline.erase(x.stamp.source) == 0 && --live_count_by_epoch[last] == 0)
-    live_count_by_epoch.erase(last);
-  last = x.epoch;
+  if (offline.erase(x.stamp.source) == 0 && --live_count_by_position[last] == 0)
+    live_count_by_position.erase(last);
+  last = x.position;
   if (!x.final)
-    ++live_count_by_epoch[last];
+    ++live_count_by_position[last];
 }
 
 void evaluator_state::add_earlier_traffic(node_snapshot& x) {
@@ -385,17 +385,17 @@ void evaluator_state::take(const node_offline& x) {
   auto last = reported[x.stamp.source];
   if (!config.servers.empty() || !offline.insert(x.stamp.source).second)
     return;
-  if (--live_count_by_epoch[last] == 0)
-    live_count_by_epoch.erase(last);
-  close_complete_epochs();
+  if (--live_count_by_position[last] == 0)
+    live_count_by_position.erase(last);
+  close_complete_positions();
   close_complete_rounds();
 }
 
 void evaluator_state::take(const node_online& x) {
   if (!config.servers.empty() || offline.erase(x.stamp.source) == 0)
     return;
-  reported[x.stamp.source] = x.epoch;
-  ++live_count_by_epoch[x.epoch];
+  reported[x.stamp.source] = x.position;
+  ++live_count_by_position[x.position];
 }
 
 // -- run snapshots ------------------------------------------------------------
@@ -410,7 +410,7 @@ void evaluator_state::visit_state(state_visitor& visitor,
     sent("buffers", x.buffers);
   };
   auto visit_edges = [&](std::vector<edge_record>& x) { sent("edges", x); };
-  visit_map(visitor, "epochs", open, [&](epoch_record& x) {
+  visit_map(visitor, "epochs", open, [&](position_record& x) {
     visit_map(visitor, "rows", x.rows,
               [&](metrics_row& row) { visit_value(visitor, "row", row); });
     visit_map(visitor, "parameters", x.parameters, visit_vectors);
@@ -425,7 +425,7 @@ void evaluator_state::visit_state(state_visitor& visitor,
               [&](node_snapshot& part) { sent("part", part); });
   });
   visit_map(visitor, "ended", ended, [&](ended_node& x) {
-    visit_value(visitor, "epoch", x.epoch);
+    visit_value(visitor, "epoch", x.position);
     auto has_model = x.last.has_value();
     visit_value(visitor, "lives", has_model);
     if (has_model && !x.last)
@@ -435,8 +435,8 @@ void evaluator_state::visit_state(state_visitor& visitor,
     visit_edges(x.edges);
   });
   visit_value(visitor, "reported", reported);
-  visit_value(visitor, "living_at", live_count_by_epoch);
-  visit_value(visitor, "closed_epoch", closed_epoch);
+  visit_value(visitor, "living_at", live_count_by_position);
+  visit_value(visitor, "closed_epoch", closed_position);
   visit_value(visitor, "closed_round", closed_round);
   visit_map(visitor, "accounts", edge_counters, visit_edges);
 }
@@ -446,11 +446,11 @@ void evaluator_state::visit_state(state_visitor& visitor,
 void evaluator_state::flush() {
   flushed = true;
   // Some nodes may have ended without a final report.
-  for (auto& [epoch, record] : open)
-    close(epoch, record);
+  for (auto& [position, record] : open)
+    close(position, record);
   open.clear();
   // An incomplete set of shards cannot be evaluated, but still yields a row.
-  for (auto& [epoch, known] : parts) {
+  for (auto& [position, known] : parts) {
     const auto& x = known.begin()->second;
     if (x.stamp.source == config.servers.front().server)
       report_centralized(x, row_of(x));
@@ -499,7 +499,7 @@ evaluator_actor::behavior_type evaluator(evaluator_pointer self,
   if (auto from = std::exchange(config.from, nullptr))
     st = *from;
   else
-    st.live_count_by_epoch[0] = config.nodes;
+    st.live_count_by_position[0] = config.nodes;
   st.gate.begin(static_cast<size_t>(config.nodes));
   st.config = std::move(config);
   return {

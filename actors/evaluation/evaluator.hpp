@@ -72,8 +72,8 @@ struct evaluator_state {
     tensor_payload buffers;
   };
 
-  /// The reports received so far for one epoch, by node.
-  struct epoch_record {
+  /// The reports received so far for one evaluation, by node.
+  struct position_record {
     std::map<node_id, metrics_row> rows;
     std::map<node_id, vectors> parameters;
     std::map<node_id, std::vector<edge_record>> edges;
@@ -81,8 +81,8 @@ struct evaluator_state {
 
   /// A node that has sent its final report.
   struct ended_node {
-    /// Epoch of the final report.
-    int64_t epoch = 0;
+    /// Position of the final report.
+    int64_t position = 0;
     /// Final model; empty if the node crashed or left.
     std::optional<vectors> last;
     std::vector<edge_record> edges;
@@ -98,24 +98,24 @@ struct evaluator_state {
   /// Rounds that some nodes have not reached yet, by step.
   std::map<int64_t, round_record> rounds;
 
-  /// Epochs that some nodes have not reached yet.
-  std::map<int64_t, epoch_record> open;
+  /// Positions that some nodes have not reached yet.
+  std::map<int64_t, position_record> open;
 
-  /// Epochs that some parameter servers have not reached yet.
+  /// Positions that some parameter servers have not reached yet.
   std::map<int64_t, std::map<node_id, node_snapshot>> parts;
 
   /// Finished nodes (decentralized runs only).
   std::map<node_id, ended_node> ended;
 
-  /// Decentralized runs: the last epoch reported by each node, and the number
-  /// of live nodes at each such epoch.
+  /// Decentralized runs: the last position reported by each node, and the
+  /// number of live nodes at each such position.
   std::map<int64_t, int64_t> reported;
-  std::map<int64_t, int64_t> live_count_by_epoch;
+  std::map<int64_t, int64_t> live_count_by_position;
 
-  /// Decentralized runs: the offline nodes, and the last epoch and round that
-  /// were closed. Further reports up to these are late.
+  /// Decentralized runs: the offline nodes, and the last position and round
+  /// that were closed. Further reports up to these are late.
   std::set<node_id> offline;
-  int64_t closed_epoch = 0;
+  int64_t closed_position = 0;
   int64_t closed_round = -1;
 
   /// Whether the run is over and all results are reported.
@@ -150,18 +150,18 @@ struct evaluator_state {
   // -- decentralized runs -----------------------------------------------------
 
   void count(const node_snapshot& x);
-  /// Reports a node's result for an epoch that was closed without it.
+  /// Reports a node's result for a position that was closed without it.
   void report_late(const node_snapshot& x, const metrics_row& row);
-  /// Closes the epochs that all live nodes have reached.
-  void close_complete_epochs();
-  /// Reports an epoch. Nodes that finished earlier contribute their final
+  /// Closes the positions that all live nodes have reached.
+  void close_complete_positions();
+  /// Reports a position. Nodes that finished earlier contribute their final
   /// parameters.
-  void close(int64_t epoch, epoch_record& record);
+  void close(int64_t position, position_record& record);
   /// Returns the test metrics of `weights`, the average of `nodes`.
   metric_set evaluate_mean_model(const std::map<node_id, vectors>& nodes,
-                                 const epoch_record& record,
+                                 const position_record& record,
                                  const at::Tensor& weights) const;
-  void report_edges(const epoch_record& record,
+  void report_edges(const position_record& record,
                     const std::map<node_id, vectors>& nodes);
   void close_complete_rounds();
 
@@ -172,8 +172,8 @@ struct evaluator_state {
 
 /// The actor that evaluates node snapshots on validation and test data. It
 /// evaluates each on arrival, using the whole pool and no simulated time. An
-/// epoch is reported once all live nodes have reached it, because the consensus
-/// distance and the average model need them all.
+/// position is reported once all live nodes have reached it, because the
+/// consensus distance and the average model need them all.
 ///
 /// With parameter servers, the shards are concatenated and evaluated as the
 /// first server's model. Workers and other servers get their rows immediately,

@@ -206,7 +206,7 @@ void node::start(const start_training& x) {
     started_ = events_.time() - duration{x.elapsed};
     if (x.step > 0) {
       training_.set_step(x.step);
-      reporter_.skip_completed_epochs();
+      reporter_.skip_completed_positions();
     }
     if (node_config_.absent) {
       go_offline({});
@@ -370,7 +370,7 @@ bool node::finish_step() {
   if (measured) {
     if (!ensure_finite(fmt::format("after step {}", step())))
       return false;
-    report_epoch(node_reporter::trigger::end_of_epoch);
+    report_results(node_reporter::trigger::periodic);
   }
   reporter_.record_weights_if_due();
   if (environment_->states && (measured || training_.ends_epoch()))
@@ -459,8 +459,8 @@ tensor_payload node::weights_payload() {
 
 // -- reports and run snapshots ------------------------------------------------
 
-void node::report_epoch(node_reporter::trigger when) {
-  reporter_.send_epoch(when, batch_metrics_, outbox_);
+void node::report_results(node_reporter::trigger when) {
+  reporter_.send_results(when, batch_metrics_, outbox_);
   auto metrics = protocol_.metrics();
   // Stall metrics are reported only after a membership change.
   if (auto stalls = stalls_.take(); views_.number() > 0)
@@ -552,7 +552,7 @@ void node::conclude() {
 }
 
 void node::report_end() {
-  report_epoch(node_reporter::trigger::end_of_training);
+  report_results(node_reporter::trigger::end_of_training);
   reporter_.record_weights(snapshot_reason::end);
   announce_end();
   reporter_.send_end(std::move(failure_));
@@ -590,7 +590,7 @@ void node::crash_permanently(const std::string& why) {
     auto text = why.empty() ? crash_text() : why;
     if (events_.is_traced())
       events_.note(true, text);
-    report_epoch(node_reporter::trigger::crash);
+    report_results(node_reporter::trigger::crash);
     reporter_.record_weights(snapshot_reason::end);
     phase_ = phase::finished;
     announce_end();

@@ -248,7 +248,7 @@ private:
   // -- reports ----------------------------------------------------------------
 
   /// Reports the model and the training, traffic and protocol metrics.
-  void report_epoch(node_reporter::trigger when);
+  void report_results(node_reporter::trigger when);
   /// Saves the node's state before the current event for a run snapshot, and
   /// sends markers to the coordinator and evaluator.
   void save_for_run_snapshot(int64_t state);

@@ -46,13 +46,13 @@ bool node_reporter::applies_optimizer() const {
               == environment_.protocol->servers().workers_update;
 }
 
-void node_reporter::send_epoch(trigger when, batch_metrics& batches,
-                               const outbox& links) {
+void node_reporter::send_results(trigger when, batch_metrics& batches,
+                                 const outbox& links) {
   node_snapshot x;
   x.stamp = next_stamp_();
   reported_ = std::max(training_.units_begun(), reported_ + 1);
-  x.epoch = reported_;
-  x.final = when != trigger::end_of_epoch;
+  x.position = reported_;
+  x.final = when != trigger::periodic;
   x.crashed = when == trigger::crash;
   x.time = context_.now().count();
   batches.move_to(x, environment_.train->shape());
@@ -96,7 +96,7 @@ void node_reporter::send_metrics(std::vector<metric_value> values) {
   node_metrics x;
   x.values = std::move(values);
   x.stamp = next_stamp_();
-  x.epoch = reported_;
+  x.position = reported_;
   x.time = context_.now().count();
   caf::anon_send(coordinator_, std::move(x));
 }

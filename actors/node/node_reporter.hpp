@@ -21,8 +21,8 @@ namespace caps {
 /// adds its weights to the recording. Call it during an event of the node.
 class node_reporter {
 public:
-  /// The reason for an epoch report.
-  enum class trigger : uint8_t { end_of_epoch, end_of_training, crash };
+  /// The reason for a report.
+  enum class trigger : uint8_t { periodic, end_of_training, crash };
 
   /// The referenced objects must outlive this one.
   /// @param next_stamp returns the stamp for the node's next message
@@ -36,8 +36,8 @@ public:
   /// Releases the recipients' handles to break reference cycles.
   void close();
 
-  /// Treats all completed epochs as reported; call after a restart.
-  void skip_completed_epochs() { reported_ = training_.position(); }
+  /// Treats all completed positions as reported; call after a restart.
+  void skip_completed_positions() { reported_ = training_.position(); }
 
   void visit_state(state_visitor& visitor);
 
@@ -47,7 +47,7 @@ public:
   // -- to the evaluator -------------------------------------------------------
 
   /// Sends the model, training metrics and traffic counters. Resets `batches`.
-  void send_epoch(trigger when, batch_metrics& batches, const outbox& links);
+  void send_results(trigger when, batch_metrics& batches, const outbox& links);
 
   /// Sends the parameters every `node_environment::report_every` rounds.
   void send_round_if_due();
@@ -57,7 +57,7 @@ public:
 
   // -- to the coordinator -----------------------------------------------------
 
-  /// Sends metrics, if there are any, for the last reported epoch.
+  /// Sends metrics, if there are any, for the last reported position.
   void send_metrics(std::vector<metric_value> values);
 
   /// Whether the last update is followed by a periodic progress message.
@@ -90,7 +90,7 @@ private:
   std::function<message_stamp()> next_stamp_;
   caf::actor coordinator_;
   caf::actor evaluator_;
-  /// The last reported epoch.
+  /// The last reported position.
   int64_t reported_ = 0;
 };
 

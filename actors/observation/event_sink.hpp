@@ -95,7 +95,7 @@ enum class snapshot_reason : uint8_t { start, epoch, end };
 /// A node's parameters and buffers, for the recording.
 struct model_snapshot {
   snapshot_reason reason = snapshot_reason::epoch;
-  int64_t epoch = 0;
+  int64_t position = 0;
   /// Index of a periodic snapshot, from 1; 0 at the start and end.
   int64_t round = 0;
   tensor_payload weights;

@@ -19,6 +19,11 @@ constexpr const char* unit_name(progress_unit unit) {
   return unit == progress_unit::epoch ? "epoch" : "step";
 }
 
+/// Returns "epochs" or "steps".
+constexpr const char* unit_plural(progress_unit unit) {
+  return unit == progress_unit::epoch ? "epochs" : "steps";
+}
+
 /// Returns the CSV column and JSON key for positions. "step" is already used
 /// for a node's own update count.
 constexpr const char* position_key(progress_unit unit) {

@@ -79,7 +79,7 @@ void set_optional_columns(metrics_row& row,
 
 void visit_value(state_visitor& visitor, std::string_view name,
                  metrics_row& value) {
-  numbers x{{value.node, value.epoch, value.step,
+  numbers x{{value.node, value.position, value.step,
              static_cast<int64_t>(value.bytes_sent),
              static_cast<int64_t>(value.messages_sent), value.crashed,
              value.train_samples},
@@ -95,7 +95,7 @@ void visit_value(state_visitor& visitor, std::string_view name,
   auto integer = x.integers.begin();
   value = {};
   value.node = static_cast<node_id>(*integer++);
-  value.epoch = *integer++;
+  value.position = *integer++;
   value.step = *integer++;
   value.bytes_sent = static_cast<uint64_t>(*integer++);
   value.messages_sent = static_cast<uint64_t>(*integer++);
@@ -113,14 +113,14 @@ void visit_value(state_visitor& visitor, std::string_view name,
 
 void visit_value(state_visitor& visitor, std::string_view name,
                  edge_row& value) {
-  numbers x{{value.epoch, value.from, value.to,
+  numbers x{{value.position, value.from, value.to,
              static_cast<int64_t>(value.bytes_sent),
              static_cast<int64_t>(value.messages_sent),
              static_cast<int64_t>(value.missed), value.distance.has_value()},
             {value.distance.value_or(0)}};
   visit(visitor, name, x);
   auto integer = x.integers.begin();
-  value.epoch = *integer++;
+  value.position = *integer++;
   value.from = static_cast<node_id>(*integer++);
   value.to = static_cast<node_id>(*integer++);
   value.bytes_sent = static_cast<uint64_t>(*integer++);

@@ -16,12 +16,12 @@
 
 namespace caps {
 
-/// A node's metrics at the end of an epoch or of its training: a line of
+/// A node's metrics at an evaluation or at the end of its training: a line of
 /// metrics.csv.
 struct metrics_row {
   node_id node = no_node;
-  /// Starts at 1; unique among a node's rows.
-  int64_t epoch = 0;
+  /// In the run's `progress_unit`. Starts at 1; unique among a node's rows.
+  int64_t position = 0;
   int64_t step = 0;
   /// Simulated or elapsed time in seconds.
   double time = 0;
@@ -29,7 +29,7 @@ struct metrics_row {
   metric_set validation;
   metric_set test;
   /// Mean distance of the live nodes' parameters from their average; empty if
-  /// no node completed the epoch.
+  /// no node reached the position.
   std::optional<double> consensus_distance;
   /// Test metrics of the averaged model; empty if disabled.
   metric_set mean_model;
@@ -44,9 +44,9 @@ struct metrics_row {
   int64_t train_samples = 0;
 };
 
-/// One edge in one direction at the end of one epoch: a line of edges.csv.
+/// One edge in one direction at an evaluation: a line of edges.csv.
 struct edge_row {
-  int64_t epoch = 0;
+  int64_t position = 0;
   node_id from = no_node;
   node_id to = no_node;
   /// Distance between the endpoints' parameters; empty if either is a worker or
@@ -158,9 +158,9 @@ struct node_failure {
   node_event report;
 };
 
-/// Epochs and rounds up to these are complete, except for late reports.
+/// Positions and rounds up to these are complete, except for late reports.
 struct reports_complete {
-  int64_t epoch = 0;
+  int64_t position = 0;
   int64_t round = -1;
 };
 

@@ -17,7 +17,7 @@ caps_sources(experiments GROUP experiments
   conformance/option_checks.cpp
   study/cell_name.cpp
   study/early_stopping.cpp
-  study/epoch_metric_observer.cpp
+  study/trial_metric_observer.cpp
   study/search_space.cpp
   study/study.cpp
   study/trials.cpp)

@@ -69,7 +69,7 @@ void standby_watch::look() {
                    fmt::format("{} stands by to take the place of the head",
                                all_.standby->name()));
   }
-  if ((heard.epoch > last_.epoch || heard.round > last_.round)
+  if ((heard.position > last_.position || heard.round > last_.round)
       && now - acknowledged_ >= heard_interval) {
     acknowledged_ = now;
     last_ = heard;

@@ -50,7 +50,7 @@ struct rememberer {
   }
   void operator()(const view_row& x) const { past.members.views.push_back(x); }
   void operator()(const reports_complete& x) const {
-    past.epoch = std::max(past.epoch, x.epoch);
+    past.position = std::max(past.position, x.position);
   }
   void operator()(const traffic_reset& x) const {
     past.forgotten[x.node] = x.before;
@@ -121,9 +121,9 @@ void chronicle::alert(std::function<void()> f) {
 
 void chronicle::remember(const entry& x) {
   if (auto row = std::get_if<metrics_row>(&x))
-    rows_.emplace(row->node, row->epoch);
+    rows_.emplace(row->node, row->position);
   else if (auto edge = std::get_if<edge_row>(&x))
-    edges_.emplace(edge->epoch, edge->from, edge->to);
+    edges_.emplace(edge->position, edge->from, edge->to);
   else if (auto round = std::get_if<round_row>(&x))
     round_ = std::max(round_, round->step);
   else if (auto line = std::get_if<node_event>(&x))
@@ -135,17 +135,17 @@ void chronicle::remember(const entry& x) {
   else if (auto end = std::get_if<node_done>(&x))
     finished_.insert(end->node);
   else if (auto heard = std::get_if<reports_complete>(&x))
-    heard_.epoch = heard->epoch;
+    heard_.position = heard->position;
   else if (auto begin = std::get_if<start>(&x))
     started_ = begin->at;
 }
 
 bool chronicle::is_old(const metrics_row& x) const {
-  return rows_.contains({x.node, x.epoch});
+  return rows_.contains({x.node, x.position});
 }
 
 bool chronicle::is_old(const edge_row& x) const {
-  return edges_.contains({x.epoch, x.from, x.to});
+  return edges_.contains({x.position, x.from, x.to});
 }
 
 bool chronicle::is_old(const round_row& x) const {
@@ -185,9 +185,9 @@ bool chronicle::keep(const run_started&) {
 bool chronicle::keep(const reports_complete& x) {
   heard_.round = std::max(heard_.round, x.round);
   // Completed rounds need no entry: their rows imply them.
-  if (x.epoch > heard_.epoch) {
-    heard_.epoch = x.epoch;
-    all_.emplace_back(reports_complete{heard_.epoch, heard_.round});
+  if (x.position > heard_.position) {
+    heard_.position = x.position;
+    all_.emplace_back(reports_complete{heard_.position, heard_.round});
   }
   return true;
 }

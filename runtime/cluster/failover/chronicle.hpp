@@ -23,8 +23,8 @@ struct run_past {
   /// When its nodes were started, on the machine's clock.
   std::chrono::nanoseconds started{0};
   membership_history members;
-  /// The last epoch and round that all who live have ended.
-  int64_t epoch = 0;
+  /// The last position and round that all who live have ended.
+  int64_t position = 0;
   int64_t round = -1;
   /// What each node had sent when it was measured last; and what it had sent
   /// before it lost its own account.
@@ -62,7 +62,7 @@ public:
   /// On the run's clock.
   std::chrono::nanoseconds now() const;
 
-  /// Up to which epochs and rounds all has been told.
+  /// Up to which positions and rounds all has been told.
   commit_ack heard() const;
 
   /// Called at once after something that whoever takes the place of this
@@ -110,8 +110,8 @@ private:
   commit_ack heard_;
   std::function<void()> alert_;
 
-  // Of what another head has told: rows and edges by epoch, the last round, and
-  // the numbers of the last messages of nodes.
+  // Of what another head has told: rows and edges by position, the last round,
+  // and the numbers of the last messages of nodes.
   std::set<std::pair<node_id, int64_t>> rows_;
   std::set<std::tuple<int64_t, node_id, node_id>> edges_;
   int64_t round_ = -1;

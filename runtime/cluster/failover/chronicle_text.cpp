@@ -49,14 +49,15 @@ void fields(F& f, T& x) {
 
 template <class F, is<metrics_row> T>
 void fields(F& f, T& x) {
-  f(x.node, x.epoch, x.step, x.time, x.train, x.validation, x.test,
+  f(x.node, x.position, x.step, x.time, x.train, x.validation, x.test,
     x.consensus_distance, x.mean_model, x.learning_rate, x.bytes_sent,
     x.messages_sent, x.crashed, x.train_samples);
 }
 
 template <class F, is<edge_row> T>
 void fields(F& f, T& x) {
-  f(x.epoch, x.from, x.to, x.distance, x.bytes_sent, x.messages_sent, x.missed);
+  f(x.position, x.from, x.to, x.distance, x.bytes_sent, x.messages_sent,
+    x.missed);
 }
 
 template <class F, is<round_row> T>
@@ -72,7 +73,7 @@ void fields(F& f, T& x) {
 
 template <class F, is<reports_complete> T>
 void fields(F& f, T& x) {
-  f(x.epoch, x.round);
+  f(x.position, x.round);
 }
 
 template <class F, is<traffic_reset> T>
@@ -87,7 +88,7 @@ void fields(F& f, T& x) {
 
 template <class F, is<node_metrics> T>
 void fields(F& f, T& x) {
-  f(x.stamp, x.epoch, x.time, x.values);
+  f(x.stamp, x.position, x.time, x.values);
 }
 
 template <class F, is<node_done> T>

@@ -26,11 +26,11 @@ evaluator_after(const run_past& past, const std::set<node_id>& gone,
   result->sent_before_reset = past.forgotten;
   if (!plan.environment->servers.empty())
     return result;
-  result->closed_epoch = past.epoch;
+  result->closed_position = past.position;
   result->closed_round = past.round;
   const auto& views = past.members.views;
   for (const auto& x : plan.nodes) {
-    result->reported[x.id] = past.epoch;
+    result->reported[x.id] = past.position;
     auto is_away = gone.contains(x.id)
                    || (!views.empty()
                        && std::ranges::count(views.back().live_nodes, x.id) == 0
@@ -38,7 +38,7 @@ evaluator_after(const run_past& past, const std::set<node_id>& gone,
     if (is_away)
       result->offline.insert(x.id);
     else
-      ++result->live_count_by_epoch[past.epoch];
+      ++result->live_count_by_position[past.position];
   }
   return result;
 }

@@ -23,7 +23,7 @@ bool stays(const caf::message& x) {
              && x.get_as<node_snapshot>(0).final);
 }
 
-/// Whether it tells of an epoch or a round that is measured once all have
+/// Whether it tells of a position or a round that is measured once all have
 /// reached it.
 bool is_measured(const caf::message& x) {
   return has_any_type<node_snapshot, node_report>(x);
@@ -31,7 +31,7 @@ bool is_measured(const caf::message& x) {
 
 bool is_heard(const caf::message& x, const commit_ack& last) {
   if (x.match_elements<node_snapshot>())
-    return x.get_as<node_snapshot>(0).epoch <= last.epoch;
+    return x.get_as<node_snapshot>(0).position <= last.position;
   return x.match_elements<node_report>()
          && x.get_as<node_report>(0).stamp.step <= last.round;
 }
@@ -48,7 +48,7 @@ bool unheard_mail::passes(node_id from, node_id to,
 void unheard_mail::forget(const commit_ack& x) {
   auto end = letters_.begin()
              + static_cast<std::ptrdiff_t>(std::min(older_, letters_.size()));
-  // Whoever has heard of an epoch has heard all that was said before.
+  // Whoever has heard of a position has heard all that was said before.
   auto last
     = std::find_if(std::make_reverse_iterator(end), letters_.rend(),
                    [&](const letter& y) { return is_heard(y.content, x); });

@@ -10,7 +10,7 @@
 namespace caps {
 
 /// What a process has said to the head of its run, as far as another head would
-/// have to be told again: most of all the parameters of epochs that not all
+/// have to be told again: most of all the parameters of positions that not all
 /// nodes have ended. Once another link leads to the head, nothing goes over it
 /// before that was asked for, so that a new head hears everything in its order.
 class unheard_mail final : public send_filter {
@@ -32,8 +32,8 @@ public:
     return letters_;
   }
 
-  /// The head has heard of epochs and rounds up to these. What was sent since
-  /// it said so the last time is kept: it may be on its way.
+  /// The head has heard of positions and rounds up to these. What was sent
+  /// since it said so the last time is kept: it may be on its way.
   void forget(const commit_ack& x);
 
   size_t size() const noexcept { return letters_.size(); }

@@ -45,6 +45,7 @@ tensorboard_observer& add_tensorboard_observer(run_plan& plan,
   tensorboard_run_info about;
   about.settings = hyperparameters_of(to_toml(plan.content), x.name);
   about.nodes = x.nodes;
+  about.unit = x.unit();
   about.servers = std::ssize(plan.nodes) - x.nodes;
   return all.add<tensorboard_observer>(out / tensorboard_directory,
                                        std::move(about));

@@ -52,7 +52,8 @@ summary_metadata summary_facts(const run_plan& plan,
           plan.model->layout().numel(),
           x.nodes,
           x.evaluation_metric,
-          declared_metrics(plan)};
+          declared_metrics(plan),
+          x.unit()};
 }
 
 /// Returns the factor by which mixing alone shrinks the consensus distance
@@ -74,8 +75,8 @@ double initial_weight_norm(const node_environment& environment) {
 console::options console_options(const run_plan& plan) {
   const auto& e = *plan.environment;
   auto nodes = plan.content.nodes;
-  return {nodes, e.epochs, nodes * e.epochs * e.steps_per_epoch,
-          !e.servers.empty()};
+  return {nodes, e.length(), nodes * e.steps_total(), !e.servers.empty(),
+          e.unit};
 }
 
 std::string count(size_t n, std::string_view one, std::string_view many) {
@@ -350,8 +351,8 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
     = all.add<output_committer>(results, options, plan.nodes.size());
   auto recording = record(plan, settings, options, log, all);
   earlier.watch(recording);
-  all.add<metrics_csv>(out / "metrics.csv", declared_metrics(plan));
-  add_edges_csv(all, out / "edges.csv");
+  all.add<metrics_csv>(out / "metrics.csv", declared_metrics(plan), x.unit());
+  add_edges_csv(all, out / "edges.csv", x.unit());
   if (x.rounds_every > 0)
     add_rounds_csv(all, out / "rounds.csv", predicted_contraction(plan));
   const availability* availability_stats = nullptr;
@@ -360,15 +361,16 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
     availability_stats = &all.add<availability>(
       x.nodes, plan.membership->absent, !plan.environment->servers.empty());
   }
-  add_protocol_csv(all, out / "protocol.csv");
+  add_protocol_csv(all, out / "protocol.csv", x.unit());
   auto events = x.report_tensorboard ? &add_tensorboard_observer(plan, out, all)
                                      : nullptr;
   auto run_metadata = data_metadata(plan);
   run_metadata["scenario"] = x.name;
   add_weights_files(all, out, plan.model, run_metadata);
-  if (checkpoint_options keep{x.checkpoint_every, x.evaluation_every,
-                              x.checkpoint_keep, x.checkpoint_best,
-                              plan.nodes.size(), x.evaluation_metric};
+  if (checkpoint_options keep{intervals_of(plan).checkpoint,
+                              intervals_of(plan).evaluation, x.checkpoint_keep,
+                              x.checkpoint_best, plan.nodes.size(),
+                              x.evaluation_metric, x.unit()};
       keep.wanted())
     all.add<checkpoint_files>(out, previous_results_directory(results, options),
                               keep, plan.model, run_metadata);
@@ -378,7 +380,7 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
     outcome.attach(*recording);
   if (availability_stats != nullptr)
     outcome.attach(*availability_stats);
-  add_run_log(all, log);
+  add_run_log(all, log, x.unit());
   if (options.extra_observer != nullptr)
     all.add(options.extra_observer->observer);
   console* terminal = nullptr;

@@ -229,7 +229,8 @@ exit_code run_with_launch_spec(const run_options& options,
         if (options.view)
           page.emplace(out, options.json);
         live_status_tracker tracker{observer, plan.content.name,
-                                    plan.environment->nodes};
+                                    plan.environment->nodes,
+                                    plan.environment->unit};
         std::optional<metrics_server> metrics;
         if (options.metrics_port)
           metrics.emplace(*options.metrics_port,

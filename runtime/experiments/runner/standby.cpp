@@ -60,7 +60,7 @@ exit_code stand_by_head(run_plan& plan, run_settings settings,
     reports.out = out;
   return run_and_report(plan, settings, reports, [&](run_observer& observer) {
     live_status_tracker board{observer, plan.content.name,
-                              plan.environment->nodes};
+                              plan.environment->nodes, plan.environment->unit};
     return take_over(plan, settings, order, scenario_file, std::move(*left),
                      std::move(copies), board);
   });

@@ -14,38 +14,38 @@ double median_of(std::vector<double> xs) {
 
 } // namespace
 
-std::optional<double> best_until(const learning_curve& x, int64_t epoch) {
+std::optional<double> best_until(const learning_curve& x, int64_t position) {
   std::optional<double> result;
   for (const auto& [at, value] : x)
-    if (at <= epoch && (!result || value > *result))
+    if (at <= position && (!result || value > *result))
       result = value;
   return result;
 }
 
-std::optional<double> value_at(const learning_curve& x, int64_t epoch) {
+std::optional<double> value_at(const learning_curve& x, int64_t position) {
   if (x.empty())
     return std::nullopt;
-  auto found = x.lower_bound(epoch);
+  auto found = x.lower_bound(position);
   return found != x.end() ? found->second : x.rbegin()->second;
 }
 
-bool is_below_median(const learning_curve& own, int64_t epoch,
+bool is_below_median(const learning_curve& own, int64_t position,
                      const std::vector<const learning_curve*>& others) {
   std::vector<double> values;
   for (auto x : others)
-    if (!x->empty() && x->rbegin()->first >= epoch)
-      if (auto best = best_until(*x, epoch))
+    if (!x->empty() && x->rbegin()->first >= position)
+      if (auto best = best_until(*x, position))
         values.push_back(*best);
-  auto best = best_until(own, epoch);
+  auto best = best_until(own, position);
   return best && values.size() >= median_trials_min
          && *best < median_of(std::move(values));
 }
 
-std::vector<int64_t> rungs_of(const stopping_rule& rule, int64_t epochs) {
+std::vector<int64_t> rungs_of(int64_t first, int64_t eta, int64_t length) {
   std::vector<int64_t> result;
-  for (auto at = rule.min_epochs; at < epochs; at *= rule.eta) {
+  for (auto at = first; at < length; at *= eta) {
     result.push_back(at);
-    if (at > epochs / rule.eta)
+    if (at > length / eta)
       break; // the next rung is out of range and could overflow
   }
   return result;

@@ -3,6 +3,7 @@
 #include "models/base/options.hpp"
 #include "runtime/engine/communication_setup.hpp"
 #include "runtime/engine/key_checks.hpp"
+#include "runtime/engine/plan.hpp"
 #include "runtime/experiments/study/study.hpp"
 #include "runtime/experiments/study/study_charts.hpp"
 #include "runtime/experiments/study/study_executor.hpp"
@@ -78,6 +79,39 @@ private:
   int handle_ = -1;
 };
 
+/// Sets the positions between which early stopping compares a run.
+/// @param first the first run of the same table
+void set_trial_budget(study_run& run, const loaded_scenario& loaded,
+                      const study_run& first) {
+  const auto& rule = run.table->stopping;
+  const auto& x = loaded.content;
+  if (run.unit != first.unit)
+    throw input_error(
+      fmt::format("{}: stopping: cannot compare runs that count epochs and "
+                  "steps; set training.steps for all or none",
+                  run.cell->name));
+  if (run.unit == progress_unit::epoch) {
+    if (rule.min_steps > 0)
+      throw input_error(fmt::format("{}: min_steps: the run counts epochs; set "
+                                    "training.steps or use min_epochs",
+                                    run.cell->name));
+    run.length = x.epochs;
+    run.first_compared = rule.min_epochs;
+    return;
+  }
+  // Planning loads the data, so do it only if epochs must be converted.
+  auto steps_in = [&](int64_t epochs) {
+    return epochs * make_plan(loaded).environment->steps_per_epoch;
+  };
+  run.length = x.steps > 0 ? x.steps : steps_in(x.epochs);
+  if (rule.min_steps > 0)
+    run.first_compared = rule.min_steps;
+  else if (rule.min_epochs == 1 && x.evaluation_every_steps > 0)
+    run.first_compared = x.evaluation_every_steps;
+  else
+    run.first_compared = steps_in(rule.min_epochs);
+}
+
 study load_study_with_metric(const study_options& options,
                              const components& known) {
   return load_study(options.file, [&](const study& of, const auto& metric) {
@@ -146,7 +180,7 @@ public:
   }
 
 private:
-  /// A run and its target epoch; 0 means train to completion.
+  /// A run and its target position; 0 means train to completion.
   struct order {
     study_run* run;
     int64_t until;
@@ -269,7 +303,10 @@ private:
     kernels_ = content.cpu_kernels;
     select_kernels_for(content);
     run.scenario = to_toml(content);
-    run.epochs = content.epochs;
+    run.unit = content.unit();
+    if (run.table->stopping)
+      set_trial_budget(run, loaded,
+                       *std::ranges::find(runs_, run.table, &study_run::table));
     auto has_servers = content.protocol.factory()->servers().servers > 0;
     run.measured = has_servers ? 1 : static_cast<size_t>(content.nodes);
     run.has_events
@@ -319,14 +356,14 @@ private:
       return fmt::format("{:.{}f}", study_.scale * x, study_.digits);
     };
     if (run.stopped)
-      return fmt::format("{} after epoch {}, stopped",
-                         shown(run.stopped->value), run.stopped->epoch);
+      return fmt::format("{} after {} {}, stopped", shown(run.stopped->value),
+                         unit_name(run.unit), run.stopped->position);
     if (!run.outcome)
       return run.values.empty()
                ? "not evaluated"
-               : fmt::format("{} after epoch {}",
+               : fmt::format("{} after {} {}",
                              shown(run.values.rbegin()->second),
-                             run.values.rbegin()->first);
+                             unit_name(run.unit), run.values.rbegin()->first);
     const auto& x = *run.outcome;
     auto what = x.value      ? shown(*x.value)
                 : x.diverged ? "diverged (NC)"

@@ -3,8 +3,8 @@
 #include "models/base/options.hpp"
 #include "models/base/registry.hpp"
 #include "runtime/experiments/study/cell_name.hpp"
-#include "runtime/experiments/study/epoch_metric_observer.hpp"
 #include "runtime/experiments/study/search_space.hpp"
+#include "runtime/experiments/study/trial_metric_observer.hpp"
 #include "runtime/reporting/outputs/metric_aggregate.hpp"
 #include "runtime/reporting/outputs/metric_format.hpp"
 #include "runtime/scenario/aliases.hpp"
@@ -218,6 +218,7 @@ stopping_rule read_stopping(key_reader& keys, const study& of, bool is_search) {
   std::string name = "none";
   keys.read("stopping", name, "a string");
   keys.read("min_epochs", result.min_epochs, "an integer");
+  keys.read("min_steps", result.min_steps, "an integer");
   keys.read("eta", result.eta, "an integer");
   if (name == "median")
     result.what = stopping_rule::kind::median;
@@ -228,6 +229,12 @@ stopping_rule read_stopping(key_reader& keys, const study& of, bool is_search) {
          "stopping: expected \"median\", \"halving\" or \"none\"");
   if (auto x = keys.find("min_epochs"); x && (!result || result.min_epochs < 1))
     fail(*x, "min_epochs: requires stopping and must be an integer >= 1");
+  if (auto x = keys.find("min_steps")) {
+    if (!result || result.min_steps < 1)
+      fail(*x, "min_steps: requires stopping and must be an integer >= 1");
+    if (keys.find("min_epochs") != nullptr)
+      fail(*x, "min_steps: conflicts with min_epochs; remove one of them");
+  }
   auto halves = result.what == stopping_rule::kind::halving;
   if (auto x = keys.find("eta"); x && (!halves || result.eta < 2))
     fail(*x,
@@ -237,7 +244,7 @@ stopping_rule read_stopping(key_reader& keys, const study& of, bool is_search) {
   if (!is_search)
     fail(*keys.find("stopping"),
          "stopping: requires a search; add grid or random");
-  if (!epoch_metric_observer::knows(of.metric))
+  if (!trial_metric_observer::knows(of.metric))
     fail(*keys.find("stopping"),
          "stopping: metric must be measured at every evaluation: mean_test_M, "
          "worst_test_M, mean_val_M or mean_model_test_M for a metric M such as "

@@ -157,7 +157,7 @@ using objective_lookup = std::function<metric_objective(
 ///     trials = 10                 # number of random search rows
 ///     random = {"optimizer.lr" = {from = 1e-3, to = 1, log = true}}
 ///     stopping = "halving"        # or "median"; default "none"
-///     min_epochs = 1              # before trials are compared
+///     min_epochs = 1              # before trials are compared; or min_steps
 ///     eta = 3                     # halving promotes one in three
 ///
 /// @param lookup if empty, the primary metric is accuracy

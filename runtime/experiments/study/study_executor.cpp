@@ -3,7 +3,7 @@
 #include "models/base/options.hpp"
 #include "runtime/experiments/runner/resume_run.hpp"
 #include "runtime/experiments/runner/run_scenario.hpp"
-#include "runtime/experiments/study/epoch_metric_observer.hpp"
+#include "runtime/experiments/study/trial_metric_observer.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/reporting/outputs/csv_file.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
@@ -19,21 +19,22 @@ namespace caps {
 
 namespace {
 
-/// Whether the median stopping rule applies at this epoch.
-bool is_compared(const study_run& run, int64_t epoch) {
-  return epoch >= run.table->stopping.min_epochs && epoch < run.epochs;
+/// Whether the median stopping rule applies at this position.
+bool is_compared(const study_run& run, int64_t position) {
+  return position >= run.first_compared && position < run.length;
 }
 
-/// Whether a run has reached its target epoch or is stopped by the median rule.
-bool should_stop_trial(study_run& run, int64_t until, int64_t epoch,
+/// Whether a run has reached its target position or is stopped by the median
+/// rule.
+bool should_stop_trial(study_run& run, int64_t until, int64_t position,
                        double value, const metric_objective& objective) {
   if (run.others == nullptr)
-    return until > 0 && epoch >= until && epoch < run.epochs;
-  run.others->report(run.number, epoch, objective.score(value));
-  if (!is_compared(run, epoch)
-      || !run.others->wait_should_stop(run.number, epoch))
+    return until > 0 && position >= until && position < run.length;
+  run.others->report(run.number, position, objective.score(value));
+  if (!is_compared(run, position)
+      || !run.others->wait_should_stop(run.number, position))
     return false;
-  run.stopped = study_stop{epoch, value};
+  run.stopped = study_stop{position, value, run.unit};
   return true;
 }
 
@@ -74,8 +75,9 @@ run_options study_executor::settings_of(const study_run& run) const {
 void study_executor::compare(study_run& run, trials& others, bool wanted) {
   run.others = &others;
   run.number = others.add();
-  run.median_rule_applied = apply_median_rule(
-    run, [&](int64_t epoch) { return others.should_stop(run.number, epoch); });
+  run.median_rule_applied = apply_median_rule(run, [&](int64_t position) {
+    return others.should_stop(run.number, position);
+  });
   if (!wanted)
     others.end(run.number);
 }
@@ -86,15 +88,15 @@ template <class Judge>
 bool study_executor::apply_median_rule(study_run& run, Judge is_behind) {
   auto& others = *run.others;
   others.start(run.number);
-  for (const auto& [epoch, value] : run.values) {
-    others.report(run.number, epoch, study_.objective.score(value));
-    if (!is_compared(run, epoch))
+  for (const auto& [position, value] : run.values) {
+    others.report(run.number, position, study_.objective.score(value));
+    if (!is_compared(run, position))
       continue;
-    auto behind = is_behind(epoch);
+    auto behind = is_behind(position);
     if (!behind)
       return false;
     if (*behind) {
-      run.stopped = study_stop{epoch, value};
+      run.stopped = study_stop{position, value, run.unit};
       break;
     }
   }
@@ -120,8 +122,8 @@ void study_executor::make(study_run& run, int64_t until) {
 
 void study_executor::execute_trial(study_run& run, int64_t until) {
   if (run.others != nullptr) {
-    run.median_rule_applied = apply_median_rule(run, [&](int64_t epoch) {
-      return std::optional{run.others->wait_should_stop(run.number, epoch)};
+    run.median_rule_applied = apply_median_rule(run, [&](int64_t position) {
+      return std::optional{run.others->wait_should_stop(run.number, position)};
     });
     if (interrupted_ || run.median_rule_applied)
       return;
@@ -167,31 +169,32 @@ exit_code study_executor::run_or_resume(study_run& run, int64_t until) {
   return run_scenario(options, known_);
 }
 
-/// Returns an observer that logs a trial's metric after each epoch and stops
-/// the trial when the search requires it. Returns null for runs outside a
+/// Returns an observer that logs a trial's metric after each evaluation and
+/// stops the trial when the search requires it. Returns null for runs outside a
 /// search.
 std::unique_ptr<external_observer> study_executor::watch(study_run& run,
                                                          int64_t until) {
-  if (!run.table->is_search || !epoch_metric_observer::knows(study_.metric))
+  if (!run.table->is_search || !trial_metric_observer::knows(study_.metric))
     return nullptr;
   ensure_directory(run.out);
-  auto file = std::make_shared<csv_file>(run.out / values_name,
-                                         "epoch," + csv_text(study_.metric));
+  auto file = std::make_shared<csv_file>(
+    run.out / values_name,
+    position_key(run.unit) + std::string{","} + csv_text(study_.metric));
   run.values.clear();
   if (run.others != nullptr)
     run.others->start(run.number);
   auto result = std::make_unique<external_observer>();
   auto tell
     = [this, &run, until, file, &cancel_requested = result->cancel_requested](
-        int64_t epoch, double value) {
+        int64_t position, double value) {
         if (cancel_requested || interrupted_)
           return; // ignore the evaluation triggered by stopping
-        file->append(fmt::format("{},{}\n", epoch, to_text(value)));
-        run.values[epoch] = value;
+        file->append(fmt::format("{},{}\n", position, to_text(value)));
+        run.values[position] = value;
         cancel_requested
-          = should_stop_trial(run, until, epoch, value, study_.objective);
+          = should_stop_trial(run, until, position, value, study_.objective);
       };
-  result->observer = std::make_shared<epoch_metric_observer>(
+  result->observer = std::make_shared<trial_metric_observer>(
     study_.metric, run.measured, tell, run.selection);
   return result;
 }

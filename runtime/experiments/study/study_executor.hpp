@@ -28,7 +28,7 @@ public:
   void compare(study_run& run, trials& others, bool wanted);
 
   /// Starts or resumes a run.
-  /// @param until target epoch; 0 trains to completion
+  /// @param until target position; 0 trains to completion
   void make(study_run& run, int64_t until);
 
 private:

@@ -52,7 +52,7 @@ bool has_multiple_points(const line_chart& x) {
     x.lines, [](const chart_line& line) { return line.points.size() > 1; });
 }
 
-/// Adds overlaid curves of a test metric by epoch, time and bytes sent.
+/// Adds overlaid curves of a test metric by position, time and bytes sent.
 void add_curves(const std::string& metric, const std::string& column,
                 std::span<const finished_run> runs,
                 std::vector<line_chart>& to) {

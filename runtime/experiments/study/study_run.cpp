@@ -15,15 +15,15 @@ namespace {
 
 /// Returns an empty curve if the file is missing or holds another metric.
 learning_curve read_values(const std::filesystem::path& file,
-                           const std::string& key) {
+                           progress_unit unit, const std::string& key) {
   learning_curve result;
   if (!std::filesystem::exists(file))
     return result;
   try {
-    csv_reader lines{file, {"epoch", key}};
+    csv_reader lines{file, {position_key(unit), key}};
     while (lines.next())
       if (auto value = lines.real(key))
-        result[lines.integer("epoch")] = *value;
+        result[lines.integer(position_key(unit))] = *value;
   } catch (const data_error&) {
     return {}; // the run will recompute them
   }
@@ -99,11 +99,11 @@ void read_results(const study& of, study_run& run) {
     return;
   auto found = read_outcome(of, run.out);
   if (run.table->is_search)
-    run.values = read_values(run.out / values_name, of.metric);
+    run.values = read_values(run.out / values_name, run.unit, of.metric);
   if (found && found->is_final()) {
-    // Early stopping needs a value for every epoch.
+    // Early stopping needs a value for every position.
     auto is_known
-      = !run.values.empty() && run.values.rbegin()->first >= run.epochs;
+      = !run.values.empty() && run.values.rbegin()->first >= run.length;
     if (!run.table->stopping || found->diverged || is_known)
       run.outcome = found;
     return;

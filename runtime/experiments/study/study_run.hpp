@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/observation/progress_unit.hpp"
 #include "models/base/errors.hpp"
 #include "runtime/experiments/study/study.hpp"
 #include "runtime/experiments/study/trials.hpp"
@@ -29,10 +30,11 @@ struct study_outcome {
   bool is_final() const { return value.has_value() || diverged; }
 };
 
-/// The epoch and metric value at which a trial was stopped early.
+/// The position and metric value at which a trial was stopped early.
 struct study_stop {
-  int64_t epoch = 0;
+  int64_t position = 0;
   double value = 0;
+  progress_unit unit = progress_unit::epoch;
 };
 
 /// One run of a study: a table cell with a given seed and fold.
@@ -45,14 +47,18 @@ struct study_run {
   std::filesystem::path out;
   /// The resolved scenario as TOML.
   std::string scenario;
-  int64_t epochs = 0;
-  /// Number of nodes evaluated after each epoch.
+  progress_unit unit = progress_unit::epoch;
+  /// For early stopping: the run's length and the first position at which it is
+  /// compared, in `unit`.
+  int64_t length = 0;
+  int64_t first_compared = 1;
+  /// Number of nodes in each evaluation.
   size_t measured = 0;
   /// Whether the run records events, which resuming requires.
   bool has_events = false;
   metric_selection selection{};
 
-  /// In a search: the metric by epoch so far.
+  /// In a search: the metric by position so far.
   learning_curve values = {};
   /// Whether `out` holds a partial run that can be resumed.
   bool begun = false;
@@ -68,7 +74,7 @@ struct study_run {
   bool is_over() const { return stopped || (outcome && median_rule_applied); }
 };
 
-/// The file in which a trial logs its metric, one row per epoch.
+/// The file in which a trial logs its metric, one row per evaluation.
 inline constexpr auto values_name = "values.csv";
 
 /// Loads existing results from the run's directory if they match its scenario.

@@ -92,12 +92,12 @@ std::pair<double, double> study_tables::rank_of(const study_cell& x) const {
   auto result = find(x);
   if (result == nullptr || result->stopped.empty())
     return {-never, 0};
-  sample epochs, values;
+  sample positions, values;
   for (const auto& run : result->stopped) {
-    epochs.add(static_cast<double>(run.epoch));
+    positions.add(static_cast<double>(run.position));
     values.add(run.value);
   }
-  return {epochs.mean(), study_->objective.score(values.mean())};
+  return {positions.mean(), study_->objective.score(values.mean())};
 }
 
 std::vector<size_t> study_tables::rows_of(const study_table& x) const {
@@ -266,8 +266,8 @@ json_object study_tables::json(const study_cell& cell) const {
     x = *known;
   auto stopped = json_object::array();
   for (const auto& run : x.stopped)
-    stopped.push_back(
-      {{"epoch", run.epoch}, {"value", study_->scale * run.value}});
+    stopped.push_back({{position_key(run.unit), run.position},
+                       {"value", study_->scale * run.value}});
   auto secondary_metrics = json_object::object();
   for (size_t i = 0; i < x.secondary_metrics.size(); ++i) {
     const auto& what = study_->secondary_metrics[i];
@@ -331,12 +331,13 @@ std::string study_tables::stop_text(const cell_result& x) const {
   sample values;
   for (const auto& run : x.stopped)
     values.add(run.value);
-  auto [first, last] = std::ranges::minmax(x.stopped, {}, &study_stop::epoch);
-  auto when = first.epoch == last.epoch
-                ? std::to_string(first.epoch)
-                : fmt::format("{} to {}", first.epoch, last.epoch);
+  auto [first, last]
+    = std::ranges::minmax(x.stopped, {}, &study_stop::position);
+  auto when = first.position == last.position
+                ? std::to_string(first.position)
+                : fmt::format("{} to {}", first.position, last.position);
   return fmt::format(
-    "stopped after epoch {}: {}", when,
+    "stopped after {} {}: {}", unit_name(first.unit), when,
     values.text(study_->scale, static_cast<int>(study_->digits)));
 }
 

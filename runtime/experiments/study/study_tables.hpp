@@ -88,7 +88,7 @@ private:
   cell_result& result_of(const study_cell& x);
   std::optional<double> mean_of(const study_cell& x) const;
   /// Sort key: completed configurations by value, then early-stopped ones by
-  /// epoch and value.
+  /// position and value.
   std::pair<double, double> rank_of(const study_cell& x) const;
   std::string text_of(const study_cell& x) const;
   /// Formats a secondary metric.

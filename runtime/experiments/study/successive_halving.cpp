@@ -6,13 +6,13 @@ namespace caps {
 
 namespace {
 
-/// Returns the mean score of a configuration's runs at `epoch`, or `nullopt`
+/// Returns the mean score of a configuration's runs at `position`, or `nullopt`
 /// if a run failed or diverged.
-std::optional<double> value_of(const halving::setting& runs, int64_t epoch,
+std::optional<double> value_of(const halving::setting& runs, int64_t position,
                                const metric_objective& objective) {
   double sum = 0;
   for (auto x : runs) {
-    auto value = value_at(x->values, epoch);
+    auto value = value_at(x->values, position);
     if (!value || (x->outcome && !x->outcome->value))
       return std::nullopt;
     sum += *value;
@@ -20,10 +20,10 @@ std::optional<double> value_of(const halving::setting& runs, int64_t epoch,
   return objective.score(sum / static_cast<double>(runs.size()));
 }
 
-/// Whether a run is over or has reached `epoch`.
-bool has_reached_rung(const study_run& x, int64_t epoch) {
+/// Whether a run is over or has reached `position`.
+bool has_reached_rung(const study_run& x, int64_t position) {
   auto is_there
-    = epoch > 0 && !x.values.empty() && x.values.rbegin()->first >= epoch;
+    = position > 0 && !x.values.empty() && x.values.rbegin()->first >= position;
   return x.is_over() || is_there;
 }
 
@@ -33,11 +33,14 @@ halving::halving(const stopping_rule& rule, std::vector<setting> settings,
                  metric_objective objective)
   : eta_(rule.eta), objective_(std::move(objective)),
     settings_(std::move(settings)) {
-  int64_t epochs = 0;
+  int64_t first = 1;
+  int64_t length = 0;
   for (const auto& runs : settings_)
-    for (auto x : runs)
-      epochs = std::max(epochs, x->epochs);
-  rungs_ = rungs_of(rule, epochs);
+    for (auto x : runs) {
+      first = std::max(first, x->first_compared);
+      length = std::max(length, x->length);
+    }
+  rungs_ = rungs_of(first, rule.eta, length);
 }
 
 int64_t halving::until() const {
@@ -59,19 +62,19 @@ std::vector<study_run*> halving::next() {
 }
 
 void halving::prune_rung() {
-  auto epoch = until();
+  auto position = until();
   std::vector<std::optional<double>> values;
   for (const auto& runs : settings_)
-    values.push_back(value_of(runs, epoch, objective_));
+    values.push_back(value_of(runs, position, objective_));
   std::vector<setting> kept;
   for (auto i : select_promoted(values, eta_))
     kept.push_back(settings_[i]);
   for (const auto& runs : settings_)
     if (std::ranges::find(kept, runs) == kept.end())
       for (auto x : runs)
-        if (auto value = value_at(x->values, epoch);
+        if (auto value = value_at(x->values, position);
             value && (!x->outcome || x->outcome->value))
-          x->stopped = study_stop{epoch, *value};
+          x->stopped = study_stop{position, *value, x->unit};
   settings_ = std::move(kept);
 }
 

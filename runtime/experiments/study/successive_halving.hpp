@@ -19,11 +19,11 @@ public:
   halving(const stopping_rule& rule, std::vector<setting> settings,
           metric_objective objective = {});
 
-  /// Returns the runs to train up to epoch `until()`; empty once the search is
-  /// complete. Marks pruned runs as stopped.
+  /// Returns the runs to train up to position `until()`; empty once the search
+  /// is complete. Marks pruned runs as stopped.
   std::vector<study_run*> next();
 
-  /// Target epoch of the current rung; 0 means train to completion.
+  /// Target position of the current rung; 0 means train to completion.
   int64_t until() const;
 
 private:

@@ -22,9 +22,9 @@ void trials::start(size_t run) {
   runs_[run] = {};
 }
 
-void trials::report(size_t run, int64_t epoch, double value) {
+void trials::report(size_t run, int64_t position, double value) {
   std::lock_guard lock{mutex_};
-  runs_[run].values[epoch] = value;
+  runs_[run].values[position] = value;
   changed_.notify_all();
 }
 
@@ -34,27 +34,29 @@ void trials::end(size_t run) {
   changed_.notify_all();
 }
 
-std::optional<bool> trials::apply_median_rule(size_t run, int64_t epoch) const {
+std::optional<bool> trials::apply_median_rule(size_t run,
+                                              int64_t position) const {
   std::vector<const learning_curve*> others;
   for (size_t i = 0; i < run; ++i) {
     const auto& x = runs_[i];
-    auto reached_epoch = !x.values.empty() && x.values.rbegin()->first >= epoch;
-    if (!reached_epoch && !x.ended)
+    auto has_reached
+      = !x.values.empty() && x.values.rbegin()->first >= position;
+    if (!has_reached && !x.ended)
       return std::nullopt;
     others.push_back(&x.values);
   }
-  return is_below_median(runs_[run].values, epoch, others);
+  return is_below_median(runs_[run].values, position, others);
 }
 
-std::optional<bool> trials::should_stop(size_t run, int64_t epoch) const {
+std::optional<bool> trials::should_stop(size_t run, int64_t position) const {
   std::lock_guard lock{mutex_};
-  return apply_median_rule(run, epoch);
+  return apply_median_rule(run, position);
 }
 
-bool trials::wait_should_stop(size_t run, int64_t epoch) const {
+bool trials::wait_should_stop(size_t run, int64_t position) const {
   std::unique_lock lock{mutex_};
   while (!interrupted_) {
-    if (auto result = apply_median_rule(run, epoch))
+    if (auto result = apply_median_rule(run, position))
       return *result;
     changed_.wait_for(lock, trials_poll_interval);
   }

@@ -22,21 +22,21 @@ public:
   /// Adds a trial and returns its index.
   size_t add();
 
-  /// Clears a trial's values, before it reports from its first epoch.
+  /// Clears a trial's values, before it reports from its first position.
   void start(size_t run);
 
-  void report(size_t run, int64_t epoch, double value);
+  void report(size_t run, int64_t position, double value);
 
-  /// Marks a trial as finished: it reports no more epochs.
+  /// Marks a trial as finished: it reports no more positions.
   void end(size_t run);
 
-  /// Whether the median rule stops a trial after `epoch`; `nullopt` if an
-  /// earlier trial has not reached that epoch yet.
-  std::optional<bool> should_stop(size_t run, int64_t epoch) const;
+  /// Whether the median rule stops a trial after `position`; `nullopt` if an
+  /// earlier trial has not reached that position yet.
+  std::optional<bool> should_stop(size_t run, int64_t position) const;
 
   /// Like `should_stop`, but waits for earlier trials. Returns false if
   /// interrupted.
-  bool wait_should_stop(size_t run, int64_t epoch) const;
+  bool wait_should_stop(size_t run, int64_t position) const;
 
 private:
   struct trial_progress {
@@ -44,7 +44,7 @@ private:
     bool ended = false;
   };
 
-  std::optional<bool> apply_median_rule(size_t run, int64_t epoch) const;
+  std::optional<bool> apply_median_rule(size_t run, int64_t position) const;
 
   const std::atomic<bool>& interrupted_;
   mutable std::mutex mutex_;

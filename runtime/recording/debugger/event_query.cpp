@@ -15,11 +15,11 @@ namespace caps {
 
 namespace {
 
-constexpr std::array<std::string_view, 21> columns_of_events{
-  "sequence", "time",      "wall",    "kind",  "source", "destination",
-  "message",  "step",      "version", "bytes", "digest", "staleness",
-  "state",    "node_step", "loss",    "norm",  "cause",  "sent",
-  "node",     "seconds",   "epoch"};
+constexpr std::array<std::string_view, 22> columns_of_events{
+  "sequence", "time",      "wall",    "kind",       "source", "destination",
+  "message",  "step",      "version", "bytes",      "digest", "staleness",
+  "state",    "node_step", "loss",    "norm",       "cause",  "sent",
+  "node",     "seconds",   "epoch",   "global_step"};
 
 /// Metrics with longer names cannot be queried.
 constexpr size_t metric_name_bytes_max = 100;
@@ -133,10 +133,14 @@ std::string event_query::wide_rows() const {
   }
   return fmt::format(
     "FROM (SELECT {}, coalesce(metric_node, destination) AS node, time / 1e9 "
-    "AS seconds, epoch{} FROM event LEFT JOIN (SELECT sequence AS "
+    "AS seconds, {}{} FROM event LEFT JOIN (SELECT sequence AS "
     "metric_sequence, node AS metric_node, epoch{} FROM metric GROUP BY "
     "sequence, node, epoch) ON metric_sequence = sequence) AS event",
-    event_columns, names, values);
+    event_columns,
+    file_.unit() == progress_unit::epoch
+      ? "epoch, NULL AS global_step"
+      : "NULL AS epoch, epoch AS global_step",
+    names, values);
 }
 
 std::string event_query::error_with_hint(const std::string& problem) const {

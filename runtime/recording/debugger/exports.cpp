@@ -195,7 +195,8 @@ void export_file::commit() {
 int64_t export_metrics(recording_file& recording,
                        const std::filesystem::path& file) {
   export_file out{file};
-  out.write("sequence,time,node,epoch,step,name,value\n");
+  out.write(fmt::format("sequence,time,node,{},step,name,value\n",
+                        position_key(recording.unit())));
   query q{recording, "SELECT sequence, time, node, epoch, step, name, value "
                      "FROM metric ORDER BY id"};
   auto integer = [&](int column) {

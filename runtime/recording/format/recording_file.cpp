@@ -186,6 +186,12 @@ void recording_file::check_version() {
                 recording_version));
 }
 
+progress_unit recording_file::unit() {
+  return meta("progress_unit") == unit_name(progress_unit::step)
+           ? progress_unit::step
+           : progress_unit::epoch;
+}
+
 std::optional<std::string> recording_file::meta(std::string_view key) {
   query q{*this, "SELECT value FROM meta WHERE key = ?"};
   q.bind(std::string{key});

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/observation/progress_unit.hpp"
 #include "runtime/recording/format/read_guard.hpp"
 
 #include <SQLiteCpp/Database.h>
@@ -45,6 +46,9 @@ public:
 
   /// Looks up a key in the `meta` table.
   std::optional<std::string> meta(std::string_view key);
+
+  /// The unit of the positions in the `metric` and `snapshot` tables.
+  progress_unit unit();
 
   /// The schema version in `meta`, and the schema version and application id in
   /// the file header. Only `verify` checks their consistency.

@@ -38,6 +38,8 @@ struct recording_table {
 /// - layout: the parameters and buffers as a JSON array of {name, shape,
 ///   offset, numel, kind}
 /// - optional: preprocessing, data_digest (see engine/data_metadata.hpp)
+/// - progress_unit: "epoch" (the default) or "step"; with "step", the `epoch`
+///   columns of `metric` and `snapshot` hold the global step
 /// - in a fork: changes (a JSON array of {after, set}), told (the length of the
 ///   event prefix ordered by a real-clock recording)
 /// - after the run: ended ({code, text, status, warnings}), events (the count),

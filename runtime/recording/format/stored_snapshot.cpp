@@ -61,7 +61,7 @@ private:
     before.bind(id - 1);
     auto chain = before.next() ? before.integer(0).value_or(0) : 0;
     row_digest digest{static_cast<uint64_t>(chain)};
-    digest.add(x.sequence).add(x.node).add(x.step).add(x.epoch);
+    digest.add(x.sequence).add(x.node).add(x.step).add(x.position);
     digest.add(std::string_view{x.kind}).add(std::string_view{x.content});
     return digest.add(bytes_in(x.bytes)).result();
   }

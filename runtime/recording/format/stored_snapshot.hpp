@@ -41,7 +41,7 @@ struct stored_snapshot {
   int64_t sequence = 0;
   int64_t node = 0;
   int64_t step = 0;
-  int64_t epoch = 0;
+  int64_t position = 0;
   std::string kind;
   /// Format of `bytes`; see `snapshot_encoding::content`.
   std::string content;

@@ -224,7 +224,7 @@ private:
     for (auto [number, file, id] : rows) {
       auto x = read_snapshot(*file, id);
       writer_.add(recording_writer::snapshot_row{
-        number, static_cast<node_id>(x.node), x.step, x.epoch, x.kind,
+        number, static_cast<node_id>(x.node), x.step, x.position, x.kind,
         x.content, std::as_bytes(std::span{x.bytes})});
       commit_if_large();
     }
@@ -313,9 +313,9 @@ private:
     writer_.commit();
   }
 
-  /// Returns, for each epoch, the event at which the last peer finished it. The
-  /// epoch's metrics are not reported earlier.
-  std::map<int64_t, int64_t> ends_of_epochs() {
+  /// Returns, for each evaluation, the event at which the last peer finished
+  /// it. The position's metrics are not reported earlier.
+  std::map<int64_t, int64_t> last_events_by_position() {
     std::map<int64_t, int64_t> result;
     auto& head = shards_.back().part->file;
     if (std::ranges::any_of(head.nodes(), [](const recorded_node& x) {
@@ -335,7 +335,7 @@ private:
 
   void add_metrics() {
     std::vector<metric_row> result;
-    auto ends = ends_of_epochs();
+    auto ends = last_events_by_position();
     for (auto& x : shards_) {
       query rows{x.part->file,
                  "SELECT time, node, epoch, step, name, value FROM "
@@ -348,7 +348,7 @@ private:
                      rows.integer(3),
                      rows.text(4),
                      rows.real(5)};
-        auto end = ends.find(y.epoch.value_or(0));
+        auto end = ends.find(y.position.value_or(0));
         y.sequence
           = end != ends.end() ? end->second : events_until(y.node, y.time);
         result.push_back(std::move(y));

@@ -203,7 +203,7 @@ run_snapshot assemble_snapshot(const sharded_snapshot& x,
       auto row = read_snapshot(file, rows.integer(0).value_or(0));
       if (row.kind == run_state_kind::observed) {
         result.observed.push_back(std::move(row.bytes));
-      } else if (row.epoch != x.number) {
+      } else if (row.position != x.number) {
         continue; // from an incomplete snapshot
       } else if (row.kind == run_state_kind::run) {
         run.add(from_safetensors(row.bytes, "the run snapshot"), counts[i]);

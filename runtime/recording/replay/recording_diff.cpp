@@ -28,7 +28,7 @@ std::set<std::string> compared_curves(const recording_file& a,
   return result;
 }
 
-/// Returns a metric's mean over the nodes, by epoch.
+/// Returns a metric's mean over the nodes, by position.
 std::map<int64_t, double> curve_of(recording_file& file,
                                    const std::string& name) {
   std::map<int64_t, double> result;
@@ -53,8 +53,8 @@ std::map<int64_t, double> curve_of(recording_file& file,
       column && column->metric == perplexity_metric) {
     auto losses
       = curve_of(file, name.substr(0, name.rfind('_') + 1) + loss_metric);
-    for (auto& [epoch, value] : result)
-      value = std::exp(losses[epoch]);
+    for (auto& [position, value] : result)
+      value = std::exp(losses[position]);
   }
   return result;
 }
@@ -62,12 +62,12 @@ std::map<int64_t, double> curve_of(recording_file& file,
 void add_curve(recording_diff& to, recording_file& a, recording_file& b,
                const std::string& name) {
   std::map<int64_t, metric_pair> pairs;
-  for (auto [epoch, value] : curve_of(a, name))
-    pairs[epoch].a = value;
-  for (auto [epoch, value] : curve_of(b, name))
-    pairs[epoch].b = value;
-  for (auto& [epoch, pair] : pairs) {
-    pair.epoch = epoch;
+  for (auto [position, value] : curve_of(a, name))
+    pairs[position].a = value;
+  for (auto [position, value] : curve_of(b, name))
+    pairs[position].b = value;
+  for (auto& [position, pair] : pairs) {
+    pair.position = position;
     to.metrics[name].push_back(pair);
   }
 }
@@ -113,8 +113,10 @@ recording_diff diff(recording_file& a, recording_file& b) {
       result.b = y;
     break;
   }
-  for (const auto& name : compared_curves(a, b))
-    add_curve(result, a, b, name);
+  result.unit = a.unit();
+  if (b.unit() == result.unit)
+    for (const auto& name : compared_curves(a, b))
+      add_curve(result, a, b, name);
   return result;
 }
 
@@ -140,9 +142,10 @@ std::string recording_diff::text() const {
     result += fmt::format("\n{:>20}  {:>12}  {:>12}  {:>12}\n", name, "first",
                           "second", "difference");
     for (const auto& x : pairs)
-      result += fmt::format(
-        "{:>20}  {:>12}  {:>12}  {:>12}\n", fmt::format("epoch {}", x.epoch),
-        number(x.a), number(x.b), x.a && x.b ? number(*x.b - *x.a) : "-");
+      result += fmt::format("{:>20}  {:>12}  {:>12}  {:>12}\n",
+                            fmt::format("{} {}", unit_name(unit), x.position),
+                            number(x.a), number(x.b),
+                            x.a && x.b ? number(*x.b - *x.a) : "-");
   }
   return result;
 }
@@ -162,8 +165,9 @@ std::string recording_diff::json() const {
   };
   for (const auto& [name, pairs] : metrics)
     for (const auto& x : pairs)
-      curves_json[name].push_back(
-        {{"epoch", x.epoch}, {"first", value(x.a)}, {"second", value(x.b)}});
+      curves_json[name].push_back({{position_key(unit), x.position},
+                                   {"first", value(x.a)},
+                                   {"second", value(x.b)}});
   return result.dump(2) + "\n";
 }
 

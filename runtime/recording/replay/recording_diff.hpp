@@ -13,10 +13,10 @@
 
 namespace caps {
 
-/// The values of a metric in two runs at the end of an epoch, averaged over the
+/// The values of a metric in two runs at an evaluation, averaged over the
 /// nodes.
 struct metric_pair {
-  int64_t epoch = 0;
+  int64_t position = 0;
   std::optional<double> a;
   std::optional<double> b;
 };
@@ -35,8 +35,9 @@ struct recording_diff {
   /// The numerical backends of the two runs, if both are recorded and they
   /// differ.
   std::optional<std::pair<cpu_kernels, cpu_kernels>> kernels;
-  /// Keyed by metric name.
+  /// Keyed by metric name; empty if the runs use different progress units.
   std::map<std::string, std::vector<metric_pair>> metrics;
+  progress_unit unit = progress_unit::epoch;
 
   bool same_events() const noexcept { return !a && !b; }
 

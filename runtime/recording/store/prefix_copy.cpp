@@ -70,8 +70,9 @@ copied_prefix copy_recording_prefix(recording_file& original, int64_t last,
   while (snapshots.next()) {
     auto x = read_snapshot(original, integer(snapshots, 0));
     auto node = static_cast<node_id>(x.node);
-    copy.add(recording_writer::snapshot_row{
-      x.sequence, node, x.step, x.epoch, x.kind, x.content, bytes_of(x.bytes)});
+    copy.add(recording_writer::snapshot_row{x.sequence, node, x.step,
+                                            x.position, x.kind, x.content,
+                                            bytes_of(x.bytes)});
     if (x.content == run_state_encoding) {
       result.state_bytes += x.bytes.size();
       if (newest_state != x.sequence)

@@ -381,7 +381,7 @@ void recorder::write(const event_row& row, const model_snapshot& x) {
     std::vector<std::byte> bytes(content.size_bytes());
     content.storage()->copy_to(bytes.data());
     writer_->add(recording_writer::snapshot_row{
-      row.sequence, row.destination, row.node_step, x.epoch, kind,
+      row.sequence, row.destination, row.node_step, x.position, kind,
       std::string{to_string(content.type())}, bytes});
   };
   add("parameters", x.weights);
@@ -415,14 +415,15 @@ void recorder::close(const run_end* end) {
 }
 
 void recorder::put(const std::string& name, std::optional<double> value,
-                   node_id node, double seconds, std::optional<int64_t> epoch,
+                   node_id node, double seconds,
+                   std::optional<int64_t> position,
                    std::optional<int64_t> step) {
   if (value)
-    put_metric({0, nanoseconds(seconds), node, epoch, step, name, value});
+    put_metric({0, nanoseconds(seconds), node, position, step, name, value});
 }
 
 bool recorder::is_copied(const metric_row& x) const {
-  return copied_ ? copied_->contains({x.name, x.node, x.epoch, x.step})
+  return copied_ ? copied_->contains({x.name, x.node, x.position, x.step})
                  : in_copied_prefix_;
 }
 
@@ -455,7 +456,7 @@ void recorder::notify(const run_event& event) {
 void recorder::record_row(const metrics_row& x) {
   row_seconds_ = x.time;
   auto add = [&](const std::string& name, std::optional<double> value) {
-    put(name, value, x.node, x.time, x.epoch, x.step);
+    put(name, value, x.node, x.time, x.position, x.step);
   };
   for (const auto& [column, value] : metric_columns(x))
     add(column, value);
@@ -469,7 +470,7 @@ void recorder::record_row(const metrics_row& x) {
 void recorder::record_edge(const edge_row& x) {
   auto add = [&](const char* name, std::optional<double> value) {
     put(fmt::format("edge.{}.{}", name, x.to), value, x.from, row_seconds_,
-        x.epoch, std::nullopt);
+        x.position, std::nullopt);
   };
   add("distance", x.distance);
   add("bytes_sent", static_cast<double>(x.bytes_sent));
@@ -531,7 +532,7 @@ void recorder::record_metrics(const node_metrics& x) {
     if (in_histogram)
       name += fmt::format(".{}", y.at);
     put_metric(
-      {0, x.time, x.stamp.source, x.epoch, x.stamp.step, name, y.value});
+      {0, x.time, x.stamp.source, x.position, x.stamp.step, name, y.value});
   }
 }
 

@@ -151,7 +151,7 @@ private:
   void record_metrics(const node_metrics& x);
   void record_note(const node_event& x, bool failure);
   void put(const std::string& name, std::optional<double> value, node_id node,
-           double seconds, std::optional<int64_t> epoch,
+           double seconds, std::optional<int64_t> position,
            std::optional<int64_t> step);
   void work();
   void commit();

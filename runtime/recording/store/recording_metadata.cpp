@@ -60,6 +60,7 @@ recording_metadata recording_metadata_of(run_plan& plan) {
   meta["scenario_name"] = x.name;
   meta["seed"] = std::to_string(x.seed);
   meta["clock"] = x.clock;
+  meta["progress_unit"] = unit_name(x.unit());
   meta["layout"] = layout_text(plan.model->layout());
   for (auto& [key, value] : data_metadata(plan))
     meta[key] = std::move(value);

@@ -204,7 +204,7 @@ void recording_writer::add(const metric_row& x) {
   guarded([&] {
     open_transaction();
     metric_chain_ = chain(x, metric_chain_);
-    (*put_metric_ << x.sequence << x.time << int64_t{x.node} << x.epoch
+    (*put_metric_ << x.sequence << x.time << int64_t{x.node} << x.position
                   << x.step << x.name << x.value << signed_bits(metric_chain_))
       .put();
   });
@@ -232,11 +232,11 @@ void recording_writer::add(const snapshot_row& x) {
   guarded([&] {
     open_transaction();
     row_digest digest{snapshot_chain_};
-    digest.add(x.sequence).add(int64_t{x.node}).add(x.step).add(x.epoch);
+    digest.add(x.sequence).add(int64_t{x.node}).add(x.step).add(x.position);
     digest.add(std::string_view{x.kind});
     digest.add(std::string_view{packed.encoding});
     snapshot_chain_ = digest.add(bytes).result();
-    (*put_snapshot_ << x.sequence << int64_t{x.node} << x.step << x.epoch
+    (*put_snapshot_ << x.sequence << int64_t{x.node} << x.step << x.position
                     << x.kind << packed.encoding << bytes
                     << signed_bits(snapshot_chain_))
       .put();

@@ -70,7 +70,7 @@ public:
     int64_t sequence = 0;
     node_id node = no_node;
     int64_t step = 0;
-    int64_t epoch = 0;
+    int64_t position = 0;
     std::string kind;
     /// Format of `bytes`: an element type or "safetensors".
     std::string content;

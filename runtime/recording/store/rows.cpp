@@ -28,7 +28,7 @@ uint64_t chain(const event_row& x, uint64_t before) {
 uint64_t chain(const metric_row& x, uint64_t before) {
   row_digest digest{before};
   digest.add(x.sequence).add(x.time).add(int64_t{x.node});
-  digest.add(x.epoch).add(x.step).add(std::string_view{x.name}).add(x.value);
+  digest.add(x.position).add(x.step).add(std::string_view{x.name}).add(x.value);
   return digest.result();
 }
 

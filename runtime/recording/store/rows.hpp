@@ -59,7 +59,7 @@ struct metric_row {
   int64_t sequence = 0;
   int64_t time = 0;
   node_id node = no_node;
-  std::optional<int64_t> epoch;
+  std::optional<int64_t> position;
   std::optional<int64_t> step;
   std::string name;
   std::optional<double> value;

@@ -334,7 +334,7 @@ private:
                   x.sequence = row.integer();
                   x.time = row.integer();
                   x.node = row.node();
-                  x.epoch = row.integer_or_null();
+                  x.position = row.integer_or_null();
                   x.step = row.integer_or_null();
                   x.name = row.text();
                   x.value = row.real_or_null();

@@ -65,9 +65,9 @@ void find_directions(const landscape_inputs& subject, landscape_plan& plan) {
 void project_trajectories(const landscape_inputs& subject,
                           landscape_plan& plan) {
   for (const auto& track : subject.trajectories) {
-    projected_trajectory x{track.name, {}, {}, {}};
+    projected_trajectory x{track.name, {}, {}, {}, track.unit};
     for (const auto& point : track.points) {
-      x.epochs.push_back(point.epoch);
+      x.positions.push_back(point.position);
       x.steps.push_back(point.step);
       x.points.push_back(project(plan.plane, point.weights));
     }
@@ -230,10 +230,13 @@ std::vector<std::string> landscape_file_names() {
 }
 
 report_table trajectory_table(const landscape_plan& plan) {
+  auto key
+    = position_key(plan.trajectories.empty() ? progress_unit::epoch
+                                             : plan.trajectories.front().unit);
   report_table result{"trajectory",
                       "Projected trajectories",
                       {{"way", "trajectory"},
-                       {"epoch", "epoch"},
+                       {key, key},
                        {"step", "step"},
                        {"alpha", "alpha"},
                        {"beta", "beta"},
@@ -241,7 +244,7 @@ report_table trajectory_table(const landscape_plan& plan) {
   for (const auto& track : plan.trajectories)
     for (size_t i = 0; i < track.points.size(); ++i) {
       const auto& x = track.points[i];
-      result.add({cell_of(track.name), cell_of(track.epochs[i]),
+      result.add({cell_of(track.name), cell_of(track.positions[i]),
                   cell_of(track.steps[i]), cell_of(x.a, 6), cell_of(x.b, 6),
                   cell_of(x.distance, 6)});
     }

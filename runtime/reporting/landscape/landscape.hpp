@@ -46,9 +46,10 @@ struct landscape_settings {
 /// A trajectory projected orthogonally onto the plane.
 struct projected_trajectory {
   std::string name;
-  std::vector<int64_t> epochs;
+  std::vector<int64_t> positions;
   std::vector<int64_t> steps;
   std::vector<plane_point> points;
+  progress_unit unit = progress_unit::epoch;
 };
 
 /// The plane, grid and samples on which to compute a loss landscape.

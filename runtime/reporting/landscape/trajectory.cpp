@@ -22,8 +22,8 @@ struct parameter_snapshot_ref {
   int64_t step = 0;
 };
 
-/// The epoch and the snapshot's index within it. Unlike step counts, these are
-/// comparable between nodes.
+/// The position and the snapshot's index within it. Unlike step counts, these
+/// are comparable between nodes.
 using moment = std::pair<int64_t, int64_t>;
 using moments = std::map<moment, parameter_snapshot_ref>;
 
@@ -36,15 +36,15 @@ std::map<node_id, moments> find_snapshots(recording_file& file) {
     parameter_snapshot_ref x{q.integer(0).value_or(0),
                              q.integer(2).value_or(0)};
     auto& own = result[static_cast<node_id>(q.integer(1).value_or(no_node))];
-    auto epoch = q.integer(3).value_or(0);
+    auto position = q.integer(3).value_or(0);
     auto number = int64_t{0};
-    if (!own.empty() && own.rbegin()->first.first == epoch) {
+    if (!own.empty() && own.rbegin()->first.first == position) {
       // Skip duplicate snapshots of the same step.
       if (own.rbegin()->second.step == x.step)
         continue;
       number = own.rbegin()->first.second + 1;
     }
-    own.insert_or_assign(moment{epoch, number}, x);
+    own.insert_or_assign(moment{position, number}, x);
   }
   return result;
 }
@@ -92,14 +92,20 @@ public:
   }
 
 private:
-  /// Returns the nodes that reached one of the last two epochs.
+  /// Returns the nodes that reached one of the last two epochs or, in a run
+  /// that counts steps, the last periodic snapshot.
   std::vector<node_id> surviving_nodes() const {
-    int64_t last = 0;
-    for (const auto& [node, own] : snapshots_)
-      last = std::max(last, own.rbegin()->first.first);
+    int64_t required = 0;
+    auto counts_epochs = file_.unit() == progress_unit::epoch;
+    for (const auto& [node, own] : snapshots_) {
+      if (counts_epochs)
+        required = std::max(required, own.rbegin()->first.first - 1);
+      else if (own.size() > 1)
+        required = std::max(required, std::next(own.rbegin())->first.first);
+    }
     std::vector<node_id> result;
     for (const auto& [node, own] : snapshots_)
-      if (own.rbegin()->first.first >= last - 1)
+      if (own.rbegin()->first.first >= required)
         result.push_back(node);
     return result;
   }
@@ -112,7 +118,7 @@ private:
 
   trajectory read_one(std::string name, const std::vector<node_id>& nodes,
                       size_t points_max) {
-    trajectory result{std::move(name), {}};
+    trajectory result{std::move(name), {}, file_.unit()};
     for (const auto& when :
          subsample_snapshot_points(common(nodes), points_max))
       result.points.push_back(read_point(when, nodes));

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/observation/progress_unit.hpp"
 #include "runtime/engine/plan.hpp"
 #include "runtime/recording/format/recording_file.hpp"
 
@@ -14,7 +15,7 @@ namespace caps {
 
 /// The flat parameter vector at one point of a run.
 struct trajectory_point {
-  int64_t epoch = 0;
+  int64_t position = 0;
   /// Number of updates so far.
   int64_t step = 0;
   at::Tensor weights;
@@ -24,6 +25,7 @@ struct trajectory_point {
 struct trajectory {
   std::string name;
   std::vector<trajectory_point> points;
+  progress_unit unit = progress_unit::epoch;
 };
 
 /// Selects the trajectories to read.

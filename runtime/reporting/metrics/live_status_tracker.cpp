@@ -7,9 +7,10 @@
 namespace caps {
 
 live_status_tracker::live_status_tracker(run_observer& next, std::string name,
-                                         node_id nodes)
+                                         node_id nodes, progress_unit unit)
   : next_(next) {
   status_.name = std::move(name);
+  status_.unit = unit;
   status_.nodes.resize(static_cast<size_t>(nodes));
 }
 
@@ -63,7 +64,7 @@ void live_status_tracker::update(const run_event& event) {
     [&](const metrics_row& x) {
       if (auto status = find(x.node)) {
         status->step = std::max(status->step, x.step);
-        status->epoch = x.epoch;
+        status->position = x.position;
         status->train = x.train;
         status->test = x.test;
         status->bytes_sent = x.bytes_sent;

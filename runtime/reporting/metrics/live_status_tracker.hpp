@@ -19,8 +19,8 @@ struct node_status {
   int64_t step = 0;
   /// The node has finished training.
   bool finished = false;
-  /// The latest epoch that all nodes completed, and its metrics.
-  int64_t epoch = 0;
+  /// The latest position that all nodes completed, and its metrics.
+  int64_t position = 0;
   metric_set train;
   metric_set test;
   uint64_t bytes_sent = 0;
@@ -41,13 +41,15 @@ struct live_status {
   std::vector<node_id> behind;
   /// Statistics of inter-process edges, at most one second old.
   link_table links;
+  progress_unit unit = progress_unit::epoch;
 };
 
 /// Tracks a run's live status for status queries and Prometheus, and forwards
 /// events to another observer. The status may be read from any thread.
 class live_status_tracker final : public run_observer {
 public:
-  live_status_tracker(run_observer& next, std::string name, node_id nodes);
+  live_status_tracker(run_observer& next, std::string name, node_id nodes,
+                      progress_unit unit = progress_unit::epoch);
 
   live_status current_status() const;
 

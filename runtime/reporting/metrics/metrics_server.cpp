@@ -115,17 +115,18 @@ metric_families collect_metrics(const live_status& x) {
              "Elapsed time since training started.", x.seconds);
   add_metric(result, x, "caps_steps_total", MetricType::Counter,
              "Training steps completed by the node.", &node_status::step);
-  add_metric(result, x, "caps_epoch", MetricType::Gauge,
-             "Latest evaluated epoch of the node.", &node_status::epoch);
+  if (x.unit == progress_unit::epoch)
+    add_metric(result, x, "caps_epoch", MetricType::Gauge,
+               "Latest evaluated epoch of the node.", &node_status::position);
   add_metric(result, x, "caps_finished", MetricType::Gauge,
              "Whether the node has finished training.", &node_status::finished);
   add_metric(
     result, x, "caps_train_loss", MetricType::Gauge,
-    "Mean training loss in the latest evaluated epoch.",
+    "Mean training loss at the latest evaluation.",
     [](const node_status& node) { return node.train.get(loss_metric); });
   add_metric(
     result, x, "caps_test_accuracy_ratio", MetricType::Gauge,
-    "Test accuracy after the latest evaluated epoch.",
+    "Test accuracy at the latest evaluation.",
     [](const node_status& node) { return node.test.get(accuracy_metric); });
   add_named_metrics(result, x, "caps_train_metric",
                     "Training metrics at the latest evaluation.",
@@ -134,10 +135,10 @@ metric_families collect_metrics(const live_status& x) {
                     "Test metrics at the latest evaluation.",
                     &node_status::test);
   add_metric(result, x, "caps_sent_bytes_total", MetricType::Counter,
-             "Bytes sent by the node up to the latest evaluated epoch.",
+             "Bytes sent by the node up to the latest evaluation.",
              &node_status::bytes_sent);
   add_metric(result, x, "caps_sent_messages_total", MetricType::Counter,
-             "Messages sent by the node up to the latest evaluated epoch.",
+             "Messages sent by the node up to the latest evaluation.",
              &node_status::messages_sent);
   add_links(result, x.links);
   return result;

@@ -82,7 +82,7 @@ nlohmann::json to_json(const live_status& x) {
     nodes.push_back({{"node", i},
                      {"step", node.step},
                      {"finished", node.finished},
-                     {"epoch", node.epoch},
+                     {position_key(x.unit), node.position},
                      {"train_loss", json_of(node.train.get(loss_metric))},
                      {"bytes_sent", node.bytes_sent},
                      {"messages_sent", node.messages_sent}});
@@ -115,13 +115,14 @@ std::string status_text(const nlohmann::json& status) {
     auto is_behind = std::find(behind.begin(), behind.end(), id) != behind.end()
                      && behind.size() < nodes.size();
     auto metrics = parse_status_metrics(x);
-    result
-      += fmt::format("{:>8}{:>10}{:>7}{}{}  {}\n", id.get<int64_t>(),
-                     x.at("step").get<int64_t>(), x.at("epoch").get<int64_t>(),
-                     train.row(metrics.train), test.row(metrics.test),
-                     x.at("finished").get<bool>() ? "finished"
-                     : is_behind                  ? "slowest"
-                                                  : "");
+    result += fmt::format(
+      "{:>8}{:>10}{:>7}{}{}  {}\n", id.get<int64_t>(),
+      x.at("step").get<int64_t>(),
+      x.contains("epoch") ? std::to_string(x.at("epoch").get<int64_t>()) : "-",
+      train.row(metrics.train), test.row(metrics.test),
+      x.at("finished").get<bool>() ? "finished"
+      : is_behind                  ? "slowest"
+                                   : "");
   }
   if (auto links = status.find("links"); links != status.end())
     result += links_text(*links);

@@ -19,22 +19,17 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::string_view epoch_prefix = "epoch-";
 constexpr auto best_name = "best";
 constexpr auto score_key = "score";
 /// Marks a node's final parameters, possibly from the middle of an epoch.
 constexpr auto last_key = "last";
 constexpr auto file_ending = ".safetensors";
 
-std::string name_of(int64_t epoch) {
-  return fmt::format("{}{:05}", epoch_prefix, epoch);
-}
-
-/// Parses the epoch from a directory name, if it has one.
-std::optional<int64_t> epoch_in(const std::string& name) {
-  if (!name.starts_with(epoch_prefix))
+/// Parses the position from a directory name, if it has one.
+std::optional<int64_t> position_in(const std::string& name) {
+  if (!name.starts_with("epoch-") && !name.starts_with("step-"))
     return std::nullopt;
-  return std::strtoll(name.c_str() + epoch_prefix.size(), nullptr, 10);
+  return std::strtoll(name.c_str() + name.find('-') + 1, nullptr, 10);
 }
 
 std::vector<fs::path> files_in(const fs::directory_entry& folder) {
@@ -92,8 +87,8 @@ void checkpoint_files::copy_earlier() {
         if (!precedes_resume(metadata_of(file)))
           continue;
         auto name = folder.path().filename();
-        if (auto epoch = epoch_in(name))
-          saved_epochs_.insert(*epoch);
+        if (auto position = position_in(name))
+          saved_positions_.insert(*position);
         make(folder_ / name);
         fs::copy_file(file, folder_ / name / file.filename());
       }
@@ -112,8 +107,8 @@ void checkpoint_files::scan_existing() {
     return;
   for (const auto& x : fs::directory_iterator{folder_}) {
     auto name = x.path().filename();
-    if (auto epoch = epoch_in(name))
-      saved_epochs_.insert(*epoch);
+    if (auto position = position_in(name))
+      saved_positions_.insert(*position);
     else if (name == best_name)
       for (const auto& file : files_in(x)) {
         auto known = metadata_of(file);
@@ -123,19 +118,29 @@ void checkpoint_files::scan_existing() {
   }
 }
 
+std::string checkpoint_files::name_of(int64_t position) const {
+  return options_.unit == progress_unit::epoch
+           ? fmt::format("epoch-{:05}", position)
+           : fmt::format("step-{:06}", position);
+}
+
 /// Whether a multiple of `every` was reached since the previous evaluation.
-bool checkpoint_files::is_due(int64_t epoch) const {
-  auto before = (epoch - 1) / options_.measured_every * options_.measured_every;
-  return options_.every > 0 && epoch / options_.every > before / options_.every;
+bool checkpoint_files::is_due(int64_t position) const {
+  if (options_.unit == progress_unit::step) // each multiple is evaluated
+    return options_.every > 0 && position % options_.every == 0;
+  auto before
+    = (position - 1) / options_.measured_every * options_.measured_every;
+  return options_.every > 0
+         && position / options_.every > before / options_.every;
 }
 
 void checkpoint_files::save(const node_snapshot& x, const metrics_row& row) {
   // Workers keep no parameters of their own.
   if (x.weights.empty())
     return;
-  if (is_due(x.epoch)) {
-    saved_epochs_.insert(x.epoch);
-    write(folder_ / name_of(x.epoch), x, {});
+  if (is_due(x.position)) {
+    saved_positions_.insert(x.position);
+    write(folder_ / name_of(x.position), x, {});
     drop_old();
   }
   const auto& held_out = row.validation.empty() ? row.test : row.validation;
@@ -154,8 +159,8 @@ void checkpoint_files::save(const node_snapshot& x, const metrics_row& row) {
 
 void checkpoint_files::list() const {
   std::vector<std::string> names;
-  for (auto epoch : saved_epochs_)
-    names.push_back(name_of(epoch));
+  for (auto position : saved_positions_)
+    names.push_back(name_of(position));
   if (options_.best)
     names.emplace_back(best_name);
   write_results_manifest(folder_, names);
@@ -177,15 +182,16 @@ void checkpoint_files::write(const fs::path& folder, const node_snapshot& x,
   if (x.final)
     more[last_key] = "yes";
   more.insert(run_metadata_.begin(), run_metadata_.end());
-  more["epoch"] = std::to_string(x.epoch);
+  if (options_.unit == progress_unit::epoch)
+    more["epoch"] = std::to_string(x.position);
   write_weights(folder, *model_, x, std::move(more));
 }
 
 void checkpoint_files::drop_old() {
-  while (options_.keep > 0 && std::ssize(saved_epochs_) > options_.keep) {
+  while (options_.keep > 0 && std::ssize(saved_positions_) > options_.keep) {
     std::error_code ignored; // leftovers are harmless
-    fs::remove_all(folder_ / name_of(*saved_epochs_.begin()), ignored);
-    saved_epochs_.erase(saved_epochs_.begin());
+    fs::remove_all(folder_ / name_of(*saved_positions_.begin()), ignored);
+    saved_positions_.erase(saved_positions_.begin());
     list();
   }
 }

@@ -14,10 +14,10 @@ namespace caps {
 
 /// Options for saving model checkpoints during a run.
 struct checkpoint_options {
-  /// Epochs between checkpoints, which are written at evaluations; 0 disables
+  /// Interval between checkpoints, which are written at evaluations; 0 disables
   /// them.
   int64_t every = 0;
-  /// Epochs between evaluations.
+  /// Interval between evaluations.
   int64_t measured_every = 1;
   /// Number of recent checkpoints to keep; 0 keeps all.
   int64_t keep = 0;
@@ -27,15 +27,17 @@ struct checkpoint_options {
   size_t nodes = 0;
   /// Selects the best checkpoint.
   metric_selection selection{};
+  /// The unit of both intervals.
+  progress_unit unit = progress_unit::epoch;
 
   bool wanted() const noexcept { return every > 0 || best; }
 };
 
 /// Writes each node's parameters and buffers to
-/// "checkpoints/epoch-00012/3.safetensors", and its best ones to
-/// "checkpoints/best/3.safetensors". The best checkpoint is chosen by the
-/// primary metric on the validation set, or on the test set if there is
-/// none. The file metadata holds node, step, epoch, metric and score (the
+/// "checkpoints/epoch-00012/3.safetensors" (or "step-001200"), and its best
+/// ones to "checkpoints/best/3.safetensors". The best checkpoint is chosen by
+/// the primary metric on the validation set, or on the test set if there is
+/// none. The file metadata holds node, step, any epoch, metric and score (the
 /// metric, negated if it is minimized).
 class checkpoint_files final : public run_observer {
 public:
@@ -58,10 +60,11 @@ private:
 
   void copy_earlier();
   void save(const node_snapshot& x, const metrics_row& row);
-  bool is_due(int64_t epoch) const;
+  std::string name_of(int64_t position) const;
+  bool is_due(int64_t position) const;
   /// Whether a checkpoint of the earlier run predates the resume point.
   bool precedes_resume(const metadata& x) const;
-  /// Loads the epochs and best scores of existing checkpoints.
+  /// Loads the positions and best scores of existing checkpoints.
   void scan_existing();
   /// Creates a checkpoint directory if necessary.
   void make(const std::filesystem::path& folder) const;
@@ -80,8 +83,8 @@ private:
   /// Step counts and finished nodes at the resume point.
   std::map<node_id, int64_t> steps_;
   std::set<node_id> ended_;
-  /// Epochs with checkpoints.
-  std::set<int64_t> saved_epochs_;
+  /// Positions with checkpoints.
+  std::set<int64_t> saved_positions_;
   /// Best score of each node; larger is better.
   std::map<node_id, double> best_;
 };

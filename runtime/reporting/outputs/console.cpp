@@ -103,29 +103,29 @@ void console::add_row(const metrics_row& row) {
   if (!run_.served)
     collect(row);
   else if (row.node == run_.nodes && !row.crashed)
-    print_epoch({row});
+    print_evaluation({row});
 }
 
 void console::collect(const metrics_row& row) {
-  // Rows arrive grouped by epoch.
-  if (!epoch_rows_.empty() && epoch_rows_.front().epoch != row.epoch)
-    end_epoch();
-  epoch_rows_.push_back(row);
-  if (epoch_rows_.size() + crashed_ == static_cast<size_t>(run_.nodes))
-    end_epoch();
+  // Rows arrive grouped by position.
+  if (!pending_rows_.empty() && pending_rows_.front().position != row.position)
+    flush_rows();
+  pending_rows_.push_back(row);
+  if (pending_rows_.size() + crashed_ == static_cast<size_t>(run_.nodes))
+    flush_rows();
 }
 
-void console::end_epoch() {
-  // Nodes that crashed in this epoch have no metrics to average.
-  crashed_ += std::erase_if(epoch_rows_,
+void console::flush_rows() {
+  // Nodes that crashed since the last line have no metrics to average.
+  crashed_ += std::erase_if(pending_rows_,
                             [](const metrics_row& x) { return x.crashed; });
-  if (!epoch_rows_.empty())
-    print_epoch(epoch_rows_);
-  epoch_rows_.clear();
+  if (!pending_rows_.empty())
+    print_evaluation(pending_rows_);
+  pending_rows_.clear();
 }
 
 void console::finish(const run_end& end) {
-  end_epoch();
+  flush_rows();
   clear_bar();
   if (!last_.empty())
     print_table();
@@ -172,15 +172,15 @@ void console::clear_bar() {
   bar_shown_ = false;
 }
 
-void console::print_epoch(const std::vector<metrics_row>& rows) {
+void console::print_evaluation(const std::vector<metrics_row>& rows) {
   clear_bar();
   metric_aggregate metrics;
   for (const auto& row : rows)
     metrics.add(row);
   const auto& first = rows.front();
-  auto text = fmt::format("epoch {}/{}  {:.1f} s (run time {} s)", first.epoch,
-                          run_.epochs, watch_.seconds(),
-                          fmt::format("{:.2f}", first.time));
+  auto text = fmt::format("{} {}/{}  {:.1f} s (run time {} s)",
+                          unit_name(run_.unit), first.position, run_.length,
+                          watch_.seconds(), fmt::format("{:.2f}", first.time));
   if (!run_.served && rows.size() < static_cast<size_t>(run_.nodes))
     text += fmt::format("  {} of {} nodes", rows.size(), run_.nodes);
   text += progress_metrics(metrics);

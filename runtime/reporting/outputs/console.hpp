@@ -12,20 +12,22 @@
 
 namespace caps {
 
-/// Prints a run's progress: one line per epoch and a final table of the nodes.
-/// On a terminal, it also draws a progress bar with throughput and remaining
-/// time.
+/// Prints a run's progress: one line per evaluation and a final table of the
+/// nodes. On a terminal, it also draws a progress bar with throughput and
+/// remaining time.
 class console final : public run_observer {
 public:
   struct options {
     /// Number of training nodes.
     int64_t nodes = 0;
-    int64_t epochs = 0;
+    int64_t length = 0;
     /// Total steps of all nodes.
     int64_t steps_total = 0;
     /// Whether the run uses parameter servers, whose rows then provide the
     /// evaluation results.
     bool served = false;
+    /// The unit of `length`.
+    progress_unit unit = progress_unit::epoch;
   };
 
   /// Writes to `out`, which it does not own.
@@ -50,8 +52,8 @@ private:
   void finish(const run_end& end);
   void draw_bar();
   void clear_bar();
-  void print_epoch(const std::vector<metrics_row>& rows);
-  void end_epoch();
+  void print_evaluation(const std::vector<metrics_row>& rows);
+  void flush_rows();
   void print_table();
   void print_status(const run_end& end);
   void collect(const metrics_row& row);
@@ -66,8 +68,8 @@ private:
   double bar_drawn_at_ = -1;
   std::map<node_id, int64_t> steps_;
   int64_t steps_done_ = 0;
-  std::vector<metrics_row> epoch_rows_;
-  /// Nodes that crashed in earlier epochs.
+  std::vector<metrics_row> pending_rows_;
+  /// Nodes that crashed earlier.
   size_t crashed_ = 0;
   std::map<node_id, metrics_row> last_;
 };

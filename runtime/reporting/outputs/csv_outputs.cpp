@@ -13,17 +13,20 @@
 
 namespace caps {
 
-void add_edges_csv(observers& all, const std::filesystem::path& file) {
+void add_edges_csv(observers& all, const std::filesystem::path& file,
+                   progress_unit unit) {
   auto out = std::make_shared<csv_file>(
-    file, "epoch,from,to,distance,bytes_sent,messages_sent,missed,"
-          "waiting,replaced,retransmissions,latency_median,latency_p99");
+    file,
+    fmt::format("{},from,to,distance,bytes_sent,messages_sent,missed,"
+                "waiting,replaced,retransmissions,latency_median,latency_p99",
+                position_key(unit)));
   auto links = std::make_shared<link_table>();
   all.subscribe(
     [links](const link_report& x) { links->take(x); },
     [out, links](const edge_row& x) {
       auto [sent, received] = links->of(x.from, x.to);
       out->append(fmt::format(
-        "{},{},{},{},{},{},{},{},{}\n", x.epoch, x.from, x.to,
+        "{},{},{},{},{},{},{},{},{}\n", x.position, x.from, x.to,
         csv_field(x.distance), x.bytes_sent, x.messages_sent, x.missed,
         sent ? fmt::format("{},{},{}", sent->waiting, sent->replaced,
                            sent->retransmissions)
@@ -61,18 +64,20 @@ void add_views_csv(observers& all, const std::filesystem::path& file) {
   });
 }
 
-void add_protocol_csv(observers& all, const std::filesystem::path& file) {
+void add_protocol_csv(observers& all, const std::filesystem::path& file,
+                      progress_unit unit) {
   std::shared_ptr<csv_file> out;
-  all.subscribe([file, out](const node_metrics& x) mutable {
+  all.subscribe([file, unit, out](const node_metrics& x) mutable {
     if (!out)
       out = std::make_shared<csv_file>(
-        file, "node,epoch,step,virtual_time,name,of,at,value");
+        file, fmt::format("node,{},step,virtual_time,name,of,at,value",
+                          position_key(unit)));
     auto time = static_cast<double>(x.time) / 1e9;
     std::string lines;
     for (const auto& y : x.values)
-      lines += fmt::format("{},{},{},{},{},{},{},{}\n", x.stamp.source, x.epoch,
-                           x.stamp.step, to_text(time), y.name, y.of, y.at,
-                           to_text(y.value));
+      lines += fmt::format("{},{},{},{},{},{},{},{}\n", x.stamp.source,
+                           x.position, x.stamp.step, to_text(time), y.name,
+                           y.of, y.at, to_text(y.value));
     out->append(lines);
   });
 }

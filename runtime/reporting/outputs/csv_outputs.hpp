@@ -10,9 +10,10 @@ namespace caps {
 // Each function adds the writer of one CSV file to `all`. Failing to create or
 // write the file throws `error`.
 
-/// Writes edges.csv, with one row per directed edge and epoch. Inter-process
-/// edges include their latest link statistics.
-void add_edges_csv(observers& all, const std::filesystem::path& file);
+/// Writes edges.csv, with one row per directed edge and evaluation.
+/// Inter-process edges include their latest link statistics.
+void add_edges_csv(observers& all, const std::filesystem::path& file,
+                   progress_unit unit);
 
 /// Writes rounds.csv: the consensus distance per round, its observed
 /// contraction since the previous row, and the predicted contraction (1 -
@@ -25,10 +26,11 @@ void add_rounds_csv(observers& all, const std::filesystem::path& file,
 void add_views_csv(observers& all, const std::filesystem::path& file);
 
 /// Writes protocol.csv with protocol-specific metrics, such as staleness, wait
-/// time and skipped layers. There is one row per metric and epoch, cumulative
-/// since the start. Column `of` is the subject (a worker or layer), and `at`
-/// the histogram bucket. The file is created only if the protocol reports
-/// metrics.
-void add_protocol_csv(observers& all, const std::filesystem::path& file);
+/// time and skipped layers. There is one row per metric and evaluation,
+/// cumulative since the start. Column `of` is the subject (a worker or layer),
+/// and `at` the histogram bucket. The file is created only if the protocol
+/// reports metrics.
+void add_protocol_csv(observers& all, const std::filesystem::path& file,
+                      progress_unit unit);
 
 } // namespace caps

@@ -84,7 +84,6 @@ double train_weight(const metrics_row& row) {
 
 metric_set progress_values(const metrics_row& x) {
   metric_set result;
-  result.set("epoch", static_cast<double>(x.epoch));
   result.set("bytes_sent", static_cast<double>(x.bytes_sent));
   result.set("learning_rate", x.learning_rate);
   return result;

@@ -62,7 +62,7 @@ struct metric_aggregate {
 /// was not recorded.
 double train_weight(const metrics_row& row);
 
-/// Returns "epoch", "bytes_sent" and "learning_rate", which are plotted and
+/// Returns "bytes_sent" and "learning_rate", which are plotted and
 /// averaged like metrics.
 metric_set progress_values(const metrics_row& x);
 

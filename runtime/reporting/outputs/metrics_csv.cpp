@@ -13,9 +13,10 @@ namespace caps {
 
 namespace {
 
-std::vector<std::string> initial_columns(const metric_names& declared) {
+std::vector<std::string> initial_columns(const metric_names& declared,
+                                         progress_unit unit) {
   std::vector<std::string> result{"node",
-                                  "epoch",
+                                  position_key(unit),
                                   "step",
                                   "virtual_time",
                                   "wall_time",
@@ -41,8 +42,8 @@ std::vector<std::string> initial_columns(const metric_names& declared) {
 } // namespace
 
 metrics_csv::metrics_csv(const std::filesystem::path& file,
-                         const metric_names& declared)
-  : columns_(initial_columns(declared)),
+                         const metric_names& declared, progress_unit unit)
+  : unit_(unit), columns_(initial_columns(declared, unit)),
     out_(file, fmt::format("{}", fmt::join(columns_, ","))) {}
 
 void metrics_csv::notify(const run_event& event) {
@@ -68,7 +69,7 @@ void metrics_csv::add_missing_columns(const metrics_row& row) {
 void metrics_csv::append(const metrics_row& row) {
   std::map<std::string, std::string> fields{
     {"node", std::to_string(row.node)},
-    {"epoch", std::to_string(row.epoch)},
+    {position_key(unit_), std::to_string(row.position)},
     {"step", std::to_string(row.step)},
     {"virtual_time", to_text(row.time)},
     {"wall_time", fmt::format("{:.3f}", watch_.seconds())},

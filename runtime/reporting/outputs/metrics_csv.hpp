@@ -17,7 +17,8 @@ class metrics_csv final : public run_observer {
 public:
   /// @param declared the metrics that are known before the run
   /// @throws error if the file cannot be created
-  metrics_csv(const std::filesystem::path& file, const metric_names& declared);
+  metrics_csv(const std::filesystem::path& file, const metric_names& declared,
+              progress_unit unit = progress_unit::epoch);
 
   void notify(const run_event& event) override;
 
@@ -25,6 +26,7 @@ private:
   void add_missing_columns(const metrics_row& row);
   void append(const metrics_row& row);
 
+  progress_unit unit_;
   std::vector<std::string> columns_;
   csv_file out_;
   stopwatch watch_;

@@ -33,7 +33,8 @@ std::shared_ptr<spdlog::logger> open_log(const std::filesystem::path& file,
   }
 }
 
-void add_run_log(observers& all, const std::shared_ptr<spdlog::logger>& log) {
+void add_run_log(observers& all, const std::shared_ptr<spdlog::logger>& log,
+                 progress_unit unit) {
   auto log_line = [log](const node_event& x) {
     log->warn("{} (step {}, {:.3f} s)", x.text, x.stamp.step,
               static_cast<double>(x.time) / 1e9);
@@ -43,17 +44,20 @@ void add_run_log(observers& all, const std::shared_ptr<spdlog::logger>& log) {
     [log](const step_progress& x) {
       log->debug("node {} completed {} steps", x.node, x.step);
     },
-    [log](const metrics_row& x) {
+    [log, unit](const metrics_row& x) {
       if (x.crashed)
         return; // the crash was already logged
       std::string test;
       for (const auto& [name, value] : x.test)
         test += fmt::format("test {} {}, ", metric_format{name}.label, value);
-      log->info(
-        "node {} finished epoch {} at step {}, {:.3f} s: train loss {}, "
-        "{}consensus distance {}",
-        x.node, x.epoch, x.step, x.time, x.train.get(loss_metric).value_or(NAN),
-        test, x.consensus_distance.value_or(NAN));
+      auto epoch = unit == progress_unit::epoch
+                     ? fmt::format("epoch {} at ", x.position)
+                     : "";
+      log->info("node {} finished {}step {}, {:.3f} s: train loss {}, "
+                "{}consensus distance {}",
+                x.node, epoch, x.step, x.time,
+                x.train.get(loss_metric).value_or(NAN), test,
+                x.consensus_distance.value_or(NAN));
     },
     [log_line](const node_loss& x) { log_line(x.report); },
     [log](const view_row& x) {

@@ -16,6 +16,7 @@ std::shared_ptr<spdlog::logger> open_log(const std::filesystem::path& file,
                                          const std::string& level);
 
 /// Logs the events of a run.
-void add_run_log(observers& all, const std::shared_ptr<spdlog::logger>& log);
+void add_run_log(observers& all, const std::shared_ptr<spdlog::logger>& log,
+                 progress_unit unit);
 
 } // namespace caps

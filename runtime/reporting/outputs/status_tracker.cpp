@@ -123,9 +123,9 @@ void status_tracker::check_row(const metrics_row& row) {
   auto check = [&](const char* split, std::optional<double> loss) {
     if (divergence_.empty() && loss && !std::isfinite(*loss))
       divergence_ = fmt::format(
-        "node {0} diverged: its {1} loss is {2} in epoch {3}; lower "
+        "node {0} diverged: its {1} loss is {2} at step {3}; lower "
         "optimizer.lr, or check the {1} data for extreme values",
-        row.node, split, to_text(*loss), row.epoch);
+        row.node, split, to_text(*loss), row.step);
   };
   check("validation", row.validation.get(loss_metric));
   check("test", row.test.get(loss_metric));

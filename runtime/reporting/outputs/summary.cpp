@@ -28,9 +28,10 @@ json_object to_json(const std::optional<double>& x) {
   return x ? json_object(*x) : json_object(nullptr);
 }
 
-json_object to_json(const metrics_row& x, const metric_names& names) {
+json_object to_json(const metrics_row& x, const metric_names& names,
+                    progress_unit unit) {
   json_object result{{"node", x.node},
-                     {"epoch", x.epoch},
+                     {position_key(unit), x.position},
                      {"step", x.step},
                      {"lr", to_json(x.learning_rate)},
                      {"train_samples", x.train_samples},
@@ -169,7 +170,7 @@ void summary::finish(const run_end& end) {
   uint64_t bytes = 0, messages = 0;
   auto nodes = json_object::array();
   for (const auto& [node, row] : last_) {
-    nodes.push_back(to_json(row, metrics.names));
+    nodes.push_back(to_json(row, metrics.names, facts_.unit));
     virtual_seconds = std::max(virtual_seconds, row.time);
     bytes += row.bytes_sent;
     messages += row.messages_sent;

@@ -29,6 +29,7 @@ struct summary_metadata {
   metric_selection selection{};
   /// Metrics that are listed even if the run ends before measuring them.
   metric_names declared{};
+  progress_unit unit = progress_unit::epoch;
 };
 
 /// Collects a run's results and writes summary.json at the end. Also provides

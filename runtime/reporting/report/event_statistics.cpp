@@ -35,21 +35,21 @@ void read_staleness(recording_file& file, event_statistics& to) {
   }
 }
 
-/// The end time and compute time of a node's epoch. Integer nanoseconds sum
-/// exactly, so a node that never waits has zero idle time.
-struct epoch_end {
-  double epoch = 0;
+/// The end time and compute time of an evaluation interval. Integer nanoseconds
+/// sum exactly, so a node that never waits has zero idle time.
+struct interval_end {
+  double position = 0;
   int64_t time = 0;
   int64_t computed = 0;
 };
 
 void read_idle(recording_file& file, const finished_run& run,
                event_statistics& to) {
-  std::map<node_id, std::vector<epoch_end>> ends;
+  std::map<node_id, std::vector<interval_end>> ends;
   for (const auto& x : run.rows)
     if (!run.is_server(x.node))
       ends[x.node].push_back(
-        {static_cast<double>(x.epoch), std::llround(x.time * 1e9), 0});
+        {static_cast<double>(x.position), std::llround(x.time * 1e9), 0});
   query computed{file, "SELECT destination, time, time - sent FROM event WHERE "
                        "kind = 'gradient_ready' AND sent IS NOT NULL"};
   auto any = false;
@@ -60,18 +60,18 @@ void read_idle(recording_file& file, const finished_run& run,
     any = true;
     auto time = computed.integer(1).value_or(0);
     auto first
-      = std::ranges::lower_bound(i->second, time, {}, &epoch_end::time);
+      = std::ranges::lower_bound(i->second, time, {}, &interval_end::time);
     if (first != i->second.end())
       first->computed += computed.integer(2).value_or(0);
   }
   if (!any)
     return;
-  for (auto& [node, epochs] : ends) {
+  for (auto& [node, positions] : ends) {
     int64_t sum = 0;
-    for (const auto& x : epochs) {
+    for (const auto& x : positions) {
       sum += x.computed;
       to.idle[node].push_back(
-        {x.epoch, in_seconds(std::max<int64_t>(0, x.time - sum))});
+        {x.position, in_seconds(std::max<int64_t>(0, x.time - sum))});
     }
   }
 }

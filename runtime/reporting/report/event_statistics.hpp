@@ -17,7 +17,7 @@ struct event_statistics {
   /// Mean staleness over time (in seconds), and its minimum and maximum.
   std::vector<chart_point> mean_staleness;
   std::vector<chart_range> staleness_range;
-  /// Cumulative seconds spent not computing gradients, by node and epoch.
+  /// Cumulative seconds spent not computing gradients, by node and evaluation.
   std::map<node_id, std::vector<chart_point>> idle;
 };
 

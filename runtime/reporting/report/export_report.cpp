@@ -121,7 +121,7 @@ json_object report_json(const run_report& x) {
     {"train_loss", json_number(figures.metrics.train.mean().get(loss_metric))},
     {"consensus_distance", json_number(figures.consensus_distance)},
     {"bytes_sent", figures.bytes_sent},
-    {"epochs", figures.epochs},
+    {unit_plural(x.run.unit), figures.length},
     {"virtual_seconds", figures.seconds},
     {"classification", models},
     {"remarks", x.remarks}};

@@ -25,10 +25,25 @@ final_metrics final_metrics_of(const finished_run& run) {
       result.consensus_distance = x.consensus_distance;
     if (!x.mean_model.empty())
       result.metrics.mean_model = x.mean_model;
-    // Fast workers may complete more epochs than the run has.
+    // Fast workers may get ahead of the run.
     if (!served || run.is_server(x.node))
-      result.epochs = std::max(result.epochs, x.epoch);
+      result.length = std::max(result.length, x.position);
   }
+  return result;
+}
+
+progress_unit common_unit(std::span<const finished_run> runs) {
+  return std::ranges::count(runs, progress_unit::step, &finished_run::unit) > 0
+           ? progress_unit::step
+           : progress_unit::epoch;
+}
+
+int64_t position_scale(const finished_run& run, progress_unit unit) {
+  int64_t result = 1;
+  if (unit != run.unit)
+    for (const auto& x : run.rows)
+      if (!run.is_server(x.node) && x.position > 0)
+        result = std::max(result, x.step / x.position);
   return result;
 }
 
@@ -98,11 +113,12 @@ report_table final_table(std::span<const finished_run> runs) {
   auto metrics = result_columns(primary, tested);
   metrics.push_back(
     {{"train loss", "train_loss"}, loss_metric, "mean_train_loss"});
+  auto unit = common_unit(runs);
   std::vector<report_column> columns{{"run", "run"},
                                      {"protocol", "protocol"},
                                      {"nodes", "nodes"},
                                      {"seed", "seed"},
-                                     {"epochs", "epochs"}};
+                                     {unit_plural(unit), unit_plural(unit)}};
   for (const auto& x : metrics)
     columns.push_back(x.header);
   columns.insert(columns.end(), {{"consensus distance", "consensus_distance"},
@@ -116,7 +132,7 @@ report_table final_table(std::span<const finished_run> runs) {
     const auto& x = finals[i];
     std::vector cells{cell_of(names[i]), cell_of(runs[i].protocol),
                       cell_of(runs[i].nodes), cell_of(runs[i].seed),
-                      cell_of(x.epochs)};
+                      cell_of(x.length * position_scale(runs[i], unit))};
     for (const auto& column : metrics)
       cells.push_back(metric_cell(
         column.metric, x.metrics.field(column.field, runs[i].selection)));
@@ -134,8 +150,10 @@ report_table node_table(const finished_run& run) {
   auto metrics = final_metrics_of(run).metrics;
   auto trained = metrics.train.mean().names();
   auto tested = metrics.test.mean().names();
-  std::vector<report_column> columns{
-    {"node", "node"}, {"epochs", "epochs"}, {"steps", "steps"}};
+  std::vector<report_column> columns{{"node", "node"}, {"steps", "steps"}};
+  auto has_epochs = run.unit == progress_unit::epoch;
+  if (has_epochs)
+    columns.insert(columns.begin() + 1, report_column{"epochs", "epochs"});
   for (const auto& name : trained)
     columns.push_back({metric_format{name}.title("train"), "train_" + name});
   for (const auto& name : tested)
@@ -145,8 +163,9 @@ report_table node_table(const finished_run& run) {
                                  {"training time", "virtual_seconds"}});
   report_table result{"nodes", "Final metrics by node", columns};
   for (const auto& x : last_rows(run)) {
-    std::vector cells{cell_of(name_of(run, x.node)), cell_of(x.epoch),
-                      cell_of(x.step)};
+    std::vector cells{cell_of(name_of(run, x.node)), cell_of(x.step)};
+    if (has_epochs)
+      cells.insert(cells.begin() + 1, cell_of(x.position));
     for (const auto& name : trained)
       cells.push_back(metric_cell(name, x.train.get(name)));
     for (const auto& name : tested)

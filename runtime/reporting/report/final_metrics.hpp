@@ -17,13 +17,13 @@ struct final_metrics {
   /// Over the last row of each node.
   metric_aggregate metrics;
   metric_objective primary;
-  /// From the last epoch in which it was measured.
+  /// From the last position at which it was measured.
   std::optional<double> consensus_distance;
   uint64_t bytes_sent = 0;
   /// Total over the nodes that train.
   int64_t steps = 0;
-  /// The last epoch that any node completed.
-  int64_t epochs = 0;
+  /// The last position that any node completed.
+  int64_t length = 0;
   /// Simulated or elapsed time.
   double seconds = 0;
 };
@@ -61,5 +61,12 @@ report_table final_table(std::span<const finished_run> runs);
 
 /// Tabulates the final metrics of each node.
 report_table node_table(const finished_run& run);
+
+/// Returns the unit in which runs are compared: steps if any run counts steps.
+progress_unit common_unit(std::span<const finished_run> runs);
+
+/// Returns the factor that converts a run's positions to `unit`.
+/// @pre `unit` is the run's own unit or steps
+int64_t position_scale(const finished_run& run, progress_unit unit);
 
 } // namespace caps

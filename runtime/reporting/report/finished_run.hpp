@@ -12,11 +12,11 @@
 
 namespace caps {
 
-/// A protocol-specific metric of a node at the end of an epoch: one row of
+/// A protocol-specific metric of a node at an evaluation: one row of
 /// protocol.csv.
 struct protocol_metric_row {
   node_id node = no_node;
-  int64_t epoch = 0;
+  int64_t position = 0;
   int64_t step = 0;
   /// Simulated or elapsed time in seconds.
   double time = 0;
@@ -51,7 +51,9 @@ struct finished_run {
   int64_t seed = 0;
   /// Number of training nodes.
   int64_t nodes = 0;
-  int64_t epochs = 0;
+  progress_unit unit = progress_unit::epoch;
+  /// Planned length in `unit`; 0 if the scenario gives it in the other unit.
+  int64_t length = 0;
   /// Nodes that joined after the start.
   std::set<node_id> joining;
   metric_selection selection;

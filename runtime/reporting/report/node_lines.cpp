@@ -38,8 +38,8 @@ void add_mean_line(chart_line mean, size_t nodes, line_chart& to) {
   to.lines.push_back(std::move(mean));
 }
 
-line_chart by_epoch(line_chart x) {
-  x.x_label = "epoch";
+line_chart by_position(line_chart x, progress_unit unit) {
+  x.x_label = unit_name(unit);
   x.x_scale = axis_scale::whole;
   return x;
 }

@@ -113,8 +113,10 @@ std::string headline_metrics(const finished_run& run) {
          + metric_tiles(x)
          + tile("consensus distance", significant_cell(x.consensus_distance, 4))
          + tile("sent", bytes_cell(static_cast<double>(x.bytes_sent)))
-         + tile("epochs",
-                cell_of(fmt::format("{} of {}", x.epochs, run.epochs)))
+         + tile(unit_plural(run.unit),
+                run.length == 0
+                  ? cell_of(x.length)
+                  : cell_of(fmt::format("{} of {}", x.length, run.length)))
          + tile("training time", seconds_cell(x.seconds))
          + tile("wall clock", seconds_cell(run.wall_seconds)) + "</div>\n";
 }
@@ -202,7 +204,7 @@ std::string views_section(const finished_run& run) {
     all.notify(x);
   for (const auto& x : run.numbers)
     all.notify(node_metrics{
-      {x.node, x.step, 0, 0}, x.epoch, 0, {{x.name, x.of, x.at, x.value}}});
+      {x.node, x.step, 0, 0}, x.position, 0, {{x.name, x.of, x.at, x.value}}});
   return titled_table(table) + "<p>" + escaped(to_text(all.conclude()))
          + ".</p>\n";
 }

@@ -32,7 +32,7 @@ void add_waiting(const finished_run& run, const event_statistics& times,
   node_points nodes;
   for (const auto& x : run.numbers)
     if (x.name == "waiting_seconds")
-      nodes[x.node].push_back({static_cast<double>(x.epoch), x.value});
+      nodes[x.node].push_back({static_cast<double>(x.position), x.value});
   if (nodes.empty()) {
     nodes = times.idle;
     chart.title = "Cumulative idle time (no gradient computation)";
@@ -50,7 +50,7 @@ void add_waiting(const finished_run& run, const event_statistics& times,
   for (const auto& [x, sum] : sums)
     mean.points.push_back({x, sum.first / sum.second});
   add_mean_line(std::move(mean), nodes.size(), chart);
-  to.push_back(by_epoch(std::move(chart)));
+  to.push_back(by_position(std::move(chart), run.unit));
 }
 
 void add_staleness(const event_statistics& times, std::vector<line_chart>& to) {
@@ -79,26 +79,26 @@ std::string file_name(std::string name) {
 
 /// Sum and count.
 using mean = std::pair<double, double>;
-using epoch_means = std::map<int64_t, mean>;
+using position_means = std::map<int64_t, mean>;
 
 /// More lines would be indistinguishable.
 constexpr size_t lines_max = 12;
 
 /// Merges layers into their parent module ("layer1.0.conv1" and
 /// "layer1.0.conv2" into "layer1.0") until few enough lines remain.
-std::map<std::string, epoch_means>
-group_by_module(std::map<std::string, epoch_means> layers) {
+std::map<std::string, position_means>
+group_by_module(std::map<std::string, position_means> layers) {
   auto depth_of
     = [](const auto& x) { return std::ranges::count(x.first, '.'); };
   while (layers.size() > lines_max) {
     auto depth = std::ranges::max(layers | std::views::transform(depth_of));
     if (depth == 0)
       break;
-    std::map<std::string, epoch_means> parts;
+    std::map<std::string, position_means> parts;
     for (const auto& x : layers) {
       auto length = depth_of(x) == depth ? x.first.rfind('.') : x.first.npos;
-      for (const auto& [epoch, sum] : x.second) {
-        auto& all = parts[x.first.substr(0, length)][epoch];
+      for (const auto& [position, sum] : x.second) {
+        auto& all = parts[x.first.substr(0, length)][position];
         all.first += sum.first;
         all.second += sum.second;
       }
@@ -112,12 +112,12 @@ group_by_module(std::map<std::string, epoch_means> layers) {
 /// averaged over nodes.
 void add_protocol_metric_charts(const finished_run& run,
                                 std::vector<line_chart>& to) {
-  std::map<std::string, std::map<std::string, epoch_means>> all;
+  std::map<std::string, std::map<std::string, position_means>> all;
   for (const auto& x : run.numbers) {
     if (x.name == "waiting_seconds" || x.name == "staleness"
         || x.name == "steps_ahead" || x.name == "server_version")
       continue;
-    auto& sum = all[x.name][x.of][x.epoch];
+    auto& sum = all[x.name][x.of][x.position];
     sum.first += x.value;
     ++sum.second;
   }
@@ -139,16 +139,16 @@ void add_protocol_metric_charts(const finished_run& run,
       chart.y_label = "share";
     }
     size_t i = 0;
-    for (const auto& [of, epochs] : lines) {
+    for (const auto& [of, positions] : lines) {
       chart_line line;
       line.name = of;
       line.color = i++ % palette_size;
-      for (const auto& [epoch, sum] : epochs)
+      for (const auto& [position, sum] : positions)
         line.points.push_back(
-          {static_cast<double>(epoch), sum.first / sum.second});
+          {static_cast<double>(position), sum.first / sum.second});
       chart.lines.push_back(std::move(line));
     }
-    to.push_back(by_epoch(std::move(chart)));
+    to.push_back(by_position(std::move(chart), run.unit));
   }
 }
 
@@ -167,13 +167,13 @@ std::map<int64_t, int64_t> staleness_counts(const finished_run& run,
                                             const event_statistics& times) {
   auto counts = times.staleness;
   if (counts.empty()) {
-    // The counts are cumulative, so use only the last epoch.
+    // The counts are cumulative, so use only the last position.
     std::map<std::pair<node_id, std::string>, int64_t> last;
     for (const auto& x : run.numbers)
       if (x.name == "staleness")
-        last[{x.node, x.of}] = std::max(last[{x.node, x.of}], x.epoch);
+        last[{x.node, x.of}] = std::max(last[{x.node, x.of}], x.position);
     for (const auto& x : run.numbers)
-      if (x.name == "staleness" && x.epoch == last[{x.node, x.of}])
+      if (x.name == "staleness" && x.position == last[{x.node, x.of}])
         counts[x.at] += static_cast<int64_t>(x.value);
   }
   std::erase_if(counts, [](const auto& x) {

@@ -92,8 +92,10 @@ std::vector<curve_kind> curve_kinds(std::span<const finished_run> runs) {
 
 using row_x_coordinate = std::function<double(const metrics_row&)>;
 
-double epoch_of(const metrics_row& x) {
-  return static_cast<double>(x.epoch);
+row_x_coordinate position_axis(const finished_run& run, progress_unit unit) {
+  return [scale = position_scale(run, unit)](const metrics_row& x) {
+    return static_cast<double>(x.position * scale);
+  };
 }
 
 node_points points_of(const finished_run& run, const curve_kind& kind,
@@ -105,8 +107,8 @@ node_points points_of(const finished_run& run, const curve_kind& kind,
   return result;
 }
 
-/// Returns the mean and range over nodes for each epoch, at the nodes' mean x
-/// coordinate.
+/// Returns the mean and range over nodes for each evaluation, at the nodes'
+/// mean x coordinate.
 chart_line mean_line(const finished_run& run, const curve_kind& kind,
                      const row_x_coordinate& place) {
   struct sums {
@@ -115,13 +117,13 @@ chart_line mean_line(const finished_run& run, const curve_kind& kind,
     double count = 0;
     chart_range range;
   };
-  std::map<int64_t, sums> epochs;
+  std::map<int64_t, sums> positions;
   for (const auto& row : run.rows) {
     auto y = kind.value(row);
     // A server reports the samples of its workers again.
     if (!y || (kind.of_training && run.is_server(row.node)))
       continue;
-    auto& to = epochs[row.epoch];
+    auto& to = positions[row.position];
     to.range.low = to.count == 0 ? *y : std::min(*y, to.range.low);
     to.range.high = to.count == 0 ? *y : std::max(*y, to.range.high);
     to.x += place(row);
@@ -129,7 +131,7 @@ chart_line mean_line(const finished_run& run, const curve_kind& kind,
     ++to.count;
   }
   chart_line result;
-  for (auto& [epoch, x] : epochs) {
+  for (auto& [position, x] : positions) {
     x.range.x = x.x / x.count;
     result.points.push_back({x.range.x, *x.y.mean().get(kind.metric)});
     result.range.push_back(x.range);
@@ -171,36 +173,37 @@ void add_mean_model(const finished_run& run, const std::string& metric,
     to.lines.push_back(std::move(line));
 }
 
-chart_line consensus_line(const finished_run& run) {
+chart_line consensus_line(const finished_run& run, progress_unit unit) {
+  auto position_of = position_axis(run, unit);
   chart_line result;
   for (const auto& x : run.rows)
     if (x.consensus_distance
-        && (result.points.empty() || result.points.back().x < epoch_of(x)))
-      result.points.push_back({epoch_of(x), *x.consensus_distance});
+        && (result.points.empty() || result.points.back().x < position_of(x)))
+      result.points.push_back({position_of(x), *x.consensus_distance});
   return result;
 }
 
-line_chart consensus_chart() {
+line_chart consensus_chart(progress_unit unit) {
   line_chart result;
   result.file = "consensus_distance";
   result.title = "Consensus distance";
   result.y_label = "mean distance to the averaged model";
   result.y_scale = axis_scale::logarithmic;
-  return by_epoch(std::move(result));
+  return by_position(std::move(result), unit);
 }
 
 void add_consensus(const finished_run& run, std::vector<line_chart>& to) {
-  auto line = consensus_line(run);
+  auto line = consensus_line(run, run.unit);
   auto moves = std::ranges::any_of(
     line.points, [](const chart_point& p) { return p.y != 0; });
   if (moves) {
-    auto chart = consensus_chart();
+    auto chart = consensus_chart(run.unit);
     chart.lines.push_back(std::move(line));
     to.push_back(std::move(chart));
   }
   if (run.rounds.empty())
     return;
-  auto rounds = consensus_chart();
+  auto rounds = consensus_chart(run.unit);
   rounds.file += "_by_round";
   rounds.title += " by round";
   rounds.x_label = "step";
@@ -212,11 +215,11 @@ void add_consensus(const finished_run& run, std::vector<line_chart>& to) {
   to.push_back(std::move(rounds));
 }
 
-/// Returns the cumulative bytes sent by all nodes, by epoch.
-std::map<int64_t, double> bytes_by_epoch(const finished_run& run) {
+/// Returns the cumulative bytes sent by all nodes, by position.
+std::map<int64_t, double> bytes_by_position(const finished_run& run) {
   std::map<int64_t, double> result;
   for (const auto& x : run.rows)
-    result[x.epoch] += static_cast<double>(x.bytes_sent);
+    result[x.position] += static_cast<double>(x.bytes_sent);
   return result;
 }
 
@@ -240,8 +243,9 @@ void add_overlays(std::span<const finished_run> runs, const curve_kind& kind,
   auto overlay = [&](line_chart chart, auto line_of) {
     add_overlay(runs, std::move(chart), line_of, to);
   };
-  overlay(by_epoch(kind.empty_chart()), [&](const finished_run& run) {
-    return mean_line(run, kind, epoch_of);
+  auto unit = common_unit(runs);
+  overlay(by_position(kind.empty_chart(), unit), [&](const finished_run& run) {
+    return mean_line(run, kind, position_axis(run, unit));
   });
   if (!kind.by_cost)
     return;
@@ -254,9 +258,9 @@ void add_overlays(std::span<const finished_run> runs, const curve_kind& kind,
   by_bytes.x_label = "bytes";
   by_bytes.x_scale = axis_scale::bytes;
   overlay(by_bytes, [&](const finished_run& run) {
-    auto bytes = bytes_by_epoch(run);
+    auto bytes = bytes_by_position(run);
     return mean_line(run, kind,
-                     [&](const metrics_row& x) { return bytes[x.epoch]; });
+                     [&](const metrics_row& x) { return bytes[x.position]; });
   });
 }
 
@@ -265,11 +269,12 @@ void add_overlays(std::span<const finished_run> runs, const curve_kind& kind,
 std::vector<line_chart> curves_of(const finished_run& run,
                                   const event_statistics& times) {
   std::vector<line_chart> result;
+  auto position_of = position_axis(run, run.unit);
   auto time_of = [](const metrics_row& x) { return x.time; };
   for (const auto& kind : curve_kinds({&run, 1})) {
-    auto chart = by_epoch(curve(run, kind, epoch_of));
+    auto chart = by_position(curve(run, kind, position_of), run.unit);
     if (kind.has_mean_model)
-      add_mean_model(run, kind.metric, epoch_of, chart);
+      add_mean_model(run, kind.metric, position_of, chart);
     result.push_back(std::move(chart));
     if (kind.by_cost)
       result.push_back(over_time(curve(run, kind, time_of)));
@@ -285,7 +290,10 @@ std::vector<line_chart> overlaid_curves(std::span<const finished_run> runs) {
   std::vector<line_chart> result;
   for (const auto& kind : curve_kinds(runs))
     add_overlays(runs, kind, result);
-  add_overlay(runs, consensus_chart(), consensus_line, result);
+  auto unit = common_unit(runs);
+  auto line_of
+    = [unit](const finished_run& run) { return consensus_line(run, unit); };
+  add_overlay(runs, consensus_chart(unit), line_of, result);
   return result;
 }
 

@@ -16,11 +16,11 @@ namespace caps {
 std::vector<line_chart> curves_of(const finished_run& run,
                                   const event_statistics& times);
 
-/// Overlays the mean curves of several runs by epoch. The primary metric and
+/// Overlays the mean curves of several runs by position. The primary metric and
 /// the loss on the test set are also plotted by time and by bytes sent.
 std::vector<line_chart> overlaid_curves(std::span<const finished_run> runs);
 
-/// Overlays one test metric of several runs by epoch, time and bytes sent.
+/// Overlays one test metric of several runs by position, time and bytes sent.
 std::vector<line_chart> overlaid_test_curves(std::span<const finished_run> runs,
                                              const std::string& metric);
 

@@ -34,7 +34,9 @@ to_graph_element(const finished_run& run, int64_t id,
   result.color = result.central ? 1 : 0;
   if (auto i = last.find(id); i != last.end()) {
     const auto& x = i->second;
-    result.about += fmt::format(", {} epochs, {} steps", x.epoch, x.step);
+    if (run.unit == progress_unit::epoch)
+      result.about += fmt::format(", {} epochs", x.position);
+    result.about += fmt::format(", {} steps", x.step);
     auto primary = run.selection.primary(x.test.names()).name;
     if (auto value = x.test.get(primary))
       result.about += ", test " + metric_format{primary}.phrase(*value);

@@ -38,13 +38,13 @@ node_id node_of(const csv_reader& file, std::string_view column) {
 }
 
 void read_rows(const fs::path& file, finished_run& to) {
-  csv_reader in{file, {"node", "epoch", "step", "virtual_time"}};
+  csv_reader in{file, {"node", position_key(to.unit), "step", "virtual_time"}};
   std::optional<double> wall;
   auto names = in.columns();
   while (in.next()) {
     metrics_row x;
     x.node = node_of(in, "node");
-    x.epoch = in.integer("epoch");
+    x.position = in.integer(position_key(to.unit));
     x.step = in.integer("step");
     x.time = in.real("virtual_time").value_or(0);
     for (const auto& name : names)
@@ -62,9 +62,9 @@ void read_rows(const fs::path& file, finished_run& to) {
 }
 
 void read_edges(const fs::path& file, finished_run& to) {
-  csv_reader in{file, {"epoch", "from", "to", "bytes_sent"}};
+  csv_reader in{file, {position_key(to.unit), "from", "to", "bytes_sent"}};
   while (in.next())
-    to.edges.push_back({in.integer("epoch"), node_of(in, "from"),
+    to.edges.push_back({in.integer(position_key(to.unit)), node_of(in, "from"),
                         node_of(in, "to"), in.real("distance"),
                         count_of(in, "bytes_sent"),
                         count_of(in, "messages_sent"), count_of(in, "missed")});
@@ -96,12 +96,12 @@ void read_views(const fs::path& file, finished_run& to) {
 }
 
 void read_protocol_metrics(const fs::path& file, finished_run& to) {
-  csv_reader in{file, {"node", "epoch", "name", "value"}};
+  csv_reader in{file, {"node", position_key(to.unit), "name", "value"}};
   while (in.next())
     to.numbers.push_back(
-      {node_of(in, "node"), in.integer("epoch"), in.integer("step"),
-       in.real("virtual_time").value_or(0), in.text("name"), in.text("of"),
-       in.integer("at"), in.real("value").value_or(0)});
+      {node_of(in, "node"), in.integer(position_key(to.unit)),
+       in.integer("step"), in.real("virtual_time").value_or(0), in.text("name"),
+       in.text("of"), in.integer("at"), in.real("value").value_or(0)});
 }
 
 /// Adds the nodes that a fault targets.
@@ -141,7 +141,7 @@ void read_scenario_metadata(const std::string& origin, finished_run& to) {
   to.clock = text("clock", "kind");
   to.seed = table["seed"].value_or(int64_t{0});
   to.nodes = table["nodes"]["count"].value_or(int64_t{0});
-  to.epochs = table["training"]["epochs"].value_or(int64_t{0});
+  to.length = table["training"][unit_plural(to.unit)].value_or(int64_t{0});
   to.selection = {table["evaluation"]["metric"].value_or("auto"),
                   table["evaluation"]["mode"].value_or("auto")};
   if (auto faults = table["fault"].as_array())
@@ -186,8 +186,12 @@ finished_run read_run_folder(const fs::path& folder) {
   };
   auto scenario = needed("scenario.toml");
   result.scenario = text_of_file(scenario);
-  read_scenario_metadata(scenario.string(), result);
   auto metrics = needed("metrics.csv");
+  if (std::ranges::count(csv_reader{metrics, {}}.columns(),
+                         position_key(progress_unit::step))
+      > 0)
+    result.unit = progress_unit::step;
+  read_scenario_metadata(scenario.string(), result);
   read_summary(folder, result);
   read_rows(metrics, result);
   auto read
@@ -205,7 +209,7 @@ finished_run read_run_folder(const fs::path& folder) {
 /// A row of the table `metric`.
 struct recorded_metric {
   node_id node = no_node;
-  std::optional<int64_t> epoch;
+  std::optional<int64_t> position;
   std::optional<int64_t> step;
   double time = 0;
   std::string name;
@@ -243,11 +247,11 @@ private:
     node_id other = no_node;
     std::from_chars(x.name.data() + end + 1, x.name.data() + x.name.size(),
                     other);
-    auto epoch = x.epoch.value_or(0);
+    auto position = x.position.value_or(0);
     auto [place, is_new]
-      = edges_.try_emplace({epoch, x.node, other}, to_.edges.size());
+      = edges_.try_emplace({position, x.node, other}, to_.edges.size());
     if (is_new)
-      to_.edges.push_back({epoch, x.node, other, std::nullopt, 0, 0, 0});
+      to_.edges.push_back({position, x.node, other, std::nullopt, 0, 0, 0});
     auto& edge = to_.edges[place->second];
     if (what == "distance")
       edge.distance = x.value;
@@ -268,11 +272,11 @@ private:
     if (!known)
       return false;
     auto [place, is_new]
-      = rows_.try_emplace({x.node, x.epoch.value_or(0)}, to_.rows.size());
+      = rows_.try_emplace({x.node, x.position.value_or(0)}, to_.rows.size());
     if (is_new) {
       metrics_row row;
       row.node = x.node;
-      row.epoch = x.epoch.value_or(0);
+      row.position = x.position.value_or(0);
       row.step = x.step.value_or(0);
       row.time = x.time;
       to_.rows.push_back(row);
@@ -297,7 +301,7 @@ private:
   /// steps_ahead have bins.
   void take_protocol_metric(const recorded_metric& x) {
     protocol_metric_row result{
-      x.node, x.epoch.value_or(0), x.step.value_or(0), x.time, x.name, "",
+      x.node, x.position.value_or(0), x.step.value_or(0), x.time, x.name, "",
       0,      x.value.value_or(0)};
     if (auto end = x.name.find('.'); end != std::string::npos) {
       result.name = x.name.substr(0, end);
@@ -327,6 +331,7 @@ finished_run read_recorded_run(recording_file& file) {
     throw data_error(fmt::format("{}: the recording contains no scenario",
                                  file.path().string()));
   result.scenario = *scenario;
+  result.unit = file.unit();
   read_scenario_metadata(file.path().string() + " (scenario)", result);
   if (auto end = read_run_end(file))
     set_outcome(*end, result);
@@ -339,7 +344,7 @@ finished_run read_recorded_run(recording_file& file) {
   while (q.next()) {
     recorded_metric x;
     x.node = static_cast<node_id>(q.integer(0).value_or(no_node));
-    x.epoch = q.integer(1);
+    x.position = q.integer(1);
     x.step = q.integer(2);
     x.time = static_cast<double>(q.integer(3).value_or(0)) / 1e9;
     x.name = q.text(4);

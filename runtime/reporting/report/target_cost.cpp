@@ -11,8 +11,8 @@ namespace caps {
 
 namespace {
 
-/// Sums over the nodes that completed an epoch.
-struct measured_epoch {
+/// Sums over the nodes that completed a position.
+struct measured_position {
   metric_statistics test;
   target_cost cost;
 };
@@ -22,16 +22,16 @@ struct measured_epoch {
 std::optional<target_cost> cost_of_target(std::span<const metrics_row> rows,
                                           double target,
                                           const metric_objective& objective) {
-  std::map<int64_t, measured_epoch> epochs;
+  std::map<int64_t, measured_position> positions;
   for (const auto& row : rows) {
-    auto& to = epochs[row.epoch];
+    auto& to = positions[row.position];
     to.cost.seconds = std::max(to.cost.seconds, row.time);
     to.cost.bytes += static_cast<double>(row.bytes_sent);
     to.test.add(row.test);
   }
   auto previous = std::nan("");
   target_cost before;
-  for (const auto& [epoch, now] : epochs) {
+  for (const auto& [position, now] : positions) {
     auto value = now.test.mean().get(objective.name);
     if (!value)
       continue;

@@ -53,6 +53,7 @@ tensorboard_run_info event_run_of(const finished_run& run) {
   tensorboard_run_info result;
   result.settings = hyperparameters_of(run.scenario, run.source.string());
   result.nodes = run.nodes;
+  result.unit = run.unit;
   for (const auto& x : run.rows)
     if (run.is_server(x.node))
       result.servers = std::max(result.servers, x.node - result.nodes + 1);
@@ -60,12 +61,13 @@ tensorboard_run_info event_run_of(const finished_run& run) {
   return result;
 }
 
-/// Regroups protocol metrics into one event per node and epoch.
+/// Regroups protocol metrics into one event per node and evaluation.
 std::vector<protocol_metrics_row> numbers_of(const finished_run& run) {
   std::vector<protocol_metrics_row> result;
   std::map<std::pair<node_id, int64_t>, size_t> places;
   for (const auto& x : run.numbers) {
-    auto [place, is_new] = places.try_emplace({x.node, x.epoch}, result.size());
+    auto [place, is_new]
+      = places.try_emplace({x.node, x.position}, result.size());
     if (is_new)
       result.push_back({x.node, x.step, x.time, {}});
     result[place->second].values.push_back({x.name, x.of, x.at, x.value});

@@ -32,8 +32,10 @@ std::vector<outcome_tag> outcome_tags(const metric_names& names) {
   return result;
 }
 
-std::vector<tagged_scalar> scalars_of(const metrics_row& x) {
-  std::vector<tagged_scalar> result;
+std::vector<tagged_scalar> scalars_of(const metrics_row& x,
+                                      progress_unit unit) {
+  std::vector<tagged_scalar> result{
+    {position_key(unit), static_cast<double>(x.position)}};
   add_scalars(progress_values(x), "", result);
   add_scalars(x.train, "/train", result);
   add_scalars(x.validation, "/validation", result);
@@ -48,14 +50,16 @@ void row_mean::add(const metrics_row& x, double seconds, bool trains) {
   else if (trains)
     when_.step = x.step;
   trains_ = trains_ || trains;
+  position_ = x.position;
   progress_.add(progress_values(x));
   metrics_.add(x, trains);
   if (x.consensus_distance)
     consensus_distance_ = x.consensus_distance;
 }
 
-std::vector<tagged_scalar> row_mean::scalars() const {
-  std::vector<tagged_scalar> result;
+std::vector<tagged_scalar> row_mean::scalars(progress_unit unit) const {
+  std::vector<tagged_scalar> result{
+    {position_key(unit), static_cast<double>(position_)}};
   add_scalars(progress_.mean(), "", result);
   add_scalars(metrics_.train.mean(), "/train", result);
   add_scalars(metrics_.validation.mean(), "/validation", result);

@@ -24,9 +24,9 @@ std::vector<outcome_tag> outcome_tags(const metric_names& names);
 
 /// Returns the per-node values of a metrics row as scalars, omitting unset
 /// ones.
-std::vector<tagged_scalar> scalars_of(const metrics_row& x);
+std::vector<tagged_scalar> scalars_of(const metrics_row& x, progress_unit unit);
 
-/// Averages the metrics rows of several nodes for one epoch.
+/// Averages the metrics rows of several nodes for one evaluation.
 class row_mean {
 public:
   /// @param trains whether the row is from a training node, whose step count
@@ -38,13 +38,14 @@ public:
 
   /// Returns each per-node metric averaged over the nodes that report it, and
   /// the global metrics.
-  std::vector<tagged_scalar> scalars() const;
+  std::vector<tagged_scalar> scalars(progress_unit unit) const;
 
 private:
   event_time when_;
   bool trains_ = false;
   metric_aggregate metrics_;
-  /// Epoch, traffic and learning rate.
+  int64_t position_ = 0;
+  /// Traffic and learning rate.
   metric_statistics progress_;
   std::optional<double> consensus_distance_;
 };

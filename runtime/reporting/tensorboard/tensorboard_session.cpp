@@ -79,12 +79,12 @@ tensorboard_session::place* tensorboard_session::node_directory(node_id node) {
 
 void tensorboard_session::add(const metrics_row& x) {
   if (auto own = node_directory(x.node))
-    own->file.append(when(x.time, x.step), scalars_of(x));
-  if (x.epoch > closed_)
-    open_[x.epoch].add(x, about_.started + x.time, x.node < about_.nodes);
+    own->file.append(when(x.time, x.step), scalars_of(x, about_.unit));
+  if (x.position > closed_)
+    open_[x.position].add(x, about_.started + x.time, x.node < about_.nodes);
   lose(x.node);
   auto& last = ended_[x.node];
-  last = std::max(last, x.epoch);
+  last = std::max(last, x.position);
   if (waits_ && !x.crashed)
     expect_node(x.node);
   write_complete_means();
@@ -133,16 +133,16 @@ void tensorboard_session::expect_node(node_id node) {
   if (!expected_nodes_.insert(node).second)
     return;
   auto last = ended_.find(node);
-  ++expected_by_epoch_[last == ended_.end() ? 0 : last->second];
+  ++expected_by_position_[last == ended_.end() ? 0 : last->second];
 }
 
 void tensorboard_session::lose(node_id node) {
   if (expected_nodes_.erase(node) == 0)
     return;
   auto last = ended_.find(node);
-  auto at = expected_by_epoch_.find(last == ended_.end() ? 0 : last->second);
+  auto at = expected_by_position_.find(last == ended_.end() ? 0 : last->second);
   if (--at->second == 0)
-    expected_by_epoch_.erase(at);
+    expected_by_position_.erase(at);
 }
 
 void tensorboard_session::wait_for(const std::vector<node_id>& live_nodes) {
@@ -154,8 +154,8 @@ void tensorboard_session::wait_for(const std::vector<node_id>& live_nodes) {
 
 void tensorboard_session::write_complete_means() {
   auto all = std::ssize(expected_nodes_) == about_.nodes + about_.servers;
-  while (!open_.empty() && !expected_by_epoch_.empty()
-         && open_.begin()->first <= expected_by_epoch_.begin()->first
+  while (!open_.empty() && !expected_by_position_.empty()
+         && open_.begin()->first <= expected_by_position_.begin()->first
          && (all || open_.size() > 1)) {
     write_mean(open_.begin()->second);
     closed_ = open_.begin()->first;
@@ -164,12 +164,12 @@ void tensorboard_session::write_complete_means() {
 }
 
 void tensorboard_session::write_mean(const row_mean& x) {
-  part(mean_folder).file.append(x.when(), x.scalars());
+  part(mean_folder).file.append(x.when(), x.scalars(about_.unit));
   last_ = x.when();
 }
 
 void tensorboard_session::write_means() {
-  for (const auto& [epoch, mean] : open_)
+  for (const auto& [position, mean] : open_)
     write_mean(mean);
   open_.clear();
 }

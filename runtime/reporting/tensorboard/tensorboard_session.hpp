@@ -28,9 +28,10 @@ struct tensorboard_run_info {
   int64_t servers = 0;
   /// Start of the run in Unix time.
   double started = 0;
+  progress_unit unit = progress_unit::epoch;
 };
 
-/// A node's protocol metrics at the end of an epoch.
+/// A node's protocol metrics at an evaluation.
 struct protocol_metrics_row {
   node_id node = no_node;
   int64_t step = 0;
@@ -58,10 +59,10 @@ public:
   /// has an effect.
   void describe_columns(const metric_names& test_metrics);
 
-  /// Enables writing each epoch's mean as soon as all nodes have completed it.
-  /// If some nodes are absent, also waits until one node completes the next
-  /// epoch, because a crashed node may still report a final row. Later rows are
-  /// excluded from the mean. Without this call, means are buffered until
+  /// Enables writing each evaluation's mean as soon as all nodes have completed
+  /// it. If some nodes are absent, also waits until one node completes the next
+  /// position, because a crashed node may still report a final row. Later rows
+  /// are excluded from the mean. Without this call, means are buffered until
   /// `write_means`.
   void write_means_when_complete();
 
@@ -116,16 +117,16 @@ private:
   place session_;
   bool columns_described_ = false;
   std::map<std::string, std::unique_ptr<place>> parts_;
-  /// Pending means by epoch, and the last written epoch.
+  /// Pending means by position, and the last written position.
   std::map<int64_t, row_mean> open_;
   int64_t closed_ = 0;
-  /// Latest completed epoch of each node.
+  /// Latest completed position of each node.
   std::map<node_id, int64_t> ended_;
   bool waits_ = false;
-  /// The nodes that means wait for, and their count by latest completed epoch
-  /// (0 for none).
+  /// The nodes that means wait for, and their count by latest completed
+  /// position (0 for none).
   std::set<node_id> expected_nodes_;
-  std::map<int64_t, size_t> expected_by_epoch_;
+  std::map<int64_t, size_t> expected_by_position_;
   /// Timestamp of the last written mean.
   event_time last_;
 };

@@ -16,8 +16,8 @@ namespace {
 /// Maximum number of parameter values to read for one curve.
 constexpr size_t numbers_max = 20'000'000;
 
-/// The last events of epochs that have snapshots.
-std::vector<int64_t> ends_of_epochs(recording_file& file) {
+/// The last events of positions that have snapshots.
+std::vector<int64_t> last_events_by_position(recording_file& file) {
   std::vector<int64_t> result;
   for (query q{file, "SELECT max(sequence) FROM snapshot WHERE kind = "
                      "'parameters' AND epoch > 0 GROUP BY epoch ORDER BY 1"};
@@ -71,7 +71,7 @@ std::vector<metric_point> distances_to_mean(recording_file& file,
       places.push_back(static_cast<uint32_t>(i));
     }
   std::vector<metric_point> result;
-  auto ends = ends_of_epochs(file);
+  auto ends = last_events_by_position(file);
   snapshot_states states{file};
   size_t stride = 1;
   for (size_t i = 0; i < ends.size(); i += stride) {

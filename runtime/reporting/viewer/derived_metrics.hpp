@@ -16,8 +16,8 @@ std::vector<metric_point> waiting_times(const event_index& events,
                                         size_t nodes);
 
 /// Computes "mean_distance": the L2 distance of each peer's parameters from the
-/// mean, at the end of each epoch with snapshots. Subsamples the epochs if
-/// there is too much to read.
+/// mean, at each position with snapshots. Subsamples the positions
+/// if there is too much to read.
 std::vector<metric_point> distances_to_mean(recording_file& file,
                                             const event_index& events);
 

@@ -90,7 +90,7 @@ public:
   void finish(node_id node, int64_t steps) {
     node_snapshot x;
     x.stamp = {node, steps, 1, 0};
-    x.epoch = 1;
+    x.position = 1;
     x.final = true;
     x.weights = to_payload(at::full({2}, 1.));
     x.buffers = to_payload(at::full({0}, 1.));

@@ -29,11 +29,11 @@ private:
 
 /// Returns the snapshot of a node that sends its peer one 100-byte message per
 /// epoch.
-node_snapshot end_of_epoch(node_id node, int64_t epoch) {
+node_snapshot periodic(node_id node, int64_t position) {
   node_snapshot x;
   x.stamp.source = node;
-  x.epoch = epoch;
-  x.messages_sent = static_cast<uint64_t>(epoch);
+  x.position = position;
+  x.messages_sent = static_cast<uint64_t>(position);
   x.bytes_sent = 100 * x.messages_sent;
   x.edges = {{1 - node, x.bytes_sent, x.messages_sent, 3 * x.messages_sent}};
   x.weights = to_payload(at::full({2}, static_cast<double>(node)));
@@ -50,20 +50,20 @@ TEST_CASE("a late snapshot updates both node and edge metrics", "[evaluator]") {
   state.config.mean_model = false;
   state.config.tracks_counter_resets = true;
   state.config.observer = &seen;
-  state.live_count_by_epoch[0] = 2;
-  state.take(end_of_epoch(0, 1));
+  state.live_count_by_position[0] = 2;
+  state.take(periodic(0, 1));
   CHECK(seen.rows.empty()); // node 1 has not finished epoch 1
   node_offline away;
   away.stamp.source = 1;
   state.take(away);
-  state.take(end_of_epoch(0, 2));
-  CHECK(seen.rows[0].epoch == 2);
-  state.take(end_of_epoch(1, 1));
-  CHECK(seen.rows[1].epoch == 1);
+  state.take(periodic(0, 2));
+  CHECK(seen.rows[0].position == 2);
+  state.take(periodic(1, 1));
+  CHECK(seen.rows[1].position == 1);
   for (node_id node : {0, 1}) {
     INFO(node);
     auto edge = seen.edges[{node, 1 - node}];
-    CHECK(edge.epoch == seen.rows[node].epoch);
+    CHECK(edge.position == seen.rows[node].position);
     CHECK(edge.bytes_sent == seen.rows[node].bytes_sent);
     CHECK(edge.messages_sent == seen.rows[node].messages_sent);
   }

@@ -168,7 +168,7 @@ TEST_CASE("sharded servers match a single server", "[parameter_server]") {
   CHECK(several.versions == one.versions);
   // Each node has one row; only the first server's has test metrics.
   auto last = std::ranges::count_if(
-    several.rows, [](const metrics_row& x) { return x.epoch == 25; });
+    several.rows, [](const metrics_row& x) { return x.position == 25; });
   CHECK(last == 4 + servers);
   for (const auto& x : several.rows)
     CHECK(x.test.get(loss_metric).has_value() == (x.node == 4));

@@ -37,7 +37,7 @@ public:
     match(
       event, [&](const metrics_row& x) { steps[x.node] = x.step; },
       [&](const node_snapshot& x) {
-        weights[x.epoch] = to_tensor(x.weights).clone();
+        weights[x.position] = to_tensor(x.weights).clone();
       },
       [&](const run_end& x) { end = x; });
   }

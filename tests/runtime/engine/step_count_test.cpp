@@ -32,7 +32,7 @@ struct step_results final : run_observer {
       event,
       [&](const node_snapshot& x) { weights = to_tensor(x.weights).clone(); },
       [&](const metrics_row& x) {
-        positions[x.node].push_back(x.epoch);
+        positions[x.node].push_back(x.position);
         last[x.node] = x;
       });
   }

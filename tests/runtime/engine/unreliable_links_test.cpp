@@ -246,7 +246,7 @@ TEST_CASE("every protocol tolerates drops and a straggler",
     if (mode.first == communication_mode::overlap)
       for (const auto& x : got.rows)
         CHECK(x.time
-              == Approx(0.01 * static_cast<double>(x.epoch)
+              == Approx(0.01 * static_cast<double>(x.position)
                         * (x.node == 2 ? 10 : 1)));
   }
 }
@@ -301,10 +301,10 @@ TEST_CASE("in async mode only the initiator waits", "[unreliable_links]") {
      "communication={mode='async', kind='round', positions=[1, 0, 0]}"});
   REQUIRE(got.rows.size() == 2 * 30);
   for (const auto& x : got.rows) {
-    auto later_steps = static_cast<double>(x.epoch - 1);
+    auto later_steps = static_cast<double>(x.position - 1);
     if (x.node == 0)
       CHECK(x.time == Approx(0.01 + 0.01 * later_steps));
-    else if (x.epoch <= 7) // until node 0 finishes
+    else if (x.position <= 7) // until node 0 finishes
       CHECK(x.time == Approx(0.01 + 0.04 * later_steps));
   }
   CHECK(got.timeouts() == 0);

@@ -68,7 +68,9 @@ def test_extended_run_equals_longer_run(program, tmp_path, protocol):
     assert "resuming from the run snapshot" in program(f"resume short {longer}")
     assert results(tmp_path / "short") == results(tmp_path / "long")
     assert results(tmp_path / "fork") == results(tmp_path / "long")
-    assert json.loads(program("diff short/run.caps long/run.caps --json"))["same"]
+    difference = json.loads(program("diff short/run.caps long/run.caps --json"))
+    assert difference["first"] is None
+    assert difference["second"] is None
 
 
 def test_successive_halving_counts_steps(program, tmp_path):

@@ -166,20 +166,24 @@ answer where_command(session& s, words&) {
   auto result = describe_position(s);
   auto& place = s.place();
   auto rounds = place.rounds();
-  auto epochs = place.epochs();
+  std::string and_epochs;
+  if (s.file().unit() == progress_unit::epoch) {
+    auto epochs = place.epochs();
+    and_epochs = fmt::format(" and {} epoch{}", epochs, epochs == 1 ? "" : "s");
+  }
   auto done = place.position() - place.start();
   result.text += fmt::format(
-    "  {} of {} events ({:.1f} %), {} round{} and {} epoch{} finished by all "
-    "nodes\n",
-    done, s.file().events(),
+    "  {} of {} events ({:.1f} %), {} round{}{} finished by all nodes\n", done,
+    s.file().events(),
     s.file().events() == 0 ? 0.0
                            : 100.0 * static_cast<double>(done)
                                / static_cast<double>(s.file().events()),
-    rounds, rounds == 1 ? "" : "s", epochs, epochs == 1 ? "" : "s");
+    rounds, rounds == 1 ? "" : "s", and_epochs);
   result.json["events"] = s.file().events();
   result.json["time"] = place.time();
   result.json["rounds"] = rounds;
-  result.json["epochs"] = epochs;
+  if (!and_epochs.empty())
+    result.json["epochs"] = place.epochs();
   auto notes = nlohmann::ordered_json::array();
   query q{s.file(), "SELECT node, text FROM note WHERE sequence = ?"};
   q.bind(place.position());

@@ -31,26 +31,26 @@ private:
   }
 };
 
-metrics_row row_of(node_id node, int64_t epoch) {
+metrics_row row_of(node_id node, int64_t position) {
   metrics_row result;
   result.node = node;
-  result.epoch = epoch;
+  result.position = position;
   result.train.set(loss_metric, std::numeric_limits<double>::quiet_NaN());
-  result.bytes_sent = 100 * static_cast<uint64_t>(epoch);
+  result.bytes_sent = 100 * static_cast<uint64_t>(position);
   return result;
 }
 
 /// Reports one observation of each kind for the end of an epoch.
-void report_epoch(run_observer& to, int64_t epoch) {
-  auto number = static_cast<uint64_t>(10 * epoch);
+void report_results(run_observer& to, int64_t position) {
+  auto number = static_cast<uint64_t>(10 * position);
   for (node_id node : {0, 1})
-    to.notify(row_of(node, epoch));
-  to.notify(edge_row{epoch, 0, 1, 0.5, 70, 7, 2});
-  to.notify(round_row{5 * epoch, 0.1, 0.25});
+    to.notify(row_of(node, position));
+  to.notify(edge_row{position, 0, 1, 0.5, 70, 7, 2});
+  to.notify(round_row{5 * position, 0.1, 0.25});
   to.notify(node_event{{0, 5, number, 0}, 8, "a word"});
-  to.notify(
-    node_metrics{{1, 5, number + 1, 0}, epoch, 8, {{"waited", "2", 3, 0.5}}});
-  to.notify(reports_complete{epoch, 5 * epoch});
+  to.notify(node_metrics{
+    {1, 5, number + 1, 0}, position, 8, {{"waited", "2", 3, 0.5}}});
+  to.notify(reports_complete{position, 5 * position});
 }
 
 } // namespace
@@ -59,7 +59,7 @@ TEST_CASE("a new head replays the log without duplicates", "[chronicle]") {
   counter first;
   chronicle before{first};
   before.notify(run_started{});
-  report_epoch(before, 1);
+  report_results(before, 1);
   view_row view{3, 2s, 1s, 17, {0, 1}, "node 1 is back"};
   view.begun = {1};
   view.donors = {{1, 0}};
@@ -74,7 +74,7 @@ TEST_CASE("a new head replays the log without duplicates", "[chronicle]") {
   after.add(rest);
   CHECK(after.size() == all);
   CHECK(after.letter(0).first == before.letter(0).first);
-  CHECK(after.heard().epoch == 1);
+  CHECK(after.heard().position == 1);
   counter second;
   after.resume(second);
   CHECK(second.started == 1);
@@ -88,7 +88,7 @@ TEST_CASE("a new head replays the log without duplicates", "[chronicle]") {
   CHECK(second.taken_over == 1);
 
   // Resent observations are dropped; new ones are forwarded.
-  report_epoch(after, 1);
+  report_results(after, 1);
   after.notify(node_done{0});
   CHECK(second.rows == 2);
   CHECK(second.edges == 1);
@@ -96,7 +96,7 @@ TEST_CASE("a new head replays the log without duplicates", "[chronicle]") {
   CHECK(second.said == 1);
   CHECK(second.metrics == 1);
   CHECK(second.finished == 1);
-  report_epoch(after, 2);
+  report_results(after, 2);
   CHECK(second.rows == 4);
   CHECK(second.said == 2);
 }
@@ -105,14 +105,14 @@ TEST_CASE("a new head recovers the progress of the run", "[chronicle]") {
   null_observer nobody;
   chronicle all{nobody};
   all.notify(run_started{});
-  report_epoch(all, 1);
-  report_epoch(all, 2);
+  report_results(all, 1);
+  report_results(all, 2);
   all.notify(traffic_reset{1, {40, 4, {}}});
   all.notify(view_row{1, 2s, 1s, 17, {0}, "node 1 gone"});
   all.notify(node_done{0});
   auto past = all.past();
   CHECK(past.started > 0s);
-  CHECK(past.epoch == 2);
+  CHECK(past.position == 2);
   CHECK(past.round == 10);
   CHECK(past.members.ended == std::set<node_id>{0});
   REQUIRE(past.members.views.size() == 1);

@@ -14,9 +14,9 @@ using namespace caps;
 
 namespace {
 
-caf::message snapshot(int64_t epoch, bool final = false) {
+caf::message snapshot(int64_t position, bool final = false) {
   node_snapshot x;
-  x.epoch = epoch;
+  x.position = position;
   x.final = final;
   return caf::make_message(x);
 }
@@ -36,7 +36,7 @@ std::string kept(unheard_mail& mail) {
   std::string result;
   for (const auto& x : mail.resend_reports())
     result += x.content.match_elements<node_snapshot>()
-                ? std::to_string(x.content.get_as<node_snapshot>(0).epoch)
+                ? std::to_string(x.content.get_as<node_snapshot>(0).position)
                 : ".";
   return result;
 }

@@ -1,8 +1,8 @@
 #include "tests/support/catch.hpp"
 
 #include "runtime/experiments/study/early_stopping.hpp"
-#include "runtime/experiments/study/epoch_metric_observer.hpp"
 #include "runtime/experiments/study/successive_halving.hpp"
+#include "runtime/experiments/study/trial_metric_observer.hpp"
 #include "runtime/experiments/study/trials.hpp"
 
 #include <deque>
@@ -18,15 +18,15 @@ namespace {
 /// Values after epochs 1, 2, ...
 learning_curve curve(const std::vector<double>& values) {
   learning_curve result;
-  int64_t epoch = 0;
+  int64_t position = 0;
   for (auto x : values)
-    result[++epoch] = x;
+    result[++position] = x;
   return result;
 }
 
-metrics_row row(int64_t epoch, double accuracy) {
+metrics_row row(int64_t position, double accuracy) {
   metrics_row result;
-  result.epoch = epoch;
+  result.position = position;
   result.test.set(accuracy_metric, accuracy);
   return result;
 }
@@ -76,13 +76,10 @@ TEST_CASE("early stopping is independent of trial scheduling",
 }
 
 TEST_CASE("each rung promotes the top fraction", "[early_stopping]") {
-  stopping_rule rule{stopping_rule::kind::halving, 1, 3};
-  CHECK(rungs_of(rule, 10) == std::vector<int64_t>{1, 3, 9});
-  CHECK(rungs_of(rule, 9) == std::vector<int64_t>{1, 3});
-  CHECK(rungs_of(rule, 1).empty());
-  rule.min_epochs = 4;
-  rule.eta = 2;
-  CHECK(rungs_of(rule, 20) == std::vector<int64_t>{4, 8, 16});
+  CHECK(rungs_of(1, 3, 10) == std::vector<int64_t>{1, 3, 9});
+  CHECK(rungs_of(1, 3, 9) == std::vector<int64_t>{1, 3});
+  CHECK(rungs_of(1, 3, 1).empty());
+  CHECK(rungs_of(4, 2, 20) == std::vector<int64_t>{4, 8, 16});
   using values = std::vector<std::optional<double>>;
   CHECK(select_promoted(values{0.1, 0.3, std::nullopt, 0.3, 0.2, 0.3}, 3)
         == std::vector<size_t>{1, 3});
@@ -95,7 +92,7 @@ TEST_CASE("successive halving ranks configurations by their mean",
   std::deque<study_run> runs(8);
   std::vector<halving::setting> settings;
   for (size_t i = 0; i < runs.size(); ++i) {
-    runs[i].epochs = 4;
+    runs[i].length = 4;
     if (i % 2 == 0)
       settings.emplace_back();
     settings.back().push_back(&runs[i]);
@@ -109,13 +106,13 @@ TEST_CASE("successive halving ranks configurations by their mean",
   CHECK(search.next()
         == halving::setting{&runs[0], &runs[1], &runs[6], &runs[7]});
   CHECK(search.until() == 2);
-  CHECK(runs[2].stopped->epoch == 1);
+  CHECK(runs[2].stopped->position == 1);
   CHECK(runs[2].stopped->value == Approx(0.2));
   for (auto x : search.next())
     x->values[2] = x == &runs[6] ? 0.1 : 0.5;
   CHECK(search.next() == halving::setting{&runs[0], &runs[1]});
   CHECK(search.until() == 0);
-  CHECK(runs[7].stopped->epoch == 2);
+  CHECK(runs[7].stopped->position == 2);
   for (auto i : {0, 1})
     runs[static_cast<size_t>(i)].outcome
       = study_outcome{.value = 0.5, .secondary_metrics = {}, .failure = {}};
@@ -125,9 +122,10 @@ TEST_CASE("successive halving ranks configurations by their mean",
 TEST_CASE("an epoch metric is reported once all nodes are evaluated",
           "[early_stopping]") {
   std::vector<std::pair<int64_t, double>> reported;
-  auto tell
-    = [&](int64_t epoch, double value) { reported.emplace_back(epoch, value); };
-  epoch_metric_observer mean{"mean_test_acc", 2, tell};
+  auto tell = [&](int64_t position, double value) {
+    reported.emplace_back(position, value);
+  };
+  trial_metric_observer mean{"mean_test_acc", 2, tell};
   mean.notify(row(1, 0.5));
   CHECK(reported.empty());
   mean.notify(row(1, 0.7));
@@ -138,12 +136,12 @@ TEST_CASE("an epoch metric is reported once all nodes are evaluated",
   mean.notify(row(3, 0.9));
   REQUIRE(reported.size() == 2);
   CHECK(reported[1] == std::pair<int64_t, double>{2, 0.8});
-  epoch_metric_observer worst{"worst_test_acc", 2, tell};
+  trial_metric_observer worst{"worst_test_acc", 2, tell};
   worst.notify(row(1, 0.5));
   worst.notify(row(1, 0.4));
   CHECK(reported.back().second == 0.4);
-  CHECK(epoch_metric_observer::knows("mean_val_acc"));
-  CHECK_FALSE(epoch_metric_observer::knows("steps"));
+  CHECK(trial_metric_observer::knows("mean_val_acc"));
+  CHECK_FALSE(trial_metric_observer::knows("steps"));
 }
 
 } // namespace early_stopping_test

@@ -60,7 +60,8 @@ TEST_CASE("resuming a real-clock run does not duplicate metrics",
   again.notify(run_resumed{});
   metrics_row row;
   row.node = 0;
-  for (row.epoch = 1, row.step = 5; row.epoch <= 2; ++row.epoch, row.step += 5)
+  for (row.position = 1, row.step = 5; row.position <= 2;
+       ++row.position, row.step += 5)
     again.notify(row);
   again.notify(run_end{});
   recording_file whole{options.file};

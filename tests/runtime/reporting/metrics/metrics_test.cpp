@@ -46,7 +46,7 @@ std::string get(const std::string& what) {
 metrics_row row(node_id node, int64_t step) {
   metrics_row result;
   result.node = node;
-  result.epoch = 2;
+  result.position = 2;
   result.step = step;
   result.train.set(loss_metric, 0.5);
   result.test.set(accuracy_metric, 0.75);

@@ -237,7 +237,7 @@ TEST_CASE("layers of a large model are grouped by module", "[chart]") {
     for (int i = 0; i < blocks; ++i)
       for (std::string layer : {"conv1", "conv2"})
         run.numbers.push_back(
-          {.epoch = 1,
+          {.position = 1,
            .name = "skipped_share",
            .of = fmt::format("layer{}.{}.{}.weight", i / 4, i % 4, layer),
            .value = i / 4 + 0.25 * (i % 4)});

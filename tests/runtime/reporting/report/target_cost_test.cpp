@@ -13,11 +13,11 @@ using namespace caps;
 
 namespace {
 
-metrics_row row(node_id node, int64_t epoch, double time, uint64_t bytes,
+metrics_row row(node_id node, int64_t position, double time, uint64_t bytes,
                 std::optional<double> accuracy) {
   metrics_row result;
   result.node = node;
-  result.epoch = epoch;
+  result.position = position;
   result.time = time;
   result.bytes_sent = bytes;
   result.test.set(accuracy_metric, accuracy);
@@ -51,8 +51,9 @@ TEST_CASE("the first evaluation can already meet the target", "[target_cost]") {
 TEST_CASE("a minimized metric reaches its target from above", "[target_cost]") {
   auto losses = rows;
   for (auto& x : losses)
-    x.test.set(loss_metric, x.epoch == 1 ? std::nan("")
-                                         : 6.0 / static_cast<double>(x.epoch));
+    x.test.set(loss_metric, x.position == 1
+                              ? std::nan("")
+                              : 6.0 / static_cast<double>(x.position));
   metric_objective loss{loss_metric, true};
   CHECK(cost_of_target(losses, 2.5, loss).value().seconds == Approx(5));
   CHECK(cost_of_target(losses, 10, loss).value().seconds == Approx(4));

@@ -21,12 +21,12 @@ uint32_t unmasked(uint32_t x) {
   return x >> 17 | x << 15;
 }
 
-metrics_row row_of(node_id node, int64_t epoch, double loss) {
+metrics_row row_of(node_id node, int64_t position, double loss) {
   metrics_row result;
   result.node = node;
-  result.epoch = epoch;
-  result.step = 10 * epoch;
-  result.time = static_cast<double>(epoch) + 0.1 * node;
+  result.position = position;
+  result.step = 10 * position;
+  result.time = static_cast<double>(position) + 0.1 * node;
   result.train.set(loss_metric, loss);
   result.bytes_sent = 8;
   return result;

@@ -1,41 +1,42 @@
-#include "runtime/experiments/study/epoch_metric_observer.hpp"
+#include "runtime/experiments/study/trial_metric_observer.hpp"
 
 #include <utility>
 
 namespace caps {
 
-bool epoch_metric_observer::knows(const std::string& key) {
+bool trial_metric_observer::knows(const std::string& key) {
   return metric_of_field(key) && !key.starts_with("mean_train_");
 }
 
-epoch_metric_observer::epoch_metric_observer(std::string key, size_t measured,
+trial_metric_observer::trial_metric_observer(std::string key, size_t measured,
                                              listener tell,
                                              metric_selection selection)
   : key_(std::move(key)), selection_(std::move(selection)), expected_(measured),
     on_value_(std::move(tell)) {}
 
-void epoch_metric_observer::notify(const run_event& event) {
+void trial_metric_observer::notify(const run_event& event) {
   match(event, [&](const metrics_row& x) { add_row(x); });
 }
 
-void epoch_metric_observer::add_row(const metrics_row& row) {
+void trial_metric_observer::add_row(const metrics_row& row) {
   auto is_evaluated = !row.test.empty() || !row.validation.empty();
-  auto is_over = row.epoch < epoch_ || (row.epoch == epoch_ && measured_ == 0);
+  auto is_over
+    = row.position < position_ || (row.position == position_ && measured_ == 0);
   if (!is_evaluated || is_over)
     return;
-  if (row.epoch > epoch_) {
-    close(); // the previous epoch is incomplete if nodes were lost
-    epoch_ = row.epoch;
+  if (row.position > position_) {
+    close(); // the previous position is incomplete if nodes were lost
+    position_ = row.position;
   }
   metrics_.add(row);
   if (++measured_ == expected_)
     close();
 }
 
-void epoch_metric_observer::close() {
+void trial_metric_observer::close() {
   measured_ = 0;
   if (auto value = std::exchange(metrics_, {}).field(key_, selection_))
-    on_value_(epoch_, *value);
+    on_value_(position_, *value);
 }
 
 } // namespace caps

@@ -9,20 +9,20 @@
 
 namespace caps {
 
-/// Aggregates the nodes' metrics after each epoch, for early stopping.
+/// Aggregates the nodes' metrics after each evaluation, for early stopping.
 /// Reports the value that a key of summary.json would have if the run ended
 /// there.
-class epoch_metric_observer final : public run_observer {
+class trial_metric_observer final : public run_observer {
 public:
-  using listener = std::function<void(int64_t epoch, double value)>;
+  using listener = std::function<void(int64_t position, double value)>;
 
   /// Whether `key` is a field of summary.json that every evaluation measures.
   static bool knows(const std::string& key);
 
   /// @param key a field for which `knows` is true
-  /// @param measured number of nodes evaluated per epoch if none is lost
+  /// @param measured number of nodes per evaluation if none is lost
   /// @param selection determines which node is the worst
-  epoch_metric_observer(std::string key, size_t measured, listener tell,
+  trial_metric_observer(std::string key, size_t measured, listener tell,
                         metric_selection selection = {});
 
   void notify(const run_event& event) override;
@@ -35,8 +35,8 @@ private:
   metric_selection selection_;
   size_t expected_;
   listener on_value_;
-  /// The current or most recently evaluated epoch.
-  int64_t epoch_ = 0;
+  /// The current or most recently evaluated position.
+  int64_t position_ = 0;
   size_t measured_ = 0;
   metric_aggregate metrics_;
 };
