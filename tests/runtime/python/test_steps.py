@@ -1,12 +1,11 @@
 """Checks runs that count steps: updates against PyTorch, output files, and extension."""
 
-import itertools
 import json
 import math
 import os
+import runpy
 import subprocess
 
-import numpy as np
 import pandas as pd
 import pytest
 import torch
@@ -89,3 +88,87 @@ def test_successive_halving_counts_steps(program, tmp_path):
     assert output.count("stopped after step 8:") == 2
     assert output.count("stopped after step 16:") == 1
     assert "epoch" not in output
+
+
+def test_nanogpt_schedule(program, tmp_path):
+    schedule = f"kind='cosine',unit='step',warmup=5,warmup_start={1 / 6},length=15,end=0.1"
+    program(
+        f"--scenario s.toml --out out --set lr_schedule={{{schedule}}} --set optimizer.lr=1e-3 "
+        "--set evaluation.every_steps=1 --set nodes.count=1"
+    )
+    warmup = [1e-3 * (i + 1) / 6 for i in range(5)]
+    decay = [1e-4 + 9e-4 * (1 + math.cos(math.pi * i / 15)) / 2 for i in range(15)]
+    rates = pd.read_csv(tmp_path / "out/metrics.csv").lr
+    assert list(rates) == pytest.approx(warmup + decay + [1e-4] * 3, rel=1e-9)
+
+
+# Logs its mini-batches, so that the reference loop can follow the sampler.
+TASK = """
+import caps_runtime as caps
+import torch
+from torch import nn
+
+def make(log):
+    torch.manual_seed(0)
+    x, y = torch.randn(19, 5), torch.randn(19, 2)
+    model = nn.Sequential(nn.Linear(5, 7), nn.BatchNorm1d(7), nn.Tanh(), nn.Linear(7, 2))
+    model.unused = nn.Parameter(torch.ones(3))
+
+    def loss(model, indices):
+        if model.training:
+            with open(log, "a") as file:
+                print(indices.tolist(), file=file)
+        error = model(x[indices]) - y[indices]
+        return error.square().mean(), {"mae": error.abs().mean()}
+
+    return caps.Task(model=model, train=list(range(19)), loss=loss)
+"""
+
+TASK_SCENARIO = """
+nodes.count = 1
+task = {python = "task.py:make", options = {log = "batches.txt"}}
+training = {steps = 10, batch_size = 4, accumulation_steps = 3, max_grad_norm = 1.0}
+optimizer = {name = "sgd", lr = 0.1, momentum = 0.9, weight_decay = 0.1}
+lr_schedule = {kind = "cosine", unit = "step", warmup = 3, length = 7, end = 0.1}
+evaluation.every_steps = 1
+"""
+
+
+def reference_loop(task, steps):
+    """Trains on the mini-batches of each step and returns the metrics by step."""
+    schedulers = torch.optim.lr_scheduler
+    optimizer = torch.optim.SGD(task.model.parameters(), 0.1, momentum=0.9, weight_decay=0.1)
+    warmup = schedulers.LinearLR(optimizer, start_factor=1 / 3, total_iters=3)
+    cosine = schedulers.CosineAnnealingLR(optimizer, T_max=7, eta_min=0.01)
+    scheduler = schedulers.SequentialLR(optimizer, [warmup, cosine], milestones=[3])
+    rows = []
+    for batches in steps:
+        row = {"lr": optimizer.param_groups[0]["lr"], "train_loss": 0, "train_mae": 0}
+        optimizer.zero_grad()
+        for batch in batches:
+            loss, metrics = task.loss(task.model, torch.tensor(batch))
+            weight = len(batch) / sum(map(len, batches))
+            (weight * loss).backward()
+            row["train_loss"] += weight * loss.item()
+            row["train_mae"] += weight * metrics["mae"].item()
+        row["norm"] = torch.nn.utils.clip_grad_norm_(task.model.parameters(), 1.0).item()
+        optimizer.step()
+        scheduler.step()
+        rows.append(row)
+    return pd.DataFrame(rows)
+
+
+def test_accumulation_clipping_and_schedule_match_pytorch(program, tmp_path):
+    (tmp_path / "task.py").write_text(TASK)
+    (tmp_path / "s.toml").write_text(TASK_SCENARIO)
+    program("--scenario s.toml --out out --threads 1")
+    batches = [json.loads(x) for x in (tmp_path / "batches.txt").read_text().splitlines()[-25:]]
+    assert [len(x) for x in batches] == [4, 4, 4, 4, 3] * 5
+    steps = [x for i in range(0, 25, 5) for x in (batches[i : i + 3], batches[i + 3 : i + 5])]
+    task = runpy.run_path("task.py")["make"](os.devnull)
+    expected = reference_loop(task, steps)
+    assert expected.norm.min() < 1 < expected.norm.max()
+    metrics = pd.read_csv("out/metrics.csv")
+    for column in "lr", "train_loss", "train_mae":
+        assert list(metrics[column]) == pytest.approx(list(expected[column]), rel=1e-5)
+    torch.testing.assert_close(load_file("out/0.safetensors"), task.model.state_dict())
