@@ -1,0 +1,137 @@
+"""Finds and runs the `caps_runtime` executable."""
+
+from __future__ import annotations
+
+import codecs
+import json
+import os
+import pty
+import selectors
+import shutil
+import signal
+import subprocess
+import sys
+import tty
+from collections.abc import Sequence
+from contextlib import closing
+from pathlib import Path
+from typing import Any, NamedTuple, TextIO
+from urllib.parse import unquote, urlparse
+
+_BUFFER_SIZE = 1 << 16
+_POLL_SECONDS = 0.05
+
+
+class Outcome(NamedTuple):
+    exit_code: int
+    error: str
+    interrupted: bool
+
+
+def find() -> str:
+    """Search $CAPS_RUNTIME, then $PATH, then the build directory of this package's clone."""
+    if chosen := os.environ.get("CAPS_RUNTIME"):
+        if program := shutil.which(chosen):
+            return program
+        raise FileNotFoundError(f"CAPS_RUNTIME={chosen}: not an executable file")
+    if program := shutil.which("caps_runtime") or shutil.which(f"{_clone()}/build/caps_runtime"):
+        return program
+    raise FileNotFoundError(
+        "cannot find the caps_runtime executable; build it with `./bootstrap run --version` "
+        "in a clone, then set CAPS_RUNTIME to build/caps_runtime or add it to PATH"
+    )
+
+
+def start(arguments: Sequence[str], **streams: Any) -> subprocess.Popen[bytes]:
+    """Start the executable. It receives SIGTERM if the calling thread ends or is killed."""
+    launcher = ["setpriv", "--pdeathsig", "TERM"] if shutil.which("setpriv") else []
+    return subprocess.Popen(
+        [*launcher, find(), *arguments],
+        env={**os.environ, "CAPS_PYTHON": os.environ.get("CAPS_PYTHON") or sys.executable},
+        stdin=subprocess.DEVNULL,
+        # Ctrl-C must arrive only once, from `call`: a second signal exits without saving.
+        start_new_session=True,
+        **streams,
+    )
+
+
+def call(arguments: Sequence[str]) -> Outcome:
+    """Run the executable to its end, relaying its output and forwarding Ctrl-C."""
+    interactive = sys.stdout.isatty() or "ipykernel" in sys.modules
+    with closing(_Relay(sys.stdout, interactive)) as out, closing(_Relay(sys.stderr)) as err:
+        process = start(arguments, stdout=out.write_end, stderr=err.write_end)
+        try:
+            interrupted = _supervise(process, [out, err])
+        finally:
+            process.kill()  # still running only if relaying failed
+            process.wait()
+    return Outcome(process.returncode, error_message(process.returncode, err.tail), interrupted)
+
+
+def error_message(exit_code: int, stderr: str) -> str:
+    """Extract the reason for a failure from the executable's standard error."""
+    if exit_code < 0:
+        return f"caps_runtime was terminated by a signal: {signal.strsignal(-exit_code)}"
+    message = f"\n{stderr}".rpartition("\nerror: ")[2].strip()
+    return message or f"caps_runtime exited with code {exit_code}"
+
+
+def _clone() -> Path:
+    """Return the directory that pip installed this package from (PEP 610), or that holds it."""
+    site = Path(__file__).resolve().parents[1]
+    for record in site.glob("caps_runtime-*.dist-info/direct_url.json"):
+        url = urlparse(json.loads(record.read_bytes())["url"])
+        if url.scheme == "file":
+            return Path(unquote(url.path))
+    return site.parent.parent
+
+
+def _supervise(process: subprocess.Popen[bytes], relays: list[_Relay]) -> bool:
+    """Relay output until the process exits; return whether Ctrl-C was pressed."""
+    interrupted = False
+    while True:
+        try:
+            _relay_until_exit(process, relays)
+            return interrupted
+        except KeyboardInterrupt:
+            interrupted = True
+            process.send_signal(signal.SIGINT)
+
+
+def _relay_until_exit(process: subprocess.Popen[bytes], relays: list[_Relay]) -> None:
+    # Do not wait for end of file: a process started by the task may keep the pipes open.
+    with selectors.DefaultSelector() as selector:
+        for relay in relays:
+            selector.register(relay.read_end, selectors.EVENT_READ, relay)
+        while True:
+            running = process.poll() is None
+            ready = selector.select(_POLL_SECONDS)
+            if not running and not ready:
+                return
+            for key, _ in ready:
+                key.data.forward()
+
+
+class _Relay:
+    """Copies a child's output to a Python stream, which in a notebook is not a file."""
+
+    def __init__(self, stream: TextIO, terminal: bool = False) -> None:
+        # The runtime draws its progress bar only on a terminal.
+        self.read_end, self.write_end = pty.openpty() if terminal else os.pipe()
+        if terminal:
+            tty.setraw(self.write_end)
+        self.tail = ""
+        self._stream = stream
+        self._decoder = codecs.getincrementaldecoder("utf-8")(errors="replace")
+
+    def forward(self) -> None:
+        text = self._decoder.decode(os.read(self.read_end, _BUFFER_SIZE))
+        self.tail = (self.tail + text)[-_BUFFER_SIZE:]
+        if not self._stream.isatty():  # notebooks do not implement "erase line"
+            text = text.replace("\r\x1b[K", f"\r{'':79}\r")
+        self._stream.write(text)
+        self._stream.flush()
+
+    def close(self) -> None:
+        os.close(self.read_end)
+        os.close(self.write_end)

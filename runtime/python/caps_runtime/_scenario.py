@@ -1,0 +1,55 @@
+"""Converts Python values to scenario files and `--set` arguments."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import tempfile
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
+from typing import Any
+
+
+def assignments(settings: Mapping[str, Any]) -> list[str]:
+    """Return one TOML `key=value` per setting. Top-level keys may be dotted."""
+    result = []
+    for key, value in settings.items():
+        if isinstance(value, Mapping) and value:
+            result += assignments({f"{key}.{_toml_key(k)}": v for k, v in value.items()})
+        else:
+            result.append(f"{key}={_toml_value(value, key)}")
+    return result
+
+
+@contextmanager
+def temporary_file(scenario: Mapping[str, Any]) -> Iterator[str]:
+    """Yield the path of a TOML file that holds `scenario`."""
+    # The runtime resolves relative paths against the directory of the file.
+    directory = "." if os.access(".", os.W_OK) else None
+    with tempfile.NamedTemporaryFile(prefix=".scenario-", suffix=".toml", dir=directory) as file:
+        file.write("\n".join(assignments(scenario)).encode())
+        file.flush()
+        yield os.path.relpath(file.name)
+
+
+def _toml_key(key: Any) -> str:
+    name = str(key)
+    return name if re.fullmatch(r"[\w-]+", name, re.ASCII) else _toml_value(name, name)
+
+
+def _toml_value(value: Any, key: str) -> str:
+    if hasattr(value, "tolist"):  # NumPy and PyTorch scalars and arrays
+        value = value.tolist()
+    if isinstance(value, os.PathLike):
+        value = os.path.abspath(value)
+    if isinstance(value, float):
+        return repr(value)
+    if isinstance(value, (str, int)):
+        return json.dumps(value, ensure_ascii=False)
+    if isinstance(value, (list, tuple, range)):
+        return "[" + ", ".join(_toml_value(item, key) for item in value) + "]"
+    if isinstance(value, Mapping):
+        items = (f"{_toml_key(k)}={_toml_value(v, f'{key}.{k}')}" for k, v in value.items())
+        return "{" + ", ".join(items) + "}"
+    raise TypeError(f"{key}: expected a number, bool, string, path, list or dict, found {value!r}")

@@ -1,0 +1,279 @@
+"""Starts runs and reads their results."""
+
+from __future__ import annotations
+
+import itertools
+import json
+import os
+import time
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import ExitStack, closing, contextmanager, suppress
+from functools import cached_property
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from . import _pickled_task, _program, _scenario
+from .task import Task
+from .viewer import Viewer
+
+if TYPE_CHECKING:
+    import pandas as pd
+    import torch
+
+
+class RunError(RuntimeError):
+    """The runtime rejected the input, or training failed or diverged.
+
+    Attributes:
+        exit_code: The exit code of `caps_runtime`; negative for a signal.
+        run: The results up to the failure, or None if there are none.
+    """
+
+    def __init__(self, message: str, exit_code: int = 1, run: Run | None = None) -> None:
+        super().__init__(message)
+        self.exit_code = exit_code
+        self.run = run
+
+
+class Run:
+    """The results in a run directory. Files are read on first use, which executes no code.
+
+    Attributes:
+        folder: The absolute path of the directory.
+        trust: Whether `fork`, `resume` and `view` may execute the run's task and plugins.
+    """
+
+    def __init__(self, folder: Path, *, trust: bool = False) -> None:
+        self.folder = folder.absolute()
+        self.trust = trust
+
+    def __repr__(self) -> str:
+        return f"<Run in {self.folder}>"
+
+    @cached_property
+    def summary(self) -> dict[str, Any]:
+        """The status and final metrics (summary.json)."""
+        file = self._file(
+            "summary.json", "the run is in progress, or was killed and needs resume()"
+        )
+        return json.loads(file.read_bytes())
+
+    @cached_property
+    def metrics(self) -> pd.DataFrame:
+        """One row per node and evaluation (metrics.csv). Times are in seconds."""
+        import pandas as pd
+
+        file = self._file("metrics.csv", "training has not started")
+        return pd.read_csv(file, float_precision="round_trip")
+
+    @cached_property
+    def events(self) -> pd.DataFrame:
+        """One row per recorded event, indexed by event number. Times are in nanoseconds."""
+        return _read_events(self._recording())
+
+    def state_dict(self, node: int = 0) -> dict[str, torch.Tensor]:
+        """Return a node's final weights, on the CPU, for `Module.load_state_dict`."""
+        from safetensors.torch import load_file
+
+        reason = f"node {node} does not exist or did not finish"
+        return load_file(self._file(f"{node}.safetensors", reason))
+
+    def fork(
+        self,
+        at: int,
+        overrides: Mapping[str, Any] | None = None,
+        *,
+        out: str | os.PathLike[str] | None = None,
+        force: bool = False,
+        threads: int | None = None,
+        quiet: bool = False,
+    ) -> Run:
+        """Branch the run after event `at` (an index of `events`) and apply `overrides` from there.
+
+        The other arguments and the exceptions are those of `run`.
+        """
+        command = ["fork", str(self._recording()), *_set_flags(overrides)]
+        with _output_folder(out, f"{self.folder.name}-fork", force) as folder:
+            command += _flags(at=at, out=folder, force=force, threads=threads, quiet=quiet)
+            return _train(command + _flags(trust=self.trust), Run(folder, trust=self.trust))
+
+    def resume(
+        self,
+        overrides: Mapping[str, Any] | None = None,
+        *,
+        threads: int | None = None,
+        quiet: bool = False,
+    ) -> Run:
+        """Continue an interrupted or killed run in its directory and return it, updated.
+
+        The only override is "training.steps", which extends a run that counts in steps.
+        """
+        for cached in ("summary", "metrics", "events"):
+            vars(self).pop(cached, None)
+        flags = _flags(trust=self.trust, threads=threads, quiet=quiet)
+        return _train(["resume", str(self.folder), *flags, *_set_flags(overrides)], self)
+
+    def view(self, *, port: int | None = None, open_browser: bool = True) -> Viewer:
+        """Serve the browser viewer in the background, by default on a free port."""
+        flags = _flags(trust=self.trust, port=port, open=open_browser)
+        return Viewer([str(self._recording()), *flags])
+
+    def _recording(self) -> Path:
+        return self._file("run.caps", 'recording.level is "off", or the run has not finished')
+
+    def _file(self, name: str, reason: str) -> Path:
+        file = self.folder / name
+        if not file.is_file():
+            raise FileNotFoundError(f"{file} is missing: {reason}")
+        return file
+
+
+def load(folder: str | os.PathLike[str], *, trust: bool = False) -> Run:
+    """Open the results of an earlier run.
+
+    Args:
+        folder: The run directory, or the run.caps in it.
+        trust: Allow `fork`, `resume` and `view` to execute the run's task and plugins.
+
+    Raises:
+        FileNotFoundError: `folder` is not a run directory.
+    """
+    path = Path(folder).expanduser()
+    if path.name == "run.caps":
+        path = path.parent
+    if not any((path / name).is_file() for name in ("metrics.csv", "run.caps", "summary.json")):
+        raise FileNotFoundError(f"{path}: not a run directory; expected summary.json or run.caps")
+    return Run(path, trust=trust)
+
+
+def run(
+    scenario: str | os.PathLike[str] | Mapping[str, Any],
+    task: Task | Callable[..., Task] | str | None = None,
+    overrides: Mapping[str, Any] | None = None,
+    *,
+    out: str | os.PathLike[str] | None = None,
+    force: bool = False,
+    threads: int | None = None,
+    processes: int | None = None,
+    quiet: bool = False,
+    args: Sequence[str] = (),
+) -> Run:
+    """Run a scenario to its end, showing its progress.
+
+    Args:
+        scenario: A TOML file, or a dict with the same tables.
+        task: Replaces the scenario's model and data: a `Task`, a function that returns one
+            (called in each worker with `task.options`), or "file.py:function". A `Task` or
+            function is pickled into the run directory; the caller's model is not modified.
+        overrides: Settings that take precedence, such as `{"optimizer.lr": 0.1}`.
+        out: The run directory; by default runs/<name>-<time>.
+        force: Replace earlier results in `out`.
+        threads: Compute threads, each with one Python worker; by default one per core.
+        processes: Distribute the nodes over this many processes, on the real clock.
+        quiet: Print only errors and the task's own output.
+        args: Further command-line arguments, such as `["--hosts", "hosts.toml"]`.
+
+    Raises:
+        RunError: The scenario is invalid, or training failed or diverged.
+        KeyboardInterrupt: After Ctrl-C, once the partial results are saved.
+        FileExistsError: `out` is not empty and `force` is not set.
+        FileNotFoundError: The `caps_runtime` executable was not found.
+        TypeError: A setting has no TOML representation, or `task` cannot be pickled.
+    """
+    with ExitStack() as stack:
+        if isinstance(scenario, Mapping):
+            name = str(scenario.get("name", "run"))
+            file = stack.enter_context(_scenario.temporary_file({**scenario, "name": name}))
+        else:
+            name, file = Path(scenario).stem, os.path.expanduser(scenario)
+        folder = stack.enter_context(_output_folder(out, name, force))
+        command = _flags(scenario=file, threads=threads, processes=processes, quiet=quiet)
+        # The directory was checked above, before the task was added to it.
+        command += _flags(out=folder, force=True) + _set_flags(overrides)
+        if isinstance(task, str):
+            command += _set_flags({"task.python": task})
+        elif task is not None:
+            command += _set_flags({"task.python": f"{_pickled_task.save(task, folder)}:make_task"})
+        return _train([*command, *args], Run(folder, trust=True))
+
+
+def _flags(**options: Any) -> list[str]:
+    return [
+        f"--{name}" if value is True else f"--{name}={value}"
+        for name, value in options.items()
+        if value is not None and value is not False
+    ]
+
+
+def _set_flags(settings: Mapping[str, Any] | None) -> list[str]:
+    return [f"--set={assignment}" for assignment in _scenario.assignments(settings or {})]
+
+
+def _train(command: list[str], result: Run) -> Run:
+    """Run a command that writes to `result.folder`; raise unless it succeeds."""
+    earlier = _summary_time(result.folder)
+    outcome = _program.call(command)
+    has_results = _summary_time(result.folder) not in (None, earlier)
+    if outcome.interrupted:
+        hint = f"caps_runtime.load({str(result.folder)!r}, trust=True) opens the partial results"
+        raise KeyboardInterrupt(hint if has_results else "")
+    if outcome.exit_code != 0:
+        message = outcome.error
+        if not result.trust and "--trust" in message:
+            message += "\nIn Python, open the run with load(folder, trust=True)."
+        raise RunError(message, outcome.exit_code, result if has_results else None)
+    return result
+
+
+def _summary_time(folder: Path) -> int | None:
+    file = folder / "summary.json"
+    return file.stat().st_mtime_ns if file.exists() else None
+
+
+@contextmanager
+def _output_folder(out: str | os.PathLike[str] | None, name: str, force: bool) -> Iterator[Path]:
+    """Yield the directory for a run, and leave nothing behind if the run does not start."""
+    folder = _new_folder(name) if out is None else Path(out).expanduser()
+    existed = out is not None and folder.exists()
+    if existed and not force and any(folder.iterdir()):
+        raise FileExistsError(f"{folder} is not empty; choose another `out`, or pass force=True")
+    try:
+        yield folder
+    finally:
+        _pickled_task.remove_unused(folder)
+        if not existed:
+            with suppress(OSError):  # not empty
+                folder.rmdir()
+
+
+def _new_folder(name: str) -> Path:
+    """Create a unique directory in runs/, also if several runs start at once."""
+    stem = name.replace("/", "_") + time.strftime("-%Y%m%d-%H%M%S")
+    Path("runs").mkdir(exist_ok=True)
+    folder, suffixes = Path("runs", stem), itertools.count(2)
+    while True:
+        try:
+            folder.mkdir()
+            return folder
+        except FileExistsError:
+            folder = Path("runs", f"{stem}-{next(suffixes)}")
+
+
+def _read_events(recording: Path) -> pd.DataFrame:
+    """Read the table `event` (see runtime/recording/format/schema.hpp)."""
+    import sqlite3
+
+    import pandas as pd
+
+    with closing(sqlite3.connect(f"{recording.as_uri()}?mode=ro", uri=True)) as database:
+        # In an untrusted file, `event` could be a view that never terminates.
+        if database.execute("SELECT 1 FROM sqlite_master WHERE type = 'view'").fetchone():
+            raise sqlite3.DatabaseError(f"{recording}: not a recording")
+        dtypes = {
+            name: {"INTEGER": "int64" if required or key else "Int64", "REAL": float}.get(kind, str)
+            for _, name, kind, required, _, key in database.execute("PRAGMA table_info(event)")
+        }
+        rows = database.execute("SELECT * FROM event").fetchall()
+    # pandas.read_sql would round 64-bit hashes to floats in columns that contain NULL.
+    events = pd.DataFrame(rows, columns=list(dtypes), dtype=object)
+    return events.astype(dtypes).set_index("sequence")

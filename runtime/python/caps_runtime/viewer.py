@@ -1,0 +1,55 @@
+"""The browser viewer as a background process."""
+
+from __future__ import annotations
+
+import atexit
+import html
+import subprocess
+import tempfile
+from collections.abc import Sequence
+from contextlib import suppress
+
+from . import _program
+
+
+class Viewer:
+    """A running viewer, as returned by `Run.view`. It serves until `close` or until Python exits.
+
+    Attributes:
+        url: The address on the loopback interface, including the access token.
+    """
+
+    def __init__(self, arguments: Sequence[str]) -> None:
+        with tempfile.TemporaryFile("w+", errors="replace") as log:
+            self._process = _program.start(["view", *arguments], stdout=subprocess.PIPE, stderr=log)
+            atexit.register(self.close)
+            assert self._process.stdout is not None
+            with self._process.stdout as output:
+                self.url: str = output.readline().decode().strip()
+            if not self.url:
+                exit_code = self._process.wait()
+                log.seek(0)
+                raise RuntimeError(_program.error_message(exit_code, log.read()))
+
+    def wait(self) -> None:
+        """Serve until Ctrl-C. Use this at the end of a script."""
+        with self, suppress(KeyboardInterrupt):
+            self._process.wait()
+
+    def close(self) -> None:
+        """Stop the server."""
+        atexit.unregister(self.close)
+        self._process.terminate()
+        self._process.wait()
+
+    def __enter__(self) -> Viewer:
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self.close()
+
+    def __repr__(self) -> str:
+        return f"<Viewer at {self.url}>"
+
+    def _repr_html_(self) -> str:
+        return f'<a href="{html.escape(self.url)}" target="_blank">Open the viewer</a>'
