@@ -1,0 +1,30 @@
+"""Fashion-MNIST from the Debian package dataset-fashion-mnist, so that no download is needed."""
+
+import gzip
+from pathlib import Path
+
+import torch
+
+FOLDER = Path("/usr/share/datasets/fashion-mnist")
+
+
+def read_idx(name, header_bytes):
+    data = bytearray(gzip.decompress((FOLDER / name).read_bytes()))
+    return torch.frombuffer(data, dtype=torch.uint8, offset=header_bytes)
+
+
+class FashionMNIST(torch.utils.data.Dataset):
+    """The first `size` pairs of an image ([1, 28, 28], in [0, 1]) and its class."""
+
+    def __init__(self, train, size=None, transform=None):
+        split = "train" if train else "t10k"
+        images = read_idx(f"{split}-images-idx3-ubyte.gz", 16).view(-1, 1, 28, 28)
+        self.images = images[:size].clone()
+        self.targets = read_idx(f"{split}-labels-idx1-ubyte.gz", 8)[:size].long()
+        self.transform = transform or torch.nn.Identity()
+
+    def __len__(self):
+        return len(self.targets)
+
+    def __getitem__(self, index):
+        return self.transform(self.images[index] / 255), self.targets[index]
