@@ -9,6 +9,12 @@ include(caps_empty_libraries)
 set(caps_test_environment
   OMP_NUM_THREADS=1 OPENBLAS_NUM_THREADS=1 MALLOC_MMAP_THRESHOLD_=33554432
   MALLOC_TRIM_THRESHOLD_=268435456 MALLOC_TOP_PAD_=16777216)
+# Debian's packages are installed for the system interpreter, which need not be
+# the first on PATH.
+set(CAPS_TEST_PYTHON /usr/bin/python3 CACHE FILEPATH "Python with the test packages of ./bootstrap")
+list(APPEND caps_test_environment CAPS_PYTHON=${CAPS_TEST_PYTHON} PYTHONDONTWRITEBYTECODE=1)
+# The fixture python.pip_install installs the Python package here.
+set(caps_test_venv ${PROJECT_BINARY_DIR}/venv)
 # Disable fsync: test output need not survive a power loss.
 find_library(CAPS_EATMYDATA eatmydata)
 if(CAPS_EATMYDATA AND NOT CAPS_SANITIZE)
@@ -30,5 +36,6 @@ add_subdirectory(messages)
 add_subdirectory(models)
 add_subdirectory(plugins)
 add_subdirectory(runtime)
+add_subdirectory(runtime/python)
 add_subdirectory(runtime/recording/debugger)
 add_subdirectory(runtime/reporting/viewer)

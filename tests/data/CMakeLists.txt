@@ -3,9 +3,6 @@ add_executable(dump_dataset dump_dataset.cpp)
 target_link_libraries(dump_dataset PRIVATE caps::models nlohmann_json::nlohmann_json)
 caps_optimize(dump_dataset -O0)
 
-# Debian's packages are installed for the system interpreter.
-set(CAPS_TEST_PYTHON /usr/bin/python3 CACHE FILEPATH "Python with NumPy, pandas and Pillow")
-
 foreach(name arrays images saved_metadata tables text)
   add_test(NAME data.${name} COMMAND ${CMAKE_COMMAND} -E env
     DUMP_DATASET=$<TARGET_FILE:dump_dataset>

@@ -15,6 +15,7 @@ endfunction()
 # Sanitizer builds are too slow for these tests.
 if(NOT CAPS_SANITIZE)
   caps_guide(cluster runtime/cluster/README.md)
+  caps_guide(examples scenarios/examples/README.md)
   caps_guide(first README.md)
   caps_guide(landscape runtime/reporting/landscape/README.md)
   caps_guide(language_models models/language_models.md)
@@ -24,6 +25,7 @@ if(NOT CAPS_SANITIZE)
   caps_guide(peer tests/peer/README.md)
   caps_guide(plug_in actors/protocols/README.md plug-in)
   caps_guide(protocols actors/protocols/README.md)
+  caps_guide(python runtime/python/README.md)
   caps_guide(replay runtime/recording/debugger/README.md)
   caps_guide(reports runtime/reporting/report/README.md)
   caps_guide(scenarios scenarios/README.md)
@@ -39,6 +41,13 @@ endif()
 set_tests_properties(${guide_tests} PROPERTIES
   TIMEOUT 600 COST 600 LABELS guides)
 caps_set_test_environment(${guide_tests})
+
+if(TEST guides.python)
+  set_tests_properties(guides.python PROPERTIES FIXTURES_REQUIRED python.pip_install)
+  set_property(TEST guides.python APPEND PROPERTY ENVIRONMENT_MODIFICATION
+    PATH=path_list_prepend:${caps_test_venv}/bin CAPS_PYTHON=unset:
+    CAPS_RUNTIME=set:$<TARGET_FILE:caps_runtime_program>)
+endif()
 
 # The plugin uses this build's settings. Installing writes to the build
 # directory, hence the lock.

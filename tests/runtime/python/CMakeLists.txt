@@ -1,0 +1,46 @@
+# Tests of the Python package. Virtual environments are ctest fixtures, so each
+# is created only if a selected test needs it.
+
+# caps_python_test(name [REQUIRES fixture] [LABELS ...] COMMAND ...): adds the
+# test python.<name>, which is also a fixture of that name.
+function(caps_python_test name)
+  cmake_parse_arguments(ARG "" "REQUIRES" "LABELS;COMMAND" ${ARGN})
+  add_test(NAME python.${name} COMMAND ${ARG_COMMAND}
+    WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+  set_tests_properties(python.${name} PROPERTIES LABELS "python;${ARG_LABELS}"
+    FIXTURES_SETUP python.${name} FIXTURES_REQUIRED "${ARG_REQUIRES}")
+  if(long IN_LIST ARG_LABELS)
+    caps_test_timeout(python.${name} 2400)
+  else()
+    caps_test_timeout(python.${name} 600)
+  endif()
+  caps_set_test_environment(python.${name})
+endfunction()
+
+# caps_pytest(name python path [arguments of caps_python_test])
+function(caps_pytest name python path)
+  caps_python_test(${name} ${ARGN} COMMAND ${python} -m pytest ${path})
+  set_property(TEST python.${name} APPEND PROPERTY ENVIRONMENT_MODIFICATION
+    CAPS_PYTHON=set:${python} CAPS_RUNTIME=set:$<TARGET_FILE:caps_runtime_program>)
+endfunction()
+
+set(here ${CMAKE_CURRENT_SOURCE_DIR})
+set(make_venv bash ${here}/make_venv.sh ${CAPS_TEST_PYTHON})
+set(bin ${caps_test_venv}/bin)
+
+caps_python_test(venv COMMAND
+  ${make_venv} ${caps_test_venv} ${here}/requirements.txt --system-site-packages)
+caps_python_test(lint REQUIRES python.venv COMMAND ${bin}/ruff check --no-cache)
+caps_python_test(format REQUIRES python.venv COMMAND ${bin}/ruff format --no-cache --diff)
+caps_python_test(pip_install REQUIRES python.venv COMMAND
+  ${bin}/python -m pip install --no-index --no-build-isolation .)
+
+file(GLOB files CONFIGURE_DEPENDS test_*.py)
+foreach(file IN LISTS files)
+  string(REGEX REPLACE ".*/test_(.*)\\.py$" "\\1" name ${file})
+  caps_pytest(${name} ${bin}/python ${file} REQUIRES python.pip_install)
+endforeach()
+
+if(NOT CAPS_SANITIZE)
+  add_subdirectory(third_party)
+endif()
