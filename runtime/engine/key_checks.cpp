@@ -1,11 +1,12 @@
 #include "runtime/engine/key_checks.hpp"
 
 #include "runtime/engine/intervals.hpp"
+#include "runtime/engine/loaded_task.hpp"
+#include "runtime/engine/metric_probe.hpp"
 #include "runtime/engine/plan.hpp"
 
 #include <fmt/format.h>
 
-#include "runtime/engine/loaded_task.hpp"
 #include <algorithm>
 
 namespace caps {
@@ -211,6 +212,9 @@ void find_clamped_keys(const run_plan& plan, int64_t largest_shard,
     "evaluation.top_k", classes > 0 && x.evaluation_top_k >= classes,
     fmt::format("every prediction counts as correct: the data has {} classes",
                 classes));
+  warn("protocol.metric",
+       places.changes("protocol.metric") && !has_training_accuracy(plan),
+       "training reports no accuracy, so it counts as 0; use \"loss\"");
   auto min_workers = x.protocol.factory()->servers().min_workers;
   warn("membership.min_nodes", x.min_nodes < min_workers,
        fmt::format("is raised to protocol.min_workers ({})", min_workers));

@@ -7,6 +7,10 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+#include <numeric>
+#include <vector>
+
 namespace caps {
 
 metric_names declared_metrics(const run_plan& plan) {
@@ -32,6 +36,21 @@ metric_names probe_metrics(const run_plan& plan) {
   auto sum = plan.model->evaluate(initial.weights, initial.buffers,
                                   *samples.data, chunks.front(), 1);
   return to_metric_set(to_evaluation(sum, samples.data->shape())).names();
+}
+
+bool has_training_accuracy(const run_plan& plan) {
+  const auto& data = *plan.data.train;
+  if (data.shape().classes > 0)
+    return true;
+  auto initial = plan.environment->first->of(*plan.environment, 0);
+  gradient_tensors tensors{.weights = initial.weights,
+                           .gradient = initial.weights.clone(),
+                           .buffers = initial.buffers.clone()};
+  std::vector<int64_t> samples(
+    static_cast<size_t>(std::min<int64_t>(2, data.size())));
+  std::iota(samples.begin(), samples.end(), 0);
+  return plan.model->gradient(tensors, {data, samples})
+    .metrics.contains("accuracy");
 }
 
 void check_primary_metric(const run_plan& plan) {

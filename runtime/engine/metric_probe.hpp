@@ -13,6 +13,10 @@ metric_names declared_metrics(const run_plan& plan);
 /// classifier, this evaluates one batch with the initial weights.
 metric_names probe_metrics(const run_plan& plan);
 
+/// Whether training steps report an accuracy. Unless the model is a built-in
+/// classifier, this computes one gradient with the initial weights.
+bool has_training_accuracy(const run_plan& plan);
+
 /// @throws input_error if `evaluation.metric` is not among `probe_metrics`
 void check_primary_metric(const run_plan& plan);
 
