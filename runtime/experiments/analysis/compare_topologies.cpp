@@ -118,16 +118,16 @@ void draw(const examined_graph& x, const std::filesystem::path& folder) {
       || ends > 2 * graph_figure::edges_max)
     throw input_error(
       fmt::format("{}: too many nodes or edges to plot", x.kind));
-  graph_figure picture;
-  picture.title = fmt::format("{} of {} nodes", x.kind, x.edges.nodes());
+  graph_figure diagram;
+  diagram.title = fmt::format("{} of {} nodes", x.kind, x.edges.nodes());
   for (size_t i = 0; i < x.edges.out.size(); ++i) {
-    auto& node = picture.nodes.emplace_back();
+    auto& node = diagram.nodes.emplace_back();
     node.label = std::to_string(i);
     for (auto to : x.edges.out[i]) {
       auto j = static_cast<size_t>(to);
       if (!x.edges.directed && j < i)
         continue;
-      auto& edge = picture.edges.emplace_back();
+      auto& edge = diagram.edges.emplace_back();
       edge.from = i;
       edge.to = j;
       edge.bidirectional = !x.edges.directed;
@@ -137,7 +137,7 @@ void draw(const examined_graph& x, const std::filesystem::path& folder) {
     }
   }
   ensure_directory(folder);
-  write_file(folder / (x.kind + ".svg"), picture.svg(figure_target::file));
+  write_file(folder / (x.kind + ".svg"), diagram.svg(figure_target::file));
 }
 
 void check_graph_settings(const std::vector<std::string>& settings) {

@@ -88,7 +88,7 @@ std::string header(const run_plan& plan, const run_settings& settings,
   const auto& x = plan.content;
   auto nodes = static_cast<size_t>(x.nodes);
   auto servers = plan.environment->servers.size();
-  auto who
+  auto roles
     = servers == 0
         ? fmt::format("{} ({})", count(nodes, "node", "nodes"),
                       x.topology.name())
@@ -99,7 +99,7 @@ std::string header(const run_plan& plan, const run_settings& settings,
                  : count(settings.threads, "thread", "threads");
   return fmt::format("{}: {}, {}, {} ({} parameters) on {}, {} clock, {}\n"
                      "results in {}\n",
-                     x.name, who, x.protocol.name(), x.model_name(),
+                     x.name, roles, x.protocol.name(), x.model_name(),
                      plan.model->layout().numel(), x.data_name(), x.clock,
                      where, out.string());
 }

@@ -243,7 +243,7 @@ private:
 
   void add(const study_table& table) {
     std::vector<std::vector<halving::setting>> columns(table.columns.size());
-    std::map<std::tuple<size_t, int64_t, int64_t>, trials*> alike;
+    std::map<std::tuple<size_t, int64_t, int64_t>, trials*> searches;
     for (size_t i = 0; i < table.cells.size(); ++i) {
       const auto& cell = table.cells[i];
       auto column = i % table.columns.size();
@@ -255,7 +255,7 @@ private:
           setting.push_back(&run);
           if (table.stopping.what != stopping_rule::kind::median)
             continue;
-          auto& others = alike[{column, seed, fold}];
+          auto& others = searches[{column, seed, fold}];
           if (others == nullptr)
             others = &trials_.emplace_back(interrupted_);
           executor_.compare(run, *others, wanted(cell));

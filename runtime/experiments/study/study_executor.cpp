@@ -1,6 +1,7 @@
 #include "runtime/experiments/study/study_executor.hpp"
 
 #include "models/base/options.hpp"
+#include "models/io/csv_text.hpp"
 #include "runtime/experiments/runner/resume_run.hpp"
 #include "runtime/experiments/runner/run_scenario.hpp"
 #include "runtime/experiments/study/trial_metric_observer.hpp"
@@ -184,7 +185,7 @@ std::unique_ptr<external_observer> study_executor::watch(study_run& run,
   if (run.others != nullptr)
     run.others->start(run.number);
   auto result = std::make_unique<external_observer>();
-  auto tell
+  auto on_value
     = [this, &run, until, file, &cancel_requested = result->cancel_requested](
         int64_t position, double value) {
         if (cancel_requested || interrupted_)
@@ -195,7 +196,7 @@ std::unique_ptr<external_observer> study_executor::watch(study_run& run,
           = should_stop_trial(run, until, position, value, study_.objective);
       };
   result->observer = std::make_shared<trial_metric_observer>(
-    study_.metric, run.measured, tell, run.selection);
+    study_.metric, run.measured, on_value, run.selection);
   return result;
 }
 

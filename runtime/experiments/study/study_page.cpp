@@ -103,11 +103,11 @@ std::string study_page(const study& of, const study_tables& results,
   std::vector<page_section> parts;
   for (const auto& table : of.tables) {
     std::string content;
-    std::vector<std::string> pictures;
+    std::vector<std::string> figures;
     for (const auto& x : study_charts(of, results, table))
-      pictures.push_back(x.svg(figure_target::page));
-    if (!pictures.empty())
-      content += figure_grid({pictures.front()});
+      figures.push_back(x.svg(figure_target::page));
+    if (!figures.empty())
+      content += figure_grid({figures.front()});
     for (const auto& text : results.findings(table))
       content += "<p>" + escaped(text) + "</p>\n";
     auto primary = results.shown(table).front();
@@ -116,10 +116,10 @@ std::string study_page(const study& of, const study_tables& results,
     content
       += fmt::format("<details{}><summary>Table of {}</summary>{}</details>\n"
                      "<p class=\"quiet\">All metrics: {}/results.csv</p>\n",
-                     pictures.empty() ? " open=\"\"" : "", escaped(of.metric),
+                     figures.empty() ? " open=\"\"" : "", escaped(of.metric),
                      html_of(primary), escaped(table.folder()));
-    if (pictures.size() > 1)
-      content += figure_grid({pictures.begin() + 1, pictures.end()});
+    if (figures.size() > 1)
+      content += figure_grid({figures.begin() + 1, figures.end()});
     parts.push_back(
       {fmt::format("table-{}", parts.size() + 1), escaped(table.title),
        content

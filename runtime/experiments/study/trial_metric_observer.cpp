@@ -9,10 +9,10 @@ bool trial_metric_observer::knows(const std::string& key) {
 }
 
 trial_metric_observer::trial_metric_observer(std::string key, size_t measured,
-                                             listener tell,
+                                             listener on_value,
                                              metric_selection selection)
   : key_(std::move(key)), selection_(std::move(selection)), expected_(measured),
-    on_value_(std::move(tell)) {}
+    on_value_(std::move(on_value)) {}
 
 void trial_metric_observer::notify(const run_event& event) {
   match(event, [&](const metrics_row& x) { add_row(x); });

@@ -22,7 +22,7 @@ public:
   /// @param key a field for which `knows` is true
   /// @param measured number of nodes per evaluation if none is lost
   /// @param selection determines which node is the worst
-  trial_metric_observer(std::string key, size_t measured, listener tell,
+  trial_metric_observer(std::string key, size_t measured, listener on_value,
                         metric_selection selection = {});
 
   void notify(const run_event& event) override;

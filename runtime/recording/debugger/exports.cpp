@@ -1,6 +1,7 @@
 #include "runtime/recording/debugger/exports.hpp"
 
 #include "models/base/options.hpp"
+#include "models/io/csv_text.hpp"
 #include "runtime/recording/debugger/event_query.hpp"
 #include "runtime/recording/debugger/recorded_event.hpp"
 
@@ -17,19 +18,6 @@ namespace caps {
 namespace {
 
 constexpr size_t export_buffer_bytes = size_t{1} << 20;
-
-/// Quotes a CSV field if necessary.
-std::string csv_text(const std::string& text) {
-  if (text.find_first_of(",\"\r\n") == std::string::npos)
-    return text;
-  std::string result = "\"";
-  for (auto c : text) {
-    result += c;
-    if (c == '"')
-      result += c;
-  }
-  return result += '"';
-}
 
 /// Trace thread ids within a node.
 constexpr int actor_thread = 0;

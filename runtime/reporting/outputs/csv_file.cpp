@@ -2,6 +2,7 @@
 
 #include "models/base/file_text.hpp"
 #include "models/base/options.hpp"
+#include "models/io/csv_text.hpp"
 
 #include <fmt/format.h>
 
@@ -31,18 +32,6 @@ void csv_file::add_columns(const std::vector<std::string>& names) {
 
 std::string csv_field(const std::optional<double>& x) {
   return x ? to_text(*x) : std::string{};
-}
-
-std::string csv_text(const std::string& text) {
-  if (text.find_first_of(",\"\r\n") == std::string::npos)
-    return text;
-  std::string result = "\"";
-  for (auto c : text) {
-    result += c;
-    if (c == '"')
-      result += c;
-  }
-  return result + '"';
 }
 
 } // namespace caps

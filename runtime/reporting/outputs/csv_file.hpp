@@ -33,7 +33,4 @@ private:
 /// Formats a number; `nullopt` gives an empty field.
 std::string csv_field(const std::optional<double>& x);
 
-/// Quotes a field if RFC 4180 requires it.
-std::string csv_text(const std::string& text);
-
 } // namespace caps

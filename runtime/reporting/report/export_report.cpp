@@ -67,7 +67,7 @@ std::vector<run_report> read_runs(const report_export_options& options,
   std::vector<run_report> result;
   for (const auto& run : options.input_runs) {
     report_settings how;
-    how.who = classified_models_of(options);
+    how.classify = classified_models_of(options);
     how.threads = options.thread_count();
     how.may_load = consent_of(options, run);
     how.setup = &setup;

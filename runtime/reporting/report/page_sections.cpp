@@ -85,11 +85,11 @@ std::string row(const std::string& name, const std::string& text) {
 } // namespace
 
 std::string subtitle_of(const finished_run& run) {
-  auto who = has_servers(run)
-               ? fmt::format("{} workers", run.nodes)
-               : fmt::format("{} nodes ({})", run.nodes, run.topology);
+  auto roles = has_servers(run)
+                 ? fmt::format("{} workers", run.nodes)
+                 : fmt::format("{} nodes ({})", run.nodes, run.topology);
   return fmt::format("{}, {} on {}, {}, {} clock, seed {}", run.protocol,
-                     run.model, run.data, who, run.clock, run.seed);
+                     run.model, run.data, roles, run.clock, run.seed);
 }
 
 std::string warnings_of(const run_report& x) {
@@ -121,21 +121,21 @@ std::string headline_metrics(const finished_run& run) {
          + tile("wall clock", seconds_cell(run.wall_seconds)) + "</div>\n";
 }
 
-std::string figure_grid(const std::vector<std::string>& pictures) {
+std::string figure_grid(const std::vector<std::string>& figures) {
   std::string result = "<div class=\"charts\">\n";
-  for (const auto& x : pictures)
+  for (const auto& x : figures)
     result += figure(x);
   return result + "</div>\n";
 }
 
 std::string chart_grid(const std::vector<line_chart>& charts,
                        const std::optional<bar_chart>& bars) {
-  std::vector<std::string> pictures;
+  std::vector<std::string> figures;
   for (const auto& x : charts)
-    pictures.push_back(x.svg(figure_target::page));
+    figures.push_back(x.svg(figure_target::page));
   if (bars)
-    pictures.push_back(bars->svg(figure_target::page));
-  return figure_grid(pictures);
+    figures.push_back(bars->svg(figure_target::page));
+  return figure_grid(figures);
 }
 
 std::string titled_table(const report_table& x) {
@@ -153,8 +153,8 @@ std::string graph_section(const run_graph& x) {
         ? ""
         : fmt::format("<p>{}.</p>\n",
                       escaped(fmt::format("{}", fmt::join(x.facts, "; "))));
-  if (x.picture)
-    result += figure(x.picture->svg(figure_target::page));
+  if (x.diagram)
+    result += figure(x.diagram->svg(figure_target::page));
   return result + titled_table(x.edges);
 }
 

@@ -21,7 +21,7 @@ std::string warnings_of(const run_report& x);
 std::string headline_metrics(const finished_run& run);
 
 /// Arranges SVG elements in a grid.
-std::string figure_grid(const std::vector<std::string>& pictures);
+std::string figure_grid(const std::vector<std::string>& figures);
 
 /// Renders charts in a grid.
 std::string chart_grid(const std::vector<line_chart>& charts,

@@ -96,8 +96,9 @@ private:
 
   void classify_test_set() {
     auto few = result_.run.nodes <= classified_nodes_max;
-    auto who = how_.who.value_or(few ? classified::all : classified::mean);
-    if (plan_ == nullptr || who == classified::none
+    auto scope
+      = how_.classify.value_or(few ? classified::all : classified::mean);
+    if (plan_ == nullptr || scope == classified::none
         || plan_->data.test == nullptr
         || plan_->data.test->shape().classes == 0)
       return;
@@ -108,7 +109,7 @@ private:
         throw input_error("the run saved no final parameters");
       begin("classifying the test samples");
       result_.classified = classify(*plan_, result_.run, models,
-                                    {who == classified::all, how_.threads});
+                                    {scope == classified::all, how_.threads});
     } catch (const error& e) {
       result_.remarks.push_back(
         fmt::format("Classification metrics are unavailable: {}", e.what()));

@@ -24,7 +24,7 @@ inline constexpr int64_t classified_nodes_max = 16;
 
 struct report_settings {
   /// `nullopt` chooses by `classified_nodes_max`.
-  std::optional<classified> who;
+  std::optional<classified> classify;
   size_t threads = 1;
   /// Decides whether to load the run's plugins.
   plugin_consent may_load;

@@ -166,8 +166,8 @@ run_graph make(const finished_run& run, int64_t nodes,
     result.facts.push_back("too many nodes or edges to plot");
     return result;
   }
-  result.picture = draw(run, nodes, arcs, weight);
-  result.picture->title = "Graph: " + title;
+  result.diagram = draw(run, nodes, arcs, weight);
+  result.diagram->title = "Graph: " + title;
   return result;
 }
 

@@ -15,7 +15,7 @@ namespace caps {
 /// The communication graph of a run, as shown in its report.
 struct run_graph {
   /// `nullopt` if the graph is too large to plot.
-  std::optional<graph_figure> picture;
+  std::optional<graph_figure> diagram;
   /// One-line descriptions of properties such as degree and spectral gap.
   std::vector<std::string> facts;
   /// One row per directed edge: mixing weight, traffic, and the final distance

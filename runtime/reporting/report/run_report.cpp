@@ -44,8 +44,8 @@ std::vector<figure_file> report_figures(const std::vector<run_report>& all) {
       add(chart.file, chart.svg(figure_target::file));
     if (x.staleness)
       add(x.staleness->file, x.staleness->svg(figure_target::file));
-    if (x.graph.picture)
-      add(x.graph.picture->file, x.graph.picture->svg(figure_target::file));
+    if (x.graph.diagram)
+      add(x.graph.diagram->file, x.graph.diagram->svg(figure_target::file));
     for (const auto& model : x.classified)
       add(model.node ? fmt::format("confusion_{}", *model.node)
                      : "confusion_mean",

@@ -64,11 +64,11 @@ json to_grayscale(const at::Tensor& x) {
 /// Returns the first layer's feature maps for an image, if that layer is a
 /// convolution.
 json first_layer_feature_maps(const task& model, const at::Tensor& weights,
-                              const at::Tensor& picture) {
+                              const at::Tensor& input_image) {
   const auto& entries = model.layout().entries();
   const auto& first = entries.front();
-  if (picture.dim() != 4 || first.shape.size() != 4
-      || first.shape[1] != picture.size(1) || first.shape[0] > maps_shown)
+  if (input_image.dim() != 4 || first.shape.size() != 4
+      || first.shape[1] != input_image.size(1) || first.shape[0] > maps_shown)
     return nullptr;
   auto part = [&](const parameter_entry& x) {
     return weights.narrow(0, x.offset, x.numel).view(x.shape);
@@ -77,7 +77,7 @@ json first_layer_feature_maps(const task& model, const at::Tensor& weights,
   if (entries.size() > 1 && entries[1].shape == std::vector{first.shape[0]}
       && entries[1].name.ends_with("bias"))
     bias = part(entries[1]);
-  auto seen = at::conv2d(picture, part(first), bias).relu();
+  auto seen = at::conv2d(input_image, part(first), bias).relu();
   auto maps = json::array();
   for (int64_t i = 0; i < seen.size(1); ++i)
     maps.push_back(to_grayscale(seen.select(0, 0).select(0, i)));
@@ -88,11 +88,11 @@ json first_layer_feature_maps(const task& model, const at::Tensor& weights,
 }
 
 /// Returns each sample's most probable classes, with their probabilities.
-json top_classes(const at::Tensor& scores) {
+json top_classes(const at::Tensor& logits) {
   auto [probabilities, classes]
-    = scores.softmax(1).topk(std::min(classes_shown, scores.size(1)), 1);
+    = logits.softmax(1).topk(std::min(classes_shown, logits.size(1)), 1);
   auto result = json::array();
-  for (int64_t i = 0; i < scores.size(0); ++i) {
+  for (int64_t i = 0; i < logits.size(0); ++i) {
     auto own = json::array();
     for (int64_t k = 0; k < probabilities.size(1); ++k)
       own.push_back(

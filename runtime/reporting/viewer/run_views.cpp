@@ -93,7 +93,7 @@ json run_views::lanes(time_window window, size_t first, size_t count,
         if (begin->end > begin->begin)
           list.push_back(
             {begin->begin, begin->end, begin->what, begin->waited_for});
-      lane["stretches"] = std::move(list);
+      lane["spans"] = std::move(list);
     }
     all.push_back(std::move(lane));
   }

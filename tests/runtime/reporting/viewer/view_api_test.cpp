@@ -77,10 +77,10 @@ TEST_CASE_METHOD(fixture, "lanes show node activity", "[view_api]") {
   REQUIRE(lanes.size() == 2);
   CHECK(lanes[0]["node"] == 1);
   // Four consecutive gradients, then idle time.
-  REQUIRE(lanes[0]["stretches"].size() == 5);
-  CHECK(lanes[0]["stretches"][1]
+  REQUIRE(lanes[0]["spans"].size() == 5);
+  CHECK(lanes[0]["spans"][1]
         == json({10 * ms, 20 * ms, node_activity::computing, -1}));
-  CHECK(lanes[0]["stretches"][4]
+  CHECK(lanes[0]["spans"][4]
         == json({40 * ms, 42 * ms, node_activity::idle, -1}));
   auto shades = ask("lanes", R"({"from": 0, "to": 42000000, "count": 1,
                                  "columns": 7})")["lanes"][0]["shades"];
@@ -93,9 +93,9 @@ TEST_CASE_METHOD(fixture, "a waiting span names the awaited node",
   made.execute("UPDATE event SET cause = 20, sent = 22000000 WHERE sequence = "
                "22");
   made.commit();
-  auto stretches = ask("lanes", R"({"from": 0, "to": 42000000, "count": 1,
-                                    "columns": 400})")["lanes"][0]["stretches"];
-  CHECK(stretches[2] == json({20 * ms, 22 * ms, node_activity::waiting, 2}));
+  auto spans = ask("lanes", R"({"from": 0, "to": 42000000, "count": 1,
+                                    "columns": 400})")["lanes"][0]["spans"];
+  CHECK(spans[2] == json({20 * ms, 22 * ms, node_activity::waiting, 2}));
   auto moment = ask("moment", R"({"event": 17, "metric": "loss"})");
   CHECK(moment["time"] == 22 * ms);
   // Node 0 waits for node 2, has been at step 2 since #13, and has two incoming
@@ -113,10 +113,10 @@ TEST_CASE_METHOD(fixture, "failed nodes are shown as down until they rejoin",
   made.execute("UPDATE event SET kind = 'down', state = NULL WHERE sequence = "
                "14");
   made.commit();
-  auto stretches = ask("lanes", R"({"from": 0, "to": 42000000, "first": 1,
+  auto spans = ask("lanes", R"({"from": 0, "to": 42000000, "first": 1,
                                     "count": 1, "columns": 400})")["lanes"][0]
-                                                                  ["stretches"];
-  CHECK(stretches[2] == json({20 * ms, 22 * ms, node_activity::down, -1}));
+                                                                  ["spans"];
+  CHECK(spans[2] == json({20 * ms, 22 * ms, node_activity::down, -1}));
 }
 
 TEST_CASE_METHOD(fixture, "traffic is limited to the requested range and count",
@@ -329,10 +329,11 @@ TEST_CASE_METHOD(fixture, "a recording without events has its curves",
   made.execute("DELETE FROM event");
   made.commit();
   CHECK(ask("run", "{}")["end"] == 42 * ms);
-  CHECK(ask("lanes",
-            R"({"from": 0, "to": 9, "count": 3, "columns": 9})")["lanes"][0]
-                                                                ["stretches"]
-                                                                  .empty());
+  CHECK(
+    ask(
+      "lanes",
+      R"({"from": 0, "to": 9, "count": 3, "columns": 9})")["lanes"][0]["spans"]
+      .empty());
   CHECK(ask("traffic", R"({"from": 0, "to": 9, "limit": 9})")["total"] == 0);
   CHECK(ask("moment", R"({"event": 3})")["event"] == nullptr);
   CHECK(ask("curves", R"({"metric": "test_loss", "from": 0, "to": 42000000,

@@ -502,12 +502,12 @@ s,l,t.width/110);for(let h of a){if(h<0||h>r.end)continue;let p=t.x(h);e.strokeS
 stroke(),!(p<ot+22||p>t.width-22)&&(e.fillStyle=o.muted,e.fillText(de(h,c),p,zt/2))}}function du(e,t,n){let o=Me(),{node:r,run:i}=n;e.textAlign="right",e.textBaseline=
 "middle";for(let s=t.first;s<i.nodes.length&&t.y(s)<t.height+10;++s){e.font=`${s===r?600:400} 12px ${o.font}`,e.fillStyle=s===r?o.accent:o.muted;let l=i.nodes[s];
 e.fillText(`${l?.role==="parameter_server"?"server":"node"} ${l?.id}`,ot-10,t.y(s))}}function pu(e,t,n){let o=Me(),r=[o.idle,o.computing,o.waiting,o.down],i=Math.
-max(6,t.laneHeight-6),{from:s,to:l,lanes:a}=n;for(let{node:c,stretches:h,shades:p}of a){let d=t.y(c)-i/2;for(let[_,w,x]of h??[]){let S=t.x(_);e.fillStyle=r[x]??
-"";let k=x===0||x===2,T=Math.max(t.x(w)-S-(x===1?1:0),.75);e.fillRect(S,k?d+i*.35:d,T,k?i*.3:i)}if(!p)continue;let b=(l-s)/p.length;for(let _=0;_<p.length;++_){
-let w=p[_],x=t.x(s+_*b),S=t.x(s+(_+1)*b)-x+.5,k=w==="-"||w==="!"?0:(w.charCodeAt(0)-65)/25;if(w==="-"){e.fillStyle=o.idle,e.fillRect(x,d+i*.35,S,i*.3);continue}
-e.fillStyle=w==="!"?o.down:o.waiting,e.fillRect(x,d,S,i),e.fillStyle=o.computing,e.fillRect(x,d+i*(1-k),S,i*k)}}}function mu(e,t,n,o){let{whole:r,messages:i,events:s}=n,
-{arrows:l,node:a,run:c}=o,{kinds:h,text:p}=Me(),d=l&&i<=Kh;for(let[,b,_,w,x,S]of s){let k=t.x(S);d&&_>=0&&(e.globalAlpha=a===null||a===_||a===w?.55:.12,e.strokeStyle=
-h[xn(c,b)]??"",e.lineWidth=1,e.beginPath(),e.moveTo(t.x(x),t.y(_)),e.lineTo(k,t.y(w)),e.stroke()),r&&(e.globalAlpha=.8,e.fillStyle=_>=0?h[xn(c,b)]??"":p,e.beginPath(),
+max(6,t.laneHeight-6),{from:s,to:l,lanes:a}=n;for(let{node:c,spans:h,shades:p}of a){let d=t.y(c)-i/2;for(let[_,w,x]of h??[]){let S=t.x(_);e.fillStyle=r[x]??"";let k=x===
+0||x===2,T=Math.max(t.x(w)-S-(x===1?1:0),.75);e.fillRect(S,k?d+i*.35:d,T,k?i*.3:i)}if(!p)continue;let b=(l-s)/p.length;for(let _=0;_<p.length;++_){let w=p[_],x=t.
+x(s+_*b),S=t.x(s+(_+1)*b)-x+.5,k=w==="-"||w==="!"?0:(w.charCodeAt(0)-65)/25;if(w==="-"){e.fillStyle=o.idle,e.fillRect(x,d+i*.35,S,i*.3);continue}e.fillStyle=w===
+"!"?o.down:o.waiting,e.fillRect(x,d,S,i),e.fillStyle=o.computing,e.fillRect(x,d+i*(1-k),S,i*k)}}}function mu(e,t,n,o){let{whole:r,messages:i,events:s}=n,{arrows:l,
+node:a,run:c}=o,{kinds:h,text:p}=Me(),d=l&&i<=Kh;for(let[,b,_,w,x,S]of s){let k=t.x(S);d&&_>=0&&(e.globalAlpha=a===null||a===_||a===w?.55:.12,e.strokeStyle=h[xn(
+c,b)]??"",e.lineWidth=1,e.beginPath(),e.moveTo(t.x(x),t.y(_)),e.lineTo(k,t.y(w)),e.stroke()),r&&(e.globalAlpha=.8,e.fillStyle=_>=0?h[xn(c,b)]??"":p,e.beginPath(),
 e.arc(k,t.y(w),_>=0?2.5:1.5,0,2*Math.PI),e.fill())}e.globalAlpha=1}function gu(e,t,n){let{chain:o,run:r}=n,i=o.at(-1);if(i===void 0)return;let s=new Map(r.nodes.
 map((h,p)=>[h.id,p])),l=h=>[t.x(h.time),t.y(s.get(h.destination)??0)],{accent:a,background:c}=Me();e.strokeStyle=a,e.lineWidth=2.5,e.lineJoin="round",e.beginPath();
 for(let h of un.get(i)??[])e.lineTo(...l(h));e.stroke(),e.lineWidth=1;for(let h of(un.get(i)??[]).slice(-60))e.beginPath(),e.arc(...l(h),4,0,2*Math.PI),e.fillStyle=
@@ -689,15 +689,15 @@ o.length;h!==0&&(e.strokeStyle=Hu(i,c),e.beginPath(),e.arc(s,l,n,a,a+2*Math.PI*h
 textAlign="center",e.textBaseline="middle",e.fillStyle=r!=null&&r<=.55?"#fff":i.text,r!=null&&r>.55&&(e.fillStyle="#111"),e.fillText(String(o.length),s,l+.5))}var Wu=4,ws=.5,Hd=1500,jr=class{constructor(t,n){this.store=t;this.cursor=n;this.#r=new ut("traffic",o=>this.#a({traffic:o}),n.onError),this.#i=new ut("lanes",o=>this.#a(
 {lanes:o}),n.onError),t.subscribe(o=>{(o.has("run")||o.has("speed"))&&this.#u(),o.has("playing")&&t.state.playing&&this.#c()})}#e=[];#n=Number.NEGATIVE_INFINITY;#t={};#r;#i;#s=0;#l=0;frames=0;toggle(){
 let{playing:t,time:n,run:o}=this.store.state;!t&&n>=o.end&&this.cursor.scrub(0),this.store.set({playing:!t,following:!1,error:""})}eventsAt(t){return this.#f(t)?.
-events??[]}spanAt(t,n){let o=this.#f(n)?.stretches.get(t);if(!o)return;let r=0,i=o.length;for(;r<i;){let s=r+i>>1;o[s][1]>n?i=s:r=s+1}return o[r]}#f(t){return this.#e.
+events??[]}spanAt(t,n){let o=this.#f(n)?.spans.get(t);if(!o)return;let r=0,i=o.length;for(;r<i;){let s=r+i>>1;o[s][1]>n?i=s:r=s+1}return o[r]}#f(t){return this.#e.
 find(n=>t>=n.from&&t<n.to)}#u(){this.#e=[],this.#t={},this.#n=Number.NEGATIVE_INFINITY}#c(){this.#u(),this.#s=performance.now(),requestAnimationFrame(this.#o)}#o=t=>{
 let{playing:n,speed:o,run:r,window:i}=this.store.state;if(!n)return;let s=Math.min((t-this.#s)/1e3,.1);this.#s=t;let l=this.store.state.time;this.#d(l);let a=this.#e.
 length===0?l:Math.min(l+s*o,r.end);++this.frames,t-this.#l>120||a===r.end?(this.#l=t,this.cursor.follow(a)):this.store.set({time:a});let c=i[1]-i[0];a>i[1]-c/5&&
 i[1]<r.end&&this.cursor.window([a-c/5,a+c*4/5]),a>=r.end?this.store.set({playing:!1,following:r.state===1}):requestAnimationFrame(this.#o)};#d(t){let{recording:n,
 run:o,speed:r}=this.store.state,i=this.#e.at(-1),s=i?i.to:Math.floor(t);if(this.#n===s||i&&i.to-t>r*Wu/2)return;this.#n=s;let l=s+Math.max(2,Math.ceil(r*Wu)),a=s-
 Math.ceil(r*ws);this.#r.request({recording:n,from:a,to:l,limit:Hd}),this.#i.request({recording:n,from:s,to:l,count:Math.min(o.nodes.length,2e3)||1,columns:600})}#a(t){
-this.#t={...this.#t,...t};let{traffic:n,lanes:o}=this.#t;if(!n||!o||o.from!==this.#n||n.to!==o.to)return;let r=new Map;for(let i of o.lanes)i.stretches&&r.set(i.
-node,i.stretches);this.#e=[...this.#e.slice(-1),{from:o.from,to:o.to,events:n.events,stretches:r}],this.#t={}}};var Vd=450,Od=200,qr=class{constructor(t,n,o,r){this.store=n;this.player=r;this.#e=new Rn(t,()=>this.#y());let i=this.#a=n.redraw(["run","event","time","moment",
+this.#t={...this.#t,...t};let{traffic:n,lanes:o}=this.#t;if(!n||!o||o.from!==this.#n||n.to!==o.to)return;let r=new Map;for(let i of o.lanes)i.spans&&r.set(i.node,
+i.spans);this.#e=[...this.#e.slice(-1),{from:o.from,to:o.to,events:n.events,spans:r}],this.#t={}}};var Vd=450,Od=200,qr=class{constructor(t,n,o,r){this.store=n;this.player=r;this.#e=new Rn(t,()=>this.#y());let i=this.#a=n.redraw(["run","event","time","moment",
 "node","chain","colorMetric"],()=>this.#k());this.#n=new Rn(t,()=>this.#k()),this.#n.canvas.classList.add("front"),this.#u=new ut("traffic",({events:s})=>{this.#f=
 s,i()},o.onError),n.subscribe(s=>{s.has("grouped")&&(this.#r=null),["run","grouped","edges"].some(h=>s.has(h))&&this.#h();let{playing:l,event:a,following:c}=n.state;
 l||!["event","playing","time","run"].some(h=>s.has(h))||(s.has("event")&&(this.#c={event:a,at:yr.matches||c?0:performance.now()}),this.#g())}),eo(()=>this.#y()),
@@ -840,8 +840,8 @@ window([o+i,r+i])}else{if(n&&!t.ctrlKey&&!t.metaKey&&!t.altKey)return;this.curso
 Math.floor((t-zt)/this.#o);return t>zt&&n<this.#c?n:null}#k(t){let n=this.#s&&t.offsetX>ot?this.#w(t.offsetX,t.offsetY):"";this.tip.hidden=n==="",this.tip.textContent=
 n;let o=Math.min(t.clientX+14,innerWidth-this.tip.offsetWidth-8);this.tip.style.transform=`translate(${o}px, ${t.clientY-this.tip.offsetHeight-12}px)`}#w(t,n){let{
 run:o}=this.store.state,r=w=>o.nodes[w]?.id??w,i=this.#m(t,n);if(i){let[w,x,S,k,T,C]=i,D=S>=0?` from node ${r(S)}, latency ${de(C-T)}`:"";return`#${w} ${Ne(o.kinds[x]??
-"")}${D} \u2192 node ${r(k)}`}let s=this.#y(n),l=this.#g(t),c=this.#n?.lanes.find(w=>w.node===s)?.stretches?.find(([w,x])=>l>=w&&l<x);if(!c||s===null)return"";let[
-h,p,d,b]=c,_=["idle","computing a gradient",b<0?"waiting":`waiting for node ${r(b)}`,"down"][d];return`node ${r(s)} ${_}, ${de(p-h)}`}};var xs=[{title:"Four nodes train one model",text:"Each circle is a node. It fills while the node computes a gradient. The dots are messages: parameters in fligh\
+"")}${D} \u2192 node ${r(k)}`}let s=this.#y(n),l=this.#g(t),c=this.#n?.lanes.find(w=>w.node===s)?.spans?.find(([w,x])=>l>=w&&l<x);if(!c||s===null)return"";let[h,
+p,d,b]=c,_=["idle","computing a gradient",b<0?"waiting":`waiting for node ${r(b)}`,"down"][d];return`node ${r(s)} ${_}, ${de(p-h)}`}};var xs=[{title:"Four nodes train one model",text:"Each circle is a node. It fills while the node computes a gradient. The dots are messages: parameters in fligh\
 t to a neighbor.",selector:".graph",onEnter:({store:e,player:t})=>{e.set({node:null,chain:[]}),e.state.playing||t.toggle()}},{title:"Stragglers",text:"Node 2 is\
  slow. Its neighbors block until its parameters arrive. A dotted arrow points from each blocked node to the node it is waiting for.",selector:".graph",onEnter:({
 cursor:e})=>e.go("goto 24ms")},{title:"Timeline",text:"Each node has a lane: blue is compute time, yellow is wait time. Drag to seek, scroll to zoom, or click a\

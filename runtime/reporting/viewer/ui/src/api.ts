@@ -75,7 +75,7 @@ export type Span = [number, number, Activity, number];
 
 export interface Lane {
   node: number;
-  stretches?: Span[];
+  spans?: Span[];
   shades?: string;
 }
 

@@ -86,7 +86,7 @@ export function drawBars(
   const colors = [theme.idle, theme.computing, theme.waiting, theme.down];
   const height = Math.max(6, geometry.laneHeight - 6);
   const { from, to, lanes } = all;
-  for (const { node, stretches: spans, shades } of lanes) {
+  for (const { node, spans, shades } of lanes) {
     const top = geometry.y(node) - height / 2;
     for (const [begin, end, activity] of spans ?? []) {
       const x = geometry.x(begin);

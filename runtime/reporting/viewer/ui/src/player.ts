@@ -19,7 +19,7 @@ interface Chunk {
   from: number;
   to: number;
   events: TrafficEvent[];
-  stretches: Map<number, Span[]>;
+  spans: Map<number, Span[]>;
 }
 
 /** Plays a recording, prefetching messages and spans in chunks. */
@@ -67,7 +67,7 @@ export class Player {
 
   /** Returns a node's span at `time`, if its spans are loaded. */
   spanAt(node: number, time: number): Span | undefined {
-    const all = this.#chunkAt(time)?.stretches.get(node);
+    const all = this.#chunkAt(time)?.spans.get(node);
     if (!all) return undefined;
     let low = 0;
     let high = all.length;
@@ -163,14 +163,14 @@ export class Player {
       return;
     const spans = new Map<number, Span[]>();
     for (const lane of lanes.lanes)
-      if (lane.stretches) spans.set(lane.node, lane.stretches);
+      if (lane.spans) spans.set(lane.node, lane.spans);
     this.#chunks = [
       ...this.#chunks.slice(-1),
       {
         from: lanes.from,
         to: lanes.to,
         events: traffic.events,
-        stretches: spans,
+        spans,
       },
     ];
     this.#pending = {};

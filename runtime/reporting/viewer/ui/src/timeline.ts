@@ -328,7 +328,7 @@ export class Timeline {
     const node = this.#nodeAt(y);
     const time = this.#time(x);
     const lane = this.#lanes?.lanes.find((z) => z.node === node);
-    const span = lane?.stretches?.find(
+    const span = lane?.spans?.find(
       ([begin, end]) => time >= begin && time < end,
     );
     if (!span || node === null) return "";
