@@ -353,7 +353,9 @@ private:
 
   std::string text_of(const study_run& run) const {
     auto shown = [&](double x) {
-      return fmt::format("{:.{}f}", study_.scale * x, study_.digits);
+      sample one;
+      one.add(x);
+      return one.text(study_.scale, static_cast<int>(study_.digits));
     };
     if (run.stopped)
       return fmt::format("{} after {} {}, stopped", shown(run.stopped->value),

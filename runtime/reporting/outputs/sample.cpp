@@ -8,6 +8,12 @@ namespace caps {
 
 namespace {
 
+/// The perplexity of a poor trial can have hundreds of digits.
+std::string bounded_decimal(double x, int digits) {
+  return std::abs(x) < 1e15 ? fmt::format("{:.{}f}", x, digits)
+                            : fmt::format("{:.2e}", x);
+}
+
 double squares_around_mean(const sample& of) {
   auto mean = of.mean();
   double result = 0;
@@ -33,9 +39,9 @@ double sample::deviation() const {
 std::string sample::text(double scale, int digits) const {
   if (values_.empty())
     return "-";
-  auto result = fmt::format("{:.{}f}", scale * mean(), digits);
+  auto result = bounded_decimal(scale * mean(), digits);
   if (values_.size() > 1)
-    result += fmt::format(" ± {:.{}f}", scale * deviation(), digits);
+    result += " ± " + bounded_decimal(scale * deviation(), digits);
   return result;
 }
 

@@ -38,6 +38,7 @@ table{border-collapse:collapse;font-size:14px;font-variant-numeric:tabular-nums}
 th,td{padding:4px 12px 4px 0;text-align:left;border-bottom:1px solid #e4e8ec;vertical-align:top}
 thead th{position:sticky;top:0;background:#ffffff;border-bottom:2px solid #d8dee4}
 .n{text-align:right;padding:4px 12px}
+td.n,td:first-child:has(+.n){white-space:nowrap}
 .facts th{font-weight:600}
 pre{overflow:auto;max-height:34rem;padding:12px;border-radius:8px;background:#f3f5f7;font:13px/1.45 ui-monospace,"DejaVu Sans Mono",monospace}
 details{margin:10px 0}

@@ -3,6 +3,7 @@
 #include "models/base/errors.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/scenario/aliases.hpp"
+#include "runtime/scenario/task_options.hpp"
 
 #include <toml++/toml.h>
 
@@ -40,6 +41,11 @@ json scenario_overview(recording_file& file) {
                             {"data", "name"}})
     if (auto value = scenario[table][key].value<std::string>())
       result[table] = *value;
+  if (auto python = scenario["task"]["python"].value_or(std::string{});
+      !python.empty()) {
+    result["model"] = entry_point_name(python);
+    result["data"] = task_data_name;
+  }
   return result;
 }
 

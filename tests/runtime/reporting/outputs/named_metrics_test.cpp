@@ -4,6 +4,7 @@
 
 #include "actors/evaluation/evaluator.hpp"
 #include "actors/node/batch_metrics.hpp"
+#include "actors/node/serialized_state.hpp"
 #include "actors/observation/metric_columns.hpp"
 #include "actors/observation/row_state.hpp"
 #include "models/io/state_archive.hpp"
@@ -13,6 +14,9 @@
 #include "runtime/reporting/report/run_curves.hpp"
 #include "runtime/reporting/report/run_reader.hpp"
 #include "tests/support/files.hpp"
+
+#include <caf/actor_system.hpp>
+#include <caf/actor_system_config.hpp>
 
 #include <cmath>
 #include <limits>
@@ -107,6 +111,23 @@ TEST_CASE("custom metrics survive snapshots and failover", "[named_metrics]") {
   auto replicated = chronicle_entry_from(nlohmann::json::parse(text));
   CHECK(metric_columns(std::get<metrics_row>(replicated))
         == metric_columns(row));
+}
+
+TEST_CASE("node snapshots from before custom metrics can be restored",
+          "[named_metrics]") {
+  caf::actor_system_config config;
+  caf::actor_system system{config};
+  node_snapshot saved, restored;
+  saved.train_samples = 7;
+  state_writer writer;
+  visit_serialized(system, writer, "snapshot", saved);
+  auto old = writer.contents();
+  auto& bytes = old.tensors.at(0).value;
+  bytes = bytes.slice(0, 0, -1);
+  REQUIRE(bytes[-1].item<int>() == 7); // the former last field
+  state_reader reader{old, "snapshot"};
+  visit_serialized(system, reader, "snapshot", restored);
+  CHECK(restored.train_samples == 7);
 }
 
 TEST_CASE("metrics that appear late get columns and charts",
