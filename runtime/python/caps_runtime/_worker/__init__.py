@@ -31,6 +31,7 @@ def main(socket_fd: int, memory_fd: int) -> None:
             channel.send_error(format_error(error))
         else:
             channel.send(reply)
+    faulthandler.unregister(signal.SIGTERM)  # a slow interpreter shutdown is not a hang
 
 
 def _import_worker() -> type:
