@@ -159,7 +159,7 @@ TEST_CASE("hosts serve consecutive runs", "[hosts]") {
 TEST_CASE("the summary lists refused connections", "[hosts]") {
   host_cluster hosts;
   hosts.add("b");
-  hosts.leave("b", SIGINT);
+  hosts.leave("b", SIGKILL);
   hosts.add("unlisted");
   write_text(hosts / "hosts.toml",
              "listen = '127.0.0.1:" + std::to_string(hosts.port())

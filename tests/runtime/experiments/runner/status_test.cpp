@@ -209,10 +209,10 @@ TEST_CASE_METHOD(status_fixture, "push-sum reports a vanishing weight",
 
 TEST_CASE_METHOD(status_fixture,
                  "settings that a run never reaches are reported", "[status]") {
-  auto summary = run({"fault=[{node=1, at='20ms'}, {node=2, at='900s'}]",
+  auto summary = run({"fault=[{node=1, at='20ms'}, {node=2, at='15min'}]",
                       "communication={kind='round', steps=1000}"});
   CHECK_THAT(summary["warnings"].dump(),
-             contains("[[fault]] entries at 900s or later had no effect")
+             contains("[[fault]] entries at 15min or later had no effect")
                && contains("communication.steps: a round exceeds"));
 }
 
@@ -222,7 +222,7 @@ TEST_CASE_METHOD(status_fixture, "a study marks runs whose peers drift apart",
 seeds = [1]
 [[table]]
 title = "Drift"
-set = ["model={name='logistic'}", "protocol={name='local_sgd', local_steps=6}"]
+set = ["model={name='logistic'}", "protocol={name='local_sgd', local_steps=6, final_sync=false}"]
 [[table.column]]
 name = "accuracy"
 set = []
