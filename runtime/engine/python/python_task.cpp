@@ -159,6 +159,8 @@ task_description describe_worker_task(const python_worker& worker) {
                              parse_parameter_kind(x.at("kind")));
     if (x.at("kind") == "embedding")
       layout->mark_embedding(index);
+    for (const auto& alias : x.at("aliases"))
+      layout->add_alias(alias, index);
   }
   for (const auto& x : fields.at("buffers"))
     layout->add_buffer(x.at("name"), x.at("shape"), 0);

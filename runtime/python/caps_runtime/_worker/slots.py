@@ -17,6 +17,8 @@ class Slot:
 
     def __init__(self, prefix: str, module: torch.nn.Module, table: Any, key: str) -> None:
         self.name = f"{prefix}.{key}" if prefix else key
+        #: Other names of a tied parameter.
+        self.aliases: list[str] = []
         self.module = module
         self.key = key
         self._table = table
@@ -79,7 +81,8 @@ def parameter_slots(model: torch.nn.Module) -> list[Slot]:
     """Lists parameters in the order of ``named_parameters``; tied ones appear once."""
     unique: dict[torch.Tensor, Slot] = {}
     for slot in _slots(model, "_parameters"):
-        unique.setdefault(slot.value, slot)
+        if (first := unique.setdefault(slot.value, slot)) is not slot:
+            first.aliases.append(slot.name)
     return list(unique.values())
 
 

@@ -86,7 +86,13 @@ class Worker:
             numel=len(self._vectors.weights),
             buffer_numel=len(self._vectors.buffers),
             parameters=[
-                {"name": x.name, "shape": x.shape, "kind": _kind(x, embeddings)} for x in parameters
+                {
+                    "name": x.name,
+                    "shape": x.shape,
+                    "kind": _kind(x, embeddings),
+                    "aliases": x.aliases,
+                }
+                for x in parameters
             ],
             buffers=[{"name": x.name, "shape": x.shape} for x in self._inventory.state],
             warnings=self._warnings + checkpoint.checkpoint_warnings(self._model),
