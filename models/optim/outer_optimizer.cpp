@@ -13,6 +13,8 @@ registry<optimizer_factory> outer_optimizers(const sgd_options& initial) {
   registry<optimizer_factory> result{"outer optimizer"};
   auto known = built_in_optimizers();
   for (auto x : known.entries()) {
+    if (x.name == "muon") // depends on the model, which `check` does not know
+      continue;
     if (x.name == "sgd")
       x.factory = [initial] { return std::make_unique<sgd_factory>(initial); };
     if (x.name == "delayed_nesterov")

@@ -7,8 +7,8 @@
 
 namespace caps {
 
-/// A protocol's `outer` option, which selects any built-in optimizer as the
-/// outer optimizer. That optimizer's options get the prefix `outer_`.
+/// A protocol's `outer` option, which selects any built-in optimizer but Muon
+/// as the outer optimizer. That optimizer's options get the prefix `outer_`.
 class outer_optimizer_choice {
 public:
   /// @param initial default hyperparameters for `sgd` and `delayed_nesterov`

@@ -107,7 +107,7 @@ make_checkpoint_eval_context(const fs::path& scenario, const fs::path& weights,
   const auto& plan = result.plan;
   if (options.top_k > 1 && plan.data.train->shape().classes == 0)
     throw input_error(
-      fmt::format("--top-k: {} is a regression task; remove the option",
+      fmt::format("--top-k: {} is not a classification task; remove the option",
                   scenario.string()));
   if (auto mismatch = weights_mismatch(weights.string(), plan.data);
       !mismatch.empty())

@@ -74,7 +74,10 @@ TEST_CASE("conflicting outer optimizer options are rejected",
   CHECK_THROWS_WITH(choice_with({{"outer_momentum", 0.0}}).check(),
                     contains("nesterov needs a momentum"));
   for (const auto& name : built_in_optimizers().names())
-    CHECK_NOTHROW(choice_with({{"outer", name}}).check());
+    if (name == "muon")
+      CHECK_THROWS(choice_with({{"outer", name}}));
+    else
+      CHECK_NOTHROW(choice_with({{"outer", name}}).check());
 }
 
 TEST_CASE("an outer step updates the weights from the start of the round",
