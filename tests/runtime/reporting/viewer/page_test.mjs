@@ -287,6 +287,20 @@ await test("inspects a node", async () => {
   await page.context().close();
 });
 
+await test("shows next-token predictions", async () => {
+  const tiny = ["training.steps=2", "model.width=8"];
+  const from = await view([recording("gpt", "diloco_gpt", tiny)]);
+  const page = await open("#event=4&node=0", { from });
+  await page.click('[role=tab]:text("Predictions")');
+  const shown = await page.locator(".samples samp").first().textContent();
+  const text = readFileSync("/usr/share/games/fortunes/cookie", "utf8");
+  const start = Math.floor(text.length * 0.9);
+  assert.equal(shown.replace("␣", " "), text.slice(start, start + 33));
+  await page.screenshot({ path: `${folder}/screenshots/tokens.png` });
+  await page.context().close();
+  await from.end();
+});
+
 await test("completes and evaluates conditions", async () => {
   const page = await open("#recording=1&event=0");
   await page.keyboard.press("/");
