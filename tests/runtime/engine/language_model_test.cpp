@@ -48,7 +48,7 @@ TEST_CASE_METHOD(text_fixture,
                                     "protocol.local_steps=2",
                                     "protocol.servers=2"};
   auto original = train("one.caps", settings);
-  REQUIRE(original.weights.size() >= 2);
+  REQUIRE(original.weights.contains(2));
   CHECK(train("two.caps", settings, 2).weights == original.weights);
   test::check_replays(original);
   auto forked = test::fork(original, folder / "fork.caps",
@@ -63,7 +63,7 @@ TEST_CASE_METHOD(text_fixture, "muon gives the same weights on sharded servers",
   auto three
     = train("three.caps", {"protocol.name=sync_sgd", "protocol.servers=3"})
         .weights;
-  CHECK(one.at(2) == three.at(2) + three.at(3) + three.at(4));
+  CHECK(one.at(2) == three.at(2));
 }
 
 TEST_CASE("shards of whole tensors are balanced and never empty",
