@@ -1,5 +1,6 @@
 #include "actors/node/running_protocol.hpp"
 
+#include "messages/run_control.hpp"
 #include "models/base/errors.hpp"
 #include "models/io/state_archive.hpp"
 
@@ -8,14 +9,36 @@
 
 #include <fmt/format.h>
 
+#include <exception>
 #include <utility>
 
 namespace caps {
 
+namespace {
+
+/// Stands in for a protocol whose construction threw. A node cannot report a
+/// failure before it starts, so the exception is rethrown then.
+class failed_protocol final : public protocol {
+public:
+  caf::behavior behavior() override {
+    return {[this](const start_training&) { std::rethrow_exception(cause_); }};
+  }
+
+private:
+  std::exception_ptr cause_ = std::current_exception();
+};
+
+} // namespace
+
 void running_protocol::make(factory_ptr factory, node_context& node) {
   factory_ = std::move(factory);
-  protocol_ = factory_->make(node);
-  handlers_ = protocol_->behavior();
+  try {
+    protocol_ = factory_->make(node);
+    handlers_ = protocol_->behavior();
+  } catch (const std::exception&) {
+    protocol_ = std::make_unique<failed_protocol>();
+    handlers_ = protocol_->behavior();
+  }
 }
 
 bool running_protocol::handle(caf::message& msg) {

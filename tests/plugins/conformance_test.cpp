@@ -170,10 +170,12 @@ TEST_CASE("the suite survives protocols that crash, throw or hang",
   CHECK(got.code == 1);
   CHECK(results(got.out).size() == 16);
   CHECK_THAT(got.out, contains("killed by signal 11"));
-  got = run_suite(sandbox, "naive",
-                  {"--force", "--set", "protocol.fault=throws"});
-  CHECK(results(got.out)["ideal links"] == "FAIL");
-  CHECK_THAT(got.out, contains("injected failure"));
+  for (std::string fault : {"throws", "constructor"}) {
+    got = run_suite(sandbox, "naive",
+                    {"--force", "--set", "protocol.fault=" + fault});
+    CHECK(results(got.out)["ideal links"] == "FAIL");
+    CHECK_THAT(got.out, contains("injected failure"));
+  }
   got = run_suite(sandbox, "naive",
                   {"--force", "--set", "protocol.fault=silent"});
   CHECK(results(got.out)["ideal links"] == "FAIL");

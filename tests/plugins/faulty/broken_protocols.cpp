@@ -94,12 +94,15 @@ private:
 
 struct naive_factory final : protocol_factory {
   void describe(option_visitor& visitor) override {
-    visitor.choice("fault", fault,
-                   {"none", "throws", "segfault", "endless", "silent"},
-                   "failure to inject at startup");
+    visitor.choice(
+      "fault", fault,
+      {"none", "throws", "constructor", "segfault", "endless", "silent"},
+      "failure to inject at startup");
   }
 
   std::unique_ptr<protocol> make(node_context& node) const override {
+    if (fault == "constructor")
+      throw std::runtime_error("injected failure");
     return std::make_unique<naive>(node, fault);
   }
 
