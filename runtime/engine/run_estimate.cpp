@@ -179,8 +179,11 @@ traffic traffic_of(const run_plan& plan) {
       += cost.vectors * vector_bytes(plan) + cost.messages * added;
     result.steps_per_round = cost.steps;
   }
-  auto rounds = static_cast<double>(steps_per_node(plan))
-                / static_cast<double>(result.steps_per_round);
+  // An incomplete last round of local steps sends as much as a complete one.
+  auto local = plan.content.protocol.factory()->local_steps();
+  auto steps = (steps_per_node(plan) + local - 1) / local * local;
+  auto rounds
+    = static_cast<double>(steps) / static_cast<double>(result.steps_per_round);
   result.messages = rounds * result.messages_per_round;
   result.bytes = rounds * result.bytes_per_round;
   return result;

@@ -54,6 +54,7 @@ std::vector<list> all_protocols() {
   const list rounds{"protocol.local_steps=3"};
   std::map<std::string, list> more{
     {"c_admm", {"protocol.mu=500"}},
+    {"admm_isvr", {"protocol.piw=1"}},
     {"d_squared", {"topology.lazy=true"}},
     {"local_sgd", rounds},
     {"diloco", rounds},

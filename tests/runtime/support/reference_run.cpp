@@ -111,9 +111,12 @@ std::string options_of(const reference& x, const std::string& protocol) {
   const auto& h = x.hyper;
   if (protocol == "sparta")
     return fmt::format("ratio = {}\n", h.share);
+  // The references may end within a round.
+  auto rounds
+    = fmt::format("local_steps = {}\nfinal_sync = false\n", h.local_steps);
   if (protocol == "slowmo")
-    return fmt::format("local_steps = {}\nslow_lr = {}\nslow_momentum = {}\n",
-                       h.local_steps, h.slow_lr, h.slow_momentum);
+    return fmt::format("{}slow_lr = {}\nslow_momentum = {}\n", rounds,
+                       h.slow_lr, h.slow_momentum);
   if (protocol == "easgd")
     return fmt::format("local_steps = {}\nmoving_rate = {}\n", h.local_steps,
                        h.moving_rate);
@@ -122,8 +125,9 @@ std::string options_of(const reference& x, const std::string& protocol) {
                        "mix = {}\n{}",
                        h.fragments, h.local_steps, h.overlap, h.mix,
                        outer_of(h));
-  if (protocol == "local_sgd" || protocol == "diloco"
-      || protocol == "async_diloco")
+  if (protocol == "local_sgd" || protocol == "diloco")
+    return rounds + outer_of(h);
+  if (protocol == "async_diloco")
     return fmt::format("local_steps = {}\n{}", h.local_steps, outer_of(h));
   if (protocol == "pdmm_sgd" || protocol == "admm_sgd")
     return fmt::format("mu = {}\neta = {}\nrho = {}\n", h.mu, h.eta, h.rho);
