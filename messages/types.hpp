@@ -115,7 +115,8 @@ struct training_metric {
   double mean = 0;
 };
 
-/// A node's model and training metrics at an evaluation or at its end.
+/// A node's model and training metrics at an evaluation or at its end. Distinct
+/// from a run snapshot (see `snapshot_marker`), which is used to resume a run.
 struct node_snapshot {
   message_stamp stamp;
   /// The completed epoch or global step, or the one in which the node ends.
@@ -149,7 +150,8 @@ struct node_snapshot {
   std::vector<training_metric> train_metrics{};
 };
 
-/// The parameters of a node at the end of a round.
+/// The parameters of a peer, sent to the evaluator every `report_every`
+/// communication rounds.
 struct node_report {
   message_stamp stamp;
   /// Simulated or elapsed nanoseconds since training started.

@@ -37,7 +37,7 @@ struct gradient_job {
   uint64_t buffers_version = 0;
   /// More than one with gradient accumulation.
   std::vector<mini_batch> batches;
-  /// What the forward pass added to the parameters; usually undefined.
+  /// The parameter offset used in the forward pass; usually undefined.
   at::Tensor weights_change;
   gradient_summary summary;
   /// Origin of the completion event. Only the node accesses this and

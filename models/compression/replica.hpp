@@ -24,7 +24,8 @@ public:
   /// snapshot is restored.
   const at::Tensor& whole() const noexcept { return whole_; }
 
-  /// Applies the update sent at `step`. A partial update that is reordered by
+  /// Applies the update sent at `step`. A `compression_kind::parts` update
+  /// overwrites elements; other kinds are added as deltas. An update delayed by
   /// up to eight messages does not overwrite newer values.
   void apply(int64_t step, const compressed_vector& x);
 

@@ -85,8 +85,8 @@ public:
   /// A hash of every sample and target, in order. The default gathers them all.
   virtual uint64_t digest() const;
 
-  /// The file or folder of the samples, for messages; empty if there is no
-  /// single one.
+  /// The file or folder of the samples, for error messages; empty if there is
+  /// no single one.
   virtual std::string origin() const { return {}; }
 
 protected:

@@ -25,7 +25,7 @@ public:
                                 std::vector<std::byte>& scratch) const
     = 0;
 
-  /// See `dataset::is_decoded`.
+  /// Whether `read` needs no decoding. Only such samples are cached on a GPU.
   virtual bool is_decoded() const { return true; }
 
   /// The largest number of samples from which statistics are computed.

@@ -34,7 +34,7 @@ public:
 
   std::span<const std::byte> bytes() const noexcept { return bytes_; }
 
-  /// The file's path, for messages.
+  /// The file's path, for error messages.
   const std::string& origin() const noexcept { return origin_; }
 
 private:

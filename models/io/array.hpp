@@ -17,7 +17,7 @@ namespace caps {
 /// An array backed by file contents: little-endian, row-major and possibly
 /// unaligned.
 struct file_array {
-  /// File and name, for messages: "cats.npz: x_train".
+  /// File and name, for error messages: "cats.npz: x_train".
   std::string origin;
   at::ScalarType type = at::kFloat;
   std::vector<int64_t> shape;

@@ -17,7 +17,8 @@ void sync_file_system(const std::filesystem::path& folder);
 
 /// Writes a file atomically: data goes to a temporary file in the same
 /// directory, which is synced and renamed. A crash or full disk leaves the
-/// previous contents intact.
+/// previous contents intact. With `fsync_mode::later`, a power failure before
+/// `sync_file_system` can lose both versions.
 ///
 /// All operations throw `error` if a system call fails.
 class atomic_file {

@@ -14,7 +14,7 @@ namespace caps {
 class csv_records {
 public:
   /// @param text must outlive this object
-  /// @param origin the file name, for messages
+  /// @param origin the file name, for error messages
   /// @param delimiter a space stands for any run of spaces and tabs
   /// @throws data_error if `text` is binary or UTF-16
   csv_records(std::string_view text, std::string origin, char delimiter = ',');

@@ -46,7 +46,7 @@ struct gradient_request {
   }
 };
 
-/// What a run trains: a model and its loss, as functions of flat parameters
+/// A training task: a model and its loss, as functions of flat parameters
 /// [P], flat buffers [B] and sample indices. A task keeps no node state, so all
 /// nodes of a process share one. All functions are thread-safe and
 /// deterministic. Datasets must be those that the task was created with.

@@ -8,13 +8,15 @@
 
 namespace caps {
 
-/// Builds a scenario's topology and exchange plan.
+/// Builds a scenario's topology and exchange plan. Modifies `x`: resolves its
+/// communication mode and applies `reset_unused_keys`.
 /// @throws input_error if they are invalid, or for keys that the protocol does
 ///   not use
 std::pair<graph, exchange_plan> plan_communication(scenario& x,
                                                    const source_map& places);
 
-/// Applies `reset_unused_keys` to a scenario without building a full plan.
+/// Validates and normalizes a scenario in place by calling `plan_communication`
+/// and discarding the result.
 /// @throws input_error like `plan_communication`
 void settle(loaded_scenario& loaded);
 

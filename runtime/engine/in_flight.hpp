@@ -14,12 +14,13 @@ namespace caps {
 enum class in_flight_kind : uint8_t { message, timer, computation };
 using in_flight_key = std::tuple<node_id, in_flight_kind, node_id, int64_t>;
 
-/// An undelivered message, timer or computation result.
+/// An undelivered message, timer or computation result, as tracked for
+/// distributed snapshots and replay.
 struct in_flight {
   observed_message msg;
   /// Delay of a timer.
   std::chrono::nanoseconds delay{0};
-  /// Remaining deliveries.
+  /// Remaining deliveries; more than one if the link duplicated the message.
   int64_t copies = 1;
 };
 

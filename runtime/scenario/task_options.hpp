@@ -9,7 +9,7 @@
 
 namespace caps {
 
-/// What outputs call the dataset of a Python task.
+/// The display name of a Python task's dataset.
 constexpr auto task_data_name = "task data";
 
 /// The table [task].

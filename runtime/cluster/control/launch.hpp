@@ -26,6 +26,8 @@ run_end run_processes(run_plan& plan, const run_settings& settings,
 
 /// Continues a run as its new head after failover. This process has been the
 /// standby (see `standby_post`).
+/// @param left the previous head's replicated log and the file descriptors for
+///   its local workers
 run_end take_over(run_plan& plan, const run_settings& settings,
                   const launch_spec& order,
                   const std::filesystem::path& scenario_file, inheritance left,

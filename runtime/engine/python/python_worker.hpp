@@ -9,7 +9,7 @@
 
 namespace caps {
 
-/// What every worker of a task is started with.
+/// Launch settings shared by all workers of a task.
 struct python_worker_config {
   /// The fields of `Settings` in _worker/loading.py.
   nlohmann::json settings;

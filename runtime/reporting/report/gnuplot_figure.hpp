@@ -28,7 +28,7 @@ struct figure_layout {
 /// placeholder colors become classes of `figure_css`, which has a dark mode.
 class gnuplot_figure {
 public:
-  /// What a placeholder stands for.
+  /// The replacement for a placeholder.
   struct annotation {
     std::string css_class;
     /// The content of a label, or the tooltip of a shape.

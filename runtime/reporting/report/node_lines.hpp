@@ -28,7 +28,7 @@ void add_node_lines(const finished_run& run, const node_points& nodes,
 /// node.
 void add_mean_line(chart_line mean, size_t nodes, line_chart& to);
 
-/// Returns the chart with its x-axis labeled and scaled for positions.
+/// Returns the chart with an integer x-axis labeled in epochs or steps.
 line_chart by_position(line_chart x, progress_unit unit);
 
 } // namespace caps

@@ -16,7 +16,7 @@ struct curve_bundle {
   /// Nanoseconds, ascending.
   std::vector<int64_t> times;
   /// By node index: one value per time, NaN if missing. Empty for a node
-  /// without values.
+  /// without values. An extra last entry holds the run-level series.
   std::vector<std::vector<float>> nodes;
 };
 
