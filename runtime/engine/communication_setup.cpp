@@ -121,7 +121,7 @@ std::pair<graph, exchange_plan> plan_communication(scenario& x,
   return {std::move(topology), std::move(communication)};
 }
 
-void settle(loaded_scenario& loaded) {
+void normalize_scenario(loaded_scenario& loaded) {
   plan_communication(loaded.content, loaded.places);
 }
 

@@ -18,6 +18,6 @@ std::pair<graph, exchange_plan> plan_communication(scenario& x,
 /// Validates and normalizes a scenario in place by calling `plan_communication`
 /// and discarding the result.
 /// @throws input_error like `plan_communication`
-void settle(loaded_scenario& loaded);
+void normalize_scenario(loaded_scenario& loaded);
 
 } // namespace caps

@@ -21,7 +21,7 @@ struct in_flight {
   /// Delay of a timer.
   std::chrono::nanoseconds delay{0};
   /// Remaining deliveries; more than one if the link duplicated the message.
-  int64_t copies = 1;
+  int64_t deliveries_left = 1;
 };
 
 inline in_flight_key in_flight_key_of(node_id destination,

@@ -310,7 +310,7 @@ TEST_CASE("the head serves the run status to hosts", "[hosts]") {
   auto got = ask("b", {});
   CHECK(got.code == 0);
   CHECK_THAT(got.out, contains("tiny: running"));
-  CHECK_THAT(got.out, contains("b  takes part"));
+  CHECK_THAT(got.out, contains("b  running"));
   got = ask("cluster", {"--json"});
   CHECK(got.code == 0);
   auto status = nlohmann::json::parse(got.out);

@@ -226,7 +226,7 @@ run_end supervise_run(completion_observer& watch, const run_settings& settings,
   bool stopping = false;
   while (!watch.wait_for(process_poll_interval)) {
     forward_warnings(all, watch);
-    processes.look(watch.started() && !stopping);
+    processes.poll(watch.started() && !stopping);
     if (watch.started()) {
       if (standby)
         standby->look();

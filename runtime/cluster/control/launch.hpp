@@ -18,10 +18,10 @@ void ensure_files_for_launch(size_t processes);
 /// process as the head.
 /// @param scenario_file the resolved scenario, loaded by workers that are not
 ///   forked
-/// @param copies a fork server that holds this plan; may be null
+/// @param forkserver a fork server that holds this plan; may be null
 run_end run_processes(run_plan& plan, const run_settings& settings,
                       const std::filesystem::path& scenario_file,
-                      std::shared_ptr<fork_server> copies,
+                      std::shared_ptr<fork_server> forkserver,
                       run_observer& observer);
 
 /// Continues a run as its new head after failover. This process has been the
@@ -31,7 +31,8 @@ run_end run_processes(run_plan& plan, const run_settings& settings,
 run_end take_over(run_plan& plan, const run_settings& settings,
                   const launch_spec& order,
                   const std::filesystem::path& scenario_file, inheritance left,
-                  std::shared_ptr<fork_server> copies, run_observer& observer);
+                  std::shared_ptr<fork_server> forkserver,
+                  run_observer& observer);
 
 /// Runs a worker process: connects to the head and hosts its share of the nodes
 /// until the run ends. Takes ownership of the sockets in `order`.

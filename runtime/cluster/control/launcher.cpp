@@ -41,11 +41,11 @@ local_group_settings_of(const run_plan& plan, const run_settings& settings,
 
 run_end run_processes(run_plan& plan, const run_settings& settings,
                       const std::filesystem::path& scenario_file,
-                      std::shared_ptr<fork_server> copies,
+                      std::shared_ptr<fork_server> forkserver,
                       run_observer& observer) {
   return run_head(plan, settings, observer, [&] {
     auto all = local_group_settings_of(plan, settings, scenario_file);
-    all.copies = std::move(copies);
+    all.forkserver = std::move(forkserver);
     return start_local_group(std::move(all));
   });
 }
@@ -53,13 +53,14 @@ run_end run_processes(run_plan& plan, const run_settings& settings,
 run_end take_over(run_plan& plan, const run_settings& settings,
                   const launch_spec& order,
                   const std::filesystem::path& scenario_file, inheritance left,
-                  std::shared_ptr<fork_server> copies, run_observer& observer) {
+                  std::shared_ptr<fork_server> forkserver,
+                  run_observer& observer) {
   auto gather = [&] {
     if (order.network)
       return reconnect_process_group(order);
     auto all = local_group_settings_of(plan, settings, scenario_file);
     all.heads = order.standby->heads + 1;
-    all.copies = std::move(copies);
+    all.forkserver = std::move(forkserver);
     return adopt_local_group(std::move(all), std::move(left.files));
   };
   return run_head(plan, settings, observer, gather, std::move(left.told));

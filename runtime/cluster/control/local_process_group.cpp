@@ -163,12 +163,12 @@ private:
 
   /// Uses the fork server if possible, and `exec` otherwise.
   child_process start_process(const launch_spec& order, size_t threads) {
-    if (settings_.copies)
+    if (settings_.forkserver)
       try {
-        return settings_.copies->start(settings_.scenario_file, threads, order,
-                                       settings_.allowed);
+        return settings_.forkserver->start(settings_.scenario_file, threads,
+                                           order, settings_.allowed);
       } catch (const error&) {
-        settings_.copies.reset();
+        settings_.forkserver.reset();
       }
     return spawn_worker_process(settings_.scenario_file, threads, order,
                                 settings_.allowed);

@@ -34,7 +34,7 @@ struct local_group_settings {
   /// How many heads the run has had, this one included.
   uint32_t heads = 1;
   /// Fork server for fast startup; may be null.
-  std::shared_ptr<fork_server> copies{};
+  std::shared_ptr<fork_server> forkserver{};
 };
 
 /// Starts the processes and connects them in a full mesh.

@@ -26,7 +26,7 @@ process_supervisor::process_supervisor(process_group& all, events what)
     x.began = x.seen = clock::now();
 }
 
-void process_supervisor::look(bool may_restart) {
+void process_supervisor::poll(bool may_restart) {
   for (size_t i = 0; i < incarnations_.size(); ++i) {
     auto& x = incarnations_[i];
     if (!x.lost) {

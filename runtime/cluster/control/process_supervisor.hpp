@@ -30,7 +30,7 @@ public:
 
   /// Polls all processes once.
   /// @param may_restart whether lost processes may be restarted now
-  void look(bool may_restart);
+  void poll(bool may_restart);
 
 private:
   using clock = std::chrono::steady_clock;

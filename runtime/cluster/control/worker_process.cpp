@@ -184,12 +184,12 @@ run_end run_worker_process(run_plan& plan, const run_settings& settings,
     };
     if (order.head_failover) {
       auto mail = std::make_shared<unheard_mail>();
-      plane->place_of(head).post(mail);
+      plane->place_of(head).set_filter(mail);
       own.forget = [plane, head, mail](const commit_ack& x) {
-        plane->place_of(head).hold([&](wire_link*) { mail->forget(x); });
+        plane->place_of(head).with_link([&](wire_link*) { mail->forget(x); });
       };
       own.resend_reports = [plane, head, mail] {
-        plane->place_of(head).hold([&](wire_link* link) {
+        plane->place_of(head).with_link([&](wire_link* link) {
           if (link == nullptr)
             return;
           for (const auto& x : mail->resend_reports())

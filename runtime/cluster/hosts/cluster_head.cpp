@@ -278,7 +278,7 @@ private:
     auto order = launch_request_for(process, process);
     order["life"] = incarnations_[process];
     session->set_failure_detector(allowed_);
-    session->post({{"run", order}});
+    session->send({{"run", order}});
     result.members[process] = std::make_unique<remote_member>(
       all_[process].name, std::move(session),
       settings_.parts ? settings_.parts.file(process)
@@ -296,7 +296,7 @@ private:
       auto order = launch_request_for(all_.size(), i);
       order["life"] = ++standbys_;
       order["reports"] = settings_.reports;
-      session->post({{"standby", order}});
+      session->send({{"standby", order}});
       return std::make_shared<remote_standby>(
         all_[i].name, [this] { return admission_.take(all_.size()); },
         [&all, i, session] {

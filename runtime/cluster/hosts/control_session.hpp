@@ -24,7 +24,7 @@ public:
 
   int handle() const noexcept { return channel_.handle(); }
 
-  void post(const nlohmann::json& message) { channel_.post(message); }
+  void send(const nlohmann::json& message) { channel_.post(message); }
 
   /// Sends buffered messages; returns whether the buffer is now empty.
   bool flush() { return channel_.flush(); }

@@ -260,7 +260,7 @@ private:
             recording = stop_and_offer_shard(part);
             if (recording)
               end["part"] = recording->description();
-            session.post(end);
+            session.send(end);
           }
       }
     } catch (const error& e) {
@@ -303,7 +303,7 @@ private:
                            const nlohmann::json& message,
                            control_session& session) const {
     if (auto piece = recording->answer(message))
-      session.post(*piece);
+      session.send(*piece);
     if (!message.contains("part taken"))
       return;
     if (leaving_)
@@ -325,7 +325,7 @@ private:
                                    order.value("name", std::string{}),
                                    order.at("process").get<uint32_t>()));
     } catch (const std::exception& e) {
-      session.post({{"ended", std::string{"cannot start: "} + e.what()}});
+      session.send({{"ended", std::string{"cannot start: "} + e.what()}});
     }
   }
 

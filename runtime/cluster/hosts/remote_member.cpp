@@ -64,7 +64,7 @@ void remote_member::poll_cleanup() {
 void remote_member::finish(std::chrono::milliseconds grace) {
   auto deadline = clock::now() + grace;
   try {
-    session_->post({{"over", grace.count()}});
+    session_->send({{"over", grace.count()}});
     while (!loss() && clock::now() < deadline)
       wait_for_socket(session_->handle(), false,
                       std::min(deadline, clock::now() + 100ms));
@@ -76,7 +76,7 @@ void remote_member::finish(std::chrono::milliseconds grace) {
 void remote_member::dismiss() {
   leaving_ = true;
   try {
-    session_->post({{"leave", true}});
+    session_->send({{"leave", true}});
   } catch (const error&) {
     // Already disconnected.
   }

@@ -113,9 +113,9 @@ std::map<std::string, std::string> rendezvous::states() {
   std::map<std::string, std::string> result;
   for (const auto& name : expected_) {
     auto i = connected_.find(name);
-    result[name] = i == connected_.end()          ? "has not come"
-                   : i->second.session == nullptr ? "takes part"
-                                                  : "waits";
+    result[name] = i == connected_.end()          ? "not connected"
+                   : i->second.session == nullptr ? "running"
+                                                  : "waiting";
   }
   return result;
 }

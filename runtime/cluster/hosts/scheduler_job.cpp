@@ -30,10 +30,10 @@ std::optional<size_t> number_in(std::string_view text) {
 }
 
 /// Returns the first of these variables that holds an integer.
-std::optional<size_t> number_of(const environment_lookup& look,
+std::optional<size_t> number_of(const environment_lookup& lookup,
                                 std::initializer_list<const char*> names) {
   for (auto name : names)
-    if (auto text = look(name))
+    if (auto text = lookup(name))
       if (auto result = number_in(*text))
         return result;
   return std::nullopt;
@@ -170,15 +170,15 @@ std::vector<std::string> expand_node_list(std::string_view text) {
   return result;
 }
 
-job slurm_job(const environment_lookup& look) {
-  auto list = look("SLURM_JOB_NODELIST");
-  auto own = look("SLURMD_NODENAME");
+job slurm_job(const environment_lookup& lookup) {
+  auto list = lookup("SLURM_JOB_NODELIST");
+  auto own = lookup("SLURMD_NODENAME");
   if (!list || !own)
     throw input_error(
       fmt::format("--slurm: not in a Slurm job: {} is not set; run under "
                   "sbatch, salloc or srun",
                   !list ? "SLURM_JOB_NODELIST" : "SLURMD_NODENAME"));
-  require_one_process_per_host(number_of(look, {"SLURM_LOCALID"}), "--slurm",
+  require_one_process_per_host(number_of(lookup, {"SLURM_LOCALID"}), "--slurm",
                                "srun --ntasks-per-node=1");
   job result;
   result.hosts = expand_node_list(*list);
@@ -188,23 +188,23 @@ job slurm_job(const environment_lookup& look) {
                                   "not in SLURM_JOB_NODELIST ({})",
                                   *own, *list));
   constexpr size_t ports = 20'000;
-  auto id = number_of(look, {"SLURM_JOB_ID"}).value_or(0);
+  auto id = number_of(lookup, {"SLURM_JOB_ID"}).value_or(0);
   result.head
     = {result.hosts.front(), static_cast<uint16_t>(head_port + id % ports)};
   result.threads
-    = number_of(look, {"SLURM_CPUS_PER_TASK", "SLURM_CPUS_ON_NODE"})
+    = number_of(lookup, {"SLURM_CPUS_PER_TASK", "SLURM_CPUS_ON_NODE"})
         .value_or(0);
   return result;
 }
 
 job mpi_job(const std::filesystem::path& hostfile,
-            const environment_lookup& look, const std::string& own_name) {
+            const environment_lookup& lookup, const std::string& own_name) {
   auto all = read_hostfile(hostfile);
   require_one_process_per_host(
-    number_of(look, {"OMPI_COMM_WORLD_LOCAL_RANK", "MPI_LOCALRANKID",
-                     "MV2_COMM_WORLD_LOCAL_RANK"}),
+    number_of(lookup, {"OMPI_COMM_WORLD_LOCAL_RANK", "MPI_LOCALRANKID",
+                       "MV2_COMM_WORLD_LOCAL_RANK"}),
     "--mpi", "mpirun --map-by ppr:1:node");
-  auto size = number_of(look, {"OMPI_COMM_WORLD_SIZE", "PMI_SIZE"});
+  auto size = number_of(lookup, {"OMPI_COMM_WORLD_SIZE", "PMI_SIZE"});
   if (size && *size != all.size())
     throw input_error(
       fmt::format("--mpi: {} processes were started, but {} lists {} hosts; "
@@ -213,8 +213,8 @@ job mpi_job(const std::filesystem::path& hostfile,
   auto own = std::ranges::find_if(
     all, [&](const mpi_host& x) { return same_host(x.name, own_name); });
   if (own == all.end()) {
-    auto rank = number_of(look, {"OMPI_COMM_WORLD_RANK", "PMIX_RANK",
-                                 "PMI_RANK", "MV2_COMM_WORLD_RANK"});
+    auto rank = number_of(lookup, {"OMPI_COMM_WORLD_RANK", "PMIX_RANK",
+                                   "PMI_RANK", "MV2_COMM_WORLD_RANK"});
     if (!rank || *rank >= all.size())
       throw input_error(fmt::format("--mpi: {} does not list host {}, and this "
                                     "process has no valid MPI rank",

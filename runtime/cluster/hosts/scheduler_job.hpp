@@ -37,14 +37,14 @@ std::optional<std::string> environment_variable(const char* name);
 /// Detects the Slurm job inside `sbatch`, `salloc` or `srun`. The port depends
 /// on the job ID, so that jobs can share a host.
 /// @throws input_error outside a job, or with more than one process per host
-job slurm_job(const environment_lookup& look);
+job slurm_job(const environment_lookup& lookup);
 
 /// Detects an Open MPI, MPICH or Intel MPI job. Identifies this host by name,
 /// or else by its MPI rank.
 /// @param hostfile one line per host: "name slots=N" or "name:N"
 /// @throws input_error if the hostfile is invalid or does not match the job
 job mpi_job(const std::filesystem::path& hostfile,
-            const environment_lookup& look, const std::string& own_name);
+            const environment_lookup& lookup, const std::string& own_name);
 
 /// Derives the job from the name of a pod in a Kubernetes StatefulSet or
 /// indexed Job: "trainer-2" has rank 2, and "trainer-0" is the head.

@@ -155,7 +155,7 @@ bool shard_download::step(control_session& session) {
 void shard_download::finish(control_session& session) {
   move_shard(partial_path_, to_);
   try {
-    session.post({{"part taken", true}});
+    session.send({{"part taken", true}});
   } catch (const error&) {
     // Harmless: the host keeps its copy.
   }
@@ -164,7 +164,7 @@ void shard_download::finish(control_session& session) {
 void shard_download::ask(control_session& session) {
   auto& x = files_[current_];
   while (x.requested < x.bytes && x.requested - x.taken < window_bytes) {
-    session.post({{"piece of", current_}, {"from", x.requested}});
+    session.send({{"piece of", current_}, {"from", x.requested}});
     x.requested = std::min(x.bytes, x.requested + shard_chunk_bytes);
   }
 }

@@ -38,21 +38,21 @@ public:
   /// Replaces the link and returns the previous one.
   std::shared_ptr<wire_link> put(std::shared_ptr<wire_link> next) {
     std::lock_guard lock{mutex_};
-    if (guard_)
-      guard_->change();
+    if (filter_)
+      filter_->change();
     return std::exchange(link_, std::move(next));
   }
 
   /// Installs a filter for outgoing messages.
-  void post(std::shared_ptr<send_filter> guard) {
+  void set_filter(std::shared_ptr<send_filter> filter) {
     std::lock_guard lock{mutex_};
-    guard_ = std::move(guard);
+    filter_ = std::move(filter);
   }
 
   /// Calls `f` with the link (or null) while holding the lock that filtered
   /// sends take.
   template <class F>
-  void hold(F f) {
+  void with_link(F f) {
     std::lock_guard lock{mutex_};
     f(link_.get());
   }
@@ -60,8 +60,8 @@ public:
   /// Sends a message over the link, if there is one.
   void send(node_id from, node_id to, const caf::message& content) {
     std::unique_lock lock{mutex_};
-    if (guard_) {
-      if (guard_->passes(from, to, content) && link_)
+    if (filter_) {
+      if (filter_->passes(from, to, content) && link_)
         link_->send(from, to, content);
       return;
     }
@@ -77,7 +77,7 @@ public:
 private:
   mutable std::mutex mutex_;
   std::shared_ptr<wire_link> link_;
-  std::shared_ptr<send_filter> guard_;
+  std::shared_ptr<send_filter> filter_;
   std::shared_ptr<link_meter> meter_ = std::make_shared<link_meter>();
 };
 

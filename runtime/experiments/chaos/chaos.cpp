@@ -94,7 +94,7 @@ public:
     : options_(options), known_(known), on_progress_(on_progress) {
     reject_replaced_settings(options.settings);
     auto loaded = load_scenario(options.scenario, options.settings, known);
-    settle(loaded);
+    normalize_scenario(loaded);
     auto& x = loaded.content;
     auto communication = plan_communication(x, loaded.places).second;
     text_ = chaos_scenario_text(x, x.protocol.factory()->uses(communication));

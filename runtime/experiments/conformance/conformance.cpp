@@ -132,7 +132,7 @@ private:
   conformance_run_outcome run(const std::string& name, const setting_list& more,
                               size_t threads = 1, size_t processes = 1) const {
     auto loaded = scenario_with(more);
-    settle(loaded);
+    normalize_scenario(loaded);
     auto& scenario = loaded.content;
     scenario.name = name;
     auto file = options_.folder / (name + ".toml");

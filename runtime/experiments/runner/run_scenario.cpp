@@ -36,13 +36,13 @@ namespace {
 run_end execute(run_plan& plan, const run_settings& settings,
                 const std::optional<hosts_file>& hosts,
                 const std::filesystem::path& scenario_file,
-                std::shared_ptr<fork_server> copies,
+                std::shared_ptr<fork_server> forkserver,
                 live_status_tracker& observer) {
   if (hosts)
     return run_on_hosts(plan, settings, *hosts, scenario_file, observer,
                         [&] { return to_json(observer.current_status()); });
   if (settings.processes > 1)
-    return run_processes(plan, settings, scenario_file, std::move(copies),
+    return run_processes(plan, settings, scenario_file, std::move(forkserver),
                          observer);
   if (plan.content.clock == "virtual")
     return run_virtual(plan, settings, observer);
@@ -107,7 +107,7 @@ exit_code run_forked_worker(run_plan& plan, const launch_spec& order,
   // two threads at once.
   pin_math_to_one_thread();
   // A standby needs its own fork server, created before any thread starts.
-  auto copies = order.standby ? make_fork_server(plan, order) : nullptr;
+  auto forkserver = order.standby ? make_fork_server(plan, order) : nullptr;
   run_settings settings;
   settings.threads = threads;
   settings.processes = order.where.processes();
@@ -118,7 +118,7 @@ exit_code run_forked_worker(run_plan& plan, const launch_spec& order,
   }
   standby_post post{order, *settings.interrupted};
   return stand_by_head(plan, std::move(settings), order, post, scenario_file,
-                       std::move(copies));
+                       std::move(forkserver));
 }
 
 /// Creates a fork server, so that workers need not reload the dataset. Returns
@@ -191,9 +191,9 @@ exit_code run_with_launch_spec(const run_options& options,
       return run_launched_worker(plan, settings, order, options.scenario);
     // The standby's thread is running, but holds nothing that forked workers
     // need.
-    auto copies = order.network ? nullptr : make_fork_server(plan, order);
+    auto forkserver = order.network ? nullptr : make_fork_server(plan, order);
     return stand_by_head(plan, std::move(settings), order, *post,
-                         options.scenario, std::move(copies));
+                         options.scenario, std::move(forkserver));
   }
   refuse_idle_standby(plan, settings);
   if (!options.quiet)
@@ -203,9 +203,9 @@ exit_code run_with_launch_spec(const run_options& options,
       && parse_recording_level(plan.content.recording) == recording_level::off)
     throw input_error(
       "--view requires a recording, but recording.level is \"off\"");
-  std::shared_ptr<fork_server> copies;
+  std::shared_ptr<fork_server> forkserver;
   if (!hosts && settings.processes > 1)
-    setup.without_thread([&] { copies = make_fork_server(plan, order); });
+    setup.without_thread([&] { forkserver = make_fork_server(plan, order); });
   setup.begin("opening the output directory");
   auto out = options.out.empty() ? default_output_directory(plan.content.name)
                                  : options.out;
@@ -236,7 +236,7 @@ exit_code run_with_launch_spec(const run_options& options,
           metrics.emplace(*options.metrics_port,
                           [&] { return tracker.current_status(); });
         return execute(plan, settings, hosts, out / "scenario.toml",
-                       std::move(copies), tracker);
+                       std::move(forkserver), tracker);
       });
   if (page)
     page->wait_for_interrupt();

@@ -17,7 +17,7 @@ std::string text_of(const report_options& x);
 /// Waits at the side of a run's head, and takes its place, with all reports, if
 /// it dies.
 ///
-/// @param copies as for `run_processes`
+/// @param copies a fork server that holds this plan; may be null
 exit_code stand_by_head(run_plan& plan, run_settings settings,
                         const launch_spec& order, standby_post& post,
                         const std::filesystem::path& scenario_file,

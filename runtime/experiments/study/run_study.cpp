@@ -293,7 +293,7 @@ private:
     auto loaded = load(cell, settings.all_settings());
     deprecations_.print(loaded);
     reject_overridden_keys(loaded);
-    settle(loaded);
+    normalize_scenario(loaded);
     auto& content = loaded.content;
     // CPU kernels are selected once per process.
     if (kernels_.value_or(content.cpu_kernels) != content.cpu_kernels)
@@ -439,7 +439,7 @@ private:
       settings.insert(settings.end(), options_.settings.begin(),
                       options_.settings.end());
       auto loaded = load_scenario(study_.base, settings, known_);
-      settle(loaded);
+      normalize_scenario(loaded);
       auto file = out_ / table.folder() / "best.toml";
       write_file(file, to_toml(loaded.content));
       result += fmt::format("Best configuration of {}: {}.\n", table.title,

@@ -117,7 +117,7 @@ bool pending_deliveries::restore(const due_delivery& x) {
   auto delay = due - std::chrono::nanoseconds{x.msg.origin.sent};
   if (copies_of(key) > 0)
     ++messages.try_emplace(key, in_flight{x.msg, delay, 0})
-        .first->second.copies;
+        .first->second.deliveries_left;
   return true;
 }
 
@@ -150,7 +150,7 @@ std::string pending_deliveries::deliver(const event_row& x,
   if (i == messages.end())
     return "the message was never sent";
   caf::anon_send(to, i->second.msg);
-  if (--i->second.copies == 0)
+  if (--i->second.deliveries_left == 0)
     messages.erase(i);
   return {};
 }

@@ -70,7 +70,7 @@ void replay_prefix::schedule_pending(const cluster& actors,
                       std::move(content));
   };
   for (const auto& [key, x] : pending.messages)
-    for (auto i = x.copies; i > 0; --i)
+    for (auto i = x.deliveries_left; i > 0; --i)
       deliver(key, x.msg.origin.sent + x.delay.count(),
               caf::make_message(x.msg));
   for (const auto& [id, x] : pending.computations)

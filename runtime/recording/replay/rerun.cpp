@@ -267,7 +267,8 @@ bool rerun::is_same(const snapshot& x, const snapshot& y) {
            && std::ranges::equal(a.tensors, b.tensors, same_tensor);
   };
   auto same_message = [](const auto& a, const auto& b) {
-    return a.first == b.first && a.second.copies == b.second.copies
+    return a.first == b.first
+           && a.second.deliveries_left == b.second.deliveries_left
            && a.second.msg.origin.digest == b.second.msg.origin.digest;
   };
   return x.computing == y.computing

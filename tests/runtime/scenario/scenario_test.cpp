@@ -197,7 +197,7 @@ TEST_CASE("every shipped scenario is valid", "[scenario]") {
     // The protocol must also use every key that is set.
     CHECK_NOTHROW([&] {
       auto loaded = load_scenario(file.path(), {}, known);
-      settle(loaded);
+      normalize_scenario(loaded);
     }());
     ++count;
   }
