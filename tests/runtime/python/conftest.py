@@ -1,0 +1,57 @@
+"""Runs the program named by CAPS_RUNTIME on the tasks in tasks/."""
+
+import csv
+import os
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+
+class Sandbox:
+    """A directory with copies of the test tasks, in which the program runs."""
+
+    def __init__(self, path):
+        self.path = path
+        self.environment = {**os.environ, "CAPS_PYTHON": sys.executable}
+        shutil.copytree(Path(__file__).parent / "tasks", path, dirs_exist_ok=True)
+
+    def start(self, *arguments):
+        return subprocess.Popen(
+            [os.environ["CAPS_RUNTIME"], *arguments], cwd=self.path, env=self.environment,
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+
+    def command(self, *arguments, code=0):
+        """Checks the exit code and returns the output."""
+        with self.start(*arguments) as process:
+            try:
+                output = process.communicate(timeout=300)[0]
+            finally:
+                process.kill()
+        assert process.returncode == code, output
+        return output
+
+    def train(self, scenario, *settings, out="out", threads=1, flags=(), code=0):
+        overrides = [f"--set={x}" for x in settings]
+        return self.command(f"--scenario={scenario}.toml", f"--out={out}", f"--threads={threads}", *flags, *overrides, code=code)
+
+    def weights(self, out="out", node=0):
+        from safetensors.torch import load_file
+
+        return load_file(self.path / out / f"{node}.safetensors")
+
+    def metrics(self, out="out"):
+        with open(self.path / out / "metrics.csv") as file:
+            return list(csv.DictReader(file))
+
+
+@pytest.fixture
+def sandbox(tmp_path):
+    return Sandbox(tmp_path)
+
+
+@pytest.fixture(scope="module")
+def shared_sandbox(tmp_path_factory):
+    return Sandbox(tmp_path_factory.mktemp("shared"))

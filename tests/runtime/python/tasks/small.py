@@ -1,0 +1,79 @@
+"""Small tasks, some of which fail on request."""
+
+import os
+import random
+import signal
+import subprocess
+import time
+
+import numpy as np
+import torch
+from torch import nn
+
+import caps_runtime as caps
+
+
+class Augmented(torch.utils.data.Dataset):
+    def __init__(self, size):
+        self.x = torch.randn(size, 4)
+        self.y = (self.x[:, 0] > 0).long()
+
+    def __len__(self):
+        return len(self.x)
+
+    def __getitem__(self, i):
+        return self.x[i] + 0.1 * (torch.randn(4) + np.random.rand() + random.random()), self.y[i]
+
+
+def make_task(**options):
+    print("options:", options)
+    frozen = nn.Linear(4, 8).requires_grad_(False)
+    model = nn.Sequential(frozen, nn.BatchNorm1d(8), nn.Dropout(0.3), nn.Linear(8, 2))
+    train = Augmented(24)
+    return caps.Task(model, train, Augmented(8), labels=train.y)
+
+
+def failing(how):
+    task = make_task()
+    task.model[3].register_buffer("table", torch.zeros(2, 2))
+    history = []
+
+    def loss(model, batch):
+        if how == "hidden_state":
+            history.append(None)
+        elif model.training and model[1].num_batches_tracked == 4:
+            fail(how, model)
+        return model(batch[0]).square().mean() + len(history)
+
+    task.loss = loss
+    if how == "version":
+        task.protocol_version = 0
+    return task
+
+
+def fail(how, model):
+    if how == "exception":
+        raise ValueError("bad batch")
+    if how == "crash":
+        os.kill(os.getpid(), signal.SIGSEGV)
+    if how == "constant":
+        model[3].table.data += 1
+    if how == "hang":
+        print("hanging", subprocess.Popen(["sleep", "600"]).pid)
+        time.sleep(600)
+
+
+def per_node(dtype):
+    """Node i has sequences of the value i + 1, so the loss shows which data was used."""
+    model = nn.Linear(1, 1).to(getattr(torch, dtype))
+
+    def loss(model, batch):
+        output = model(torch.ones(1, 1, dtype=model.weight.dtype))
+        return batch.mean() + 0 * output.sum(), {"bytes": output.element_size()}
+
+    def data(node):
+        return [torch.full((node,), float(node))] * 4
+
+    return caps.Task(
+        model, train=lambda node: data(node + 1), test=data, loss=loss, collate=torch.cat, count=len,
+        metrics=lambda _, batch: {"square": batch.square().mean()}, perplexity=True)

@@ -1,0 +1,49 @@
+"""Errors in tasks, and workers that crash or hang."""
+
+import pytest
+
+
+def failing(how):
+    return f"task={{python='small.py:failing', options={{how='{how}'}}}}"
+
+
+@pytest.mark.parametrize(
+    ("how", "code", "messages"),
+    [
+        ("exception", 1, ['small.py", line', "ValueError: bad batch"]),
+        ("constant", 1, ["Task(state=['3.table'])"]),
+        ("crash", 5, ["killed by signal 11", "in fail"]),
+        ("hang", 5, ["did not respond within 3s", "in fail"]),
+    ],
+)
+def test_a_failed_step_is_located_and_keeps_the_results(sandbox, how, code, messages):
+    output = sandbox.train("ring", failing(how), "task.timeout=3s", code=code)
+    for message in ["node 0 at step 5", *messages]:
+        assert message in output
+    assert {"1", "2"} <= {x["epoch"] for x in sandbox.metrics()}
+    assert sandbox.weights()["1.num_batches_tracked"] == 4
+
+
+@pytest.mark.parametrize(
+    ("setting", "message"),
+    [
+        (failing("hidden_state"), "state that cannot be kept per node"),
+        (failing("version"), "protocol version 0"),
+        ("task.python=small.py:typo", "has no function 'typo'"),
+        ("task.python=typo.py:make_task", "expected a Python file"),
+    ],
+)
+def test_invalid_tasks_are_refused_before_training(sandbox, setting, message):
+    assert message in sandbox.train("ring", setting, code=2)
+
+
+def test_a_missing_interpreter_is_explained(sandbox):
+    sandbox.environment["CAPS_PYTHON"] = "no-such-python"
+    assert "set CAPS_PYTHON" in sandbox.train("ring", code=2)
+
+
+def test_a_busy_worker_and_its_children_die_with_the_program(sandbox):
+    process = sandbox.start("--scenario=ring.toml", "--threads=1", f"--set={failing('hang')}")
+    assert any("hanging" in line for line in process.stdout)
+    process.kill()
+    process.communicate(timeout=30)  # a survivor would keep the output open

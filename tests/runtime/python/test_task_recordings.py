@@ -1,0 +1,61 @@
+"""Reproducibility of tasks, and the tools that open their recordings."""
+
+import json
+
+import pytest
+from torch.testing import assert_close
+
+
+@pytest.fixture(scope="module")
+def recorded(shared_sandbox):
+    shared_sandbox.train("ring")
+    return shared_sandbox
+
+
+def assert_same_bits(sandbox, out):
+    assert_close(sandbox.weights(out), sandbox.weights(), atol=0, rtol=0)
+
+
+def test_results_do_not_depend_on_the_worker_count(recorded):
+    assert recorded.train("ring", out="two", threads=2).count("options:") == 2
+    assert_same_bits(recorded, "two")
+    assert [x["test_loss"] for x in recorded.metrics("two")] == [x["test_loss"] for x in recorded.metrics()]
+
+
+def test_a_fork_restores_all_state_of_a_model(sandbox):
+    sandbox.train("ring", "task.python=quirks.py:make_task", "recording.snapshot_steps=0")
+    sandbox.command("fork", "out/run.caps", "--at=50", "--out=fork", "--trust", "--threads=2")
+    assert_same_bits(sandbox, "fork")
+
+
+def test_evaluate_reproduces_the_test_loss(recorded):
+    output = recorded.command("evaluate", "out/0.safetensors", "--trust", "--threads=1", "--json")
+    last = [x for x in recorded.metrics() if x["node"] == "0"][-1]
+    (result,) = json.loads(output.removeprefix("options: {}"))["files"]
+    assert result["loss"] == pytest.approx(float(last["test_loss"]))
+
+
+@pytest.mark.parametrize(
+    ("command", "code"),
+    [
+        ("fork out/run.caps --at=5", 2),
+        ("replay out/run.caps --verify", 2),
+        ("evaluate out", 2),
+        ("landscape out", 2),
+        ("report out", 0),
+        ("replay out/run.caps --command=step", 0),
+    ],
+)
+def test_no_code_runs_without_trust(recorded, command, code):
+    output = recorded.command(*command.split(), code=code)
+    assert "options:" not in output
+    assert code == 0 or "pass --trust" in output
+
+
+def test_changed_code_is_refused(sandbox):
+    (sandbox.path / "outer.py").write_text("from small import make_task\n")
+    sandbox.train("ring", "task.python=outer.py:make_task")
+    for name, code, message in [("small.py", 3, "has changed"), ("outer.py", 2, "SHA-256")]:
+        with open(sandbox.path / name, "a") as file:
+            file.write("edited = True\n")
+        assert message in sandbox.command("fork", "out/run.caps", "--at=5", "--trust", code=code)

@@ -1,0 +1,71 @@
+"""Tasks against plain PyTorch."""
+
+import math
+
+import pytest
+import torch
+from safetensors.torch import save_file
+from tasks import quirks, small
+from torch.testing import assert_close
+from torch.utils.data import default_collate
+
+OPTIMIZERS = {"sgd": torch.optim.SGD, "adamw": torch.optim.AdamW}
+
+
+@pytest.mark.parametrize(
+    ("name", "options", "dtype", "sparse", "tolerance"),
+    [
+        ("sgd", {"momentum": 0.9}, "float32", True, 1e-5),
+        ("adamw", {"weight_decay": 0.5}, "float64", False, 1e-9),
+    ],
+)
+def test_ten_steps_match_a_pytorch_loop(sandbox, name, options, dtype, sparse, tolerance):
+    sandbox.train(
+        "single",
+        "task.python=quirks.py:make_task",
+        f"task.options={{dtype='{dtype}', sparse={str(sparse).lower()}}}",
+        *(f"optimizer.{key}={value}" for key, value in {"name": name, **options}.items()),
+    )
+    torch.manual_seed(5)
+    task = quirks.make_task(dtype, sparse)
+    batch = default_collate(task.train)
+    optimizer = OPTIMIZERS[name](task.model.parameters(), lr=0.01, **options)
+    for _ in range(10):
+        optimizer.zero_grad(set_to_none=True)
+        task.loss(task.model, batch).backward()
+        optimizer.step()
+    assert_close(sandbox.weights(), task.model.state_dict(), atol=tolerance, rtol=0)
+    expected = task.loss(task.model.eval(), batch).item()
+    assert float(sandbox.metrics()[-1]["test_loss"]) == pytest.approx(expected, rel=1e-5)
+
+
+@pytest.mark.parametrize("save", [torch.save, save_file])
+def test_a_state_dict_replaces_frozen_and_trainable_weights(sandbox, save):
+    model = small.make_task().model
+    save(model.state_dict(), sandbox.path / "start")
+    output = sandbox.train("ring", "model.init_from=start", "optimizer.lr=0")
+    assert "(34 parameters)" in output  # without the 40 frozen ones
+    loaded = small.make_task().model
+    loaded.load_state_dict(sandbox.weights(), strict=True)
+    assert_close(list(loaded.parameters()), list(model.parameters()))
+
+
+@pytest.mark.parametrize(("dtype", "autocast"), [("float32", "bfloat16"), ("bfloat16", "none")])
+def test_per_node_data_and_token_weighted_means_in_bfloat16(sandbox, dtype, autocast):
+    sandbox.train("ring", "task.python=small:per_node", f"task.options.dtype={dtype}", f"task.autocast={autocast}")
+    rows = sandbox.metrics()
+    assert {(x["node"], float(x["train_loss"])) for x in rows} == {("0", 1), ("1", 2), ("2", 3)}
+    last = rows[-1]
+    # The test batches hold no tokens, four ones and eight twos.
+    assert float(last["test_perplexity"]) == pytest.approx(math.exp(20 / 12))
+    assert float(last["test_square"]) == 3
+    assert float(last["train_bytes"]) == float(last["test_bytes"]) == 2
+    assert sandbox.weights()["weight"].dtype == getattr(torch, dtype)
+
+
+def test_options_reach_the_task_and_labels_the_partitioner(sandbox):
+    options = "{a=0.1, b=[1, 'é\"', {c=true}], 'd e'={f=-inf}}"
+    settings = [f"task.options={options}", "task.options.g.h=2.0", "partition.kind=shards"]
+    output = sandbox.command("check", "ring.toml", *(f"--set={x}" for x in settings))
+    expected = {"a": 0.1, "b": [1, 'é"', {"c": True}], "d e": {"f": -math.inf}, "g": {"h": 2.0}}
+    assert f"options: {expected}" in output
