@@ -24,10 +24,11 @@ at::Tensor forward_change(const node_environment& environment,
                           const at::Tensor& before, const at::Tensor& after) {
   if (after.is_same(before))
     return {};
-  if (!environment.servers.empty())
+  // These workers send only gradients, so the change would be lost.
+  if (!environment.servers.empty() && environment.protocol->local_steps() == 1)
     throw input_error("the forward pass modified the parameters (as Embedding "
-                      "does with max_norm), which is not supported with "
-                      "parameter servers; use a decentralized protocol");
+                      "does with max_norm), but the servers would overwrite "
+                      "them; use a decentralized protocol or local steps");
   return after.sub(before);
 }
 

@@ -87,6 +87,7 @@ void node::guarded(F f) {
     f();
   } catch (const error& e) {
     fail_with(e.code() == exit_code::diverged ? error_code::diverged
+              : e.code() == exit_code::lost   ? error_code::deadline_passed
                                               : error_code::fault,
               e);
   } catch (const std::exception& e) {

@@ -4,6 +4,7 @@ import numpy as np
 import pytest
 import torch
 from torch import nn
+from torch.jit._script import script  # no longer public in recent versions
 from torch.nn import functional
 from torch.testing import assert_close
 
@@ -22,7 +23,7 @@ class FrozenBatchNorm(nn.Module):
 
 
 def train(sandbox, model, *settings, targets=LABELS, code=0):
-    torch.jit.script(model).save(str(sandbox.path / "net.pt"))
+    script(model).save(str(sandbox.path / "net.pt"))
     np.savez(sandbox.path / "data", x_train=INPUTS, y_train=targets, x_test=INPUTS, y_test=targets)
     data = "data={name='npz', path='data.npz', mean=[0], std=[1]}"
     return sandbox.train("single", "model={name='torchscript', file='net.pt'}", data, *settings, code=code)

@@ -10,10 +10,11 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 import torch
+from torch.nn.modules.batchnorm import _NormBase
 
 from .errors import TaskError
 from .objective import Objective
-from .slots import Slot, attribute_slots, buffer_slots, parameter_slots
+from .slots import Slot, attribute_slots, buffer_slots, flag_slots, parameter_slots
 from .tensors import have_same_bits, is_storable
 
 #: Runs the same forward pass on every call and returns its loss.
@@ -47,7 +48,7 @@ def take_inventory(objective: Objective, trial_pass: TrialPass) -> Inventory:
     shapes = _state_dict_shapes(model)
     trial = _Trial(trainable, registered, attributes)
     trial.changed.update(_named(registered + attributes, objective.task.state))
-    trial.run(objective, trial_pass)
+    trial.run(trial_pass, objective.device)
     if resized := shapes.items() ^ _state_dict_shapes(model).items():
         raise TaskError(
             f"the forward pass creates or resizes '{min(x for x, _ in resized)}'; "
@@ -56,7 +57,8 @@ def take_inventory(objective: Objective, trial_pass: TrialPass) -> Inventory:
     views = _views_of(trainable, registered + attributes)
     registered, attributes = ([x for x in xs if x not in views] for xs in (registered, attributes))
     result = Inventory(trainable, [], [], set(shapes), set(views.values()))
-    counting = {x.module for x in trial.changed}
+    # A module with state of its own may count steps and change anything else at a later one.
+    counting = {x.module for x in trial.changed if not isinstance(x.module, _NormBase)}
     for slot in filter(Slot.has_original_shape, registered):
         likely = slot.name in shapes and _resembles_statistic(slot, slot.module in counting)
         is_state = likely or slot in trial.changed
@@ -65,7 +67,8 @@ def take_inventory(objective: Objective, trial_pass: TrialPass) -> Inventory:
         if slot in trial.changed:
             result.state.append(slot)
         elif slot.module in counting and not trial.has_written(slot):
-            result.constants.append(slot)  # the module may change it at a later step
+            result.constants.append(slot)
+    result.state += flag_slots(model, counting)
     return result
 
 
@@ -80,10 +83,8 @@ class _Trial:
         self._fingerprints = {x: x.fingerprint() for x in registered + attributes}
         self.changed: set[Slot] = set()
 
-    def run(self, objective: Objective, trial_pass: TrialPass) -> None:
+    def run(self, trial_pass: TrialPass, device: torch.device) -> None:
         first = self._perturbed(trial_pass)
-        with objective.evaluating():  # an override of train() may modify weights
-            pass
         self.changed.update(
             x for x in self._registered if x.has_original_shape() and self.has_written(x)
         )
@@ -97,7 +98,7 @@ class _Trial:
             self.changed.update(counters)
             last = self._perturbed(trial_pass)
         self._restore()
-        if objective.device.type == "cpu" and not have_same_bits(first, last):
+        if device.type == "cpu" and not have_same_bits(first, last):
             raise TaskError(
                 f"the same batch, weights and seed gave the losses {first.item()} and "
                 f"{last.item()}, so the task has state that cannot be kept per node; store it "
@@ -122,6 +123,7 @@ class _Trial:
                 slot.assign(value)
         for slot in self._trainable:
             slot.assign(self._initial[slot])
+            slot.value.requires_grad = True
 
 
 def _views_of(parameters: list[Slot], others: list[Slot]) -> dict[Slot, Slot]:

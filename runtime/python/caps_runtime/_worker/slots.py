@@ -96,8 +96,32 @@ def attribute_slots(model: torch.nn.Module) -> list[Slot]:
     return [x for x in _slots(model, "__dict__") if x.key not in inherited]
 
 
+def flag_slots(model: torch.nn.Module, roots: set[torch.nn.Module]) -> list[Slot]:
+    """Lists ``training`` of the modules within `roots`, and ``requires_grad`` where it is set."""
+    modules = {x for root in roots for x in root.modules()}
+    modes = [Slot(name, x, _Properties(x), "training") for name, x in model.named_modules() if x in modules]
+    return modes + [
+        Slot(x.name, x.module, _Properties(x.value), "requires_grad")
+        for x in parameter_slots(model)
+        if x.module in modules and x.value.requires_grad
+    ]
+
+
 def total_numel(slots: list[Slot]) -> int:
     return sum(x.shape.numel() for x in slots)
+
+
+class _Properties:
+    """The attributes of an object as the table of a slot."""
+
+    def __init__(self, owner: Any) -> None:
+        self._owner = owner
+
+    def __getitem__(self, key: str) -> Any:
+        return getattr(self._owner, key)
+
+    def __setitem__(self, key: str, value: Any) -> None:
+        setattr(self._owner, key, value)
 
 
 def _slots(model: torch.nn.Module, table_name: str) -> Iterator[Slot]:

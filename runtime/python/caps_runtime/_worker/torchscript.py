@@ -95,9 +95,13 @@ class ScriptObjective(Objective):
 
 def _load(file: str) -> torch.nn.Module:
     try:
+        from torch.jit._serialization import load  # no longer public in recent versions
+
         with warnings.catch_warnings():
             warnings.simplefilter("ignore")  # TorchScript is deprecated
-            return torch.jit.load(file, map_location="cpu")
+            return load(file, map_location="cpu")
+    except ImportError:
+        raise TaskError(f"PyTorch {torch.__version__} does not support TorchScript; use task.python") from None
     except RuntimeError as error:
         raise TaskError(
             f"{file}: PyTorch {torch.__version__} cannot load it, expected a module saved by "

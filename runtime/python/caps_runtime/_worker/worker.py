@@ -181,7 +181,9 @@ class Worker:
 
         def trial_pass() -> torch.Tensor:
             seed_generators(settings.seed)
-            return self._objective.training_scores(copy.deepcopy(batch)).loss.detach()
+            scores = self._objective.training_scores(copy.deepcopy(batch))
+            with self._objective.evaluating():  # an override of train() may modify weights
+                return scores.loss.detach()
 
         self._inventory = take_inventory(self._objective, trial_pass)
 

@@ -14,15 +14,18 @@ class AlwaysEval(nn.BatchNorm1d):
 
 
 class Warmup(nn.Module):
-    """Counts steps in a plain attribute, which it saves as extra state."""
+    """Counts steps in a plain attribute, which it saves as extra state, and then freezes."""
 
     def __init__(self):
         super().__init__()
         self.calls = 0
+        self.norm = nn.BatchNorm1d(4)
 
     def forward(self, x):
         self.calls += self.training
-        return x * min(1, self.calls / 5)
+        if self.training and self.calls == 7:
+            self.norm.eval().requires_grad_(False)
+        return self.norm(x) * min(1, self.calls / 5)
 
     def get_extra_state(self):
         return torch.tensor(self.calls)
