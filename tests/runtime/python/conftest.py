@@ -20,8 +20,14 @@ class Sandbox:
 
     def start(self, *arguments):
         return subprocess.Popen(
-            [os.environ["CAPS_RUNTIME"], *arguments], cwd=self.path, env=self.environment,
-            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+            [os.environ["CAPS_RUNTIME"], *arguments],
+            cwd=self.path,
+            env=self.environment,
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+        )
 
     def command(self, *arguments, code=0):
         """Checks the exit code and returns the output."""
@@ -35,7 +41,14 @@ class Sandbox:
 
     def train(self, scenario, *settings, out="out", threads=1, flags=(), code=0):
         overrides = [f"--set={x}" for x in settings]
-        return self.command(f"--scenario={scenario}.toml", f"--out={out}", f"--threads={threads}", *flags, *overrides, code=code)
+        return self.command(
+            f"--scenario={scenario}.toml",
+            f"--out={out}",
+            f"--threads={threads}",
+            *flags,
+            *overrides,
+            code=code,
+        )
 
     def weights(self, out="out", node=0):
         from safetensors.torch import load_file

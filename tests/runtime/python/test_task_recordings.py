@@ -19,7 +19,9 @@ def assert_same_bits(sandbox, out):
 def test_results_do_not_depend_on_the_worker_count(recorded):
     assert recorded.train("ring", out="two", threads=2).count("options:") == 2
     assert_same_bits(recorded, "two")
-    assert [x["test_loss"] for x in recorded.metrics("two")] == [x["test_loss"] for x in recorded.metrics()]
+    assert [x["test_loss"] for x in recorded.metrics("two")] == [
+        x["test_loss"] for x in recorded.metrics()
+    ]
 
 
 def test_a_fork_restores_all_state_of_a_model(sandbox):

@@ -5,9 +5,10 @@ import math
 import pytest
 import torch
 from safetensors.torch import save_file
-from tasks import quirks, small
 from torch.testing import assert_close
 from torch.utils.data import default_collate
+
+from tasks import quirks, small
 
 OPTIMIZERS = {"sgd": torch.optim.SGD, "adamw": torch.optim.AdamW}
 
@@ -52,7 +53,12 @@ def test_a_state_dict_replaces_frozen_and_trainable_weights(sandbox, save):
 
 @pytest.mark.parametrize(("dtype", "autocast"), [("float32", "bfloat16"), ("bfloat16", "none")])
 def test_per_node_data_and_token_weighted_means_in_bfloat16(sandbox, dtype, autocast):
-    sandbox.train("ring", "task.python=small:per_node", f"task.options.dtype={dtype}", f"task.autocast={autocast}")
+    sandbox.train(
+        "ring",
+        "task.python=small:per_node",
+        f"task.options.dtype={dtype}",
+        f"task.autocast={autocast}",
+    )
     rows = sandbox.metrics()
     assert {(x["node"], float(x["train_loss"])) for x in rows} == {("0", 1), ("1", 2), ("2", 3)}
     last = rows[-1]

@@ -26,7 +26,9 @@ def train(sandbox, model, *settings, targets=LABELS, code=0):
     script(model).save(str(sandbox.path / "net.pt"))
     np.savez(sandbox.path / "data", x_train=INPUTS, y_train=targets, x_test=INPUTS, y_test=targets)
     data = "data={name='npz', path='data.npz', mean=[0], std=[1]}"
-    return sandbox.train("single", "model={name='torchscript', file='net.pt'}", data, *settings, code=code)
+    return sandbox.train(
+        "single", "model={name='torchscript', file='net.pt'}", data, *settings, code=code
+    )
 
 
 @pytest.mark.parametrize(
@@ -41,7 +43,9 @@ def test_frozen_tied_and_normalized_layers_match_pytorch(sandbox, outputs, targe
     first, tied, frozen = (nn.Linear(4, 4) for _ in range(3))
     tied.weight = first.weight
     frozen.requires_grad_(False)
-    model = nn.Sequential(FrozenBatchNorm(), first, nn.BatchNorm1d(4), tied, frozen, nn.Linear(4, outputs))
+    model = nn.Sequential(
+        FrozenBatchNorm(), first, nn.BatchNorm1d(4), tied, frozen, nn.Linear(4, outputs)
+    )
     train(sandbox, model, targets=targets)
     optimizer = torch.optim.SGD(model.parameters(), lr=0.01)
     for _ in range(10):

@@ -99,7 +99,11 @@ def attribute_slots(model: torch.nn.Module) -> list[Slot]:
 def flag_slots(model: torch.nn.Module, roots: set[torch.nn.Module]) -> list[Slot]:
     """Lists ``training`` of the modules within `roots`, and ``requires_grad`` where it is set."""
     modules = {x for root in roots for x in root.modules()}
-    modes = [Slot(name, x, _Properties(x), "training") for name, x in model.named_modules() if x in modules]
+    modes = [
+        Slot(name, x, _Properties(x), "training")
+        for name, x in model.named_modules()
+        if x in modules
+    ]
     return modes + [
         Slot(x.name, x.module, _Properties(x.value), "requires_grad")
         for x in parameter_slots(model)

@@ -101,7 +101,9 @@ def _load(file: str) -> torch.nn.Module:
             warnings.simplefilter("ignore")  # TorchScript is deprecated
             return load(file, map_location="cpu")
     except ImportError:
-        raise TaskError(f"PyTorch {torch.__version__} does not support TorchScript; use task.python") from None
+        raise TaskError(
+            f"PyTorch {torch.__version__} does not support TorchScript; use task.python"
+        ) from None
     except RuntimeError as error:
         raise TaskError(
             f"{file}: PyTorch {torch.__version__} cannot load it, expected a module saved by "

@@ -75,6 +75,7 @@ class Quirks(nn.Module):
             nn.utils.spectral_norm(nn.Linear(4, 4)),
             nn.utils.parametrizations.spectral_norm(nn.Linear(4, 4)),
             nn.LazyLinear(4),
+            nn.Tanh(),
             Warmup(),
         )
         self.scale = nn.Parameter(torch.tensor(1.5))
@@ -105,7 +106,10 @@ def loss(model, batch):
 def make_task(dtype="float32", sparse=False):
     torch.set_default_dtype(getattr(torch, dtype))
     data = [
-        {"inputs": {"tokens": torch.randint(7, (3,)), "image": torch.randn(2, 2, 2)}, "label": i % 7}
+        {
+            "inputs": {"tokens": torch.randint(7, (3,)), "image": torch.randn(2, 2, 2)},
+            "label": i % 7,
+        }
         for i in range(24)
     ]
     model = Quirks(sparse)

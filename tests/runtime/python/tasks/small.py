@@ -75,5 +75,12 @@ def per_node(dtype):
         return [torch.full((node,), float(node))] * 4
 
     return caps.Task(
-        model, train=lambda node: data(node + 1), test=data, loss=loss, collate=torch.cat, count=len,
-        metrics=lambda _, batch: {"square": batch.square().mean()}, perplexity=True)
+        model,
+        train=lambda node: data(node + 1),
+        test=data,
+        loss=loss,
+        collate=torch.cat,
+        count=len,
+        metrics=lambda _, batch: {"square": batch.square().mean()},
+        perplexity=True,
+    )
