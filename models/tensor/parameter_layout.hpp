@@ -89,6 +89,11 @@ public:
   /// Number of buffer elements.
   int64_t buffer_numel() const noexcept { return buffer_numel_; }
 
+  /// Number of trailing buffer elements that peers do not average: counters and
+  /// flags, which a neighbor's older values would set back.
+  int64_t local_buffer_numel() const noexcept { return local_buffer_numel_; }
+  void local_buffer_numel(int64_t x) noexcept { local_buffer_numel_ = x; }
+
   /// A machine-independent hash of names and shapes, so that processes detect
   /// mismatched models early.
   uint64_t digest() const;
@@ -106,6 +111,7 @@ private:
   std::vector<buffer_entry> buffers_;
   int64_t numel_ = 0;
   int64_t buffer_numel_ = 0;
+  int64_t local_buffer_numel_ = 0;
 };
 
 /// Returns the layout of the shard [offset, offset + numel). A partially

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "actors/protocols/base/local_buffers.hpp"
 #include <algorithm>
 #include <limits>
 
@@ -383,9 +384,10 @@ void peer_protocol::store_buffers(size_t index, const arrival& x) {
 }
 
 void peer_protocol::mix_buffers() {
-  auto& own = context_.parameters().buffers();
-  own.renew([&](const at::Tensor& next) {
-    average_buffers(own.read(), incoming_, next);
+  average_shared_buffers(context_.parameters(), [&](flat_buffer& own) {
+    own.renew([&](const at::Tensor& next) {
+      average_buffers(own.read(), incoming_, next);
+    });
   });
 }
 

@@ -11,6 +11,7 @@
 
 #include <fmt/format.h>
 
+#include "actors/protocols/base/local_buffers.hpp"
 #include <algorithm>
 #include <array>
 #include <utility>
@@ -223,7 +224,8 @@ private:
       = context_.accept(x.stamp, x.buffers, own.layout().buffer_numel());
     if (!buffers.defined())
       return false;
-    own.buffers().adopt(std::move(buffers));
+    average_shared_buffers(
+      own, [&](flat_buffer& target) { target.adopt(std::move(buffers)); });
     return true;
   }
 
@@ -301,7 +303,8 @@ private:
         = context_.accept(x.stamp, x.buffers, own.layout().buffer_numel());
       if (!buffers.defined())
         return;
-      average_both(own.buffers(), buffers);
+      average_shared_buffers(
+        own, [&](flat_buffer& target) { average_both(target, buffers); });
     }
     mean.weights = context_.weights_payload();
     mean.buffers = buffers_payload();

@@ -164,6 +164,7 @@ task_description describe_worker_task(const python_worker& worker) {
   }
   for (const auto& x : fields.at("buffers"))
     layout->add_buffer(x.at("name"), x.at("shape"), 0);
+  layout->local_buffer_numel(fields.at("local_buffer_numel"));
   return {.layout = std::move(layout),
           .start = {worker.weights().clone(), worker.buffers().clone()},
           .is_dynamic = true,

@@ -24,6 +24,12 @@ def test_results_do_not_depend_on_the_worker_count(recorded):
     ]
 
 
+def test_peers_do_not_average_counters(recorded):
+    recorded.train("ring", "protocol.name=ad_psgd", "nodes.count=2", out="pairs")
+    assert recorded.weights()["1.num_batches_tracked"] == 6
+    assert recorded.weights("pairs")["1.num_batches_tracked"] == 9
+
+
 def test_a_fork_restores_all_state_of_a_model(sandbox):
     sandbox.train("ring", "task.python=quirks.py:make_task", "recording.snapshot_steps=0")
     sandbox.command("fork", "out/run.caps", "--at=50", "--out=fork", "--trust", "--threads=2")

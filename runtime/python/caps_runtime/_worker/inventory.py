@@ -27,7 +27,7 @@ class Inventory:
 
     #: Trainable parameters; they form a node's weight vector.
     parameters: list[Slot]
-    #: Other values that training changes; they form a node's buffer vector.
+    #: Other values that training changes; they form a node's buffer vector, local ones last.
     state: list[Slot]
     #: Values that all nodes share and that must not change.
     constants: list[Slot]
@@ -68,7 +68,7 @@ def take_inventory(objective: Objective, trial_pass: TrialPass) -> Inventory:
             result.state.append(slot)
         elif slot.module in counting and not trial.has_written(slot):
             result.constants.append(slot)
-    result.state += flag_slots(model, counting)
+    result.state = sorted(result.state + flag_slots(model, counting), key=Slot.is_local)
     return result
 
 

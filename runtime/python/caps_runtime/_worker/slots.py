@@ -37,11 +37,15 @@ class Slot:
             return value.data
         return torch.tensor(value, dtype=torch.float64 if isinstance(value, float) else None)
 
+    def is_local(self) -> bool:
+        """Whether peers keep their own value instead of averaging it."""
+        return not (torch.is_tensor(self.value) and self.value.is_floating_point())
+
     def has_original_shape(self) -> bool:
         return _is_numeric(self.value) and getattr(self.value, "shape", ()) == self.shape
 
     def assign(self, source: torch.Tensor) -> None:
-        """Sets the value, keeping its type. Integers are rounded, since nodes average them."""
+        """Sets the value, keeping its type. Integers are rounded, since servers average them."""
         current = self.tensor()
         if source.is_floating_point() and not current.is_floating_point():
             source = source.round()

@@ -41,7 +41,7 @@ class ScriptObjective(Objective):
         self._loss, self._label_smoothing = loss, label_smoothing
         if not self._classes and (loss not in ("default", "mse") or label_smoothing):
             raise TaskError(
-                'training.loss: cross entropy requires class labels, but the data has none; use "mse"'
+                'training.loss: cross entropy requires class labels; use "mse"'
             )
         if initialization:
             for slot in parameter_slots(self.model) + buffer_slots(self.model):

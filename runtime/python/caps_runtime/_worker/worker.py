@@ -85,6 +85,7 @@ class Worker:
             dtype=dtype,
             numel=len(self._vectors.weights),
             buffer_numel=len(self._vectors.buffers),
+            local_buffer_numel=sum(x.shape.numel() for x in self._inventory.state if x.is_local()),
             parameters=[
                 {
                     "name": x.name,
