@@ -88,6 +88,8 @@ worker_message worker_channel::call(const std::string& method,
                                 checksums::verified_if_present);
   if (auto i = reply.metadata.find("error"); i != reply.metadata.end())
     throw input_error(i->second);
+  if (auto i = reply.metadata.find("fatal"); i != reply.metadata.end())
+    throw worker_lost_error(i->second, exit_code::failure);
   return {nlohmann::json::parse(reply.metadata.at("fields")),
           std::move(reply.tensors)};
 }

@@ -25,11 +25,12 @@ struct worker_message {
   at::Tensor tensor(std::string_view name) const;
 };
 
-/// A Python worker has crashed or timed out.
+/// A Python worker has crashed, timed out or become unusable.
 class worker_lost_error : public error {
 public:
-  explicit worker_lost_error(const std::string& what)
-    : error(what, exit_code::lost) {}
+  explicit worker_lost_error(const std::string& what,
+                             exit_code status = exit_code::lost)
+    : error(what, status) {}
 };
 
 /// Owns a Python interpreter that runs `caps_runtime._worker`, and the socket

@@ -9,7 +9,7 @@ import signal
 import socket
 import sys
 
-from .errors import TaskError, format_error
+from .errors import CorruptModelError, TaskError, format_error
 from .wire import Channel
 
 
@@ -28,7 +28,7 @@ def main(socket_fd: int, memory_fd: int) -> None:
             worker = worker or _import_worker()(memory_fd)
             reply = worker.handle(request)
         except (Exception, SystemExit) as error:
-            channel.send_error(format_error(error))
+            channel.send_error(format_error(error), isinstance(error, CorruptModelError))
         else:
             channel.send(reply)
     faulthandler.unregister(signal.SIGTERM)  # a slow interpreter shutdown is not a hang

@@ -8,6 +8,10 @@ class TaskError(Exception):
     """An invalid or unsupported task. The message says how to fix it."""
 
 
+class CorruptModelError(TaskError):
+    """A value that all nodes share has changed, so the worker must be replaced."""
+
+
 def format_error(error: BaseException) -> str:
     """Returns a summary line and the traceback without the worker's own frames."""
     if isinstance(error, TaskError):

@@ -8,7 +8,7 @@ import os
 import numpy as np
 import torch
 
-from .errors import TaskError
+from .errors import CorruptModelError, TaskError
 from .inventory import Inventory
 from .objective import describe_value
 from .slots import Slot, total_numel
@@ -125,12 +125,12 @@ class ConstantGuard:
     def check(self) -> None:
         for slot in [x for x, old in self._fingerprints.items() if x.fingerprint() != old]:
             if slot.is_parameter and slot.value.requires_grad:
-                raise TaskError(
+                raise CorruptModelError(
                     f"'{slot.name}' was unfrozen during training; leave requires_grad = True "
                     "and detach it in the steps that should not train it"
                 )
             if slot.name in self._persistent or slot.has_original_shape():
-                raise TaskError(
+                raise CorruptModelError(
                     f"the model changed '{slot.name}', which was constant in the trial steps; "
                     f"pass Task(state=['{slot.name}']) to give each node its own copy"
                 )

@@ -32,5 +32,5 @@ class Channel:
         self._stream.writelines(parts)
         self._stream.flush()
 
-    def send_error(self, text: str) -> None:
-        self.send([encode_header({"__metadata__": {"error": text}})])
+    def send_error(self, text: str, is_fatal: bool) -> None:
+        self.send([encode_header({"__metadata__": {"fatal" if is_fatal else "error": text}})])
