@@ -10,9 +10,13 @@
 
 #include <ATen/ops/cat.h>
 
+#include "messages/error_code.hpp"
+#include "models/base/exception_message.hpp"
 #include <algorithm>
+#include <caf/send.hpp>
 #include <cmath>
 #include <exception>
+#include <fmt/format.h>
 #include <limits>
 #include <type_traits>
 #include <utility>
@@ -107,13 +111,27 @@ void evaluator_state::take(node_snapshot x) {
     handle_centralized_snapshot(x);
 }
 
-metrics_row evaluator_state::measured(const node_snapshot& x) const {
+metrics_row evaluator_state::measured(const node_snapshot& x) {
   auto row = row_of(x);
   auto weights = to_tensor(x.weights).to(config.options.device());
   auto buffers = to_tensor(x.buffers).to(config.options.device());
-  row.validation = measure(config.validation, weights, buffers);
-  row.test = measure(config.test, weights, buffers);
+  try {
+    row.validation = measure(config.validation, weights, buffers);
+    row.test = measure(config.test, weights, buffers);
+  } catch (const std::exception& e) {
+    fail(fmt::format("node {} after step {}", x.stamp.source, x.stamp.step), e);
+  }
   return row;
+}
+
+void evaluator_state::fail(const std::string& subject,
+                           const std::exception& cause) {
+  config.validation = config.test = {};
+  caf::anon_send(
+    caf::actor_cast<caf::actor>(config.coordinator.get()),
+    node_failed{{no_node, 0, 0, 0},
+                static_cast<uint8_t>(error_code::fault),
+                fmt::format("evaluating {}: {}", subject, message_of(cause))});
 }
 
 metric_set evaluator_state::measure(const sample_set& samples,
@@ -270,7 +288,7 @@ void evaluator_state::close(int64_t position, position_record& record) {
 metric_set
 evaluator_state::evaluate_mean_model(const std::map<node_id, vectors>& nodes,
                                      const position_record& record,
-                                     const at::Tensor& weights) const {
+                                     const at::Tensor& weights) {
   if (config.test.indices.empty())
     return {};
   auto only = record.rows.find(nodes.begin()->first);
@@ -279,7 +297,12 @@ evaluator_state::evaluate_mean_model(const std::map<node_id, vectors>& nodes,
   auto buffers
     = mean_of(tensors(nodes, &vectors::buffers, config.options.device()));
   auto type = config.options.dtype();
-  return measure(config.test, weights.to(type), buffers.to(type));
+  try {
+    return measure(config.test, weights.to(type), buffers.to(type));
+  } catch (const std::exception& e) {
+    fail("the mean model", e);
+    return {};
+  }
 }
 
 void evaluator_state::report_edges(const position_record& record,

@@ -13,11 +13,14 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
+#include <exception>
 #include <functional>
+#include <future>
 #include <map>
 #include <memory>
 #include <optional>
 #include <set>
+#include <string>
 #include <vector>
 
 namespace caps {
@@ -54,6 +57,9 @@ struct evaluator_config {
   /// Outlive the evaluator.
   compute_pool* pool = nullptr;
   run_observer* observer = nullptr;
+  /// Receives `node_failed` if an evaluation throws. It is spawned later than
+  /// the evaluator.
+  std::shared_future<caf::actor_addr> coordinator{};
   /// Called with the evaluator's state at the cut of a run snapshot.
   std::function<void(evaluator_state&)> keep{};
   /// State to resume from; null for a new run.
@@ -139,7 +145,10 @@ struct evaluator_state {
   void handle_peer_snapshot(const node_snapshot& x);
   void handle_centralized_snapshot(const node_snapshot& x);
   void handle_server_shard(const node_snapshot& x);
-  metrics_row measured(const node_snapshot& x) const;
+  metrics_row measured(const node_snapshot& x);
+  /// Fails the run and disables evaluation. Reporting continues, so that the
+  /// final weights are saved.
+  void fail(const std::string& subject, const std::exception& cause);
   metric_set measure(const sample_set& samples, const at::Tensor& weights,
                      const at::Tensor& buffers) const;
   void take(const node_report& x);
@@ -160,7 +169,7 @@ struct evaluator_state {
   /// Returns the test metrics of `weights`, the average of `nodes`.
   metric_set evaluate_mean_model(const std::map<node_id, vectors>& nodes,
                                  const position_record& record,
-                                 const at::Tensor& weights) const;
+                                 const at::Tensor& weights);
   void report_edges(const position_record& record,
                     const std::map<node_id, vectors>& nodes);
   void close_complete_rounds();

@@ -9,6 +9,7 @@
 #include <caf/send.hpp>
 
 #include <algorithm>
+#include <future>
 #include <numeric>
 #include <span>
 
@@ -108,6 +109,8 @@ cluster start_cluster(caf::actor_system& system, run_plan& plan,
   system.await_actors_before_shutdown(false);
   cluster result;
   auto measure = make_evaluator_config(plan, services);
+  std::promise<caf::actor_addr> coordinator_address;
+  measure.coordinator = coordinator_address.get_future();
   install_snapshot_hooks(services, measure);
   // On the real clock, the evaluator gets its own thread.
   auto rows = virtual_scheduler::of(system) != nullptr
@@ -131,6 +134,7 @@ cluster start_cluster(caf::actor_system& system, run_plan& plan,
   install_snapshot_hooks(services, all_nodes);
   auto head = system.spawn(coordinator, all_nodes);
   result.coordinator = caf::actor_cast<caf::actor>(head);
+  coordinator_address.set_value(result.coordinator.address());
   std::function<caf::actor(node_id)> resolve_peer;
   if (plan.membership != nullptr)
     resolve_peer

@@ -19,6 +19,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <future>
 #include <optional>
 #include <set>
 #include <utility>
@@ -149,6 +150,8 @@ head_actors spawn_actors(caf::actor_system& system, const run_plan& plan,
                          released_processes& released) {
   head_actors result;
   auto measure = make_evaluator_config(plan, services);
+  std::promise<caf::actor_addr> coordinator_address;
+  measure.coordinator = coordinator_address.get_future();
   install_snapshot_hooks(services, measure);
   auto gone = past ? nodes_of_lost_processes(all) : std::set<node_id>{};
   if (past)
@@ -180,6 +183,7 @@ head_actors spawn_actors(caf::actor_system& system, const run_plan& plan,
     coordination.from = coordinator_after(*past, gone, plan);
   result.coordinator
     = caf::actor_cast<caf::actor>(system.spawn(coordinator, coordination));
+  coordinator_address.set_value(result.coordinator.address());
   hub_config own;
   for (size_t i = 0; i < all.members.size(); ++i)
     own.processes.push_back(

@@ -37,6 +37,12 @@ def test_invalid_tasks_are_refused_before_training(sandbox, setting, message):
     assert message in sandbox.train("ring", setting, code=2)
 
 
+def test_a_failed_evaluation_stops_the_run_and_keeps_the_weights(sandbox):
+    output = sandbox.train("ring", failing("evaluation"), "training.epochs=100", code=1)
+    assert "after step 4: the task raised ZeroDivisionError" in output
+    assert sandbox.weights()["1.num_batches_tracked"] == 4
+
+
 def test_a_missing_interpreter_is_explained(sandbox):
     sandbox.environment["CAPS_PYTHON"] = "no-such-python"
     assert "set CAPS_PYTHON" in sandbox.train("ring", code=2)

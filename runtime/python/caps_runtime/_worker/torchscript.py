@@ -40,9 +40,7 @@ class ScriptObjective(Objective):
         self._is_text = vocabulary > 0
         self._loss, self._label_smoothing = loss, label_smoothing
         if not self._classes and (loss not in ("default", "mse") or label_smoothing):
-            raise TaskError(
-                'training.loss: cross entropy requires class labels; use "mse"'
-            )
+            raise TaskError('training.loss: cross entropy requires class labels; use "mse"')
         if initialization:
             for slot in parameter_slots(self.model) + buffer_slots(self.model):
                 if slot.value.requires_grad or (not slot.is_parameter and slot.module.training):

@@ -46,6 +46,8 @@ def failing(how):
         return model(batch[0]).square().mean() + len(history)
 
     task.loss = loss
+    if how == "evaluation":
+        task.metrics = lambda model, _: {"x": 1 / (4 - int(model[1].num_batches_tracked))}
     if how == "version":
         task.protocol_version = 0
     return task
