@@ -51,8 +51,11 @@ worker_channel::worker_channel(int memory)
   subprocess_options options{
     .files = {remote.get(), memory, archive.get()},
     // Results must depend neither on the core count nor on the order of sets.
-    .environment = {"OMP_NUM_THREADS=1", "OPENBLAS_NUM_THREADS=1",
-                    "MKL_NUM_THREADS=1", "PYTHONHASHSEED=0"},
+    .environment
+    = {"OMP_NUM_THREADS=1", "OPENBLAS_NUM_THREADS=1", "MKL_NUM_THREADS=1",
+       "PYTHONHASHSEED=0",
+       // Keep freed activations instead of faulting them in at every step.
+       "MALLOC_MMAP_THRESHOLD_=33554432", "MALLOC_TRIM_THRESHOLD_=1073741824"},
     .dies_with_parent = true};
   try {
     process_.emplace(
