@@ -2,6 +2,8 @@
 
 #include <cstdint>
 
+// Node ids and forward declarations of the message types.
+
 namespace caps {
 
 /// Zero-based index of a node in a run.

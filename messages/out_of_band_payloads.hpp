@@ -34,6 +34,7 @@ public:
   /// inline.
   static out_of_band_payloads* here() noexcept;
 
+  /// Appends a segment during serialization.
   void leave(payload_segment x);
 
   /// Consumes the next segment; returns null if there is none or its size is

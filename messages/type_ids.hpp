@@ -7,6 +7,9 @@
 
 #include <vector>
 
+// Registers the serializable message types with CAF. Every built-in message
+// that crosses a process boundary must be listed here.
+
 // CAF 0.17 sends type names, not numbers, so the order below may change.
 CAF_BEGIN_TYPE_ID_BLOCK(caps_messages, first_custom_type_id)
 

@@ -15,6 +15,9 @@
 #include <string>
 #include <vector>
 
+// The core actor messages: tensors that protocols exchange, a node's reports to
+// the evaluator and coordinator, and the commands that start and stop a node.
+
 namespace caps {
 
 /// The header of every message between nodes, filled in by
@@ -115,8 +118,9 @@ struct training_metric {
   double mean = 0;
 };
 
-/// A node's model and training metrics at an evaluation or at its end. Distinct
-/// from a run snapshot (see `snapshot_marker`), which is used to resume a run.
+/// A node's model and training metrics, sent to the evaluator at each
+/// evaluation and when the node ends. It becomes a row of metrics.csv. Resuming
+/// a run uses a `run_snapshot` instead.
 struct node_snapshot {
   message_stamp stamp;
   /// The completed epoch or global step, or the one in which the node ends.
@@ -151,7 +155,7 @@ struct node_snapshot {
 };
 
 /// The parameters of a peer, sent to the evaluator every `report_every`
-/// communication rounds.
+/// communication rounds. Used only for the consensus distance in rounds.csv.
 struct node_report {
   message_stamp stamp;
   /// Simulated or elapsed nanoseconds since training started.

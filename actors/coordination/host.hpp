@@ -42,9 +42,9 @@ struct host_state {
   bool over = false;
 };
 
-/// The actor that represents one process of a run. It sends the local nodes
-/// their peer tables once all processes have joined, and shuts the process down
-/// when the run ends.
+/// The actor that represents a worker process to the head's `hub`. It sends the
+/// local nodes their peer tables once all processes have joined, and shuts the
+/// process down when the run ends.
 host_actor::behavior_type host(host_actor::stateful_pointer<host_state> self,
                                host_config config);
 

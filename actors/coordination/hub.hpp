@@ -58,7 +58,8 @@ struct hub_state {
   std::set<uint32_t> silent;
 };
 
-/// The actor that waits for all processes to join and then starts the run:
+/// The actor in the head process that waits for all worker processes to join
+/// and then starts the run:
 ///
 ///   joining ──all process_joined──> wiring ──all process_connected──> running
 ///      │                               │                                 │

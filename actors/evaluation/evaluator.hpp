@@ -180,9 +180,10 @@ struct evaluator_state {
 };
 
 /// The actor that evaluates node snapshots on validation and test data. It
-/// evaluates each on arrival, using the whole pool and no simulated time. An
-/// position is reported once all live nodes have reached it, because the
-/// consensus distance and the average model need them all.
+/// evaluates each on arrival, using the whole pool and no simulated time. A
+/// position (an epoch or global step) is reported once all live nodes have
+/// reached it, because the consensus distance and the average model need them
+/// all.
 ///
 /// With parameter servers, the shards are concatenated and evaluated as the
 /// first server's model. Workers and other servers get their rows immediately,

@@ -10,7 +10,8 @@ namespace caps {
 /// @pre nodes > 0
 int64_t near_square_rows(int64_t nodes);
 
-/// Maps node ids to the cells of an n-dimensional grid in row-major order.
+/// Maps node ids to the cells of an n-dimensional grid in row-major order. Used
+/// by grid topologies and the Moshpit schedule.
 class node_grid {
 public:
   /// @param sides nodes along each axis; empty for the 2-D grid closest to a

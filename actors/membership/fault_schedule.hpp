@@ -53,7 +53,7 @@ struct fault {
 };
 
 /// Yields a run's injected faults in time order. The seed determines the random
-/// ones.
+/// ones. The membership actor applies them.
 class fault_schedule {
 public:
   using duration = fault::duration;

@@ -26,7 +26,8 @@ struct network_partition {
   std::string describe(std::string_view phrase) const;
 };
 
-/// Tracks injected network partitions, which may overlap.
+/// Tracks injected network partitions for the membership actor. Partitions may
+/// overlap.
 class partition_set {
 public:
   /// Starts a partition and returns its id.

@@ -16,9 +16,10 @@
 
 namespace caps {
 
-/// Computes XXH3 digests of one node's messages and tensors. A node often sends
-/// the same vector to several neighbors and also keeps it, so digests are
-/// cached by address and each block is read once per event.
+/// Computes XXH3 digests of one node's messages and tensors, which recordings
+/// store so that a replay can detect divergence. A node often sends the same
+/// vector to several neighbors and also keeps it, so digests are cached by
+/// address and each block is read once per event.
 class message_digest final : public caf::serializer, public payload_reader {
 public:
   using caf::serializer::serializer;

@@ -4,6 +4,8 @@
 
 #include <ATen/core/Tensor.h>
 
+// Conversions between LibTorch tensors and the `tensor_payload` of messages.
+
 namespace caps {
 
 /// Wraps a contiguous tensor as a payload without copying. The payload keeps

@@ -169,8 +169,9 @@ public:
   virtual int64_t local_steps() const { return 1; }
 
   /// The communication modes in which a peer protocol is correct, its default
-  /// first. Other modes are refused. `async` requires that `swapping::send_to`
-  /// can be called at any time and any number of times per step.
+  /// first. Other modes are refused. `async` requires that
+  /// `peer_protocol::send_to` can be called at any time and any number of times
+  /// per step.
   virtual std::vector<communication_mode> modes() const {
     return {communication_mode::sync, communication_mode::overlap};
   }

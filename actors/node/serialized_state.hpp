@@ -11,6 +11,8 @@
 #include <string>
 #include <string_view>
 
+// Stores CAF-serializable values, such as queued messages, in run snapshots.
+
 namespace caps {
 
 /// Serialized size of the empty fields that were appended to `T` after the

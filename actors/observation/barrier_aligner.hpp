@@ -10,10 +10,10 @@
 
 namespace caps {
 
-/// Aligns snapshot markers for an actor that all nodes report to. Reports that
-/// follow a node's marker are buffered until all markers have arrived, so the
-/// snapshot contains exactly the reports before the markers. Finished nodes
-/// send no markers.
+/// Aligns snapshot markers for the coordinator and the evaluator, which all
+/// nodes report to. Reports that follow a node's marker are buffered until all
+/// markers have arrived, so the snapshot contains exactly the reports before
+/// the markers. Finished nodes send no markers.
 class barrier_aligner {
 public:
   /// Sets the node count of a new or resumed run. Finished nodes stay finished.

@@ -14,6 +14,9 @@
 #include <string_view>
 #include <vector>
 
+// The tracing interface between nodes and the recorder or replay driver. An
+// event is one message, timer or gradient result handled by one node.
+
 namespace caps {
 
 /// The XXH3 digest of an immutable memory block.

@@ -17,7 +17,7 @@ struct edge_traffic {
 
 /// Holds the latest traffic statistics of each inter-process edge. Send
 /// counters accumulate across process restarts, except for traffic that was
-/// never reported.
+/// never reported. Used for edges.csv, the recording and the live status.
 class link_table {
 public:
   void take(const link_report& x) {

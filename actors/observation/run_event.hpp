@@ -14,6 +14,9 @@
 #include <variant>
 #include <vector>
 
+// The progress reports and results that a `run_observer` receives. The
+// per-message events of a recording are in event_sink.hpp.
+
 namespace caps {
 
 /// A node's metrics at an evaluation or at the end of its training: a line of

@@ -7,6 +7,9 @@
 #include <string_view>
 #include <vector>
 
+// Declaration of scenario options, and `factory`, the base class through which
+// a scenario configures and creates a component.
+
 namespace caps {
 
 /// The valid range of a numeric option. An open end excludes its bound.

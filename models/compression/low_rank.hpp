@@ -5,6 +5,8 @@
 #include <span>
 #include <vector>
 
+// The wire encoding of PowerSGD's low-rank factors (see powersgd.hpp).
+
 namespace caps {
 
 /// Shape of a vector segment that is viewed as a row-major matrix and sent as

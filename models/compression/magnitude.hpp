@@ -7,6 +7,9 @@
 #include <cstdint>
 #include <limits>
 
+// Vectorizable comparison of absolute values, for top-k selection and
+// quantization scales.
+
 namespace caps {
 
 /// Maps |x| to an order-preserving integer key, with NaN above infinity.

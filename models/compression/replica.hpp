@@ -13,8 +13,9 @@ namespace caps {
 
 class state_visitor;
 
-/// A receiver's copy of a sender's parameters, maintained from compressed
-/// updates.
+/// A node's copy of one neighbor's parameters in compressed D-SGD. The
+/// neighbor's `stream_compressor` sends either deltas or new values for some
+/// ranges, and `apply` handles both.
 class replica {
 public:
   /// @param start the sender's initial parameters, shape [P]; copied

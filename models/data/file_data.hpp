@@ -6,6 +6,9 @@
 #include <string>
 #include <vector>
 
+// The loading steps shared by datasets from user files: train/test splitting,
+// label encoding and standardization.
+
 namespace caps {
 
 /// Raw samples, each with a class label or each with a regression target.

@@ -6,6 +6,8 @@
 #include <span>
 #include <vector>
 
+// Redistributes the training samples of absent nodes in an elastic run.
+
 namespace caps {
 
 /// Returns the extra samples that `recipient` takes over from absent nodes, or
@@ -21,7 +23,7 @@ std::vector<int64_t> reassigned_samples(const shards& all,
 
 /// Adds the number of `reassigned_samples` to the shard size of each node.
 /// @param sizes shard sizes, indexed by node id
-/// @param living as for `reassigned_samples`
+/// @param live_nodes as for `reassigned_samples`
 std::vector<int64_t> redistributed_sizes(std::vector<int64_t> sizes,
                                          std::span<const int64_t> live_nodes);
 

@@ -8,7 +8,8 @@
 
 namespace caps {
 
-/// Random access to raw, unnormalized samples. Shared by all threads.
+/// The storage behind a `file_dataset`: random access to raw, unnormalized
+/// samples in an array or in image files. Shared by all threads.
 class sample_source {
 public:
   virtual ~sample_source() = default;
@@ -25,7 +26,8 @@ public:
                                 std::vector<std::byte>& scratch) const
     = 0;
 
-  /// Whether `read` needs no decoding. Only such samples are cached on a GPU.
+  /// Whether samples are stored as plain arrays, unlike JPEG or PNG files. Only
+  /// such samples are cached on a GPU.
   virtual bool is_decoded() const { return true; }
 
   /// The largest number of samples from which statistics are computed.

@@ -9,7 +9,7 @@
 
 namespace caps {
 
-/// The scenario keys of a table; `describe` documents them.
+/// The scenario keys of a CSV dataset; `describe` documents them.
 struct table_options {
   std::string delimiter = ",";
   std::string decimal = ".";

@@ -10,7 +10,8 @@
 
 namespace caps {
 
-/// An immutable sequence of token ids. Copies and slices share the storage.
+/// The corpus of a `token_dataset`: an immutable sequence of token ids. Copies
+/// and slices share the storage.
 class token_sequence {
 public:
   /// Memory-maps a file of "bytes", or of little-endian "uint16" or "uint32"

@@ -10,6 +10,9 @@
 
 #include <vector>
 
+// Spawns and configures the actors of a `run_plan`. For communication between
+// processes and hosts, see runtime/cluster.
+
 namespace caps {
 
 class resumed_run;

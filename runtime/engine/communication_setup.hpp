@@ -6,6 +6,9 @@
 
 #include <utility>
 
+// The planning step that determines each node's neighbors (the topology) and
+// after which steps they communicate (the exchange plan).
+
 namespace caps {
 
 /// Builds a scenario's topology and exchange plan. Modifies `x`: resolves its
@@ -15,8 +18,9 @@ namespace caps {
 std::pair<graph, exchange_plan> plan_communication(scenario& x,
                                                    const source_map& places);
 
-/// Validates and normalizes a scenario in place by calling `plan_communication`
-/// and discarding the result.
+/// Resolves a scenario's communication mode and resets its unused keys in
+/// place, as `make_plan` would, but without loading data. Used by studies,
+/// chaos tests and conformance tests.
 /// @throws input_error like `plan_communication`
 void normalize_scenario(loaded_scenario& loaded);
 

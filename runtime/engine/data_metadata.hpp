@@ -6,6 +6,9 @@
 #include <memory>
 #include <string>
 
+// Stores data digests and preprocessing with checkpoints and recordings, to
+// detect when they are later used with different data.
+
 namespace caps {
 
 /// The metadata of a weights file or recording. Files of older versions and of

@@ -7,6 +7,9 @@
 #include <string_view>
 #include <tuple>
 
+// Bookkeeping of undelivered items. `distributed_snapshot` saves them as
+// channel state, and `pending_deliveries` holds them back during a replay.
+
 namespace caps {
 
 /// An in-flight item is identified by destination, kind, source and sequence

@@ -7,6 +7,8 @@
 #include <string_view>
 #include <vector>
 
+// Validation across scenario keys: finds keys that conflict or have no effect.
+
 namespace caps {
 
 struct run_plan;

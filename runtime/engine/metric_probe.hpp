@@ -3,6 +3,8 @@
 #include "actors/observation/metric_set.hpp"
 #include "runtime/engine/plan.hpp"
 
+// Determines before training which metrics a run will report.
+
 namespace caps {
 
 /// Returns the metrics that follow from the kind of data. A task may add

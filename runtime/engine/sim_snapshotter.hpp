@@ -38,8 +38,7 @@ public:
   /// but not started, and their configuration must include all changes up to
   /// the snapshot.
   /// @param sequencer receives the in-flight messages; null schedules them on
-  /// the
-  ///   clock
+  ///   the clock
   /// @throws input_error if the snapshot does not match the run
   void resume_from(const run_snapshot& state, run_observer& observer,
                    event_sequencer* sequencer);

@@ -17,6 +17,9 @@
 #include <string_view>
 #include <vector>
 
+// Reads TOML values into declared options, with type and range checks and
+// source locations in errors.
+
 namespace caps {
 
 template <class T>

@@ -11,7 +11,8 @@ namespace caps {
 class state_visitor;
 
 /// Detects duplicate messages from one in-neighbor, and marks the neighbor as
-/// down after consecutive timeouts.
+/// down after consecutive timeouts. Peers keep one per in-neighbor, and
+/// parameter servers one per worker.
 class partner {
 public:
   explicit partner(node_id id) : id_(id) {}
@@ -30,7 +31,7 @@ public:
   /// Records a timeout. Returns whether this marks the neighbor as down.
   bool missed(int64_t missed_max) noexcept;
 
-  /// Gives the partner up. Returns false if it had been given up already.
+  /// Marks the neighbor as down. Returns false if it already was.
   bool give_up() noexcept;
 
   /// Whether the node has stopped waiting for this neighbor.

@@ -7,6 +7,10 @@
 
 #include <filesystem>
 
+// Entry points for the roles in a multi-process run: the head, which
+// coordinates the run; a worker process, which hosts nodes; and a standby that
+// replaces a failed head. `run_scenario` selects the role.
+
 namespace caps {
 
 /// Ensures that the descriptor limit suffices for launching `processes`

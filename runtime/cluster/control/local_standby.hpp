@@ -14,15 +14,15 @@
 
 namespace caps {
 
-/// One on this machine, which the head has started.
+/// The head's handle to a standby that is its own child process.
 class local_standby final : public standby_line {
 public:
-  /// @param talk over which it hears of the run
-  /// @param files over which it is sent what leads to the processes
+  /// @param talk the log replication stream
+  /// @param files the socket for passing the workers' descriptors
   local_standby(child_process process, std::unique_ptr<byte_stream> talk,
                 unique_fd files);
 
-  /// Hands over what leads to a process of the run.
+  /// Passes a worker's descriptors to the standby.
   void give(size_t process, const member_files& files);
 
   std::string name() const override;

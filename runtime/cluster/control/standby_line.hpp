@@ -10,42 +10,42 @@
 
 namespace caps {
 
-/// The process that takes the place of the head of a run if it dies, as the
-/// head sees it. Any thread may call.
+/// The head's handle to its standby, the process that takes over if the head
+/// fails. Thread-safe.
 class standby_line {
 public:
   virtual ~standby_line() = default;
 
-  /// For people: "process 123", "host b".
+  /// Display name, such as "process 123" or "host b".
   virtual std::string name() const = 0;
 
-  /// Tells what is new; returns whether all that has ever been told has gone.
+  /// Replicates new log entries; returns whether everything has been sent.
   virtual bool tell(const chronicle& x) = 0;
 
-  /// Whether it could take over at once.
+  /// Whether the standby is ready to take over.
   virtual bool ready() = 0;
 
-  /// What became of it, if it is there no more.
+  /// Returns the reason if the standby has exited or is unreachable.
   virtual std::optional<std::string> loss() = 0;
 
-  /// The run is over: there is nothing to take over.
+  /// Notifies the standby that the run has ended.
   virtual void finish() = 0;
 };
 
-/// What is said to such a process. For one thread at a time.
+/// The head's end of the log replication channel. Not thread-safe.
 class standby_talk {
 public:
   explicit standby_talk(std::unique_ptr<byte_stream> stream);
 
-  /// Tells what is new, or that the head lives; returns whether all has gone.
+  /// Sends new log entries or a heartbeat; returns whether the buffer is empty.
   bool tell(const chronicle& x);
 
-  /// Whether the other end has begun to listen.
+  /// Whether the standby has reported that it is ready.
   bool ready();
 
   void finish();
 
-  /// Why nothing can be told any more; empty if it can.
+  /// The error that closed the channel; empty if there is none.
   const std::string& failure() const noexcept { return failure_; }
 
 private:
@@ -56,7 +56,7 @@ private:
   std::string failure_;
 };
 
-/// Bytes of a letter to a standby, at most: one tells the whole run so far.
+/// Size limit of a replication message, which may hold the entire log.
 inline constexpr size_t standby_letter_bytes_max = size_t{1} << 30;
 
 } // namespace caps

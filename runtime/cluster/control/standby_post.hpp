@@ -14,17 +14,17 @@
 
 namespace caps {
 
-/// What the next head of a run begins with.
+/// The state from which a standby takes over as head.
 struct inheritance {
-  /// What the one before has told.
+  /// The log replicated from the previous head.
   std::unique_ptr<chronicle> told = std::make_unique<chronicle>();
-  /// What leads to each process of the run; empty if they are on other hosts.
+  /// The descriptors of each local worker; empty in a run on several hosts.
   std::vector<member_files> files;
 };
 
-/// Listens at the side of a run's head, in a thread of its own, until that is
-/// gone. A head that has only fallen silent, and is on this machine, is ended
-/// for good.
+/// The standby's side of failover: receives the replicated log on a background
+/// thread until the head fails. Kills a local head whose heartbeat times out,
+/// to prevent a split brain.
 class standby_post {
 public:
   /// Throws `error` if a head on another host does not answer.
@@ -32,9 +32,9 @@ public:
   /// @param interrupted becomes true when this process is to end
   standby_post(const launch_spec& order, const std::atomic<bool>& interrupted);
 
-  /// This process could take over at once. Waits until it has to, and returns
-  /// what it begins with; nothing if the run is over first. Throws `error` if
-  /// the head is gone before it has said enough. Called once.
+  /// Reports readiness and blocks until the head fails. Returns `nullopt` if
+  /// the run ends or is interrupted first. Throws `error` if the replicated
+  /// state is incomplete. Call it once.
   std::optional<inheritance> wait();
 
 private:

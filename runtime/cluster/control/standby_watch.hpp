@@ -10,27 +10,26 @@
 
 namespace caps {
 
-/// Sees to it that another process could take the place of the head of a run:
-/// starts it, tells it what happens, and starts another one when it dies. For
-/// one thread.
+/// Supervises the standby from the head: starts it, replicates the log to it,
+/// and replaces it if it fails. Not thread-safe.
 class standby_watch {
 public:
   struct events {
-    /// Up to where the processes need not tell anything again.
+    /// Receives the watermark up to which workers may discard their reports.
     std::function<void(const commit_ack&)> heard;
-    /// For people.
+    /// Receives log messages.
     std::function<void(event_severity, const std::string& text)> note;
   };
 
   standby_watch(process_group& all, chronicle& told, events what);
 
-  /// The run is over, or ends with this process.
+  /// Shuts the standby down.
   ~standby_watch();
 
   standby_watch(const standby_watch&) = delete;
   standby_watch& operator=(const standby_watch&) = delete;
 
-  /// Has a look, while the run goes on.
+  /// Polls the standby and replicates new entries. Call it periodically.
   void look();
 
 private:

@@ -7,6 +7,8 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
+// Implements the commands `cluster`, `join`, `leave` and `status`.
+
 namespace caps {
 
 // An empty `identity` selects the default directory, ~/.config/caps/identity.

@@ -11,11 +11,11 @@
 
 namespace caps {
 
-/// One on another host, which comes to the head by itself.
+/// The head's handle to a standby on another host, which dials the head.
 class remote_standby final : public standby_line {
 public:
-  /// @param arrival what leads to it, once, when it has come
-  /// @param is_there whether its host is there still
+  /// @param arrival returns the standby's stream; null until it has connected
+  /// @param is_there returns whether its host is still connected
   remote_standby(std::string host,
                  std::function<std::unique_ptr<byte_stream>()> arrival,
                  std::function<bool()> is_there)

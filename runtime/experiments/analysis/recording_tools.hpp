@@ -9,6 +9,8 @@
 #include <string>
 #include <vector>
 
+// Implements the commands `verify`, `merge`, `diff` and `replay`.
+
 namespace caps {
 
 struct verify_options : common_options {

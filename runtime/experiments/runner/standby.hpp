@@ -11,11 +11,11 @@
 
 namespace caps {
 
-/// How a process reports its run, for one that may take its place.
+/// Serializes the report options that a standby needs after failover.
 std::string text_of(const report_options& x);
 
-/// Waits at the side of a run's head, and takes its place, with all reports, if
-/// it dies.
+/// Runs this process as the standby. If the head fails, continues the run and
+/// writes its outputs.
 ///
 /// @param copies a fork server that holds this plan; may be null
 exit_code stand_by_head(run_plan& plan, run_settings settings,
@@ -23,8 +23,8 @@ exit_code stand_by_head(run_plan& plan, run_settings settings,
                         const std::filesystem::path& scenario_file,
                         std::shared_ptr<fork_server> copies);
 
-/// Throws `input_error` for a scenario that wants a standby where there can be
-/// none.
+/// Throws `input_error` if a single-process run on the real clock sets
+/// `membership.standby`.
 void refuse_idle_standby(const run_plan& plan, const run_settings& settings);
 
 } // namespace caps

@@ -8,6 +8,8 @@
 #include <string>
 #include <string_view>
 
+// The file formats of the replay debugger's `export` command.
+
 namespace caps {
 
 /// A buffered text file that is created atomically.

@@ -13,6 +13,8 @@
 #include <utility>
 #include <vector>
 
+// Background reader and writer threads for merging recording shards.
+
 namespace caps {
 
 /// A bounded, blocking single-producer single-consumer queue that transfers

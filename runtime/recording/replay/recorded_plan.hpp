@@ -10,6 +10,9 @@
 #include <functional>
 #include <string>
 
+// Rebuilds a `run_plan` from the scenario in a recording, for re-execution and
+// reports.
+
 namespace caps {
 
 /// Returns the scenario changes applied during the recorded run.

@@ -46,7 +46,7 @@ struct recording_shard {
   size_t process = 0;
   /// Number of processes, excluding the head.
   size_t processes = 0;
-  /// Identifies the clock of the event times (`machine_clock`).
+  /// Identifies the clock of the event times (`monotonic_clock_id`).
   std::string clock;
   std::vector<node_id> nodes;
   /// Origin of the events' `wall` times, in nanoseconds on the host's clock.

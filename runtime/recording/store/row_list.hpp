@@ -7,7 +7,7 @@
 namespace caps {
 
 /// An append-only list that allocates rows in blocks and never moves them when
-/// it grows.
+/// it grows. The recorder queues rows in it for its writer thread.
 template <class Row>
 class row_list {
 public:

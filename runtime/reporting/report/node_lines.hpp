@@ -8,6 +8,9 @@
 #include <string>
 #include <vector>
 
+// Helpers for the report charts that plot one metric with a line per node and a
+// line for their mean.
+
 namespace caps {
 
 /// Maximum number of nodes that get individual colors in a chart.

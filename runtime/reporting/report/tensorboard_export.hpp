@@ -11,9 +11,9 @@
 namespace caps {
 
 /// Exports finished or partial runs as TensorBoard event files, in the format
-/// that `run_events` writes during a run. Each run gets a subdirectory named
-/// after its source directory, and a row in an HParams table that has the union
-/// of their keys.
+/// that `tensorboard_observer` writes during a run. Each run gets a
+/// subdirectory named after its source directory, and a row in an HParams table
+/// that has the union of their keys.
 /// @throws error if a file cannot be written
 void export_tensorboard(const std::vector<run_report>& all,
                         output_directory& to);

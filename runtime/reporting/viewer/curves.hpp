@@ -9,6 +9,9 @@
 #include <string>
 #include <vector>
 
+// Reads, caches and downsamples the data for the browser viewer's line charts.
+// `run_views` converts the results to JSON.
+
 namespace caps {
 
 /// The time series of all nodes on a shared time axis.

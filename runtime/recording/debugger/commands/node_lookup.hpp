@@ -10,6 +10,8 @@
 #include <string>
 #include <vector>
 
+// Helpers for the debugger commands that inspect a node's state.
+
 namespace caps {
 
 /// Consumes a node id from a debugger command line and returns that node.
