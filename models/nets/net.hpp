@@ -59,7 +59,7 @@ struct gradient_summary {
   double loss = 0;
   /// Correctly classified samples; 0 for regression.
   int64_t correct = 0;
-  /// Samples in the batch.
+  /// Samples in the batch, or a Python task's `count`, which may be 0.
   int64_t samples = 0;
   /// Means over the batch.
   named_metrics metrics{};

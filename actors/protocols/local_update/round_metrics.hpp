@@ -24,7 +24,8 @@ public:
   /// @pre updates() > 0
   gradient_ready take() {
     auto result = std::exchange(sum_, {});
-    result.loss /= static_cast<double>(result.samples);
+    if (result.samples > 0) // all tokens may be masked
+      result.loss /= static_cast<double>(result.samples);
     updates_ = 0;
     return result;
   }
