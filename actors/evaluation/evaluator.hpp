@@ -70,6 +70,7 @@ struct evaluator_state {
   static inline const char* name = "evaluator";
 
   evaluator_config config;
+  /// Buffers reports while the markers of a run snapshot are being aligned.
   barrier_aligner gate;
 
   /// A node's flat parameters and buffers.
@@ -94,7 +95,7 @@ struct evaluator_state {
     std::vector<edge_record> edges;
   };
 
-  /// The reports received so far for one round.
+  /// The reports received so far for one communication round.
   struct round_record {
     int64_t time = 0;
     /// Parameters by node; buffers are empty.

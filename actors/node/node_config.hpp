@@ -54,6 +54,7 @@ struct node_environment {
   /// The dtype and default device of parameters and gradients.
   at::TensorOptions options;
   std::shared_ptr<const dataset> train;
+  /// Data augmentation for training batches.
   augmentation change;
   int64_t epochs = 0;
   /// Optimizer steps per training node; overrides `epochs` unless 0.
@@ -139,7 +140,7 @@ struct node_config {
   bool absent = false;
 };
 
-/// Fills in unset fields from the environment.
+/// Defaults `part` to all parameters and `device` to that of the environment.
 node_config complete(node_config own, const node_environment& environment);
 
 /// Converts shard sizes to gradient weights under which all samples count

@@ -9,6 +9,7 @@
 namespace caps {
 
 /// Hashes contiguous ranges of numbers or characters, in order (XXH3).
+/// Used for dataset fingerprints and cache names.
 template <class... Ranges>
 uint64_t hash_ranges(const Ranges&... ranges) {
   std::array parts{checksum(std::as_bytes(std::span{ranges}))...};

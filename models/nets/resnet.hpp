@@ -28,6 +28,7 @@ inline constexpr resnet_depth resnet50_depth{{3, 4, 6, 3}, true};
 /// or pooling. For 3 x 32 x 32 inputs, ResNet-18 has 11,173,962 parameters with
 /// 10 classes and 11,220,132 with 100; ResNet-50 has 23,520,842 with 10.
 /// Accepts any image size.
+/// @param model the name used in error messages
 std::shared_ptr<const net> make_resnet(const std::string& model,
                                        const resnet_depth& depth,
                                        const data_shape& data);
@@ -49,6 +50,7 @@ struct group_resnet_options {
 /// inputs and 10 classes, the parameter counts are 4,910,922 (ResNet-10),
 /// 11,181,642 (18), 21,289,802 (34) and 23,528,522 (50). Accepts any image
 /// size.
+/// @param model the name used in error messages
 std::shared_ptr<const net>
 make_group_resnet(const std::string& model, const resnet_depth& depth,
                   const data_shape& data, const group_resnet_options& options);

@@ -10,8 +10,8 @@
 
 namespace caps {
 
-/// Stands for a split of a Python task, whose samples exist only in the
-/// workers.
+/// The metadata of a dataset split whose samples exist only in the Python
+/// subprocesses of a task.
 class remote_dataset final : public dataset {
 public:
   /// @param description a worker's reply to "describe"

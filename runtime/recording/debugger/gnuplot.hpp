@@ -18,7 +18,8 @@ std::string gnuplot_script(const std::vector<series>& all,
                            const std::filesystem::path& file,
                            plot_file_format format);
 
-/// Runs a gnuplot script and returns its standard output.
+/// Runs a gnuplot script and returns its standard output. Used for debugger
+/// plots, report figures and loss landscape contours.
 /// @throws input_error if gnuplot is not installed
 /// @throws error if it fails
 std::string run_gnuplot(const std::string& script);

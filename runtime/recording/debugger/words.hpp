@@ -33,7 +33,7 @@ public:
   /// @throws input_error if the next word is not one
   int64_t number(std::string_view what);
 
-  /// Consumes the next word if it is a non-negative integer.
+  /// Consumes the next word if it is a non-negative integer, as N or #N.
   std::optional<int64_t> accept_number();
 
   /// Consumes the remaining input and returns it verbatim.

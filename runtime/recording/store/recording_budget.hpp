@@ -54,7 +54,8 @@ private:
 };
 
 /// Decides when the recorder takes a run snapshot: after each round of node
-/// snapshots, provided the write overhead stays low.
+/// snapshots, provided the write overhead stays low. A node snapshot holds one
+/// model; a run snapshot holds the state needed to resume the entire run.
 class run_snapshot_policy {
 public:
   /// To bound the write time, run snapshots may total at most this many bytes
