@@ -92,6 +92,9 @@ void visit_value(state_visitor& visitor, std::string_view name,
   }
   visit(visitor, name, x, 1);
   visit_named_values(visitor, fmt::format("{}.metrics", name), columns);
+  // Every snapshot saves all rows so far, so skip rebuilding them.
+  if (dynamic_cast<state_writer*>(&visitor) != nullptr)
+    return;
   auto integer = x.integers.begin();
   value = {};
   value.node = static_cast<node_id>(*integer++);

@@ -33,6 +33,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cerrno>
+#include <cmath>
 #include <cstdio>
 #include <deque>
 #include <iterator>
@@ -117,6 +118,11 @@ study load_study_with_metric(const study_options& options,
   return load_study(options.file, [&](const study& of, const auto& metric) {
     return find_study_objective(of, metric, options.settings, known);
   });
+}
+
+/// Whether early stopping ended a trial whose metric is not finite.
+bool stopped_as_diverged(const study_run& run) {
+  return run.stopped && !std::isfinite(run.stopped->value);
 }
 
 /// Schedules the runs of a study and writes its tables.
@@ -357,6 +363,8 @@ private:
       one.add(x);
       return one.text(study_.scale, static_cast<int>(study_.digits));
     };
+    if (stopped_as_diverged(run))
+      return "diverged (NC)";
     if (run.stopped)
       return fmt::format("{} after {} {}, stopped", shown(run.stopped->value),
                          unit_name(run.unit), run.stopped->position);
@@ -380,11 +388,12 @@ private:
   void record(const study_run& run) {
     if (!run.is_over())
       return;
-    if (run.stopped) {
+    if (run.stopped && !stopped_as_diverged(run)) {
       results_.add(*run.cell, *run.stopped);
       return;
     }
-    const auto& x = *run.outcome;
+    auto x = run.stopped ? study_outcome{} : *run.outcome;
+    x.diverged = x.diverged || stopped_as_diverged(run);
     results_.add(*run.cell, x);
     if (wanted(*run.cell) && x.is_final())
       ++(x.diverged ? diverged_ : completed_);

@@ -260,7 +260,7 @@ stopping = "{}"
                                                     stopping));
   CHECK(run() == exit_code::success);
   auto text = read_text(folder / "out/study.md");
-  CHECK_THAT(text, contains("|---|---|\n| lr 0.0001 | "));
+  CHECK_THAT(text, contains("|---|---|\n| lr 1e-04 | "));
   CHECK_THAT(text, contains("| lr 1e-09 | stopped after"));
   CHECK_THAT(text, contains("| lr 1e+300 | NC |") && !contains("never"));
   CHECK_THAT(read_text(folder / "out/study.html"),
