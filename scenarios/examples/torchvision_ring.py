@@ -6,16 +6,16 @@ import caps_runtime as caps
 from fashion_mnist import FashionMNIST
 
 
-def to_rgb(image):
-    return image.expand(3, -1, -1)
+def to_normalized_rgb(image):
+    return ((image - 0.286) / 0.353).expand(3, -1, -1)
 
 
 def make_task(architecture):
-    augment = transforms.Compose([transforms.RandomHorizontalFlip(), to_rgb])
+    augment = transforms.Compose([transforms.RandomHorizontalFlip(), to_normalized_rgb])
     train = FashionMNIST(train=True, transform=augment)
     return caps.Task(
         model=models.get_model(architecture, num_classes=10),
         train=train,
-        test=FashionMNIST(train=False, transform=to_rgb),
+        test=FashionMNIST(train=False, transform=to_normalized_rgb),
         labels=train.targets,  # for non-IID partitions
     )
