@@ -20,7 +20,7 @@ TEST_WINDOWS = 16
 SCENARIO = {
     "name": "lora_diloco",
     "nodes": {"count": 4},
-    "training": {"steps": 18, "batch_size": 2, "max_grad_norm": 1.0},
+    "training": {"steps": 12, "batch_size": 2, "max_grad_norm": 1.0},
     "optimizer": {"name": "adamw", "lr": 2e-3},
     "protocol": {"name": "diloco", "local_steps": 6, "servers": 1},
     "evaluation": {"every_steps": 6},
