@@ -68,7 +68,7 @@ metric_objective
 metric_selection::primary(const metric_names& available) const {
   if (name != "auto")
     return objective(name);
-  for (auto preferred : {accuracy_metric, perplexity_metric})
+  for (auto preferred : {perplexity_metric, accuracy_metric})
     if (available.contains(preferred))
       return objective(preferred);
   return objective(loss_metric);

@@ -57,8 +57,8 @@ struct metric_selection {
   /// Direction of `name`: "min", "max" or "auto".
   std::string mode = "auto";
 
-  /// Returns the selected metric. "auto" selects accuracy if it is available,
-  /// else perplexity, else loss.
+  /// Returns the selected metric. "auto" selects perplexity if it is available,
+  /// else accuracy, else loss.
   metric_objective primary(const metric_names& available) const;
 
   /// Returns any metric with its direction. Unless `mode` applies, names with a

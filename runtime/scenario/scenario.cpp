@@ -313,10 +313,11 @@ void scenario::visit(scenario_visitor& visitor) {
       v.boolean("mean_model", evaluation_mean_model,
                 "also evaluate the average of all peers' parameters "
                 "(the mean_model_test columns)");
-      v.text("metric", evaluation_metric.name,
-             "primary metric, which ranks checkpoints and study runs: loss, "
-             "accuracy, perplexity or a metric of the task; auto: accuracy if "
-             "available, else perplexity, else loss");
+      v.text(
+        "metric", evaluation_metric.name,
+        "primary metric, which ranks checkpoints and study runs: loss, "
+        "accuracy, perplexity or a metric of the task; auto: perplexity if "
+        "available, else accuracy, else loss");
       v.choice(
         "mode", evaluation_metric.mode, {"auto", "min", "max"},
         "whether the primary metric is minimized or maximized; auto: min if "

@@ -43,8 +43,8 @@ metrics_row language_model_row(node_id node, double loss) {
 TEST_CASE("the primary metric has a default and a direction",
           "[named_metrics]") {
   metric_selection automatic;
-  CHECK(automatic.primary({"loss", "perplexity", "acc"}).name == "acc");
-  CHECK(automatic.primary({"loss", "perplexity", "f1"}).name == "perplexity");
+  CHECK(automatic.primary({"loss", "perplexity", "acc"}).name == "perplexity");
+  CHECK(automatic.primary({"loss", "acc", "f1"}).name == "acc");
   CHECK(automatic.primary({"loss", "f1"}).name == "loss");
   for (auto name : {"perplexity", "aux_loss", "RMSE", "top5/error"})
     CHECK(automatic.objective(name).minimize);
