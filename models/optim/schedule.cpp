@@ -30,9 +30,9 @@ class schedule_factory_base : public schedule_factory {
 public:
   void describe(option_visitor& visitor) final {
     describe_curve(visitor);
-    visitor.choice("unit", unit_,
-                   {std::begin(unit_names), std::end(unit_names)},
-                   "time unit of the schedule");
+    visitor.choice(
+      "unit", unit_, {std::begin(unit_names), std::end(unit_names)},
+      "time unit of the schedule; with training.steps, the default is step");
     visitor.integer("warmup", start_.length, at_least(0),
                     "length of the linear warm-up, in schedule units");
     visitor.real("warmup_start", start_.start, between(-1, 1),

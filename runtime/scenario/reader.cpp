@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <span>
 
 namespace caps {
 
@@ -205,16 +206,44 @@ void add_legacy_defaults(toml::table& recorded) {
       data.as_table()->insert("fit_on_validation", true);
 }
 
+/// Whether a file defines the schedule of a run that is measured in epochs.
+bool has_epoch_schedule(std::span<const toml::table> files) {
+  bool counts_epochs = false;
+  bool result = false;
+  for (const auto& file : files) {
+    if (file["training"]["steps"].value_or(int64_t{0}) > 0)
+      counts_epochs = false;
+    else if (file["training"]["epochs"])
+      counts_epochs = true;
+    if (file.contains("lr_schedule"))
+      result = counts_epochs;
+  }
+  return result;
+}
+
+/// Makes "step" the default of `lr_schedule.unit`, unless the rate is constant.
+void default_to_step_schedule(loaded_scenario& x) {
+  if (x.places.knows("lr_schedule.unit")
+      || x.places.changed_in("lr_schedule").empty())
+    return;
+  const toml::table defaults{{"unit", "step"}};
+  source_map unused;
+  table_reader reader{defaults, "lr_schedule", "", unused};
+  x.content.lr_schedule.describe(reader, "kind");
+}
+
 loaded_scenario read_layers(std::string_view text, const std::string& origin,
                             const std::vector<std::string>& settings,
                             const components& known, source_map places) {
   auto layers = with_includes(parse_toml(text, origin), origin, places);
+  auto file_count = layers.size();
   for (const auto& setting : settings)
     layers.push_back(parse_setting(setting));
   for (const auto& warning : apply_aliases(layers, places.recorded()))
     places.deprecate(warning);
   if (places.recorded())
     add_legacy_defaults(layers.front());
+  auto keeps_epochs = has_epoch_schedule({layers.data(), file_count});
   toml::table source;
   for (auto& layer : layers) {
     erase_alternatives(source, layer);
@@ -229,6 +258,8 @@ loaded_scenario read_layers(std::string_view text, const std::string& origin,
   // Store absolute paths, because the scenario may be reloaded from another
   // directory.
   result.content.plugins = all.plugins;
+  if (result.content.steps > 0 && !keeps_epochs)
+    default_to_step_schedule(result);
   // Only the training batch of an unknown model is known to fit in memory.
   if (auto& x = result.content;
       !x.task.python.empty() && x.batch_size > 0

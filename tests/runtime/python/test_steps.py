@@ -91,7 +91,7 @@ def test_successive_halving_counts_steps(program, tmp_path):
 
 
 def test_nanogpt_schedule(program, tmp_path):
-    schedule = f"kind='cosine',unit='step',warmup=5,warmup_start={1 / 6},length=15,end=0.1"
+    schedule = f"kind='cosine',warmup=5,warmup_start={1 / 6},length=15,end=0.1"
     program(
         f"--scenario s.toml --out out --set lr_schedule={{{schedule}}} --set optimizer.lr=1e-3 "
         "--set evaluation.every_steps=1 --set nodes.count=1"
@@ -100,6 +100,13 @@ def test_nanogpt_schedule(program, tmp_path):
     decay = [1e-4 + 9e-4 * (1 + math.cos(math.pi * i / 15)) / 2 for i in range(15)]
     rates = pd.read_csv(tmp_path / "out/metrics.csv").lr
     assert list(rates) == pytest.approx(warmup + decay + [1e-4] * 3, rel=1e-9)
+
+
+def test_a_schedule_written_for_epochs_keeps_its_unit(program, tmp_path):
+    schedule = "lr_schedule = {kind = 'exponential', gamma = 0.5}\noptimizer.lr = 0.5"
+    (tmp_path / "s.toml").write_text(SCENARIO.replace("steps = 23", "epochs = 9") + schedule)
+    program("--scenario s.toml --out out --set training.steps=8")
+    assert list(pd.read_csv("out/metrics.csv").lr.unique()) == [0.5, 0.25]
 
 
 # Logs its mini-batches, so that the reference loop can follow the sampler.
