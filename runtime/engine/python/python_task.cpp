@@ -74,8 +74,9 @@ public:
     gradient_summary result;
     pool_.run("gradient", [&](python_worker& worker) {
       worker.assign(tensors.weights, tensors.buffers);
-      result
-        = scores_of_reply<gradient_summary>(worker.call("gradient", message));
+      auto reply = worker.call("gradient", message);
+      result = scores_of_reply<gradient_summary>(reply);
+      reply.fields.at("count").get_to(result.samples);
       tensors.gradient.copy_(worker.gradient());
       if (layout().buffer_numel() > 0)
         tensors.buffers.copy_(worker.buffers());
@@ -83,7 +84,6 @@ public:
         tensors.weights
           = worker.weights().clone().to(tensors.weights.options());
     });
-    result.samples = std::ssize(request.samples);
     return result;
   }
 
@@ -111,8 +111,10 @@ public:
 
   tensor_file state_dict(const at::Tensor& weights,
                          const at::Tensor& buffers) const override {
-    return {query("state_dict", weights, buffers, {}).tensors,
-            {{"format", "pt"}}};
+    auto reply = query("state_dict", weights, buffers, {});
+    tensor_file result{std::move(reply.tensors), {}};
+    reply.fields.get_to(result.metadata);
+    return result;
   }
 
   void load_state_dict(const tensor_file& contents, const std::string& origin,
@@ -121,7 +123,9 @@ public:
     pool_.run("load_state_dict", [&](python_worker& worker) {
       // Non-persistent buffers are not in the file.
       worker.assign(describe().start.weights, describe().start.buffers);
-      worker.call("load_state_dict", {{{"origin", origin}}, contents.tensors});
+      worker.call("load_state_dict",
+                  {{{"origin", origin}, {"metadata", contents.metadata}},
+                   contents.tensors});
       weights.copy_(worker.weights());
       buffers.copy_(worker.buffers());
     });

@@ -17,7 +17,7 @@ python_worker::python_worker(const python_worker_config& config)
   // Loading has no time limit, because it may download models and data.
   channel_.call("load", {config.settings}, {});
   // Describing takes up to this many forward passes.
-  constexpr int trial_passes = 4;
+  constexpr int trial_passes = 8;
   description_ = channel_.call("describe", {.tensors = config.trial_batch},
                                trial_passes * timeout_);
   map_vectors();

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 import itertools
 import json
 import os
@@ -18,7 +19,6 @@ from .viewer import Viewer
 
 if TYPE_CHECKING:
     import pandas as pd
-    import torch
 
 
 class RunError(RuntimeError):
@@ -71,12 +71,22 @@ class Run:
         """One row per recorded event, indexed by event number. Times are in nanoseconds."""
         return _read_events(self._recording())
 
-    def state_dict(self, node: int = 0) -> dict[str, torch.Tensor]:
-        """Return a node's final weights, on the CPU, for `Module.load_state_dict`."""
+    def state_dict(self, node: int | None = None) -> dict[str, Any]:
+        """Return a node's final weights, on the CPU, for `Module.load_state_dict`.
+
+        The default is the first node that has weights: the server, if the protocol has one.
+        """
+        from safetensors import safe_open
         from safetensors.torch import load_file
 
-        reason = f"node {node} does not exist or did not finish"
-        return load_file(self._file(f"{node}.safetensors", reason))
+        saved = [int(x.stem) for x in self.folder.glob("*.safetensors") if x.stem.isdecimal()]
+        if node is None:
+            node = min(saved, default=0)
+        reason = f"node {node} does not exist or did not finish, or a server holds its weights"
+        file = self._file(f"{node}.safetensors", reason)
+        with safe_open(file, "pt") as content:
+            extra_state = (content.metadata() or {}).get("extra_state", "{}")
+        return load_file(file) | ast.literal_eval(extra_state)
 
     def fork(
         self,

@@ -29,7 +29,8 @@ class Task:
         collate: Turns a list of samples into a batch; ``default_collate`` by default.
         labels: The class of each training sample, for label-based partitions.
         count: ``count(batch)`` returns the number of terms in the means, such as unmasked
-            tokens, which weights the batch in an evaluation; the sample count by default.
+            tokens, which weights the batch in metrics and gradient accumulation. By default, it
+            is the number of samples, or of labels other than -100 with the default loss.
         perplexity: Whether to report ``exp(loss)``.
         device: Where the model and batches are moved; by default, where the model is.
         state: Names of buffers, frozen parameters or numeric attributes that each node needs

@@ -8,6 +8,7 @@ from safetensors.torch import save_file
 from torch.testing import assert_close
 from torch.utils.data import default_collate
 
+import caps_runtime as caps
 from tasks import quirks, small
 
 OPTIMIZERS = {"sgd": torch.optim.SGD, "adamw": torch.optim.AdamW}
@@ -75,3 +76,27 @@ def test_options_reach_the_task_and_labels_the_partitioner(sandbox):
     output = sandbox.command("check", "ring.toml", *(f"--set={x}" for x in settings))
     expected = {"a": 0.1, "b": [1, 'é"', {"c": True}], "d e": {"f": -math.inf}, "g": {"h": 2.0}}
     assert f"options: {expected}" in output
+
+
+def test_accumulation_weights_batches_by_their_count(sandbox):
+    batches = "training={batch_size=2, accumulation_steps=4}"
+    sandbox.train("single", "task.python=small.py:ragged", "optimizer.momentum=0", batches)
+    torch.manual_seed(5)
+    task = small.ragged()
+    optimizer = torch.optim.SGD(task.model.parameters(), lr=0.01)
+    for row in sandbox.metrics():
+        optimizer.zero_grad()
+        loss = task.loss(task.model, torch.cat(task.train))
+        loss.backward()
+        optimizer.step()
+        assert float(row["train_loss"]) == pytest.approx(loss.item(), rel=1e-5)
+    assert_close(sandbox.weights()["weight"], task.model.weight)
+
+
+def test_extra_state_survives_checkpoints(sandbox):
+    task = "task.python=small.py:ragged"
+    sandbox.train("single", task, out="first")
+    sandbox.train("single", task, "model.init_from=first/0.safetensors", "protocol.name=sync_sgd")
+    model = small.Counting()
+    model.load_state_dict(caps.load(sandbox.path / "out").state_dict(), strict=True)
+    assert model.calls == 20

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import ast
+import contextlib
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
@@ -10,14 +12,37 @@ import torch
 
 from .errors import TaskError
 from .slots import Slot
-from .tensors import decode, have_same_bits, is_storable
+from .tensors import Tensors, decode, have_same_bits, is_storable
+
+
+def extra_state(state_dict: Mapping[str, Any]) -> dict[str, Any]:
+    """Copies the entries that are Python literals."""
+    result = {}
+    for name, value in state_dict.items():
+        if not torch.is_tensor(value):
+            with contextlib.suppress(ValueError, SyntaxError):
+                result[name] = ast.literal_eval(repr(value))
+    return result
+
+
+def split_state_dict(state_dict: Mapping[str, Any], extra: set[str]) -> tuple[dict, Tensors]:
+    """Returns safetensors metadata, which holds the entries named in `extra`, and tensors."""
+    metadata = {"format": "pt"}
+    if literals := {name: x for name, x in extra_state(state_dict).items() if name in extra}:
+        metadata["extra_state"] = repr(literals)
+    return metadata, {name: x for name, x in state_dict.items() if is_storable(x)}
+
+
+def join_state_dict(metadata: Mapping[str, str], tensors: Tensors) -> dict[str, Any]:
+    """The inverse of `split_state_dict`."""
+    return tensors | ast.literal_eval(metadata.get("extra_state", "{}"))
 
 
 def read_state_dict(path: str) -> Mapping[str, Any]:
     """Reads a safetensors or ``torch.save`` file without executing code from it."""
     content = Path(path).read_bytes()
     if not content.startswith(b"PK\3\4"):
-        return decode(bytearray(content))[1]
+        return join_state_dict(*decode(bytearray(content)))
     try:
         result = torch.load(path, map_location="cpu", weights_only=True)
     except Exception:
@@ -58,11 +83,13 @@ def check_constants(constants: list[Slot], given: Mapping[str, Any], origin: str
             )
 
 
-def checkpoint_warnings(model: torch.nn.Module) -> list[str]:
-    omitted = [name for name, value in model.state_dict().items() if not is_storable(value)]
+def checkpoint_warnings(model: torch.nn.Module, extra: set[str]) -> list[str]:
+    omitted = [
+        name for name, x in model.state_dict().items() if not (is_storable(x) or name in extra)
+    ]
     if not omitted:
         return []
     return [
-        f"checkpoints omit {', '.join(omitted)}, because they store only dense real tensors; "
-        "load them with strict=False"
+        f"checkpoints omit {', '.join(omitted)}, because they store only dense real tensors and "
+        "Python literals of a node's own state; load them with strict=False"
     ]

@@ -5,18 +5,22 @@ from __future__ import annotations
 import contextlib
 import copy
 import dataclasses
-from collections.abc import MutableMapping, Sequence
+from collections import UserDict
+from collections.abc import Callable, Iterable, Iterator, MutableMapping, Sequence
 from typing import Any
 
 import numpy as np
 import torch
-from torch.utils.data import ConcatDataset, IterableDataset, TensorDataset
+from torch.utils.data import ConcatDataset, IterableDataset, Subset, TensorDataset
 
 from .errors import TaskError
-from .reproducibility import digest, seed_generators
+from .reproducibility import content_size, digest, is_number_list
 
-#: Reading every sample could take as long as an epoch.
-_DIGEST_SAMPLES = 32
+#: Every worker hashes the data when it starts, so only a small dataset is read in full.
+_MAX_READ_SAMPLES = 2048
+_MAX_READ_BYTES = 32 << 20
+_MAX_ARRAY_BYTES = 256 << 20
+_PROBE_SAMPLES = 32
 
 
 class Split:
@@ -24,16 +28,17 @@ class Split:
 
     def __init__(self, name: str, source: Any, nodes: int) -> None:
         per_node = callable(source) and not hasattr(source, "__len__")
-        self._parts = [source(i) for i in range(nodes)] if per_node else [source]
-        for part in self._parts:
+        self._name = name
+        self.parts = [source(i) for i in range(nodes)] if per_node else [source]
+        for part in self.parts:
             indexable = hasattr(part, "__len__") and hasattr(part, "__getitem__")
             if not indexable or isinstance(part, IterableDataset):
                 raise TaskError(
                     f"Task.{name} is {type(part).__name__}, expected a map-style dataset "
                     "with __len__ and __getitem__"
                 )
-        self._dataset = ConcatDataset(self._parts) if per_node else source
-        self.node_sizes = [len(x) for x in self._parts] if per_node else []
+        self._dataset = ConcatDataset(self.parts) if per_node else source
+        self.node_sizes = [len(x) for x in self.parts] if per_node else []
         self.size = len(self._dataset)
         self._shard_size = max(1, self.node_sizes[0] if per_node else -(-self.size // nodes))
         if self.size == 0:
@@ -43,29 +48,94 @@ class Split:
         """Returns indices for a batch of the size that node 0 uses; 0 stands for a full batch."""
         return range(min(batch_size or self.size, self._shard_size))
 
+    def last_batch(self, batch_size: int) -> range:
+        """Like `first_batch`, but with other samples if there are any."""
+        return range(self._shard_size)[-batch_size:]
+
     def fetch(self, indices: Sequence[int]) -> Any:
         """Reads samples as a DataLoader does."""
         if getattr(self._dataset, "__getitems__", None):
             return self._dataset.__getitems__(list(indices))
         return [self._dataset[i] for i in indices]
 
-    def digest(self) -> int | None:
-        """Hashes the tensors of a TensorDataset, or else evenly spaced samples.
+    def digest(self, seed: Callable[[int], None]) -> tuple[int | None, list[str]]:
+        """Hashes the data as models/own.md describes, and returns the hash and warnings.
 
-        Returns None if the same seed does not give the same samples.
+        `seed` seeds all random generators.
         """
-        if all(type(x) is TensorDataset for x in self._parts):
-            return digest([x.tensors for x in self._parts])
-        first = self._sample_digest()
-        return first if first == self._sample_digest() else None
 
-    def _sample_digest(self) -> int:
-        seed_generators(0)
-        digests = []
-        for index in np.linspace(0, self.size - 1, min(self.size, _DIGEST_SAMPLES)):
+        def digest_of(indices: Iterable[int], value: int) -> int:
+            seed(value)
+            return digest([digest(x) for x in self._read(indices)])
+
+        probes = np.linspace(0, self.size - 1, min(self.size, _PROBE_SAMPLES), dtype=int).tolist()
+        first = digest_of(probes, 0)
+        seed(1)  # exposes random in-place changes, which the same seed would only repeat
+        total_bytes = sum(map(content_size, self._read(probes))) * self.size // len(probes)
+        if first != digest_of(probes, 0):
+            return None, [
+                f"Task.{self._name} gives different samples for the same seed, so results depend "
+                "on the number of workers; clone a stored sample before modifying it, and use "
+                "the global generators of torch, NumPy or random"
+            ]
+        if self.size <= _MAX_READ_SAMPLES and total_bytes <= _MAX_READ_BYTES:
+            return digest_of(range(self.size), 0), []
+        stored = [_stored_values(x) for x in {id(x): x for x in _sources(self._dataset)}.values()]
+        warning = (
+            f"Task.{self._name} is too large to read at startup, so resume and hosts detect "
+            f"changes in only {len(probes)} of its {self.size} samples"
+        )
+        return digest(first, stored), [] if all(stored) else [warning]
+
+    def _read(self, indices: Iterable[int]) -> Iterator[Any]:
+        for index in indices:
             with contextlib.suppress(Exception):  # reported by the step that needs the sample
-                digests.append(digest(self.fetch([round(index)])))
-        return digest(digests)
+                yield self.fetch([index])
+
+
+def _sources(dataset: Any) -> Iterator[Any]:
+    """Yields the datasets within subsets and concatenations, and the indices of the subsets."""
+    if isinstance(dataset, ConcatDataset):
+        for part in dataset.datasets:
+            yield from _sources(part)
+    elif isinstance(dataset, Subset):
+        yield np.asarray(dataset.indices)
+        yield from _sources(dataset.dataset)
+    else:
+        yield dataset
+
+
+def _stored_values(dataset: Any) -> list[Any]:
+    """Returns the containers that hold the samples; empty if they are not in memory."""
+    if isinstance(dataset, TensorDataset):
+        return list(dataset.tensors)
+    if type(dataset) in (list, tuple, range, np.ndarray, torch.Tensor):
+        return [dataset]
+    # Private attributes may be caches, and strings may be paths that differ between hosts.
+    public = [x for name, x in getattr(dataset, "__dict__", {}).items() if name[0] != "_"]
+    arrays = [
+        x
+        for x in public
+        if torch.is_tensor(x) or (isinstance(x, np.ndarray) and x.dtype.kind in "biufc")
+    ]
+    if not len(dataset) <= content_size(arrays) <= _MAX_ARRAY_BYTES:
+        return []
+    return arrays + [x for x in public if is_number_list(x)]
+
+
+def copy_samples(value: Any) -> Any:
+    """Copies arrays and plain containers; ``deepcopy`` would copy all the storage of a view."""
+    if torch.is_tensor(value):
+        return value.clone()
+    if isinstance(value, np.ndarray) or is_number_list(value):
+        return copy.copy(value)
+    if type(value) in (list, tuple) or hasattr(type(value), "_make"):
+        return getattr(value, "_make", type(value))(map(copy_samples, value))
+    if isinstance(value, (dict, UserDict)):
+        value = copy.copy(value)
+        for key, item in list(value.items()):
+            value[key] = copy_samples(item)
+    return value
 
 
 def class_indices(labels: Any, size: int) -> torch.Tensor:

@@ -6,6 +6,7 @@ such as frozen weights and attention masks, stays in the workers.
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
@@ -17,8 +18,8 @@ from .objective import Objective
 from .slots import Slot, attribute_slots, buffer_slots, flag_slots, parameter_slots
 from .tensors import have_same_bits, is_storable
 
-#: Runs the same forward pass on every call and returns its loss.
-TrialPass = Callable[[], torch.Tensor]
+#: Runs a forward pass on batch 0 or 1, always with the same seed, and returns its loss.
+TrialPass = Callable[[int], torch.Tensor]
 
 
 @dataclass
@@ -63,10 +64,13 @@ def take_inventory(objective: Objective, trial_pass: TrialPass) -> Inventory:
         likely = slot.name in shapes and _resembles_statistic(slot, slot.module in counting)
         is_state = likely or slot in trial.changed
         (result.state if is_state else result.constants).append(slot)
+    # It may also schedule a setting of a submodule, such as a dropout rate.
+    nested = {x for module in counting for x in module.modules()}
     for slot in filter(Slot.has_original_shape, attributes):
+        is_setting = slot.module in nested and isinstance(slot.value, (bool, float))
         if slot in trial.changed:
             result.state.append(slot)
-        elif slot.module in counting and not trial.has_written(slot):
+        elif (slot.module in counting or is_setting) and not trial.has_written(slot):
             result.constants.append(slot)
     result.state = sorted(result.state + flag_slots(model, counting), key=Slot.is_local)
     return result
@@ -85,18 +89,19 @@ class _Trial:
 
     def run(self, trial_pass: TrialPass, device: torch.device) -> None:
         first = self._perturbed(trial_pass)
-        self.changed.update(
-            x for x in self._registered if x.has_original_shape() and self.has_written(x)
-        )
+        self._keep_written(self._registered)
         # Unlike a counter, a cached attribute has the same value after each pass.
         after_first = _copy_values(self._attributes)
-        last = self._perturbed(trial_pass)
+        self._perturbed(trial_pass)
         after_second = _copy_values(list(after_first))
-        if counters := [
+        self.changed.update(
             x for x, y in after_second.items() if not have_same_bits(y, after_first[x])
-        ]:
-            self.changed.update(counters)
-            last = self._perturbed(trial_pass)
+        )
+        last = self._after_another_node(trial_pass)
+        if device.type == "cpu" and not have_same_bits(first, last):
+            # Not a cache after all, but, for example, a flag for data-dependent initialization.
+            self._keep_written(self._attributes)
+            last = self._after_another_node(trial_pass)
         self._restore()
         if device.type == "cpu" and not have_same_bits(first, last):
             raise TaskError(
@@ -110,12 +115,22 @@ class _Trial:
             slot.tensor(), self._initial[slot]
         )
 
-    def _perturbed(self, trial_pass: TrialPass) -> torch.Tensor:
+    def _keep_written(self, slots: list[Slot]) -> None:
+        self.changed.update(x for x in slots if x.has_original_shape() and self.has_written(x))
+
+    def _after_another_node(self, trial_pass: TrialPass) -> torch.Tensor:
+        """Repeats the first pass after one with other weights and samples."""
+        with contextlib.suppress(Exception):  # reported by the step that needs these samples
+            self._perturbed(trial_pass, batch=1)
+        self._keep_written(self._registered)
+        return self._perturbed(trial_pass)
+
+    def _perturbed(self, trial_pass: TrialPass, batch: int = 0) -> torch.Tensor:
         """Moves the weights as a step would, which exposes moving averages of them."""
         self._restore()
         for slot in self._trainable:
-            slot.tensor().mul_(0.99).add_(1e-3)
-        return trial_pass()
+            slot.tensor().mul_(1.01 if batch else 0.99).add_(1e-3)
+        return trial_pass(batch)
 
     def _restore(self) -> None:
         for slot, value in self._initial.items():

@@ -38,6 +38,14 @@ class Objective:
         self._in_eval = [x for x in self.model.modules() if self.model.training and not x.training]
         self._train()
 
+    def count(self, batch: Any, samples: int) -> int:
+        """Returns the number of terms in the means over a batch."""
+        if self.task.count is not None:
+            if (result := int(self.task.count(batch))) < 0:
+                raise TaskError(f"Task.count returned {result}, expected at least 0")
+            return result
+        return samples if self.task.loss is not None else _count_labels(batch[1])
+
     def training_scores(self, batch: Any) -> Scores:
         with torch.enable_grad(), self._precision():
             return self._scores(batch, top=1)
@@ -76,6 +84,17 @@ class Objective:
         return Scores(loss, _checked_metrics(metrics))
 
 
+def has_foreign_parameters(loss: torch.Tensor, model: torch.nn.Module) -> bool:
+    """Whether the loss has a gradient for a parameter that is not part of the model."""
+    pending, seen = [loss.grad_fn], {None}
+    while pending:
+        if (node := pending.pop()) not in seen:
+            seen.add(node)
+            pending += [x for x, _ in node.next_functions]
+    leaves = (getattr(x, "variable", None) for x in seen)
+    return not {x for x in leaves if isinstance(x, torch.nn.Parameter)} <= set(model.parameters())
+
+
 def describe_value(value: Any) -> str:
     if torch.is_tensor(value):
         return f"a tensor of shape {list(value.shape)}"
@@ -89,8 +108,12 @@ def _classification_loss(model: torch.nn.Module, batch: Any) -> tuple[torch.Tens
     if not torch.is_tensor(logits) or not torch.is_tensor(target) or target.is_floating_point():
         raise TaskError("the default loss needs logits and integer class labels; set Task.loss")
     loss = functional.cross_entropy(logits, target.long())
-    counted = max(1, int((target >= 0).sum()))  # cross_entropy ignores the label -100
+    counted = max(1, _count_labels(target))
     return loss, {"accuracy": int((logits.argmax(1) == target).sum()) / counted}
+
+
+def _count_labels(target: torch.Tensor) -> int:
+    return int((target >= 0).sum())  # cross_entropy ignores the label -100
 
 
 def _checked_metrics(metrics: Any) -> dict[str, float]:

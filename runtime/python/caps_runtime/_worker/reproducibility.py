@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 import hashlib
 import os
 import random
@@ -36,17 +37,30 @@ def digest(*values: Any) -> int:
     """Returns a 64-bit hash of the tensors, images, numbers and strings in nested containers."""
     result = hashlib.sha256()
     for chunk in _chunks(values):
-        result.update(chunk)
+        result.update(raw_bytes(chunk) if torch.is_tensor(chunk) else chunk.tobytes())
     return int.from_bytes(result.digest()[:8], "little")
 
 
-def _chunks(value: Any) -> Iterator[bytes | np.ndarray]:
+def content_size(value: Any) -> int:
+    """Returns the number of bytes that `digest` hashes."""
+    return sum(
+        x.numel() * x.element_size() if torch.is_tensor(x) else x.nbytes for x in _chunks(value)
+    )
+
+
+def is_number_list(value: Any) -> bool:
+    return type(value) is list and set(map(type, value)) <= {int, float, bool}
+
+
+def _chunks(value: Any) -> Iterator[memoryview | np.ndarray | torch.Tensor]:
     if is_storable(value):
-        yield raw_bytes(value)
-    elif isinstance(value, (str, bytes, int, float)):
-        yield f"{value},".encode(errors="replace")
+        yield value
+    elif isinstance(value, (str, bytes, int, float, range)) or is_number_list(value):
+        yield memoryview(f"{value},".encode(errors="replace"))
     elif isinstance(value, (list, tuple, Mapping)):
         for item in value.items() if isinstance(value, Mapping) else value:
             yield from _chunks(item)
     elif hasattr(value, "__array_interface__") and not np.asarray(value).dtype.hasobject:
-        yield np.asarray(value).tobytes()
+        yield np.asarray(value)
+    elif dataclasses.is_dataclass(type(value)):
+        yield from _chunks([getattr(value, x.name, None) for x in dataclasses.fields(value)])

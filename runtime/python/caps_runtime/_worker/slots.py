@@ -10,6 +10,8 @@ import torch
 from .tensors import as_array, is_storable
 
 _FINGERPRINT_ELEMENTS = 64
+#: Larger lists and dictionaries are taken for constant tables.
+_MAX_ENTRIES = 16
 
 
 class Slot:
@@ -95,9 +97,19 @@ def buffer_slots(model: torch.nn.Module) -> list[Slot]:
 
 
 def attribute_slots(model: torch.nn.Module) -> list[Slot]:
-    """Lists the numbers and tensors that are plain Python attributes."""
+    """Lists the numbers and tensors in plain attributes and in short lists and dictionaries."""
     inherited = vars(torch.nn.Module())
-    return [x for x in _slots(model, "__dict__") if x.key not in inherited]
+    result = [x for x in _slots(model, "__dict__") if x.key not in inherited]
+    for prefix, module in model.named_modules():
+        for name, table in vars(module).items():
+            if name in inherited or type(table) not in (list, dict) or len(table) > _MAX_ENTRIES:
+                continue
+            result += [
+                Slot(f"{prefix}.{name}".lstrip("."), module, _Entries(module, name), key)
+                for key, x in (table.items() if isinstance(table, dict) else enumerate(table))
+                if _is_numeric(x) and not isinstance(x, torch.nn.Parameter)
+            ]
+    return result
 
 
 def flag_slots(model: torch.nn.Module, roots: set[torch.nn.Module]) -> list[Slot]:
@@ -130,6 +142,22 @@ class _Properties:
 
     def __setitem__(self, key: str, value: Any) -> None:
         setattr(self._owner, key, value)
+
+
+class _Entries:
+    """A module's list or dictionary, which it may replace or clear, as the table of a slot."""
+
+    def __init__(self, module: torch.nn.Module, name: str) -> None:
+        self._module, self._name = module, name
+
+    def __getitem__(self, key: Any) -> Any:
+        try:
+            return vars(self._module)[self._name][key]
+        except (LookupError, TypeError):
+            return None
+
+    def __setitem__(self, key: Any, value: Any) -> None:
+        vars(self._module)[self._name][key] = value
 
 
 def _slots(model: torch.nn.Module, table_name: str) -> Iterator[Slot]:

@@ -22,11 +22,11 @@ class SharedVectors:
         sizes = [total_numel(parameters)] * 2 + [total_numel(state)]
         os.ftruncate(memory_fd, sum(sizes) * torch.finfo(dtype).bits // 8)
         memory = torch.frombuffer(mmap.mmap(memory_fd, 0), dtype=dtype)
-        self.weights, gradient, self.buffers = memory.split(sizes)
+        self.weights, self.gradient, self.buffers = memory.split(sizes)
         self._parameters = [
             _SharedParameter(slot, weights, own_gradient, slot in inventory.aliased)
             for slot, weights, own_gradient in zip(
-                parameters, _views(self.weights, parameters), _views(gradient, parameters)
+                parameters, _views(self.weights, parameters), _views(self.gradient, parameters)
             )
         ]
         self._state = list(zip(state, _views(self.buffers, state)))

@@ -3,22 +3,24 @@
 from __future__ import annotations
 
 import copy
+import functools
 import json
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Any
 
 import torch
 from torch.utils.data import default_collate
 
 from . import checkpoint
-from .data import Split, class_indices, to_device
+from .data import Split, class_indices, copy_samples, to_device
 from .errors import TaskError, format_error
+from .generators import Generators
 from .inventory import take_inventory
 from .loading import Settings, load_task
-from .objective import Objective, Scores
+from .objective import Objective, Scores, has_foreign_parameters
 from .reproducibility import digest, seed_generators, use_deterministic_kernels
 from .slots import Slot
-from .tensors import Tensors, decode, encode, is_storable
+from .tensors import Tensors, decode, encode
 from .torchscript import ScriptObjective
 from .vectors import ConstantGuard, SharedVectors
 
@@ -96,7 +98,7 @@ class Worker:
                 for x in parameters
             ],
             buffers=[{"name": x.name, "shape": x.shape} for x in self._inventory.state],
-            warnings=self._warnings + checkpoint.checkpoint_warnings(self._model),
+            warnings=list(dict.fromkeys(self._warnings)),
         )
         return fields, tensors
 
@@ -105,33 +107,27 @@ class Worker:
     ) -> Reply:
         """Updates the shared vectors and returns the means over a batch."""
         self._vectors.load()
-        seed_generators(seed, self._objective.device)
-        scores = self._objective.training_scores(
-            self._collate(self._fetch(tensors, split, samples))
-        )
+        batch, count = self._batch(tensors, seed, split, samples)
+        scores = self._objective.training_scores(batch)
         if not scores.loss.requires_grad:
             raise TaskError("the loss has no gradient; is it detached from the model?")
         scores.loss.backward()
         self._guard.check()
         self._vectors.store()
         self._vectors.store_gradient()
-        return _scores_reply(scores, 1)
+        if count == 0:  # a mean of no terms is 0 / 0
+            self._vectors.gradient.nan_to_num_(0, 0, 0)
+        return _scores_reply(scores, count, scale=1)
 
     def evaluate(
         self, tensors: Tensors, seed: int, top: int, split: str = "", samples: Sequence[int] = ()
     ) -> Reply:
         """Returns the sums over a batch."""
         self._vectors.load()
-        seed_generators(digest(self._settings.seed, seed), self._objective.device)
-        batch = self._collate(self._fetch(tensors, split, samples))
-        count = len(samples or tensors["target"])
-        if self._task.count is not None:
-            count = int(self._task.count(batch))
-        if count < 0:
-            raise TaskError(f"Task.count returned {count}, expected at least 0")
+        batch, count = self._batch(tensors, digest(self._settings.seed, seed), split, samples)
         scores = self._objective.evaluation_scores(batch, top)
         self._guard.check()
-        return _scores_reply(scores, count)
+        return _scores_reply(scores, count, scale=count)
 
     def predict(self, tensors: Tensors) -> Reply:
         """Returns the outputs of a TorchScript model."""
@@ -142,51 +138,87 @@ class Worker:
         return {}, {"output": output.to(self._vectors.weights)}
 
     def state_dict(self, _: Tensors) -> Reply:
+        """Returns the metadata and tensors of a checkpoint."""
         self._vectors.load()
-        return {}, {name: x for name, x in self._model.state_dict().items() if is_storable(x)}
+        return checkpoint.split_state_dict(self._model.state_dict(), self._extra_state)
 
-    def load_state_dict(self, tensors: Tensors, origin: str) -> Reply:
+    def load_state_dict(self, tensors: Tensors, origin: str, metadata: dict[str, str]) -> Reply:
         """Writes a state dictionary to the shared vectors."""
         checkpoint.check_constants(self._inventory.constants, tensors, origin)
         self._vectors.load()
         try:
-            checkpoint.load_state_dict(self._model, tensors, origin)
+            checkpoint.load_state_dict(
+                self._model, checkpoint.join_state_dict(metadata, tensors), origin
+            )
         finally:
             self._guard = ConstantGuard(self._inventory)
         self._vectors.store()
         return {}, {}
 
-    def _fetch(self, tensors: Tensors, split: str, samples: Sequence[int]) -> Any:
+    def _batch(
+        self, tensors: Tensors, seed: int, split: str, samples: Sequence[int]
+    ) -> tuple[Any, int]:
+        """Seeds the generators, and returns a batch and its weight in means."""
+        self._generators.seed(seed)
+        batch = self._read(tensors, split, samples)
         if not self._splits:
-            return tensors["input"], tensors["target"]
-        return self._splits[split].fetch(samples)
+            return batch, len(tensors["target"])
+        return batch, self._objective.count(batch, len(samples))
 
-    def _collate(self, samples: Any) -> Any:
-        batch = (self._task.collate or default_collate)(samples) if self._splits else samples
+    def _read(self, tensors: Tensors, split: str, samples: Sequence[int]) -> Any:
+        """Collates a batch, which the task may modify in place."""
+        if not self._splits:
+            batch = tensors["input"], tensors["target"]
+        elif self._task.collate is None:
+            batch = default_collate(self._splits[split].fetch(samples))
+        else:
+            batch = self._task.collate(copy_samples(self._splits[split].fetch(samples)))
         device = self._objective.device
         return batch if device.type == "cpu" else to_device(batch, device)
+
+    def _trial_batches(self, attached: Tensors) -> Callable[[int], Any]:
+        """Returns a function that makes a copy of trial batch 0 or 1."""
+
+        @functools.cache
+        def batch(index: int) -> Any:
+            train, size = self._splits.get("train"), self._settings.batch_size
+            samples = (train.last_batch if index else train.first_batch)(size) if train else ()
+            return self._read(attached, "train", samples)
+
+        return lambda index: copy.deepcopy(batch(index))
 
     def _prepare_model(self, trial_batch: Tensors) -> None:
         """Materializes lazy modules, loads the initial weights and takes the inventory."""
         settings = self._settings
-        samples = self._splits["train"].first_batch(settings.batch_size) if self._splits else ()
-        batch = self._collate(self._fetch(trial_batch, "train", samples))
+        batch = self._trial_batches(trial_batch)
+        batch(0)  # may create generators
+        datasets = [part for x in self._splits.values() for part in x.parts]
+        self._generators = Generators([self._task, *datasets], self._objective.device)
         if _lazy_names(self._model):
-            self._objective.evaluation_scores(copy.deepcopy(batch), top=1)
+            self._objective.evaluation_scores(batch(0), top=1)
         if names := _lazy_names(self._model):
             raise TaskError(
                 f"'{names[0]}' is lazy and unused in eval mode; initialize it in the task"
             )
         if path := settings.init_from:
             checkpoint.load_state_dict(self._model, checkpoint.read_state_dict(path), path)
+        extra_state = checkpoint.extra_state(self._model.state_dict())
+        self._inventory = take_inventory(self._objective, lambda i: self._trial_pass(batch(i)))
+        # Extra state that the trial could not restore belongs to the worker, not to a node.
+        restored = checkpoint.extra_state(self._model.state_dict())
+        self._extra_state = {name for name, x in extra_state.items() if restored.get(name) == x}
+        self._warnings += checkpoint.checkpoint_warnings(self._model, self._extra_state)
 
-        def trial_pass() -> torch.Tensor:
-            seed_generators(settings.seed)
-            scores = self._objective.training_scores(copy.deepcopy(batch))
-            with self._objective.evaluating():  # an override of train() may modify weights
-                return scores.loss.detach()
-
-        self._inventory = take_inventory(self._objective, trial_pass)
+    def _trial_pass(self, batch: Any) -> torch.Tensor:
+        self._generators.seed(self._settings.seed)
+        loss = self._objective.training_scores(batch).loss
+        if has_foreign_parameters(loss, self._model):
+            self._warnings.append(
+                "the loss uses parameters outside Task.model, which are not trained; add them to "
+                "the model, or freeze them with requires_grad_(False)"
+            )
+        with self._objective.evaluating():  # an override of train() may modify weights
+            return loss.detach()
 
     def _describe_data(self) -> Reply:
         train = self._splits["train"]
@@ -195,16 +227,12 @@ class Worker:
         if self._task.labels is not None:
             tensors["train.labels"] = class_indices(self._task.labels, train.size)
         for name, split in self._splits.items():
-            content = split.digest()
+            content, warnings = split.digest(self._generators.seed)
             fields[name] = {
                 "size": split.size,
                 "digest": digest(split.size, split.node_sizes, content),
             }
-            if content is None:
-                self._warnings.append(
-                    f"Task.{name} gives different samples for the same seed, so the run is not "
-                    "reproducible; use the global generators of torch, NumPy or random"
-                )
+            self._warnings += warnings
         # Workers, hosts and resumed runs compare this digest, so it covers the whole task.
         values = [x.value for x in self._inventory.parameters + self._inventory.constants]
         fields["train"]["digest"] = digest(fields["train"], tensors, self._source_code, values)
@@ -229,8 +257,8 @@ def _kind(slot: Slot, embeddings: set[torch.Tensor]) -> str:
     return "norm_bias" if "Norm" in slot.layer_type() else "bias"
 
 
-def _scores_reply(scores: Scores, count: int) -> Reply:
-    """Multiplies the means by `count`. A mean of no terms is NaN, but their sum is 0."""
-    values = [x * count if count else 0 for x in (scores.loss.item(), *scores.metrics.values())]
+def _scores_reply(scores: Scores, count: int, scale: int) -> Reply:
+    """Multiplies the means by `scale`. A mean of no terms is sent as 0 instead of NaN."""
+    values = [x * scale if count else 0 for x in (scores.loss.item(), *scores.metrics.values())]
     fields = {"metrics": list(scores.metrics), "correct": scores.correct, "count": count}
     return fields, {"values": torch.tensor(values, dtype=torch.float64, device="cpu")}

@@ -86,3 +86,32 @@ def per_node(dtype):
         metrics=lambda _, batch: {"square": batch.square().mean()},
         perplexity=True,
     )
+
+
+class Counting(nn.Linear):
+    """Saves its number of steps as extra state that is not a tensor."""
+
+    def __init__(self):
+        super().__init__(2, 1)
+        self.calls = 0
+
+    def forward(self, x):
+        self.calls += self.training
+        return super().forward(x)
+
+    def get_extra_state(self):
+        return {"calls": self.calls, "version": (1, "a")}
+
+    def set_extra_state(self, state):
+        self.calls = state["calls"]
+
+
+def ragged():
+    """Sequences of different lengths; any order has a batch of two that is empty."""
+    return caps.Task(
+        Counting(),
+        train=[torch.randn(length, 2) for length in (0, 0, 0, 0, 0, 1, 3, 9)],
+        loss=lambda model, batch: model(batch).square().mean(),
+        collate=torch.cat,
+        count=len,
+    )

@@ -1,0 +1,88 @@
+"""Finds the random generators that a task owns, so that they can be seeded for each batch."""
+
+from __future__ import annotations
+
+import collections
+import functools
+import gc
+import itertools
+import random
+import site
+import sysconfig
+from collections.abc import Iterable, Iterator
+from types import CodeType, FunctionType, ModuleType
+from typing import Any
+
+import numpy as np
+import torch
+
+from .reproducibility import digest, is_number_list, seed_generators
+
+_GENERATORS = (random.Random, np.random.RandomState, np.random.Generator, torch.Generator)
+#: Not searched. The order of a set may differ between workers.
+_LEAVES = (str, bytes, int, float, np.ndarray, torch.Tensor, ModuleType, set, frozenset)
+#: Bounds on the search through large datasets.
+_MAX_ITEMS = 1000
+_MAX_OBJECTS = 100_000
+
+
+class Generators:
+    """The global generators and those reachable from `roots`, such as a transform's own."""
+
+    def __init__(self, roots: Iterable[Any], device: torch.device) -> None:
+        self._device = device
+        self._own = list(_find_generators(roots))
+
+    def seed(self, seed: int) -> None:
+        for index, generator in enumerate(self._own):
+            own_seed = digest(seed, index)
+            if isinstance(generator, torch.Generator):
+                generator.manual_seed(own_seed)
+            elif isinstance(generator, np.random.Generator):
+                generator.bit_generator.state = type(generator.bit_generator)(own_seed).state
+            else:
+                generator.seed(own_seed % 2**32)
+        seed_generators(seed, self._device)
+
+
+def _find_generators(roots: Iterable[Any]) -> Iterator[Any]:
+    """Searches breadth-first, in the same order in every worker."""
+    queue, seen = collections.deque(roots), {}
+    while queue and len(seen) < _MAX_OBJECTS:
+        value = queue.popleft()
+        if id(value) in seen:
+            continue
+        seen[id(value)] = value
+        if issubclass(type(value), _GENERATORS):
+            yield value
+        else:
+            found = itertools.islice(_references(value), _MAX_ITEMS)
+            queue.extend(x for x in found if not issubclass(type(x), _LEAVES))
+
+
+def _references(value: Any) -> Iterable[Any]:
+    if is_number_list(value):
+        return ()
+    if type(value) is not FunctionType:
+        return gc.get_referents(value)
+    result = [value.__closure__, value.__defaults__, value.__kwdefaults__]
+    if not value.__code__.co_filename.startswith(_library_paths()):
+        result += [value.__globals__.get(x) for x in _names(value.__code__)]
+    return result
+
+
+def _names(code: CodeType) -> Iterator[str]:
+    yield from code.co_names
+    for constant in code.co_consts:
+        if isinstance(constant, CodeType):
+            yield from _names(constant)
+
+
+@functools.cache
+def _library_paths() -> tuple[str, ...]:
+    return (
+        "<frozen",
+        sysconfig.get_path("stdlib"),
+        site.getusersitepackages(),
+        *site.getsitepackages(),
+    )

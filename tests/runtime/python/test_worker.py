@@ -1,0 +1,190 @@
+"""The worker without the program: a reply must not depend on the requests before it."""
+
+import os
+import random
+
+import numpy as np
+import pytest
+import torch
+from torch import nn
+from torch.testing import assert_close
+from torch.utils.data import Subset, TensorDataset
+
+from caps_runtime import Task
+from caps_runtime._worker import worker
+from caps_runtime._worker.errors import TaskError
+
+GLOBAL_GENERATOR = np.random.default_rng()
+
+
+class Client:
+    """Plays the program's part for one worker."""
+
+    def __init__(self, task):
+        self.worker = worker.Worker(os.memfd_create("vectors"))
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setattr(worker, "load_task", lambda _: (task, []))
+            self.worker.load(
+                {}, seed=1, nodes=1, batch_size=4, dtype="float32", autocast="none", init_from=""
+            )
+        self.description = self.worker.describe({})[0]
+        self.warnings = " ".join(self.description["warnings"])
+        self.vectors = self.worker._vectors
+        self._initial = self.vectors.weights.clone(), self.vectors.buffers.clone()
+
+    def step(self, samples=range(4), seed=0):
+        self.reply = self.worker.gradient({}, seed, "train", samples)[0]
+        return self.vectors.gradient.clone()
+
+    def first_step(self, samples=range(4), seed=0):
+        """Serves a node that has not trained yet."""
+        self.vectors.weights[:], self.vectors.buffers[:] = self._initial
+        return self.step(samples, seed)
+
+
+class Rows:
+    def __init__(self, transform=lambda x: x, size=8):
+        self.x, self.transform = torch.randn(size, 3), transform
+
+    def __len__(self):
+        return len(self.x)
+
+    def __getitem__(self, i):
+        return self.transform(self.x[i])
+
+
+class Stateful(nn.Linear):
+    def __init__(self, function, **attributes):
+        super().__init__(3, 3)
+        self.function, self.dropout = function, nn.Dropout(0.0)
+        vars(self).update(attributes)
+
+    def forward(self, x):
+        return super().forward(self.function(self, x))
+
+
+def loss(model, batch):
+    return model(batch).square().mean()
+
+
+@pytest.fixture(autouse=True)
+def _seed():
+    torch.manual_seed(0)
+
+
+@pytest.mark.parametrize(
+    ("generator", "draw"),
+    [
+        (random.Random(), lambda g: g.random()),
+        (np.random.RandomState(), lambda g: g.rand()),
+        (torch.Generator(), lambda g: torch.rand(1, generator=g)),
+        (None, lambda _: GLOBAL_GENERATOR.random()),
+    ],
+)
+def test_own_generators_are_seeded_for_each_batch(generator, draw):
+    client = Client(Task(nn.Linear(3, 1), Rows(lambda x: x + draw(generator)), loss=loss))
+    first, other, again = (client.first_step(seed=x) for x in (1, 2, 1))
+    assert torch.equal(first, again)
+    assert not torch.equal(first, other)
+    assert not client.warnings
+
+
+def test_collate_may_modify_its_samples():
+    def collate(samples):
+        return torch.stack([x.pop("x").mul_(2) for x in samples])
+
+    data = [{"x": x} for x in torch.randn(8, 3)]
+    client = Client(Task(nn.Linear(3, 1), data, loss=loss, collate=collate))
+    assert torch.equal(client.first_step(), client.first_step())
+
+
+def test_a_transform_that_modifies_stored_samples_is_reported():
+    data = Rows(lambda x: x.index_fill_(0, torch.randint(3, (1,)), 0))
+    assert "clone a stored sample" in Client(Task(nn.Linear(3, 1), data, loss=loss)).warnings
+
+
+def test_parameters_outside_the_model_are_reported():
+    head = nn.Linear(1, 1)
+    task = Task(nn.Linear(3, 1), Rows(), loss=lambda model, x: loss(head, model(x)))
+    assert "outside Task.model" in Client(task).warnings
+
+
+@pytest.mark.parametrize("size", [100, 3000])
+@pytest.mark.parametrize("wrap", [list, lambda x: x, lambda x: Subset(x, range(len(x) - 1))])
+def test_the_digest_covers_every_sample(size, wrap):
+    data = Rows(size=size)
+    task = Task(nn.Linear(3, 1), wrap(data), loss=loss)
+    before = Client(task).description
+    assert Client(task).description == before
+    data.x[1, 0] += 1
+    assert Client(task).description["train"] != before["train"]
+    assert not before["warnings"]
+
+
+def test_a_partial_digest_is_reported():
+    data = Rows(lambda _: torch.ones(3))
+    data.x = ["file"] * 3000
+    assert "only 32 of its 3000" in Client(Task(nn.Linear(3, 1), data, loss=loss)).warnings
+
+
+def initialize_once(self, x):
+    if not self.state:
+        self.bias.data.copy_(x.mean(0))
+        self.state = True
+    return x
+
+
+def running_max(self, x):
+    self.state = max(self.state, x.max().item())
+    return x / self.state
+
+
+def count_in_dictionary(self, x):
+    self.state = {"calls": self.state["calls"] + 1}
+    return x * (2 if self.state["calls"] == 3 else 1)
+
+
+@pytest.mark.parametrize(
+    ("function", "state"),
+    [(initialize_once, False), (running_max, 0.0), (count_in_dictionary, {"calls": 0})],
+)
+def test_attributes_are_kept_per_node(function, state):
+    data = torch.arange(24.0).view(8, 3)
+    model, reference = (Stateful(function, state=state) for _ in range(2))
+    reference.load_state_dict(model.state_dict())
+    client = Client(Task(model, data, loss=loss))
+    client.first_step(range(4, 8))
+    for step in client.first_step, client.step, client.step:
+        expected = torch.autograd.grad(loss(reference, data[:4]), list(reference.parameters()))
+        assert_close(step(), nn.utils.parameters_to_vector(expected))
+
+
+def test_a_lazily_created_average_is_refused():
+    def center(self, x):
+        self.mean = x.mean(0) if self.mean is None else self.mean.lerp(x.mean(0), 0.1)
+        return x - self.mean
+
+    with pytest.raises(TaskError, match="cannot be kept per node"):
+        Client(Task(Stateful(center, mean=None), Rows(), loss=loss))
+
+
+def test_a_scheduled_setting_of_a_submodule_does_not_leak():
+    def late_dropout(self, x):
+        self.calls += 1
+        if self.calls == 2:
+            self.dropout.p = 0.5
+        return self.dropout(x)
+
+    client = Client(Task(Stateful(late_dropout, calls=-3), Rows(), loss=loss))
+    for _ in range(4):
+        client.step()
+    with pytest.raises(TaskError, match=r"state=\['dropout.p'\]"):
+        client.step()
+
+
+def test_the_default_loss_counts_labels():
+    labels = torch.tensor([[0, 1], [1, -100], [-100, -100], [0, 0]])
+    client = Client(Task(nn.Conv1d(3, 2, 1), TensorDataset(torch.randn(4, 3, 2), labels)))
+    client.step()
+    assert client.reply["count"] == 5
+    assert not client.step([2]).any()
