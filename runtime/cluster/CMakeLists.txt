@@ -2,26 +2,35 @@
 caps_library(cluster OPTIMIZE -Og
   LINK caps::recording OpenSSL::SSL)
 
-caps_sources(cluster GROUP transport
+caps_sources(cluster GROUP connections
   pki/certificate.cpp
   pki/identity.cpp
   pki/openssl.cpp
+  transport/async_io.cpp
   transport/byte_stream.cpp
+  transport/client_handshake.cpp
+  transport/dial.cpp
+  transport/letterbox.cpp
+  transport/listener.cpp
+  transport/reconnector.cpp
+  transport/server_handshake.cpp
+  transport/session.cpp
+  transport/session_protocol.cpp
+  transport/session_table.cpp
+  transport/socket.cpp
+  transport/tls_context.cpp
+  transport/tls_stream.cpp)
+
+caps_sources(cluster GROUP transport
   transport/data_plane.cpp
   transport/device_payloads.cpp
-  transport/dial.cpp
   transport/fd_passing.cpp
   transport/latency_histogram.cpp
-  transport/letterbox.cpp
   transport/link_meter.cpp
-  transport/listener.cpp
   transport/message_trace.cpp
   transport/receive_pool.cpp
   transport/remote_proxy.cpp
   transport/shared_slots.cpp
-  transport/socket.cpp
-  transport/tls_context.cpp
-  transport/tls_stream.cpp
   transport/wire_frame.cpp
   transport/wire_link.cpp)
 

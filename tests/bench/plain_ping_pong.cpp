@@ -8,6 +8,8 @@
 #include <span>
 
 #include <fcntl.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -75,7 +77,8 @@ std::array<int, 2> tcp_pair() {
   if (!wait_for_socket(listener, false, deadline))
     throw error("timed out waiting for the loopback connection");
   auto far = ::accept4(listener, nullptr, nullptr, SOCK_NONBLOCK);
-  set_tcp_options(far);
+  int yes = 1;
+  ::setsockopt(far, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
   ::close(listener);
   return {near, far};
 }

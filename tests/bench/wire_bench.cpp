@@ -10,7 +10,7 @@
 
 #include "messages/actors.hpp"
 #include "models/base/errors.hpp"
-#include "runtime/cluster/transport/socket.hpp"
+#include "runtime/cluster/transport/session.hpp"
 #include "runtime/cluster/transport/tls_context.hpp"
 #include "runtime/cluster/transport/tls_stream.hpp"
 #include "runtime/cluster/transport/wire_link.hpp"
@@ -37,6 +37,12 @@ constexpr size_t large = 46'000'000;
 
 using stream_pair = std::array<std::unique_ptr<byte_stream>, 2>;
 
+std::unique_ptr<byte_stream> session_over(std::unique_ptr<byte_stream> x) {
+  auto result = std::make_unique<session_stream>(session_settings{"head"});
+  result->session().attach(std::move(x));
+  return result;
+}
+
 stream_pair streams_between(between what) {
   if (what == between::processes) {
     auto sockets = socket_pair();
@@ -52,7 +58,7 @@ stream_pair streams_between(between what) {
   auto server = std::make_unique<tls_stream>(sockets[1], tls, tls_role::server);
   while (server->handshake() == handshake_status::pending)
     client->handshake();
-  return {std::move(client), std::move(server)};
+  return {session_over(std::move(client)), session_over(std::move(server))};
 }
 
 /// Sends a message over a link. The receiver echoes it if `answers` is set.

@@ -5,7 +5,8 @@ target_sources(tests_cluster PRIVATE
   ../runtime/support/program.cpp
   ../support/process.cpp
   support/hosts.cpp
-  support/network.cpp)
+  support/network.cpp
+  support/tcp_proxy.cpp)
 set_source_files_properties(../runtime/support/program.cpp PROPERTIES
   COMPILE_DEFINITIONS
     CAPS_RUNTIME_PROGRAM="$<TARGET_FILE:caps_runtime_program>")
@@ -13,6 +14,7 @@ add_dependencies(tests_cluster caps_runtime_program)
 
 caps_test(PROGRAM tests_cluster FILE identity_test.cpp)
 caps_test(PROGRAM tests_cluster FILE listener_test.cpp TIMEOUT 240)
+caps_test(PROGRAM tests_cluster FILE session_test.cpp TIMEOUT 120)
 caps_test(PROGRAM tests_cluster FILE hosts_file_test.cpp)
 caps_test(PROGRAM tests_cluster FILE scheduler_job_test.cpp)
 caps_test(PROGRAM tests_cluster FILE jobs_test.cpp TIMEOUT 180)

@@ -125,6 +125,57 @@ TEST_CASE("a run survives a five-second network outage", "[network]") {
         == read_text(sandbox / "out" / "2.safetensors"));
 }
 
+TEST_CASE("TCP resets do not change the result of a run", "[network]") {
+  if (skipped())
+    return;
+  four_hosts hosts;
+  const std::vector<std::string> slowly{"--set", "training.epochs=20", "--set",
+                                        "compute.delay=20ms"};
+  auto run = hosts.cluster.start(slowly);
+  auto out = hosts.cluster / "out";
+  // Every control and data connection is reset from both of its ends.
+  for (size_t host = 0; host < 4; ++host) {
+    REQUIRE(wait_for_log(out, "epoch " + std::to_string(2 * host + 1)));
+    if (!hosts.net.reset_connections(host) && host == 0) {
+      WARN("skipped: this kernel does not support ss --kill");
+      return;
+    }
+  }
+  auto got = run->wait(120s);
+  INFO(got.err);
+  REQUIRE(got.code == 0);
+  CHECK_THAT(hosts.cluster.output_of("d"),
+             contains("host head: reconnected")
+               && contains("host c: reconnected"));
+  cli_sandbox sandbox{four_nodes};
+  REQUIRE(sandbox.train(slowly).code == 0);
+  for (std::string node : {"0", "1", "2", "3"})
+    CHECK(read_text(out / (node + ".safetensors"))
+          == read_text(sandbox / "out" / (node + ".safetensors")));
+}
+
+TEST_CASE(
+  "peers disconnect from an evicted host, which rejoins after the outage",
+  "[network]") {
+  if (skipped())
+    return;
+  four_hosts hosts;
+  auto run = hosts.cluster.start({"--set", "training.epochs=1000000", "--set",
+                                  "compute.delay=20ms", "--set",
+                                  "membership.elastic=true"});
+  auto out = hosts.cluster / "out";
+  REQUIRE(wait_for_log(out, "epoch 2"));
+  REQUIRE(hosts.net.connections(1, 2) > 0);
+  hosts.net.cut(2);
+  REQUIRE(wait_for_log(out, "node 2 lost"));
+  for (size_t host : {0u, 1u, 3u})
+    CHECK(wait_until([&] { return hosts.net.connections(host, 2) == 0; }));
+  hosts.net.restore(2);
+  CHECK(wait_for_log(out, "node 2 begins in view"));
+  run->send_signal(SIGINT);
+  CHECK(run->wait().code == 130);
+}
+
 TEST_CASE("hosts are started over ssh", "[network]") {
   constexpr auto server = "/usr/sbin/sshd";
   if (skipped())

@@ -19,6 +19,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <future>
 #include <optional>
 #include <set>
@@ -208,10 +209,14 @@ void forward_warnings(process_group& all, run_observer& observer) {
 run_end supervise_run(completion_observer& watch, const run_settings& settings,
                       process_group& all, hub_handle& hub, data_plane& plane,
                       chronicle* told, released_processes& released) {
+  std::vector<uint32_t> incarnations(all.members.size());
   process_supervisor processes{
     all,
     {[&](size_t i, const std::string& why, std::chrono::nanoseconds silent) {
        plane.end(i);
+       // Without restarts, no incarnation of the process can return.
+       plane.announce({static_cast<uint32_t>(i),
+                       all.restart_member ? incarnations[i]++ : UINT32_MAX});
        hub.lose(i, why, silent);
      },
      [&](size_t i, auto stream) { plane.replace(i, std::move(stream)); },

@@ -92,7 +92,8 @@ std::unique_ptr<byte_stream> peer_connections::call(const launch_spec& order,
              {peer.name, is_head ? cluster_role::head : cluster_role::host},
              process_request(network.run, order.process, order.incarnation),
              clock::now()
-               + (may_be_gone ? optional_peer_timeout : peer_connect_timeout));
+               + (may_be_gone ? optional_peer_timeout : peer_connect_timeout),
+             is_head ? session_expiry::timeout : session_expiry::never);
     if (is_head)
       return std::move(there.stream);
     return admission_->register_outgoing(

@@ -15,7 +15,7 @@ namespace caps {
 /// Connects a worker process to all other processes of its run, using inherited
 /// sockets locally and TLS between hosts. Higher process indices dial lower
 /// ones, every process dials the head, and a restarted process dials all
-/// others.
+/// others. Peers can resume their sessions for as long as this object exists.
 class peer_connections {
 public:
   /// Establishes the connections. A restarted process skips unreachable
@@ -26,6 +26,11 @@ public:
   /// Takes the streams, by process index; null for this process and for
   /// unreachable ones.
   std::vector<std::unique_ptr<byte_stream>> take_streams();
+
+  /// Returns the latest known incarnation of a process on another host, or 0.
+  uint32_t incarnation_of(size_t process) {
+    return admission_ ? admission_->incarnation_of(process) : 0;
+  }
 
   /// Passes future connections from restarted processes to `f`.
   void set_connection_handler(

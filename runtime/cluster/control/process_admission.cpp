@@ -84,6 +84,11 @@ std::unique_ptr<byte_stream> process_admission::take(size_t process) {
   return std::move(peers_.at(process).stream);
 }
 
+uint32_t process_admission::incarnation_of(size_t process) {
+  std::lock_guard lock{mutex_};
+  return process < peers_.size() ? peers_[process].incarnation.value_or(0) : 0;
+}
+
 std::vector<size_t> process_admission::missing() {
   std::lock_guard lock{mutex_};
   std::vector<size_t> result;

@@ -49,6 +49,9 @@ public:
   /// Takes the stream of an admitted process; null if there is none.
   std::unique_ptr<byte_stream> take(size_t process);
 
+  /// Returns the latest known incarnation of a process, or 0.
+  uint32_t incarnation_of(size_t process);
+
   /// Returns the expected processes that have not connected yet.
   std::vector<size_t> missing();
 

@@ -106,6 +106,9 @@ worker_data_plane_settings(const run_plan& plan, const launch_spec& order,
   auto head = order.where.processes();
   data_plane::settings result;
   result.streams = links.take_streams();
+  result.head = head;
+  for (size_t i = 0; i < head; ++i)
+    result.incarnations.push_back(links.incarnation_of(i));
   result.limits = limits_of(plan, order.where, order.process);
   result.authorize
     = [where = order.where](size_t process, node_id from, node_id to,
@@ -159,8 +162,6 @@ run_end run_worker_process(run_plan& plan, const run_settings& settings,
     std::optional<peer_connections> links{order};
     auto plane = std::make_shared<data_plane>(
       system, worker_data_plane_settings(plan, order, *links, over));
-    if (plan.membership == nullptr)
-      links.reset(); // no process can connect later
     host_config own;
     own.process = process;
     std::map<node_id, caf::actor> receivers;
@@ -204,11 +205,12 @@ run_end run_worker_process(run_plan& plan, const run_settings& settings,
     plane->start(receivers);
     if (order.streams >= 0)
       plane->take_streams_from(order.streams);
-    if (links) {
+    if (plan.membership != nullptr) {
       links->watch_head([plane, head] { return is_alive(*plane, head); });
       links->set_connection_handler(
-        [plane](size_t i, std::unique_ptr<byte_stream> stream) {
-          plane->replace(i, std::move(stream));
+        [plane, &peers = *links](size_t i,
+                                 std::unique_ptr<byte_stream> stream) {
+          plane->replace(i, std::move(stream), peers.incarnation_of(i));
         });
     }
     // Peers must have the new connections before they learn that the nodes are

@@ -6,6 +6,8 @@
 
 #include <algorithm>
 
+#include <sys/socket.h>
+
 namespace caps {
 
 namespace {
@@ -25,6 +27,10 @@ constexpr size_t control_message_bytes_max = size_t{64} << 20;
 control_session::control_session(std::unique_ptr<byte_stream> stream)
   : channel_(std::move(stream), control_message_bytes_max) {}
 
+void control_session::close() noexcept {
+  ::shutdown(handle(), SHUT_RDWR);
+}
+
 std::optional<nlohmann::json> control_session::take() {
   auto now = clock::now();
   silent_ += std::min(now - last_poll_, session_poll_gap_max);
@@ -38,10 +44,12 @@ std::optional<nlohmann::json> control_session::take() {
     if (!message->contains("beat"))
       return message;
   }
-  if (silent_ >= allowed_.limit())
-    throw error(fmt::format("sent no heartbeat for {:.2g} s",
-                            std::chrono::duration<double>{silent_}.count()));
-  return std::nullopt;
+  if (silent_ < allowed_.limit())
+    return std::nullopt;
+  if (!connected())
+    throw error("closed the connection");
+  throw error(fmt::format("sent no heartbeat for {:.2g} s",
+                          std::chrono::duration<double>{silent_}.count()));
 }
 
 } // namespace caps

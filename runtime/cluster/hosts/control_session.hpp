@@ -26,6 +26,12 @@ public:
 
   void send(const nlohmann::json& message) { channel_.post(message); }
 
+  /// False while the session is waiting for a new connection.
+  bool connected() const noexcept { return channel_.connected(); }
+
+  /// Ends the session, so that the peer does not wait for its own timeout.
+  void close() noexcept;
+
   /// Sends buffered messages; returns whether the buffer is now empty.
   bool flush() { return channel_.flush(); }
 

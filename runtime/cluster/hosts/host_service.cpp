@@ -252,7 +252,7 @@ private:
           part->kill();
         if (standby && (leaving_ || standby->ended()))
           standby.reset();
-        if (part)
+        if (part && session.connected())
           if (auto how = part->ended()) {
             log_host_message(fmt::format("host {}: worker process {}",
                                          own_.subject.name, *how));

@@ -41,7 +41,8 @@ remote_member::remote_member(std::string host,
 }
 
 std::optional<std::string> remote_member::loss() {
-  if (fetch_) // incoming messages belong to the download
+  // During a download, incoming messages belong to it.
+  if (fetch_ || !connected_)
     return loss_;
   try {
     while (auto message = session_->take())
@@ -51,6 +52,7 @@ std::optional<std::string> remote_member::loss() {
       }
   } catch (const error& e) {
     connected_ = false;
+    session_->close();
     loss_ = e.what();
   }
   return loss_;

@@ -3,6 +3,7 @@
 #include <sys/uio.h>
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <span>
 
@@ -18,6 +19,12 @@ public:
 
   /// Whether both ends are on one host and can share memory.
   virtual bool local() const noexcept { return false; }
+
+  /// False while a stream that can reconnect has no connection.
+  virtual bool connected() const noexcept { return true; }
+
+  /// Number of retransmitted TCP segments.
+  virtual uint64_t retransmissions() const noexcept { return 0; }
 
   /// Writes as much as possible without blocking. The next call must start with
   /// the bytes that were not accepted. Only one thread may write at a time.

@@ -20,6 +20,9 @@ data_plane::data_plane(caf::actor_system& system, settings all)
   : system_(system), settings_(std::move(all)) {
   auto streams = std::move(settings_.streams);
   statuses_.resize(streams.size());
+  settings_.incarnations.resize(streams.size());
+  spans_hosts_ = std::ranges::any_of(
+    streams, [](const auto& x) { return x != nullptr && !x->local(); });
   for (size_t i = 0; i < streams.size(); ++i) {
     connection_slots_.push_back(std::make_shared<connection_slot>());
     if (streams[i] != nullptr)
@@ -31,6 +34,10 @@ data_plane::~data_plane() {
   io_.stop();
   if (thread_.joinable())
     thread_.join();
+  // Lets all sessions send their remaining data concurrently.
+  if (spans_hosts_)
+    for (size_t i = 0; i < connection_slots_.size(); ++i)
+      end(i);
   // Stop the links explicitly: nodes that are still sending keep them alive.
   for (const auto& x : connection_slots_)
     if (auto link = x->put(nullptr))
@@ -76,8 +83,22 @@ void data_plane::end(size_t process) {
     link->end();
 }
 
-void data_plane::replace(size_t process, std::unique_ptr<byte_stream> stream) {
-  boost::asio::post(io_, [this, process, x = std::move(stream)]() mutable {
+void data_plane::announce(const peer_evicted& x) {
+  if (spans_hosts_)
+    for (const auto& slot : connection_slots_)
+      slot->send(no_node, no_node, caf::make_message(x));
+}
+
+void data_plane::evict(const peer_evicted& x) {
+  if (x.process < connection_slots_.size()
+      && settings_.incarnations[x.process] <= x.incarnation)
+    end(x.process);
+}
+
+void data_plane::replace(size_t process, std::unique_ptr<byte_stream> stream,
+                         uint32_t incarnation) {
+  boost::asio::post(io_, [=, this, x = std::move(stream)]() mutable {
+    settings_.incarnations[process] = incarnation;
     auto next = make_link(process, std::move(x));
     // Start before publishing the link, so that its handshake precedes any
     // message.
@@ -161,6 +182,10 @@ wire_events data_plane::events_of(size_t process, uint64_t link) {
   wire_events result;
   result.arrived = [this, process](node_id from, node_id to,
                                    caf::message content) -> std::string {
+    if (process == settings_.head && content.match_elements<peer_evicted>()) {
+      evict(content.get_as<peer_evicted>(0));
+      return {};
+    }
     auto i = receivers_.find(to);
     if (i == receivers_.end())
       return fmt::format("a message for {}, which is not in this process", to);

@@ -6,6 +6,7 @@
 
 #include <caf/actor.hpp>
 #include <caf/actor_system.hpp>
+#include <caf/meta/type_name.hpp>
 
 #include <chrono>
 #include <condition_variable>
@@ -13,11 +14,25 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
 
 namespace caps {
+
+/// Tells a worker that the head has declared a process lost. Sessions between
+/// workers do not expire, so that the head's failure detector alone decides.
+struct peer_evicted {
+  uint32_t process = 0;
+  /// Later incarnations are not affected.
+  uint32_t incarnation = 0;
+};
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, peer_evicted& x) {
+  return f(caf::meta::type_name("peer_evicted"), x.process, x.incarnation);
+}
 
 /// Routes messages between local actors and those in the run's other processes.
 /// One I/O thread serves all links and never runs protocol or model code.
@@ -40,6 +55,10 @@ public:
     std::function<void(size_t process)> closed;
     /// Called once per edge when a receiver falls behind.
     std::function<void(const std::string& text)> note;
+    /// Index of the head, which may send `peer_evicted`; unset at the head.
+    std::optional<size_t> head{};
+    /// The peers' incarnation numbers by process index; 0 if omitted.
+    std::vector<uint32_t> incarnations{};
   };
 
   data_plane(caf::actor_system& system, settings all);
@@ -61,8 +80,13 @@ public:
   /// running. Thread-safe.
   void end(size_t process);
 
+  /// Tells all workers to close their links to a lost process. Has no effect in
+  /// a run on one host. Thread-safe.
+  void announce(const peer_evicted& x);
+
   /// Replaces the link to a restarted process. Thread-safe after `start`.
-  void replace(size_t process, std::unique_ptr<byte_stream> stream);
+  void replace(size_t process, std::unique_ptr<byte_stream> stream,
+               uint32_t incarnation = 0);
 
   /// Receives connections to restarted processes from `socket`, as descriptors
   /// tagged with the process index (see `send_fd`). Takes ownership of the
@@ -105,9 +129,11 @@ private:
   /// Updates the status; returns false if the link has been replaced.
   bool set(size_t process, const link_status& x);
   void wait_for_streams();
+  void evict(const peer_evicted& x);
 
   caf::actor_system& system_;
   settings settings_;
+  bool spans_hosts_ = false;
   std::map<node_id, caf::actor> receivers_;
   boost::asio::io_context io_{1};
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type>

@@ -1,8 +1,7 @@
 #include "runtime/cluster/transport/dial.hpp"
 
 #include "models/base/errors.hpp"
-#include "runtime/cluster/transport/letterbox.hpp"
-#include "runtime/cluster/transport/tls_stream.hpp"
+#include "runtime/cluster/transport/client_handshake.hpp"
 
 #include <fmt/format.h>
 
@@ -14,48 +13,32 @@ namespace {
 
 using clock = std::chrono::steady_clock;
 
-/// The limit is generous because the peer is already authenticated.
-constexpr size_t reply_bytes_max = size_t{16} << 20;
+/// Connections to try if they are reset before the reply.
+constexpr int dial_attempts_max = 3;
 
-std::unique_ptr<tls_stream> connect_tls(const endpoint& where,
-                                        const tls_context& tls,
-                                        clock::time_point deadline) {
-  return std::make_unique<tls_stream>(connect_to(where, deadline), tls,
-                                      tls_role::client);
-}
+constexpr size_t session_id_bytes = 16;
 
-void client_handshake(tls_stream& stream, clock::time_point deadline) {
-  for (;;) {
-    auto status = stream.handshake();
-    if (status == handshake_status::complete)
-      return;
-    if (status == handshake_status::peer_closed)
-      throw error(
-        "connection closed during the TLS handshake; is this a cluster head?");
-    if (!wait_for_socket(stream.handle(), stream.unsent(), deadline))
-      throw error("TLS handshake timed out");
-  }
-}
-
-nlohmann::json ask(letterbox& box, const nlohmann::json& request,
-                   clock::time_point deadline) {
+/// Completes a handshake and returns the reply; throws if it is a refusal.
+nlohmann::json await_reply(client_handshake& handshake, const endpoint& where,
+                           clock::time_point deadline) {
+  auto prefix = where.text() + ": ";
   std::optional<nlohmann::json> reply;
   try {
-    box.post(request);
-    reply = box.wait(deadline);
-  } catch (const error&) {
-    throw error("closed the connection; check that this host's certificate is "
-                "from the peer's CA and valid by the peer's clock");
+    while (!(reply = handshake.advance()))
+      if (!wait_for_socket(handshake.handle(), handshake.wants_to_write(),
+                           deadline))
+        throw error("timed out waiting for a reply");
+  } catch (const disconnected_error& e) {
+    throw disconnected_error(prefix + e.what());
+  } catch (const error& e) {
+    throw error(prefix + e.what());
   }
-  if (!reply)
-    throw error("timed out waiting for a reply");
-  if (reply->contains("refused")) {
-    auto text = "request refused: " + reply->value("refused", std::string{"?"});
-    if (reply->value("later", false))
-      throw retryable_error(text);
-    throw error(text);
-  }
-  return *reply;
+  if (!reply->contains("refused"))
+    return *reply;
+  auto text = prefix + "request refused: " + reply->value("refused", "?");
+  if (reply->value("later", false))
+    throw retryable_error(text);
+  throw error(text);
 }
 
 void check_subject(const certificate_subject& expected,
@@ -68,45 +51,62 @@ void check_subject(const certificate_subject& expected,
                             to_string(expected.role), expected.name));
 }
 
+dialed_connection dial_once(const endpoint& where, const tls_context& tls,
+                            const certificate_subject& expected,
+                            const nlohmann::json& request,
+                            clock::time_point deadline, session_expiry expiry) {
+  dialed_connection result;
+  resume_target target{
+    {}, tls, {}, {{"session", request["session"]}, {"resume", true}}};
+  auto authenticate = [&](SSL* x) {
+    auto certificate = peer_certificate(x);
+    result.subject = subject_of(certificate.get());
+    check_subject(expected, result.subject);
+    target.fingerprint = fingerprint_of(certificate.get());
+  };
+  client_handshake handshake{connect_to(where, deadline, &target.address), tls,
+                             authenticate, request};
+  result.reply = await_reply(handshake, where, deadline);
+  if (result.reply.erase("session") > 0) {
+    auto stream = std::make_unique<session_stream>(
+      session_settings{result.subject.name, expiry, std::move(target)});
+    stream->session().attach(handshake.release());
+    result.stream = std::move(stream);
+  }
+  return result;
+}
+
 } // namespace
 
 dialed_connection dial(const endpoint& where, const tls_context& tls,
                        const certificate_subject& expected,
-                       const nlohmann::json& request,
-                       clock::time_point deadline) {
-  auto stream = connect_tls(where, tls, deadline);
-  try {
-    client_handshake(*stream, deadline);
-    auto subject = peer_of(stream->native_handle());
-    if (!subject)
-      throw error("peer presented no certificate");
-    check_subject(expected, *subject);
-    letterbox box{std::move(stream), reply_bytes_max};
-    auto reply = ask(box, request, deadline);
-    return {box.release(), *subject, std::move(reply)};
-  } catch (const retryable_error& e) {
-    throw retryable_error(fmt::format("{}: {}", where.text(), e.what()));
-  } catch (const error& e) {
-    throw error(fmt::format("{}: {}", where.text(), e.what()));
+                       nlohmann::json request, clock::time_point deadline,
+                       session_expiry expiry) {
+  // The ID also lets the listener recognize a request that it has admitted.
+  request["session"] = random_secret(session_id_bytes);
+  request["expires"] = expiry == session_expiry::timeout;
+  for (int attempt = 1;; ++attempt) {
+    try {
+      return dial_once(where, tls, expected, request, deadline, expiry);
+    } catch (const disconnected_error&) {
+      if (attempt == dial_attempts_max)
+        throw;
+    }
   }
 }
 
 enrollment enroll(const endpoint& where, const host_token& token, EVP_PKEY* key,
                   clock::time_point deadline) {
-  auto stream = connect_tls(where, tls_context{}, deadline);
-  try {
-    client_handshake(*stream, deadline);
-    enrollment result;
-    result.authority = authority_by_fingerprint(stream->native_handle(),
-                                                token.authority_fingerprint);
-    letterbox box{std::move(stream), reply_bytes_max};
-    auto reply = ask(
-      box, {{"enrol", token.secret}, {"key", public_to_pem(key)}}, deadline);
-    result.certificate = reply.value("certificate", std::string{});
-    return result;
-  } catch (const error& e) {
-    throw error(fmt::format("{}: {}", where.text(), e.what()));
-  }
+  enrollment result;
+  auto authenticate = [&](SSL* x) {
+    result.authority = authority_by_fingerprint(x, token.authority_fingerprint);
+  };
+  nlohmann::json request{{"enrol", token.secret}, {"key", public_to_pem(key)}};
+  client_handshake handshake{connect_to(where, deadline), tls_context{},
+                             authenticate, request};
+  result.certificate
+    = await_reply(handshake, where, deadline).value("certificate", "");
+  return result;
 }
 
 } // namespace caps

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "runtime/cluster/transport/byte_stream.hpp"
+#include "runtime/cluster/transport/session.hpp"
 #include "runtime/cluster/transport/socket.hpp"
 #include "runtime/cluster/transport/tls_context.hpp"
 
@@ -13,21 +14,24 @@ namespace caps {
 
 /// An outgoing TLS connection that the peer has accepted.
 struct dialed_connection {
+  /// A `session_stream`; null if the peer only replied.
   std::unique_ptr<byte_stream> stream;
   /// The peer's authenticated identity.
   certificate_subject subject;
   nlohmann::json reply;
 };
 
-/// Connects to a `tls_listener`, authenticates the peer and sends `request`.
+/// Connects to a `tls_listener`, authenticates the peer and sends `request`,
+/// which is repeated if the connection is reset before the reply.
 /// @param expected the required peer identity; any head if the name is empty
 /// @throws retryable_error if a later attempt may succeed
 /// @throws error naming the endpoint if it is unreachable, rejects the request,
 ///   or does not reply by `deadline`
 dialed_connection dial(const endpoint& where, const tls_context& tls,
                        const certificate_subject& expected,
-                       const nlohmann::json& request,
-                       std::chrono::steady_clock::time_point deadline);
+                       nlohmann::json request,
+                       std::chrono::steady_clock::time_point deadline,
+                       session_expiry expiry = session_expiry::timeout);
 
 /// The CA certificate and host certificate (PEM) obtained by enrollment.
 struct enrollment {

@@ -1,7 +1,6 @@
 #include "runtime/cluster/transport/letterbox.hpp"
 
 #include "models/base/errors.hpp"
-#include "runtime/cluster/transport/socket.hpp"
 
 #include <fmt/format.h>
 
@@ -76,16 +75,6 @@ std::optional<nlohmann::json> letterbox::take() {
     if (*count == 0)
       return std::nullopt;
     in_.append(bytes, *count);
-  }
-}
-
-std::optional<nlohmann::json> letterbox::wait(clock::time_point deadline) {
-  for (;;) {
-    if (auto result = take())
-      return result;
-    auto sends = !flush();
-    if (!wait_for_socket(handle(), sends, deadline))
-      return std::nullopt;
   }
 }
 

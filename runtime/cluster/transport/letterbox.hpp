@@ -22,15 +22,14 @@ public:
 
   int handle() const noexcept { return stream_->handle(); }
 
+  bool connected() const noexcept { return stream_->connected(); }
+
   /// Sends a letter, now or with the next call of anything.
   void post(const nlohmann::json& letter);
 
   /// The next letter, if one has come. Throws `error` if the other end is gone,
   /// or if what has come is no letter.
   std::optional<nlohmann::json> take();
-
-  /// The same, waiting for it.
-  std::optional<nlohmann::json> wait(clock::time_point deadline);
 
   /// Whether all that was posted has gone. Throws `error` if the other end is
   /// gone.

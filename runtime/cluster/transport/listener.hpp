@@ -18,13 +18,15 @@ struct connection_request {
   std::optional<certificate_subject> subject;
   std::string address;
   nlohmann::json request;
+  /// Set together with `subject`.
+  std::shared_ptr<X509> certificate{};
 };
 
 /// The response to a `connection_request`.
 struct connection_decision {
   nlohmann::json reply;
-  /// Receives the connection after the reply is sent. If empty, the connection
-  /// is closed.
+  /// Receives the `session_stream` of a client with a certificate. If empty,
+  /// the connection is closed after the reply.
   std::function<void(std::unique_ptr<byte_stream>)> take;
 };
 
@@ -36,7 +38,8 @@ connection_decision refused(const std::string& why);
 connection_decision refused_temporarily(const std::string& why);
 
 /// Accepts TCP connections from other hosts, completes the mutual TLS
-/// handshake, and passes each client's request to a callback.
+/// handshake, and passes each client's request to a callback. Its sessions can
+/// be resumed for as long as it exists.
 ///
 /// To resist denial of service, a client has five seconds and 64 KiB for its
 /// request, at most 128 connections are pending (the oldest is evicted), and

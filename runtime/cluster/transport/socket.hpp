@@ -36,9 +36,6 @@ std::string canonical_host_name(const std::string& host);
 /// Returns the local port of a socket.
 uint16_t port_of(int socket);
 
-/// Returns the peer's IP address, without the port.
-std::string peer_address(int socket);
-
 /// A temporary failure: the peer is not listening or not accepting requests
 /// yet.
 class retryable_error : public error {
@@ -46,18 +43,38 @@ public:
   using error::error;
 };
 
+/// A connection was closed or reset while it was being established.
+class disconnected_error : public error {
+public:
+  using error::error;
+};
+
 /// Returns a connected non-blocking socket, which the caller must close.
+/// @param resolved if not null, receives the numeric address that was used
 /// @throws retryable_error if the connection is refused
 /// @throws error on any other failure
 int connect_to(const endpoint& where,
-               std::chrono::steady_clock::time_point deadline);
+               std::chrono::steady_clock::time_point deadline,
+               endpoint* resolved = nullptr);
 
 /// Waits until a socket is readable or, with `to_write`, writable. Returns
 /// false on timeout.
 bool wait_for_socket(int socket, bool to_write,
                      std::chrono::steady_clock::time_point deadline);
 
-/// Enables TCP_NODELAY and keepalive.
-void set_tcp_options(int socket);
+/// The kernel's view of a TCP connection.
+struct tcp_status {
+  /// Time since data last arrived.
+  std::chrono::milliseconds silent_for{0};
+  /// Number of retransmitted segments.
+  uint64_t retransmissions = 0;
+  /// Whether the peer has closed its end in an orderly way (FIN).
+  bool peer_closed = false;
+};
+
+tcp_status tcp_status_of(int socket);
+
+/// Makes closing the socket reset its connection (RST).
+void reset_on_close(int socket);
 
 } // namespace caps

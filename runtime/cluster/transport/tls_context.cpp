@@ -48,6 +48,13 @@ tls_context::tls_context() : context_(blank_context()) {
   SSL_CTX_set_verify(context_->native_handle(), SSL_VERIFY_NONE, nullptr);
 }
 
+openssl_ptr<X509> peer_certificate(SSL* x) {
+  openssl_ptr<X509> result{SSL_get1_peer_certificate(x)};
+  if (result == nullptr)
+    throw error("the peer presented no certificate");
+  return result;
+}
+
 std::optional<certificate_subject> peer_of(SSL* x) {
   openssl_ptr<X509> certificate{SSL_get1_peer_certificate(x)};
   if (certificate == nullptr)
@@ -56,10 +63,8 @@ std::optional<certificate_subject> peer_of(SSL* x) {
 }
 
 std::string authority_by_fingerprint(SSL* x, const std::string& fingerprint) {
-  openssl_ptr<X509> certificate{SSL_get1_peer_certificate(x)};
+  auto certificate = peer_certificate(x);
   auto chain = SSL_get_peer_cert_chain(x);
-  if (certificate == nullptr || chain == nullptr)
-    throw error("the peer presented no certificate");
   for (int i = 0; i < sk_X509_num(chain); ++i) {
     auto authority = sk_X509_value(chain, i);
     if (fingerprint_of(authority) != fingerprint)

@@ -31,6 +31,9 @@ private:
   std::shared_ptr<boost::asio::ssl::context> context_;
 };
 
+/// @throws error if the peer presented no certificate
+openssl_ptr<X509> peer_certificate(SSL* x);
+
 /// Returns the peer's authenticated identity; `nullopt` if it presented no
 /// certificate.
 /// @throws error if the certificate is not a cluster certificate

@@ -16,8 +16,6 @@
 #include <string_view>
 #include <utility>
 
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sys/socket.h>
 
 namespace caps {
@@ -36,15 +34,6 @@ constexpr size_t call_bytes = size_t{64} << 10;
 /// Free receive buffers to retain: the number of payloads that one edge can
 /// have in use.
 constexpr size_t spare_payloads = 8;
-
-/// Returns the number of retransmitted TCP segments; 0 for other sockets.
-uint64_t retransmissions_of(int socket) {
-  tcp_info info{};
-  socklen_t size = sizeof info;
-  return getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) == 0
-           ? info.tcpi_total_retrans
-           : 0;
-}
 
 /// A message body may exceed the size of the largest payload by this much.
 constexpr size_t body_overhead_max = size_t{1} << 20;
@@ -264,10 +253,8 @@ void wire_link::wait_to_write() {
 void wire_link::add_to(link_report& result) {
   auto before = result.sent.size();
   meter_->add_to(result);
-  std::lock_guard lock{mutex_};
-  auto again = closed_ ? 0 : retransmissions_of(stream_->handle());
   for (auto i = before; i < result.sent.size(); ++i)
-    result.sent[i].retransmissions = again;
+    result.sent[i].retransmissions = stream_->retransmissions();
 }
 
 // -- receiving ----------------------------------------------------------------

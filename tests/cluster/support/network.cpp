@@ -2,6 +2,7 @@
 
 #include "tests/support/process.hpp"
 
+#include <algorithm>
 #include <sstream>
 #include <stdexcept>
 
@@ -103,6 +104,18 @@ void network::cut(size_t host) const {
 void network::restore(size_t host) const {
   run_checked("ip -n " + name("x") + " link set p" + std::to_string(host)
               + " type bridge_slave state 3");
+}
+
+bool network::reset_connections(size_t host) const {
+  auto got = tool("ip netns exec " + name(std::to_string(host))
+                  + " ss --kill -Htn state established");
+  return !got.out.empty();
+}
+
+size_t network::connections(size_t host, size_t peer) const {
+  auto got = tool("ip netns exec " + name(std::to_string(host))
+                  + " ss -Htn state established dst " + address(peer));
+  return static_cast<size_t>(std::ranges::count(got.out, '\n'));
 }
 
 } // namespace caps::test

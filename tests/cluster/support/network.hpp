@@ -35,6 +35,13 @@ public:
   void cut(size_t host) const;
   void restore(size_t host) const;
 
+  /// Resets all TCP connections of a host. Returns false if there were none, or
+  /// if the kernel lacks CONFIG_INET_DIAG_DESTROY.
+  bool reset_connections(size_t host) const;
+
+  /// Returns the number of established TCP connections from `host` to `peer`.
+  size_t connections(size_t host, size_t peer) const;
+
 private:
   std::string name(const std::string& what) const;
 

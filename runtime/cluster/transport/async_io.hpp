@@ -1,0 +1,66 @@
+#pragma once
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/posix/stream_descriptor.hpp>
+#include <boost/asio/steady_timer.hpp>
+
+#include <array>
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <utility>
+
+namespace caps {
+
+// Asio still runs a handler that was queued before its operation was canceled.
+// These two classes do not, so their callbacks may refer to their owner.
+
+/// Waits asynchronously for a socket that another object owns. Must be
+/// destroyed before that socket is closed.
+class socket_watch {
+public:
+  using descriptor = boost::asio::posix::stream_descriptor;
+
+  static constexpr auto readable = descriptor::wait_read;
+  static constexpr auto writable = descriptor::wait_write;
+  static constexpr auto hung_up = descriptor::wait_error;
+
+  socket_watch(boost::asio::io_context& io, int socket) : socket_(io, socket) {}
+  ~socket_watch() { socket_.release(); }
+
+  /// Calls `f` once, unless another callback is already waiting for `event`.
+  void when(descriptor::wait_type event, std::function<void()> f);
+
+private:
+  descriptor socket_;
+  /// By event.
+  std::shared_ptr<std::array<bool, 3>> waiting_
+    = std::make_shared<std::array<bool, 3>>();
+};
+
+/// A one-shot timer.
+class scoped_timer {
+public:
+  explicit scoped_timer(boost::asio::io_context& io) : timer_(io) {}
+
+  /// Calls `f` after `delay`, instead of any earlier callback.
+  void after(std::chrono::nanoseconds delay, std::function<void()> f);
+
+  void cancel() noexcept { callback_.reset(); }
+
+  bool pending() const noexcept { return callback_ != nullptr; }
+
+private:
+  boost::asio::steady_timer timer_;
+  std::shared_ptr<std::function<void()>> callback_;
+};
+
+/// Returns the address that a TCP socket is bound to.
+boost::asio::ip::tcp::endpoint local_endpoint_of(int socket);
+
+/// Detaches a connected socket from Asio. Returns a non-blocking descriptor
+/// with TCP_NODELAY and close-on-exec, which the caller must close.
+int release_connection(boost::asio::ip::tcp::socket& socket);
+
+} // namespace caps

@@ -1,0 +1,59 @@
+#pragma once
+
+#include "runtime/cluster/transport/async_io.hpp"
+#include "runtime/cluster/transport/letterbox.hpp"
+#include "runtime/cluster/transport/session_table.hpp"
+#include "runtime/cluster/transport/tls_stream.hpp"
+#include "runtime/os/unique_fd.hpp"
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+namespace caps {
+
+/// Serves an accepted connection asynchronously: completes the TLS handshake,
+/// answers one request, and passes the connection to its session, if any.
+class server_handshake {
+public:
+  struct events {
+    /// Called last, with the reason if the client was refused. Must destroy
+    /// this object.
+    std::function<void(const std::string& refusal)> finished;
+  };
+
+  /// @param address the client's IP address
+  server_handshake(boost::asio::io_context& io, unique_fd socket,
+                   std::string address, const tls_context& tls,
+                   session_table& sessions, events handlers);
+
+  /// Describes the client for log messages.
+  std::string client() const;
+
+private:
+  using step = void (server_handshake::*)();
+
+  /// Runs `next` when the socket is readable or writable.
+  void when_ready(bool to_write, step next);
+  void begin_tls();
+  void continue_tls();
+  void read_request();
+  void send_reply();
+  void finish(const std::string& refusal);
+
+  const tls_context& tls_;
+  session_table& sessions_;
+  events events_;
+  connection_request request_;
+  session_table::response response_;
+  /// These three own the socket in turn. TLS state is allocated only once data
+  /// arrives, so that idle connections are cheap.
+  unique_fd socket_;
+  std::unique_ptr<tls_stream> stream_;
+  std::optional<letterbox> messages_;
+  std::optional<socket_watch> watch_;
+  scoped_timer timeout_;
+};
+
+} // namespace caps

@@ -1,0 +1,118 @@
+#pragma once
+
+#include "runtime/cluster/transport/byte_stream.hpp"
+
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+
+namespace caps {
+
+/// Precedes each segment of a session, in host byte order. A segment without
+/// data is not numbered and serves as acknowledgment and keepalive.
+struct segment_header {
+  /// Number of this data segment, counted from 0 over all connections.
+  uint64_t sequence = 0;
+  /// Number of data segments that the sender has delivered to its application.
+  uint64_t acknowledged = 0;
+  uint32_t data_bytes = 0;
+  /// Nonzero if the sender ends the session.
+  uint32_t closes = 0;
+};
+
+/// One end of a sliding-window protocol that carries an application's bytes
+/// over successive connections, in order and exactly once.
+///
+///     application --collect--> resend queue  --transmit--> connection
+///     application <--deliver-- receive queue <--receive--- connection
+///
+/// A segment is acknowledged only after delivery, so the window bounds both
+/// queues, and the connection stays readable while an application is stalled.
+/// Each of the four steps handles at most one segment without blocking, and
+/// returns whether it made progress. Not thread-safe.
+class session_protocol {
+public:
+  static constexpr size_t segment_bytes_max = size_t{120} << 10;
+
+  /// Capacity of each queue: 1 Gbit/s for a round trip of 130 ms.
+  static constexpr size_t window_bytes = size_t{16} << 20;
+
+  bool collect(byte_stream& application);
+  bool transmit(byte_stream& connection);
+  /// @throws error if the peer violates the protocol
+  bool receive(byte_stream& connection);
+  bool deliver(byte_stream& application);
+
+  /// Prepares for a new connection, on which all unacknowledged segments are
+  /// sent again.
+  void rewind();
+
+  /// Makes `transmit` send a segment even if there is no data.
+  void keep_alive() noexcept { connection_.acknowledgment_due = true; }
+
+  /// Whether `collect` would accept data. It waits for the connection, so that
+  /// a backlog stays with the application, which may supersede messages.
+  bool can_collect() const noexcept;
+
+  bool has_partial_output() const noexcept {
+    return connection_.output.has_value();
+  }
+  bool has_undelivered() const noexcept { return !receive_queue_.empty(); }
+
+  /// Whether `receive` has reached the end of the current connection.
+  bool connection_lost() const noexcept { return connection_.lost; }
+
+  /// Whether the peer has ended the session; all its data has been received.
+  bool peer_closed() const noexcept { return peer_closed_; }
+
+private:
+  struct outgoing_segment {
+    segment_header header{};
+    /// Shared, because a segment can be acknowledged while it is being resent.
+    std::shared_ptr<std::string> data{};
+    size_t bytes_sent = 0;
+  };
+
+  struct incoming_segment {
+    segment_header header{};
+    std::string data{};
+    size_t bytes_received = 0;
+  };
+
+  /// The state that is discarded with a connection.
+  struct connection_state {
+    std::optional<outgoing_segment> output{};
+    incoming_segment input{};
+    bool acknowledgment_due = true;
+    bool close_sent = false;
+    bool lost = false;
+  };
+
+  bool all_transmitted() const noexcept;
+  std::optional<outgoing_segment> next_segment();
+  void accept_header(const segment_header& header);
+  void accept_segment(incoming_segment segment);
+
+  connection_state connection_;
+  bool application_closed_ = false;
+  bool peer_closed_ = false;
+
+  std::string collect_buffer_ = std::string(segment_bytes_max, '\0');
+  /// The segments from number `acknowledged_` on.
+  std::deque<std::shared_ptr<std::string>> resend_queue_;
+  size_t resend_bytes_ = 0;
+  uint64_t acknowledged_ = 0;
+  uint64_t next_to_transmit_ = 0;
+
+  /// The segments from number `delivered_` on.
+  std::deque<std::string> receive_queue_;
+  size_t receive_bytes_ = 0;
+  uint64_t delivered_ = 0;
+  /// The delivered part of the first segment in `receive_queue_`.
+  size_t delivery_offset_ = 0;
+  size_t bytes_to_acknowledge_ = 0;
+};
+
+} // namespace caps
