@@ -9,8 +9,8 @@ namespace caps {
 namespace {
 
 struct cluster_arguments : common_options {
-  /// "init" and a directory, or "add" and a host name.
   std::string action;
+  /// A directory (init), a host name (add, revoke) or an address (renew).
   std::string subject;
   std::filesystem::path identity;
   std::string host_name;
@@ -24,14 +24,21 @@ struct head_arguments : common_options {
 exit_code cluster_command(const cluster_arguments& options) {
   auto is_init = options.action == "init";
   if (is_init && !options.identity.empty())
-    throw input_error("--identity applies only to `cluster add`; pass the "
-                      "directory to `cluster init` as an argument");
+    throw input_error("--identity does not apply to `cluster init`; pass the "
+                      "directory as an argument");
   if (!is_init && !options.host_name.empty())
     throw input_error("--name applies only to `cluster init`");
+  if (options.subject.empty() && options.action != "renew")
+    throw input_error("cluster " + options.action + ": expected "
+                      + (is_init ? "a directory" : "a host name"));
   if (is_init)
     init_cluster(options.subject, options.host_name);
-  else
+  else if (options.action == "add")
     invite_host(options.subject, options.identity);
+  else if (options.action == "revoke")
+    revoke_cluster_host(options.subject, options.identity);
+  else
+    renew_cluster_identity(options.subject, options.identity);
   return exit_code::success;
 }
 
@@ -59,26 +66,30 @@ void add_identity_option(CLI::App& app, std::filesystem::path& identity) {
 void declare_cluster(CLI::App& app, cluster_arguments& options) {
   app.add_option("action", options.action, "Action to perform")
     ->required()
-    ->check(CLI::IsMember({"init", "add"}));
+    ->check(CLI::IsMember({"init", "add", "revoke", "renew"}));
   app
     .add_option("subject", options.subject,
-                "New directory (init) or host name (add)")
-    ->required()
+                "New directory (init), host name (add, revoke), or address of "
+                "the head (renew; omit it on the head). A host whose "
+                "certificate has expired must enroll again")
     ->type_name("PATH");
-  app
-    .add_option(
-      "--identity", options.identity,
-      "For add: the directory created by init [~/.config/caps/identity]")
-    ->type_name("PATH");
+  add_identity_option(app, options.identity);
   app.add_option("--name", options.host_name,
                  "For init: name of this host [system host name]");
 }
 
 void declare_join(CLI::App& app, join_options& options) {
   app.add_option("head", options.head, "Address of the head: HOST[:PORT]");
-  app.add_option(
-    "--token", options.token,
-    "Enrollment token from `cluster add`; needed only the first time");
+  auto token
+    = app
+        .add_option("--token-file", options.token_file,
+                    "Enroll with the token from `cluster add` in this file (- "
+                    "for standard input); revokes the host's previous key")
+        ->type_name("PATH");
+  app
+    .add_flag("--keep-identity", options.keep_identity,
+              "Use the token only if this host has no identity yet")
+    ->needs(token);
   add_identity_option(app, options.identity);
   app.add_option("--listen", options.listen,
                  "ADDRESS:PORT to listen on for other hosts; port 0 selects "
@@ -118,8 +129,8 @@ void declare_status(CLI::App& app, head_arguments& options) {
 void add_cluster_commands(command_line& cli) {
   cli.begin_group("Clusters");
   cli.add("cluster",
-          "Create a cluster's certificate authority (init DIR) or an "
-          "enrollment token for a host (add HOST).",
+          "Manage a cluster's certificates: init DIR, add HOST, revoke HOST, "
+          "renew [HEAD].",
           declare_cluster, cluster_command);
   cli.add("join", "Join a cluster as a worker host and serve its runs.",
           declare_join, join_cluster);

@@ -6,6 +6,7 @@ caps_sources(cluster GROUP connections
   pki/certificate.cpp
   pki/identity.cpp
   pki/openssl.cpp
+  pki/revocation_list.cpp
   transport/async_io.cpp
   transport/byte_stream.cpp
   transport/client_handshake.cpp
@@ -64,6 +65,7 @@ caps_sources(cluster GROUP control
   hosts/cluster_admin.cpp
   hosts/cluster_head.cpp
   hosts/control_session.cpp
+  hosts/enrollment.cpp
   hosts/host_service.cpp
   hosts/hosts_file.cpp
   hosts/leave_requests.cpp

@@ -115,7 +115,8 @@ def main():
         output = subprocess.run([program, "cluster", "add", "b", "--identity",
                                folder / "cluster"], check=True, text=True,
                               stdout=subprocess.PIPE).stdout
-        token = output.split("--token ")[1].split()[0]
+        token = folder / "token"
+        token.write_text(output)
         enroll(program, folder, port, token)
         for i in range(pairs):
             rates = {}
@@ -131,7 +132,7 @@ def main():
 def enroll(program, folder, port, token):
     """Enrolls the host during an initial run."""
     host = subprocess.Popen(
-        [program, "join", f"127.0.0.1:{port}", "--token", token, "--identity",
+        [program, "join", f"127.0.0.1:{port}", "--token-file", token, "--identity",
          folder / "b", "--once"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     subprocess.run(
         [program, "--scenario", "scenarios/ring3.toml", "--hosts", folder / "hosts.toml",

@@ -182,10 +182,8 @@ TEST_CASE("a new host enrolls with a token", "[hosts]") {
   auto invitation = elsewhere.caps(
     {"cluster", "add", "c", "--identity", (hosts / "cluster").string()});
   REQUIRE(invitation.code == 0);
-  auto begin = invitation.out.find("--token ") + 8;
-  auto token
-    = invitation.out.substr(begin, invitation.out.find('\n', begin) - begin);
-  hosts.join("c", {}, {"--token", token, "--once"});
+  write_text(hosts / "token", invitation.out);
+  hosts.join("c", {}, {"--token-file", "token", "--once"});
   hosts.write_hosts();
   auto got = hosts.train();
   INFO(got.err << hosts.output_of("c"));
@@ -193,13 +191,70 @@ TEST_CASE("a new host enrolls with a token", "[hosts]") {
   CHECK_THAT(hosts.output_of("c"), contains("enrolled as host c"));
   CHECK(exists(hosts / "c" / "host.key"));
   // The token is single-use.
-  hosts.join("d", {}, {"--token", token});
+  hosts.join("d", {}, {"--token-file", "token"});
   hosts.write_hosts("join_timeout = \"3s\"");
   got = hosts.train({"--set", "nodes.count=4"});
   CHECK(got.code == 5);
   CHECK_THAT(got.err, contains("waiting for hosts c, d; run"));
   CHECK_THAT(hosts.output_of("d"), contains("unknown token"));
   CHECK_FALSE(hosts.is_running("d"));
+}
+
+TEST_CASE("hosts are re-enrolled, renewed and revoked during a run",
+          "[hosts]") {
+  host_cluster hosts;
+  hosts.add("b");
+  hosts.add("c");
+  auto run
+    = hosts.start({"--set", "training.epochs=1000000", "--set",
+                   "compute.delay=50ms", "--set", "membership.elastic=true"});
+  REQUIRE(wait_for_start(hosts));
+  auto head = "127.0.0.1:" + std::to_string(hosts.port());
+  auto as = [&](const char* identity, std::vector<std::string> arguments) {
+    arguments.insert(arguments.end(),
+                     {"--identity", (hosts / identity).string()});
+    return cli_sandbox{}.caps(arguments);
+  };
+  std::filesystem::copy(hosts / "b", hosts / "stolen");
+  hosts.leave("b", SIGINT);
+  write_text(hosts / "token", as("cluster", {"cluster", "add", "b"}).out);
+  hosts.join("b", {}, {"--token-file", "token"});
+  REQUIRE(wait_for_log(hosts / "out", "node 1 begins in view"));
+  auto got = as("stolen", {"leave", head});
+  CHECK(got.code == 1);
+  CHECK_THAT(got.err, contains("certificate of host b has been revoked"));
+
+  auto certificate = read_text(hosts / "c/host.pem");
+  CHECK(as("c", {"cluster", "renew", head}).code == 0);
+  CHECK(read_text(hosts / "c/host.pem") != certificate);
+
+  CHECK(as("cluster", {"cluster", "revoke", "c"}).code == 0);
+  CHECK(wait_for_log(hosts / "out",
+                     "host c has a revoked certificate: node 2 lost"));
+  CHECK(wait_until([&] { return !hosts.is_running("c"); }));
+  CHECK_THAT(hosts.output_of("c"), contains("has been revoked"));
+  CHECK(read_text(hosts / "b/revocations.json")
+        == read_text(hosts / "cluster/revocations.json"));
+  run->send_signal(SIGINT);
+  CHECK(run->wait().code == 130);
+}
+
+TEST_CASE("the SSH launcher passes the token on standard input", "[hosts]") {
+  host_cluster hosts;
+  write_text(hosts / "ssh", R"(echo "$@" > arguments; tee token | sh -c "$2")");
+  write_text(hosts / "hosts.toml",
+             "listen = '127.0.0.1:" + std::to_string(hosts.port())
+               + "'\n"
+                 "launch = 'ssh'\n"
+                 "host = [{name = 'b', threads = 1}]\n"
+                 "ssh = {command = ['sh', 'ssh'], identity = 'b', program = '"
+               + program_path() + "'}\n");
+  auto got = hosts.train({"--set", "training.epochs=1"});
+  CHECK(got.code == 0);
+  CHECK_THAT(got.err, contains("enrolled as host b"));
+  auto secret = read_text(hosts / "token").substr(0, 32);
+  CHECK_THAT(read_text(hosts / "arguments"),
+             contains("join") && !contains(secret));
 }
 
 TEST_CASE("a lost host fails the run and is named in the error", "[hosts]") {

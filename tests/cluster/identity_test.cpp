@@ -25,6 +25,13 @@ std::string public_key() {
   return public_to_pem(make_key().get());
 }
 
+/// Enrolls a host with a new key and returns its certificate.
+openssl_ptr<X509> enrolled(const fs::path& head, const std::string& name) {
+  auto token = create_host_token(head, name);
+  return certificate_from(redeem_host_token(head, token.secret, public_key()),
+                          name);
+}
+
 } // namespace
 
 TEST_CASE("a new cluster has a CA and a head identity", "[identity]") {
@@ -78,6 +85,55 @@ TEST_CASE("a token expires after ten minutes", "[identity]") {
   write_text(file, content.dump());
   CHECK_THROWS_WITH(redeem_host_token(head, token.secret, public_key()),
                     contains("expired after ten minutes"));
+}
+
+TEST_CASE("enrollment and revocation void earlier certificates", "[identity]") {
+  temporary_folder folder;
+  auto head = folder / "cluster";
+  make_cluster(head, "head");
+  revocation_list list{head};
+  auto other = enrolled(head, "c");
+  auto first = enrolled(head, "b");
+  auto renewed = certificate_from(renew_certificate(head, first.get()), "b");
+  CHECK_NOTHROW(list.check(first.get()));
+  CHECK_NOTHROW(list.check(renewed.get()));
+
+  auto second = enrolled(head, "b");
+  CHECK_THROWS_AS(list.check(first.get()), revoked_error);
+  CHECK_THROWS_AS(list.check(renewed.get()), revoked_error);
+  CHECK_THROWS_AS(renew_certificate(head, first.get()), revoked_error);
+  CHECK_NOTHROW(list.check(second.get()));
+
+  auto unused = create_host_token(head, "b");
+  CHECK(revoke_host(head, "b"));
+  CHECK_THROWS_AS(list.check(second.get()), revoked_error);
+  CHECK_THROWS_WITH(redeem_host_token(head, unused.secret, public_key()),
+                    contains("unknown token"));
+  CHECK_NOTHROW(list.check(enrolled(head, "b").get()));
+  CHECK_NOTHROW(list.check(other.get()));
+
+  // A certificate that a later scheduler job issues is not affected.
+  X509_gmtime_adj(X509_getm_notBefore(first.get()), 0);
+  CHECK_NOTHROW(list.check(first.get()));
+
+  CHECK_FALSE(revoke_host(head, "misspelled"));
+  CHECK_THROWS_WITH(revoke_host(head, "head"), contains("holds the CA key"));
+  write_text(head / "revocations.json", "[");
+  CHECK_THROWS_WITH(list.check(other.get()), contains("corrupt"));
+}
+
+TEST_CASE("the head renews its expired certificate", "[identity]") {
+  temporary_folder folder;
+  auto head = folder / "cluster";
+  make_cluster(head, "head");
+  auto own = load_identity(head);
+  auto authority_key = key_from(read_text(head / "authority.key"), "key");
+  X509_gmtime_adj(X509_getm_notAfter(own.certificate.get()), -60);
+  X509_sign(own.certificate.get(), authority_key.get(), EVP_sha256());
+  store_certificate(head, to_pem(own.certificate.get()));
+  CHECK_THROWS_WITH(load_identity(head), contains("expired"));
+  renew_head_certificate(head);
+  CHECK(load_identity(head).subject.role == cluster_role::head);
 }
 
 TEST_CASE("an invalid identity is rejected with the reason", "[identity]") {

@@ -205,7 +205,8 @@ TEST_CASE("invalid scheduler options are rejected", "[jobs]") {
   fails(run_with({"--mpi", "/dev/zero"}), {}, "is larger than 64 MiB");
   fails(run_with({"--mpi", "none"}), {}, "none: cannot read the hosts");
   fails({"join"}, {}, "expected HEAD:PORT, --slurm");
-  fails({"join", "--slurm", "--token", "x"}, slurm("b"), "--token");
+  fails({"join", "--slurm", "--token-file", "x"}, slurm("b"),
+        "--token-file and --identity cannot");
   fails({"join", "localhost", "--slurm"}, slurm("b"), "are mutually exclusive");
   fails(run_with({"--kubernetes", "3"}), {"HOSTNAME=laptop"},
         "expected a StatefulSet pod");

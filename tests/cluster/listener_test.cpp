@@ -196,6 +196,20 @@ TEST_CASE_METHOD(cluster_fixture, "invalid certificates are rejected",
   check_valid_host_is_accepted();
 }
 
+TEST_CASE_METHOD(cluster_fixture,
+                 "a revoked host is rejected as client and as server",
+                 "[listener]") {
+  check_valid_host_is_accepted();
+  revoke_host(folder / "head", "b");
+  auto head = std::exchange(
+    tls, std::make_shared<tls_context>(load_identity(folder / "b")));
+  CHECK_THROWS_AS(dial(where, *tls, {"head"}, {}, in(10s)), revoked_error);
+  open();
+  CHECK_THROWS_WITH(dial(where, *head, {"b"}, {}, in(10s)),
+                    contains("has been revoked"));
+  CHECK(requests_handled == 1);
+}
+
 TEST_CASE_METHOD(cluster_fixture, "non-TLS traffic is rejected", "[listener]") {
   std::string random;
   for (uint32_t i = 0, x = 1; i < 100'000; ++i, x = x * 1664525 + 1013904223)

@@ -1,6 +1,7 @@
 #include "runtime/cluster/hosts/cluster_admin.hpp"
 
 #include "models/base/errors.hpp"
+#include "runtime/cluster/hosts/enrollment.hpp"
 #include "runtime/cluster/hosts/host_service.hpp"
 #include "runtime/cluster/hosts/hosts_file.hpp"
 #include "runtime/cluster/pki/identity.hpp"
@@ -87,9 +88,38 @@ void init_cluster(const fs::path& folder, const std::string& host_name) {
 
 void invite_host(const std::string& host, const fs::path& identity) {
   auto token = create_host_token(identity_or_default(identity), host);
-  print("Start a run on the head, then run this on {} within ten minutes:\n\n"
-        "    caps_runtime join HEAD:{} --token {}\n",
-        host, head_port, token.text());
+  print("{}\n", token.text());
+  flush_standard_output();
+  std::fputs(fmt::format("Copy the token to a file on {0}, start a run on the "
+                         "head, and run this on {0} within ten minutes:\n\n"
+                         "    caps_runtime join HEAD:{1} --token-file FILE\n",
+                         host, head_port)
+               .c_str(),
+             stderr);
+}
+
+void revoke_cluster_host(const std::string& host, const fs::path& identity) {
+  if (!revoke_host(identity_or_default(identity), host))
+    std::fputs(
+      fmt::format(
+        "warning: no enrollment of host {} is on record; check the name\n",
+        host)
+        .c_str(),
+      stderr);
+  print("revoked all certificates and tokens of host {}\n", host);
+  flush_standard_output();
+}
+
+void renew_cluster_identity(const std::string& head, const fs::path& identity) {
+  auto folder = identity_or_default(identity);
+  if (head.empty()) {
+    renew_head_certificate(folder);
+  } else {
+    auto reply = request_from_head(head, folder, {{"renew", true}});
+    store_certificate(folder, reply.value("certificate", ""));
+  }
+  print("{}: renewed the certificate, valid from {}\n", folder.string(),
+        validity_of(load_identity(folder).certificate.get()));
   flush_standard_output();
 }
 
@@ -110,10 +140,10 @@ exit_code join_cluster(const join_options& options) {
   settings.interrupted = &watch_interrupts(false);
   ignore_sigpipe();
   if (auto where = job_of(options, !options.head.empty())) {
-    if (!options.token.empty() || !options.identity.empty())
-      throw input_error(
-        "--token and --identity cannot be used in a scheduler job, where hosts "
-        "create their identity from --cluster");
+    if (!options.token_file.empty() || !options.identity.empty())
+      throw input_error("--token-file and --identity cannot be used in a "
+                        "scheduler job, where hosts "
+                        "create their identity from --cluster");
     serve_job(*where, options, settings);
   } else {
     if (options.head.empty())
@@ -121,8 +151,10 @@ exit_code join_cluster(const join_options& options) {
                         "--kubernetes");
     settings.head = parse_endpoint(options.head, "head", head_port);
     settings.identity = identity_or_default(options.identity);
-    settings.token = options.token;
     settings.threads = options.thread_count();
+    if (!options.token_file.empty())
+      enroll_this_host(settings, read_host_token(options.token_file),
+                       options.keep_identity);
     serve_runs(settings);
   }
   return *settings.interrupted ? exit_code::interrupted : exit_code::success;

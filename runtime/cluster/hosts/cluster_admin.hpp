@@ -19,16 +19,27 @@ namespace caps {
 void init_cluster(const std::filesystem::path& folder,
                   const std::string& host_name);
 
-/// Prints a command with an enrollment token, to be run on `host`.
+/// Prints an enrollment token for `host`, and instructions on standard error.
 void invite_host(const std::string& host,
                  const std::filesystem::path& identity);
+
+/// Revokes the certificates and tokens of `host`, also in an ongoing run.
+void revoke_cluster_host(const std::string& host,
+                         const std::filesystem::path& identity);
+
+/// Replaces this host's certificate with one that is valid for another year.
+/// @param head empty on the head itself
+void renew_cluster_identity(const std::string& head,
+                            const std::filesystem::path& identity);
 
 struct join_options : scheduler_options {
   /// Address of the head; empty under a scheduler.
   std::string head;
   std::filesystem::path identity;
-  /// Enrollment token; needed only the first time.
-  std::string token;
+  /// File with an enrollment token, or "-" for standard input; may be empty.
+  std::filesystem::path token_file;
+  /// Use the token only if this host has no identity yet.
+  bool keep_identity = false;
   /// "ADDRESS:PORT" for other hosts; empty for all addresses and a free port.
   std::string listen;
   /// Return after one run.

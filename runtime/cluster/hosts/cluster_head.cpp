@@ -158,9 +158,12 @@ private:
   }
 
   void start_hosts() {
-    for (const auto& x : hosts_.hosts)
-      ssh_commands_.emplace_back(ssh_command(
-        hosts_, x, create_host_token(hosts_.identity, x.name).text()));
+    for (const auto& x : hosts_.hosts) {
+      // Other users could read the token in a command line.
+      subprocess_options options;
+      options.input = create_host_token(hosts_.identity, x.name).text() + "\n";
+      ssh_commands_.emplace_back(ssh_command(hosts_, x), options);
+    }
   }
 
   /// Fails early if the ssh command of a missing host has exited.

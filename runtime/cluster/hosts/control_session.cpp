@@ -27,6 +27,24 @@ constexpr size_t control_message_bytes_max = size_t{64} << 20;
 control_session::control_session(std::unique_ptr<byte_stream> stream)
   : channel_(std::move(stream), control_message_bytes_max) {}
 
+void control_session::watch_revocations(revocation_list list,
+                                        std::shared_ptr<X509> host) {
+  revocations_ = {std::move(list), std::move(host), ""};
+}
+
+void control_session::poll_revocations() {
+  auto text = revocations_->list.text();
+  if (text == revocations_->last_sent)
+    return;
+  try {
+    revocations_->list.check(revocations_->host.get());
+  } catch (const revoked_error&) {
+    throw error("has a revoked certificate");
+  }
+  channel_.post({{"revocations", text}});
+  revocations_->last_sent = std::move(text);
+}
+
 void control_session::close() noexcept {
   ::shutdown(handle(), SHUT_RDWR);
 }
@@ -38,6 +56,8 @@ std::optional<nlohmann::json> control_session::take() {
   if (now - last_beat_ >= session_heartbeat_interval) {
     last_beat_ = now;
     channel_.post({{"beat", true}});
+    if (revocations_)
+      poll_revocations();
   }
   while (auto message = channel_.take()) {
     allowed_.record_heartbeat(std::exchange(silent_, clock::duration{0}));

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "runtime/cluster/pki/revocation_list.hpp"
 #include "runtime/cluster/transport/letterbox.hpp"
 #include "runtime/os/heartbeat.hpp"
 
@@ -21,6 +22,10 @@ public:
   void set_failure_detector(failure_detector limit) {
     allowed_ = std::move(limit);
   }
+
+  /// For the head: sends every version of `list` to the host, and makes `take`
+  /// fail once the host's certificate is on it.
+  void watch_revocations(revocation_list list, std::shared_ptr<X509> host);
 
   int handle() const noexcept { return channel_.handle(); }
 
@@ -45,9 +50,18 @@ public:
 private:
   using clock = std::chrono::steady_clock;
 
+  struct revocation_watch {
+    revocation_list list;
+    std::shared_ptr<X509> host;
+    std::string last_sent;
+  };
+
+  void poll_revocations();
+
   letterbox channel_;
+  std::optional<revocation_watch> revocations_;
   clock::time_point last_poll_ = clock::now();
-  clock::time_point last_beat_ = clock::now();
+  clock::time_point last_beat_{};
   failure_detector allowed_{heartbeat::limit};
   /// Time since the last message, excluding time that this process was
   /// suspended.

@@ -160,7 +160,7 @@ bool interrupted(const host_service_settings& x) {
 class host_service {
 public:
   explicit host_service(const host_service_settings& settings)
-    : settings_(settings), own_(load_identity(settings.identity)), tls_(own_),
+    : settings_(settings), own_(load_identity(settings.identity)),
       listener_(listen_on(settings.listen)) {}
 
   ~host_service() { ::close(listener_); }
@@ -190,6 +190,8 @@ public:
           give_up = clock::now() + (connect_timeout = head_reconnect_timeout);
       } catch (const retryable_error&) {
         // Retry silently.
+      } catch (const revoked_error&) {
+        throw;
       } catch (const error& e) {
         auto text = fmt::format("warning: {}", e.what());
         if (last_error != text)
@@ -207,7 +209,9 @@ public:
 
 private:
   control_session visit() {
-    auto place = dial(settings_.head, tls_, {"", cluster_role::head},
+    // The certificate may have been renewed.
+    tls_context tls{load_identity(settings_.identity)};
+    auto place = dial(settings_.head, tls, {"", cluster_role::head},
                       {{"host", own_.subject.name},
                        {"version", version_text()},
                        {"threads", settings_.threads},
@@ -234,6 +238,8 @@ private:
         while (auto message = session.take()) {
           if (recording)
             serve_shard_request(recording, *message, session);
+          if (message->contains("revocations"))
+            store_revocations(message->at("revocations"));
           if (message->contains("run") && !part) {
             recording.reset(); // the restarted process appends to the shard
             kill_deadline = clock::time_point::max();
@@ -288,6 +294,17 @@ private:
     return had_run;
   }
 
+  /// Saves the head's list where this host's processes check their peers.
+  void store_revocations(const std::string& text) const {
+    try {
+      if (own_.subject.role != cluster_role::head)
+        own_.revocations.store(text);
+    } catch (const error& e) {
+      log_host_message(
+        fmt::format("warning: cannot save the revocation list: {}", e.what()));
+    }
+  }
+
   /// Waits for the processes that keep running through a head failover.
   void wait_for_orphans(std::optional<hosted_process>& part,
                         std::optional<hosted_process>& standby) const {
@@ -331,53 +348,14 @@ private:
 
   host_service_settings settings_;
   identity own_;
-  tls_context tls_;
   int listener_;
   /// Whether this host has been released from an ongoing run.
   bool leaving_ = false;
 };
 
-void enroll_this_host(const host_service_settings& settings) {
-  auto token = parse_host_token(settings.token);
-  if (fs::exists(settings.identity / "host.key")) {
-    auto own = load_identity(settings.identity);
-    if (fingerprint_of(own.authority.get()) == token.authority_fingerprint)
-      return; // already enrolled
-    throw input_error(
-      fmt::format("{}: contains an identity from another cluster; choose "
-                  "another directory with --identity",
-                  settings.identity.string()));
-  }
-  auto key = make_key();
-  bool announced = false;
-  while (!interrupted(settings)) {
-    try {
-      auto taken = enroll(settings.head, token, key.get(),
-                          clock::now() + head_dial_timeout);
-      store_identity(settings.identity, taken.authority, taken.certificate,
-                     key.get());
-      break;
-    } catch (const retryable_error&) {
-      if (!announced)
-        log_host_message(
-          fmt::format("waiting for a head at {} to enroll this host",
-                      settings.head.text()));
-      announced = true;
-      std::this_thread::sleep_for(dial_interval);
-    }
-  }
-  if (interrupted(settings))
-    return;
-  log_host_message(fmt::format("{}: enrolled as host {}",
-                               settings.identity.string(),
-                               load_identity(settings.identity).subject.name));
-}
-
 } // namespace
 
 void serve_runs(const host_service_settings& settings) {
-  if (!settings.token.empty())
-    enroll_this_host(settings);
   if (!interrupted(settings))
     host_service{settings}.serve();
 }

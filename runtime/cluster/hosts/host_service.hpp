@@ -14,8 +14,6 @@ namespace caps {
 struct host_service_settings {
   endpoint head;
   std::filesystem::path identity;
-  /// Enrollment token, used if the host has no identity yet; may be empty.
-  std::string token;
   /// Address on which this host's processes accept peers; port 0 selects a free
   /// port.
   endpoint listen{"::", 0};
@@ -32,7 +30,7 @@ struct host_service_settings {
 
 /// Connects to a head and launches a worker process for each of its runs, until
 /// interrupted. Logs to standard error.
-/// @throws error if the service cannot start
+/// @throws error if the service cannot start, or its certificate is revoked
 void serve_runs(const host_service_settings& settings);
 
 } // namespace caps

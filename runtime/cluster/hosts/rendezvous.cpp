@@ -42,12 +42,14 @@ rendezvous::rendezvous(std::filesystem::path identity,
 connection_decision rendezvous::decide(const connection_request& x) {
   if (x.request.contains("enrol"))
     return enroll_host(x);
+  if (x.request.contains("renew") && x.subject)
+    return renew_host(x);
   if (!x.request.contains("host"))
     return refused("unknown request");
   if (!x.subject)
     return refused(
       "no client certificate presented; create a token with `caps_runtime "
-      "cluster add` on the head, then enroll with `join --token`");
+      "cluster add` on the head, then enroll with `join --token-file`");
   auto version = x.request.value("version", std::string{});
   if (version != version_text())
     return refused(
@@ -70,14 +72,25 @@ connection_decision rendezvous::admit_host(const std::string& name,
              ? refused_temporarily("a run is in progress without this host")
              : refused(
                  fmt::format("a host named '{}' is already connected", name));
-  return {{{"welcome", true}},
-          [this, name, port, threads, gpus,
-           address = x.address](std::unique_ptr<byte_stream> stream) {
-            std::lock_guard lock{mutex_};
-            connected_[name]
-              = {std::make_unique<control_session>(std::move(stream)), address,
-                 port, threads, gpus};
-          }};
+  return {
+    {{"welcome", true}}, [=, this](std::unique_ptr<byte_stream> stream) {
+      auto session = std::make_unique<control_session>(std::move(stream));
+      session->watch_revocations(revocation_list{identity_}, x.certificate);
+      std::lock_guard lock{mutex_};
+      connected_[name] = {std::move(session), x.address, port, threads, gpus};
+    }};
+}
+
+connection_decision rendezvous::renew_host(const connection_request& x) const {
+  // A head cannot be revoked, so a stolen copy of its key must expire.
+  if (x.subject->role == cluster_role::head)
+    return refused("on the head, run `cluster renew` without an address");
+  try {
+    return {
+      {{"certificate", renew_certificate(identity_, x.certificate.get())}}, {}};
+  } catch (const error& e) {
+    return refused(e.what());
+  }
 }
 
 connection_decision rendezvous::enroll_host(const connection_request& x) const {

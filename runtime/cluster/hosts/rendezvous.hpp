@@ -38,7 +38,7 @@ public:
   rendezvous(std::filesystem::path identity,
              const std::vector<host_entry>& hosts);
 
-  /// Accepts or rejects a request to enroll in the cluster or to join a run.
+  /// Accepts or rejects a request to enroll, renew a certificate or join a run.
   connection_decision decide(const connection_request& x);
 
   /// Returns the expected hosts that are not connected.
@@ -57,6 +57,7 @@ public:
 
 private:
   connection_decision enroll_host(const connection_request& x) const;
+  connection_decision renew_host(const connection_request& x) const;
   connection_decision admit_host(const std::string& name,
                                  const connection_request& x);
 

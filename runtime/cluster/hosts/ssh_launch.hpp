@@ -8,9 +8,8 @@
 namespace caps {
 
 /// Returns the argument vector that starts `join` on a host over ssh.
-/// @param token enrolls the host if it has no identity yet
+/// The command expects an enrollment token on standard input.
 std::vector<std::string> ssh_command(const hosts_file& hosts,
-                                     const host_entry& host,
-                                     const std::string& token);
+                                     const host_entry& host);
 
 } // namespace caps

@@ -187,6 +187,12 @@ std::string fingerprint_of(X509* x) {
   return hexadecimal(std::span{bytes}.first(length));
 }
 
+std::time_t issue_time_of(X509* x) {
+  std::tm not_before{};
+  ASN1_TIME_to_tm(X509_get0_notBefore(x), &not_before);
+  return ::timegm(&not_before) + seconds{clock_tolerance}.count();
+}
+
 std::string validity_of(X509* x) {
   return fmt::format("{} to {} UTC", time_text(X509_get0_notBefore(x)),
                      time_text(X509_get0_notAfter(x)));

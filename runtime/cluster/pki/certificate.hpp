@@ -3,6 +3,7 @@
 #include "runtime/cluster/pki/openssl.hpp"
 
 #include <chrono>
+#include <ctime>
 #include <span>
 #include <string>
 #include <string_view>
@@ -45,6 +46,9 @@ certificate_subject subject_of(X509* x);
 
 /// SHA-256 of a certificate, in hexadecimal.
 std::string fingerprint_of(X509* x);
+
+/// Returns the Unix time at which `issue_certificate` created a certificate.
+std::time_t issue_time_of(X509* x);
 
 /// Formats the validity period in UTC: "2026-01-01 10:00 to ...".
 std::string validity_of(X509* x);

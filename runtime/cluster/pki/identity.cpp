@@ -1,7 +1,9 @@
 #include "runtime/cluster/pki/identity.hpp"
 
 #include "models/base/errors.hpp"
+#include "models/base/file_text.hpp"
 #include "models/io/atomic_file.hpp"
+#include "runtime/os/unique_fd.hpp"
 
 #include <fmt/format.h>
 
@@ -17,6 +19,7 @@
 #include <span>
 
 #include <fcntl.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -103,8 +106,9 @@ void check_certificate(const identity& x, const std::string& where) {
   X509_STORE_free(store);
   if (!ok)
     throw input_error(
-      fmt::format("{}: {} (valid from {}; check this machine's clock)", where,
-                  why, validity_of(x.certificate.get())));
+      fmt::format("{}: {} (valid from {}; check this machine's clock, or see "
+                  "`caps_runtime cluster --help` for renewal)",
+                  where, why, validity_of(x.certificate.get())));
   if (X509_check_private_key(x.certificate.get(), x.key.get()) != 1)
     throw input_error(where + ": certificate does not match host.key");
 }
@@ -113,17 +117,44 @@ fs::path token_file(const fs::path& folder, const std::string& secret) {
   return folder / "tokens" / sha256_of(secret);
 }
 
-/// Issues a host certificate (PEM) with the CA key in `folder`.
-std::string issue_host(const fs::path& folder, const std::string& name,
-                       EVP_PKEY* key) {
+/// Deletes the unused tokens of a host; returns whether there were any.
+bool remove_tokens(const fs::path& folder, const std::string& host_name) {
+  auto result = false;
+  std::error_code missing;
+  for (const auto& file : fs::directory_iterator{folder / "tokens", missing}) {
+    auto content = nlohmann::json::parse(text_of_file(file), nullptr, false);
+    if (content.is_object() && content["host"] == host_name)
+      result |= fs::remove(file);
+  }
+  return result;
+}
+
+openssl_ptr<X509> load_certificate(const fs::path& file) {
+  return certificate_from(read_text(file), file.string());
+}
+
+/// Issues a certificate (PEM) with the CA key in `folder`.
+std::string issue_from(const fs::path& folder,
+                       const certificate_subject& subject, EVP_PKEY* key) {
   auto key_file = folder / "authority.key";
   check_secret(key_file);
   auto authority_key = key_from(read_text(key_file), key_file.string());
-  auto own = load_identity(folder);
-  return to_pem(issue_certificate(own.authority.get(), authority_key.get(), key,
-                                  {name, cluster_role::host},
-                                  certificate_lifetime)
+  auto authority = load_certificate(folder / "authority.pem");
+  return to_pem(issue_certificate(authority.get(), authority_key.get(), key,
+                                  subject, certificate_lifetime)
                   .get());
+}
+
+/// Serializes enrollment, renewal and revocation across processes, so that no
+/// certificate escapes a concurrent revocation. Closing the result unlocks.
+unique_fd lock_authority(const fs::path& folder) {
+  check_secret(folder / "authority.key");
+  auto file = folder / "authority.lock";
+  unique_fd result{::open(file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600)};
+  if (!result || ::flock(result.get(), LOCK_EX) != 0)
+    throw error(
+      fmt::format("{}: cannot lock: {}", file.string(), std::strerror(errno)));
+  return result;
 }
 
 int64_t unix_time() {
@@ -170,13 +201,10 @@ void make_cluster(const fs::path& folder, const std::string& head_name) {
 
 identity load_identity(const fs::path& folder) {
   check_secret(folder / "host.key");
-  auto load = [&](const char* name) {
-    auto file = folder / name;
-    return certificate_from(read_text(file), file.string());
-  };
   identity result;
-  result.authority = load("authority.pem");
-  result.certificate = load("host.pem");
+  result.authority = load_certificate(folder / "authority.pem");
+  result.certificate = load_certificate(folder / "host.pem");
+  result.revocations = revocation_list{folder};
   auto key_file = folder / "host.key";
   result.key = key_from(read_text(key_file), key_file.string());
   auto where = (folder / "host.pem").string();
@@ -189,19 +217,44 @@ identity load_identity(const fs::path& folder) {
   return result;
 }
 
+bool prepare_identity_folder(const fs::path& folder,
+                             const std::string& authority_fingerprint) {
+  if (std::error_code unusable;
+      !fs::exists(folder / "authority.pem", unusable)) {
+    make_identity_folder(folder);
+    return false;
+  }
+  auto is_head = fs::exists(folder / "authority.key");
+  auto authority = load_certificate(folder / "authority.pem");
+  if (is_head || fingerprint_of(authority.get()) != authority_fingerprint)
+    throw input_error(fmt::format(
+      "{}: contains {}; choose another directory with --identity",
+      folder.string(),
+      is_head ? "the identity of a head" : "an identity from another cluster"));
+  return true;
+}
+
 void store_identity(const fs::path& folder, const std::string& authority_pem,
                     const std::string& certificate_pem, EVP_PKEY* key) {
-  make_identity_folder(folder);
-  write_secret(folder / "host.key", to_pem(key));
+  auto authority = certificate_from(authority_pem, "the CA certificate");
+  prepare_identity_folder(folder, fingerprint_of(authority.get()));
   write_public(folder / "authority.pem", authority_pem);
-  write_public(folder / "host.pem", certificate_pem);
+  fs::remove(folder / "host.key");
+  write_secret(folder / "host.key", to_pem(key));
+  store_certificate(folder, certificate_pem);
+}
+
+void store_certificate(const fs::path& folder,
+                       const std::string& certificate_pem) {
+  auto certificate = certificate_from(certificate_pem, "the new certificate");
+  write_public(folder / "host.pem", to_pem(certificate.get()));
 }
 
 void create_host_identity(const fs::path& cluster, const std::string& host_name,
                           const fs::path& folder) {
   check_host_name(host_name);
   auto key = make_key();
-  auto certificate = issue_host(cluster, host_name, key.get());
+  auto certificate = issue_from(cluster, {host_name}, key.get());
   store_identity(folder, read_text(cluster / "authority.pem"), certificate,
                  key.get());
 }
@@ -214,8 +267,9 @@ host_token parse_host_token(const std::string& text) {
       || result.authority_fingerprint.size() != 64
       || !is_hexadecimal(result.secret)
       || !is_hexadecimal(result.authority_fingerprint))
-    throw input_error("--token: malformed token; use the one printed by "
-                      "`caps_runtime cluster add`");
+    throw input_error(
+      "--token-file: missing or malformed token; use the one printed by "
+      "`caps_runtime cluster add`");
   return result;
 }
 
@@ -237,22 +291,47 @@ host_token create_host_token(const fs::path& folder,
 std::string redeem_host_token(const fs::path& folder, const std::string& secret,
                               const std::string& public_pem) {
   auto file = token_file(folder, secret);
-  // The atomic rename ensures that only one caller redeems the token.
-  auto used = file;
-  used += "." + random_secret(4);
-  std::error_code problem;
-  fs::rename(file, used, problem);
-  if (problem)
+  auto lock = lock_authority(folder);
+  auto content = nlohmann::json::parse(text_of_file(file), nullptr, false);
+  if (std::error_code problem; !fs::remove(file, problem))
     throw input_error("unknown token; it may already have been used");
-  auto content = nlohmann::json::parse(read_text(used), nullptr, false);
-  fs::remove(used, problem);
   if (!content.is_object() || !content.contains("host")
       || content.value("expires", int64_t{0}) < unix_time())
     throw input_error("the token expired after ten minutes; create a new one "
                       "with `caps_runtime cluster add`");
   auto name = content["host"].get<std::string>();
   auto key = public_key_from(public_pem, "the key of host " + name);
-  return issue_host(folder, name, key.get());
+  auto result = issue_from(folder, {name}, key.get());
+  revocation_list{folder}.revoke(name, key.get());
+  return result;
+}
+
+bool revoke_host(const fs::path& folder, const std::string& host_name) {
+  check_host_name(host_name);
+  auto lock = lock_authority(folder);
+  if (host_name == subject_of(load_certificate(folder / "host.pem").get()).name)
+    throw input_error(
+      fmt::format("cannot revoke {}: the head holds the CA key; create a new "
+                  "cluster with `caps_runtime cluster init`",
+                  host_name));
+  auto invited = remove_tokens(folder, host_name);
+  return revocation_list{folder}.revoke(host_name, nullptr) || invited;
+}
+
+std::string renew_certificate(const fs::path& folder, X509* certificate) {
+  auto lock = lock_authority(folder);
+  revocation_list{folder}.check(certificate);
+  return issue_from(folder, subject_of(certificate),
+                    X509_get0_pubkey(certificate));
+}
+
+void renew_head_certificate(const fs::path& folder) {
+  if (std::error_code unusable; !fs::exists(folder / "authority.key", unusable))
+    throw input_error(folder.string()
+                      + ": not the identity of a head; on a host, run "
+                        "`caps_runtime cluster renew HEAD:PORT`");
+  auto current = load_certificate(folder / "host.pem");
+  store_certificate(folder, renew_certificate(folder, current.get()));
 }
 
 } // namespace caps

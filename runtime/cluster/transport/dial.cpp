@@ -38,6 +38,8 @@ nlohmann::json await_reply(client_handshake& handshake, const endpoint& where,
   auto text = prefix + "request refused: " + reply->value("refused", "?");
   if (reply->value("later", false))
     throw retryable_error(text);
+  if (reply->value("revoked", false))
+    throw revoked_error(text);
   throw error(text);
 }
 
@@ -62,6 +64,7 @@ dialed_connection dial_once(const endpoint& where, const tls_context& tls,
     auto certificate = peer_certificate(x);
     result.subject = subject_of(certificate.get());
     check_subject(expected, result.subject);
+    tls.revocations().check(certificate.get());
     target.fingerprint = fingerprint_of(certificate.get());
   };
   client_handshake handshake{connect_to(where, deadline, &target.address), tls,

@@ -25,6 +25,7 @@ struct dialed_connection {
 /// which is repeated if the connection is reset before the reply.
 /// @param expected the required peer identity; any head if the name is empty
 /// @throws retryable_error if a later attempt may succeed
+/// @throws revoked_error if the peer reports this host's certificate as revoked
 /// @throws error naming the endpoint if it is unreachable, rejects the request,
 ///   or does not reply by `deadline`
 dialed_connection dial(const endpoint& where, const tls_context& tls,

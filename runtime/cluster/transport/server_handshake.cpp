@@ -67,7 +67,13 @@ void server_handshake::read_request() {
   if (!request)
     return when_ready(false, &server_handshake::read_request);
   request_.request = std::move(*request);
-  response_ = sessions_.respond(request_);
+  try {
+    if (request_.certificate)
+      tls_.revocations().check(request_.certificate.get());
+    response_ = sessions_.respond(request_);
+  } catch (const revoked_error& e) {
+    response_.reply = {{"refused", e.what()}, {"revoked", true}};
+  }
   messages_->post(response_.reply);
   send_reply();
 }

@@ -32,7 +32,8 @@ constexpr int verify_mode = SSL_VERIFY_PEER;
 
 } // namespace
 
-tls_context::tls_context(const identity& own) : context_(blank_context()) {
+tls_context::tls_context(const identity& own)
+  : context_(blank_context()), revocations_(own.revocations) {
   auto x = context_->native_handle();
   auto store = SSL_CTX_get_cert_store(x);
   if (SSL_CTX_use_certificate(x, own.certificate.get()) != 1

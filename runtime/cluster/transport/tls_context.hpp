@@ -27,8 +27,13 @@ public:
   /// The configured context. Streams created from it may outlive it.
   boost::asio::ssl::context& get() const noexcept { return *context_; }
 
+  /// The handshake does not consult this list, so that a listener can tell a
+  /// client why it is refused.
+  const revocation_list& revocations() const noexcept { return revocations_; }
+
 private:
   std::shared_ptr<boost::asio::ssl::context> context_;
+  revocation_list revocations_;
 };
 
 /// @throws error if the peer presented no certificate

@@ -1,0 +1,86 @@
+#include "runtime/cluster/pki/revocation_list.hpp"
+
+#include "models/base/file_text.hpp"
+#include "models/io/atomic_file.hpp"
+
+#include <fmt/format.h>
+
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <ctime>
+#include <map>
+#include <span>
+
+namespace caps {
+
+namespace {
+
+struct revocation {
+  /// Unix time in seconds, inclusive.
+  std::time_t issued_until = 0;
+  /// Fingerprint of the host's current key; empty if it has none.
+  std::string except_key;
+};
+
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(revocation, issued_until, except_key)
+
+using revocations_by_host = std::map<std::string, revocation>;
+
+revocations_by_host parse_revocations(const std::string& text,
+                                      const std::filesystem::path& file) {
+  try {
+    return nlohmann::json::parse(text).get<revocations_by_host>();
+  } catch (const nlohmann::json::exception&) {
+    throw input_error(file.string()
+                      + ": unreadable or corrupt revocation list; restore it "
+                        "from the identity directory of another host");
+  }
+}
+
+std::string key_fingerprint(EVP_PKEY* key) {
+  return key == nullptr ? "" : sha256_of(public_to_pem(key));
+}
+
+} // namespace
+
+void revocation_list::check(X509* certificate) const {
+  auto subject = subject_of(certificate);
+  if (subject.role == cluster_role::head)
+    return;
+  auto all = parse_revocations(text(), file_);
+  auto i = all.find(subject.name);
+  if (i != all.end() && issue_time_of(certificate) <= i->second.issued_until
+      && key_fingerprint(X509_get0_pubkey(certificate)) != i->second.except_key)
+    throw revoked_error(
+      fmt::format("the certificate of host {0} has been revoked; to enroll the "
+                  "host again, run `caps_runtime cluster add {0}` on the head",
+                  subject.name));
+}
+
+bool revocation_list::revoke(const std::string& host,
+                             EVP_PKEY* kept_key) const {
+  auto all = parse_revocations(text(), file_);
+  auto known = all.contains(host);
+  auto& entry = all[host];
+  // The clock may have been set back.
+  entry.issued_until = std::max(entry.issued_until, std::time(nullptr));
+  entry.except_key = key_fingerprint(kept_key);
+  store(nlohmann::json(all).dump(2) + "\n");
+  return known;
+}
+
+std::string revocation_list::text() const {
+  std::error_code problem;
+  return exists(file_, problem) || problem ? text_of_file(file_) : "{}";
+}
+
+void revocation_list::store(const std::string& content) const {
+  if (content == text())
+    return;
+  atomic_file out{file_};
+  out.write(std::as_bytes(std::span{content}));
+  out.commit();
+}
+
+} // namespace caps
