@@ -10,6 +10,7 @@ caps_sources(cluster GROUP connections
   transport/async_io.cpp
   transport/byte_stream.cpp
   transport/client_handshake.cpp
+  transport/connection_quota.cpp
   transport/dial.cpp
   transport/letterbox.cpp
   transport/listener.cpp

@@ -4,10 +4,13 @@
 
 #include "models/base/errors.hpp"
 #include "runtime/cluster/pki/identity.hpp"
+#include "runtime/cluster/transport/client_handshake.hpp"
+#include "runtime/cluster/transport/connection_quota.hpp"
 #include "runtime/cluster/transport/dial.hpp"
 #include "runtime/cluster/transport/letterbox.hpp"
 #include "runtime/cluster/transport/listener.hpp"
 #include "runtime/cluster/transport/tls_stream.hpp"
+#include "runtime/os/unique_fd.hpp"
 #include "tests/support/files.hpp"
 
 #include <atomic>
@@ -316,6 +319,43 @@ TEST_CASE_METHOD(cluster_fixture,
   std::lock_guard lock{mutex};
   CHECK(static_cast<int64_t>(log.size()) <= seconds.count() + 1);
   CHECK_FALSE(log.empty());
+}
+
+TEST_CASE_METHOD(cluster_fixture, "a flood does not lock out a slow member",
+                 "[listener]") {
+  // Nothing, or an incomplete TLS record.
+  auto text = GENERATE(as<std::string>{}, "", "\x16", "\x16\x03\x01\x01\x01x");
+  std::vector<unique_fd> sockets;
+  auto flood = [&] {
+    for (int i = 0; i < 400; ++i)
+      send_text(sockets.emplace_back(connect()).get(), text);
+    check_valid_host_is_accepted(); // the listener has seen the whole flood
+  };
+  tls_context b{load_identity(folder / "b")};
+  // The member stalls before its ClientHello and before its request.
+  client_handshake member{connect(), b, [&](SSL*) { flood(); }, {{"ask", 1}}};
+  flood();
+  std::optional<nlohmann::json> reply;
+  while (!(reply = member.advance()))
+    REQUIRE(wait_for_socket(member.handle(), member.wants_to_write(), in(10s)));
+  CHECK(reply->at("hello") == "b");
+}
+
+TEST_CASE("a flood evicts its own connections", "[listener]") {
+  using boost::asio::ip::make_address;
+  auto [member, even, odd]
+    = GENERATE(table<std::string, std::string, std::string>(
+      {{"10.0.0.1", "10.0.0.2", "10.0.0.2"},
+       {"::ffff:10.0.0.1", "::ffff:10.0.0.2", "::ffff:10.0.0.2"},
+       {"fd00:1::1", "fd00:2::1", "fd00:2::2"}}));
+  connection_quota quota{3};
+  quota.add(0, make_address(member));
+  for (uint64_t id = 1; id < 10; ++id) {
+    auto evicted = quota.add(id, make_address(id % 2 == 0 ? even : odd));
+    CHECK(evicted == (id < 3 ? std::nullopt : std::optional{id - 2}));
+  }
+  quota.remove(0);
+  CHECK_FALSE(quota.add(10, make_address(member)));
 }
 
 } // namespace listener_test

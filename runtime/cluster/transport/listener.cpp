@@ -1,15 +1,19 @@
 #include "runtime/cluster/transport/listener.hpp"
 
 #include "runtime/cluster/transport/async_io.hpp"
+#include "runtime/cluster/transport/connection_quota.hpp"
 #include "runtime/cluster/transport/rate_limited_log.hpp"
 #include "runtime/cluster/transport/server_handshake.hpp"
 #include "runtime/cluster/transport/session_table.hpp"
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 #include <thread>
 #include <utility>
+
+#include <sys/resource.h>
 
 namespace caps {
 
@@ -20,7 +24,18 @@ namespace asio = boost::asio;
 using namespace std::chrono_literals;
 using asio::ip::tcp;
 
-constexpr size_t pending_connections_max = 128;
+/// An idle connection costs a file descriptor, a handshake also TLS buffers.
+constexpr size_t idle_connections_max = 8192;
+constexpr size_t handshakes_max = 256;
+
+/// Raises the limit on open files as far as allowed, and returns it.
+size_t raise_descriptor_limit() {
+  rlimit limit{};
+  ::getrlimit(RLIMIT_NOFILE, &limit);
+  rlimit raised{limit.rlim_max, limit.rlim_max};
+  return ::setrlimit(RLIMIT_NOFILE, &raised) == 0 ? raised.rlim_cur
+                                                  : limit.rlim_cur;
+}
 
 } // namespace
 
@@ -66,12 +81,20 @@ private:
   void add_pending(unique_fd socket, const asio::ip::address& address) {
     auto id = next_id_++;
     server_handshake::events handlers;
+    handlers.started = [this, id, address] {
+      idle_.remove(id);
+      evict(handshakes_.add(id, address));
+    };
     handlers.finished
       = [this, id](const auto& refusal) { remove(id, refusal); };
     pending_.try_emplace(id, io_, std::move(socket), address.to_string(), *tls_,
                          sessions_, std::move(handlers));
-    if (pending_.size() > pending_connections_max)
-      remove(pending_.begin()->first, "evicted: too many pending connections");
+    evict(idle_.add(id, address));
+  }
+
+  void evict(std::optional<uint64_t> id) {
+    if (id)
+      remove(*id, "evicted: too many pending connections");
   }
 
   void remove(uint64_t id, const std::string& refusal) {
@@ -79,6 +102,8 @@ private:
       log_.write(
         fmt::format("refused {}: {}", pending_.at(id).client(), refusal));
     pending_.erase(id);
+    idle_.remove(id);
+    handshakes_.remove(id);
   }
 
   std::shared_ptr<const tls_context> tls_;
@@ -93,6 +118,10 @@ private:
   scoped_timer pause_{io_};
   uint64_t next_id_ = 0;
   std::map<uint64_t, server_handshake> pending_;
+  /// The quotas leave descriptors for the run itself.
+  size_t descriptors_ = raise_descriptor_limit();
+  connection_quota idle_{std::min(idle_connections_max, descriptors_ / 2)};
+  connection_quota handshakes_{std::min(handshakes_max, descriptors_ / 8 + 1)};
   std::thread thread_;
 };
 

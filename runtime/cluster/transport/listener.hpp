@@ -42,8 +42,8 @@ connection_decision refused_temporarily(const std::string& why);
 /// be resumed for as long as it exists.
 ///
 /// To resist denial of service, a client has five seconds and 64 KiB for its
-/// request, at most 128 connections are pending (the oldest is evicted), and
-/// rejections are logged at most once per second.
+/// request, idle connections and TLS handshakes each have a `connection_quota`,
+/// and rejections are logged at most once per second.
 class tls_listener {
 public:
   struct settings {

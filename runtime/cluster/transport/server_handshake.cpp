@@ -2,7 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <array>
 #include <utility>
+
+#include <sys/ioctl.h>
+#include <sys/socket.h>
 
 namespace caps {
 
@@ -10,6 +14,29 @@ namespace {
 
 constexpr std::chrono::seconds handshake_timeout{5};
 constexpr size_t request_bytes_max = size_t{64} << 10;
+
+/// Returns how many bytes must be readable for the first TLS record, or for its
+/// header, to be complete (RFC 8446, section 5.1). Returns 0 if the client has
+/// disconnected or does not start with a handshake record.
+int first_record_bytes(int socket) {
+  std::array<uint8_t, SSL3_RT_HEADER_LENGTH> header{};
+  ::recv(socket, header.data(), header.size(), MSG_PEEK);
+  auto length = header[3] << 8 | header[4];
+  if (header[0] != SSL3_RT_HANDSHAKE || length > SSL3_RT_MAX_PLAIN_LENGTH)
+    return 0;
+  return SSL3_RT_HEADER_LENGTH + length;
+}
+
+int readable_bytes(int socket) {
+  int result = 0;
+  ::ioctl(socket, FIONREAD, &result);
+  return result;
+}
+
+/// Makes the socket readable only with `bytes` bytes, or on a disconnect.
+void set_low_watermark(int socket, int bytes) {
+  ::setsockopt(socket, SOL_SOCKET, SO_RCVLOWAT, &bytes, sizeof bytes);
+}
 
 } // namespace
 
@@ -23,7 +50,7 @@ server_handshake::server_handshake(boost::asio::io_context& io,
   request_.address = std::move(address);
   timeout_.after(handshake_timeout,
                  [this] { finish("no valid request within 5 s"); });
-  when_ready(false, &server_handshake::begin_tls);
+  when_ready(false, &server_handshake::await_client_hello);
 }
 
 std::string server_handshake::client() const {
@@ -43,7 +70,19 @@ void server_handshake::when_ready(bool to_write, step next) {
   });
 }
 
+void server_handshake::await_client_hello() {
+  auto needed = first_record_bytes(socket_.get());
+  // A wake-up below the watermark means a disconnect, which TLS will report.
+  if (needed <= low_watermark_ || needed <= readable_bytes(socket_.get()))
+    return begin_tls();
+  low_watermark_ = needed;
+  set_low_watermark(socket_.get(), needed);
+  when_ready(false, &server_handshake::await_client_hello);
+}
+
 void server_handshake::begin_tls() {
+  set_low_watermark(socket_.get(), 1);
+  events_.started();
   stream_
     = std::make_unique<tls_stream>(socket_.release(), tls_, tls_role::server);
   continue_tls();

@@ -18,6 +18,8 @@ namespace caps {
 class server_handshake {
 public:
   struct events {
+    /// Called when the client has sent its first TLS record.
+    std::function<void()> started;
     /// Called last, with the reason if the client was refused. Must destroy
     /// this object.
     std::function<void(const std::string& refusal)> finished;
@@ -36,6 +38,7 @@ private:
 
   /// Runs `next` when the socket is readable or writable.
   void when_ready(bool to_write, step next);
+  void await_client_hello();
   void begin_tls();
   void continue_tls();
   void read_request();
@@ -47,13 +50,14 @@ private:
   events events_;
   connection_request request_;
   session_table::response response_;
-  /// These three own the socket in turn. TLS state is allocated only once data
-  /// arrives, so that idle connections are cheap.
+  /// These three own the socket in turn. TLS state is allocated only once a
+  /// whole record has arrived, so that idle connections are cheap.
   unique_fd socket_;
   std::unique_ptr<tls_stream> stream_;
   std::optional<letterbox> messages_;
   std::optional<socket_watch> watch_;
   scoped_timer timeout_;
+  int low_watermark_ = 1;
 };
 
 } // namespace caps

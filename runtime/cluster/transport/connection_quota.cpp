@@ -1,0 +1,46 @@
+#include "runtime/cluster/transport/connection_quota.hpp"
+
+#include <boost/asio/ip/network_v6.hpp>
+
+#include <algorithm>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+connection_quota::address source_of(const connection_quota::address& client) {
+  if (client.is_v4() || client.to_v6().is_v4_mapped())
+    return client;
+  return boost::asio::ip::network_v6{client.to_v6(), 64}.network();
+}
+
+} // namespace
+
+std::optional<uint64_t> connection_quota::add(uint64_t id,
+                                              const address& client) {
+  std::optional<uint64_t> evicted;
+  if (sources_.size() >= capacity_) {
+    auto largest = std::ranges::min_element(by_source_, {}, [](const auto& x) {
+      return std::pair{-std::ssize(x.second), *x.second.begin()};
+    });
+    evicted = *largest->second.begin();
+    remove(*evicted);
+  }
+  auto source = source_of(client);
+  sources_[id] = source;
+  by_source_[source].insert(id);
+  return evicted;
+}
+
+void connection_quota::remove(uint64_t id) {
+  auto entry = sources_.extract(id);
+  if (entry.empty())
+    return;
+  auto& ids = by_source_.at(entry.mapped());
+  ids.erase(id);
+  if (ids.empty())
+    by_source_.erase(entry.mapped());
+}
+
+} // namespace caps
