@@ -113,7 +113,10 @@ TEST_CASE("a run survives a five-second network outage", "[network]") {
     return read_text(out / "log.txt").find("epoch 2") != std::string::npos;
   }));
   hosts.net.cut(2);
-  std::this_thread::sleep_for(5s);
+  std::this_thread::sleep_for(3s);
+  auto progress = read_text(out / "metrics.csv");
+  std::this_thread::sleep_for(2s);
+  CHECK(read_text(out / "metrics.csv") == progress);
   CHECK(run->running());
   hosts.net.restore(2);
   auto got = run->wait(120s);
@@ -160,9 +163,9 @@ TEST_CASE(
   if (skipped())
     return;
   four_hosts hosts;
-  auto run = hosts.cluster.start({"--set", "training.epochs=1000000", "--set",
-                                  "compute.delay=20ms", "--set",
-                                  "membership.elastic=true"});
+  auto run = hosts.cluster.start(
+    {"--set", "training.epochs=1000000", "--set", "compute.delay=20ms", "--set",
+     "membership.elastic=true", "--set", "membership.failure_timeout=3s"});
   auto out = hosts.cluster / "out";
   REQUIRE(wait_for_log(out, "epoch 2"));
   REQUIRE(hosts.net.connections(1, 2) > 0);

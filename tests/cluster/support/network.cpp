@@ -98,12 +98,12 @@ uint64_t network::sent(size_t host) const {
 
 void network::cut(size_t host) const {
   run_checked("ip -n " + name("x") + " link set p" + std::to_string(host)
-              + " type bridge_slave state 0");
+              + " nomaster");
 }
 
 void network::restore(size_t host) const {
   run_checked("ip -n " + name("x") + " link set p" + std::to_string(host)
-              + " type bridge_slave state 3");
+              + " master b0");
 }
 
 bool network::reset_connections(size_t host) const {
