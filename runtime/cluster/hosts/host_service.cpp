@@ -21,6 +21,7 @@
 #include <cstdio>
 #include <fstream>
 #include <thread>
+#include <utility>
 
 #include <unistd.h>
 
@@ -203,7 +204,8 @@ public:
                       own_.subject.name, settings_.head.text(),
                       to_text(connect_timeout)),
           exit_code::lost);
-      std::this_thread::sleep_for(dial_interval);
+      if (!std::exchange(lost_run_, false))
+        std::this_thread::sleep_for(dial_interval);
     }
   }
 
@@ -280,6 +282,7 @@ private:
     } catch (const nlohmann::json::exception&) {
       log_host_message("warning: malformed control message from the head");
     }
+    lost_run_ = part.has_value();
     if (part)
       recording = stop_and_offer_shard(part);
     if (leaving_)
@@ -351,6 +354,8 @@ private:
   int listener_;
   /// Whether this host has been released from an ongoing run.
   bool leaving_ = false;
+  /// Whether the last session ended during a run, which may be waiting.
+  bool lost_run_ = false;
 };
 
 } // namespace

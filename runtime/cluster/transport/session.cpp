@@ -28,6 +28,10 @@ constexpr auto keepalive_interval = 250ms;
 /// Silence after which the dialing end tries to replace the connection.
 constexpr auto connection_stall_timeout = 1s;
 
+/// After an outage, one direction can recover while TCP still backs off in the
+/// other. From this many timeouts on, a new connection is faster than waiting.
+constexpr int connection_stall_backoff = 3;
+
 /// See `session_expiry::timeout`.
 constexpr auto resume_timeout = 5s;
 constexpr auto peer_exit_timeout = 500ms;
@@ -136,9 +140,11 @@ private:
   }
 
   bool stalled() const {
-    return connection_ ? tcp_status_of(connection_->handle()).silent_for
-                           > connection_stall_timeout
-                       : clock::now() - lost_at_ > connection_stall_timeout;
+    if (!connection_)
+      return clock::now() - lost_at_ > connection_stall_timeout;
+    auto status = tcp_status_of(connection_->handle());
+    return status.silent_for > connection_stall_timeout
+           || status.backoff >= connection_stall_backoff;
   }
 
   void resume(std::unique_ptr<byte_stream> connection) {

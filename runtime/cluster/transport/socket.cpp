@@ -162,7 +162,8 @@ tcp_status tcp_status_of(int socket) {
   socklen_t size = sizeof info;
   ::getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size);
   return {std::chrono::milliseconds{info.tcpi_last_data_recv},
-          info.tcpi_total_retrans, info.tcpi_state == TCP_CLOSE_WAIT};
+          info.tcpi_total_retrans, info.tcpi_backoff,
+          info.tcpi_state == TCP_CLOSE_WAIT};
 }
 
 void reset_on_close(int socket) {

@@ -68,6 +68,8 @@ struct tcp_status {
   std::chrono::milliseconds silent_for{0};
   /// Number of retransmitted segments.
   uint64_t retransmissions = 0;
+  /// Number of consecutive retransmission timeouts; each doubles the next.
+  int backoff = 0;
   /// Whether the peer has closed its end in an orderly way (FIN).
   bool peer_closed = false;
 };
