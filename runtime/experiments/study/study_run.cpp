@@ -1,6 +1,9 @@
 #include "runtime/experiments/study/study_run.hpp"
 
+#include "models/base/errors.hpp"
 #include "models/base/file_text.hpp"
+#include "runtime/recording/format/recording_file.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/report/csv_reader.hpp"
 #include "runtime/reporting/report/final_metrics.hpp"
 #include "runtime/reporting/report/run_reader.hpp"
@@ -9,9 +12,28 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 namespace caps {
 
 namespace {
+
+/// Whether the directory has a recording of exactly the run's scenario. Any
+/// other could name code that the study does not, and resuming would run it.
+bool has_own_recording(const study_run& run) {
+  // Resuming would first replace the recording by that of a backup directory.
+  auto expected = result_file_names(0);
+  for (const auto& x : std::filesystem::directory_iterator{run.out})
+    if (x.is_directory()
+        && std::ranges::count(expected, x.path().filename().string()) == 0)
+      return false;
+  try {
+    return recording_file{run.out / "run.caps"}.meta("scenario")
+           == run.scenario;
+  } catch (const error&) {
+    return false;
+  }
+}
 
 /// Returns an empty curve if the file is missing or holds another metric.
 learning_curve read_values(const std::filesystem::path& file,
@@ -111,8 +133,7 @@ void read_results(const study& of, study_run& run) {
   auto is_incomplete = found
                          ? found->code == exit_code::interrupted
                          : !std::filesystem::exists(run.out / "summary.json");
-  run.begun = is_incomplete && run.has_events
-              && std::filesystem::exists(run.out / "run.caps");
+  run.begun = is_incomplete && run.has_events && has_own_recording(run);
 }
 
 } // namespace caps

@@ -1,6 +1,7 @@
 """Reproducibility of tasks, and the tools that open their recordings."""
 
 import json
+import shutil
 
 import pytest
 from torch.testing import assert_close
@@ -58,6 +59,28 @@ def test_no_code_runs_without_trust(recorded, command, code):
     output = recorded.command(*command.split(), code=code)
     assert "options:" not in output
     assert code == 0 or "pass --trust" in output
+
+
+def test_a_study_does_not_resume_a_foreign_recording(recorded):
+    (recorded.path / "built_in.toml").write_text("""
+        data = {name = "synthetic", train = 30, test = 10, height = 2, width = 2}
+        model.name = "logistic"
+        training.epochs = 1
+        recording.level = "events"
+    """)
+    (recorded.path / "a.study.toml").write_text("""
+        base = "built_in.toml"
+        seeds = [1]
+        metric = "mean_test_acc"
+        table = [{title = "lr", grid = {"optimizer.lr" = [0.1]}}]
+    """)
+    command = "study", "a.study.toml", "--out=study"
+    recorded.command(*command)
+    (summary,) = recorded.path.glob("study/**/seed-1/summary.json")
+    summary.unlink()
+    shutil.copy(recorded.path / "out/run.caps", summary.parent)
+    assert "options:" not in recorded.command(*command)
+    assert summary.exists()
 
 
 def test_changed_code_is_refused(sandbox):
