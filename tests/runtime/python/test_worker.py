@@ -2,6 +2,8 @@
 
 import os
 import random
+import subprocess
+import sys
 
 import numpy as np
 import pytest
@@ -11,7 +13,7 @@ from torch.testing import assert_close
 from torch.utils.data import Subset, TensorDataset
 
 from caps_runtime import Task
-from caps_runtime._worker import worker
+from caps_runtime._worker import loading, worker
 from caps_runtime._worker.errors import TaskError
 
 GLOBAL_GENERATOR = np.random.default_rng()
@@ -188,3 +190,35 @@ def test_the_default_loss_counts_labels():
     client.step()
     assert client.reply["count"] == 5
     assert not client.step([2]).any()
+
+
+ENTRY_POINTS = """
+import functools, torch, caps_runtime as caps
+from os import popen
+
+@torch.no_grad()
+def decorated(width=1):
+    return caps.Task(torch.nn.Linear(width, 1), [0])
+
+partial = functools.partial(decorated, 2)
+"""
+
+
+def test_only_task_functions_are_called(tmp_path, monkeypatch):
+    def load(entry_point):
+        return loading.load_task(loading.Settings(1, 1, 1, "float32", "none", "", entry_point))[0]
+
+    for name in "path", "argv":
+        monkeypatch.setattr(sys, name, list(getattr(sys, name)))
+    file = tmp_path / "entry_points.py"
+    file.write_text(ENTRY_POINTS)
+    assert [load(f"{file}:{x}").model.in_features for x in ("decorated", "partial")] == [1, 2]
+    for name in (
+        "os:system",
+        "torch:load",
+        "caps_runtime._program:start",
+        f"{subprocess.__file__}:Popen",
+        f"{file}:popen",
+    ):
+        with pytest.raises(TaskError, match="is a library function"):
+            load(name)

@@ -3,12 +3,9 @@
 from __future__ import annotations
 
 import collections
-import functools
 import gc
 import itertools
 import random
-import site
-import sysconfig
 from collections.abc import Iterable, Iterator
 from types import CodeType, FunctionType, ModuleType
 from typing import Any
@@ -16,6 +13,7 @@ from typing import Any
 import numpy as np
 import torch
 
+from .loading import is_library_file
 from .reproducibility import digest, is_number_list, seed_generators
 
 _GENERATORS = (random.Random, np.random.RandomState, np.random.Generator, torch.Generator)
@@ -66,7 +64,7 @@ def _references(value: Any) -> Iterable[Any]:
     if type(value) is not FunctionType:
         return gc.get_referents(value)
     result = [value.__closure__, value.__defaults__, value.__kwdefaults__]
-    if not value.__code__.co_filename.startswith(_library_paths()):
+    if not is_library_file(value.__code__.co_filename):
         result += [value.__globals__.get(x) for x in _names(value.__code__)]
     return result
 
@@ -76,13 +74,3 @@ def _names(code: CodeType) -> Iterator[str]:
     for constant in code.co_consts:
         if isinstance(constant, CodeType):
             yield from _names(constant)
-
-
-@functools.cache
-def _library_paths() -> tuple[str, ...]:
-    return (
-        "<frozen",
-        sysconfig.get_path("stdlib"),
-        site.getusersitepackages(),
-        *site.getsitepackages(),
-    )

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import functools
 import importlib
 import importlib.util
+import inspect
 import json
 import os
+import re
 import sys
 from dataclasses import dataclass
 from pathlib import Path
@@ -51,9 +54,34 @@ def load_task(settings: Settings) -> tuple[Task, list[bytes]]:
     function = getattr(module, name, None)
     if not callable(function):
         raise TaskError(f"task.python: {source} has no function '{name}'")
+    if not _may_build_task(function):
+        raise TaskError(
+            f"task.python: {source}:{name} is a library function, expected one that returns a "
+            "caps_runtime.Task; an installed module that defines tasks must import caps_runtime"
+        )
     task = function(**json.loads(settings.options))
     _check(task, name)
     return task, _source_code(module, root)
+
+
+def is_library_file(path: str) -> bool:
+    """Whether a source file is in the standard library or packages of any interpreter."""
+    return bool(re.search(r"^<frozen|/lib(64)?/python\d|/(site|dist)-packages/", path))
+
+
+def _may_build_task(function: Any) -> bool:
+    """Keeps a scenario, which may come from another host, from calling ``os.system`` and such."""
+    while isinstance(function := inspect.unwrap(function), functools.partial):
+        function = function.func
+    if not inspect.isroutine(function) and not inspect.isclass(function):
+        function = type(function)
+    try:
+        file = Path(inspect.getfile(function)).resolve(strict=True)
+    except (TypeError, OSError):  # built into the interpreter
+        return False
+    if any((x / "_worker/loading.py").exists() for x in (file.parent, file.parent.parent)):
+        return False  # this package
+    return not is_library_file(str(file)) or b"caps_runtime" in file.read_bytes()
 
 
 def _provide_package() -> None:
