@@ -18,11 +18,11 @@ public:
 
   endpoint address() const { return {"127.0.0.1", port_of(listener_.get())}; }
 
-  /// Breaks the connection that forwards the `bytes`th byte from now, counting
+  /// Breaks the connection that forwards the `count`th byte from now, counting
   /// both directions.
-  void inject(fault kind, int64_t bytes = 1) {
+  void inject(fault kind, int64_t count = 1) {
     fault_ = kind;
-    bytes_to_fault_ = bytes;
+    bytes_to_fault_ = count;
   }
 
   /// Destination of new connections; 0 resets them.

@@ -35,10 +35,12 @@ caps_python_test(format REQUIRES python.venv COMMAND ${bin}/ruff format --no-cac
 caps_python_test(pip_install REQUIRES python.venv COMMAND
   ${bin}/python -m pip install --no-index --no-build-isolation .)
 
-file(GLOB files CONFIGURE_DEPENDS test_*.py)
-foreach(file IN LISTS files)
-  string(REGEX REPLACE ".*/test_(.*)\\.py$" "\\1" name ${file})
-  caps_pytest(${name} ${bin}/python ${file} REQUIRES python.pip_install)
+set(names
+  client gpt install metrics steps task_failures task_recordings task_semantics
+  torchscript worker)
+foreach(name IN LISTS names)
+  caps_pytest(${name} ${bin}/python ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py
+    REQUIRES python.pip_install)
 endforeach()
 
 if(NOT CAPS_SANITIZE)
