@@ -206,22 +206,38 @@ json_object json_of(const evaluated_checkpoint& x) {
           {"metrics", x.found.metrics}};
 }
 
+/// Layout of the columns that identify a file.
+struct checkpoint_columns {
+  size_t file_width = 4;
+  /// False if no file has an epoch, as in runs that count steps.
+  bool has_epoch = false;
+
+  std::string row(std::string_view file, std::string_view node,
+                  std::string_view epoch, std::string_view step) const {
+    return fmt::format("{:{}} {:>5}{} {:>8}", file, file_width, node,
+                       has_epoch ? fmt::format(" {:>6}", epoch) : "", step);
+  }
+};
+
 void print_evaluation_header(const evaluate_options& options,
-                             const metric_text_columns& columns, size_t width) {
-  print("{:{}} {:>5} {:>6} {:>8}{}", "file", width, "node", "epoch", "step",
-        columns.header());
+                             const metric_text_columns& columns,
+                             const checkpoint_columns& labels) {
+  print("{}{}", labels.row("file", "node", "epoch", "step"), columns.header());
   if (options.top_k > 1)
     print(" {:>10}", fmt::format("top {} %", options.top_k));
   print("\n");
 }
 
 void print_row(const evaluated_checkpoint& x,
-               const metric_text_columns& columns, size_t width) {
+               const metric_text_columns& columns,
+               const checkpoint_columns& labels) {
   auto or_dash = [](const std::string& text) {
     return text.empty() ? std::string{"-"} : text;
   };
-  print("{:{}} {:>5} {:>6} {:>8}{}", x.file.string(), width, or_dash(x.node),
-        or_dash(x.epoch), or_dash(x.step), columns.row(to_metric_set(x.found)));
+  print("{}{}",
+        labels.row(x.file.string(), or_dash(x.node), or_dash(x.epoch),
+                   or_dash(x.step)),
+        columns.row(to_metric_set(x.found)));
   if (x.top)
     print(" {:>10}", metric_format{accuracy_metric}.text(x.top));
   print("\n");
@@ -238,9 +254,14 @@ exit_code evaluate_checkpoints(const evaluate_options& options,
   std::map<std::pair<fs::path, std::string>, checkpoint_eval_context>
     known_scenarios;
   auto files = files_of(options.checkpoints);
-  size_t width = 4;
-  for (const auto& x : files)
-    width = std::max(width, x.string().size());
+  checkpoint_columns labels;
+  for (const auto& x : files) {
+    labels.file_width = std::max(labels.file_width, x.string().size());
+    labels.has_epoch
+      = labels.has_epoch
+        || read_safetensors_header(x, checksums::verified_if_present)
+             .metadata.contains("epoch");
+  }
   auto list = json_object::array();
   metric_text_columns columns;
   auto code = exit_code::success;
@@ -275,8 +296,8 @@ exit_code evaluate_checkpoints(const evaluate_options& options,
     }
     auto names = to_metric_set(found.found).names();
     if (std::exchange(columns.names, names) != names)
-      print_evaluation_header(options, columns, width);
-    print_row(found, columns, width);
+      print_evaluation_header(options, columns, labels);
+    print_row(found, columns, labels);
   }
   if (options.json)
     print_json({{"samples_of", options.split}, {"files", list}});
