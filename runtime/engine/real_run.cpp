@@ -74,6 +74,8 @@ run_end run_real(run_plan& plan, const run_settings& settings,
   // Compute threads plus the evaluator; scheduler and clock threads.
   ensure_threads(settings.threads + 1, settings.threads + 4);
   shutdown_watchdog leaving;
+  if (settings.setup != nullptr)
+    settings.setup->begin("starting the compute workers");
   plan.model->reserve(settings.threads);
   real_compute compute{settings.threads};
   stall_notice notice{plan.environment->nodes};

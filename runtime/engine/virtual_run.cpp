@@ -101,6 +101,8 @@ bool take_run_snapshot(sim_snapshotter& run, observation_log& log,
 run_end run_virtual(run_plan& plan, const run_settings& settings,
                     run_observer& observer) {
   ensure_threads(settings.threads);
+  if (settings.setup != nullptr)
+    settings.setup->begin("starting the compute workers");
   plan.model->reserve(settings.threads);
   virtual_compute compute{settings.threads};
   return run_virtual(plan, settings, observer, compute).end;
