@@ -433,6 +433,25 @@ private:
     if (diverged_ > 0)
       fmt::format_to(to, "{} of {} finished runs diverged.\n", diverged_,
                      diverged_ + completed_);
+    return result + missing_metric_notes();
+  }
+
+  /// Names the secondary metrics that no completed run has in its summary.
+  std::string missing_metric_notes() const {
+    std::string result;
+    for (size_t i = 0; i < study_.secondary_metrics.size(); ++i) {
+      const auto& metric = study_.secondary_metrics[i];
+      auto has_value = [i](const study_run& x) {
+        return x.outcome && i < x.outcome->secondary_metrics.size()
+               && x.outcome->secondary_metrics[i].has_value();
+      };
+      if (completed_ > 0 && !metric.needs_target()
+          && std::ranges::none_of(runs_, has_value))
+        result
+          += fmt::format("No run has a value for '{}'; secondary metrics are "
+                         "fields of summary.json, such as mean_test_loss.\n",
+                         metric.name);
+    }
     return result;
   }
 

@@ -321,7 +321,7 @@ study_table read_table(const toml::table& source, const study& of,
   auto found = read_search_rows(keys);
   result.is_search = !found.empty();
   result.stopping = read_stopping(keys, of, result.is_search);
-  if (result.is_search && keys.find("column") == nullptr && !columns.has_any())
+  if (keys.find("column") == nullptr && !columns.has_any())
     result.columns.push_back({"value", {}});
   else
     for (auto x : columns.of(keys)) {
