@@ -14,9 +14,9 @@ namespace {
 constexpr std::array<std::string_view, 3> built_in_metrics{
   loss_metric, accuracy_metric, perplexity_metric};
 
-constexpr std::array minimized_words{"loss", "perplexity", "ppl", "nll", "bpb",
-                                     "bpc",  "error",      "err", "mse", "rmse",
-                                     "mae",  "mape",       "wer", "cer"};
+constexpr std::array minimized_words{
+  "loss", "perplexity", "ppl", "nll",  "bpb", "bpc", "error", "err",
+  "mse",  "rmse",       "mae", "mape", "wer", "cer", "brier", "ece"};
 
 std::string canonical_metric_name(const std::string& name) {
   return name == "accuracy" ? accuracy_metric : name;
