@@ -185,8 +185,12 @@ void find_clamped_keys(const run_plan& plan, int64_t largest_shard,
     = x.steps > 0
         ? fmt::format("is never reached: training.steps is {}", x.steps)
         : fmt::format("is never reached: training.epochs is {}", x.epochs);
-  for (auto key : {"checkpoint.every", "checkpoint.every_steps"})
-    warn(key, intervals_of(plan).checkpoint > e.length(), never_reached);
+  auto no_checkpoint = intervals_of(plan).checkpoint > e.length();
+  auto unit_hint
+    = x.steps > 0 ? ", and this key counts epochs; use checkpoint.every_steps"
+                  : "";
+  warn("checkpoint.every", no_checkpoint, never_reached + unit_hint);
+  warn("checkpoint.every_steps", no_checkpoint, never_reached);
   warn("recording.snapshot_every_steps",
        x.recording_every_steps > e.steps_total(), never_reached);
   auto round = e.servers.empty() ? 1 : x.protocol.factory()->local_steps();

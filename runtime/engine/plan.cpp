@@ -289,6 +289,17 @@ void check_protocol(const run_plan& plan, const source_map& places) {
   });
 }
 
+/// @throws input_error if augmentation is enabled for data other than images
+augmentation plan_augmentation(const run_plan& plan, const source_map& places) {
+  augmentation result{plan.content.crop_padding, plan.content.flip};
+  if (result.enabled() && plan.data.train->shape().sample.size() != 3) {
+    auto key = result.flip ? "data.flip" : "data.crop_padding";
+    throw input_error(fmt::format(
+      "{}: {}: requires image data; remove this key", places.where(key), key));
+  }
+  return result;
+}
+
 std::shared_ptr<node_environment> make_environment(const run_plan& plan,
                                                    const source_map& places) {
   const auto& x = plan.content;
@@ -308,7 +319,7 @@ std::shared_ptr<node_environment> make_environment(const run_plan& plan,
   result->options
     = at::device(device).dtype(x.dtype == "float64" ? at::kDouble : at::kFloat);
   result->train = plan.data.train;
-  result->change = {x.crop_padding, x.flip};
+  result->change = plan_augmentation(plan, places);
   result->epochs = x.epochs;
   result->steps = x.steps;
   result->accumulation_steps = x.accumulation_steps;

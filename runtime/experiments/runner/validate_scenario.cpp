@@ -61,8 +61,8 @@ run_estimate estimate(const run_plan& plan, const run_options& options) {
                       static_cast<double>(peak_memory_bytes()));
 }
 
-void print_estimate(const run_plan& plan, const run_options& options) {
-  auto x = estimate(plan, options);
+void print_estimate(const run_plan& plan, const run_options& options,
+                    const run_estimate& x) {
   auto threads = options.thread_count();
   print("# estimate: {} of memory, a recording of {}, {} on {} thread{}\n",
         human_bytes(x.memory_bytes), human_bytes(x.recording_bytes),
@@ -208,6 +208,8 @@ exit_code validate_scenario(const run_options& options,
     print_json(plan_json(plan, options));
     return exit_code::success;
   }
+  // The estimate computes a gradient, which can still reject the scenario.
+  auto costs = estimate(plan, options);
   print("# {} is a valid scenario\n", options.scenario.string());
   for (const auto& x : plan.warnings)
     print("# warning: {}\n", x);
@@ -216,7 +218,7 @@ exit_code validate_scenario(const run_options& options,
   else
     print_servers(plan);
   print_cost(plan);
-  print_estimate(plan, options);
+  print_estimate(plan, options, costs);
   print_shards(plan);
   print("\n{}", to_toml(plan.content));
   flush_standard_output();

@@ -194,8 +194,13 @@ def run(
         if isinstance(scenario, Mapping):
             name = str(scenario.get("name", "run"))
             file = stack.enter_context(_scenario.temporary_file({**scenario, "name": name}))
-        else:
+        elif isinstance(scenario, (str, os.PathLike)):
             name, file = Path(scenario).stem, os.path.expanduser(scenario)
+        else:
+            raise TypeError(
+                f"scenario: expected a TOML file or a dict, found {type(scenario).__name__}; "
+                "to train a task with the default settings, call run({}, task)"
+            )
         folder = stack.enter_context(_output_folder(out, name, force))
         command = _flags(scenario=file, threads=threads, processes=processes, quiet=quiet)
         # The directory was checked above, before the task was added to it.

@@ -73,6 +73,29 @@ row = [{name = "slow", set = ["optimizer.lr=0.01"]},
   expect(shop, "study s.toml --set optimizer.lr=0.5", 2, "distinguish");
 }
 
+TEST_CASE("a study without columns names a metric that no run has",
+          "[explicit_settings]") {
+  cli_sandbox shop;
+  write_text(shop / "s.toml", R"(
+base = "scenario.toml"
+seeds = [1]
+secondary = [{metric = "test_loss", title = "Loss"}]
+table = [{title = "protocols", row = [{name = "dsgd"}]}]
+)");
+  expect(shop, "study s.toml", 0, "No run has a value for 'test_loss'");
+}
+
+TEST_CASE("augmentation requires images", "[explicit_settings]") {
+  cli_sandbox shop{
+    "data = {name = 'text', path = 'a.txt', context_length = 4}\n"
+    "model.name = 'gpt'\n"};
+  write_text(shop / "a.txt", std::string(500, 'a') + "bc");
+  auto got = shop.caps({"check", "scenario.toml", "--set", "data.flip=true"});
+  CHECK(got.code == 2);
+  CHECK(got.out.empty());
+  CHECK_THAT(got.err, contains("data.flip: requires image data"));
+}
+
 TEST_CASE("clamped and unused values cause warnings", "[explicit_settings]") {
   cli_sandbox shop;
   auto got = shop.caps(

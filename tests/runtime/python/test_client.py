@@ -216,6 +216,8 @@ def test_an_invalid_task_leaves_nothing_behind():
     task = local_task()
     with pytest.raises(TypeError, match="expected a Task"):
         caps.run({}, task.model, out="out")
+    with pytest.raises(TypeError, match="scenario: expected a TOML file or a dict, found Task"):
+        caps.run(task, out="out")
     task.model.lock = threading.Lock()
     with pytest.raises(TypeError, match=r"lock.*pass a function"):
         caps.run({}, task, out="out")
