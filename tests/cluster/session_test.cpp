@@ -2,6 +2,7 @@
 
 #include "tests/support/catch.hpp"
 
+#include "runtime/cluster/hosts/control_session.hpp"
 #include "runtime/cluster/transport/dial.hpp"
 #include "runtime/cluster/transport/listener.hpp"
 #include "runtime/cluster/transport/session_protocol.hpp"
@@ -14,6 +15,8 @@
 #include <array>
 #include <future>
 #include <random>
+
+#include <sys/socket.h>
 
 namespace session_test {
 
@@ -252,6 +255,18 @@ TEST_CASE_METHOD(proxied_session, "closing a session delivers its last bytes",
   write_all(*client, "last");
   client.reset();
   CHECK(read_all(*server, 100) == "last");
+}
+
+TEST_CASE("a failed heartbeat does not discard received messages",
+          "[session]") {
+  std::array<int, 2> ends{};
+  REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM, 0, ends.data()) == 0);
+  control_session reader{std::make_unique<plain_stream>(ends[0])};
+  control_session writer{std::make_unique<plain_stream>(ends[1])};
+  writer.send({{"last", true}});
+  writer.close();
+  CHECK(reader.take().value().contains("last"));
+  CHECK_THROWS_WITH(reader.take(), contains("closed the connection"));
 }
 
 TEST_CASE_METHOD(proxied_session, "a session ends when its peer is gone",

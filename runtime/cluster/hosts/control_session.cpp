@@ -22,6 +22,14 @@ constexpr std::chrono::steady_clock::duration session_poll_gap_max = 1s;
 /// One message must fit a scenario with all its edges.
 constexpr size_t control_message_bytes_max = size_t{64} << 20;
 
+void post_unless_closed(letterbox& channel, const nlohmann::json& message) {
+  try {
+    channel.post(message);
+  } catch (const error&) {
+    // The peer's last messages may still be unread.
+  }
+}
+
 } // namespace
 
 control_session::control_session(std::unique_ptr<byte_stream> stream)
@@ -41,7 +49,7 @@ void control_session::poll_revocations() {
   } catch (const revoked_error&) {
     throw error("has a revoked certificate");
   }
-  channel_.post({{"revocations", text}});
+  post_unless_closed(channel_, {{"revocations", text}});
   revocations_->last_sent = std::move(text);
 }
 
@@ -55,7 +63,7 @@ std::optional<nlohmann::json> control_session::take() {
   last_poll_ = now;
   if (now - last_beat_ >= session_heartbeat_interval) {
     last_beat_ = now;
-    channel_.post({{"beat", true}});
+    post_unless_closed(channel_, {{"beat", true}});
     if (revocations_)
       poll_revocations();
   }

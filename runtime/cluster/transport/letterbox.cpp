@@ -44,7 +44,11 @@ bool letterbox::flush() {
 }
 
 std::optional<nlohmann::json> letterbox::take() {
-  flush();
+  try {
+    flush();
+  } catch (const error&) {
+    // Reading reports the disconnect, after the messages that preceded it.
+  }
   // No more than the letter: what follows may be for others.
   for (;;) {
     length_type length = 0;
