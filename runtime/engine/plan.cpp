@@ -431,6 +431,7 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   auto [model, data, needs_float64] = load_task(x, places);
   result.model = std::move(model);
   result.data = std::move(data);
+  auto requested_dtype = x.dtype;
   if (needs_float64)
     x.dtype = "float64";
   check_memory_limit(result, places);
@@ -469,6 +470,8 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   check_protocol(result, places);
   result.warnings = find_ineffective_keys(result, places);
   add_data_warnings(result);
+  // A study recognizes its runs by their saved scenario, so leave it as given.
+  x.dtype = std::move(requested_dtype);
   return result;
 }
 

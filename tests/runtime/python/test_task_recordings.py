@@ -1,7 +1,9 @@
 """Reproducibility of tasks, and the tools that open their recordings."""
 
+import csv
 import json
 import shutil
+import socket
 
 import pytest
 from torch.testing import assert_close
@@ -90,3 +92,52 @@ def test_changed_code_is_refused(sandbox):
         with open(sandbox.path / name, "a") as file:
             file.write("edited = True\n")
         assert message in sandbox.command("fork", "out/run.caps", "--at=5", "--trust", code=code)
+
+
+def test_two_hosts_compute_the_same_weights(recorded):
+    with socket.create_server(("127.0.0.1", 0)) as unused:
+        address = f"127.0.0.1:{unused.getsockname()[1]}"
+    (recorded.path / "hosts.toml").write_text(f'listen = "{address}"\nhost = [{{name = "b"}}]')
+    recorded.command("cluster", "init", "cluster", "--name=head")
+    token = recorded.command("cluster", "add", "b", "--identity=cluster")
+    (recorded.path / "token").write_text(token)
+    join = "join", address, "--token-file=token", "--identity=b", "--once", "--threads=1"
+    with recorded.start(*join) as agent:
+        try:
+            recorded.train("ring", out="hosts", flags=["--hosts=hosts.toml", "--clock=real"])
+            assert "options:" in agent.communicate(timeout=60)[0]
+        finally:
+            agent.kill()
+    assert_same_bits(recorded, "hosts")
+
+
+def test_a_study_varies_task_options_and_reuses_finished_runs(sandbox):
+    (sandbox.path / "base.toml").write_text("""
+        nodes.count = 2
+        task.python = "small.py:per_node"
+        training = {batch_size = 4, epochs = 1}
+    """)
+    (sandbox.path / "a.study.toml").write_text("""
+        base = "base.toml"
+        seeds = [1]
+        metric = "mean_train_loss"
+        table = [{title = "dtype", grid = {"task.options.dtype" = ["float32", "float64"]}}]
+    """)
+
+    def run_study():
+        sandbox.command("study", "a.study.toml", "--out=study", "--threads=1")
+        return {x.parent: x.stat().st_mtime_ns for x in sandbox.path.glob("study/**/metrics.csv")}
+
+    runs = run_study()
+    assert {float(sandbox.metrics(x)[-1]["train_bytes"]) for x in runs} == {4, 8}
+    assert run_study() == runs
+
+
+def test_the_center_of_a_landscape_has_the_test_loss(recorded):
+    options = "--grid=3 --range=-1:1 --directions=random --trajectory=0 --split=test"
+    recorded.command("landscape", "out", "--out=plane", "--trust", "--threads=1", *options.split())
+    with open(recorded.path / "plane/grid.csv") as file:
+        losses = [float(x["loss"]) for x in csv.DictReader(file)]
+    last = [x for x in recorded.metrics() if x["node"] == "0"][-1]
+    assert len(set(losses)) == 9
+    assert losses[4] == pytest.approx(float(last["test_loss"]))
