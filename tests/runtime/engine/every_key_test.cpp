@@ -476,10 +476,14 @@ TEST_CASE("no component silently ignores a key", "[every_key]") {
   check_keys({{"data={name=\"least_squares\", groups=4}",
                "model.name=least_squares", "partition.kind=contiguous"},
               {"data"}});
+  test::temporary_folder folder;
+  auto text = folder / "text";
+  test::write_text(text, "The number of heads matters only if there are "
+                         "several tokens to attend to.");
   check_keys(
     {{fmt::format(
-        "data={{name=\"text\", path={}, context_length=1, test_fraction=0.4}}",
-        times_file()),
+        "data={{name=\"text\", path={}, context_length=3, test_fraction=0.4}}",
+        toml_string(text.string())),
       "model={name=\"gpt\", layers=1, heads=2, width=4}"},
      {"data", "model"}});
   for (auto model : {"mlp", "alexnet", "vgg11", "resnet10_gn"})
