@@ -65,9 +65,11 @@ public:
         ++requests_handled;
         if (!x.subject)
           return refused("no client certificate");
-        return connection_decision{
-          {{"hello", x.subject->name}},
-          [this](std::unique_ptr<byte_stream>) { ++accepted; }};
+        return connection_decision{{{"hello", x.subject->name}},
+                                   [this](std::unique_ptr<byte_stream> stream) {
+                                     streams.push_back(std::move(stream));
+                                     ++accepted;
+                                   }};
       },
       [this](const std::string& line) {
         std::lock_guard lock{mutex};
@@ -109,6 +111,8 @@ public:
   endpoint where;
   std::atomic<int> requests_handled{0};
   std::atomic<int> accepted{0};
+  /// Kept open, because a client redials if its connection is dropped.
+  std::vector<std::unique_ptr<byte_stream>> streams;
   std::mutex mutex;
   std::vector<std::string> log;
 };

@@ -181,9 +181,13 @@ evaluated_checkpoint measure(const fs::path& file,
   auto sum = sum_of(1);
   result.samples = std::ssize(by.samples.indices);
   result.found = to_evaluation(sum, by.samples.data->shape());
+  // Infinite initial values are legitimate, unless they came from this file.
+  auto has_finite_buffers = plan.content.init_from == file.string()
+                              ? buffers.isfinite().all().item<bool>()
+                              : buffers_are_finite(model, buffers);
   if (!weights.isfinite().all().item<bool>())
     result.divergence = "its weights are not finite";
-  else if (!buffers_are_finite(model, buffers))
+  else if (!has_finite_buffers)
     result.divergence = "its buffers are not finite";
   else if (!std::isfinite(result.found.loss))
     result.divergence = "its loss is not finite";
