@@ -114,6 +114,11 @@ FILENAME == ARGV[1] {
   next
 }
 
+# Ignore progress lines, which appear only on a slow machine.
+/^[a-z]+ing [a-z ]+: [0-9]+ s$/ || /^[0-9]+ of [0-9]+ rows, .* left$/ {
+  next
+}
+
 {
   printed[++printed_count] = $0
 }
