@@ -12,6 +12,7 @@ caps_sources(actors GROUP protocols
   protocols/base/peer_protocol.cpp
   protocols/base/replica_sync.cpp
   protocols/base/silence_detector.cpp
+  protocols/base/stall_detector.cpp
   protocols/built_in_protocols.cpp
   protocols/gossip/ad_psgd.cpp
   protocols/gossip/choco.cpp

@@ -86,6 +86,7 @@ bool peer_protocol::visit_state(state_visitor& visitor) {
     if (mode() == communication_mode::async) {
       visit_value(visitor, "reply_pending", x.reply_pending);
       visit_value(visitor, "closed", x.closed);
+      visit_added(visitor, "stall", [&] { x.stall.visit_state(visitor); });
     }
     visit_list(visitor, "arrivals", x.arrivals, {},
                [&](const std::string& index, arrival& y) {
@@ -365,6 +366,8 @@ void peer_protocol::apply_arrivals(inbox& x) {
     if (i->stamp.step < x.newest && !needs_every_message())
       continue; // superseded by a newer message
     x.newest = i->stamp.step;
+    if (mode() == communication_mode::async && drop_if_stalled(x, x.newest))
+      continue;
     x.dropped = false;
     if (auto kind = find_type(i->content))
       kind->apply(i->content);
@@ -372,6 +375,17 @@ void peer_protocol::apply_arrivals(inbox& x) {
       store_buffers(static_cast<size_t>(&x - inboxes_.data()), *i);
   }
   x.arrivals.erase(x.arrivals.begin(), i);
+}
+
+/// Returns whether the neighbor's message of `step` must be ignored.
+bool peer_protocol::drop_if_stalled(inbox& x, int64_t step) {
+  if (!x.stall.record_message(step, context_.now()))
+    return false;
+  if (!std::exchange(x.dropped, true))
+    context_.note(
+      fmt::format("node {} excludes stalled node {} from its updates",
+                  context_.id(), x.from.id()));
+  return true;
 }
 
 void peer_protocol::store_buffers(size_t index, const arrival& x) {

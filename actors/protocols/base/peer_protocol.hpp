@@ -5,6 +5,7 @@
 #include "actors/protocols/base/deadline.hpp"
 #include "actors/protocols/base/partner.hpp"
 #include "actors/protocols/base/silence_detector.hpp"
+#include "actors/protocols/base/stall_detector.hpp"
 #include "messages/exchange.hpp"
 #include "messages/with_buffers.hpp"
 
@@ -62,8 +63,9 @@ struct received_buffers {
 /// reply depends on another message, so waits cannot form a cycle on any graph.
 ///
 /// A neighbor that was given up, or that a `silence_detector` suspects, is
-/// dropped until its next message is applied. An update must use only active
-/// neighbors: see `is_active` and `average_active`.
+/// dropped until its next message is applied. In `async` mode, so is one that a
+/// `stall_detector` reports. An update must use only active neighbors: see
+/// `is_active` and `average_active`.
 ///
 /// Where nodes average their buffers, `send` adds them to a message, and they
 /// are averaged just before `update`.
@@ -237,6 +239,8 @@ private:
     bool reply_pending = false;
     /// `async` mode: the neighbor has finished training.
     bool closed = false;
+    /// `async` mode: detects replies that repeat an old state.
+    stall_detector stall{};
   };
 
   /// Handlers for one message type.
@@ -320,6 +324,7 @@ private:
   bool has_arrived(const inbox& x) const;
   bool missing(const inbox& x) const;
   void apply_arrivals(inbox& x);
+  bool drop_if_stalled(inbox& x, int64_t step);
   void store_buffers(size_t index, const arrival& x);
   void mix_buffers();
   void send_due(int64_t step);
