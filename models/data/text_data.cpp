@@ -1,11 +1,13 @@
 // The `text` dataset: finds its files, tokenizes them and splits the tokens.
 
 #include "models/base/errors.hpp"
+#include "models/base/name_list.hpp"
 #include "models/data/character_tokenizer.hpp"
 #include "models/data/data_search.hpp"
 #include "models/data/factories.hpp"
 #include "models/data/preprocessing.hpp"
 #include "models/data/token_dataset.hpp"
+#include "models/io/folder_entries.hpp"
 
 #include <fmt/format.h>
 
@@ -49,6 +51,40 @@ std::vector<std::string> corpus_files(const std::string& path,
     if (auto test = find_file(path, {stem + extension}))
       return {*train, *test};
   return {*train};
+}
+
+void warn_of_skipped_files(const std::string& path,
+                           const std::vector<std::string>& files,
+                           std::vector<std::string>& warnings) {
+  if (files.front() == path)
+    return;
+  std::vector<std::string> skipped;
+  std::vector<std::string> used;
+  for (const auto& entry : folder_entries(path))
+    (std::ranges::count(files, entry.string()) > 0 ? used : skipped)
+      .push_back(entry.filename().string());
+  if (!skipped.empty())
+    warnings.push_back(fmt::format("{}: skipped {}; read only {}", path,
+                                   name_list(skipped), name_list(used)));
+}
+
+/// Reports test files that seem to have another alphabet or tokenizer.
+void warn_of_unseen_tokens(const corpus& x,
+                           std::vector<std::string>& warnings) {
+  const auto& train = x.splits.front();
+  const auto& test = x.splits.back();
+  std::vector<bool> seen(static_cast<size_t>(x.vocabulary.size));
+  for (int64_t i = 0, count = train.size(); i < count; ++i)
+    seen[static_cast<size_t>(train[i])] = true;
+  int64_t unseen = 0;
+  for (int64_t i = 0, count = test.size(); i < count; ++i)
+    unseen += !seen[static_cast<size_t>(test[i])];
+  // A small corpus lacks many of the rare tokens of a subword vocabulary.
+  auto tolerated = x.vocabulary.kind == "ids" ? test.size() / 5 : 0;
+  if (unseen > tolerated)
+    warnings.push_back(
+      fmt::format("{}: {} of {} tokens do not occur in the training split",
+                  test.origin(), unseen, test.size()));
 }
 
 std::string corpus_format(const std::string& file) {
@@ -117,7 +153,13 @@ public:
   }
 
   dataset_pair make(const data_source& source) const override {
-    auto [splits, vocabulary] = read(source);
+    auto files = corpus_files(source.path, format_);
+    auto content = read(files, source);
+    std::vector<std::string> warnings;
+    warn_of_skipped_files(source.path, files, warnings);
+    if (files.size() > 1)
+      warn_of_unseen_tokens(content, warnings);
+    auto& [splits, vocabulary] = content;
     if (splits.size() == 1)
       splits = split(splits[0]);
     else if (test_fraction_ != text_test_fraction)
@@ -127,12 +169,13 @@ public:
     return {
       windows(splits[0], "training", vocabulary.size),
       windows(splits[1], "test", vocabulary.size),
-      std::make_shared<preprocessing>(preprocessing{.vocabulary = vocabulary})};
+      std::make_shared<preprocessing>(preprocessing{.vocabulary = vocabulary}),
+      std::move(warnings)};
   }
 
 private:
-  corpus read(const data_source& source) const {
-    auto files = corpus_files(source.path, format_);
+  corpus read(const std::vector<std::string>& files,
+              const data_source& source) const {
     auto format = format_ == "auto" ? corpus_format(files[0]) : format_;
     auto saved = source.saved ? source.saved->vocabulary : token_vocabulary{};
     if (format != "characters" && format != "bytes")

@@ -53,6 +53,16 @@ class Text(ReaderTest):
         self.assert_refused(self.folder, "already has a test split", 2, test_fraction=0.5)
         self.assert_refused(self.folder, "no training file (train.bin)", format="uint16")
 
+    def test_skipped_files_and_unseen_tokens_are_reported(self):
+        self.write("train.txt", "acac")
+        self.write("test.txt", "caca")
+        self.assertEqual(self.load(self.folder, context_length=2).warnings, "")
+        self.write("val.txt", "acac")
+        self.write("test.txt", "CAca")
+        warnings = self.load(self.folder, context_length=2).warnings
+        self.assertIn('skipped "val.txt"', warnings)
+        self.assertIn("2 of 4 tokens do not occur", warnings)
+
     def test_digest_covers_each_split(self):
         a, b = (self.load(self.write("a", text), context_length=1, test_fraction=0.5)
                 for text in ("abababab", "abababaa"))
