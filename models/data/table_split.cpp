@@ -90,6 +90,7 @@ table_split::table_split(const std::string& path, const table_options& options,
   else
     select_columns();
   select_rows();
+  warn_of_stray_quotes();
   if (train == nullptr) {
     warn_if_header_is_data();
     warn_of_identifiers();
@@ -176,8 +177,16 @@ void table_split::select_rows() {
 
 void table_split::warn_if_header_is_data() const {
   const auto& names = table_.columns();
-  if (names == index_names(std::ssize(names)))
-    return; // No header, or the default one of pandas.
+  auto has_integer = [&](size_t c) {
+    return parse_field<int64_t>(value(rows_.front(), c)).has_value();
+  };
+  // "0,1" is the default header of pandas, but may also start a narrow table of
+  // integers.
+  auto may_be_data
+    = names.size() <= 3 && std::ranges::all_of(features_, has_integer);
+  if (!options_.header
+      || (names == index_names(std::ssize(names)) && !may_be_data))
+    return;
   auto is_label_value
     = [&](size_t row) { return value(row, label_) == names[label_]; };
   auto is_feature_value = [&](size_t c) {
@@ -208,6 +217,30 @@ void table_split::warn_of_identifiers() const {
                        "label; if it is one, add it to data.drop_columns",
                        table_.columns()[c]));
   }
+}
+
+/// Two stray quotes in a column are valid CSV, but turn the rows between them
+/// into one field. Unlike free text, it has a row's delimiters for each
+/// newline.
+void table_split::warn_of_stray_quotes() const {
+  auto width = table_.columns().size();
+  std::optional<size_t> first;
+  for (size_t row = 0; row < table_.rows(); ++row)
+    for (size_t c = 0; c < width; ++c) {
+      auto count = [&](char x) {
+        return static_cast<size_t>(std::ranges::count(table_.field(row, c), x));
+      };
+      auto newlines = count('\n');
+      if (newlines == 0)
+        continue;
+      if (count(options_.delimiter.front()) != newlines * (width - 1))
+        return;
+      first = first.value_or(row);
+    }
+  if (first)
+    warn(fmt::format("a quoted field on line {} seems to enclose the following "
+                     "rows; check for stray quotes",
+                     table_.line(*first)));
 }
 
 void table_split::warn(const std::string& text) const {

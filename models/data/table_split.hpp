@@ -61,6 +61,7 @@ private:
   void select_rows();
   void warn_if_header_is_data() const;
   void warn_of_identifiers() const;
+  void warn_of_stray_quotes() const;
   void warn(const std::string& text) const;
 
   /// The text of a field; empty if the value is missing.

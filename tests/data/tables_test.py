@@ -106,6 +106,8 @@ class Tables(ReaderTest):
     def test_suspect_tables_are_reported(self):
         for text, message in [
                 ("1.5,2.5,0\n3,4,1\n5,6,0\n", "data.header = false"),
+                ("0,1\n1,0\n2,1\n", "data.header = false"),
+                ('a,y\n1,"no\n2,yes\n3,no"\n4,yes\n', "on line 2 seems to enclose"),
                 ("id,a,y\n" + "".join(f"{i},1,{i // 6}\n" for i in range(12)), "row index"),
                 ("id,a,y\n" + "".join(f"{-i}.0,1,{i // 6}\n" for i in range(12)), "row index"),
                 ("a,y\n" + "".join(f"1,{i + 5}\n" for i in range(30)), "data.regression"),
