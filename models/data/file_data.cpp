@@ -125,6 +125,20 @@ bool distributions_differ(const channel_summary& train,
   return !test.is_constant() && std::max(ratio, 1 / ratio) > 20;
 }
 
+/// Detects a feature that only the test split holds constant, such as a column
+/// of placeholders. A rare feature can be constant by chance, but at least the
+/// fraction (standard deviation / range)^2 of the training values differs from
+/// any constant, which bounds that probability by about 0.001 here.
+bool lacks_variation(const channel_summary& train, const channel_summary& test,
+                     size_t test_samples) {
+  constexpr double expected_others_min = 7;
+  if (train.is_constant() || !test.is_constant())
+    return false;
+  auto relative = train.statistics.deviation / (train.max - train.min);
+  return static_cast<double>(test_samples) * relative * relative
+         > expected_others_min;
+}
+
 void compare_distributions(raw_data& data, const preprocessing& transform,
                            const std::vector<channel_summary>& train,
                            const std::vector<channel_summary>& test,
@@ -134,8 +148,9 @@ void compare_distributions(raw_data& data, const preprocessing& transform,
   // A random holdout differs only by chance. That still matters for a constant
   // feature, which has no scale to standardize the test values with.
   for (size_t c = 0; c < train.size(); ++c)
-    if ((data.test || train[c].is_constant())
-        && distributions_differ(train[c], test[c]))
+    if (((data.test || train[c].is_constant())
+         && distributions_differ(train[c], test[c]))
+        || (data.test && lacks_variation(train[c], test[c], data.test->size())))
       shifted.push_back(names[c]);
   auto warn = [&](const std::string& subject) {
     data.warnings.push_back(
@@ -239,6 +254,12 @@ dataset_pair make_file_datasets(raw_data data, const file_data_options& options,
   check_standardized_range(test_summary, *transform, source.path);
   compare_distributions(data, *transform, train_summary, test_summary,
                         source.path);
+  if (std::ranges::all_of(train_summary, &channel_summary::is_constant))
+    data.warnings.push_back(fmt::format(
+      "{}: all training samples have the same features{}", source.path,
+      sample_shape(*train.samples).size() == 3
+        ? "; note that the alpha channel of image files is ignored"
+        : ""));
   auto make = [&](const labeled_samples& x, std::vector<int64_t> indices) {
     return std::make_shared<file_dataset>(
       x.samples, std::move(indices), encode_targets(x, transform->class_names),
