@@ -16,6 +16,7 @@
 #include "runtime/os/setup_phase.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <exception>
@@ -378,9 +379,54 @@ void check_batch_size(const run_plan& plan, const source_map& places) {
                              : "give every node at least two samples"));
 }
 
-void add_data_warnings(run_plan& plan) {
+/// @param samples the training samples that were partitioned
+void warn_of_unassigned_classes(run_plan& plan,
+                                std::span<const int64_t> samples) {
+  const auto& data = *plan.data.train;
+  auto unassigned = class_histogram(data, samples);
+  if (unassigned.empty())
+    return;
+  for (const auto& shard : plan.shard_of_node)
+    for (auto i : shard)
+      unassigned[static_cast<size_t>(data.labels()[static_cast<size_t>(i)])]
+        = 0;
+  std::vector<size_t> classes;
+  for (size_t c = 0; c < unassigned.size(); ++c)
+    if (unassigned[c] > 0)
+      classes.push_back(c);
+  if (!classes.empty())
+    plan.warnings.push_back(
+      fmt::format("partition '{}' assigns the classes {} to no node",
+                  plan.content.partition.name(), fmt::join(classes, ", ")));
+}
+
+/// Unlike a linear model, an MLP needs a learning rate that suits the unit of
+/// its targets. Estimates their magnitude from evenly spaced samples.
+void warn_of_large_targets(run_plan& plan) {
+  constexpr int64_t probes_max = 64;
+  constexpr double magnitude_max = 30;
+  const auto& data = *plan.data.train;
+  if (uses_python(plan.content) || plan.content.model.name() != "mlp"
+      || data.shape().classes > 0)
+    return;
+  std::vector<int64_t> probes;
+  for (int64_t i = 0; i < data.size(); i += data.size() / probes_max + 1)
+    probes.push_back(i);
+  auto magnitude
+    = data.gather(probes, at::kDouble).target.abs().mean().item().toDouble();
+  if (magnitude > magnitude_max)
+    plan.warnings.push_back(fmt::format(
+      "the regression targets have a magnitude of about {:.3g} and are not "
+      "standardized; if mlp does not converge, rescale them or tune "
+      "optimizer.lr",
+      magnitude));
+}
+
+void add_data_warnings(run_plan& plan, std::span<const int64_t> samples) {
   for (const auto& x : plan.data.warnings)
     plan.warnings.push_back(x);
+  warn_of_unassigned_classes(plan, samples);
+  warn_of_large_targets(plan);
   // Not an error: fine-tuning on other classes or features is legitimate.
   if (const auto& file = plan.content.init_from; !file.empty())
     if (auto mismatch = weights_mismatch(file, plan.data); !mismatch.empty())
@@ -469,7 +515,7 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   check_batch_size(result, places);
   check_protocol(result, places);
   result.warnings = find_ineffective_keys(result, places);
-  add_data_warnings(result);
+  add_data_warnings(result, split.train);
   // A study recognizes its runs by their saved scenario, so leave it as given.
   x.dtype = std::move(requested_dtype);
   return result;
