@@ -166,6 +166,20 @@ void warn_of_lossy_links(const scenario& x, source_map& places) {
       places.warn(fmt::format("edge[{}].drop", i), text);
 }
 
+/// Warns if peers would time out in every exchange and use stale messages.
+void warn_of_late_messages(const run_plan& plan, source_map& places) {
+  const auto& e = *plan.environment;
+  auto mode = e.communication.mode;
+  auto trips = mode == communication_mode::async ? 2 : 1;
+  if (e.servers.empty() && mode != communication_mode::overlap
+      && trips * plan.content.link.latency > e.communication.timeout)
+    places.warn("link.latency",
+                fmt::format("{} exceeds the communication timeout ({}), so "
+                            "nodes stop waiting before messages arrive",
+                            trips == 2 ? "a round trip" : "the latency",
+                            to_text(e.communication.timeout)));
+}
+
 /// Warns of values that the run limits or rounds.
 void find_clamped_keys(const run_plan& plan, int64_t largest_shard,
                        source_map& places) {
@@ -333,6 +347,7 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
     idle(fmt::format("edge[{}].bidirectional", i), plan.topology.directed,
          "the topology is directed");
   warn_of_lossy_links(x, places);
+  warn_of_late_messages(plan, places);
   warn_unreached_milestones(plan, places);
   auto round = x.protocol.factory()->local_steps();
   auto steps = plan.environment->steps_total();
