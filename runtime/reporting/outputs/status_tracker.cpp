@@ -27,6 +27,10 @@ constexpr double consensus_growth_max = 5;
 /// Relative to the norm of the final weights, which may be legitimately large.
 constexpr double consensus_fraction_max = 0.1;
 
+/// A run can end before an exploding loss overflows. This bound is relative to
+/// the first test loss, or to 1 if that is smaller.
+constexpr double loss_growth_max = 1000;
+
 } // namespace
 
 status_tracker::status_tracker(std::function<double()> initial_norm)
@@ -68,15 +72,25 @@ std::optional<std::string> status_tracker::consensus_warning() const {
     consensus_distance_, initial);
 }
 
+std::optional<std::string> status_tracker::loss_warning() const {
+  if (!first_loss_ || !divergence_.empty()
+      || last_loss_ <= loss_growth_max * std::max(1.0, std::abs(*first_loss_)))
+    return std::nullopt;
+  return fmt::format("the test loss grew from {:.4g} to {:.4g}: training is "
+                     "diverging; lower optimizer.lr",
+                     *first_loss_, last_loss_);
+}
+
 run_end status_tracker::assess(run_end end) const {
   if (end.code == exit_code::success && !divergence_.empty())
     end = {exit_code::diverged, divergence_};
   end.degraded = degraded_;
   end.warnings = warnings_;
-  if (auto text = consensus_warning()) {
-    end.degraded = true;
-    end.warnings.insert(end.warnings.begin(), *text);
-  }
+  for (const auto& text : {loss_warning(), consensus_warning()})
+    if (text) {
+      end.degraded = true;
+      end.warnings.insert(end.warnings.begin(), *text);
+    }
   if (auto first = timed_warnings_.upper_bound(time_);
       first != timed_warnings_.end() && end.code == exit_code::success)
     end.warnings.push_back(first->second);
@@ -129,6 +143,15 @@ void status_tracker::check_row(const metrics_row& row) {
   };
   check("validation", row.validation.get(loss_metric));
   check("test", row.test.get(loss_metric));
+  if (auto loss = row.mean_model.get(loss_metric);
+      divergence_.empty() && loss && !std::isfinite(*loss))
+    divergence_ = fmt::format("the mean model diverged: its test loss is {} at "
+                              "step {}; lower optimizer.lr",
+                              to_text(*loss), row.step);
+  if (auto loss = row.test.get(loss_metric)) {
+    first_loss_ = first_loss_.value_or(*loss);
+    last_loss_ = *loss;
+  }
   consensus_distance_ = row.consensus_distance.value_or(consensus_distance_);
 }
 

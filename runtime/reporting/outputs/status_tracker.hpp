@@ -38,10 +38,14 @@ private:
   void check_links(const link_report& report);
   void record(event_severity severity, std::string text);
   std::optional<std::string> consensus_warning() const;
+  std::optional<std::string> loss_warning() const;
 
   std::function<double()> initial_norm_;
   /// Describes the first non-finite evaluation loss; empty if there was none.
   std::string divergence_;
+  /// The first and the latest test loss of any node.
+  std::optional<double> first_loss_;
+  double last_loss_ = 0;
   /// The latest measurement.
   double consensus_distance_ = 0;
   /// The largest L2 norm among the final weights of the nodes.
