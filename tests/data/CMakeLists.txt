@@ -3,7 +3,7 @@ add_executable(dump_dataset dump_dataset.cpp)
 target_link_libraries(dump_dataset PRIVATE caps::models nlohmann_json::nlohmann_json)
 caps_optimize(dump_dataset -O0)
 
-foreach(name arrays images saved_metadata tables text)
+foreach(name arrays images run_status saved_metadata tables text)
   add_test(NAME data.${name} COMMAND ${CMAKE_COMMAND} -E env
     DUMP_DATASET=$<TARGET_FILE:dump_dataset>
     CAPS_RUNTIME=$<TARGET_FILE:caps_runtime_program>
@@ -12,6 +12,7 @@ foreach(name arrays images saved_metadata tables text)
   caps_test_timeout(data.${name} 180)
   set_tests_properties(data.${name} PROPERTIES LABELS "data;reference")
 endforeach()
-caps_set_test_environment(data.arrays data.saved_metadata data.tables data.text)
+caps_set_test_environment(data.arrays data.run_status data.saved_metadata
+  data.tables data.text)
 # This one needs the real OpenCV.
 set_tests_properties(data.images PROPERTIES ENVIRONMENT "${caps_test_environment}")
