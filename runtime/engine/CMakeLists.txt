@@ -39,9 +39,9 @@ set(package ${PROJECT_SOURCE_DIR}/runtime/python/caps_runtime)
 set(embed ${PROJECT_SOURCE_DIR}/cmake/caps_embed_worker.cmake)
 set(archive ${CMAKE_CURRENT_BINARY_DIR}/worker_archive.cpp)
 set(worker_files
-  __init__.py checkpoint.py data.py errors.py generators.py inventory.py
-  loading.py objective.py reproducibility.py slots.py tensors.py torchscript.py
-  vectors.py wire.py worker.py)
+  __init__.py checkpoint.py data.py errors.py generators.py hidden_state.py
+  inventory.py loading.py objective.py reproducibility.py slots.py tensors.py
+  torchscript.py vectors.py wire.py worker.py)
 list(TRANSFORM worker_files PREPEND _worker/)
 list(APPEND worker_files task.py)
 list(TRANSFORM worker_files PREPEND ${package}/ OUTPUT_VARIABLE worker_paths)

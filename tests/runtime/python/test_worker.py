@@ -4,6 +4,7 @@ import os
 import random
 import subprocess
 import sys
+from types import SimpleNamespace
 
 import numpy as np
 import pytest
@@ -109,6 +110,8 @@ def test_parameters_outside_the_model_are_reported():
     head = nn.Linear(1, 1)
     task = Task(nn.Linear(3, 1), Rows(), loss=lambda model, x: loss(head, model(x)))
     assert "outside Task.model" in Client(task).warnings
+    task.loss = lambda model, x: loss(model, x) * nn.Parameter(torch.ones(()))
+    assert not Client(task).warnings
 
 
 @pytest.mark.parametrize("size", [100, 3000])
@@ -182,6 +185,105 @@ def test_a_scheduled_setting_of_a_submodule_does_not_leak():
         client.step()
     with pytest.raises(TaskError, match=r"state=\['dropout.p'\]"):
         client.step()
+
+
+class Annealed(nn.Module):
+    def __init__(self, delay):
+        super().__init__()
+        self.delay = delay
+        self.register_buffer("step", torch.tensor(0))
+
+    def forward(self, model, batch):
+        self.step += 1
+        return loss(model, batch) * max(1, self.step - self.delay)
+
+
+def count_in_object(self, x):
+    self.state.step += 1
+    return x
+
+
+def count_in_array(self, x):
+    self.state += 1
+    return x
+
+
+@pytest.mark.parametrize(
+    ("model", "task_loss", "name"),
+    [
+        (Stateful(count_in_object, state=SimpleNamespace(step=0)), loss, "model.state.step"),
+        (Stateful(count_in_array, state=np.zeros(1)), loss, "model.state"),
+        (nn.Linear(3, 1), Annealed(delay=100), "loss.step"),
+    ],
+)
+def test_state_that_nodes_would_share_is_named(model, task_loss, name):
+    assert f"'{name}' changes" in Client(Task(model, Rows(), loss=task_loss)).warnings
+
+
+def test_shared_state_that_changes_the_loss_is_named():
+    with pytest.raises(TaskError, match=r"per node, such as 'loss\.step'"):
+        Client(Task(nn.Linear(3, 1), Rows(), loss=Annealed(delay=0)))
+
+
+def test_caches_and_derived_values_are_not_reported():
+    def forward(self, x):
+        self.calls += 1
+        self.state.rate = 1 / self.calls
+        self.state.largest = max(self.state.largest, x.max().item())
+        return x
+
+    model = Stateful(forward, calls=0, state=SimpleNamespace(largest=0))
+    assert not Client(Task(model, torch.arange(24.0).view(8, 3), loss=loss)).warnings
+
+
+@pytest.mark.parametrize(
+    ("value", "copied"),
+    [
+        (torch.tensor([1 - 1e-9], dtype=torch.float64), 0),
+        (torch.zeros(100_000, dtype=torch.uint8), 0),
+        (torch.ones(1).expand(3), 3),
+    ],
+)
+def test_constant_buffers_keep_their_value(value, copied):
+    model = nn.Linear(3, 1)
+    model.register_buffer("table", value)
+    expected = value.clone()
+    client = Client(Task(model, Rows(), loss=loss))
+    client.step()
+    assert torch.equal(model.table, expected)
+    assert client.description["buffer_numel"] == copied
+
+
+def test_a_running_minimum_that_starts_at_infinity_is_not_averaged():
+    model = nn.Sequential(nn.Linear(3, 1), torch.ao.quantization.MinMaxObserver())
+    description = Client(Task(model, Rows(), loss=loss)).description
+    local = description["buffers"][-description["local_buffer_numel"] :]
+    assert [x["name"] for x in local] == ["1.min_val", "1.max_val", "1.training"]
+
+
+def test_a_batch_may_depend_on_the_weights():
+    model = nn.Sequential(nn.Embedding(8, 3), nn.Linear(3, 1))
+
+    def collate(samples):
+        return model[0](torch.tensor(samples))
+
+    task = Task(model, range(8), loss=lambda model, x: loss(model[1], x), collate=collate)
+    expected = torch.autograd.grad(loss(model, torch.arange(4)), list(model.parameters()))
+    assert_close(Client(task).step(), nn.utils.parameters_to_vector(expected))
+
+
+def test_derivatives_in_evaluation_are_explained():
+    def slope(model, x):
+        (result,) = torch.autograd.grad(model(x.requires_grad_()).sum(), x, create_graph=True)
+        return result.square().mean()
+
+    def evaluate(task_loss):
+        client = Client(Task(nn.Linear(3, 1), Rows(), loss=task_loss))
+        client.worker.evaluate({}, 0, 1, "train", range(4))
+
+    with pytest.raises(TaskError, match="enable_grad"):
+        evaluate(slope)
+    evaluate(torch.enable_grad()(slope))
 
 
 def test_the_default_loss_counts_labels():

@@ -43,6 +43,11 @@ class Generators:
         seed_generators(seed, self._device)
 
 
+def global_names(function: FunctionType) -> Iterable[str]:
+    """Lists the global variables that a function may use; none for a library function."""
+    return () if is_library_file(function.__code__.co_filename) else _names(function.__code__)
+
+
 def _find_generators(roots: Iterable[Any]) -> Iterator[Any]:
     """Searches breadth-first, in the same order in every worker."""
     queue, seen = collections.deque(roots), {}
@@ -64,9 +69,7 @@ def _references(value: Any) -> Iterable[Any]:
     if type(value) is not FunctionType:
         return gc.get_referents(value)
     result = [value.__closure__, value.__defaults__, value.__kwdefaults__]
-    if not is_library_file(value.__code__.co_filename):
-        result += [value.__globals__.get(x) for x in _names(value.__code__)]
-    return result
+    return result + [value.__globals__.get(x) for x in global_names(value)]
 
 
 def _names(code: CodeType) -> Iterator[str]:

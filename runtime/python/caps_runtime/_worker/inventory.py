@@ -14,12 +14,16 @@ import torch
 from torch.nn.modules.batchnorm import _NormBase
 
 from .errors import TaskError
+from .hidden_state import changed_paths, reachable_values
 from .objective import Objective
 from .slots import Slot, attribute_slots, buffer_slots, flag_slots, parameter_slots
 from .tensors import have_same_bits, is_storable
 
 #: Runs a forward pass on batch 0 or 1, always with the same seed, and returns its loss.
 TrialPass = Callable[[int], torch.Tensor]
+
+#: A larger vector is taken for a table, such as packed frozen weights.
+_MAX_STATISTIC_ELEMENTS = 1 << 16
 
 
 @dataclass
@@ -36,6 +40,7 @@ class Inventory:
     persistent: set[str]
     #: Trainable parameters that another tensor of the model is a view of.
     aliased: set[Slot]
+    warnings: list[str]
 
 
 def take_inventory(objective: Objective, trial_pass: TrialPass) -> Inventory:
@@ -49,7 +54,7 @@ def take_inventory(objective: Objective, trial_pass: TrialPass) -> Inventory:
     shapes = _state_dict_shapes(model)
     trial = _Trial(trainable, registered, attributes)
     trial.changed.update(_named(registered + attributes, objective.task.state))
-    trial.run(trial_pass, objective.device)
+    warnings = trial.run(trial_pass, objective)
     if resized := shapes.items() ^ _state_dict_shapes(model).items():
         raise TaskError(
             f"the forward pass creates or resizes '{min(x for x, _ in resized)}'; "
@@ -57,7 +62,7 @@ def take_inventory(objective: Objective, trial_pass: TrialPass) -> Inventory:
         )
     views = _views_of(trainable, registered + attributes)
     registered, attributes = ([x for x in xs if x not in views] for xs in (registered, attributes))
-    result = Inventory(trainable, [], [], set(shapes), set(views.values()))
+    result = Inventory(trainable, [], [], set(shapes), set(views.values()), warnings)
     # A module with state of its own may count steps and change anything else at a later one.
     counting = {x.module for x in trial.changed if not isinstance(x.module, _NormBase)}
     for slot in filter(Slot.has_original_shape, registered):
@@ -87,28 +92,44 @@ class _Trial:
         self._fingerprints = {x: x.fingerprint() for x in registered + attributes}
         self.changed: set[Slot] = set()
 
-    def run(self, trial_pass: TrialPass, device: torch.device) -> None:
+    def run(self, trial_pass: TrialPass, objective: Objective) -> list[str]:
+        """Fills `changed`, and returns warnings."""
+        is_exact = objective.device.type == "cpu"
+        roots = [("model", objective.model), ("loss", objective.task.loss)] if is_exact else []
         first = self._perturbed(trial_pass)
+        reachable = reachable_values(roots)
         self._keep_written(self._registered)
         # Unlike a counter, a cached attribute has the same value after each pass.
         after_first = _copy_values(self._attributes)
         self._perturbed(trial_pass)
+        hidden = changed_paths(reachable, reachable_values(roots))
         after_second = _copy_values(list(after_first))
         self.changed.update(
             x for x, y in after_second.items() if not have_same_bits(y, after_first[x])
         )
         last = self._after_another_node(trial_pass)
-        if device.type == "cpu" and not have_same_bits(first, last):
+        if is_exact and not have_same_bits(first, last):
             # Not a cache after all, but, for example, a flag for data-dependent initialization.
             self._keep_written(self._attributes)
             last = self._after_another_node(trial_pass)
+        hidden -= {f"model.{x.name}" for x in self.changed}
+        if hidden:  # values that follow from a node's state are back at their first value
+            hidden &= changed_paths(reachable, reachable_values(roots))
         self._restore()
-        if device.type == "cpu" and not have_same_bits(first, last):
+        advice = "store it in Task.model with register_buffer"
+        if is_exact and not have_same_bits(first, last):
+            example = f", such as '{min(hidden)}'" if hidden else ""
             raise TaskError(
                 f"the same batch, weights and seed gave the losses {first.item()} and "
-                f"{last.item()}, so the task has state that cannot be kept per node; store it "
-                "with register_buffer, and use the global random generators"
+                f"{last.item()}, so the task has state that cannot be kept per node{example}; "
+                f"{advice}, and use the global random generators"
             )
+        if not hidden:
+            return []
+        return [
+            f"'{min(hidden)}' changes in every forward pass, but all nodes of a worker share it; "
+            f"if it affects the results, {advice}"
+        ]
 
     def has_written(self, slot: Slot) -> bool:
         return slot.fingerprint() != self._fingerprints[slot] or not have_same_bits(
@@ -168,9 +189,13 @@ def _resembles_statistic(slot: Slot, has_changing_sibling: bool) -> bool:
     """Whether a buffer that the trial left alone, as in a skipped layer, may change later."""
     if slot.is_parameter or not slot.module.training or "Frozen" in slot.layer_type():
         return False
-    if len(slot.shape) > 1 and not has_changing_sibling:  # a mask or table
-        return False
-    return bool(slot.tensor().double().abs().max() < 2**24)  # survives averaging in float32
+    value = slot.tensor()
+    if not has_changing_sibling and not isinstance(slot.module, _NormBase):
+        if value.dim() > 1 or value.numel() > _MAX_STATISTIC_ELEMENTS:  # a mask or table
+            return False
+        if not torch.equal(value.float().to(value), value):  # a node's copy would be rounded
+            return False
+    return bool(value.double().abs().max() < 2**24)  # survives averaging in float32
 
 
 def _check_trainable(model: torch.nn.Module, trainable: list[Slot]) -> None:

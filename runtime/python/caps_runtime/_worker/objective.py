@@ -84,15 +84,15 @@ class Objective:
         return Scores(loss, _checked_metrics(metrics))
 
 
-def has_foreign_parameters(loss: torch.Tensor, model: torch.nn.Module) -> bool:
-    """Whether the loss has a gradient for a parameter that is not part of the model."""
+def foreign_parameters(loss: torch.Tensor, model: torch.nn.Module) -> set[torch.Tensor]:
+    """Returns the parameters outside the model for which the loss has a gradient."""
     pending, seen = [loss.grad_fn], {None}
     while pending:
         if (node := pending.pop()) not in seen:
             seen.add(node)
             pending += [x for x, _ in node.next_functions]
     leaves = (getattr(x, "variable", None) for x in seen)
-    return not {x for x in leaves if isinstance(x, torch.nn.Parameter)} <= set(model.parameters())
+    return {x for x in leaves if isinstance(x, torch.nn.Parameter)} - set(model.parameters())
 
 
 def describe_value(value: Any) -> str:

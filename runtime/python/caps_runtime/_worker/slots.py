@@ -41,7 +41,9 @@ class Slot:
 
     def is_local(self) -> bool:
         """Whether peers keep their own value instead of averaging it."""
-        return not (torch.is_tensor(self.value) and self.value.is_floating_point())
+        value = self.value
+        # An average would never lose an initial infinity, such as that of a running minimum.
+        return not (torch.is_tensor(value) and value.is_floating_point() and value.isfinite().all())
 
     def has_original_shape(self) -> bool:
         return _is_numeric(self.value) and getattr(self.value, "shape", ()) == self.shape
@@ -51,9 +53,10 @@ class Slot:
         current = self.tensor()
         if source.is_floating_point() and not current.is_floating_point():
             source = source.round()
+        is_writable = 0 not in current.stride()  # not the result of `expand`
         if not torch.is_tensor(self.value):
             self._table[self.key] = type(self.value)(source.item())
-        elif self.value is self._original and current.data_ptr() == self._address:
+        elif self.value is self._original and current.data_ptr() == self._address and is_writable:
             current.copy_(source)
         elif self.is_parameter:  # a replacement may alias any other tensor
             self.value.data = torch.empty_like(current).copy_(source)

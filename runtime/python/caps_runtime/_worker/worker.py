@@ -17,7 +17,7 @@ from .errors import TaskError, format_error
 from .generators import Generators
 from .inventory import take_inventory
 from .loading import Settings, load_task
-from .objective import Objective, Scores, has_foreign_parameters
+from .objective import Objective, Scores, foreign_parameters
 from .reproducibility import digest, seed_generators, use_deterministic_kernels
 from .slots import Slot
 from .tensors import Tensors, decode, encode
@@ -40,6 +40,8 @@ class Worker:
         self._splits: dict[str, Split] = {}
         self._source_code: list[bytes] = []
         self._warnings: list[str] = []
+        #: Parameters outside the model that the latest trial pass used.
+        self._foreign: set[torch.Tensor] = set()
 
     def handle(self, request: bytearray) -> list[bytes | memoryview]:
         metadata, tensors = decode(request)
@@ -125,7 +127,15 @@ class Worker:
         """Returns the sums over a batch."""
         self._vectors.load()
         batch, count = self._batch(tensors, digest(self._settings.seed, seed), split, samples)
-        scores = self._objective.evaluation_scores(batch, top)
+        try:
+            scores = self._objective.evaluation_scores(batch, top)
+        except RuntimeError as error:
+            if "does not require grad" not in str(error):
+                raise
+            raise TaskError(
+                f"{format_error(error)}\nEvaluation runs under torch.no_grad(); decorate a loss "
+                "that computes derivatives with @torch.enable_grad()"
+            ) from None
         self._guard.check()
         return _scores_reply(scores, count, scale=count)
 
@@ -177,23 +187,31 @@ class Worker:
         return batch if device.type == "cpu" else to_device(batch, device)
 
     def _trial_batches(self, attached: Tensors) -> Callable[[int], Any]:
-        """Returns a function that makes a copy of trial batch 0 or 1."""
+        """Finds the task's generators, and returns a function that copies trial batch 0 or 1."""
 
-        @functools.cache
-        def batch(index: int) -> Any:
+        def read(index: int) -> Any:
             train, size = self._splits.get("train"), self._settings.batch_size
             samples = (train.last_batch if index else train.first_batch)(size) if train else ()
             return self._read(attached, "train", samples)
 
-        return lambda index: copy.deepcopy(batch(index))
+        def copy_of(index: int) -> Any:
+            batch = cached(index)
+            try:
+                return copy.deepcopy(batch)
+            except Exception:  # it holds an iterator, an open file or an autograd graph
+                self._generators.seed(self._settings.seed)
+                return read(index)
+
+        cached = functools.cache(read)
+        cached(0)  # may create generators
+        datasets = [part for x in self._splits.values() for part in x.parts]
+        self._generators = Generators([self._task, *datasets], self._objective.device)
+        return copy_of
 
     def _prepare_model(self, trial_batch: Tensors) -> None:
         """Materializes lazy modules, loads the initial weights and takes the inventory."""
         settings = self._settings
         batch = self._trial_batches(trial_batch)
-        batch(0)  # may create generators
-        datasets = [part for x in self._splits.values() for part in x.parts]
-        self._generators = Generators([self._task, *datasets], self._objective.device)
         if _lazy_names(self._model):
             self._objective.evaluation_scores(batch(0), top=1)
         if names := _lazy_names(self._model):
@@ -204,6 +222,7 @@ class Worker:
             checkpoint.load_state_dict(self._model, checkpoint.read_state_dict(path), path)
         extra_state = checkpoint.extra_state(self._model.state_dict())
         self._inventory = take_inventory(self._objective, lambda i: self._trial_pass(batch(i)))
+        self._warnings += self._inventory.warnings
         # Extra state that the trial could not restore belongs to the worker, not to a node.
         restored = checkpoint.extra_state(self._model.state_dict())
         self._extra_state = {name for name, x in extra_state.items() if restored.get(name) == x}
@@ -212,7 +231,9 @@ class Worker:
     def _trial_pass(self, batch: Any) -> torch.Tensor:
         self._generators.seed(self._settings.seed)
         loss = self._objective.training_scores(batch).loss
-        if has_foreign_parameters(loss, self._model):
+        # A parameter that is new in each pass, as in PEFT's DoRA, is only a temporary.
+        earlier, self._foreign = self._foreign, foreign_parameters(loss, self._model)
+        if earlier & self._foreign:
             self._warnings.append(
                 "the loss uses parameters outside Task.model, which are not trained; add them to "
                 "the model, or freeze them with requires_grad_(False)"
