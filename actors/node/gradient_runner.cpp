@@ -58,10 +58,14 @@ void gradient_job::commit(parameter_vector& target) {
   if (!before.defined())
     return;
   auto& buffers = target.buffers();
-  if (buffers.version() == buffers_version)
+  if (buffers.version() == buffers_version) {
     buffers.commit(std::move(held.buffers));
-  else // the buffers were averaged during the computation
-    buffers.writable().add_(held.buffers.sub_(before));
+    return;
+  }
+  // The buffers were averaged during the computation, so apply its change.
+  // There is no change from an infinity, such as an initial running minimum.
+  auto merged = held.buffers.sub(before).add_(buffers.read());
+  buffers.writable().copy_(merged.where(before.isfinite(), held.buffers));
 }
 
 void gradient_job::visit_state(state_visitor& visitor,

@@ -33,6 +33,12 @@ def test_peers_do_not_average_counters(recorded):
     assert recorded.weights("pairs")["1.num_batches_tracked"] == 9
 
 
+@pytest.mark.parametrize("protocol", ["dsgd", "ad_psgd"])
+def test_peers_do_not_spread_an_initial_infinity(sandbox, protocol):
+    sandbox.train("ring", "task.python=small.py:observed", f"protocol.name={protocol}")
+    assert all(sandbox.weights(node=x)["4.min_val"].isfinite() for x in range(3))
+
+
 def test_a_fork_restores_all_state_of_a_model(sandbox):
     sandbox.train("ring", "task.python=quirks.py:make_task", "recording.snapshot_steps=0")
     sandbox.command("fork", "out/run.caps", "--at=50", "--out=fork", "--trust", "--threads=2")

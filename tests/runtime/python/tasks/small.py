@@ -33,6 +33,13 @@ def make_task(**options):
     return caps.Task(model, train, Augmented(8), labels=train.y)
 
 
+def observed():
+    """Tracks a minimum and a maximum, which start at infinity, as quantization does."""
+    task = make_task()
+    task.model.append(torch.ao.quantization.MinMaxObserver())
+    return task
+
+
 def failing(how):
     task = make_task()
     task.model[3].register_buffer("table", torch.zeros(2, 2))
