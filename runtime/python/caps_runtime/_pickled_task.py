@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copyreg
 import hashlib
 import io
 import os
@@ -10,8 +11,16 @@ import sys
 import uuid
 from collections.abc import Callable
 from pathlib import Path
+from types import ModuleType
+from typing import Any
 
 from .task import Task
+
+#: The attributes of a tensor that hold hooks, and the methods that register them.
+_GRADIENT_HOOKS = {
+    "_backward_hooks": "register_hook",
+    "_post_accumulate_grad_hooks": "register_post_accumulate_grad_hook",
+}
 
 # The runtime verifies the digest of the loader, and the loader that of the pickle.
 _LOADER = '''\
@@ -24,6 +33,8 @@ from pathlib import Path
 
 import torch
 
+__source_directory__ = {source_directory!r}
+
 
 def make_task(**options):
     if sys.version_info[:2] != {version}:
@@ -33,6 +44,7 @@ def make_task(**options):
     if hashlib.sha256(data).hexdigest() != {digest!r}:
         raise RuntimeError(f"{{file}} has changed since the run started")
     sys.path += [entry for entry in {path!r} if entry not in sys.path]
+    torch.set_default_dtype({dtype})
     task = torch.load(io.BytesIO(data), weights_only=False)
     if callable(task):
         return task(**options)
@@ -44,7 +56,6 @@ def make_task(**options):
 
 def save(task: Task | Callable[..., Task], folder: Path) -> Path:
     """Pickle `task` into `folder` and return a Python file whose `make_task` loads it."""
-    import cloudpickle
     import torch
 
     if isinstance(task, torch.nn.Module) or not (isinstance(task, Task) or callable(task)):
@@ -55,13 +66,16 @@ def save(task: Task | Callable[..., Task], folder: Path) -> Path:
     # Unlike plain pickling, torch.save preserves storage that tensors share.
     data = io.BytesIO()
     try:
-        torch.save(task, data, pickle_module=cloudpickle, pickle_protocol=pickle.HIGHEST_PROTOCOL)
+        torch.save(task, data, _pickle_module(), pickle_protocol=pickle.HIGHEST_PROTOCOL)
     except (pickle.PicklingError, RuntimeError, TypeError) as error:
         raise TypeError(
             f"task: cannot send it to the worker processes ({error}); "
             "pass a function that creates this object and returns the Task"
         ) from error
+    script = getattr(sys.modules["__main__"], "__file__", None) or ""  # none in a notebook
     source = _LOADER.format(
+        source_directory=os.path.realpath(os.path.dirname(script)),
+        dtype=torch.get_default_dtype(),
         version=sys.version_info[:2],
         digest=hashlib.sha256(data.getbuffer()).hexdigest(),
         path=[os.path.abspath(entry) for entry in sys.path],
@@ -72,6 +86,43 @@ def save(task: Task | Callable[..., Task], folder: Path) -> Path:
     loader.with_suffix(".pt").write_bytes(data.getbuffer())
     loader.write_text(source, encoding="utf-8")
     return loader
+
+
+def _pickle_module() -> ModuleType:
+    """Extend cloudpickle with the parts of a model that PyTorch drops or refuses to pickle."""
+    import cloudpickle
+    import torch
+    from torch.nn.utils import parametrize
+
+    # Local functions are pickled by value, so workers do not need this package.
+    def new_parameter(kind: type, data: torch.Tensor, requires_grad: bool) -> torch.Tensor:
+        return torch.Tensor._make_subclass(kind, data, requires_grad)
+
+    def restore_parameter(parameter: torch.Tensor, state: tuple[dict, list]) -> None:
+        attributes, hooks = state
+        vars(parameter).update(attributes)
+        for register, hook in hooks:
+            getattr(parameter, register)(hook)
+
+    class Pickler(cloudpickle.Pickler):
+        def reducer_override(self, value: Any) -> Any:
+            kind = type(value)
+            if kind.__reduce_ex__ is torch.nn.Parameter.__reduce_ex__:
+                hooks = [
+                    (register, hook)
+                    for table, register in _GRADIENT_HOOKS.items()
+                    for hook in (getattr(value, table, None) or {}).values()
+                    if value.requires_grad
+                ]
+                arguments, state = (kind, value.data, value.requires_grad), (vars(value), hooks)
+                return new_parameter, arguments, state, None, None, restore_parameter
+            if issubclass(kind, torch.nn.Module) and parametrize.is_parametrized(value):
+                return copyreg.__newobj__, (kind,), vars(value)
+            return super().reducer_override(value)
+
+    module = ModuleType("task_pickle")
+    module.Pickler = Pickler
+    return module
 
 
 def remove_unused(folder: Path) -> None:

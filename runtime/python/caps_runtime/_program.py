@@ -94,8 +94,10 @@ def _supervise(process: subprocess.Popen[bytes], relays: list[_Relay]) -> bool:
             _relay_until_exit(process, relays)
             return interrupted
         except KeyboardInterrupt:
-            interrupted = True
             process.send_signal(signal.SIGINT)
+            if not interrupted:  # the current batch may take long
+                interrupted = True
+                print("\nsaving results; interrupt again to exit immediately", file=sys.stderr)
 
 
 def _relay_until_exit(process: subprocess.Popen[bytes], relays: list[_Relay]) -> None:

@@ -6,6 +6,7 @@ import ast
 import itertools
 import json
 import os
+import sys
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, closing, contextmanager, suppress
@@ -83,6 +84,8 @@ class Run:
         if node is None:
             node = min(saved, default=0)
         reason = f"node {node} does not exist or did not finish, or a server holds its weights"
+        if saved:
+            reason += f"; try state_dict({min(saved)})"
         file = self._file(f"{node}.safetensors", reason)
         with safe_open(file, "pt") as content:
             extra_state = (content.metadata() or {}).get("extra_state", "{}")
@@ -190,6 +193,11 @@ def run(
         FileNotFoundError: The `caps_runtime` executable was not found.
         TypeError: A setting has no TOML representation, or `task` cannot be pickled.
     """
+    if "_caps_runtime" in sys.modules:  # the name of this package within a worker
+        raise RuntimeError(
+            "caps_runtime.run was called in a worker process, which imports the task's file; "
+            'move the call under `if __name__ == "__main__":`'
+        )
     with ExitStack() as stack:
         if isinstance(scenario, Mapping):
             name = str(scenario.get("name", "run"))

@@ -161,6 +161,7 @@ caps_runtime.run({scenario}, out="out")
         errors = caller.communicate(timeout=120)[1]
     assert caller.returncode == -sent
     if sent == signal.SIGINT:
+        assert "interrupt again" in errors
         assert "opens the partial results" in errors
     else:
         wait_until(Path("out/summary.json").exists)
@@ -181,6 +182,53 @@ def test_a_pickled_task_runs_again_only_if_trusted_and_unchanged():
     next(run.folder.glob("*.pt")).write_bytes(b"other")
     with pytest.raises(caps.RunError, match="has changed"):
         run.fork(3, threads=1)
+
+
+def test_a_pickled_task_keeps_hooks_parametrizations_and_the_default_dtype(request):
+    request.addfinalizer(lambda: torch.set_default_dtype(torch.float32))
+    torch.set_default_dtype(torch.float64)
+    model = torch.nn.Sequential(torch.nn.Linear(2, 2), torch.nn.Linear(2, 2))
+    model[0].weight.register_hook(lambda gradient: gradient * torch.eye(2))
+    model[0].bias.penalty = 3
+    model[1].bias = model[0].bias
+    torch.nn.utils.parametrizations.orthogonal(model[1])
+
+    def loss(model, _):
+        return model(torch.ones(2)).sum() + model[0].bias.penalty * model[0].bias.sum()
+
+    scenario = {"nodes.count": 1, "training.steps": 1, "optimizer.lr": 0.1}
+    run = caps.run(scenario, caps.Task(model, [0], loss=loss), threads=1)
+    loss(model, None).backward()
+    torch.optim.SGD(model.parameters(), lr=0.1).step()
+    torch.testing.assert_close(run.state_dict(), model.state_dict())
+
+
+def run_script(source):
+    Path("script.py").write_text(f"import caps_runtime as caps\n{source}")
+    return subprocess.run([sys.executable, "script.py"], capture_output=True, text=True).stderr
+
+
+def test_a_pickled_task_is_refused_if_its_imports_have_changed():
+    Path("net.py").write_text("import torch\nclass Net(torch.nn.Linear): pass\n")
+    assert not run_script("""
+import net, torch
+task = caps.Task(net.Net(2, 2), [(torch.ones(2), 0)] * 3)
+caps.run({}, task, out="out", threads=1)
+""")
+    with open("net.py", "a") as file:
+        file.write("edited = True\n")
+    with pytest.raises(caps.RunError, match="has changed"):
+        caps.load("out", trust=True).fork(3, threads=1)
+
+
+def test_a_script_that_is_its_own_task_does_not_start_runs_recursively():
+    errors = run_script("""
+import os
+os.environ["DEPTH"] = os.environ.get("DEPTH", "") + "x"
+assert len(os.environ["DEPTH"]) < 3
+caps.run({}, "script.py:make_task", threads=1)
+""")
+    assert 'under `if __name__ == "__main__":`' in errors
 
 
 def test_a_task_function_gets_its_options_and_can_be_resumed():

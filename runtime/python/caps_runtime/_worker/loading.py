@@ -61,7 +61,8 @@ def load_task(settings: Settings) -> tuple[Task, list[bytes]]:
         )
     task = function(**json.loads(settings.options))
     _check(task, name)
-    return task, _source_code(module, root)
+    # The loader of a pickled task names the directory of the script that created it.
+    return task, _source_code(module, getattr(module, "__source_directory__", root))
 
 
 def is_library_file(path: str) -> bool:
@@ -128,7 +129,8 @@ def _check(task: Any, function: str) -> None:
 def _source_code(module: ModuleType, root: str) -> list[bytes]:
     """Reads a module and the modules that were imported from the directory `root`."""
     files = [getattr(module, "__file__", None) or ""]
-    local = {x.removesuffix(".py") for x in os.listdir(root)} - {"caps_runtime"}
+    entries = os.listdir(root) if os.path.isdir(root) else []
+    local = {x.removesuffix(".py") for x in entries} - {"caps_runtime"}
     for name, other in sorted(sys.modules.items()):
         package = name.partition(".")[0]
         file = getattr(other, "__file__", None) if package in local else None
