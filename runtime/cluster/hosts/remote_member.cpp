@@ -21,6 +21,9 @@ using clock = std::chrono::steady_clock;
 /// Poll timeout during shard downloads, in milliseconds.
 constexpr int collect_interval = 50;
 
+/// Time for a host to kill its process and to offer the recording shard.
+constexpr auto shard_offer_timeout = 5s;
+
 /// Backup path for the earlier shard of a host that left and rejoined, kept
 /// until the complete shard arrives.
 std::filesystem::path earlier(const std::filesystem::path& part) {
@@ -64,7 +67,7 @@ void remote_member::poll_cleanup() {
 }
 
 void remote_member::finish(std::chrono::milliseconds grace) {
-  auto deadline = clock::now() + grace;
+  auto deadline = clock::now() + grace + shard_offer_timeout;
   try {
     session_->send({{"over", grace.count()}});
     while (!loss() && clock::now() < deadline)
