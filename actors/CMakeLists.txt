@@ -83,5 +83,6 @@ caps_sources(actors GROUP coordination
   evaluation/evaluator.cpp
   membership/fault_schedule.cpp
   membership/membership.cpp
+  membership/membership_record.cpp
   membership/partition_set.cpp
   membership/view_graph.cpp)

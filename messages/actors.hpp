@@ -20,7 +20,7 @@ namespace caps {
 
 /// Starts the nodes of a run and decides when it is over.
 using coordinator_actor = caf::typed_actor<
-  // Starts all nodes.
+  // Starts or resumes all nodes.
   caf::reacts_to<start_training>,
   // Counts the steps made.
   caf::reacts_to<progress>,
@@ -32,6 +32,8 @@ using coordinator_actor = caf::typed_actor<
   caf::reacts_to<node_metrics>,
   // Receives a node's snapshot marker.
   caf::reacts_to<snapshot_marker>,
+  // Expects markers only from the members of a new view.
+  caf::reacts_to<node_view>,
   // Stops the run with an error.
   caf::reacts_to<node_failed>,
   // Stops the run early, keeping the results so far.
@@ -48,6 +50,8 @@ using evaluator_actor = caf::typed_actor<
   caf::reacts_to<node_report>,
   // Receives a node's snapshot marker.
   caf::reacts_to<snapshot_marker>,
+  // Expects markers only from the members of a new view.
+  caf::reacts_to<node_view>,
   // Stops waiting for an offline node.
   caf::reacts_to<node_offline>,
   // Resumes waiting for a node that has rejoined.
@@ -75,8 +79,10 @@ using membership_actor = caf::typed_actor<
   caf::reacts_to<drain_request>,
   // A node reports its step count.
   caf::reacts_to<progress>,
-  // All processes have resent their reports after a failover.
-  caf::reacts_to<head_changed>,
+  // A node has computed a non-finite gradient.
+  caf::reacts_to<update_rejected>,
+  // The coordinator has saved its state for a run snapshot.
+  caf::reacts_to<snapshot_marker>,
   // The run is stopping; unreachable nodes are declared dead.
   caf::reacts_to<stop_training>,
   // The next fault or timer is due.
@@ -86,10 +92,8 @@ using membership_actor = caf::typed_actor<
 using host_actor = caf::typed_actor<
   // Sends the local nodes their peer tables.
   caf::reacts_to<all_joined>,
-  // Discards acknowledged reports.
-  caf::reacts_to<commit_ack>,
-  // Resends unacknowledged reports to a new head.
-  caf::reacts_to<head_changed>,
+  // Receives the snapshot to resume from, before `all_joined`.
+  caf::reacts_to<snapshot_chunk>,
   // The run is over; the process may end.
   caf::reacts_to<run_over>>;
 
@@ -107,10 +111,8 @@ using hub_actor = caf::typed_actor<
   caf::reacts_to<drain_request>,
   // Stops the run early, keeping the results so far.
   caf::reacts_to<stop_training>,
-  // Broadcasts the head's commit acknowledgment.
-  caf::reacts_to<commit_ack>,
-  // Asks all processes to resend unacknowledged reports.
-  caf::reacts_to<head_changed>,
+  // Receives a process's share of a run snapshot.
+  caf::reacts_to<snapshot_chunk>,
   // Broadcasts the end of the run.
   caf::reacts_to<run_over>,
   // The join timeout has expired.

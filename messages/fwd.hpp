@@ -77,8 +77,8 @@ struct run_over;
 struct sent_on_edge;
 struct received_on_edge;
 struct link_report;
-struct commit_ack;
-struct head_changed;
+struct snapshot_chunk;
+struct update_rejected;
 
 template <class Message>
 struct with_buffers;

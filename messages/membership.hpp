@@ -96,7 +96,8 @@ struct inject_crash {
   bool returns = false;
 };
 
-/// Suspends the node until `resume_node`; incoming messages are buffered.
+/// Suspends the node until `resume_node`; incoming messages are buffered. Nodes
+/// restored from a run snapshot also wait for `resume_node`.
 struct pause_node {};
 struct resume_node {};
 
@@ -144,6 +145,16 @@ struct node_joined {
 /// An evicted node asks to rejoin.
 struct rejoin_request {
   message_stamp stamp;
+};
+
+/// A node has discarded a non-finite gradient and is offline.
+struct update_rejected {
+  message_stamp stamp;
+  /// Whether the node has given up. Otherwise it asks to rejoin with the state
+  /// of another node.
+  bool permanent = false;
+  /// The error to report if the run cannot continue without the node.
+  std::string text;
 };
 
 /// A node is offline, possibly temporarily; the evaluator stops waiting for its
@@ -260,6 +271,12 @@ typename Inspector::result_type inspect(Inspector& f, node_offline& x) {
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, node_online& x) {
   return f(caf::meta::type_name("node_online"), x.stamp, x.position);
+}
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, update_rejected& x) {
+  return f(caf::meta::type_name("update_rejected"), x.stamp, x.permanent,
+           x.text);
 }
 
 } // namespace caps

@@ -2,6 +2,7 @@
 
 #include "messages/double_bits.hpp"
 #include "messages/fwd.hpp"
+#include "messages/tensor_payload.hpp"
 #include "messages/type_ids.hpp"
 
 #include <caf/meta/type_name.hpp>
@@ -12,7 +13,7 @@
 #include <vector>
 
 // Control messages between processes: startup, shutdown, traffic statistics and
-// failover.
+// run snapshots.
 
 namespace caps {
 
@@ -97,17 +98,16 @@ struct link_report {
   uint32_t incarnation = 0;
 };
 
-/// Commit acknowledgment: the head has received all reports up to this position
-/// and round, and replicated them to its standby.
-struct commit_ack {
-  int64_t position = 0;
-  /// Identified by the step count at its end.
-  int64_t round = -1;
+/// A slice of a serialized run snapshot. Workers send their shares of a
+/// snapshot to the head, which sends them back when a run resumes.
+struct snapshot_chunk {
+  /// The worker process that sends or receives the snapshot.
+  uint32_t process = 0;
+  /// A vector of bytes.
+  tensor_payload bytes;
+  /// Whether this chunk completes the snapshot.
+  bool last = false;
 };
-
-/// Announces a head failover. Processes must resend their unacknowledged
-/// reports.
-struct head_changed {};
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, sent_on_edge& x) {
@@ -160,13 +160,8 @@ typename Inspector::result_type inspect(Inspector& f, run_over& x) {
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, commit_ack& x) {
-  return f(caf::meta::type_name("commit_ack"), x.position, x.round);
-}
-
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, head_changed&) {
-  return f(caf::meta::type_name("head_changed"));
+typename Inspector::result_type inspect(Inspector& f, snapshot_chunk& x) {
+  return f(caf::meta::type_name("snapshot_chunk"), x.process, x.bytes, x.last);
 }
 
 } // namespace caps

@@ -134,23 +134,27 @@ namespace {
 
 /// Snapshots the state and releases buffered reports once all markers have
 /// arrived.
-void open_if_complete(coordinator_state& st) {
+void open_if_complete(coordinator_pointer self) {
+  auto& st = self->state;
   if (!st.gate.is_complete())
     return;
-  if (st.config.keep)
+  if (st.config.keep && !st.stopping) {
     st.config.keep(st);
+    if (st.config.membership)
+      self->send(st.config.membership, snapshot_marker{{}, st.gate.number()});
+  }
   st.gate.open();
 }
 
-/// Finished nodes are part of a run snapshot, but no longer handle the neighbor
-/// messages that would announce it.
-void send_marker_to_finished(coordinator_pointer self, int64_t state) {
+/// Finished and offline nodes are part of a run snapshot, but do not handle the
+/// neighbor messages that would announce it.
+void send_marker_to_inactive(coordinator_pointer self, int64_t state) {
   auto& st = self->state;
   if (state <= st.states)
     return;
   st.states = state;
   for (const auto& node : st.config.nodes)
-    if (!st.running.contains(node.id))
+    if (!st.running.contains(node.id) || !st.gate.expects(node.id))
       caf::anon_send(node.handle, snapshot_marker{{}, state});
 }
 
@@ -163,7 +167,7 @@ void leave(coordinator_pointer self, node_id id) {
     for (const auto& node : st.config.nodes)
       if (node.id == id)
         caf::anon_send(node.handle, snapshot_marker{{}, st.states});
-  open_if_complete(st);
+  open_if_complete(self);
 }
 
 /// Stops the workers once all servers have finished. Workers with a shared step
@@ -176,6 +180,26 @@ void end_workers(coordinator_pointer self) {
   for (const auto& node : st.config.nodes)
     if (runs(node.id))
       caf::anon_send(node.handle, stop_training{});
+}
+
+/// Starts the nodes, or lets restored nodes continue.
+void start_nodes(coordinator_pointer self) {
+  auto& st = self->state;
+  auto resumes = st.config.from != nullptr;
+  auto elapsed = -st.started;
+  st.started = self->clock().now().time_since_epoch() - elapsed;
+  st.config.observer->notify(run_started{});
+  if (resumes)
+    st.config.on_resume();
+  for (const auto& node : st.config.nodes)
+    if (resumes)
+      caf::anon_send(node.handle, resume_node{});
+    else
+      caf::anon_send(node.handle, start_training{});
+  if (st.config.membership)
+    self->send(st.config.membership, start_training{elapsed.count()});
+  if (st.running.empty()) // the snapshot was taken as the last node finished
+    flush(self);
 }
 
 /// Processes a node's report, or buffers it during barrier alignment. Reports
@@ -198,28 +222,16 @@ void receive_report(coordinator_pointer self, const T& x, F take) {
 coordinator_actor::behavior_type coordinator(coordinator_pointer self,
                                              coordinator_config config) {
   auto& st = self->state;
-  auto from = std::exchange(config.from, nullptr);
-  if (from)
-    st = *from;
+  if (config.from)
+    st = *config.from;
   else
     for (const auto& node : config.nodes)
       st.running.insert(node.id);
   st.gate.begin(config.nodes.size());
   st.config = std::move(config);
-  if (from && st.config.membership)
-    self->send(
-      st.config.membership,
-      start_training{
-        (self->clock().now().time_since_epoch() - st.started).count()});
   return {
-    [self](start_training) {
-      self->state.started = self->clock().now().time_since_epoch();
-      self->state.config.observer->notify(run_started{});
-      for (const auto& node : self->state.config.nodes)
-        caf::anon_send(node.handle, start_training{});
-      if (self->state.config.membership)
-        self->send(self->state.config.membership, start_training{});
-    },
+    [self](start_training) { start_nodes(self); },
+    [self](const node_view& x) { self->state.gate.change_view(x.live_nodes); },
     [self](const progress& x) {
       const auto& all = self->state.config;
       all.observer->notify(step_progress{x.stamp.source, x.stamp.step});
@@ -239,8 +251,8 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
     },
     [self](const snapshot_marker& x) {
       self->state.gate.mark(x);
-      send_marker_to_finished(self, x.number);
-      open_if_complete(self->state);
+      send_marker_to_inactive(self, x.number);
+      open_if_complete(self);
     },
     [self](const node_finished& x) {
       receive_report(self, x, [self](const node_finished& last) {

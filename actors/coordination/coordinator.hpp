@@ -36,8 +36,11 @@ struct coordinator_config {
   std::chrono::nanoseconds stop_timeout = std::chrono::seconds{5};
   /// Called with the coordinator's state at the cut of a run snapshot.
   std::function<void(coordinator_state&)> keep{};
-  /// State to resume from; null for a new run.
+  /// State to resume from on the real clock; null for a new run. Its `started`
+  /// is the elapsed time so far, negated.
   std::shared_ptr<const coordinator_state> from{};
+  /// Called when a restored run continues, to re-emit its earlier results.
+  std::function<void()> on_resume{};
 };
 
 struct coordinator_state {

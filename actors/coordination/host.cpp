@@ -1,5 +1,7 @@
 #include "actors/coordination/host.hpp"
 
+#include "messages/snapshot_chunks.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -41,20 +43,12 @@ host_actor::behavior_type host(host_pointer self, host_config config) {
       const auto& own = self->state.config;
       if (!std::exchange(self->state.introduced, true))
         send_peer_tables(own);
+      if (auto snapshot = std::exchange(self->state.snapshot, {});
+          !snapshot.empty())
+        own.restore(snapshot);
       caf::anon_send(own.hub, process_connected{own.process});
     },
-    [self](const commit_ack& x) {
-      if (const auto& forget = self->state.config.forget)
-        forget(x);
-    },
-    [self](head_changed) {
-      const auto& own = self->state.config;
-      if (own.resend_reports)
-        own.resend_reports();
-      // A process without peer tables has just resent its join request.
-      if (self->state.introduced)
-        caf::anon_send(own.hub, process_connected{own.process});
-    },
+    [self](const snapshot_chunk& x) { append_chunk(self->state.snapshot, x); },
     [self](const run_over& x) {
       auto& st = self->state;
       if (st.over)

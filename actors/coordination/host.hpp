@@ -7,6 +7,7 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include <functional>
+#include <string>
 
 namespace caps {
 
@@ -28,10 +29,9 @@ struct host_config {
   /// Called once, from the actor, when the run ends for this process. The text
   /// is set only if no other process can report the reason.
   std::function<void(const run_over&)> on_over;
-  /// Head failover hooks: discard acknowledged reports, and resend the
-  /// unacknowledged ones.
-  std::function<void(const commit_ack&)> forget{};
-  std::function<void()> resend_reports{};
+  /// Restores the local nodes from a serialized run snapshot, after they have
+  /// been sent their peer tables. Must not block.
+  std::function<void(const std::string& snapshot)> restore{};
 };
 
 struct host_state {
@@ -39,6 +39,8 @@ struct host_state {
   host_config config;
   /// Whether the nodes have been sent their peer tables.
   bool introduced = false;
+  /// The snapshot to resume from; empty in a new run.
+  std::string snapshot;
   bool over = false;
 };
 

@@ -1,6 +1,7 @@
 #include "actors/coordination/hub.hpp"
 
 #include "messages/error_code.hpp"
+#include "messages/snapshot_chunks.hpp"
 #include "models/base/options.hpp"
 
 #include <fmt/format.h>
@@ -30,6 +31,7 @@ void admit_process(hub_pointer self, const process_joined& x) {
   if (x.process >= all.size() || (st.started && !st.config.membership))
     return;
   st.joined[x.process] = x.pid;
+  st.snapshots.erase(x.process);
   auto problem = difference(st.config.identity, x.identity);
   if (!problem.empty()) {
     auto text = fmt::format("{} {}", name_of(st, x.process), problem);
@@ -40,30 +42,24 @@ void admit_process(hub_pointer self, const process_joined& x) {
       fail(self, text);
     return;
   }
-  if (st.started)
+  if (st.started) {
     caf::anon_send(all[x.process].host, all_joined{});
-  else if (st.joined.size() == all.size())
+    return;
+  }
+  if (st.config.snapshot_for)
+    send_snapshot(all[x.process].host, x.process,
+                  st.config.snapshot_for(x.process));
+  if (st.joined.size() == all.size())
     for (const auto& process : all)
       caf::anon_send(process.host, all_joined{});
 }
 
-/// Records that a process has resent its reports or is lost.
-void mark_resynced(hub_pointer self, uint32_t process) {
-  auto& st = self->state;
-  if (st.silent.erase(process) > 0 && st.silent.empty() && st.config.membership)
-    self->send(st.config.membership, head_changed{});
-}
-
-void request_resend(hub_pointer self) {
-  auto& st = self->state;
-  // Do not wait for a process that is still starting: it has nothing to resend.
-  for (const auto& [process, pid] : st.joined)
-    if (st.config.processes[process].participates)
-      st.silent.insert(process);
-  if (st.silent.empty() && st.config.membership)
-    self->send(st.config.membership, head_changed{});
-  for (const auto& process : st.config.processes)
-    caf::anon_send(process.host, head_changed{});
+void receive_chunk(hub_state& st, const snapshot_chunk& x) {
+  if (!st.config.on_snapshot)
+    return;
+  append_chunk(st.snapshots[x.process], x);
+  if (x.last)
+    st.config.on_snapshot(x.process, st.snapshots.extract(x.process).mapped());
 }
 
 void mark_connected(hub_pointer self, uint32_t process) {
@@ -74,7 +70,6 @@ void mark_connected(hub_pointer self, uint32_t process) {
     if (st.config.membership)
       self->send(st.config.membership,
                  process_rejoined{st.config.processes[process].nodes});
-    mark_resynced(self, process);
     return;
   }
   st.wired.insert(process);
@@ -96,7 +91,6 @@ void lose(hub_pointer self, const process_lost& x) {
   const auto& ids = st.config.processes[x.process].nodes;
   if (st.config.membership) {
     self->send(st.config.membership, nodes_lost{ids, text, x.silent});
-    mark_resynced(self, x.process);
     return;
   }
   text += fmt::format("; node{} {} lost", ids.size() > 1 ? "s" : "",
@@ -121,16 +115,6 @@ std::string text_of(const std::vector<std::string>& plugins) {
   return plugins.empty() ? "none" : fmt::format("{}", fmt::join(plugins, ", "));
 }
 
-/// Registers the processes that joined under a previous head.
-void adopt_joined_processes(hub_state& st) {
-  for (uint32_t i = 0; const auto& process : st.config.processes) {
-    if (process.pid)
-      st.joined[i] = *process.pid;
-    ++i;
-  }
-  st.started = !st.joined.empty();
-}
-
 } // namespace
 
 std::string difference(const run_identity& expected,
@@ -153,7 +137,6 @@ std::string difference(const run_identity& expected,
 
 hub_actor::behavior_type hub(hub_pointer self, hub_config config) {
   self->state.config = std::move(config);
-  adopt_joined_processes(self->state);
   self->delayed_send(self, self->state.config.join_timeout,
                      caf::timeout_atom::value);
   return {
@@ -178,11 +161,7 @@ hub_actor::behavior_type hub(hub_pointer self, hub_config config) {
         st.config.observer->notify(
           run_end{exit_code::interrupted, "interrupted"});
     },
-    [self](const commit_ack& x) {
-      for (const auto& process : self->state.config.processes)
-        caf::anon_send(process.host, x);
-    },
-    [self](head_changed) { request_resend(self); },
+    [self](const snapshot_chunk& x) { receive_chunk(self->state, x); },
     [self](const run_over& x) {
       for (const auto& process : self->state.config.processes)
         caf::anon_send(process.host, x);

@@ -6,9 +6,10 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
+#include <functional>
 #include <map>
-#include <optional>
 #include <set>
+#include <string>
 
 namespace caps {
 
@@ -20,11 +21,6 @@ struct process_entry {
   caf::actor host;
   /// Its nodes, by ascending id.
   std::vector<node_id> nodes;
-  /// Its PID, if it already joined under a previous head.
-  std::optional<int64_t> pid{};
-  /// Whether it has active nodes, and thus may hold reports that the previous
-  /// head did not replicate.
-  bool participates = true;
 };
 
 struct hub_config {
@@ -41,6 +37,11 @@ struct hub_config {
   run_observer* observer = nullptr;
   /// Timeout for all processes to join and connect their nodes.
   std::chrono::nanoseconds join_timeout = std::chrono::seconds{60};
+  /// Returns the serialized snapshot from which a process resumes; empty for a
+  /// new run.
+  std::function<std::string(uint32_t process)> snapshot_for{};
+  /// Receives a process's serialized share of a run snapshot; may be empty.
+  std::function<void(uint32_t process, const std::string&)> on_snapshot{};
 };
 
 struct hub_state {
@@ -53,9 +54,8 @@ struct hub_state {
   std::set<uint32_t> wired;
   /// Whether the coordinator has taken over.
   bool started = false;
-  /// After a failover: processes that have not yet resent their unacknowledged
-  /// reports.
-  std::set<uint32_t> silent;
+  /// The chunks of each process's current snapshot share so far.
+  std::map<uint32_t, std::string> snapshots;
 };
 
 /// The actor in the head process that waits for all worker processes to join
@@ -66,8 +66,7 @@ struct hub_state {
 ///      └──timeout, process_lost────────┴──────────── run ends ───────────┘
 ///
 /// The coordinator takes over once all nodes can reach each other. With elastic
-/// membership, processes may then leave and rejoin. If processes already joined
-/// under a previous head, the hub starts in the running state.
+/// membership, processes may then leave and rejoin.
 hub_actor::behavior_type hub(hub_actor::stateful_pointer<hub_state> self,
                              hub_config config);
 

@@ -3,20 +3,23 @@
 #include "actors/node/payload_tensor.hpp"
 #include "actors/node/serialized_state.hpp"
 #include "actors/observation/row_state.hpp"
+#include "messages/error_code.hpp"
+#include "models/base/exception_message.hpp"
 #include "models/consensus/distance.hpp"
+#include "models/io/state_archive.hpp"
 #include "models/kernels/device/thread_stream.hpp"
 #include "models/tensor/state_values.hpp"
 #include "models/training/evaluation.hpp"
 
 #include <ATen/ops/cat.h>
 
-#include "messages/error_code.hpp"
-#include "models/base/exception_message.hpp"
-#include <algorithm>
 #include <caf/send.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
 #include <cmath>
 #include <exception>
-#include <fmt/format.h>
 #include <limits>
 #include <type_traits>
 #include <utility>
@@ -194,7 +197,6 @@ void evaluator_state::handle_server_shard(const node_snapshot& x) {
   if (config.mean_model)
     row.mean_model = row.test;
   report_centralized(whole, row);
-  config.observer->notify(reports_complete{whole.position, closed_round});
 }
 
 void evaluator_state::report_centralized(const node_snapshot& x,
@@ -259,7 +261,6 @@ void evaluator_state::close_complete_positions() {
     close(position, record);
     closed_position = position;
     open.erase(open.begin());
-    config.observer->notify(reports_complete{closed_position, closed_round});
   }
 }
 
@@ -362,7 +363,6 @@ void evaluator_state::close_complete_rounds() {
       round_row{step, seconds(record.time), disagreement});
     closed_round = step;
     rounds.erase(rounds.begin());
-    config.observer->notify(reports_complete{closed_position, closed_round});
   }
 }
 
@@ -400,11 +400,8 @@ void evaluator_state::add_earlier_traffic(node_snapshot& x) {
 }
 
 void evaluator_state::take(const node_offline& x) {
-  if (x.counters_reset) {
-    auto& before = sent_before_reset[x.stamp.source]
-      = last_sent[x.stamp.source];
-    config.observer->notify(traffic_reset{x.stamp.source, before});
-  }
+  if (x.counters_reset)
+    sent_before_reset[x.stamp.source] = last_sent[x.stamp.source];
   auto last = reported[x.stamp.source];
   if (!config.servers.empty() || !offline.insert(x.stamp.source).second)
     return;
@@ -462,6 +459,16 @@ void evaluator_state::visit_state(state_visitor& visitor,
   visit_value(visitor, "closed_epoch", closed_position);
   visit_value(visitor, "closed_round", closed_round);
   visit_map(visitor, "accounts", edge_counters, visit_edges);
+  auto visit_traffic = [&](traffic_counters& x) {
+    visit_value(visitor, "bytes", x.bytes);
+    visit_value(visitor, "messages", x.messages);
+    visit_edges(x.edges);
+  };
+  visit_added(visitor, "availability", [&] {
+    sent("offline", offline);
+    visit_map(visitor, "last_sent", last_sent, visit_traffic);
+    visit_map(visitor, "sent_before_reset", sent_before_reset, visit_traffic);
+  });
 }
 
 // -- flushing and barrier alignment -------------------------------------------
@@ -534,9 +541,12 @@ evaluator_actor::behavior_type evaluator(evaluator_pointer self,
     },
     [self](const node_offline& x) {
       self->state.take(x);
-      self->state.gate.leave(x.stamp.source);
+      // Under elastic membership, a view follows and the node may return.
+      if (!self->state.config.tracks_counter_resets)
+        self->state.gate.leave(x.stamp.source);
       open_if_complete(self->state);
     },
+    [self](const node_view& x) { self->state.gate.change_view(x.live_nodes); },
     [self](const node_online& x) { self->state.take(x); },
     [self](caf::flush_atom) -> caf::ok_atom {
       self->state.gate.open();

@@ -9,7 +9,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <iterator>
 #include <optional>
 #include <string>
 #include <utility>
@@ -26,13 +25,58 @@ const caf::actor& membership_state::handle_of(node_id id) const {
   return config.nodes[static_cast<size_t>(id)].handle;
 }
 
-void membership_state::run_after(duration delay, std::function<void()> f) {
-  timers.emplace(now() + delay, std::move(f));
+void membership_state::schedule(const membership_timer& x) {
+  timers.emplace(now() + x.delay, x);
   arm();
 }
 
+void membership_state::expire(const membership_timer& x) {
+  auto id = x.node;
+  auto pause = paused.find(id);
+  switch (x.what) {
+    case membership_timer::action::restart:
+      readmit(id);
+      return;
+    case membership_timer::action::end_pause:
+      if (pause != paused.end() && pause->second != x.number)
+        return; // superseded by a later pause
+      paused.erase(id);
+      caf::anon_send(handle_of(id), resume_node{});
+      return;
+    case membership_timer::action::detect_pause:
+      if (pause != paused.end() && pause->second == x.number)
+        evict_unresponsive(id, x.delay);
+      return;
+    case membership_timer::action::heal_partition:
+      heal_partition(x.number);
+      return;
+    case membership_timer::action::detect_partition:
+      if (auto detected = partitions.detect(x.number))
+        change_after_failure(detected->describe("lost contact"), x.delay);
+      return;
+    case membership_timer::action::await_server:
+      // A later outage has its own timer.
+      if (!(joined_in.contains(id) && joined_in.at(id) > x.number)
+          && nodes[static_cast<size_t>(id)] == member_status::offline)
+        fail(id, fmt::format("parameter server {} did not rejoin within {}", id,
+                             to_text(x.delay)));
+      return;
+    case membership_timer::action::await_workers:
+      if (isolated_since == x.number)
+        fail(id, fmt::format(
+                   "parameter server {} has had no reachable worker for {}", id,
+                   to_text(x.delay)));
+      return;
+    case membership_timer::action::await_bounds:
+      if (proposing && attempt == x.number)
+        for (auto silent : std::exchange(awaited, {}))
+          evict_unresponsive(silent, x.delay);
+      return;
+  }
+}
+
 void membership_state::arm() {
-  auto next = faults ? faults->next() : std::nullopt;
+  auto next = faults->next();
   if (!timers.empty() && (!next || timers.begin()->first < *next))
     next = timers.begin()->first;
   if (!next || (armed && *armed <= *next))
@@ -48,10 +92,9 @@ void membership_state::tick() {
     auto at = faults->next();
     if (!timers.empty() && timers.begin()->first <= now()
         && (!at || timers.begin()->first <= *at)) {
-      auto f = std::move(timers.begin()->second);
-      timers.erase(timers.begin());
-      f();
+      expire(timers.extract(timers.begin()).mapped());
     } else if (at && *at <= now()) {
+      ++injected_faults;
       inject_fault(faults->take());
     } else {
       break;
@@ -71,15 +114,39 @@ void membership_state::initialize(membership_config settings) {
                       [](node_id, node_id) { return false; });
   senders.resize(nodes.size());
   record_senders();
-  if (config.past)
-    restore(*config.past);
+  faults.emplace(rules.faults, config.seed);
+  if (config.from) {
+    static_cast<membership_record&>(*this) = *config.from;
+    armed.reset();
+  }
+}
+
+void membership_state::attach(caf::actor head, duration start_time) {
+  coordinator = std::move(head);
+  started = start_time;
+  for (int64_t i = 0; i < injected_faults && faults->next(); ++i)
+    faults->take();
 }
 
 void membership_state::start(caf::actor head, duration elapsed) {
-  coordinator = std::move(head);
-  started = self->clock().now().time_since_epoch() - elapsed;
-  faults.emplace(config.rules->faults, config.seed);
+  attach(std::move(head), self->clock().now().time_since_epoch() - elapsed);
+  announce_members();
+  // When a run resumes, all of its processes are up.
+  process_rejoined all;
+  for (const auto& [id, x] : unreachable)
+    all.nodes.push_back(id);
+  readmit(all);
   arm();
+}
+
+bool membership_state::is_settled() const {
+  auto is_changing = [](member_status x) {
+    return x == member_status::joining || x == member_status::rejoining
+           || x == member_status::leaving;
+  };
+  return !stopped && !proposing && ending.empty() && paused.empty()
+         && suspected.empty() && draining.empty() && partitions.empty()
+         && std::ranges::none_of(nodes, is_changing);
 }
 
 // -- faults -------------------------------------------------------------------
@@ -117,23 +184,16 @@ void membership_state::inject_fault(const fault& x, node_id id) {
       lose(id, returns ? member_status::offline : member_status::gone,
            fmt::format("node {} crashed", id));
       if (returns)
-        run_after(*x.lasts, [this, id] { readmit(id); });
+        schedule({membership_timer::action::restart, id, 0, *x.lasts});
       return;
     }
     case fault_kind::pause:
       if (!paused.emplace(id, ++pauses).second)
         return;
       caf::anon_send(handle_of(id), pause_node{});
-      run_after(*x.lasts, [this, id, pause = pauses] {
-        if (auto i = paused.find(id); i != paused.end() && i->second != pause)
-          return; // superseded by a later pause
-        paused.erase(id);
-        caf::anon_send(handle_of(id), resume_node{});
-      });
-      run_after(config.rules->deadline, [this, id, pause = pauses] {
-        if (auto i = paused.find(id); i != paused.end() && i->second == pause)
-          evict_unresponsive(id, config.rules->deadline);
-      });
+      schedule({membership_timer::action::end_pause, id, pauses, *x.lasts});
+      schedule({membership_timer::action::detect_pause, id, pauses,
+                config.rules->deadline});
       return;
     case fault_kind::leave:
       status = member_status::leaving;
@@ -194,6 +254,25 @@ void membership_state::handle_rejoin_request(node_id id) {
   stateless.insert(id);
   it = member_status::rejoining;
   change(fmt::format("node {} has no saved state", id));
+}
+
+void membership_state::handle_rejected_update(const update_rejected& x) {
+  auto id = x.stamp.source;
+  auto& status = nodes[static_cast<size_t>(id)];
+  if (stopped)
+    return;
+  // Servers can restore a worker even if it is their only one.
+  auto others
+    = count_training_nodes() - (status == member_status::member ? 1 : 0);
+  auto needs_others = config.servers.empty() || (x.permanent && !any_offline());
+  if (needs_others && others < config.rules->min_nodes) {
+    fail(no_node, x.text, error_code::diverged);
+    return;
+  }
+  lose(id, x.permanent ? member_status::gone : member_status::offline,
+       fmt::format("node {} rejected a non-finite update", id));
+  if (!x.permanent)
+    readmit(id);
 }
 
 void membership_state::lose(const nodes_lost& x) {
@@ -296,14 +375,8 @@ membership_state::duration membership_state::rejoin_timeout() const {
 }
 
 void membership_state::await_server(node_id id) {
-  auto timeout = rejoin_timeout();
-  run_after(timeout, [this, id, timeout, lost_in = number] {
-    // A later outage has its own timer.
-    auto rejoined = joined_in.contains(id) && joined_in.at(id) > lost_in;
-    if (!rejoined && nodes[static_cast<size_t>(id)] == member_status::offline)
-      fail(id, fmt::format("parameter server {} did not rejoin within {}", id,
-                           to_text(timeout)));
-  });
+  schedule(
+    {membership_timer::action::await_server, id, number, rejoin_timeout()});
 }
 
 void membership_state::declare_dead(node_id id, const std::string& text) {
@@ -330,12 +403,20 @@ void membership_state::evict_unresponsive(node_id id, duration silent) {
 }
 
 /// Ends the run.
-void membership_state::fail(node_id id, const std::string& text) {
+void membership_state::fail(node_id id, const std::string& text,
+                            error_code code) {
   stopped = true;
   caf::anon_send(coordinator,
-                 node_failed{{id, 0, 0, 0},
-                             static_cast<uint8_t>(error_code::node_lost),
-                             text});
+                 node_failed{{id, 0, 0, 0}, static_cast<uint8_t>(code), text});
+}
+
+int64_t membership_state::count_training_nodes() const {
+  int64_t result = 0;
+  for (size_t i = 0; i < nodes.size(); ++i)
+    if (nodes[i] == member_status::member
+        || nodes[i] == member_status::finished)
+      result += config.servers.contains(static_cast<node_id>(i)) ? 0 : 1;
+  return result;
 }
 
 bool membership_state::any_offline() const {
@@ -359,11 +440,7 @@ bool membership_state::check_min_nodes() {
   // Every node has already reported its own end.
   if (std::ranges::count(nodes, member_status::gone) == std::ssize(nodes))
     return false;
-  int64_t left = 0;
-  for (size_t i = 0; i < nodes.size(); ++i)
-    if (nodes[i] == member_status::member
-        || nodes[i] == member_status::finished)
-      left += config.servers.contains(static_cast<node_id>(i)) ? 0 : 1;
+  auto left = count_training_nodes();
   auto least = config.rules->min_nodes;
   // Servers hold the training state, so they can wait for workers to rejoin.
   if (left >= least || (least == 1 && !config.servers.empty() && any_offline()))
@@ -420,13 +497,10 @@ void membership_state::start_partition(const fault& x) {
   network_partition added{x.nodes, x.edge};
   auto id = partitions.add(added);
   broadcast_partition(added, true);
-  run_after(config.rules->deadline, [this, id] {
-    if (auto detected = partitions.detect(id))
-      change_after_failure(detected->describe("lost contact"),
-                           config.rules->deadline);
-  });
+  schedule({membership_timer::action::detect_partition, no_node, id,
+            config.rules->deadline});
   if (x.lasts)
-    run_after(*x.lasts, [this, id] { heal_partition(id); });
+    schedule({membership_timer::action::heal_partition, no_node, id, *x.lasts});
 }
 
 void membership_state::heal_partition(int64_t id) {
@@ -486,13 +560,8 @@ void membership_state::watch_isolated_server() {
   if (!server || isolated_since)
     return;
   isolated_since = number;
-  auto timeout = rejoin_timeout();
-  run_after(timeout, [this, timeout, since = number, id = *server] {
-    if (isolated_since == since)
-      fail(id,
-           fmt::format("parameter server {} has had no reachable worker for {}",
-                       id, to_text(timeout)));
-  });
+  schedule({membership_timer::action::await_workers, *server, number,
+            rejoin_timeout()});
 }
 
 void membership_state::stop_partitioned_workers(node_id server) {
@@ -514,8 +583,7 @@ void membership_state::change(const std::string& cause, duration ago) {
   }
   happened = std::min(happened, then);
   causes.push_back(cause);
-  if (!awaiting_reports)
-    propose();
+  propose();
 }
 
 void membership_state::change_after_failure(const std::string& cause,
@@ -543,12 +611,8 @@ void membership_state::propose() {
   }
   send_proposals(number + 1);
   auto timeout = config.proposal_timeout.value_or(config.rules->deadline);
-  run_after(timeout, [this, timeout, this_attempt = ++attempt] {
-    if (!proposing || attempt != this_attempt)
-      return;
-    for (auto id : std::exchange(awaited, {}))
-      evict_unresponsive(id, timeout);
-  });
+  schedule(
+    {membership_timer::action::await_bounds, no_node, ++attempt, timeout});
 }
 
 /// Lists all lost nodes, since a node that lags a view behind may wait for a
@@ -745,9 +809,8 @@ void membership_state::commit() {
                        }));
   record_senders();
   std::vector<node_id> members{participants.begin(), participants.end()};
-  // Report before sending: after a failover, the new head must know every view
-  // that any node knows.
   report_view(members);
+  announce_members();
   for (size_t i = 0; i < nodes.size(); ++i) {
     auto id = static_cast<node_id>(i);
     if (!participants.contains(id) && nodes[i] != member_status::leaving
@@ -770,53 +833,18 @@ void membership_state::report_view(const std::vector<node_id>& members) {
     number,      now(),
     detected_at, from_step,
     members,     fmt::format("{}", fmt::join(std::exchange(causes, {}), "; "))};
-  std::ranges::copy_if(members, std::back_inserter(x.begun),
-                       [this](node_id id) { return begins(id); });
-  x.donors = donors;
   x.happened = happened;
   x.after_failure = std::exchange(after_failure, false);
   config.observer->notify(x);
 }
 
-// -- failover -----------------------------------------------------------------
-
-void membership_state::restore(const membership_history& x) {
-  awaiting_reports = true;
-  edges_before = edges;
-  for (const auto& view : x.views) {
-    number = view.number;
-    from_step = view.from_step;
-    for (auto id : view.begun)
-      joined_in[id] = number;
-    donors = view.donors;
-    edges_before = std::exchange(
-      edges, edges_among(config.rules->graph,
-                         {view.live_nodes.begin(), view.live_nodes.end()},
-                         [](node_id, node_id) { return false; }));
-  }
-  for (size_t i = 0; i < nodes.size(); ++i) {
-    auto id = static_cast<node_id>(i);
-    if (x.ended.contains(id)) {
-      nodes[i] = member_status::finished;
-    } else if (!x.views.empty()
-               && std::ranges::count(x.views.back().live_nodes, id) == 0) {
-      nodes[i] = member_status::offline;
-      unreachable[id] = {"", true};
-    } else if (donors.contains(id)) {
-      nodes[i] = member_status::joining;
-    }
-  }
-}
-
-void membership_state::take_over() {
-  if (!std::exchange(awaiting_reports, false))
-    return;
-  if (const auto& views = config.past->views; !views.empty())
-    for (const auto& members = views.back().live_nodes; auto id : members)
-      caf::anon_send(
-        handle_of(id),
-        view_of(id, members, edges_before[static_cast<size_t>(id)]));
-  change("the head process failed and another process took over");
+void membership_state::announce_members() const {
+  auto members = live_nodes();
+  node_view x;
+  x.number = number;
+  x.live_nodes.assign(members.begin(), members.end());
+  caf::anon_send(coordinator, x);
+  caf::anon_send(config.evaluator, x);
 }
 
 // -- the actor ----------------------------------------------------------------
@@ -859,7 +887,11 @@ membership(membership_actor::stateful_pointer<membership_state> self,
       auto& step = self->state.steps[x.stamp.source];
       step = std::max(step, x.stamp.step);
     },
-    [self](head_changed) { self->state.take_over(); },
+    [self](const update_rejected& x) { self->state.handle_rejected_update(x); },
+    [self](const snapshot_marker& x) {
+      if (const auto& keep = self->state.config.keep)
+        keep(self->state, x.number);
+    },
     [self](stop_training) { self->state.stop(); },
     [self](caf::tick_atom) { self->state.tick(); },
   };

@@ -1,10 +1,10 @@
 #pragma once
 
 #include "actors/membership/fault_schedule.hpp"
-#include "actors/membership/partition_set.hpp"
-#include "actors/membership/view_graph.hpp"
+#include "actors/membership/membership_record.hpp"
 #include "actors/observation/run_observer.hpp"
 #include "messages/actors.hpp"
+#include "messages/error_code.hpp"
 
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
@@ -37,17 +37,9 @@ struct membership_rules {
   int64_t min_nodes = 1;
   /// Whether rejoining nodes restore their own saved state.
   bool restore_own_state = false;
-  /// Whether a standby process takes over if the head fails.
-  bool standby = false;
 };
 
-/// The history from which membership is rebuilt after a head failover.
-struct membership_history {
-  /// All views, in order.
-  std::vector<view_row> views;
-  /// Nodes that have made their last step.
-  std::set<node_id> ended;
-};
+struct membership_state;
 
 struct membership_config {
   std::shared_ptr<const membership_rules> rules;
@@ -64,58 +56,36 @@ struct membership_config {
   /// Timeout for replies to a proposal; defaults to
   /// `membership_rules::deadline`. Set when failures are detected elsewhere.
   std::optional<std::chrono::nanoseconds> proposal_timeout{};
-  /// Receives `node_offline` on behalf of nodes that cannot send it.
+  /// Receives views, and `node_offline` on behalf of nodes that cannot send it.
   caf::actor evaluator{};
   /// Called once the nodes of a draining process have left the view.
   std::function<void(uint32_t process)> released{};
-  /// History to resume from after a failover; null for a new run.
-  std::shared_ptr<const membership_history> past{};
+  /// Called with the actor's state and the number of a run snapshot, after the
+  /// coordinator has been saved.
+  std::function<void(membership_state&, int64_t number)> keep{};
+  /// State to resume from on the real clock; null for a new run.
+  std::shared_ptr<const membership_record> from{};
   /// Outlives the membership actor.
   run_observer* observer = nullptr;
 };
 
-/// The membership status of a node.
-enum class member_status : uint8_t {
-  /// An active member.
-  member,
-  /// In the latest view, but waiting for its donor's state.
-  joining,
-  /// Offline; may rejoin.
-  offline,
-  /// Online again and waiting for admission.
-  rejoining,
-  /// A member until the next view takes effect.
-  leaving,
-  /// Has made its last step, or has left.
-  finished,
-  /// Permanently removed.
-  gone,
-};
-
-struct membership_state {
+struct membership_state : membership_record {
   static inline const char* name = "membership";
 
   explicit membership_state(membership_actor::pointer itself) : self(itself) {}
 
   using duration = std::chrono::nanoseconds;
 
-  /// A node whose process has exited or is lost.
-  struct unreachable_node {
-    /// Why the process ended.
-    std::string text;
-    /// Whether the node rejoins as soon as it is reachable.
-    bool returns = false;
-  };
-
   void initialize(membership_config settings);
-  /// Rebuilds the state of the previous head's membership actor.
-  void restore(const membership_history& x);
-  /// Called when the coordinator starts the run, or takes it over `elapsed`
-  /// after its start.
+  /// Called when the coordinator starts the run, or resumes it `elapsed` after
+  /// its start.
   void start(caf::actor head, duration elapsed);
-  /// Completes a failover once all processes have resent their reports. Resends
-  /// the last view, which some nodes may still be waiting for.
-  void take_over();
+  /// Continues from a restored `membership_record`.
+  /// @param start_time clock time at which the run started
+  void attach(caf::actor head, duration start_time);
+  /// Whether the `membership_record` is the whole state: no view change, join,
+  /// pause or partition is in progress.
+  bool is_settled() const;
   void tick();
 
   // -- faults -----------------------------------------------------------------
@@ -152,6 +122,7 @@ struct membership_state {
   void readmit(node_id id);
   /// Handles a node's request to rejoin with a donor's state.
   void handle_rejoin_request(node_id id);
+  void handle_rejected_update(const update_rejected& x);
   void abandon_offline_nodes();
   /// Stops the workers that are partitioned from a finished server.
   void stop_partitioned_workers(node_id server);
@@ -159,10 +130,13 @@ struct membership_state {
   void declare_dead(node_id id, const std::string& text);
   /// Stops view changes and declares unreachable nodes dead.
   void stop();
+  /// Number of workers or peers that hold the training state.
+  int64_t count_training_nodes() const;
   bool check_min_nodes();
   /// Whether any node may still rejoin.
   bool any_offline() const;
-  void fail(node_id id, const std::string& text);
+  void fail(node_id id, const std::string& text,
+            error_code code = error_code::node_lost);
   std::set<node_id> live_nodes() const;
 
   // -- view agreement ---------------------------------------------------------
@@ -180,6 +154,8 @@ struct membership_state {
   void handle_bound(const view_bound& x);
   void commit();
   void report_view(const std::vector<node_id>& members);
+  /// Tells the coordinator and the evaluator which nodes are in the view.
+  void announce_members() const;
   node_id donor_of(node_id id) const;
   /// Whether the node sends nothing until the next view.
   bool is_missing(node_id id) const;
@@ -195,8 +171,8 @@ struct membership_state {
   node_view view_of(node_id id, const std::vector<node_id>& live_nodes,
                     const node_edges& before) const;
 
-  /// Runs `f` once, `delay` after now.
-  void run_after(duration delay, std::function<void()> f);
+  void schedule(const membership_timer& x);
+  void expire(const membership_timer& x);
   void arm();
   duration now() const;
   const caf::actor& handle_of(node_id id) const;
@@ -205,39 +181,19 @@ struct membership_state {
   membership_config config;
   caf::actor coordinator;
   std::optional<fault_schedule> faults;
-  std::vector<member_status> nodes;
-  std::vector<node_edges> edges;
-  /// Each node's in-neighbors over all views, since a node may lag several
-  /// views behind.
-  std::vector<std::set<node_id>> senders;
   /// Nodes removed from the view that may still have steps to make before
   /// leaving.
   std::set<node_id> ending;
-  /// The view in which each node last joined.
-  std::map<node_id, int64_t> joined_in;
   /// The state donor of each joining node; the node itself if it restores its
   /// own state.
   std::map<node_id, node_id> donors;
-  /// Nodes that turned out to have no saved state.
-  std::set<node_id> stateless;
   /// Paused nodes and the sequence number of their pause.
   std::map<node_id, int64_t> paused;
-  int64_t pauses = 0;
   /// Evicted nodes that may be alive and unaware of their eviction.
   std::set<node_id> suspected;
-  /// Nodes whose process has exited or is lost.
-  std::map<node_id, unreachable_node> unreachable;
   /// Processes that have asked to leave, with their nodes.
   std::map<uint32_t, std::vector<node_id>> draining;
-  /// The last reported step of each worker.
-  std::map<node_id, int64_t> steps;
-  partition_set partitions;
-  /// The view since which a server has had no reachable worker.
-  std::optional<int64_t> isolated_since;
 
-  /// Number and first step of the latest view.
-  int64_t number = 0;
-  int64_t from_step = 0;
   /// Changes since the latest view, and when the first was detected and
   /// occurred.
   std::vector<std::string> causes;
@@ -245,20 +201,13 @@ struct membership_state {
   duration happened{0};
   /// Whether a failure is among `causes`.
   bool after_failure = false;
-  /// The edges of the previous view.
-  std::vector<node_edges> edges_before;
-  /// Whether processes are still resending reports after a failover.
-  bool awaiting_reports = false;
-  /// The proposal in progress: its attempt number, the outstanding replies and
-  /// the largest step bound so far.
+  /// The proposal in progress: its outstanding replies and the largest step
+  /// bound so far.
   bool proposing = false;
-  int64_t attempt = 0;
   std::set<node_id> awaited;
   int64_t bound = 0;
 
   duration started{0};
-  std::multimap<duration, std::function<void()>> timers;
-  std::optional<duration> armed;
   bool stopped = false;
 };
 

@@ -56,6 +56,12 @@ public:
 
   void clear_drops() { undetected_.clear(); }
 
+  /// Whether no partition is active or awaits a view.
+  bool empty() const noexcept { return active_.empty() && undetected_.empty(); }
+
+  /// The id that `add` returns next, which is all the state of an empty set.
+  int64_t& next_id() noexcept { return next_id_; }
+
 private:
   std::map<int64_t, network_partition> active_;
   std::vector<network_partition> undetected_;

@@ -60,21 +60,15 @@ public:
              : 0;
   }
 
-  /// Forwards to `event_sink::save_node`.
-  void save_node(std::string state, bool computes) {
-    last_snapshot_ = event_->ticket.states;
-    sink_->save_node(id_, std::move(state), computes);
+  /// Whether the node has yet to be saved for run snapshot `number`.
+  bool lacks_snapshot(int64_t number) const noexcept {
+    return sink_ != nullptr && number > last_snapshot_;
   }
 
-  /// Passes the state returned by `whole()` to
-  /// `event_sink::save_finished_node`, unless the node was already saved for
-  /// snapshot `number`.
-  template <class F>
-  void save_finished_node(int64_t number, F whole) {
-    if (sink_ == nullptr || number <= last_snapshot_)
-      return;
-    last_snapshot_ = number;
-    sink_->save_finished_node(id_, number, whole());
+  /// Forwards to `event_sink::save_node`.
+  void save_node(saved_node x) {
+    last_snapshot_ = x.number;
+    sink_->save_node(std::move(x));
   }
 
   /// Clock time of the current event; constant until the next event.

@@ -213,6 +213,8 @@ void gradient_runner::visit_state(state_visitor& visitor,
   visit_value(visitor, "gradients", begun_);
   visit_random(visitor, "compute stream", time_stream_);
   visit_random(visitor, "dropout stream", dropout_stream_);
+  if (environment_->shared)
+    visitor.integers("members", members_);
   if (sampler_ && environment_->shared)
     visit_assignment(visitor);
   if (sampler_)

@@ -7,6 +7,7 @@
 #include "models/base/exception_message.hpp"
 #include "models/base/options.hpp"
 #include "models/io/state_archive.hpp"
+#include "models/kernels/norms.hpp"
 #include "models/tensor/random_state.hpp"
 #include "models/tensor/state_values.hpp"
 #include "models/training/finite.hpp"
@@ -33,6 +34,9 @@ const event_origin unknown_origin;
 
 /// Placeholder content for events that are not messages from other nodes.
 const caf::message no_message;
+
+/// How often a node is restored after a non-finite gradient before it gives up.
+constexpr int64_t restorations_max = 3;
 
 /// Whether a paused node defers this message.
 bool waits_for_resume(const caf::type_erased_tuple& content) {
@@ -121,7 +125,8 @@ caf::behavior node::make_behavior() {
       if (environment_->events != nullptr)
         environment_->events->end_edge(x.stamp.source, id());
     },
-    [this](const snapshot_marker& x) { save_after_finish(x.number); },
+    [this](const snapshot_marker& x) { save_while_inactive(x.number); },
+    [this](resume_node) { end_pause(); },
   };
   if (environment_->is_elastic)
     own_messages_ = own_messages_.or_else(membership_messages());
@@ -167,6 +172,8 @@ std::vector<waiting> node::waits() const {
 
 bool node::visit_state(state_visitor& visitor) {
   gradients_.wait();
+  if (environment_->is_elastic)
+    visit_membership(visitor);
   visit_value(visitor, "phase", phase_);
   visit_value(visitor, "sequence", sequence_);
   visit_value(visitor, "started", started_);
@@ -177,14 +184,49 @@ bool node::visit_state(state_visitor& visitor) {
   gradients_.visit_state(visitor, home_system(), parameters());
   outbox_.visit_state(visitor);
   batch_metrics_.visit_state(visitor);
-  // Pending views and their deferred messages are not saved.
-  return protocol_.visit_state(visitor) && !environment_->is_elastic;
+  return protocol_.visit_state(visitor);
+}
+
+void node::visit_membership(state_visitor& visitor) {
+  visitor.enter("membership");
+  auto view = views_.number();
+  views_.visit_state(visitor, home_system(), node_config_);
+  auto added = outbox_.added_links();
+  visit_serialized(visitor, "added_links", added);
+  if (views_.number() != view) {
+    auto is_unknown = [this](node_id x) { return x < 0 || x >= nodes(); };
+    if (std::ranges::any_of(added, is_unknown)
+        || std::ranges::any_of(out_neighbors(), is_unknown)
+        || std::ranges::any_of(in_neighbors(), is_unknown, &neighbor::id))
+      throw input_error("the snapshot has an edge to an unknown node");
+    outbox_.extend(added, resolve_peer_, node_config_.links,
+                   node_config_.new_link);
+    // The protocol has state for each of the restored neighbors.
+    protocol_.make(environment_->protocol, *this);
+  }
+  visit_nested(visitor, "stalls", stalls_);
+  visit_value(visitor, "lost_state", lost_state_);
+  visit_value(visitor, "rejected_updates", rejected_updates_);
+  if (const auto& store = environment_->states) {
+    auto checkpoint = store->find(id()).value_or("");
+    visitor.bytes("checkpoint", checkpoint);
+    if (!checkpoint.empty())
+      store->keep(id(), std::move(checkpoint));
+  }
+  visitor.leave();
+}
+
+bool node::is_settled() const noexcept {
+  auto job = gradients_.in_progress();
+  return phase_ == phase::finished
+         || (views_.is_settled() && !paused_ && deferred_.empty()
+             && !compute_held_ && !outbox_.is_partitioned()
+             && (job == nullptr || !job->abandoned));
 }
 
 bool node::is_config_current() const noexcept {
   return phase_ == phase::finished
-         || (phase_ == phase::training
-             && applied_config_ == environment_->changed);
+         || (phase_ != phase::idle && applied_config_ == environment_->changed);
 }
 
 // -- lifecycle ----------------------------------------------------------------
@@ -325,8 +367,18 @@ void node::use_gradient() {
   auto job = gradients_.take();
   auto summary = job->summary;
   if (!std::isfinite(summary.loss)) {
-    diverge(fmt::format("training loss is {} at step {}", to_text(summary.loss),
-                        step() + 1));
+    auto how = fmt::format("training loss is {} at step {}",
+                           to_text(summary.loss), step() + 1);
+    if (environment_->is_elastic)
+      reject_update(how);
+    else
+      diverge(how);
+    return;
+  }
+  if (const auto& values = job->tensors.gradient;
+      environment_->is_elastic
+      && !std::isfinite(caps::norm(values, {0, values.numel()}))) {
+    reject_update(fmt::format("gradient is not finite at step {}", step() + 1));
     return;
   }
   job->commit(parameters());
@@ -469,20 +521,27 @@ void node::report_results(node_reporter::trigger when) {
   reporter_.send_metrics(std::move(metrics));
 }
 
-std::string node::serialize_state() {
-  state_writer writer;
-  return visit_state(writer) ? to_safetensors(writer.contents())
-                             : std::string{};
+void node::save(int64_t number) {
+  saved_node result{id(), number, is_settled()};
+  if (state_writer writer; result.is_settled && visit_state(writer))
+    result.state = to_safetensors(writer.contents());
+  if (phase_ == phase::training) {
+    result.computes = gradients_.in_progress() != nullptr;
+    result.view = views_.number();
+    for (const auto& x : in_neighbors())
+      result.senders.push_back(x.id);
+  }
+  events_.save_node(std::move(result));
 }
 
 void node::save_for_run_snapshot(int64_t number) {
-  events_.save_node(serialize_state(), gradients_.in_progress() != nullptr);
+  save(number);
   reporter_.send_marker({{id(), step(), sequence_, 0}, number});
 }
 
-void node::save_after_finish(int64_t number) {
-  if (phase_ == phase::finished)
-    events_.save_finished_node(number, [this] { return serialize_state(); });
+void node::save_while_inactive(int64_t number) {
+  if (phase_ != phase::training && events_.lacks_snapshot(number))
+    save(number);
 }
 
 void node::announce_end() {
@@ -538,11 +597,24 @@ void node::fail(error_code code, const std::string& text) {
   failure_ = node_failed{{}, static_cast<uint8_t>(code), text};
 }
 
+std::string node::divergence_text(const std::string& how) const {
+  return fmt::format(
+    "node {} diverged: its {}; a smaller optimizer.lr usually helps", id(),
+    how);
+}
+
 void node::diverge(const std::string& how) {
-  fail(error_code::diverged,
-       fmt::format("node {} diverged: its {}; a smaller optimizer.lr usually "
-                   "helps",
-                   id(), how));
+  fail(error_code::diverged, divergence_text(how));
+}
+
+void node::reject_update(const std::string& how) {
+  auto permanent = ++rejected_updates_ > restorations_max;
+  go_offline(fmt::format("node {} rejects its update: its {}", id(), how));
+  caf::anon_send(membership_, update_rejected{next_stamp(), permanent,
+                                              divergence_text(how)});
+  if (permanent)
+    report_crash(fmt::format("node {} is evicted after {} non-finite updates",
+                             id(), rejected_updates_));
 }
 
 void node::conclude() {
@@ -587,17 +659,19 @@ void node::crash_permanently(const std::string& why) {
   if (phase_ == phase::finished)
     return;
   // The other nodes' protocols are not notified: they must detect the crash.
-  handle({.kind = event_kind::crash}, {}, [&] {
-    auto text = why.empty() ? crash_text() : why;
-    if (events_.is_traced())
-      events_.note(true, text);
-    report_results(node_reporter::trigger::crash);
-    reporter_.record_weights(snapshot_reason::end);
-    phase_ = phase::finished;
-    announce_end();
-    reporter_.send_end(
-      node_failed{{}, static_cast<uint8_t>(error_code::node_crashed), text});
-  });
+  handle({.kind = event_kind::crash}, {},
+         [&] { report_crash(why.empty() ? crash_text() : why); });
+}
+
+void node::report_crash(const std::string& text) {
+  if (events_.is_traced())
+    events_.note(true, text);
+  report_results(node_reporter::trigger::crash);
+  reporter_.record_weights(snapshot_reason::end);
+  phase_ = phase::finished;
+  announce_end();
+  reporter_.send_end(
+    node_failed{{}, static_cast<uint8_t>(error_code::node_crashed), text});
 }
 
 // -- membership ---------------------------------------------------------------
@@ -610,7 +684,6 @@ caf::message_handler node::membership_messages() {
     [this](pause_node) {
       paused_ = phase_ == phase::training || phase_ == phase::offline;
     },
-    [this](resume_node) { end_pause(); },
     [this](abandon_training) {
       if (phase_ == phase::offline)
         crash_permanently(fmt::format(

@@ -62,8 +62,18 @@ public:
   /// requires a node with the same configuration that has its `peer_table` and
   /// has not started. A pending gradient is awaited and saved as completed.
   /// In-flight messages and timers are not included.
+  /// @pre `is_settled()`
   /// @returns whether the state is complete; protocols need not support this
   bool visit_state(state_visitor& visitor);
+
+  /// Whether no view change, pause or partition involves the node.
+  bool is_settled() const noexcept;
+
+  /// Makes a restored node buffer its messages until `resume_node`.
+  void pause() noexcept { paused_ = phase_ != phase::finished; }
+
+  /// Makes a node that has not started wait for admission when it starts.
+  void mark_absent() noexcept { node_config_.absent = true; }
 
   /// Saves or restores the outgoing links. Restoring requires that the node has
   /// its `peer_table`.
@@ -176,6 +186,10 @@ private:
   /// Fails with a divergence error; `how` is the symptom, such as "training
   /// loss is nan".
   void diverge(const std::string& how);
+  std::string divergence_text(const std::string& how) const;
+  /// Under elastic membership, goes offline after a non-finite gradient, to
+  /// rejoin with another node's state unless that has failed repeatedly.
+  void reject_update(const std::string& how);
   void report_end();
   void schedule_crash();
   void crash(const crash_due& x);
@@ -201,6 +215,8 @@ private:
   /// Terminates an offline or crashing node. An empty `why` selects
   /// `crash_text`.
   void crash_permanently(const std::string& why = {});
+  /// Like `crash_permanently`; call during an event.
+  void report_crash(const std::string& text);
   /// Describes the time and step of a crash; call during an event.
   std::string crash_text() const;
   void end_pause();
@@ -251,15 +267,16 @@ private:
   void report_results(node_reporter::trigger when);
   /// Saves the node's state before the current event for a run snapshot, and
   /// sends markers to the coordinator and evaluator.
-  void save_for_run_snapshot(int64_t state);
-  /// Saves a finished node's final state for a later run snapshot.
-  void save_after_finish(int64_t state);
+  void save_for_run_snapshot(int64_t number);
+  /// Saves a finished or offline node, which has no events, for a run snapshot.
+  void save_while_inactive(int64_t number);
+  /// Waits for the pending computation and passes the state to the event sink.
+  void save(int64_t number);
+  /// The part of `visit_state` that only elastic runs have.
+  void visit_membership(state_visitor& visitor);
   /// Notifies neighbors in other processes that the node will send nothing
   /// more.
   void announce_end();
-  /// Waits for the pending computation and returns the node's state as a
-  /// safetensors file; empty if `visit_state` returns false.
-  std::string serialize_state();
   /// Sends a message to this node after `delay`, using a separate timer.
   void send_after(duration delay, caf::message content);
 
@@ -293,6 +310,8 @@ private:
   stall_tracker stalls_;
   /// Whether the node lost its training state in a crash.
   bool lost_state_ = false;
+  /// Number of non-finite gradients so far.
+  int64_t rejected_updates_ = 0;
   /// Whether a view was entered since `deferred_` was last processed.
   bool entered_ = false;
   /// Whether a gradient computation is deferred.

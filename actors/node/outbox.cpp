@@ -104,6 +104,14 @@ std::vector<edge_record> outbox::records() const {
   return records;
 }
 
+std::vector<node_id> outbox::added_links() const {
+  std::vector<node_id> result;
+  for (const auto& x : links_)
+    if (x.added)
+      result.push_back(x.to);
+  return result;
+}
+
 void outbox::visit_state(state_visitor& visitor) {
   visit_value(visitor, "bytes_sent", bytes_sent_);
   visit_value(visitor, "messages_sent", messages_sent_);

@@ -93,6 +93,11 @@ public:
   /// Returns the counters of every edge, by ascending neighbor id.
   std::vector<edge_record> records() const;
 
+  /// Returns the receivers of the links that `extend` added, in that order.
+  std::vector<node_id> added_links() const;
+
+  bool is_partitioned() const noexcept { return !partitioned_.empty(); }
+
   /// Saves or restores the counters.
   void visit_state(state_visitor& visitor);
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "messages/types.hpp"
+#include "models/tensor/state_values.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -40,6 +41,13 @@ public:
       result.push_back({"state_transfer_seconds", "", 0,
                         seconds(*std::exchange(transfer_, std::nullopt))});
     return result;
+  }
+
+  void visit_state(state_visitor& visitor) {
+    visit_value(visitor, "last", last_);
+    visit_value(visitor, "longest", longest_);
+    visit_value(visitor, "transfer_start", transfer_start_);
+    visit_value(visitor, "transfer", transfer_);
   }
 
 private:

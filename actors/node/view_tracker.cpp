@@ -1,5 +1,8 @@
 #include "actors/node/view_tracker.hpp"
 
+#include "actors/node/serialized_state.hpp"
+#include "models/tensor/state_values.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -95,6 +98,22 @@ void view_tracker::clear() {
   next_.clear();
   bound_.reset();
   lost_.clear();
+}
+
+void view_tracker::visit_state(state_visitor& visitor,
+                               caf::actor_system& system, node_config& own) {
+  visit_value(visitor, "number", number_);
+  visit_value(visitor, "latest", latest_);
+  visit_value(visitor, "promised", promised_);
+  visit_serialized(system, visitor, "lost", lost_);
+  visit_serialized(system, visitor, "since", since_);
+  visit_list(visitor, "in", own.in_neighbors, {},
+             [&](const std::string& name, neighbor& x) {
+               visit_value(visitor, name + ".id", x.id);
+               visit_value(visitor, name + ".weight", x.weight);
+             });
+  visit_serialized(system, visitor, "out", own.out_neighbors);
+  visit_value(visitor, "self_weight", own.self_weight);
 }
 
 } // namespace caps

@@ -65,7 +65,7 @@ public:
   /// Queues a view.
   void add(node_view x);
 
-  /// Whether the view was already received; a new head may resend it.
+  /// Whether the view was already received.
   bool knows(int64_t number) const noexcept { return number <= latest_; }
 
   /// Dequeues the next view if it is in effect after `step` updates.
@@ -83,6 +83,14 @@ public:
 
   /// Discards all pending views when the node goes offline.
   void clear();
+
+  /// Whether no view is proposed or pending.
+  bool is_settled() const noexcept { return next_.empty() && !bound_; }
+
+  /// Saves or restores the current view, including its edges in `own`. Pending
+  /// views are not included.
+  void visit_state(state_visitor& visitor, caf::actor_system& system,
+                   node_config& own);
 
 private:
   int64_t number_ = 0;

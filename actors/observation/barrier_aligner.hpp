@@ -2,6 +2,7 @@
 
 #include "messages/types.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <functional>
 #include <set>
@@ -13,7 +14,7 @@ namespace caps {
 /// Aligns snapshot markers for the coordinator and the evaluator, which all
 /// nodes report to. Reports that follow a node's marker are buffered until all
 /// markers have arrived, so the snapshot contains exactly the reports before
-/// the markers. Finished nodes send no markers.
+/// the markers. No marker is expected from finished or offline nodes.
 class barrier_aligner {
 public:
   /// Sets the node count of a new or resumed run. Finished nodes stay finished.
@@ -27,9 +28,13 @@ public:
     waiting_.push_back(std::move(report));
   }
 
+  /// Counts a marker. The first marker of a newer snapshot abandons the current
+  /// one.
   void mark(const snapshot_marker& x) {
-    if (x.number <= opened_)
-      return; // that snapshot was abandoned
+    if (x.number > number_)
+      open();
+    if (x.number <= opened_ || x.number < number_ || !expects(x.stamp.source))
+      return;
     number_ = x.number;
     marked_.insert(x.stamp.source);
   }
@@ -37,15 +42,30 @@ public:
   /// Snapshot number of the latest marker.
   int64_t number() const noexcept { return number_; }
 
+  /// Whether a snapshot needs a marker from this node.
+  bool expects(node_id from) const { return !excused_.contains(from); }
+
   /// Stops expecting markers from a finished node.
   void leave(node_id from) {
-    if (from != no_node)
-      gone_.insert(from);
+    if (from == no_node)
+      return;
+    finished_.insert(from);
+    excused_.insert(from);
+  }
+
+  /// Abandons the current snapshot, and from now on expects markers only from
+  /// `members`, given by ascending id.
+  void change_view(const std::vector<node_id>& members) {
+    open();
+    excused_ = finished_;
+    for (node_id id = 0; static_cast<size_t>(id) < nodes_; ++id)
+      if (!std::ranges::binary_search(members, id))
+        excused_.insert(id);
   }
 
   /// Whether all markers of the current snapshot have arrived.
   bool is_complete() const {
-    return !marked_.empty() && marked_.size() + gone_.size() >= nodes_;
+    return !marked_.empty() && marked_.size() + excused_.size() >= nodes_;
   }
 
   /// Releases all buffered reports, even if markers are missing.
@@ -61,9 +81,11 @@ private:
   int64_t number_ = 0;
   /// Number of the last completed or abandoned snapshot.
   int64_t opened_ = 0;
-  /// Nodes whose marker has arrived, excluding finished nodes.
+  /// Nodes whose marker has arrived.
   std::set<node_id> marked_;
-  std::set<node_id> gone_;
+  std::set<node_id> finished_;
+  /// The finished and the offline nodes.
+  std::set<node_id> excused_;
   std::vector<std::function<void()>> waiting_;
 };
 

@@ -129,6 +129,26 @@ struct event_end {
   std::optional<model_snapshot> snapshot;
 };
 
+/// `saved_node::view` of a node that is offline, finished or not started.
+inline constexpr int64_t inactive_view = -1;
+
+/// A node's contribution to a run snapshot on the real clock.
+struct saved_node {
+  node_id id = no_node;
+  /// Number of the snapshot.
+  int64_t number = 0;
+  /// False during a view change or a fault; the other fields are then unset.
+  bool is_settled = true;
+  /// A safetensors file; empty if the protocol cannot be saved.
+  std::string state{};
+  /// Whether a gradient computation is pending.
+  bool computes = false;
+  /// The membership view in which the node trains.
+  int64_t view = inactive_view;
+  /// The nodes whose messages it accepts.
+  std::vector<node_id> senders{};
+};
+
 /// Receives every event that nodes handle; implemented by the recorder and by
 /// replay. On the real clock, nodes call it concurrently, but the events of one
 /// node never overlap.
@@ -157,12 +177,14 @@ public:
   /// NOLINTNEXTLINE(performance-unnecessary-value-param): sink argument.
   virtual void keep(run_snapshot /*x*/) {}
 
-  /// Receives a node's state before the current event, as requested by its
-  /// ticket.
-  /// @param state a safetensors file; empty if the protocol cannot be saved
-  /// @param computes whether a gradient computation is pending
+  /// Called instead of `keep` if a snapshot was taken but is not stored here.
+  /// @param bytes its size; 0 if it was abandoned
+  virtual void count_run_snapshot(size_t /*bytes*/) {}
+
+  /// Receives a node's state before the event whose ticket requested it. An
+  /// inactive node has no events, so the coordinator requests its state.
   /// NOLINTNEXTLINE(performance-unnecessary-value-param): sink argument.
-  virtual void save_node(node_id, std::string /*state*/, bool /*computes*/) {}
+  virtual void save_node(saved_node /*x*/) {}
 
   /// Called when a node ends. Returns whether it must notify its neighbors.
   virtual bool end_node(node_id) { return false; }
@@ -170,13 +192,6 @@ public:
   /// Called when `to` learns that `from` has ended, after all other messages on
   /// that edge.
   virtual void end_edge(node_id /*from*/, node_id /*to*/) {}
-
-  /// Receives a finished node's state for run snapshot `number`. Such a node
-  /// has no further events whose ticket could request it.
-  /// @param state as for `save_node`
-  /// NOLINTNEXTLINE(performance-unnecessary-value-param): sink argument.
-  virtual void save_finished_node(node_id, int64_t /*number*/,
-                                  std::string /*state*/) {}
 
   /// Intercepts a message or timer for `to`. Returns true to take over its
   /// delivery from the links and the clock.
@@ -198,6 +213,8 @@ inline constexpr std::string_view crash = "crash";
 inline constexpr std::string_view down = "down";
 inline constexpr std::string_view proposal = "proposal";
 inline constexpr std::string_view view = "view";
+/// Stands for a process's events before a run snapshot if its shard is lost.
+inline constexpr std::string_view gap = "gap";
 
 /// Whether `kind` is a membership message, whose content recordings store.
 constexpr bool is_membership_event(std::string_view kind) {

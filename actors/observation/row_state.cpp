@@ -142,4 +142,20 @@ void visit_value(state_visitor& visitor, std::string_view name,
   value.consensus_distance = x.reals.back();
 }
 
+void visit_value(state_visitor& visitor, std::string_view name,
+                 view_row& value) {
+  visitor.enter(name);
+  visit_value(visitor, "number", value.number);
+  visit_value(visitor, "time", value.time);
+  visit_value(visitor, "detected", value.caused);
+  visit_value(visitor, "happened", value.happened);
+  visit_value(visitor, "from_step", value.from_step);
+  visit_value(visitor, "after_failure", value.after_failure);
+  visitor.bytes("reason", value.cause);
+  std::vector<int64_t> ids{value.live_nodes.begin(), value.live_nodes.end()};
+  visitor.integers("live_nodes", ids);
+  value.live_nodes.assign(ids.begin(), ids.end());
+  visitor.leave();
+}
+
 } // namespace caps

@@ -18,4 +18,7 @@ void visit_value(state_visitor& visitor, std::string_view name,
 void visit_value(state_visitor& visitor, std::string_view name,
                  round_row& value);
 
+void visit_value(state_visitor& visitor, std::string_view name,
+                 view_row& value);
+
 } // namespace caps

@@ -8,7 +8,6 @@
 
 #include <chrono>
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 #include <variant>
@@ -81,10 +80,6 @@ struct view_row {
   std::vector<node_id> live_nodes;
   /// One-line reason for the view change.
   std::string cause;
-  /// Members that join or rejoin in this view.
-  std::vector<node_id> begun{};
-  /// The state donor of each joining node.
-  std::map<node_id, node_id> donors{};
   /// When the first cause occurred; for a failure, the last time the node was
   /// known to be alive.
   std::chrono::nanoseconds happened{0};
@@ -131,12 +126,6 @@ struct run_started {};
 /// run.
 struct run_resumed {};
 
-/// This process became the head; all earlier events replayed the previous
-/// head's reports.
-struct head_takeover {
-  std::chrono::nanoseconds since_start{0};
-};
-
 /// A node has made `step` steps.
 struct step_progress {
   node_id node = no_node;
@@ -161,18 +150,6 @@ struct node_failure {
   node_event report;
 };
 
-/// Positions and rounds up to these are complete, except for late reports.
-struct reports_complete {
-  int64_t position = 0;
-  int64_t round = -1;
-};
-
-/// A node's traffic counters were reset.
-struct traffic_reset {
-  node_id node = no_node;
-  traffic_counters before;
-};
-
 /// A snapshot has been evaluated. Not replayed on resume.
 struct snapshot_evaluated {
   node_snapshot snapshot;
@@ -185,10 +162,9 @@ struct snapshot_evaluated {
 /// snapshots of parameter server shards are merged and attributed to the first
 /// server.
 using run_event
-  = std::variant<run_started, run_resumed, head_takeover, step_progress,
-                 node_done, node_loss, node_failure, node_event, node_metrics,
-                 node_snapshot, snapshot_evaluated, metrics_row, edge_row,
-                 round_row, view_row, link_report, reports_complete,
-                 traffic_reset, run_end>;
+  = std::variant<run_started, run_resumed, step_progress, node_done, node_loss,
+                 node_failure, node_event, node_metrics, node_snapshot,
+                 snapshot_evaluated, metrics_row, edge_row, round_row, view_row,
+                 link_report, run_end>;
 
 } // namespace caps

@@ -1,18 +1,24 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace caps {
+
+/// The state of a node whose process was down during a snapshot: a safetensors
+/// file without tensors. Such a node rejoins when the run resumes.
+inline constexpr std::string_view absent_node_state{"\2\0\0\0\0\0\0\0{}", 10};
 
 /// A snapshot of a whole run between two events: all state needed to resume it
 /// with the same plan, on either clock.
 struct run_snapshot {
   /// Sequence number of the last event included.
   int64_t position = 0;
-  /// In one process's shard of a snapshot, the snapshot number, from 1; 0 in a
-  /// complete snapshot.
+  /// In a multi-process run, the snapshot number, from 1; 0 once the recording
+  /// shards are merged, and in a single process.
   int64_t number = 0;
   /// The clock, in-flight messages, links, coordinator and evaluator, as a
   /// safetensors file.
@@ -24,8 +30,25 @@ struct run_snapshot {
   /// snapshot holds only the metrics since the previous one.
   std::vector<std::string> observed;
 
+  /// What one worker process adds to `run`. Events and times are those of its
+  /// recording shard.
+  struct process_state {
+    size_t process = 0;
+    int64_t position = 0;
+    /// Time of the event at `position`, in nanoseconds.
+    int64_t time = 0;
+    std::string run;
+  };
+
+  /// Only if `number` is set: the processes that were up, and the head's
+  /// elapsed time in nanoseconds.
+  std::vector<process_state> processes{};
+  int64_t elapsed = 0;
+
   size_t size_bytes() const noexcept {
     auto result = run.size();
+    for (const auto& x : processes)
+      result += x.run.size();
     for (const auto* list : {&nodes, &observed})
       for (const auto& x : *list)
         result += x.size();

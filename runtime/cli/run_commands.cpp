@@ -19,19 +19,7 @@ void reject_conflicting_shorthands(const run_options& x) {
     reject_settings(x.settings, {"recording.level"}, "conflicts with --record");
 }
 
-/// Adds the options shared by a run and `check`.
-void add_override_options(CLI::App& app, run_options& options) {
-  app.add_option("--seed", options.seed, "Shorthand for --set seed=N");
-  app
-    .add_option("--clock", options.clock, "Shorthand for --set clock.kind=...")
-    ->check(CLI::IsMember({"virtual", "real"}));
-  app
-    .add_option("--record", options.record,
-                "Shorthand for --set recording.level=...")
-    ->check(CLI::IsMember({"off", "metrics", "events", "payloads"}));
-  add_settings_option(app, options.settings,
-                      "Override a scenario key (key=value); repeatable");
-  add_plugin_option(app, options);
+void add_placement_options(CLI::App& app, placement_options& options) {
   app
     .add_option("--processes", options.processes,
                 "Number of local processes to distribute the nodes over; more "
@@ -49,6 +37,22 @@ void add_override_options(CLI::App& app, run_options& options) {
                 "Run on this many pods of a StatefulSet; pod 0 is the head")
     ->type_name("PODS")
     ->check(CLI::Range(size_t{2}, size_t{10'000}));
+}
+
+/// Adds the options shared by a run and `check`.
+void add_override_options(CLI::App& app, run_options& options) {
+  app.add_option("--seed", options.seed, "Shorthand for --set seed=N");
+  app
+    .add_option("--clock", options.clock, "Shorthand for --set clock.kind=...")
+    ->check(CLI::IsMember({"virtual", "real"}));
+  app
+    .add_option("--record", options.record,
+                "Shorthand for --set recording.level=...")
+    ->check(CLI::IsMember({"off", "metrics", "events", "payloads"}));
+  add_settings_option(app, options.settings,
+                      "Override a scenario key (key=value); repeatable");
+  add_plugin_option(app, options);
+  add_placement_options(app, options);
   add_threads_option(app, options);
   app.callback([&options] { reject_conflicting_shorthands(options); });
 }
@@ -98,6 +102,7 @@ void declare_resume(CLI::App& app, resume_options& options) {
   app.add_flag(
     "--from-start", options.from_start,
     "Re-execute from the first event instead of the last run snapshot");
+  add_placement_options(app, options);
   add_threads_option(app, options);
   app.add_flag("--quiet", options.quiet, "Print only errors");
   app.add_flag("--json", options.json, "Print only the final summary, as JSON");
@@ -137,8 +142,8 @@ void add_run_commands(command_line& cli) {
     "check",
     "Validate a scenario and print its resolved settings and estimated cost.",
     declare_check, validate_scenario);
-  cli.add("resume", "Resume an interrupted or killed run.", declare_resume,
-          resume_run);
+  cli.add("resume", "Resume an interrupted, killed or failed run.",
+          declare_resume, resume_run);
   cli.add("fork", "Branch a recording at an event, with new settings.",
           declare_fork, fork_run);
 }

@@ -37,7 +37,6 @@ caps_sources(cluster GROUP transport
   transport/wire_link.cpp)
 
 caps_sources(cluster GROUP control
-  control/adopted_member.cpp
   control/authorization.cpp
   control/child_process.cpp
   control/failure_detector_config.cpp
@@ -48,21 +47,12 @@ caps_sources(cluster GROUP control
   control/launcher.cpp
   control/link_config.cpp
   control/local_process_group.cpp
-  control/local_standby.cpp
   control/peer_connections.cpp
   control/placement.cpp
   control/process_admission.cpp
   control/process_supervisor.cpp
-  control/reconnected_group.cpp
   control/socket_mesh.cpp
-  control/standby_line.cpp
-  control/standby_post.cpp
-  control/standby_watch.cpp
   control/worker_process.cpp
-  failover/chronicle.cpp
-  failover/chronicle_text.cpp
-  failover/followers.cpp
-  failover/unheard_mail.cpp
   hosts/cluster_admin.cpp
   hosts/cluster_head.cpp
   hosts/control_session.cpp
@@ -71,7 +61,6 @@ caps_sources(cluster GROUP control
   hosts/hosts_file.cpp
   hosts/leave_requests.cpp
   hosts/remote_member.cpp
-  hosts/remote_standby.cpp
   hosts/rendezvous.cpp
   hosts/scheduler_job.cpp
   hosts/scheduler_options.cpp

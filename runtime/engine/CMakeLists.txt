@@ -23,6 +23,7 @@ caps_sources(engine GROUP engine
   run_estimate.cpp
   scenario_change.cpp
   sim_snapshotter.cpp
+  snapshot_share.cpp
   stall_notice.cpp
   virtual_compute.cpp
   virtual_run.cpp)

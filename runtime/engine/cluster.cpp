@@ -83,10 +83,11 @@ namespace {
 
 template <class Config>
 void install_hooks(const cluster_services& services, Config& x) {
-  if (services.states != nullptr)
-    services.states->install_hooks(x);
+  // In this order, restored results bypass the observation log of `states`.
   if (services.from != nullptr)
     services.from->install_hooks(x);
+  if (services.states != nullptr)
+    services.states->install_hooks(x);
 }
 
 } // namespace
@@ -98,6 +99,11 @@ void install_snapshot_hooks(const cluster_services& services,
 
 void install_snapshot_hooks(const cluster_services& services,
                             evaluator_config& x) {
+  install_hooks(services, x);
+}
+
+void install_snapshot_hooks(const cluster_services& services,
+                            membership_config& x) {
   install_hooks(services, x);
 }
 
@@ -127,11 +133,13 @@ cluster start_cluster(caf::actor_system& system, run_plan& plan,
     all_nodes.servers.push_back(x.server);
   all_nodes.shared_steps = plan.environment->protocol->servers().shared_steps;
   all_nodes.observer = services.observer;
-  if (plan.membership != nullptr)
-    all_nodes.membership
-      = system.spawn(membership, make_membership_config(plan, all_nodes));
-  result.membership = caf::actor_cast<caf::actor>(all_nodes.membership);
   install_snapshot_hooks(services, all_nodes);
+  if (plan.membership != nullptr) {
+    auto rules = make_membership_config(plan, all_nodes);
+    install_snapshot_hooks(services, rules);
+    all_nodes.membership = system.spawn(membership, std::move(rules));
+  }
+  result.membership = caf::actor_cast<caf::actor>(all_nodes.membership);
   auto head = system.spawn(coordinator, all_nodes);
   result.coordinator = caf::actor_cast<caf::actor>(head);
   coordinator_address.set_value(result.coordinator.address());

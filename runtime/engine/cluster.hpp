@@ -48,7 +48,9 @@ struct cluster_services {
 cluster start_cluster(caf::actor_system& system, run_plan& plan,
                       const cluster_services& services);
 
-/// Configures the coordinator or evaluator to take and restore run snapshots.
+/// Configures an actor of the head to take and restore run snapshots.
+void install_snapshot_hooks(const cluster_services& services,
+                            membership_config& x);
 void install_snapshot_hooks(const cluster_services& services,
                             coordinator_config& x);
 void install_snapshot_hooks(const cluster_services& services,

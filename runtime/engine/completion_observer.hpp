@@ -29,12 +29,6 @@ public:
       forward(event);
   }
 
-  /// Marks the run as started without notifying the wrapped observer.
-  void mark_started() {
-    std::lock_guard lock{mutex_};
-    started_ = true;
-  }
-
   /// Returns the outcome if the run has ended. Lock-free until then.
   std::optional<run_end> end() {
     if (!has_ended_)

@@ -6,6 +6,8 @@
 #include "runtime/engine/run.hpp"
 #include "runtime/engine/run_archive.hpp"
 
+#include <caf/actor_clock.hpp>
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -51,18 +53,14 @@ distributed_snapshot::distributed_snapshot(event_sink& next,
                                            caf::actor_system& system,
                                            const local_actors& share)
   : next_(next), plan_(plan), system_(system), is_local_(plan.nodes.size()),
-    local_node_count_(share.nodes.size()),
+    local_node_count_(share.nodes.size()), submit_(share.submit),
     // A duplicated message would be tracked only once.
-    enabled_(plan.membership == nullptr && !duplicates(plan)) {
+    enabled_(!duplicates(plan)) {
   for (auto id : share.nodes)
     is_local_[static_cast<size_t>(id)] = true;
-  for (const auto& x : plan.nodes)
-    for (auto to : x.out_neighbors)
-      if (is_local_node(to) && !is_local_node(x.id))
-        remote_in_edges_.emplace_back(x.id, to);
   if (share.observer == nullptr)
     return;
-  for (auto log : {&coordinator_log_, &evaluator_log_}) {
+  for (auto log : {&coordinator_log_, &evaluator_log_, &membership_log_}) {
     log->emplace(*share.observer);
     if (!enabled_)
       (*log)->stop();
@@ -72,10 +70,7 @@ distributed_snapshot::distributed_snapshot(event_sink& next,
 void distributed_snapshot::install_hooks(coordinator_config& x) {
   x.observer = &*coordinator_log_;
   x.keep = [this](coordinator_state& state) {
-    // Snapshots use the virtual clock's time base.
-    auto started = std::exchange(state.started, virtual_start);
     save_head_actor("coordinator", state, *coordinator_log_);
-    state.started = started;
   };
 }
 
@@ -86,6 +81,11 @@ void distributed_snapshot::install_hooks(evaluator_config& x) {
   };
 }
 
+void distributed_snapshot::install_hooks(membership_config& x) {
+  x.observer = &*membership_log_;
+  x.keep = std::bind_front(&distributed_snapshot::save_membership, this);
+}
+
 event_ticket distributed_snapshot::begin(const event_begin& x) {
   event_ticket result;
   {
@@ -93,6 +93,9 @@ event_ticket distributed_snapshot::begin(const event_begin& x) {
     result = next_.begin(x);
     if (!enabled_)
       return result;
+    // The snapshot could wait forever for a node that has left.
+    if (event_kind::is_membership_event(x.origin.kind))
+      abandon_current();
     auto before = result.sequence - 1;
     if (x.origin.states > states_)
       open(x.origin.states, before);
@@ -115,29 +118,31 @@ event_ticket distributed_snapshot::begin(const event_begin& x) {
 
 void distributed_snapshot::record_remote_message(const event_begin& x) {
   auto from = x.origin.stamp.source;
-  if (x.origin.states >= state_->number)
+  if (x.origin.states >= state_->number) {
     state_->edges.erase({from, x.node});
-  else
+    state_->drained.emplace(from, x.node);
+  } else {
     state_->in_flight_messages[in_flight_key_of(x.node, x.origin)]
       = {{x.content, x.origin}, {}};
+  }
 }
 
 void distributed_snapshot::open(int64_t number, int64_t position) {
   prune_dropped_messages();
   states_ = number;
-  // Keep the observations of an abandoned snapshot, because they are not
-  // emitted again.
-  auto observed = state_ ? std::move(state_->observed)
-                         : decltype(partial_snapshot::observed){};
   auto& x = state_.emplace(partial_snapshot{});
-  x.observed = std::move(observed);
   x.number = number;
   x.position = position;
   x.time = time_;
   x.in_flight_messages = in_flight_;
-  x.edges = {remote_in_edges_.begin(), remote_in_edges_.end()};
   x.nodes.resize(plan_.nodes.size());
+  x.views.resize(plan_.nodes.size(), inactive_view);
   x.nodes_missing = local_node_count_;
+}
+
+void distributed_snapshot::abandon_current() {
+  if (std::exchange(state_, std::nullopt))
+    next_.count_run_snapshot(0);
 }
 
 void distributed_snapshot::prune_dropped_messages() {
@@ -163,22 +168,31 @@ bool distributed_snapshot::take(node_id to, const observed_message& x,
   return false;
 }
 
-void distributed_snapshot::save_node(node_id node, std::string state,
-                                     bool computes) {
-  if (state.empty()) {
+void distributed_snapshot::save_node(saved_node x) {
+  if (x.is_settled && x.state.empty()) {
     abandon_snapshots();
     return;
   }
   {
     std::lock_guard lock{mutex_};
-    if (!state_)
+    if (enabled_ && x.number > states_)
+      open(x.number, position_);
+    if (!state_ || state_->number != x.number)
       return;
-    auto& own = state_->nodes[static_cast<size_t>(node)];
-    if (own.empty())
-      --state_->nodes_missing;
-    own = std::move(state);
-    if (computes)
-      state_->computing.push_back(node);
+    if (!x.is_settled) {
+      abandon_current();
+      return;
+    }
+    state_->nodes[static_cast<size_t>(x.id)] = std::move(x.state);
+    state_->views[static_cast<size_t>(x.id)] = x.view;
+    --state_->nodes_missing;
+    if (x.computes)
+      state_->computing.push_back(x.id);
+    for (auto from : x.senders)
+      if (edge in{from, x.id}; !is_local_node(from)
+                               && !state_->drained.contains(in)
+                               && !ended_edges_.contains(in))
+        state_->edges.insert(in);
   }
   finish();
 }
@@ -186,42 +200,48 @@ void distributed_snapshot::save_node(node_id node, std::string state,
 bool distributed_snapshot::end_node(node_id node) {
   {
     std::lock_guard lock{mutex_};
-    close_edges([&](const auto& edge) { return edge.second == node; });
+    if (state_)
+      std::erase_if(state_->edges,
+                    [node](const edge& x) { return x.second == node; });
   }
   finish();
   return enabled_ && local_node_count_ < plan_.nodes.size();
 }
 
-template <class Predicate>
-void distributed_snapshot::close_edges(Predicate which) {
-  std::erase_if(remote_in_edges_, which);
-  if (state_)
-    std::erase_if(state_->edges, which);
-}
-
 void distributed_snapshot::end_edge(node_id from, node_id to) {
   {
     std::lock_guard lock{mutex_};
-    close_edges([&](const auto& edge) { return edge == std::pair{from, to}; });
+    ended_edges_.emplace(from, to);
+    if (state_)
+      state_->edges.erase({from, to});
   }
   finish();
 }
 
-void distributed_snapshot::save_finished_node(node_id node, int64_t number,
-                                              std::string state) {
-  if (state.empty()) {
-    abandon_snapshots();
-    return;
-  }
+void distributed_snapshot::save_membership(membership_state& x,
+                                           int64_t number) {
   {
     std::lock_guard lock{mutex_};
-    if (enabled_ && number > states_)
-      open(number, position_);
-    if (!state_ || !state_->nodes[static_cast<size_t>(node)].empty())
+    if (!state_ || state_->number != number)
       return;
-    state_->nodes[static_cast<size_t>(node)] = std::move(state);
-    state_->ended.insert(node);
-    --state_->nodes_missing;
+    if (!x.is_settled()) {
+      abandon_current();
+      return;
+    }
+    state_writer own;
+    own.enter("membership");
+    x.visit_state(own, system_, plan_.nodes.size());
+    own.leave();
+    state_->heads.push_back(own.contents());
+    state_writer log;
+    membership_log_->visit_state(log, system_);
+    membership_log_->clear();
+    observed_.push_back(to_safetensors(log.contents()));
+    for (node_id id = 0; auto status : x.nodes)
+      state_->expected_views.push_back(
+        x.unreachable.contains(id++)      ? unreachable_view
+        : status == member_status::member ? x.number
+                                          : inactive_view);
   }
   finish();
 }
@@ -236,10 +256,16 @@ void distributed_snapshot::save_head_actor(const char* name, Head& x,
   try {
     state_writer own;
     own.enter(name);
-    if constexpr (std::is_same_v<Head, evaluator_state>)
+    int64_t elapsed = 0;
+    if constexpr (std::is_same_v<Head, evaluator_state>) {
       x.visit_state(own, system_);
-    else
+    } else {
+      // Snapshots use the virtual clock's time base.
+      auto started = std::exchange(x.started, virtual_start);
       x.visit_state(own);
+      x.started = started;
+      elapsed = (system_.clock().now().time_since_epoch() - started).count();
+    }
     own.leave();
     state_writer log;
     observations.visit_state(log, system_);
@@ -252,7 +278,9 @@ void distributed_snapshot::save_head_actor(const char* name, Head& x,
     if (!state_ || state_->number != number)
       return;
     state_->heads.push_back(own.contents());
-    state_->observed.push_back(std::move(observed));
+    observed_.push_back(std::move(observed));
+    if (local_node_count_ == 0)
+      state_->time = std::max(state_->time, elapsed);
   } catch (const std::exception&) {
     abandon_snapshots();
     return;
@@ -262,21 +290,37 @@ void distributed_snapshot::save_head_actor(const char* name, Head& x,
 }
 
 bool distributed_snapshot::is_complete() const {
+  size_t head_actors = plan_.membership != nullptr ? 3 : 2;
   return state_ && state_->nodes_missing == 0 && state_->edges.empty()
-         && state_->heads.size() == (coordinator_log_ ? 2 : 0);
+         && state_->heads.size() == (coordinator_log_ ? head_actors : 0);
 }
 
 void distributed_snapshot::finish() {
   std::optional<partial_snapshot> whole;
+  std::vector<std::string> observed;
   {
     std::lock_guard lock{mutex_};
     if (!is_complete())
       return;
+    if (!submit_ && plan_.membership != nullptr
+        && state_->views != state_->expected_views) {
+      abandon_current();
+      return;
+    }
     whole = std::exchange(state_, std::nullopt);
+    observed = std::exchange(observed_, {});
     submitting_ = true;
   }
   try {
-    next_.keep(assemble_snapshot(std::move(*whole)));
+    auto views = coordinator_log_ ? whole->expected_views : whole->views;
+    auto result = assemble_snapshot(std::move(*whole));
+    result.observed = std::move(observed);
+    if (submit_) {
+      next_.count_run_snapshot(result.size_bytes());
+      submit_({std::move(result), std::move(views)});
+    } else {
+      next_.keep(std::move(result));
+    }
   } catch (const std::exception&) {
     abandon_snapshots(); // unregistered timer message type
   }
@@ -303,7 +347,7 @@ run_snapshot distributed_snapshot::assemble_snapshot(partial_snapshot x) {
   for (auto id : x.computing)
     due.push_back({now, id, due_delivery::kind::computation, {}, {}});
   for (const auto& own : plan_.nodes)
-    if (own.crash_at && is_local_node(own.id) && !x.ended.contains(own.id))
+    if (own.crash_at && x.views[static_cast<size_t>(own.id)] != inactive_view)
       due.push_back({std::max(virtual_start + *own.crash_at, now),
                      own.id,
                      due_delivery::kind::crash,
@@ -313,10 +357,12 @@ run_snapshot distributed_snapshot::assemble_snapshot(partial_snapshot x) {
   visit_value(run, "now", now);
   visit_due(run, system_, due);
   // Link state is not saved, so links resample their delays.
+  std::vector<int64_t> hosted_nodes;
   run.enter("links");
   for (const auto& own : plan_.nodes) {
     if (!is_local_node(own.id))
       continue;
+    hosted_nodes.push_back(own.id);
     run.enter(fmt::format("of {}", own.id));
     for (auto to : own.out_neighbors) {
       run.enter(fmt::format("to {}", to));
@@ -327,17 +373,19 @@ run_snapshot distributed_snapshot::assemble_snapshot(partial_snapshot x) {
     run.leave();
   }
   run.leave();
+  if (submit_ && !hosted_nodes.empty())
+    run.integers("hosted_nodes", hosted_nodes);
   auto contents = run.contents();
   for (auto& head : x.heads)
     append(contents, std::move(head));
   run_snapshot result;
   result.position = x.position;
-  // Only shards of a multi-process snapshot are numbered.
-  if (!coordinator_log_ || local_node_count_ == 0)
+  if (submit_) {
     result.number = x.number;
+    result.elapsed = x.time;
+  }
   result.run = to_safetensors(contents);
   result.nodes = std::move(x.nodes);
-  result.observed = std::move(x.observed);
   return result;
 }
 
@@ -345,6 +393,7 @@ void distributed_snapshot::abandon_snapshots() {
   enabled_ = false;
   std::lock_guard lock{mutex_};
   state_.reset();
+  observed_.clear();
   in_flight_.clear();
 }
 

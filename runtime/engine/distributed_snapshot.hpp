@@ -2,16 +2,19 @@
 
 #include "actors/coordination/coordinator.hpp"
 #include "actors/evaluation/evaluator.hpp"
+#include "actors/membership/membership.hpp"
 #include "actors/observation/event_sink.hpp"
 #include "models/io/safetensors.hpp"
 #include "runtime/engine/in_flight.hpp"
 #include "runtime/engine/observation_log.hpp"
 #include "runtime/engine/plan.hpp"
+#include "runtime/engine/snapshot_share.hpp"
 
 #include <caf/fwd.hpp>
 
 #include <atomic>
 #include <chrono>
+#include <functional>
 #include <map>
 #include <mutex>
 #include <optional>
@@ -28,6 +31,9 @@ struct local_actors {
   /// Observer of the coordinator and evaluator, which it must outlive; null if
   /// they run in another process.
   run_observer* observer = nullptr;
+  /// Passes this process's share of each snapshot to the `snapshot_assembler`.
+  /// Empty if the process hosts the entire run. Calls may overlap.
+  std::function<void(snapshot_share)> submit{};
 };
 
 /// Describes a process that hosts the entire run.
@@ -42,15 +48,19 @@ local_actors all_actors_local(const run_plan& plan, run_observer& observer);
 /// yet handled are saved as in flight. The coordinator and evaluator align node
 /// reports on barrier markers.
 ///
-/// With several processes, each saves its own shard. Messages carry the
+/// With several processes, each saves its own share. Messages carry the
 /// sender's snapshot number (Lai and Yang, "On Distributed Snapshots", 1987). A
 /// higher number makes the receiver take that snapshot first, and a lower
 /// number marks the message as in flight.
 ///
 /// Finished nodes learn of snapshots from the coordinator and close their
 /// outgoing edges. Edges with injected delays are not closed, so no further
-/// snapshots complete if such an edge crosses processes. Snapshots also stop
-/// after a process is lost.
+/// snapshots complete if such an edge crosses processes.
+///
+/// Under elastic membership, the membership actor is saved after the
+/// coordinator. A snapshot is valid only if it and all members are in the same
+/// view, with no view change, pause or partition in progress. Nodes whose
+/// process is down are left out.
 class distributed_snapshot final : public event_sink {
 public:
   /// All referenced objects must outlive this one.
@@ -58,7 +68,8 @@ public:
   distributed_snapshot(event_sink& next, const run_plan& plan,
                        caf::actor_system& system, const local_actors& share);
 
-  /// Configures the coordinator or evaluator to participate in snapshots.
+  /// Configures an actor of the head to participate in snapshots.
+  void install_hooks(membership_config& x);
   void install_hooks(coordinator_config& x);
   void install_hooks(evaluator_config& x);
 
@@ -73,15 +84,15 @@ public:
   std::optional<snapshot_frequency> snapshots() const override {
     return next_.snapshots();
   }
-  void save_node(node_id node, std::string state, bool computes) override;
+  void save_node(saved_node x) override;
   bool end_node(node_id node) override;
   void end_edge(node_id from, node_id to) override;
-  void save_finished_node(node_id node, int64_t number,
-                          std::string state) override;
   bool take(node_id to, const observed_message& x,
             std::chrono::nanoseconds delay) override;
 
 private:
+  /// Sender and receiver.
+  using edge = std::pair<node_id, node_id>;
   using in_flight_map = std::map<in_flight_key, in_flight>;
 
   /// A snapshot in progress.
@@ -93,15 +104,18 @@ private:
     int64_t time = 0;
     in_flight_map in_flight_messages;
     /// Remote in-edges that may still deliver messages from before the cut.
-    std::set<std::pair<node_id, node_id>> edges;
+    std::set<edge> edges;
+    /// Remote in-edges that have delivered a message from after the cut.
+    std::set<edge> drained;
     /// Serialized state by node id; empty until the node has saved it.
     std::vector<std::string> nodes;
     size_t nodes_missing = 0;
     std::vector<node_id> computing;
-    std::set<node_id> ended;
-    /// State of the coordinator and evaluator.
+    /// By node id: `saved_node::view`, and what the membership actor expects.
+    std::vector<int64_t> views;
+    std::vector<int64_t> expected_views;
+    /// State of the coordinator, the evaluator and the membership actor.
     std::vector<tensor_file> heads;
-    std::vector<std::string> observed;
   };
 
   bool is_local_node(node_id id) const {
@@ -111,13 +125,13 @@ private:
   /// Saves a remote message as in flight, or completes its edge if it was sent
   /// after the cut.
   void record_remote_message(const event_begin& x);
-  /// Marks the remote in-edges that match `which` as drained.
-  template <class Predicate>
-  void close_edges(Predicate which);
+  /// Gives up the snapshot in progress; later ones are unaffected.
+  void abandon_current();
   void prune_dropped_messages();
   template <class Head>
   void save_head_actor(const char* name, Head& x,
                        observation_log& observations);
+  void save_membership(membership_state& x, int64_t number);
   /// Whether all parts of the current snapshot have arrived.
   bool is_complete() const;
   /// Passes the snapshot to the recorder if it is complete.
@@ -131,15 +145,19 @@ private:
   /// Indexed by node id.
   std::vector<bool> is_local_;
   size_t local_node_count_;
-  std::vector<std::pair<node_id, node_id>> remote_in_edges_;
-  /// Observations of the coordinator and evaluator; each is accessed only by
-  /// its actor.
+  std::function<void(snapshot_share)> submit_;
+  /// Observations of the head's actors; each is accessed only by its actor.
+  std::optional<observation_log> membership_log_;
   std::optional<observation_log> coordinator_log_;
   std::optional<observation_log> evaluator_log_;
 
   std::mutex mutex_;
   /// Messages in flight to local nodes.
   in_flight_map in_flight_;
+  /// Remote in-edges whose sender has finished.
+  std::set<edge> ended_edges_;
+  /// The observations that no snapshot holds yet.
+  std::vector<std::string> observed_;
   /// Map size at which dropped messages are pruned.
   size_t prune_threshold_ = 1024;
   /// Sequence number and time of the latest started event.

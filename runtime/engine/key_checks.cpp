@@ -54,8 +54,7 @@ void reject_overridden_keys(const loaded_scenario& loaded) {
                          entry.node));
   }
   if (!x.elastic && x.is_elastic())
-    reject("membership.elastic",
-           "cannot be false: a [[fault]] or membership.standby requires it");
+    reject("membership.elastic", "cannot be false: a [[fault]] requires it");
 }
 
 void reset_unused_keys(scenario& x, const used_settings& used,
@@ -329,8 +328,6 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
   idle("training.buffers", plan.model->layout().buffer_numel() == 0,
        "the model has no buffers");
   auto level = fmt::format("level is \"{}\"", x.recording);
-  idle("membership.standby", x.clock == "virtual",
-       "the virtual clock runs in a single process");
   idle("recording.budget", x.recording == "off", level);
   for (auto key :
        {"recording.snapshot_every", "recording.snapshot_steps",

@@ -230,13 +230,6 @@ void plan_membership(run_plan& plan, const source_map& places) {
                   [&] { rules->deadline = parse_duration(x.failure_timeout); });
   rules->min_nodes
     = std::max(x.min_nodes, x.protocol.factory()->servers().min_workers);
-  rules->standby = x.standby;
-  places.locate("membership.standby", [&] {
-    if (x.standby && !x.faults.empty())
-      throw input_error(
-        "membership.standby: cannot be combined with [[fault]], because fault "
-        "state is not replicated; remove one of them");
-  });
   rules->restore_own_state = x.state_from == "file";
   places.locate("membership.state_from", [&] {
     if (rules->restore_own_state && !peers)

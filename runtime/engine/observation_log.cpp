@@ -13,7 +13,7 @@ namespace {
 
 template <class T>
 concept row = std::same_as<T, metrics_row> || std::same_as<T, edge_row>
-              || std::same_as<T, round_row>;
+              || std::same_as<T, round_row> || std::same_as<T, view_row>;
 
 /// Sets a variant to alternative `number`; throws `input_error` if that is out
 /// of range.

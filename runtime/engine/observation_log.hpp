@@ -35,8 +35,9 @@ public:
 
 private:
   /// The buffered event types. Run snapshots store the index: only append.
-  using observation = std::variant<metrics_row, edge_row, round_row, node_event,
-                                   node_metrics, node_snapshot, node_loss>;
+  using observation
+    = std::variant<metrics_row, edge_row, round_row, node_event, node_metrics,
+                   node_snapshot, node_loss, view_row>;
 
   run_observer& next_;
   std::vector<observation> observations_;

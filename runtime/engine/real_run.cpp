@@ -12,8 +12,13 @@
 #include <caf/send.hpp>
 
 #include <chrono>
+#include <condition_variable>
+#include <exception>
+#include <memory>
+#include <mutex>
 #include <optional>
 #include <utility>
+#include <vector>
 
 namespace caps {
 
@@ -53,6 +58,31 @@ private:
   node_environment& of_;
   event_sink* before_;
 };
+
+/// Restores all nodes and lets them continue.
+void resume_cluster(resumed_run& from, const cluster& actors) {
+  std::vector<node_handle> nodes;
+  for (const auto& x : actors.nodes)
+    nodes.push_back({static_cast<node_id>(nodes.size()), x});
+  struct progress_state {
+    std::mutex mutex;
+    std::condition_variable changed;
+    std::vector<std::exception_ptr> results;
+  };
+  auto state = std::make_shared<progress_state>();
+  from.restore_nodes(nodes, [state](std::exception_ptr result) {
+    std::lock_guard lock{state->mutex};
+    state->results.push_back(std::move(result));
+    state->changed.notify_one();
+  });
+  std::unique_lock lock{state->mutex};
+  state->changed.wait(lock,
+                      [&] { return state->results.size() == nodes.size(); });
+  for (const auto& failure : state->results)
+    if (failure)
+      std::rethrow_exception(failure);
+  caf::anon_send(actors.coordinator, start_training{});
+}
 
 run_end supervise_run(completion_observer& watch, const cluster& actors,
                       const run_settings& settings) {
@@ -101,7 +131,7 @@ run_end run_real(run_plan& plan, const run_settings& settings,
                     {&compute, &watch, !from, states ? &*states : nullptr,
                      from ? &*from : nullptr})};
     if (from)
-      from->resume(actors.get(), observer);
+      resume_cluster(*from, actors.get());
     if (settings.setup != nullptr)
       settings.setup->end();
     return supervise_run(watch, actors.get(), settings);

@@ -4,100 +4,123 @@
 #include "models/tensor/state_values.hpp"
 #include "runtime/engine/run.hpp"
 
-#include <caf/actor_clock.hpp>
 #include <caf/send.hpp>
 
-#include <fmt/format.h>
-
-#include <exception>
-#include <future>
+#include <algorithm>
 #include <utility>
 
 namespace caps {
 
 namespace {
 
-/// Calls `f` on a node between two of its events and blocks until it returns.
-template <class F>
-void visit_and_wait(const caf::actor& handle, F f) {
-  std::promise<void> done;
-  caf::anon_send(handle, node_visit{[&](node& x) {
-                   try {
-                     f(x);
-                     done.set_value();
-                   } catch (...) {
-                     done.set_exception(std::current_exception());
-                   }
-                 }});
-  done.get_future().get();
+/// Returns the step count in a serialized node state; 0 for an absent node.
+int64_t step_in(const std::string& state) {
+  int64_t result = 0;
+  if (state == absent_node_state)
+    return result;
+  constexpr auto origin = "the snapshot of a node";
+  state_reader reader{from_safetensors(state, origin), origin};
+  visit_value(reader, "step", result);
+  return result;
 }
 
 } // namespace
 
 resumed_run::resumed_run(const run_snapshot& state, const run_plan& plan,
                          caf::actor_system& system)
-  : state_(state), plan_(plan), system_(system), run_(reader_of_run(state)),
+  : state_(state), plan_(plan), system_(system),
     coordinator_(std::make_shared<coordinator_state>()),
     evaluator_(std::make_shared<evaluator_state>()) {
   check_nodes(state, plan.nodes.size());
-  visit_value(run_, "now", now_);
-  visit_due(run_, system, due_);
-  for (const auto& x : due_)
-    if (x.to < 0 || static_cast<size_t>(x.to) >= plan.nodes.size())
-      throw input_error("snapshot field 'to' is out of range");
-  visit_nested(run_, "coordinator", *coordinator_);
-  run_.enter("evaluator");
-  evaluator_->visit_state(run_, system);
-  run_.leave();
+  auto run = reader_of_run(state);
+  visit_value(run, "now", now_);
+  visit_due(run, system, due_);
+  visit_nested(run, "coordinator", *coordinator_);
+  coordinator_->started = virtual_start - now_;
+  run.enter("evaluator");
+  evaluator_->visit_state(run, system);
+  run.leave();
+  if (plan.membership != nullptr) {
+    membership_ = std::make_shared<membership_record>();
+    run.enter("membership");
+    membership_->visit_state(run, system, plan.nodes.size());
+    run.leave();
+  }
   for (const auto& x : plan.nodes)
     if (!coordinator_->running.contains(x.id)) {
       coordinator_->gate.leave(x.id);
       evaluator_->gate.leave(x.id);
     }
+  // The coordinator could not report a corrupt history.
+  null_observer unused;
+  replay_observations(state, system, unused);
 }
 
 void resumed_run::install_hooks(coordinator_config& x) const {
-  // Preserve the elapsed time.
-  auto now = caf::actor_clock::clock_type::now().time_since_epoch();
-  coordinator_->started = now - (now_ - virtual_start);
   x.from = coordinator_;
+  x.on_resume = [this, observer = x.observer] { report_history(*observer); };
 }
 
 void resumed_run::install_hooks(evaluator_config& x) const {
   x.from = evaluator_;
 }
 
-void resumed_run::resume(const cluster& actors, run_observer& observer) {
-  observer.notify(run_started{});
+void resumed_run::install_hooks(membership_config& x) const {
+  x.from = membership_;
+}
+
+void resumed_run::report_history(run_observer& observer) const {
   replay_observations(state_, system_, observer);
-  run_.enter("links");
-  for (const auto& handle : actors.nodes) {
-    int64_t step = 0;
-    visit_and_wait(handle, [&](node& x) {
-      restore(x, state_);
-      run_.enter(fmt::format("of {}", x.id()));
-      x.visit_links(run_);
-      run_.leave();
-      step = x.step();
-    });
-    observer.notify(
-      step_progress{plan_.nodes[&handle - actors.nodes.data()].id, step});
-  }
-  run_.leave();
-  run_.finish();
+  for (node_id id = 0; const auto& x : state_.nodes)
+    observer.notify(step_progress{id++, step_in(x)});
   observer.notify(run_resumed{});
+}
+
+void resumed_run::restore_nodes(
+  const std::vector<node_handle>& nodes,
+  const std::function<void(std::exception_ptr)>& on_restored) {
+  auto restore_node = [this, on_restored](node& x) {
+    std::exception_ptr failure;
+    try {
+      restore(x, state_);
+      if (auto events = plan_.environment->events)
+        for (const auto& from : x.in_neighbors())
+          if (!coordinator_->running.contains(from.id))
+            events->end_edge(from.id, x.id());
+    } catch (...) {
+      failure = std::current_exception();
+    }
+    x.pause();
+    on_restored(failure);
+  };
+  for (const auto& x : nodes)
+    caf::anon_send(x.handle, node_visit{restore_node});
   for (auto& x : std::exchange(due_, {})) {
-    const auto& to = actors.nodes[static_cast<size_t>(x.to)];
-    auto left = x.time - now_;
-    if (x.what == due_delivery::kind::computation)
-      caf::anon_send(to, computed_message());
-    else if (x.what == due_delivery::kind::crash)
-      caf::delayed_anon_send(to, left, crash_due{x.crash_at});
-    else if (left.count() > 0)
-      caf::delayed_anon_send(to, left, std::move(x.msg));
-    else
-      caf::anon_send(to, std::move(x.msg));
+    auto to = std::ranges::lower_bound(nodes, x.to, {}, &node_handle::id);
+    if (to != nodes.end() && to->id == x.to)
+      deliver(std::move(x), to->handle);
   }
+}
+
+void resumed_run::deliver(due_delivery x, const caf::actor& to) const {
+  auto left = x.time - now_;
+  if (x.what == due_delivery::kind::computation) {
+    caf::anon_send(to, computed_message());
+    return;
+  }
+  if (x.what == due_delivery::kind::crash) {
+    caf::delayed_anon_send(to, left, crash_due{x.crash_at});
+    return;
+  }
+  // The message may still be in flight at the next snapshot.
+  if (auto events = plan_.environment->events)
+    events->take(x.to, x.msg,
+                 x.time - virtual_start
+                   - std::chrono::nanoseconds{x.msg.origin.sent});
+  if (left.count() > 0)
+    caf::delayed_anon_send(to, left, std::move(x.msg));
+  else
+    caf::anon_send(to, std::move(x.msg));
 }
 
 } // namespace caps

@@ -5,36 +5,50 @@
 
 #include <caf/fwd.hpp>
 
+#include <exception>
+#include <functional>
 #include <memory>
+#include <vector>
 
 namespace caps {
 
-/// Resumes a real-clock run from a run snapshot.
+/// Resumes a real-clock run from a run snapshot. Each process restores its
+/// nodes, which then wait until the coordinator receives `start_training`.
 class resumed_run {
 public:
-  /// All arguments must outlive this object.
+  /// All arguments must outlive this object, and it must outlive the actors.
   /// @throws input_error if the snapshot is corrupt or belongs to another run
   resumed_run(const run_snapshot& state, const run_plan& plan,
               caf::actor_system& system);
 
-  /// Configures the coordinator or evaluator to start from its saved state.
+  /// Configures an actor of the head to start from its saved state.
   void install_hooks(coordinator_config& x) const;
   void install_hooks(evaluator_config& x) const;
+  void install_hooks(membership_config& x) const;
 
-  /// Restores the nodes, re-emits earlier metrics and delivers in-flight
-  /// messages. The nodes must be connected but not started. Throws like the
-  /// constructor.
-  void resume(const cluster& actors, run_observer& observer);
+  /// Asks the local nodes to restore their state, and delivers their in-flight
+  /// messages. Call once.
+  /// @param nodes connected but not started, by ascending id
+  /// @param on_restored called by each node, with null or the reason for
+  /// failure
+  void
+  restore_nodes(const std::vector<node_handle>& nodes,
+                const std::function<void(std::exception_ptr)>& on_restored);
 
 private:
+  /// Re-emits the results from before the snapshot.
+  void report_history(run_observer& observer) const;
+  void deliver(due_delivery x, const caf::actor& to) const;
+
   const run_snapshot& state_;
   const run_plan& plan_;
   caf::actor_system& system_;
-  state_reader run_;
   std::chrono::nanoseconds now_{0};
   std::vector<due_delivery> due_;
   std::shared_ptr<coordinator_state> coordinator_;
   std::shared_ptr<evaluator_state> evaluator_;
+  /// Null if membership is fixed.
+  std::shared_ptr<membership_record> membership_;
 };
 
 } // namespace caps

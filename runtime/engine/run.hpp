@@ -45,15 +45,13 @@ struct run_settings {
   const std::atomic<bool>* cancel_requested = nullptr;
   /// Setup progress, ended when training starts. May be null.
   setup_phase* setup = nullptr;
-  /// Snapshot from which a single-process run resumes; must outlive the run.
+  /// Snapshot from which the run resumes; must outlive the run.
   /// Later configuration changes in the plan still apply.
   const run_snapshot* from = nullptr;
   /// Virtual clock only: dictates the order of the first events. May be null.
   event_sequencer* sequencer = nullptr;
   /// Recording shards of a multi-process run.
   recording_shard_paths parts = {};
-  /// Opaque reporting configuration, passed to a standby head for failover.
-  std::string reports = {};
 };
 
 /// Whether an early stop was requested.

@@ -75,10 +75,13 @@ void replay_observations(const run_snapshot& state, caf::actor_system& system,
 }
 
 void restore(node& x, const run_snapshot& state) {
+  const auto& bytes = state.nodes.at(static_cast<size_t>(x.id()));
+  if (bytes == absent_node_state) {
+    x.mark_absent();
+    return;
+  }
   auto name = name_of(state, fmt::format("node {}", x.id()));
-  state_reader reader{
-    from_safetensors(state.nodes.at(static_cast<size_t>(x.id())), name), name,
-    x.device()};
+  state_reader reader{from_safetensors(bytes, name), name, x.device()};
   x.visit_state(reader);
   reader.finish();
   x.mark_config_applied();

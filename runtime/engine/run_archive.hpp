@@ -27,6 +27,8 @@ struct due_delivery {
     computation,
     /// `crash_due`.
     crash,
+    /// A tick of the membership actor; `to` is `no_node`.
+    membership_tick,
   };
 
   std::chrono::nanoseconds time{0};
@@ -54,7 +56,8 @@ state_reader reader_of_run(const run_snapshot& state);
 void replay_observations(const run_snapshot& state, caf::actor_system& system,
                          run_observer& observer);
 
-/// Restores a node that is connected but not started.
+/// Restores a node that is connected but not started. A node that the snapshot
+/// lacks is marked absent instead.
 /// @throws input_error if the snapshot does not match the node
 void restore(node& x, const run_snapshot& state);
 

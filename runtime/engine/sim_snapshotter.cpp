@@ -33,6 +33,11 @@ evaluator_state& evaluator_of(const cluster& actors) {
   return state_of<pointer>(actors.evaluator);
 }
 
+membership_state& membership_of(const cluster& actors) {
+  using pointer = membership_actor::stateful_pointer<membership_state>;
+  return state_of<pointer>(actors.membership);
+}
+
 } // namespace
 
 sim_snapshotter::sim_snapshotter(const cluster& actors,
@@ -48,10 +53,11 @@ node& sim_snapshotter::at(size_t i) const {
 }
 
 std::optional<run_snapshot> sim_snapshotter::keep(observation_log& observed) {
-  if (coordinator_of(actors_).stopping)
+  if (coordinator_of(actors_).stopping
+      || (actors_.membership && !membership_of(actors_).is_settled()))
     return std::nullopt;
   for (size_t i = 0; i < actors_.nodes.size(); ++i)
-    if (!at(i).is_config_current())
+    if (!at(i).is_config_current() || !at(i).is_settled())
       return std::nullopt;
   auto due = deliveries();
   if (!due)
@@ -92,11 +98,15 @@ std::optional<std::vector<due_delivery>> sim_snapshotter::deliveries() const {
 
 std::optional<due_delivery>
 sim_snapshotter::delivery_of(const virtual_clock::delivery& x) const {
+  due_delivery result;
+  result.time = x.due.time_since_epoch();
+  if (actors_.membership && x.to->id() == actors_.membership.id()) {
+    result.what = due_delivery::kind::membership_tick;
+    return result;
+  }
   auto to = ids_.find(x.to->id());
   if (to == ids_.end())
     return std::nullopt;
-  due_delivery result;
-  result.time = x.due.time_since_epoch();
   result.to = to->second;
   const auto& content = x.element->content();
   if (content.match_elements<observed_message>()) {
@@ -129,6 +139,11 @@ void sim_snapshotter::visit(state_visitor& visitor,
   visitor.enter("evaluator");
   evaluator_of(actors_).visit_state(visitor, system_);
   visitor.leave();
+  if (!actors_.membership)
+    return;
+  visitor.enter("membership");
+  membership_of(actors_).visit_state(visitor, system_, actors_.nodes.size());
+  visitor.leave();
 }
 
 void sim_snapshotter::resume_from(const run_snapshot& state,
@@ -146,12 +161,20 @@ void sim_snapshotter::resume_from(const run_snapshot& state,
   auto reader = reader_of_run(state);
   visit(reader, due);
   reader.finish();
+  if (actors_.membership)
+    membership_of(actors_).attach(actors_.coordinator,
+                                  coordinator_of(actors_).started);
   for (auto& x : due)
     if (sequencer == nullptr || !sequencer->take_over(x))
       deliver(std::move(x));
 }
 
 void sim_snapshotter::deliver(due_delivery x) {
+  if (x.what == due_delivery::kind::membership_tick && actors_.membership) {
+    schedule_on_clock(clock_, x.time, actors_.membership,
+                      caf::make_message(caf::tick_atom::value));
+    return;
+  }
   auto content = [&] {
     switch (x.what) {
       case due_delivery::kind::message:
@@ -160,6 +183,8 @@ void sim_snapshotter::deliver(due_delivery x) {
         return computed_message();
       case due_delivery::kind::crash:
         return caf::make_message(crash_due{x.crash_at});
+      case due_delivery::kind::membership_tick:
+        break;
     }
     throw input_error("snapshot field 'what' is out of range");
   }();

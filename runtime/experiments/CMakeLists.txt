@@ -37,7 +37,7 @@ caps_sources(experiments GROUP runner
   runner/run_options.cpp
   runner/run_scenario.cpp
   runner/shard_merging.cpp
-  runner/standby.cpp
+  runner/execution.cpp
   runner/validate_scenario.cpp
   study/compare_scenarios.cpp
   study/run_study.cpp

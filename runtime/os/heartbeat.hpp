@@ -33,9 +33,6 @@ public:
   heartbeat(const heartbeat&) = delete;
   heartbeat& operator=(const heartbeat&) = delete;
 
-  /// The socket, which a standby uses to continue the heartbeat after failover.
-  int handle() const noexcept { return socket_; }
-
   /// Whether the peer has timed out.
   bool lost() const noexcept { return lost_; }
 

@@ -202,6 +202,26 @@ std::vector<std::string> apply_value_alias(toml::table& root,
   return warnings;
 }
 
+/// Handles `membership.standby`, which has no successor among the keys. It
+/// implied elastic membership, so recordings still need that.
+void remove_standby_key(toml::table& root, bool recorded) {
+  auto table = root["membership"].as_table();
+  auto standby = table != nullptr ? table->get("standby") : nullptr;
+  if (standby == nullptr)
+    return;
+  if (standby->value<bool>() != false) {
+    if (!recorded)
+      throw input_error(fmt::format(
+        "{}: membership.standby has been removed; set membership.elastic = "
+        "true, and recover from the loss of the head with `caps_runtime "
+        "resume`",
+        location_of(standby->source())));
+    table->erase("views"); // the former name of elastic
+    table->insert_or_assign("elastic", true);
+  }
+  table->erase("standby");
+}
+
 bool alias_applies(const scenario_alias& alias,
                    std::span<const toml::table> layers) {
   if (alias.only_if.empty())
@@ -238,6 +258,9 @@ std::vector<std::string>
 apply_aliases(std::span<toml::table> layers, bool recorded,
               std::span<const scenario_alias> aliases) {
   std::vector<std::string> result;
+  if (aliases.data() == alias_table)
+    for (auto& layer : layers)
+      remove_standby_key(layer, recorded && &layer == &layers.front());
   for (const auto& alias : aliases) {
     if (!alias_applies(alias, layers))
       continue;

@@ -15,10 +15,9 @@ scenario::scenario(const components& known)
     protocol(known.protocols, "dsgd") {}
 
 bool scenario::is_elastic() const {
-  return elastic || standby
-         || std::ranges::any_of(faults, [](const node_fault& x) {
-              return x.kind != "crash" || !x.rate.empty() || !x.nodes.empty();
-            });
+  return elastic || std::ranges::any_of(faults, [](const node_fault& x) {
+           return x.kind != "crash" || !x.rate.empty() || !x.nodes.empty();
+         });
 }
 
 progress_unit scenario::unit() const {
@@ -260,7 +259,7 @@ void scenario::visit(scenario_visitor& visitor) {
         "elastic", elastic,
         "enable elastic membership: nodes agree on membership views, stop "
         "waiting for departed nodes, recompute mixing weights, and can rejoin; "
-        "enabled automatically if a fault or standby requires it");
+        "enabled automatically if a fault requires it");
       v.text("failure_timeout", failure_timeout,
              "failure detection timeout for unresponsive nodes; crashes are "
              "detected immediately; \"adaptive\": 1 s on the virtual clock, "
@@ -281,9 +280,6 @@ void scenario::visit(scenario_visitor& visitor) {
       v.integer("min_nodes", min_nodes, at_least(1),
                 "minimum number of live training nodes; with fewer, the run "
                 "fails with exit code 5");
-      v.boolean("standby", standby,
-                "in a multi-process run, keep a standby process that takes "
-                "over if the head fails");
       if (!is_elastic())
         for (auto key :
              {"data", "failure_timeout", "heal", "min_nodes", "state_from"})

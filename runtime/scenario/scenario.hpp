@@ -9,8 +9,8 @@
 #include "models/training/evaluation.hpp"
 #include "runtime/scenario/component.hpp"
 #include "runtime/scenario/plugin/components.hpp"
-
 #include "runtime/scenario/task_options.hpp"
+
 #include <functional>
 #include <string>
 #include <vector>
@@ -30,8 +30,7 @@ public:
 
   /// Visits a table. An empty name denotes the top level.
   virtual void table(std::string_view name, std::string_view doc,
-                     const body& options)
-    = 0;
+                     const body& options) = 0;
 
   /// Visits an array of tables. A reader calls `resize` with the number of
   /// entries before calling `entry` for each.
@@ -143,7 +142,6 @@ struct scenario {
   std::string departed_data = "keep";
   std::string state_from = "neighbor";
   int64_t min_nodes = 1;
-  bool standby = false;
 
   int64_t evaluation_every = 1;
   int64_t evaluation_every_steps = 0;
@@ -169,8 +167,8 @@ struct scenario {
   bool report_html = false;
   bool report_tensorboard = false;
 
-  /// Whether membership is elastic, either explicitly or because a fault or the
-  /// standby requires it.
+  /// Whether membership is elastic, either explicitly or because a fault
+  /// requires it.
   bool is_elastic() const;
 
   /// Steps if the length or an interval is given in steps; otherwise epochs.

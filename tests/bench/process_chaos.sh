@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs a multi-process scenario and kills a random process (worker, head or
-# standby) every GAP seconds.
+# Runs a multi-process scenario and kills a random worker process every
+# GAP seconds.
 #
 #   tests/bench/process_chaos.sh GAP OUT PROGRAM --scenario FILE --processes N ...
 #
@@ -16,22 +16,18 @@ gap=$1 out=$2
 shift 2
 RANDOM=${RANDOM_SEED:-1}
 
-log_count() { grep -c "$1" "$out/log.txt" 2> /dev/null || true; }
-
-# Matches the head by --out and the other processes by --scenario.
-processes() { pgrep -f -- "(--out $out\$|--scenario $out/scenario.toml)" || true; }
-
-"$@" --quiet --set membership.standby=true --out "$out" &
-disown
-until [[ $(log_count 'stands by') -gt 0 ]]; do sleep 0.1; done
+"$@" --quiet --set membership.elastic=true --out "$out" &
+head=$!
+until grep -qs 'all nodes start' "$out/log.txt"; do
+  kill -0 "$head"
+  sleep 0.1
+done
 
 kills=0
-while sleep "$gap"; [[ $(log_count 'the run ends') -eq 0 ]]; do
-  mapfile -t all < <(processes)
-  ((${#all[@]} > 0)) || break
+while sleep "$gap" && mapfile -t all < <(pgrep -P "$head" caps_runtime) && ((${#all[@]})); do
   kill -9 "${all[RANDOM % ${#all[@]}]}" 2> /dev/null && kills=$((kills + 1))
 done
-while [[ -n $(processes) ]]; do sleep 0.2; done
+wait "$head" || true
 
-echo "$kills processes killed, the head failed over $(log_count 'has taken over as head') times"
+echo "$kills processes killed"
 grep -E '"(exit_code|steps|wall_seconds|mean_test_acc)"' "$out/summary.json"

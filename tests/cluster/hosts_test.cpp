@@ -233,8 +233,10 @@ TEST_CASE("hosts are re-enrolled, renewed and revoked during a run",
                      "host c has a revoked certificate: node 2 lost"));
   CHECK(wait_until([&] { return !hosts.is_running("c"); }));
   CHECK_THAT(hosts.output_of("c"), contains("has been revoked"));
-  CHECK(read_text(hosts / "b/revocations.json")
-        == read_text(hosts / "cluster/revocations.json"));
+  CHECK(wait_until([&] {
+    return read_text(hosts / "b/revocations.json")
+           == read_text(hosts / "cluster/revocations.json");
+  }));
   run->send_signal(SIGINT);
   CHECK(run->wait().code == 130);
 }
@@ -515,52 +517,37 @@ TEST_CASE("a host can leave gracefully and rejoin", "[hosts]") {
   CHECK(summary_of(hosts)["lost_nodes"].empty());
 }
 
-TEST_CASE("a standby host takes over when the head dies", "[hosts]") {
+TEST_CASE("a run whose head was killed resumes on other hosts", "[hosts]") {
+  std::vector<std::string> settings{"--set", "training.epochs=40",
+                                    "--set", "compute.delay=20ms",
+                                    "--set", "checkpoint.every_steps=10"};
+  cli_sandbox reference;
+  REQUIRE(reference.train(settings).code == 0);
   host_cluster hosts;
   hosts.add("b");
   hosts.add("c");
-  auto metrics = host_cluster::free_port();
-  auto run = hosts.start({"--set", "training.epochs=1000000", "--set",
-                          "membership.standby=true", "--set",
-                          "evaluation.mean_model=false", "--metrics",
-                          std::to_string(metrics)});
-  REQUIRE(wait_for_log(hosts / "out", "host b stands by"));
-  auto own = children_of(run->pid());
+  settings.emplace_back("--head-only");
+  auto run = hosts.start(settings);
+  REQUIRE(wait_for_log(hosts / "out", "node 0 finished epoch 20"));
   run->send_signal(SIGKILL);
   run->wait();
-  // The head's worker process survives, but does not hold the metrics port.
-  CHECK_NOTHROW(::close(caps::listen_on({"127.0.0.1", metrics})));
-  const std::string sign = "takes its place, and ends the run with `kill -INT ";
-  REQUIRE(wait_for_host_log(hosts, "b", sign));
-  auto output_of = hosts.output_of("b");
-  auto next = std::stoi(output_of.substr(output_of.find(sign) + sign.size()));
-  std::filesystem::path results;
-  REQUIRE(wait_until([&] {
-    for (const auto& x : std::filesystem::directory_iterator{hosts / ""})
-      if (x.path().filename().string().ends_with("-results"))
-        results = x.path();
-    return exists(results / "log.txt");
-  }));
-  REQUIRE(wait_for_log(results, "view 1 from step"));
-  auto rows = [&] { return read_csv(results / "metrics.csv").rows.size(); };
-  auto before = rows();
-  CHECK(wait_until([&] { return rows() > before + 60; }));
-  REQUIRE(kill(next, SIGINT) == 0);
-  CHECK(wait_for_host_log(hosts, "b", "recording shard kept"));
-  CHECK(wait_for_host_log(hosts, "c", "recording shard kept"));
-  CHECK(wait_until([&] { return !is_alive(next) && !is_alive(own.front()); }));
-  auto summary = nlohmann::json::parse(read_text(results / "summary.json"));
-  CHECK(summary["exit_code"] == 130);
-  CHECK(summary["nodes"].size() == 3);
-  std::set<std::pair<std::string, std::string>> seen;
-  for (auto& row : read_csv(results / "metrics.csv").rows)
-    CHECK(seen.insert({row["node"], row["epoch"]}).second);
-  // All rows written by the first head are preserved.
-  for (auto& row : read_csv(hosts / "out" / "metrics.csv").rows)
-    CHECK(seen.contains({row["node"], row["epoch"]}));
-  // Both hosts wait for the next run.
-  CHECK(hosts.is_running("b"));
-  CHECK(hosts.is_running("c"));
+  // The head's directory has none of the hosts' recording shards.
+  hosts.leave("c", SIGKILL);
+  write_text(hosts / "fewer.toml",
+             "listen = '127.0.0.1:" + std::to_string(hosts.port())
+               + "'\nhost = [{name = 'b'}]\n");
+  auto out = (hosts / "out").string();
+  auto got = reference.caps(
+    {"resume", out, "--hosts", (hosts / "fewer.toml").string()});
+  INFO(got.out << got.err);
+  CHECK(got.code == 0);
+  CHECK_THAT(got.out, contains("resuming from the run snapshot"));
+  for (auto file : {"0.safetensors", "1.safetensors", "2.safetensors"})
+    CHECK(read_text(hosts / "out" / file)
+          == read_text(reference / "out" / file));
+  got = reference.caps({"replay", out + "/run.caps", "--verify"});
+  CHECK(got.code == 0);
+  CHECK_THAT(got.out, contains("a shard is missing"));
 }
 
 } // namespace hosts_test

@@ -336,8 +336,7 @@ inline node_snapshot sample(of<node_snapshot>, const sample_actors& actors) {
 inline auto fields(const node_snapshot& x) {
   const auto& [stamp, epoch, final, crashed, time, train_loss, train_accuracy,
                learning_rate, bytes_sent, messages_sent, edges, weights,
-               buffers, train_samples, train_metrics]
-    = x;
+               buffers, train_samples, train_metrics] = x;
   std::vector<std::pair<std::string, double>> metrics;
   for (const auto& [name, mean] : train_metrics)
     metrics.emplace_back(name, mean);
@@ -474,21 +473,23 @@ inline auto fields(const drain_request& x) {
   return std::tuple{process, nodes, released};
 }
 
-inline commit_ack sample(of<commit_ack>, const sample_actors&) {
-  return {7, 350};
+inline snapshot_chunk sample(of<snapshot_chunk>, const sample_actors& actors) {
+  return {7, sample(of<tensor_payload>{}, actors), true};
 }
 
-inline auto fields(const commit_ack& x) {
-  const auto& [epoch, round] = x;
-  return std::tuple{epoch, round};
+inline auto fields(const snapshot_chunk& x) {
+  const auto& [process, bytes, last] = x;
+  return std::tuple{process, bytes, last};
 }
 
-inline head_changed sample(of<head_changed>, const sample_actors&) {
-  return {};
+inline update_rejected sample(of<update_rejected>,
+                              const sample_actors& actors) {
+  return {sample(of<message_stamp>{}, actors), true, "node 3 diverged"};
 }
 
-inline auto fields(const head_changed&) {
-  return std::tuple{};
+inline auto fields(const update_rejected& x) {
+  const auto& [stamp, permanent, text] = x;
+  return std::tuple{stamp, permanent, text};
 }
 
 inline node_view sample(of<node_view>, const sample_actors& actors) {
@@ -499,8 +500,7 @@ inline node_view sample(of<node_view>, const sample_actors& actors) {
 
 inline auto fields(const node_view& x) {
   const auto& [number, from_step, live_nodes, in, out, self_weight, reset_peers,
-               begins, ends, donor, receivers]
-    = x;
+               begins, ends, donor, receivers] = x;
   return std::tuple{number, from_step,   live_nodes,  fields(in),
                     out,    self_weight, reset_peers, begins,
                     ends,   donor,       receivers};

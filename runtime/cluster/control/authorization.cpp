@@ -46,6 +46,8 @@ std::optional<uint32_t> process_of(const caf::message& x) {
     return x.get_as<process_connected>(0).process;
   if (x.match_elements<link_report>())
     return x.get_as<link_report>(0).process;
+  if (x.match_elements<snapshot_chunk>())
+    return x.get_as<snapshot_chunk>(0).process;
   return std::nullopt;
 }
 
@@ -81,7 +83,8 @@ receiver_and_claimed_source(node_id receiver, const caf::message& x) {
                               node_offline, node_online>(x)};
   if (receiver == to_membership)
     return {"membership",
-            claimed_source_of<view_bound, node_joined, rejoin_request>(x)};
+            claimed_source_of<view_bound, node_joined, rejoin_request,
+                              update_rejected>(x)};
   return {"coordinator",
           claimed_source_of<progress, node_event, node_metrics, snapshot_marker,
                             node_finished, node_failed>(x)};
@@ -146,8 +149,7 @@ std::string authorization_error_at_worker(const placement& where,
   if (from_head) {
     auto known
       = to == to_host
-          ? has_any_type<all_joined, commit_ack, head_changed, run_over>(
-              content)
+          ? has_any_type<all_joined, snapshot_chunk, run_over>(content)
           : is_head_command(content) || has_any_type<snapshot_marker>(content);
     return known ? "" : wrong_receiver_error(to == to_host ? "host" : "node");
   }
@@ -160,7 +162,7 @@ std::string authorization_error_at_worker(const placement& where,
   if (is_head_command(content)
       || has_any_type<deadline_tick, all_joined, run_over, process_joined,
                       process_connected, process_lost, link_report,
-                      snapshot_marker, commit_ack, head_changed>(content))
+                      snapshot_marker, snapshot_chunk>(content))
     return "a message that only the head of the run may send";
   if (auto inner = wrapped_message(content))
     return authorization_error_at_worker(where, process, from, to, *inner);

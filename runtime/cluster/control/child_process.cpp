@@ -25,12 +25,10 @@ constexpr auto exit_poll_interval = std::chrono::milliseconds{20};
 
 /// Runs between `fork` and `exec`, so it must not allocate.
 [[noreturn]] void exec_child(char* const* arguments, pid_t parent, int input,
-                             int output, bool outlives,
-                             const std::vector<int>& files) {
+                             int output, const std::vector<int>& files) {
   // Ctrl-C must reach only the launcher, which then stops its children.
   setpgid(0, 0);
-  if (!outlives)
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
+  prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (getppid() != parent) // the parent died before `prctl`
     _exit(static_cast<int>(exit_code::lost));
   dup2(input, STDIN_FILENO);
@@ -54,8 +52,7 @@ constexpr auto exit_poll_interval = std::chrono::milliseconds{20};
 
 child_process::child_process(const std::vector<std::string>& arguments,
                              const std::vector<int>& files,
-                             failure_detector allowed, int output,
-                             bool outlives) {
+                             failure_detector allowed, int output) {
   std::vector<char*> raw;
   raw.reserve(arguments.size() + 1);
   for (const auto& x : arguments)
@@ -67,7 +64,7 @@ child_process::child_process(const std::vector<std::string>& arguments,
   auto parent = getpid();
   pid_ = fork();
   if (pid_ == 0)
-    exec_child(raw.data(), parent, ends[1], output, outlives, files);
+    exec_child(raw.data(), parent, ends[1], output, files);
   auto problem = errno;
   close(ends[1]);
   if (pid_ < 0) {
@@ -151,9 +148,7 @@ child_process spawn_worker_process(const std::filesystem::path& scenario_file,
        std::to_string(order.where.processes()), "--threads",
        std::to_string(threads), "--join", std::to_string(file)},
       files,
-      std::move(allowed),
-      -1,
-      order.outlives_parent()};
+      std::move(allowed)};
     ::close(file);
     return result;
   } catch (...) {

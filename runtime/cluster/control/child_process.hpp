@@ -16,21 +16,19 @@
 namespace caps {
 
 /// A child process monitored by a heartbeat over its standard input. The
-/// destructor kills it, and so does the kernel when the parent dies, unless
-/// `outlives` is set.
+/// destructor kills it, and so does the kernel when the parent dies.
 class child_process {
 public:
   /// Starts this executable with the given arguments.
   /// @param files descriptors that the child inherits under the same numbers
   /// @param allowed determines the heartbeat timeout
   /// @param output descriptor for standard output and error; -1 inherits both
-  /// @param outlives whether the child survives the death of this process
   /// @throws error if the process cannot be started
   explicit child_process(const std::vector<std::string>& arguments,
                          const std::vector<int>& files = {},
                          failure_detector allowed
                          = failure_detector{heartbeat::limit},
-                         int output = -1, bool outlives = false);
+                         int output = -1);
 
   /// Takes ownership of an existing child and this end of its heartbeat socket.
   child_process(pid_t pid, int heartbeat_fd, failure_detector allowed);
@@ -41,9 +39,6 @@ public:
   child_process& operator=(child_process&&) = delete;
 
   pid_t pid() const noexcept { return pid_; }
-
-  /// This end of the heartbeat socket.
-  int heartbeat_socket() const noexcept { return heartbeat_->handle(); }
 
   /// Returns the exit reason ("exited with code 3", "was killed by signal 9"),
   /// or `nullopt` while the process runs.

@@ -64,10 +64,8 @@ void await_parent(pid_t parent, pid_t between) {
     ::dup2(x.files.at(1), STDIN_FILENO);
     ::close(x.files.at(1));
     await_parent(parent, between);
-    if (!order.outlives_parent()) {
-      ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-      await_parent(parent, between);
-    }
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    await_parent(parent, between);
     return what(
       order, fork_request.at("threads"),
       std::filesystem::path{fork_request.at("scenario").get<std::string>()});
@@ -108,7 +106,7 @@ void await_parent(pid_t parent, pid_t between) {
 
 } // namespace
 
-fork_server::fork_server(const task& what, const std::vector<int>& closed) {
+fork_server::fork_server(const task& what) {
   int ends[2];
   if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
     throw_fork_server_error("connect to a process");
@@ -123,8 +121,6 @@ fork_server::fork_server(const task& what, const std::vector<int>& closed) {
     throw_fork_server_error("start a process");
   if (pid_ == 0) {
     channel_ = {};
-    for (auto file : closed)
-      ::close(file);
     serve(there.get(), parent, what);
   }
 }

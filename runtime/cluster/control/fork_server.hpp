@@ -26,10 +26,9 @@ public:
   /// Maximum number of descriptors passed in one message.
   static constexpr size_t files_max = 250;
 
-  /// @param closed descriptors that forked processes must not inherit
   /// @pre no other thread holds a lock that forked processes need
   /// @throws error if the helper cannot be started
-  explicit fork_server(const task& what, const std::vector<int>& closed = {});
+  explicit fork_server(const task& what);
 
   /// Stops the helper; forked processes keep running.
   ~fork_server();

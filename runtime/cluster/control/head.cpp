@@ -1,16 +1,16 @@
 #include "runtime/cluster/control/head.hpp"
 
 #include "actors/coordination/hub.hpp"
+#include "models/tensor/state_values.hpp"
 #include "runtime/cluster/control/authorization.hpp"
 #include "runtime/cluster/control/link_config.hpp"
 #include "runtime/cluster/control/process_supervisor.hpp"
-#include "runtime/cluster/control/standby_watch.hpp"
-#include "runtime/cluster/failover/followers.hpp"
 #include "runtime/cluster/transport/data_plane.hpp"
 #include "runtime/engine/cluster.hpp"
 #include "runtime/engine/completion_observer.hpp"
 #include "runtime/engine/distributed_snapshot.hpp"
 #include "runtime/engine/real_compute.hpp"
+#include "runtime/engine/resumed_run.hpp"
 #include "runtime/os/failure_detector.hpp"
 #include "runtime/os/limits.hpp"
 #include "runtime/os/setup_phase.hpp"
@@ -22,7 +22,6 @@
 #include <cstdint>
 #include <future>
 #include <optional>
-#include <set>
 #include <utility>
 #include <vector>
 
@@ -77,7 +76,6 @@ head_data_plane_settings(const run_plan& plan, process_group& all,
   result.broken = [hub](size_t process, const std::string& text) {
     hub->lose(process, text);
   };
-  result.closed = all.closed;
   // The head's messages are never superseded by newer ones.
   result.note = [](const std::string&) {};
   return result;
@@ -115,26 +113,6 @@ void handle_leave_requests(process_group& all, released_processes& released,
   }
 }
 
-/// Returns the nodes of the processes that did not survive failover.
-std::set<node_id> nodes_of_lost_processes(const process_group& all) {
-  std::set<node_id> result;
-  for (size_t i = 0; i < all.members.size(); ++i)
-    if (all.members[i]->loss())
-      result.insert(all.where.nodes_of(i).begin(), all.where.nodes_of(i).end());
-  return result;
-}
-
-/// Whether the latest known view contains any of `nodes`.
-bool participates(const std::optional<run_past>& past,
-                  const std::vector<node_id>& nodes) {
-  if (!past || past->members.views.empty())
-    return true;
-  const auto& live_nodes = past->members.views.back().live_nodes;
-  return std::ranges::any_of(nodes, [&](node_id id) {
-    return std::ranges::binary_search(live_nodes, id);
-  });
-}
-
 /// The head's own actors.
 struct head_actors {
   caf::actor evaluator;
@@ -146,17 +124,13 @@ struct head_actors {
 
 head_actors spawn_actors(caf::actor_system& system, const run_plan& plan,
                          const process_group& all, data_plane& plane,
-                         const cluster_services& services,
-                         const std::optional<run_past>& past,
+                         const cluster_services& services, hub_config own,
                          released_processes& released) {
   head_actors result;
   auto measure = make_evaluator_config(plan, services);
   std::promise<caf::actor_addr> coordinator_address;
   measure.coordinator = coordinator_address.get_future();
   install_snapshot_hooks(services, measure);
-  auto gone = past ? nodes_of_lost_processes(all) : std::set<node_id>{};
-  if (past)
-    measure.from = evaluator_after(*past, gone, plan);
   result.evaluator
     = caf::actor_cast<caf::actor>(system.spawn(evaluator, std::move(measure)));
   coordinator_config coordination;
@@ -174,28 +148,57 @@ head_actors spawn_actors(caf::actor_system& system, const run_plan& plan,
     rules.proposal_timeout = std::max<std::chrono::nanoseconds>(
       plan.membership->deadline, failure_detector::adaptive_max);
     rules.released = [&released](uint32_t x) { released.add(x); };
-    if (past)
-      rules.past = std::make_shared<membership_history>(past->members);
+    install_snapshot_hooks(services, rules);
     coordination.membership = system.spawn(membership, std::move(rules));
   }
   result.membership = caf::actor_cast<caf::actor>(coordination.membership);
   install_snapshot_hooks(services, coordination);
-  if (past)
-    coordination.from = coordinator_after(*past, gone, plan);
   result.coordinator
     = caf::actor_cast<caf::actor>(system.spawn(coordinator, coordination));
   coordinator_address.set_value(result.coordinator.address());
-  hub_config own;
   for (size_t i = 0; i < all.members.size(); ++i)
-    own.processes.push_back(
-      {all.members[i]->name(), plane.make_proxy(to_hub, to_host, i),
-       all.where.nodes_of(i), past ? all.members[i]->pid() : std::nullopt,
-       participates(past, all.where.nodes_of(i))});
+    own.processes.push_back({all.members[i]->name(),
+                             plane.make_proxy(to_hub, to_host, i),
+                             all.where.nodes_of(i)});
   own.identity = identity_of(plan);
   own.coordinator = result.coordinator;
   own.membership = coordination.membership;
   own.observer = services.observer;
   result.hub = caf::actor_cast<caf::actor>(system.spawn(hub, own));
+  return result;
+}
+
+/// Returns an assembler that passes complete run snapshots to `recording`.
+std::unique_ptr<snapshot_assembler> make_assembler(const placement& where,
+                                                   event_sink& recording) {
+  std::vector<std::vector<node_id>> nodes;
+  for (size_t i = 0; i < where.processes(); ++i)
+    nodes.push_back(where.nodes_of(i));
+  return std::make_unique<snapshot_assembler>(
+    std::move(nodes),
+    [&recording](run_snapshot x) { recording.keep(std::move(x)); });
+}
+
+/// Returns a hub configuration that exchanges run snapshots with the workers.
+/// @param assembler, from may be null
+hub_config snapshot_exchange(const placement& where,
+                             snapshot_assembler* assembler,
+                             const run_snapshot* from) {
+  hub_config result;
+  if (from != nullptr)
+    result.snapshot_for = [from, where](uint32_t process) {
+      return serialize_share(share_to_resume(*from, where.nodes_of(process)));
+    };
+  if (assembler != nullptr)
+    result.on_snapshot = [assembler](uint32_t process, const std::string& x) {
+      try {
+        assembler->add(process, deserialize_share(x));
+      } catch (const error& e) {
+        std::fputs(
+          fmt::format("warning: process {}: {}\n", process, e.what()).c_str(),
+          stderr);
+      }
+    };
   return result;
 }
 
@@ -208,7 +211,7 @@ void forward_warnings(process_group& all, run_observer& observer) {
 /// Monitors the processes until the run ends.
 run_end supervise_run(completion_observer& watch, const run_settings& settings,
                       process_group& all, hub_handle& hub, data_plane& plane,
-                      chronicle* told, released_processes& released) {
+                      released_processes& released) {
   std::vector<uint32_t> incarnations(all.members.size());
   process_supervisor processes{
     all,
@@ -223,22 +226,11 @@ run_end supervise_run(completion_observer& watch, const run_settings& settings,
      [](const std::string& text) {
        std::fputs(fmt::format("note: {}\n", text).c_str(), stderr);
      }}};
-  std::optional<standby_watch> standby;
-  if (told != nullptr && all.start_standby)
-    standby.emplace(all, *told,
-                    standby_watch::events{
-                      [&](const commit_ack& x) { caf::anon_send(hub.hub, x); },
-                      [&](event_severity severity, const std::string& text) {
-                        watch.notify(
-                          node_event{{}, told->now().count(), text, severity});
-                      }});
   bool stopping = false;
   while (!watch.wait_for(process_poll_interval)) {
     forward_warnings(all, watch);
     processes.poll(watch.started() && !stopping);
     if (watch.started()) {
-      if (standby)
-        standby->look();
       handle_leave_requests(all, released, hub.hub);
       watch.report_stall();
       if (settings.setup != nullptr)
@@ -246,7 +238,6 @@ run_end supervise_run(completion_observer& watch, const run_settings& settings,
     }
     if (!stopping && settings.interrupted != nullptr && *settings.interrupted) {
       stopping = true;
-      standby.reset(); // a second interrupt must end the run without failover
       caf::anon_send(hub.hub, stop_training{});
     }
   }
@@ -270,8 +261,7 @@ void stop_processes(process_group& all, const data_plane& plane,
 
 run_end run_head(run_plan& plan, const run_settings& settings,
                  run_observer& observer,
-                 const std::function<process_group()>& gather,
-                 std::unique_ptr<chronicle> told) {
+                 const std::function<process_group()>& gather) {
   // One thread for the evaluator, and one for the actors that it must not
   // block.
   constexpr size_t actor_threads = 2;
@@ -286,30 +276,32 @@ run_end run_head(run_plan& plan, const run_settings& settings,
   }
   plan.model->reserve(settings.threads);
   real_compute compute{settings.threads};
-  std::optional<run_past> past;
-  if (told) {
-    past = told->past();
-    told->resume(observer);
-  } else if (all.start_standby) {
-    told = std::make_unique<chronicle>(observer);
-  }
   stall_notice notice{plan.environment->nodes};
-  completion_observer watch{told ? *told : observer, &notice};
-  if (past)
-    watch.mark_started();
-  std::optional<distributed_snapshot> states; // outlives the actors
+  completion_observer watch{observer, &notice};
+  // Objects that actors reference must outlive the actor system.
+  std::unique_ptr<snapshot_assembler> assembler;
+  std::optional<distributed_snapshot> states;
+  std::optional<resumed_run> from;
   caf::actor_system_config config;
   configure_process(config, actor_threads, plan);
   caf::actor_system system{config};
-  if (auto recording = plan.environment->events)
-    states.emplace(*recording, plan, system, local_actors{{}, &watch});
+  if (auto recording = plan.environment->events) {
+    assembler = make_assembler(all.where, *recording);
+    auto submit = std::bind_front(&snapshot_assembler::add, assembler.get(),
+                                  all.where.processes());
+    states.emplace(*recording, plan, system, local_actors{{}, &watch, submit});
+  }
+  if (settings.from != nullptr)
+    from.emplace(*settings.from, plan, system);
   return leaving.bound([&] {
     auto hub = std::make_shared<hub_handle>();
     released_processes released;
     data_plane plane{system, head_data_plane_settings(plan, all, hub)};
     auto own = spawn_actors(
       system, plan, all, plane,
-      {&compute, &watch, true, states ? &*states : nullptr}, past, released);
+      {&compute, &watch, true, states ? &*states : nullptr,
+       from ? &*from : nullptr},
+      snapshot_exchange(all.where, assembler.get(), settings.from), released);
     actor_exit_guard here{{own.hub, own.evaluator, own.coordinator}};
     if (own.membership)
       here.handles.push_back(own.membership);
@@ -324,16 +316,22 @@ run_end run_head(run_plan& plan, const run_settings& settings,
       receivers[to_membership] = own.membership;
     forward_warnings(all, watch);
     plane.start(std::move(receivers));
-    if (past)
-      caf::anon_send(own.hub, head_changed{});
-    auto end
-      = supervise_run(watch, settings, all, *hub, plane, told.get(), released);
+    auto end = supervise_run(watch, settings, all, *hub, plane, released);
     caf::anon_send(own.hub, run_over{static_cast<int32_t>(end.code), end.text});
     stop_processes(all, plane, watch.started() ? worker_exit_grace : 0s);
     if (all.collect)
       all.collect(all);
     return end;
   });
+}
+
+std::optional<int64_t> resume_time_of(const run_settings& settings) {
+  if (settings.from == nullptr)
+    return std::nullopt;
+  std::chrono::nanoseconds now{0};
+  auto reader = reader_of_run(*settings.from);
+  visit_value(reader, "now", now);
+  return (now - virtual_start).count();
 }
 
 } // namespace caps

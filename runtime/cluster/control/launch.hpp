@@ -2,14 +2,13 @@
 
 #include "runtime/cluster/control/fork_server.hpp"
 #include "runtime/cluster/control/launch_spec.hpp"
-#include "runtime/cluster/control/standby_post.hpp"
 #include "runtime/engine/run.hpp"
 
 #include <filesystem>
 
 // Entry points for the roles in a multi-process run: the head, which
-// coordinates the run; a worker process, which hosts nodes; and a standby that
-// replaces a failed head. `run_scenario` selects the role.
+// coordinates the run, and a worker process, which hosts nodes. `run_scenario`
+// selects the role.
 
 namespace caps {
 
@@ -27,16 +26,6 @@ run_end run_processes(run_plan& plan, const run_settings& settings,
                       const std::filesystem::path& scenario_file,
                       std::shared_ptr<fork_server> forkserver,
                       run_observer& observer);
-
-/// Continues a run as its new head after failover. This process has been the
-/// standby (see `standby_post`).
-/// @param left the previous head's replicated log and the file descriptors for
-///   its local workers
-run_end take_over(run_plan& plan, const run_settings& settings,
-                  const launch_spec& order,
-                  const std::filesystem::path& scenario_file, inheritance left,
-                  std::shared_ptr<fork_server> forkserver,
-                  run_observer& observer);
 
 /// Runs a worker process: connects to the head and hosts its share of the nodes
 /// until the run ends. Takes ownership of the sockets in `order`.

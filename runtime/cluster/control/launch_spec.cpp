@@ -1,7 +1,6 @@
 #include "runtime/cluster/control/launch_spec.hpp"
 
 #include "models/base/errors.hpp"
-#include "runtime/cluster/control/failure_detector_config.hpp"
 
 #include <fmt/format.h>
 
@@ -30,26 +29,6 @@ network_spec network_from(const nlohmann::json& x) {
           peers_from(x.at("peers"))};
 }
 
-nlohmann::json json_of(const standby_order& x) {
-  return {{"talk", x.channel},
-          {"files", x.files},
-          {"head", x.head},
-          {"heads", x.heads},
-          {"reports", x.reports},
-          {"out", x.out},
-          {"allowed", json_of(x.allowed)}};
-}
-
-standby_order standby_from(const nlohmann::json& x) {
-  return {x.at("talk"),
-          x.at("files"),
-          x.at("head"),
-          x.at("heads"),
-          x.at("reports"),
-          x.at("out"),
-          failure_detector_from_json(x.at("allowed"))};
-}
-
 [[noreturn]] void fail_with(const char* what) {
   throw error(fmt::format("cannot {} the launch specification: {}", what,
                           std::strerror(errno)));
@@ -63,10 +42,6 @@ void for_each_file(Order& x, F f) {
   f(x.streams);
   if (x.network)
     f(x.network->listener);
-  if (x.standby) {
-    f(x.standby->channel);
-    f(x.standby->files);
-  }
 }
 
 } // namespace
@@ -110,11 +85,10 @@ int write_launch_spec(const launch_spec& x) {
   content["part"] = x.part;
   content["run"] = x.run;
   content["states"] = x.states;
-  content["head changes"] = x.head_failover;
+  if (x.resume_time)
+    content["resume time"] = *x.resume_time;
   if (x.network)
     content["network"] = json_of(*x.network);
-  if (x.standby)
-    content["standby"] = json_of(*x.standby);
   auto text = content.dump();
   auto file = ::memfd_create("caps order", MFD_CLOEXEC);
   if (file < 0)
@@ -149,9 +123,8 @@ launch_spec read_launch_spec(int file) {
     result.part = content.at("part");
     result.run = content.at("run");
     result.states = content.at("states");
-    result.head_failover = content.at("head changes");
-    if (content.contains("standby"))
-      result.standby = standby_from(content["standby"]);
+    if (content.contains("resume time"))
+      result.resume_time = content["resume time"].get<int64_t>();
     if (content.contains("network"))
       result.network = network_from(content["network"]);
     return result;

@@ -18,8 +18,8 @@ struct network_spec {
   struct peer {
     /// The host name in the peer's certificate.
     std::string name;
-    /// Listen address; the port is 0 if the peer is not reached over the
-    /// network.
+    /// Listen address; the port is 0 if the peer is down. It dials this
+    /// process when it restarts.
     std::string address;
     uint16_t port = 0;
   };
@@ -32,23 +32,6 @@ struct network_spec {
   int listener = -1;
   /// By process index, with the head last.
   std::vector<peer> peers;
-};
-
-/// Configuration of a standby, which takes over if the head fails.
-struct standby_order {
-  /// Sockets for receiving the replicated log and the workers' descriptors.
-  int channel = -1;
-  int files = -1;
-  /// PID of the head.
-  int64_t head = 0;
-  /// How many heads the run has had.
-  uint32_t heads = 1;
-  /// The head's serialized `report_options`.
-  std::string reports;
-  /// Output directory after failover; empty keeps the current one.
-  std::string out = {};
-  /// Determines the head's heartbeat timeout.
-  failure_detector allowed = {};
 };
 
 /// The configuration that a launcher passes to a worker process, in an
@@ -73,17 +56,8 @@ struct launch_spec {
   std::string run = {};
   /// Path prefix of the files in which nodes save their state.
   std::string states = {};
-  /// Whether a standby takes over if the head fails.
-  bool head_failover = false;
-  /// Set if this process is the standby.
-  std::optional<standby_order> standby = std::nullopt;
-
-  /// Whether this process survives its parent: failover is enabled, and the
-  /// parent is the head rather than a host service.
-  bool outlives_parent() const {
-    return head_failover
-           && (!network || (!sockets.empty() && sockets.back() >= 0));
-  }
+  /// If the run resumed from a snapshot: its elapsed time in nanoseconds.
+  std::optional<int64_t> resume_time = std::nullopt;
 };
 
 /// The file, next to the scenario, in which a remote worker leaves its fatal

@@ -3,7 +3,6 @@
 #include "runtime/cluster/control/launch.hpp"
 #include "runtime/cluster/control/link_config.hpp"
 #include "runtime/cluster/control/local_process_group.hpp"
-#include "runtime/cluster/control/reconnected_group.hpp"
 #include "runtime/os/limits.hpp"
 
 #include <algorithm>
@@ -31,9 +30,7 @@ local_group_settings_of(const run_plan& plan, const run_settings& settings,
   all.allowed = make_failure_detector(plan.membership);
   all.restartable = can_restart_processes(plan);
   all.parts = settings.parts;
-  all.head_failover = head_failover(plan);
-  all.head_threads = settings.threads;
-  all.reports = settings.reports;
+  all.resume_time = resume_time_of(settings);
   return all;
 }
 
@@ -48,22 +45,6 @@ run_end run_processes(run_plan& plan, const run_settings& settings,
     all.forkserver = std::move(forkserver);
     return start_local_group(std::move(all));
   });
-}
-
-run_end take_over(run_plan& plan, const run_settings& settings,
-                  const launch_spec& order,
-                  const std::filesystem::path& scenario_file, inheritance left,
-                  std::shared_ptr<fork_server> forkserver,
-                  run_observer& observer) {
-  auto gather = [&] {
-    if (order.network)
-      return reconnect_process_group(order);
-    auto all = local_group_settings_of(plan, settings, scenario_file);
-    all.heads = order.standby->heads + 1;
-    all.forkserver = std::move(forkserver);
-    return adopt_local_group(std::move(all), std::move(left.files));
-  };
-  return run_head(plan, settings, observer, gather, std::move(left.told));
 }
 
 } // namespace caps

@@ -25,10 +25,9 @@ size_t largest_payload(const run_plan& plan) {
   const auto& layout = plan.model->layout();
   auto numel = std::max(layout.numel(), layout.buffer_numel());
   auto result = static_cast<size_t>(numel) * sizeof(double);
-  // Node state is transferred in a limited number of chunks.
+  // Node state and run snapshots are transferred in chunks of this size.
   constexpr size_t state_chunk_min = size_t{64} << 10;
-  return plan.membership != nullptr ? std::max(result, state_chunk_min)
-                                    : result;
+  return std::max(result, state_chunk_min);
 }
 
 /// Counts the edges between process `own` and each other process, taking the
@@ -98,10 +97,6 @@ std::string text_of_plugin(const std::filesystem::path& file) {
 
 bool can_restart_processes(const run_plan& plan) {
   return plan.membership != nullptr;
-}
-
-bool head_failover(const run_plan& plan) {
-  return plan.membership != nullptr && plan.membership->standby;
 }
 
 std::vector<wire_limits> limits_of(const run_plan& plan, const placement& where,

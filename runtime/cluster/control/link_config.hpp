@@ -15,9 +15,6 @@ namespace caps {
 /// Whether a lost process can be restarted and rejoin the run.
 bool can_restart_processes(const run_plan& plan);
 
-/// Whether a standby takes over if the head fails.
-bool head_failover(const run_plan& plan);
-
 /// Returns the limits of each link of `process`, by peer index.
 std::vector<wire_limits> limits_of(const run_plan& plan, const placement& where,
                                    size_t process);

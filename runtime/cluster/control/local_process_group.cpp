@@ -1,12 +1,11 @@
 #include "runtime/cluster/control/local_process_group.hpp"
 
 #include "models/base/errors.hpp"
-#include "runtime/cluster/control/adopted_member.hpp"
 #include "runtime/cluster/control/file_state_store.hpp"
 #include "runtime/cluster/control/local_member.hpp"
-#include "runtime/cluster/control/local_standby.hpp"
 #include "runtime/cluster/control/socket_mesh.hpp"
 #include "runtime/cluster/transport/fd_passing.hpp"
+#include "runtime/os/unique_fd.hpp"
 
 #include <fmt/format.h>
 
@@ -42,9 +41,8 @@ socket_pair make_socket_pair(int type) {
 class local_launcher {
 public:
   explicit local_launcher(local_group_settings settings)
-    : settings_(std::move(settings)), files_(count()),
-      // Each head uses its own range of incarnation numbers.
-      incarnations_(count(), (settings_.heads - 1) << 16) {}
+    : settings_(std::move(settings)), stream_sockets_(count()),
+      incarnations_(count()) {}
 
   /// Deletes the node state files left by killed processes.
   ~local_launcher() {
@@ -73,22 +71,6 @@ public:
     return result;
   }
 
-  /// Adopts running processes after failover.
-  process_group adopt(std::vector<member_files> files) {
-    files_ = std::move(files);
-    process_group result;
-    result.where = settings_.where;
-    for (size_t i = 0; i < count(); ++i) {
-      result.members.push_back(std::make_unique<adopted_member>(
-        name_of(i), files_[i], settings_.allowed));
-      auto pair = make_socket_pair(SOCK_STREAM);
-      send_fd(streams_to(i), pair.there.get(), static_cast<uint32_t>(count()));
-      result.streams.push_back(
-        std::make_unique<plain_stream>(pair.here.release()));
-    }
-    return result;
-  }
-
   /// Restarts a process and sends each peer its end of a new connection. Lost
   /// peers get theirs when they are restarted.
   void restart_process(process_group& all, size_t process) {
@@ -96,7 +78,7 @@ public:
     for (size_t i = 0; i < count(); ++i) {
       auto pair = i == process ? socket_pair{} : make_socket_pair(SOCK_STREAM);
       auto sent = i != process
-                  && send_fd(streams_to(i), pair.here.get(),
+                  && send_fd(stream_sockets_[i].get(), pair.here.get(),
                              static_cast<uint32_t>(process));
       ends.push_back(sent ? std::move(pair.there) : unique_fd{});
     }
@@ -109,25 +91,6 @@ public:
     all.members[process] = start_one(process, std::move(sockets));
     arrivals_.push_back(
       {process, std::make_unique<plain_stream>(head.here.release())});
-    if (auto standby = standby_.lock())
-      standby->give(process, files_[process]);
-  }
-
-  std::shared_ptr<standby_line> start_standby() {
-    auto channel = make_socket_pair(SOCK_STREAM);
-    auto files = make_socket_pair(SOCK_SEQPACKET);
-    auto order = order_of(count(), {});
-    order.standby = {channel.there.get(), files.there.get(), ::getpid(),
-                     settings_.heads,     settings_.reports, {},
-                     settings_.allowed};
-    auto result = std::make_shared<local_standby>(
-      start_process(order, settings_.head_threads),
-      std::make_unique<plain_stream>(channel.here.release()),
-      std::move(files.here));
-    for (size_t i = 0; i < count(); ++i)
-      result->give(i, files_[i]);
-    standby_ = result;
-    return result;
   }
 
   std::optional<process_group::arrival> next_arrival() {
@@ -145,10 +108,6 @@ private:
     return fmt::format("process {}", process);
   }
 
-  int streams_to(size_t process) const {
-    return files_[process][member_files::streams].get();
-  }
-
   launch_spec order_of(size_t process, std::vector<int> sockets) const {
     launch_spec result{static_cast<uint32_t>(process), settings_.where,
                        std::move(sockets)};
@@ -157,7 +116,7 @@ private:
       result.run = settings_.parts.run;
     }
     result.states = state_file_prefix(settings_.scenario_file.parent_path());
-    result.head_failover = settings_.head_failover;
+    result.resume_time = settings_.resume_time;
     return result;
   }
 
@@ -179,68 +138,41 @@ private:
     auto order = order_of(process, std::move(sockets));
     order.incarnation = incarnations_[process];
     socket_pair streams;
-    if (settings_.restartable || settings_.head_failover) {
+    if (settings_.restartable) {
       // Each passed descriptor is a separate message.
       streams = make_socket_pair(SOCK_SEQPACKET);
       order.streams = streams.there.get();
     }
     auto child = start_process(order, settings_.threads);
-    auto& files = files_[process];
-    files[member_files::streams] = std::move(streams.here);
-    if (settings_.head_failover) {
-      files[member_files::itself] = open_pidfd(child.pid());
-      files[member_files::heartbeat_fd]
-        = unique_fd{::dup(child.heartbeat_socket())};
-    }
+    stream_sockets_[process] = std::move(streams.here);
     return std::make_unique<local_member>(name_of(process), std::move(child));
   }
 
   local_group_settings settings_;
-  /// By process index.
-  std::vector<member_files> files_;
+  /// By process index; the other end is `launch_spec::streams`.
+  std::vector<unique_fd> stream_sockets_;
   std::vector<uint32_t> incarnations_;
   std::deque<process_group::arrival> arrivals_;
-  std::weak_ptr<local_standby> standby_;
 };
-
-/// Installs the group's restart and standby callbacks.
-void complete(process_group& x, const std::shared_ptr<local_launcher>& starter,
-              bool restartable, bool head_failover) {
-  if (restartable) {
-    x.restart_member = [starter](process_group& all, size_t process) {
-      starter->restart_process(all, process);
-      return true;
-    };
-    x.next_arrival = [starter] { return starter->next_arrival(); };
-  }
-  if (head_failover)
-    x.start_standby
-      = [starter](process_group&) { return starter->start_standby(); };
-}
 
 } // namespace
 
 process_group start_local_group(local_group_settings settings) {
   auto restartable = settings.restartable;
-  auto head_failover = settings.head_failover;
   auto starter = std::make_shared<local_launcher>(std::move(settings));
   auto result = starter->start();
-  complete(result, starter, restartable, head_failover);
-  return result;
-}
-
-process_group adopt_local_group(local_group_settings settings,
-                                std::vector<member_files> files) {
-  auto restartable = settings.restartable;
-  auto starter = std::make_shared<local_launcher>(std::move(settings));
-  auto result = starter->adopt(std::move(files));
-  complete(result, starter, restartable, true);
+  if (restartable) {
+    result.restart_member = [starter](process_group& all, size_t process) {
+      starter->restart_process(all, process);
+      return true;
+    };
+    result.next_arrival = [starter] { return starter->next_arrival(); };
+  }
   return result;
 }
 
 size_t local_group_descriptor_count(size_t processes) {
-  // Heartbeats, shared memory, reconnection sockets, standby descriptors and
-  // the socket mesh.
+  // Heartbeats, shared memory, reconnection sockets and the socket mesh.
   return 6 * processes + socket_mesh::files(processes + 1);
 }
 

@@ -1,7 +1,6 @@
 #pragma once
 
 #include "runtime/cluster/control/fork_server.hpp"
-#include "runtime/cluster/control/member_files.hpp"
 #include "runtime/cluster/control/process_group.hpp"
 #include "runtime/engine/run.hpp"
 #include "runtime/os/failure_detector.hpp"
@@ -9,6 +8,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,13 +26,8 @@ struct local_group_settings {
   /// Whether lost processes are restarted.
   bool restartable = false;
   recording_shard_paths parts{};
-  /// Whether a standby takes over if this process fails, and the standby's
-  /// compute threads and serialized report options.
-  bool head_failover = false;
-  size_t head_threads = 1;
-  std::string reports{};
-  /// How many heads the run has had, this one included.
-  uint32_t heads = 1;
+  /// See `launch_spec::resume_time`.
+  std::optional<int64_t> resume_time{};
   /// Fork server for fast startup; may be null.
   std::shared_ptr<fork_server> forkserver{};
 };
@@ -40,11 +35,6 @@ struct local_group_settings {
 /// Starts the processes and connects them in a full mesh.
 /// @throws error if a process or socket cannot be created
 process_group start_local_group(local_group_settings settings);
-
-/// Connects this process to the previous head's workers after failover.
-/// @param files the workers' descriptors, by process index
-process_group adopt_local_group(local_group_settings settings,
-                                std::vector<member_files> files);
 
 /// Returns the number of descriptors that the head needs for `processes`
 /// workers.

@@ -17,8 +17,9 @@ using clock = std::chrono::steady_clock;
 
 constexpr auto peer_connect_timeout = 60s;
 
-/// Timeout for peers that may themselves be down.
-constexpr auto optional_peer_timeout = 2s;
+/// Timeout of a restarted process. It exits if a peer has failed or is cut off,
+/// and the head restarts it with the current list of peers.
+constexpr auto redial_timeout = 5s;
 
 /// Returns which peers may connect to this process.
 process_admission::settings admission_settings_of(const network_spec& network,
@@ -32,8 +33,6 @@ process_admission::settings admission_settings_of(const network_spec& network,
     result.hosts.push_back(inherited ? "" : network.peers[i].name);
     if (!inherited && i > order.process && order.incarnation == 0)
       result.awaited.insert(i);
-    if (order.head_failover)
-      result.standby_hosts.insert(network.peers[i].name);
   }
   return result;
 }
@@ -63,6 +62,7 @@ void peer_connections::connect(const launch_spec& order) {
   auto head = network.peers.size() - 1;
   for (size_t i = 0; i <= head; ++i)
     if (i != order.process && streams_[i] == nullptr
+        && network.peers[i].port != 0
         && (order.incarnation > 0 || i < order.process || i == head))
       streams_[i] = call(order, i);
   for (auto missing = admission_->missing(); !missing.empty();
@@ -85,25 +85,18 @@ std::unique_ptr<byte_stream> peer_connections::call(const launch_spec& order,
   const auto& network = *order.network;
   const auto& peer = network.peers[process];
   auto is_head = process + 1 == network.peers.size();
-  auto may_be_gone = order.incarnation > 0 && !is_head;
-  try {
-    auto there
-      = dial({peer.address, peer.port}, *tls_,
-             {peer.name, is_head ? cluster_role::head : cluster_role::host},
-             process_request(network.run, order.process, order.incarnation),
-             clock::now()
-               + (may_be_gone ? optional_peer_timeout : peer_connect_timeout),
-             is_head ? session_expiry::timeout : session_expiry::never);
-    if (is_head)
-      return std::move(there.stream);
-    return admission_->register_outgoing(
-      process, there.reply.value("life", uint32_t{0}), order.process,
-      std::move(there.stream));
-  } catch (const error&) {
-    if (!may_be_gone)
-      throw;
-    return nullptr; // the peer dials this process when it restarts
-  }
+  auto is_redial = order.incarnation > 0 && !is_head;
+  auto there
+    = dial({peer.address, peer.port}, *tls_,
+           {peer.name, is_head ? cluster_role::head : cluster_role::host},
+           process_request(network.run, order.process, order.incarnation),
+           clock::now() + (is_redial ? redial_timeout : peer_connect_timeout),
+           is_head ? session_expiry::timeout : session_expiry::never);
+  if (is_head)
+    return std::move(there.stream);
+  return admission_->register_outgoing(process,
+                                       there.reply.value("life", uint32_t{0}),
+                                       order.process, std::move(there.stream));
 }
 
 std::vector<std::unique_ptr<byte_stream>> peer_connections::take_streams() {
@@ -114,11 +107,6 @@ void peer_connections::set_connection_handler(
   std::function<void(size_t process, std::unique_ptr<byte_stream>)> f) {
   if (admission_)
     admission_->set_connection_handler(std::move(f));
-}
-
-void peer_connections::watch_head(std::function<bool()> is_alive) {
-  if (admission_)
-    admission_->watch_head(std::move(is_alive));
 }
 
 } // namespace caps

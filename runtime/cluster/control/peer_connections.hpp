@@ -18,13 +18,13 @@ namespace caps {
 /// others. Peers can resume their sessions for as long as this object exists.
 class peer_connections {
 public:
-  /// Establishes the connections. A restarted process skips unreachable
-  /// workers.
-  /// @throws error if a required peer is not connected within a minute
+  /// Establishes the connections. A restarted process skips the workers that
+  /// are down.
+  /// @throws error if another peer cannot be reached
   explicit peer_connections(const launch_spec& order);
 
   /// Takes the streams, by process index; null for this process and for
-  /// unreachable ones.
+  /// those that are down.
   std::vector<std::unique_ptr<byte_stream>> take_streams();
 
   /// Returns the latest known incarnation of a process on another host, or 0.
@@ -36,12 +36,9 @@ public:
   void set_connection_handler(
     std::function<void(size_t process, std::unique_ptr<byte_stream>)> f);
 
-  /// Defers a new head while `is_alive` returns true for the current one.
-  void watch_head(std::function<bool()> is_alive);
-
 private:
   void connect(const launch_spec& order);
-  /// Dials a process; returns null if it is unreachable and optional.
+  /// Dials a process.
   std::unique_ptr<byte_stream> call(const launch_spec& order, size_t process);
 
   std::vector<std::unique_ptr<byte_stream>> streams_;

@@ -14,21 +14,7 @@ nlohmann::json process_request(const std::string& run, uint32_t process,
 }
 
 process_admission::process_admission(settings all)
-  : settings_(std::move(all)),
-    // The last entry is for the next head.
-    peers_(settings_.hosts.size() + (settings_.standby_hosts.empty() ? 0 : 1)) {
-}
-
-void process_admission::watch_head(std::function<bool()> is_alive) {
-  std::lock_guard lock{mutex_};
-  head_is_alive_ = std::move(is_alive);
-}
-
-bool process_admission::is_standby(const std::string& host,
-                                   size_t process) const {
-  return process == settings_.hosts.size()
-         && settings_.standby_hosts.contains(host);
-}
+  : settings_(std::move(all)), peers_(settings_.hosts.size()) {}
 
 connection_decision process_admission::decide(const connection_request& x) {
   auto field
@@ -45,13 +31,8 @@ connection_decision process_admission::decide(const connection_request& x) {
   auto incarnation = incarnation_field.get<uint32_t>();
   const auto& name = x.subject->name;
   std::lock_guard lock{mutex_};
-  auto from_standby = is_standby(name, process);
-  if (from_standby && (!head_is_alive_ || head_is_alive_()))
-    return refused_temporarily("the current head is still alive");
   auto is_expected = incarnation > 0 || settings_.awaited.contains(process);
-  auto host_matches
-    = process < settings_.hosts.size() && settings_.hosts[process] == name;
-  if (!is_expected || (!from_standby && !host_matches))
+  if (!is_expected || settings_.hosts[process] != name)
     return refused(fmt::format("process {} is not expected from host {}",
                                process, x.subject->name));
   auto& known = peers_[process].incarnation;

@@ -28,9 +28,6 @@ public:
     std::string run;
     /// Host name by process index; empty for processes that never connect here.
     std::vector<std::string> hosts;
-    /// Hosts that may run the next head, whose index follows the last worker's.
-    /// Empty without failover.
-    std::set<std::string> standby_hosts;
     /// Processes expected to connect at startup.
     std::set<size_t> awaited;
     /// Incarnation number of the local process.
@@ -38,10 +35,6 @@ public:
   };
 
   explicit process_admission(settings all);
-
-  /// Defers a new head while `is_alive` returns true for the current one. No
-  /// new head is admitted before this is called.
-  void watch_head(std::function<bool()> is_alive);
 
   /// Accepts or rejects a `process_request`.
   connection_decision decide(const connection_request& x);
@@ -76,7 +69,6 @@ private:
     std::unique_ptr<byte_stream> stream;
   };
 
-  bool is_standby(const std::string& host, size_t process) const;
   void put(size_t process, std::unique_ptr<byte_stream> stream);
 
   settings settings_;
@@ -84,7 +76,6 @@ private:
   std::condition_variable connected_;
   std::vector<peer_state> peers_;
   std::function<void(size_t, std::unique_ptr<byte_stream>)> on_connection_;
-  std::function<bool()> head_is_alive_;
 };
 
 } // namespace caps

@@ -20,9 +20,6 @@ public:
   /// Display name, such as "process 1" or "host b".
   virtual std::string name() const = 0;
 
-  /// The PID on this machine; `nullopt` for a remote process.
-  virtual std::optional<int64_t> pid() const { return std::nullopt; }
-
   /// Returns the reason if the process has exited or timed out. This
   /// incarnation is then excluded from the run, even if it resumes.
   virtual std::optional<std::string> loss() = 0;
@@ -36,8 +33,6 @@ public:
   /// Waits up to `grace` for the process to exit, then kills it.
   virtual void finish(std::chrono::milliseconds grace) = 0;
 };
-
-class standby_line;
 
 /// The worker processes of a run, by index, and the launcher's callbacks for
 /// managing them.
@@ -64,18 +59,9 @@ struct process_group {
   /// Downloads the recording shards after the processes have exited. Empty if
   /// the shards are local.
   std::function<void(process_group& all)> collect{};
-  /// Called from any thread when a process closes its link. Empty if exits are
-  /// detected in another way.
-  std::function<void(size_t process)> closed{};
-  /// Starts a standby for this head; throws `error` on failure. Empty without
-  /// failover.
-  std::function<std::shared_ptr<standby_line>(process_group& all)>
-    start_standby{};
   /// Returns the launcher's warnings since the last call, such as refused
   /// connections. May be empty.
   std::function<std::vector<std::string>()> take_warnings{};
-  /// The current standby, if any.
-  std::shared_ptr<standby_line> standby{};
 };
 
 } // namespace caps

@@ -1,13 +1,15 @@
 #include "actors/coordination/host.hpp"
+#include "messages/snapshot_chunks.hpp"
+#include "models/base/exception_message.hpp"
 #include "runtime/cluster/control/authorization.hpp"
 #include "runtime/cluster/control/file_state_store.hpp"
 #include "runtime/cluster/control/launch.hpp"
 #include "runtime/cluster/control/link_config.hpp"
 #include "runtime/cluster/control/peer_connections.hpp"
-#include "runtime/cluster/failover/unheard_mail.hpp"
 #include "runtime/cluster/transport/data_plane.hpp"
 #include "runtime/engine/distributed_snapshot.hpp"
 #include "runtime/engine/real_compute.hpp"
+#include "runtime/engine/resumed_run.hpp"
 #include "runtime/os/limits.hpp"
 #include "runtime/os/shutdown_watchdog.hpp"
 
@@ -19,6 +21,7 @@
 #include <cstdio>
 #include <future>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <vector>
 
@@ -52,18 +55,8 @@ private:
 /// Time for peers to accept the connections of a restarted process.
 constexpr auto rejoin_connect_timeout = std::chrono::seconds{10};
 
-/// Maximum time without a head during failover; the standby may still be
-/// loading its dataset.
-constexpr auto failover_timeout = std::chrono::seconds{60};
-
 /// Maximum number of edges per link report.
 constexpr size_t report_edges_max = 1000;
-
-/// Whether the link to the head is open and recently active.
-bool is_alive(const data_plane& plane, size_t head) {
-  constexpr std::chrono::seconds idle_max{5};
-  return plane.is_open(head) && plane.silent_for(head) < idle_max;
-}
 
 template <class T>
 std::vector<T> take_report_batch(std::vector<T>& all) {
@@ -78,17 +71,10 @@ std::vector<T> take_report_batch(std::vector<T>& all) {
 run_over report_links(run_outcome_latch& over, data_plane& plane,
                       const launch_spec& order, const caf::actor& hub) {
   constexpr std::chrono::milliseconds interval{250};
-  auto head = order.where.processes();
   auto delay = interval;
-  auto last_contact = std::chrono::steady_clock::now();
   for (;;) {
     if (auto end = over.wait_for(delay))
       return *end;
-    if (plane.is_open(head) || plane.is_opening(head))
-      last_contact = std::chrono::steady_clock::now();
-    else if (std::chrono::steady_clock::now() - last_contact > failover_timeout)
-      return {static_cast<int32_t>(exit_code::lost),
-              "lost the head of the run, and no standby took over"};
     auto all = plane.traffic();
     auto edges = std::max(all.sent.size(), all.received.size());
     delay = interval * (1 + edges / report_edges_max);
@@ -121,9 +107,9 @@ worker_data_plane_settings(const run_plan& plan, const launch_spec& order,
     over->set({static_cast<int32_t>(exit_code::lost),
                fmt::format("{}: {}", peer_name, text)});
   };
-  result.closed = [over, head, changes = order.head_failover](size_t process) {
+  result.closed = [over, head](size_t process) {
     // The head detects the loss of other workers.
-    if (process == head && !changes)
+    if (process == head)
       over->set({static_cast<int32_t>(exit_code::lost),
                  "lost the connection to the head of the run"});
   };
@@ -133,6 +119,53 @@ worker_data_plane_settings(const run_plan& plan, const launch_spec& order,
   };
   return result;
 }
+
+/// Sends this process's shares of run snapshots to the head, and restores its
+/// nodes when a run resumes. Must outlive the actors.
+class snapshot_endpoint {
+public:
+  explicit snapshot_endpoint(uint32_t process) : process_(process) {}
+
+  /// Sets the proxy for the head's hub, before the nodes start. It is held
+  /// weakly, because it must not outlive the actor system.
+  void connect(const caf::actor& hub) { hub_ = hub.address(); }
+
+  void submit(snapshot_share x) {
+    auto bytes = serialize_share(std::move(x));
+    std::lock_guard lock{mutex_};
+    if (auto hub = caf::actor_cast<caf::actor>(hub_))
+      send_snapshot(hub, process_, bytes);
+  }
+
+  /// Reports a failure to `over`.
+  void restore(const std::string& bytes, const run_plan& plan,
+               caf::actor_system& system, const std::vector<node_handle>& nodes,
+               const std::shared_ptr<run_outcome_latch>& over) {
+    auto report = [over](const std::exception_ptr& failure) {
+      try {
+        if (failure)
+          std::rethrow_exception(failure);
+      } catch (const std::exception& e) {
+        over->set({static_cast<int32_t>(exit_code::failure),
+                   fmt::format("cannot resume: {}", message_of(e))});
+      }
+    };
+    try {
+      snapshot_ = deserialize_share(bytes).state;
+      resumed_.emplace(snapshot_, plan, system).restore_nodes(nodes, report);
+    } catch (...) {
+      report(std::current_exception());
+    }
+  }
+
+private:
+  uint32_t process_;
+  /// Keeps the chunks of two shares from interleaving.
+  std::mutex mutex_;
+  caf::actor_addr hub_;
+  run_snapshot snapshot_;
+  std::optional<resumed_run> resumed_;
+};
 
 } // namespace
 
@@ -148,13 +181,16 @@ run_end run_worker_process(run_plan& plan, const run_settings& settings,
   plan.environment->compute = &compute;
   if (plan.environment->states)
     plan.environment->states = std::make_shared<file_state_store>(order.states);
+  snapshot_endpoint snapshots{process};
   std::optional<distributed_snapshot> states; // outlives the actors
   caf::actor_system_config config;
   configure_process(config, settings.threads, plan);
   caf::actor_system system{config};
   if (auto& recording = plan.environment->events) {
-    states.emplace(*recording, plan, system,
-                   local_actors{order.where.nodes_of(process)});
+    states.emplace(
+      *recording, plan, system,
+      local_actors{order.where.nodes_of(process), nullptr,
+                   std::bind_front(&snapshot_endpoint::submit, &snapshots)});
     recording = &*states;
   }
   return leaving.bound([&] {
@@ -183,21 +219,10 @@ run_end run_worker_process(run_plan& plan, const run_settings& settings,
     own.resolve_peer = [plane, where = order.where](node_id from, node_id to) {
       return plane->make_proxy(from, to, where.process_of(to));
     };
-    if (order.head_failover) {
-      auto mail = std::make_shared<unheard_mail>();
-      plane->place_of(head).set_filter(mail);
-      own.forget = [plane, head, mail](const commit_ack& x) {
-        plane->place_of(head).with_link([&](wire_link*) { mail->forget(x); });
-      };
-      own.resend_reports = [plane, head, mail] {
-        plane->place_of(head).with_link([&](wire_link* link) {
-          if (link == nullptr)
-            return;
-          for (const auto& x : mail->resend_reports())
-            link->send(x.from, x.to, x.content);
-        });
-      };
-    }
+    own.restore = [&, over, nodes = own.nodes](const std::string& bytes) {
+      snapshots.restore(bytes, plan, system, nodes, over);
+    };
+    snapshots.connect(own.hub);
     process_joined hello{process, getpid(), identity_of(plan)};
     auto to_hub_here = own.hub;
     receivers[to_host]
@@ -205,14 +230,12 @@ run_end run_worker_process(run_plan& plan, const run_settings& settings,
     plane->start(receivers);
     if (order.streams >= 0)
       plane->take_streams_from(order.streams);
-    if (plan.membership != nullptr) {
-      links->watch_head([plane, head] { return is_alive(*plane, head); });
+    if (plan.membership != nullptr)
       links->set_connection_handler(
         [plane, &peers = *links](size_t i,
                                  std::unique_ptr<byte_stream> stream) {
           plane->replace(i, std::move(stream), peers.incarnation_of(i));
         });
-    }
     // Peers must have the new connections before they learn that the nodes are
     // back.
     if (order.incarnation > 0)

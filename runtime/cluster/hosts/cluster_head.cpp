@@ -13,7 +13,6 @@
 #include "runtime/cluster/control/socket_mesh.hpp"
 #include "runtime/cluster/hosts/leave_requests.hpp"
 #include "runtime/cluster/hosts/remote_member.hpp"
-#include "runtime/cluster/hosts/remote_standby.hpp"
 #include "runtime/cluster/hosts/rendezvous.hpp"
 #include "runtime/cluster/hosts/ssh_launch.hpp"
 #include "runtime/os/setup_phase.hpp"
@@ -56,10 +55,7 @@ public:
       listener_(listen_on(hosts.listen)), head_port_(port_of(listener_)),
       tls_listener_({listener_, std::make_shared<tls_context>(own_),
                      [this](const connection_request& x) { return decide(x); },
-                     [this](const std::string& line) { warn(line); }}) {
-    // Always admit standbys, which connect here to follow the run.
-    admission_.watch_head([] { return false; });
-  }
+                     [this](const std::string& line) { warn(line); }}) {}
 
   ~cluster_launcher() {
     if (own_listener_ >= 0)
@@ -114,9 +110,6 @@ public:
         dynamic_cast<remote_member&>(*all.members[process]).dismiss();
       };
     }
-    if (head_failover(plan_))
-      result.start_standby
-        = [this](process_group& all) { return start_standby(all); };
     return result;
   }
 
@@ -189,8 +182,6 @@ private:
       if (!x.name.empty())
         result.awaited.insert(result.hosts.size());
       result.hosts.push_back(x.name);
-      if (!x.name.empty() && head_failover(plan_))
-        result.standby_hosts.insert(x.name);
     }
     return result;
   }
@@ -236,15 +227,23 @@ private:
     return result;
   }
 
+  /// Returns the peers, without a port for those that are down.
+  std::vector<network_spec::peer> live_peers() const {
+    auto result = peers_;
+    for (auto i : down_)
+      result[i].port = 0;
+    return result;
+  }
+
   void start_local_process(process_group& result) {
     socket_mesh pair{2};
-    launch_spec order{
-      0, where_, std::vector<int>(all_.size() + 1, -1),
-      network_spec{run_, hosts_.identity.string(), own_listener_, peers_}};
+    launch_spec order{0, where_, std::vector<int>(all_.size() + 1, -1),
+                      network_spec{run_, hosts_.identity.string(),
+                                   own_listener_, live_peers()}};
     order.sockets.back() = pair.of(0)[1];
     order.incarnation = incarnations_[0];
     order.states = state_file_prefix(scenario_file_.parent_path());
-    order.head_failover = head_failover(plan_);
+    order.resume_time = resume_time_;
     if (settings_.parts) {
       order.part = settings_.parts.file(0);
       order.run = settings_.parts.run;
@@ -257,19 +256,20 @@ private:
     own_stream_ = std::make_unique<plain_stream>(pair.take(1, 0));
   }
 
-  /// Builds the request for the host of process `place` to launch `process`.
-  nlohmann::json launch_request_for(size_t process, size_t place) const {
-    auto host = place - process_of(0);
+  /// Builds the request for a host to launch its process.
+  nlohmann::json launch_request_for(size_t process) const {
+    auto host = process - process_of(0);
     const auto& entry = hosts_.hosts[host];
     nlohmann::json order;
     order["id"] = run_;
     order["process"] = process;
     order["processes"] = all_.size();
     order["process of node"] = where_.processes_of_nodes();
-    order["peers"] = json_of(peers_);
+    order["peers"] = json_of(live_peers());
     order["silence"] = json_of(allowed_);
     order["recording"] = settings_.parts.run;
-    order["head changes"] = head_failover(plan_);
+    if (resume_time_)
+      order["resume time"] = *resume_time_;
     order["threads"] = entry.threads > 0 ? entry.threads : threads_[host];
     order["name"] = plan_.content.name;
     order["scenario"] = text_of_file(scenario_file_);
@@ -278,7 +278,7 @@ private:
 
   void start_remote_process(process_group& result, size_t process,
                             std::shared_ptr<control_session> session) {
-    auto order = launch_request_for(process, process);
+    auto order = launch_request_for(process);
     order["life"] = incarnations_[process];
     session->set_failure_detector(allowed_);
     session->send({{"run", order}});
@@ -286,28 +286,6 @@ private:
       all_[process].name, std::move(session),
       settings_.parts ? settings_.parts.file(process)
                       : std::filesystem::path{});
-  }
-
-  /// Starts a standby on the first available host. Each standby has a new
-  /// incarnation number to distinguish it.
-  std::shared_ptr<standby_line> start_standby(process_group& all) {
-    for (auto i = process_of(0); i < all_.size(); ++i) {
-      auto& member = dynamic_cast<remote_member&>(*all.members[i]);
-      auto session = member.loss() ? nullptr : member.host();
-      if (session == nullptr)
-        continue;
-      auto order = launch_request_for(all_.size(), i);
-      order["life"] = ++standbys_;
-      order["reports"] = settings_.reports;
-      session->send({{"standby", order}});
-      return std::make_shared<remote_standby>(
-        all_[i].name, [this] { return admission_.take(all_.size()); },
-        [&all, i, session] {
-          return dynamic_cast<remote_member&>(*all.members[i]).host()
-                 == session;
-        });
-    }
-    throw error("no other host is available");
   }
 
   /// Restarts a process; returns false if its host is not connected.
@@ -321,6 +299,10 @@ private:
       if (session == nullptr)
         return false;
     }
+    down_.clear();
+    for (size_t i = 0; i < all_.size(); ++i)
+      if (all.members[i]->loss())
+        down_.push_back(i);
     ++incarnations_[process];
     if (local)
       start_local_process(all);
@@ -394,8 +376,9 @@ private:
   /// By process index, with the head last.
   std::vector<network_spec::peer> peers_;
   std::vector<uint32_t> incarnations_;
-  /// Number of standbys started so far.
-  uint32_t standbys_ = 0;
+  /// The processes that were down at the latest restart.
+  std::vector<size_t> down_;
+  std::optional<int64_t> resume_time_ = resume_time_of(settings_);
   /// Compute threads that each host reported when it joined.
   std::vector<size_t> threads_;
   /// The local worker's listening socket, and the stream to it until the

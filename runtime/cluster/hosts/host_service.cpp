@@ -67,24 +67,14 @@ public:
       network_spec{order.at("id"), fs::absolute(settings.identity).string(),
                    listener, std::move(peers)}};
     own.incarnation = order.at("life");
-    outlives_head_ = own.head_failover = order.at("head changes");
+    if (order.contains("resume time"))
+      own.resume_time = order["resume time"].get<int64_t>();
     check_name(own.network->run);
     own.states
       = state_file_prefix(fs::absolute(settings.recordings), own.network->run);
     auto run = order.value("recording", std::string{});
     own.run = run;
-    if (order.contains("reports")) {
-      auto results = results_of(settings, own.network->run);
-      own.standby = {-1,
-                     -1,
-                     0,
-                     1,
-                     order["reports"],
-                     results.string(),
-                     failure_detector_from_json(order.at("silence"))};
-      if (!run.empty())
-        own.part = (results / "part").string();
-    } else if (!run.empty()) {
+    if (!run.empty()) {
       recording_ = shard_path(settings, run, own.process);
       own.part = recording_.string();
     }
@@ -101,9 +91,6 @@ public:
       *result += ": " + text_of_file(words);
     return result;
   }
-
-  /// Whether the run survives the loss of its head.
-  bool outlives_head() const noexcept { return outlives_head_; }
 
   void kill() { process_->finish(std::chrono::milliseconds{0}); }
 
@@ -125,14 +112,6 @@ private:
            / fmt::format("{}-part-{}.caps", run, process);
   }
 
-  /// Returns the output directory to use after failover to this host.
-  static fs::path results_of(const host_service_settings& settings,
-                             const std::string& run) {
-    check_name(run);
-    return fs::absolute(settings.recordings) / fmt::format("{}-results", run);
-  }
-
-  bool outlives_head_ = false;
   fs::path recording_;
   scratch_directory folder_;
   std::optional<child_process> process_;
@@ -229,7 +208,6 @@ private:
   /// was started.
   bool serve_session(control_session& session) {
     std::optional<hosted_process> part;
-    std::optional<hosted_process> standby;
     std::optional<shard_offer> recording;
     auto kill_deadline = clock::time_point::max();
     bool had_run = false;
@@ -249,8 +227,6 @@ private:
             had_run = true;
           }
           leaving_ = leaving_ || message->contains("leave");
-          if (message->contains("standby"))
-            standby.emplace(message->at("standby"), settings_, -1);
           if (message->contains("over"))
             kill_deadline
               = clock::now()
@@ -258,8 +234,6 @@ private:
         }
         if (part && clock::now() > kill_deadline)
           part->kill();
-        if (standby && (leaving_ || standby->ended()))
-          standby.reset();
         if (part && session.connected())
           if (auto how = part->ended()) {
             log_host_message(fmt::format("host {}: worker process {}",
@@ -272,13 +246,10 @@ private:
           }
       }
     } catch (const error& e) {
-      auto continues = part && part->outlives_head();
       if (part)
-        log_host_message(fmt::format(
-          "host {}: the head {}; the run {}", own_.subject.name, e.what(),
-          continues ? "continues" : "stops on this host"));
-      if (continues)
-        wait_for_orphans(part, standby);
+        log_host_message(
+          fmt::format("host {}: the head {}; the run stops on this host",
+                      own_.subject.name, e.what()));
     } catch (const nlohmann::json::exception&) {
       log_host_message("warning: malformed control message from the head");
     }
@@ -306,16 +277,6 @@ private:
       log_host_message(
         fmt::format("warning: cannot save the revocation list: {}", e.what()));
     }
-  }
-
-  /// Waits for the processes that keep running through a head failover.
-  void wait_for_orphans(std::optional<hosted_process>& part,
-                        std::optional<hosted_process>& standby) const {
-    auto is_running = [](std::optional<hosted_process>& x) {
-      return x && !x->ended().has_value();
-    };
-    while ((is_running(part) || is_running(standby)) && !interrupted(settings_))
-      std::this_thread::sleep_for(session_poll_interval);
   }
 
   /// Handles the head's request for a shard chunk, or its acknowledgment.

@@ -144,16 +144,6 @@ bool data_plane::set(size_t process, const link_status& x) {
   return true;
 }
 
-bool data_plane::is_open(size_t process) const {
-  std::lock_guard lock{mutex_};
-  return statuses_.at(process).now == link_status::phase::open;
-}
-
-std::chrono::nanoseconds data_plane::silent_for(size_t process) const {
-  auto link = connection_slots_.at(process)->get();
-  return link ? link->silent_for() : std::chrono::nanoseconds::max();
-}
-
 bool data_plane::is_opening(size_t process) const {
   std::lock_guard lock{mutex_};
   return statuses_.at(process).now == link_status::phase::opening;

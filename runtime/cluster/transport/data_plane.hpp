@@ -93,18 +93,6 @@ public:
   /// socket. Call once, after `start`.
   void take_streams_from(int socket);
 
-  /// Returns the slot that holds the current link to a process.
-  connection_slot& place_of(size_t process) const {
-    return *connection_slots_.at(process);
-  }
-
-  /// Whether the link is established.
-  bool is_open(size_t process) const;
-
-  /// Time since data last arrived from a process. Between hosts, a probe
-  /// arrives every second.
-  std::chrono::nanoseconds silent_for(size_t process) const;
-
   /// Whether the current link is still being established.
   bool is_opening(size_t process) const;
 

@@ -9,13 +9,13 @@
 #include <caf/fwd.hpp>
 #include <caf/message.hpp>
 
-#include <sys/uio.h>
-
 #include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <vector>
+
+#include <sys/uio.h>
 
 namespace caps {
 
@@ -30,7 +30,7 @@ static_assert(std::endian::native == std::endian::little);
 
 /// Increment when the frame format changes. Peers with another version are
 /// rejected.
-constexpr int wire_version = 3;
+constexpr int wire_version = 4;
 
 struct wire_header {
   static constexpr uint32_t magic_number = 0x63617073;

@@ -325,7 +325,6 @@ void wire_link::read() {
         return;
       }
       turn += *count;
-      last_received_at_ = wire_time();
       for (auto rest = *count; rest > 0;) {
         auto& x = wanted_[next_buffer_];
         auto taken = std::min(rest, x.iov_len);
@@ -432,10 +431,6 @@ bool wire_link::on_payloads() {
   record_latency();
   auto problem = events_.arrived(head_.from, head_.to, std::move(content));
   return problem.empty() ? read_frame_header() : fail(problem);
-}
-
-std::chrono::nanoseconds wire_link::silent_for() const {
-  return std::chrono::nanoseconds{wire_time() - last_received_at_};
 }
 
 void wire_link::record_latency() {

@@ -88,9 +88,6 @@ public:
   /// Appends the cumulative traffic statistics to `result`. Thread-safe.
   void add_to(link_report& result);
 
-  /// Time since data was last received. Thread-safe.
-  std::chrono::nanoseconds silent_for() const;
-
   /// Closes the link as if the peer had disconnected. Thread-safe.
   void end();
 
@@ -169,9 +166,6 @@ private:
   std::vector<iovec> parts_;
   dedup_cache dedup_;
   std::shared_ptr<link_meter> meter_;
-
-  /// In `wire_time` nanoseconds.
-  std::atomic<int64_t> last_received_at_{wire_time()};
 
   std::vector<iovec> wanted_;
   size_t next_buffer_ = 0;

@@ -33,8 +33,6 @@
 #include <cmath>
 #include <cstdio>
 
-#include <unistd.h>
-
 namespace caps {
 
 namespace {
@@ -192,23 +190,6 @@ previous_results_directory(const output_directory& results,
            : std::filesystem::path{};
 }
 
-/// Mutes the log and console while a new head replays the history that the
-/// previous head already reported. `terminal` may be null.
-void mute_until_takeover(observers& all,
-                         const std::shared_ptr<spdlog::logger>& log,
-                         console* terminal) {
-  auto mute = [log, terminal, level = log->level()](bool muted) {
-    log->set_level(muted ? spdlog::level::off : level);
-    if (terminal != nullptr)
-      terminal->mute(muted);
-  };
-  mute(true);
-  all.subscribe([log, mute](const head_takeover&) {
-    mute(false);
-    log->warn("process {} has taken over as head of the run", ::getpid());
-  });
-}
-
 void watch_faults(const run_plan& plan, status_tracker& status) {
   if (plan.changes)
     return; // A fork may have replaced the faults.
@@ -295,6 +276,7 @@ std::unique_ptr<recorder> make_shard_recorder(run_plan& plan,
                                order.where.nodes_of(order.process));
   keep.nodes = order.where.nodes_of(order.process);
   keep.resumes = order.incarnation > 0;
+  keep.start_time = order.resume_time;
   keep.budget /= static_cast<int64_t>(processes);
   keep.on_failure = [i = order.process](const std::string& why) {
     std::fputs(
@@ -314,16 +296,12 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
                          const run_driver& execute) {
   auto& x = plan.content;
   const auto& out = options.out;
-  // After failover to another host, the earlier results are not available.
-  auto resumes = options.takes_over && is_in_manifest(out, "log.txt");
-  output_directory results = resumes ? output_directory::taken_over(out)
-                                     : output_directory{out, options.force};
+  output_directory results{out, options.force};
   check_space_for_weights(plan, out);
   results.claim(result_file_names(plan.nodes.size()));
   if (settings.parts)
     results.claim(shard_file_names(settings.parts, settings.processes));
-  if (!resumes)
-    write_file(out / "scenario.toml", to_toml(x));
+  write_file(out / "scenario.toml", to_toml(x));
   if (options.caught_up
       && std::filesystem::exists(results.earlier() / "log.txt"))
     std::filesystem::copy_file(results.earlier() / "log.txt", out / "log.txt");
@@ -383,16 +361,12 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
   add_run_log(all, log, x.unit());
   if (options.extra_observer != nullptr)
     all.add(options.extra_observer->observer);
-  console* terminal = nullptr;
   if (!options.quiet && !options.json) {
-    terminal = &all.add<console>(stdout, console_options(plan));
+    auto& terminal = all.add<console>(stdout, console_options(plan));
     if (availability_stats != nullptr)
-      terminal->attach(*availability_stats);
-    if (!options.takes_over)
-      terminal->print(header(plan, settings, out));
+      terminal.attach(*availability_stats);
+    terminal.print(header(plan, settings, out));
   }
-  if (options.takes_over)
-    mute_until_takeover(all, log, terminal);
   auto end = all.assess(execute(all));
   if (settings.parts && recording != nullptr)
     outcome.set_merged_recording(merge_run_shards(

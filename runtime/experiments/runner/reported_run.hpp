@@ -37,9 +37,6 @@ struct report_options {
   /// earlier results are backed up, and they are restored if the run stops
   /// short. Empty for other runs.
   std::function<bool(int64_t recorded)> caught_up{};
-  /// Whether this process takes over from a failed head. The run's history is
-  /// replayed to the observers, and existing results stay in place.
-  bool takes_over = false;
   std::string log_level = "info";
   bool quiet = false;
   bool json = false;

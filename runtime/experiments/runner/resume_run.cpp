@@ -1,5 +1,7 @@
 #include "runtime/experiments/runner/resume_run.hpp"
 
+#include "runtime/cluster/control/launch.hpp"
+#include "runtime/experiments/runner/execution.hpp"
 #include "runtime/experiments/runner/external_observer.hpp"
 #include "runtime/experiments/runner/reported_run.hpp"
 #include "runtime/os/interrupt.hpp"
@@ -32,7 +34,6 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr auto recording_name = "run.caps";
-constexpr auto first_shard_name = "part-0.caps";
 
 /// Whether the file is named like a recording shard: "part-1.caps" or
 /// "f6550007df0f2080-part-1.caps".
@@ -43,15 +44,18 @@ bool is_shard_file(const fs::path& file) {
          && (i == 0 || name[i - 1] == '-');
 }
 
+std::vector<fs::path> shards_in(const fs::path& folder) {
+  std::vector<fs::path> result;
+  std::error_code missing;
+  for (const auto& x : fs::directory_iterator{folder, missing})
+    if (is_shard_file(x.path()))
+      result.push_back(x.path());
+  return result;
+}
+
 /// Merges the recording shards left by a killed run.
 void merge_shards_in(const fs::path& folder, const fs::path& to, bool quiet) {
-  std::vector<fs::path> parts;
-  for (const auto& x : fs::directory_iterator{folder})
-    if (is_shard_file(x.path()))
-      parts.push_back(x.path());
-  for (const auto& x : parts)
-    throw_if_in_use(x);
-  auto report = merge_recordings(parts, to);
+  auto report = merge_recordings(shards_in(folder), to);
   if (!quiet)
     for (const auto& x : report.remarks)
       std::fputs(fmt::format("note: {}\n", x).c_str(), stderr);
@@ -70,18 +74,24 @@ fs::path results_of(const fs::path& given, bool quiet) {
   }
   auto file = folder / recording_name;
   throw_if_in_use(file);
+  for (const auto& x : shards_in(folder))
+    throw_if_in_use(x);
   restore_earlier_results(folder);
-  auto has_shards = !fs::exists(file) && fs::exists(folder / first_shard_name);
+  auto shards = shards_in(folder);
+  auto has_shards = !fs::exists(file) && !shards.empty();
   if (!has_shards && !fs::exists(file))
     throw data_error(
       fmt::format("{}: cannot resume without {}; run the scenario again",
                   folder.string(), recording_name));
-  auto listed = has_shards ? first_shard_name : recording_name;
-  if (!is_in_manifest(folder, listed))
+  auto is_listed = [&](const fs::path& x) {
+    return is_in_manifest(folder, x.filename().string());
+  };
+  if (has_shards ? std::ranges::none_of(shards, is_listed) : !is_listed(file))
     throw input_error(
       fmt::format("{}: not a run directory ({} does not list {}); use 'fork' "
                   "to continue in a new directory",
-                  folder.string(), "files.txt", listed));
+                  folder.string(), "files.txt",
+                  (has_shards ? shards.front() : file).filename().string()));
   if (has_shards) {
     add_to_manifest(folder, recording_name);
     merge_shards_in(folder, file, quiet);
@@ -89,16 +99,23 @@ fs::path results_of(const fs::path& given, bool quiet) {
   return folder;
 }
 
-/// Returns the outcome of the recorded run, or `nullopt` if it was interrupted
-/// or killed.
-std::optional<run_end> end_of(recording_file& file,
-                              const intact_prefix& intact) {
-  if (!intact.ended)
-    return std::nullopt;
-  auto result = read_run_end(file);
-  if (result && result->code == exit_code::interrupted)
-    return std::nullopt;
-  return result;
+/// Whether resuming could not change the outcome.
+bool is_final(const run_end& x) {
+  return x.code == exit_code::success || x.code == exit_code::diverged;
+}
+
+/// Throws `input_error` unless the run can continue where `options` say.
+void check_placement(const resume_options& options, const run_plan& plan) {
+  if (options.processes == 1 && !options.on_hosts())
+    return;
+  if (plan.content.clock != "real")
+    throw input_error(fmt::format(
+      "{}: the run used the virtual clock, which cannot run on several {}; "
+      "resume it in one process",
+      options.recording.string(), options.on_hosts() ? "hosts" : "processes"));
+  check_process_count(options, plan.content);
+  if (options.processes > 1)
+    ensure_files_for_launch(options.processes);
 }
 
 exit_code report_already_finished(const recording_file& file,
@@ -134,6 +151,10 @@ std::string describe_resume_point(recording_file& file,
 } // namespace
 
 exit_code resume_run(const resume_options& options, const components& known) {
+  auto where = job_of(options, !options.hosts.empty());
+  if (where && !where->is_head())
+    return join_head(*where, options);
+  auto hosts = hosts_of(options, where);
   auto others = options.settings;
   auto length = take_length_settings(others);
   if (!others.empty())
@@ -155,8 +176,9 @@ exit_code resume_run(const resume_options& options, const components& known) {
   setup.begin("verifying the recording");
   auto intact = find_intact_prefix(file);
   // The run is complete only if its last output was written too.
-  if (auto end = end_of(file, intact);
-      end && length.empty() && fs::exists(reports.out / "summary.json")) {
+  auto end = intact.ended ? read_run_end(file) : std::nullopt;
+  if (end && is_final(*end) && length.empty()
+      && fs::exists(reports.out / "summary.json")) {
     setup.end();
     return report_already_finished(file, *end, options.json);
   }
@@ -174,20 +196,25 @@ exit_code resume_run(const resume_options& options, const components& known) {
   setup.begin(""); // loading plugins may prompt the user
   auto plan = plan_without_events_of(
     file, known, consent_of(options, options.recording), &setup);
+  check_placement(options, plan);
+  execution training{plan, settings, options.processes, std::move(hosts)};
+  settings.parts = plan_recording_shards(plan, settings.processes, reports.out);
   setup.begin("finding the resume point");
-  auto last = last_before_stop(file);
+  auto has_failed
+    = end && !is_final(*end) && end->code != exit_code::interrupted;
+  auto last = has_failed ? last_before_failure(file) : last_before_stop(file);
+  auto on_real_clock = plan.content.clock == "real";
   if (!length.empty())
     last = std::min(last, extend_run(file, plan, length, known));
   if (differs)
     plan.warnings.push_back(*differs);
   std::optional<run_snapshot> from;
   if (!options.from_start)
-    from = run_snapshot_before(file, last);
+    from = run_snapshot_before(file, on_real_clock ? last + 1 : last);
   if (from) {
     reports.original = &file;
     settings.from = &*from;
   }
-  auto on_real_clock = plan.content.clock == "real";
   auto spec = fork_spec(file, last, settings.from);
   if (!on_real_clock)
     reports.prefix_length = spec.order_until;
@@ -204,16 +231,20 @@ exit_code resume_run(const resume_options& options, const components& known) {
   auto has_events = file.meta("level") != "metrics";
   std::optional<resimulation> replay;
   reports.caught_up = [&](int64_t recorded) {
+    // The head of several processes records only the copied events.
+    if (settings.processes > 1)
+      return has_events && recorded >= (from ? from->position : 0);
     return has_events && recorded >= last
            && (on_real_clock || (replay && replay->matched() >= last));
   };
-  if (auto processes = file.meta("processes"))
+  if (auto processes = file.meta("processes");
+      processes && settings.processes == 1)
     resume_point += fmt::format(", in one process (originally {})", *processes);
   if (!options.quiet && !options.json)
     print("{}: {}\n", file.path().string(), resume_point);
   return run_and_report(plan, settings, reports, [&](run_observer& observer) {
     if (on_real_clock)
-      return run_real(plan, settings, observer);
+      return training.run(reports.out, observer);
     return replay.emplace(file, plan, settings, spec).run(observer);
   });
 }

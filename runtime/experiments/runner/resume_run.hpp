@@ -1,7 +1,7 @@
 #pragma once
 
 #include "models/base/errors.hpp"
-#include "runtime/os/common_options.hpp"
+#include "runtime/experiments/runner/run_options.hpp"
 #include "runtime/scenario/plugin/components.hpp"
 
 #include <filesystem>
@@ -12,7 +12,7 @@ namespace caps {
 
 struct external_observer;
 
-struct resume_options : common_options {
+struct resume_options : placement_options {
   /// The run directory, or the run.caps in it.
   std::filesystem::path recording;
   /// Scenario overrides (key=value); only `training.steps` can be raised.
@@ -23,8 +23,9 @@ struct resume_options : common_options {
   external_observer* extra_observer = nullptr;
 };
 
-/// Continues an interrupted or killed run in its own directory. A finished run
-/// is left unchanged, unless `settings` extend it.
+/// Continues an interrupted, killed or failed run in its own directory. A
+/// real-clock run can continue on any number of processes or hosts. A finished
+/// or diverged run is left unchanged, unless `settings` extend it.
 /// @returns the outcome of the run
 /// @throws data_error if the run has no usable recording
 exit_code resume_run(const resume_options& options, const components& known);

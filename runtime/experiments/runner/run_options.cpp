@@ -34,11 +34,7 @@ loaded_scenario load_run(const run_options& options, const components& known) {
                                     ? result.places.where("clock.kind")
                                     : "--clock virtual",
                                   options.on_hosts() ? "hosts" : "processes"));
-  auto nodes = x.nodes + x.protocol.factory()->servers().servers;
-  if (static_cast<int64_t>(options.processes) > nodes)
-    throw input_error(fmt::format("--processes {}: the scenario has only {} "
-                                  "nodes",
-                                  options.processes, nodes));
+  check_process_count(options, x);
   if (options.launch_spec_fd < 0 && options.threads > 0
       && options.threads < options.processes)
     result.places.warn(fmt::format(
@@ -47,7 +43,15 @@ loaded_scenario load_run(const run_options& options, const components& known) {
   return result;
 }
 
-std::optional<hosts_file> hosts_of(const run_options& options,
+void check_process_count(const placement_options& options, const scenario& x) {
+  auto nodes = x.nodes + x.protocol.factory()->servers().servers;
+  if (static_cast<int64_t>(options.processes) > nodes)
+    throw input_error(fmt::format("--processes {}: the scenario has only {} "
+                                  "nodes",
+                                  options.processes, nodes));
+}
+
+std::optional<hosts_file> hosts_of(const placement_options& options,
                                    const std::optional<job>& where) {
   if (!options.on_hosts()) {
     if (options.head_only)

@@ -14,8 +14,23 @@ namespace caps {
 
 struct external_observer;
 
+/// Selects the processes or hosts of a run.
+struct placement_options : scheduler_options {
+  /// Number of local processes.
+  size_t processes = 1;
+  /// Hosts file; empty for a local run or under a scheduler.
+  std::filesystem::path hosts;
+  /// Place no nodes on the head's host.
+  bool head_only = false;
+
+  /// Whether this is a cluster run.
+  bool on_hosts() const {
+    return !hosts.empty() || slurm || !mpi.empty() || kubernetes;
+  }
+};
+
 /// Selects a scenario, where it runs and where its results go.
-struct run_options : scheduler_options {
+struct run_options : placement_options {
   std::filesystem::path scenario;
   /// Scenario overrides (key=value).
   std::vector<std::string> settings;
@@ -36,19 +51,8 @@ struct run_options : scheduler_options {
   /// Receives the run's events and may cancel it; may be null.
   external_observer* extra_observer = nullptr;
 
-  /// Number of local processes.
-  size_t processes = 1;
-  /// Hosts file; empty for a local run or under a scheduler.
-  std::filesystem::path hosts;
-  /// Place no nodes on the head's host.
-  bool head_only = false;
   /// In a worker process: the inherited descriptor of its `launch_spec`.
   int launch_spec_fd = -1;
-
-  /// Whether this is a cluster run.
-  bool on_hosts() const {
-    return !hosts.empty() || slurm || !mpi.empty() || kubernetes;
-  }
 
   /// Returns `settings`, followed by `seed`, `clock` and `record`.
   std::vector<std::string> all_settings() const;
@@ -59,10 +63,13 @@ struct run_options : scheduler_options {
 /// @throws input_error if the settings are invalid or conflict
 loaded_scenario load_run(const run_options& options, const components& known);
 
+/// Throws `input_error` if a process would have no node.
+void check_process_count(const placement_options& options, const scenario& x);
+
 /// Returns the hosts of a cluster run, or `nullopt` for a local run.
 /// @param where the result of `job_of`
 /// @throws input_error if options conflict
-std::optional<hosts_file> hosts_of(const run_options& options,
+std::optional<hosts_file> hosts_of(const placement_options& options,
                                    const std::optional<job>& where);
 
 } // namespace caps

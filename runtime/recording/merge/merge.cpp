@@ -1,5 +1,6 @@
 #include "runtime/recording/merge/merge.hpp"
 
+#include "actors/observation/event_sink.hpp"
 #include "models/base/errors.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/stored_snapshot.hpp"
@@ -33,13 +34,15 @@ public:
          const std::filesystem::path& to)
     : shards_(open_shard_streams(files, report_.clocks)),
       writer_(to, merged_metadata(shards_), recording_durability::disposable) {
-    std::vector<recording_shard*> all;
     for (auto& x : shards_) {
-      all.push_back(x.part.get());
+      shard_by_process_[x.part->process] = &x;
       for (auto node : x.part->nodes)
         shard_by_node_[node] = &x;
     }
-    states_ = find_sharded_snapshots(all);
+    if (shards_.back().part->is_head()) {
+      head_ = &shards_.back();
+      states_ = find_sharded_snapshots(head_->part->file);
+    }
   }
 
   merge_report run() {
@@ -85,14 +88,21 @@ private:
 
   // -- events -----------------------------------------------------------------
 
-  /// Returns the shard that holds the cause of the next event of `own`, or null
-  /// if that shard is missing.
+  /// Returns the shard that holds an event of `node`, or null if that shard is
+  /// missing. A negated event is from before the run resumed.
+  shard_stream* shard_of(node_id node, int64_t event) {
+    if (event < 0)
+      return head_;
+    auto home = shard_by_node_.find(node);
+    return home != shard_by_node_.end() ? home->second : nullptr;
+  }
+
+  /// Returns the shard that holds the cause of the next event of `own`.
   shard_stream* shard_of_cause(shard_stream& own) {
     const auto& x = *own.next;
-    if (x.source == no_node || x.source == x.destination)
-      return &own;
-    auto home = shard_by_node_.find(x.source);
-    return home != shard_by_node_.end() ? home->second : nullptr;
+    if (&own == head_)
+      return head_;
+    return shard_of(x.source == no_node ? x.destination : x.source, *x.cause);
   }
 
   /// Whether the cause of the next event of `own` is already merged or is in no
@@ -107,39 +117,72 @@ private:
     return !comes || home->number_of(*cause);
   }
 
-  /// Returns the shard with the next event to merge, or null at the end. Run
-  /// snapshots act as barriers: an event that follows a snapshot in its shard
-  /// also follows it in the output.
+  /// Returns the run snapshot that the merge reaches next, or null.
+  sharded_snapshot* next_state() {
+    return states_passed_ < states_.size() ? &states_[states_passed_] : nullptr;
+  }
+
+  /// Whether the next event of `own` precedes the next run snapshot. False for
+  /// a process that is not part of that snapshot.
+  bool precedes_state(const shard_stream& own) {
+    auto state = next_state();
+    if (!own.next || state == nullptr)
+      return own.next.has_value();
+    auto cut = state->cuts.find(own.part->process);
+    return cut != state->cuts.end() && own.next->sequence <= cut->second.event;
+  }
+
+  bool has_events_before_state() {
+    return std::ranges::any_of(
+      shards_, [this](const shard_stream& x) { return precedes_state(x); });
+  }
+
+  /// Returns the shard with the next event to merge, or null if no event before
+  /// the next run snapshot is ready. Run snapshots act as barriers: an event
+  /// that follows a snapshot in its shard also follows it in the output.
   shard_stream* next_shard() {
-    for (;;) {
-      shard_stream* result = nullptr;
-      bool some_wait = false;
-      bool at_state = false;
-      size_t place = 0;
-      for (auto& x : shards_) {
-        auto last = states_passed_ < states_.size()
-                      ? states_[states_passed_].last[place]
-                      : std::numeric_limits<int64_t>::max();
-        ++place;
-        if (!x.next)
-          continue;
-        if (x.next->sequence > last)
-          at_state = true;
-        else if (!is_ready(x))
-          some_wait = true;
-        else if (result == nullptr || x.next->time < result->next->time)
-          result = &x;
-      }
-      if (result != nullptr || (!at_state && !some_wait))
-        return result;
-      if (!at_state)
-        throw data_error(
-          "inconsistent shards: their events have a cyclic dependency");
-      // Drop a snapshot that is not a consistent cut.
-      if (!some_wait)
-        states_[states_passed_].position = std::ssize(times_);
-      ++states_passed_;
+    if (head_ != nullptr && head_->next)
+      return head_;
+    if (!has_events_before_state())
+      return nullptr;
+    shard_stream* result = nullptr;
+    for (auto& x : shards_) {
+      auto was_down
+        = next_state() && !next_state()->cuts.contains(x.part->process);
+      if (x.next && (was_down || precedes_state(x)) && is_ready(x)
+          && (result == nullptr || x.next->time < result->next->time))
+        result = &x;
     }
+    return result;
+  }
+
+  /// Whether the shards hold all events before a run snapshot.
+  bool has_events_of(const sharded_snapshot& x) const {
+    return shards_.size() == shards_.front().part->processes + 1
+           && std::ranges::all_of(x.cuts, [this](const auto& cut) {
+                auto home = shard_by_process_.find(cut.first);
+                return home != shard_by_process_.end()
+                       && home->second->part->file.last() >= cut.second.event;
+              });
+  }
+
+  /// Places the next run snapshot, unless it is not a consistent cut.
+  void pass_state(async_writer& whole) {
+    auto& state = *next_state();
+    if (!has_events_before_state()) {
+      if (!has_events_of(state)) {
+        event_row gap;
+        gap.time
+          = std::max(state.elapsed, latest_.empty() ? 0 : latest_.back());
+        gap.kind = event_kind::gap;
+        gap.source = no_node;
+        gap.destination = 0;
+        append(std::move(gap), whole);
+      }
+      if (std::ssize(times_) > last_state_position_)
+        state.position = last_state_position_ = std::ssize(times_);
+    }
+    ++states_passed_;
   }
 
   /// Returns the time of the earliest event on the reference host's clock.
@@ -155,43 +198,63 @@ private:
     return times_[static_cast<size_t>(number - 1)];
   }
 
+  /// Numbers and writes an event.
+  int64_t append(event_row x, async_writer& whole) {
+    x.sequence = std::ssize(times_) + 1;
+    latest_.push_back(std::max(x.time, times_.empty() ? 0 : latest_.back()));
+    times_.push_back(x.time);
+    if (x.kind == event_kind::start)
+      starts_.try_emplace(x.destination, x.time);
+    whole.add(std::move(x));
+    return std::ssize(times_);
+  }
+
+  void add_next_event(shard_stream& from, async_writer& whole) {
+    auto x = *from.next;
+    // Node behavior depends on event times, so out-of-order times are
+    // preserved.
+    x.time -= origin_;
+    if (&from == head_)
+      earlier_wall_ = std::max(earlier_wall_, x.wall);
+    else if (!is_incomplete(x))
+      x.wall += earlier_wall_ + from.created() - shards_.front().created();
+    if (x.cause) {
+      auto home = shard_of_cause(from);
+      x.cause
+        = home != nullptr ? home->number_of(std::abs(*x.cause)) : std::nullopt;
+      x.sent.reset();
+      if (x.cause)
+        x.sent = time_of(*x.cause);
+      else
+        ++lost_causes_;
+    }
+    from.merged.push_back(append(std::move(x), whole));
+    from.advance();
+  }
+
   void add_events() {
+    auto is_resumed = shards_.front().part->file.meta("resumed").has_value();
     for (auto& x : shards_)
       x.begin();
-    origin_ = origin();
-    auto created = shards_.front().created();
-    int64_t lost_causes = 0;
+    origin_ = is_resumed ? 0 : origin();
     async_writer whole{writer_};
-    while (auto from = next_shard()) {
-      auto x = *from->next;
-      // Node behavior depends on event times, so out-of-order times are
-      // preserved.
-      x.time -= origin_;
-      if (!is_incomplete(x))
-        x.wall += from->created() - created;
-      if (x.cause) {
-        auto home = shard_of_cause(*from);
-        x.cause = home != nullptr ? home->number_of(*x.cause) : std::nullopt;
-        x.sent.reset();
-        if (x.cause)
-          x.sent = time_of(*x.cause);
-        else
-          ++lost_causes;
-      }
-      x.sequence = std::ssize(times_) + 1;
-      latest_.push_back(std::max(x.time, times_.empty() ? 0 : latest_.back()));
-      times_.push_back(x.time);
-      from->merged.push_back(x.sequence);
-      starts_.try_emplace(x.destination, x.time);
-      whole.add(std::move(x));
-      from->advance();
+    for (;;) {
+      if (auto from = next_shard())
+        add_next_event(*from, whole);
+      else if (next_state() != nullptr)
+        pass_state(whole);
+      else
+        break;
     }
+    if (has_events_before_state())
+      throw data_error(
+        "inconsistent shards: their events have a cyclic dependency");
     whole.finish();
     report_.events = std::ssize(times_);
-    if (lost_causes > 0)
+    if (lost_causes_ > 0)
       report_.remarks.push_back(fmt::format(
         "{} messages were sent by events that are missing from the shards",
-        lost_causes));
+        lost_causes_));
   }
 
   // -- snapshots and payloads -------------------------------------------------
@@ -219,8 +282,10 @@ private:
   }
 
   void add_snapshots() {
-    auto rows = rows_by_event("SELECT id, sequence FROM snapshot WHERE kind IN "
-                              "('parameters', 'buffers') ORDER BY id");
+    // Includes the run snapshots from before the run resumed.
+    auto rows
+      = rows_by_event("SELECT id, sequence FROM snapshot WHERE kind IN "
+                      "('parameters', 'buffers') OR epoch = 0 ORDER BY id");
     for (auto [number, file, id] : rows) {
       auto x = read_snapshot(*file, id);
       writer_.add(recording_writer::snapshot_row{
@@ -230,28 +295,36 @@ private:
     }
   }
 
+  /// Returns the mapping for a process's share of a run snapshot at time `now`.
+  shard_mapping mapping_of(size_t process, const sharded_snapshot::cut& cut,
+                           int64_t now) {
+    auto find = [this](node_id node, int64_t event) {
+      auto home = shard_of(node, event);
+      auto number
+        = home != nullptr ? home->number_of(std::abs(event)) : std::nullopt;
+      return number ? shard_mapping::place{*number, time_of(*number)}
+                    : shard_mapping::place{};
+    };
+    auto home = shard_by_process_.find(process);
+    if (home == shard_by_process_.end()) // only the cut relates the two clocks
+      return {[shift = now - cut.time](int64_t time) { return time + shift; },
+              find};
+    return {[this, &clock = home->second->clock](int64_t time) {
+              return clock.corrected(time) - origin_;
+            },
+            find};
+  }
+
   void add_states() {
-    std::vector<recording_shard*> all;
-    std::vector<shard_mapping> counts;
-    for (auto& x : shards_) {
-      all.push_back(x.part.get());
-      counts.push_back(
-        {[&](int64_t time) { return x.clock.corrected(time) - origin_; },
-         [this](node_id node, int64_t event) {
-           auto home = shard_by_node_.find(node);
-           auto number = home != shard_by_node_.end()
-                           ? home->second->number_of(event)
-                           : std::nullopt;
-           return number ? shard_mapping::place{*number, time_of(*number)}
-                         : shard_mapping::place{};
-         }});
-    }
     int64_t before = 0;
     for (const auto& x : states_) {
       if (x.position == 0)
         continue;
-      auto state = assemble_snapshot(x, all, counts,
-                                     latest_.begin()[x.position - 1], before);
+      auto now = latest_.begin()[x.position - 1];
+      std::map<size_t, shard_mapping> counts;
+      for (const auto& [process, cut] : x.cuts)
+        counts[process] = mapping_of(process, cut, now);
+      auto state = assemble_snapshot(x, head_->part->file, counts, now, before);
       before = x.number;
       write_run_snapshot(writer_, state, report_.snapshots_left_out);
       writer_.commit();
@@ -365,7 +438,14 @@ private:
   recording_writer writer_;
   /// The shard that holds each node's events.
   std::map<node_id, shard_stream*> shard_by_node_;
+  std::map<size_t, shard_stream*> shard_by_process_;
+  /// Null if the head's shard is missing.
+  shard_stream* head_ = nullptr;
   std::vector<sharded_snapshot> states_;
+  int64_t last_state_position_ = 0;
+  int64_t lost_causes_ = 0;
+  /// Wall time of the last event from before the run resumed.
+  int64_t earlier_wall_ = 0;
   /// Number of run snapshots that the merge has passed.
   size_t states_passed_ = 0;
   /// The value of `origin()` before merging began.

@@ -11,7 +11,9 @@ shard_stream_list
 open_shard_streams(const std::vector<std::filesystem::path>& files,
                    std::vector<std::string>& remarks) {
   auto parts = open_shards(files);
-  auto clocks = shard_clock_offsets(parts, remarks);
+  auto clocks = parts.front()->file.meta("resumed")
+                  ? std::vector<clock_offset>(parts.size())
+                  : shard_clock_offsets(parts, remarks);
   shard_stream_list result;
   for (size_t i = 0; i < parts.size(); ++i)
     result.emplace_back(std::move(parts[i]), clocks[i]);
@@ -30,8 +32,9 @@ recording_metadata merged_metadata(const shard_stream_list& parts) {
     result.meta.erase(key);
   result.meta["processes"] = std::to_string(parts.front().part->processes);
   // The head records no events, so use the level of a worker process.
+  auto& first = *parts.front().part;
   result.meta["level"]
-    = parts.front().part->file.meta("level").value_or("events");
+    = first.is_head() ? "events" : first.file.meta("level").value_or("events");
   query nodes{whole, "SELECT id, role, name, neighbours FROM node ORDER BY id"};
   while (nodes.next())
     result.nodes.push_back(

@@ -24,22 +24,6 @@ namespace caps {
 
 namespace {
 
-/// Returns the position of each run snapshot that is complete in this shard,
-/// keyed by snapshot number.
-std::map<int64_t, int64_t> snapshot_positions_in(recording_shard& part) {
-  // One row per node, plus one for the run.
-  auto rows = static_cast<int64_t>(part.nodes.size()) + 1;
-  std::map<int64_t, int64_t> result;
-  query found{part.file, "SELECT epoch, min(sequence), count(*) FROM snapshot "
-                         "WHERE kind IN ('run', 'node') AND epoch > 0 GROUP "
-                         "BY epoch"};
-  while (found.next())
-    if (found.integer(2) == rows)
-      result.emplace(found.integer(0).value_or(0),
-                     found.integer(1).value_or(0));
-  return result;
-}
-
 int64_t integer_in(const named_tensor& x) {
   if (x.value.scalar_type() != at::kLong || x.value.numel() != 1)
     throw data_error(
@@ -79,6 +63,17 @@ std::string remap_node_state(const std::string& bytes, node_id id,
     else if (x.name == "pending.sent")
       set(x, cause.time);
   return to_safetensors(file);
+}
+
+/// Removes and returns the list of nodes in a process's state.
+std::vector<int64_t> take_hosted_nodes(tensor_file& x) {
+  auto list = std::ranges::find(x.tensors, "hosted_nodes", &named_tensor::name);
+  if (list == x.tensors.end() || list->value.scalar_type() != at::kLong)
+    throw data_error("snapshot field 'hosted_nodes' is missing");
+  auto first = list->value.data_ptr<int64_t>();
+  std::vector<int64_t> result{first, first + list->value.numel()};
+  x.tensors.erase(list);
+  return result;
 }
 
 /// Merges the run-level state of all shards.
@@ -168,52 +163,57 @@ private:
 
 } // namespace
 
-std::vector<sharded_snapshot>
-find_sharded_snapshots(const std::vector<recording_shard*>& parts) {
+std::vector<sharded_snapshot> find_sharded_snapshots(recording_file& head) {
   std::vector<sharded_snapshot> result;
-  if (parts.size() != parts.front()->processes + 1)
-    return result;
-  std::vector<std::map<int64_t, int64_t>> all;
-  for (auto part : parts)
-    all.push_back(snapshot_positions_in(*part));
-  for (const auto& [number, position] : all.front()) {
-    sharded_snapshot x{number, {}};
-    for (const auto& states : all)
-      if (auto i = states.find(number); i != states.end())
-        x.last.push_back(i->second);
-    if (x.last.size() == parts.size())
-      result.push_back(std::move(x));
+  sharded_snapshot next;
+  query rows{head, "SELECT kind, epoch, node, sequence, step FROM snapshot "
+                   "WHERE kind IN ('run', 'process', 'node') AND epoch > 0 "
+                   "ORDER BY id"};
+  while (rows.next()) {
+    auto kind = rows.text(0);
+    auto column = [&](int i) { return rows.integer(i).value_or(0); };
+    if (kind == run_state_kind::run)
+      next = {column(1), column(4), {}};
+    else if (kind == run_state_kind::process)
+      next.cuts[static_cast<size_t>(column(2))] = {column(3), column(4)};
+    else if (column(2) + 1 == std::ssize(head.nodes())) // the final row
+      result.push_back(next);
   }
   return result;
 }
 
-run_snapshot assemble_snapshot(const sharded_snapshot& x,
-                               const std::vector<recording_shard*>& parts,
-                               const std::vector<shard_mapping>& counts,
+run_snapshot assemble_snapshot(const sharded_snapshot& x, recording_file& head,
+                               const std::map<size_t, shard_mapping>& counts,
                                int64_t now, int64_t after) {
   run_snapshot result;
   result.position = x.position;
   run_state_merger run{now};
-  for (size_t i = 0; i < parts.size(); ++i) {
-    auto& file = parts[i]->file;
-    query rows{file, "SELECT id FROM snapshot WHERE kind IN ('run', 'node', "
-                     "'observed') AND epoch > ? AND epoch <= ? ORDER BY id"};
-    rows.bind(after).bind(x.number);
-    while (rows.next()) {
-      auto row = read_snapshot(file, rows.integer(0).value_or(0));
-      if (row.kind == run_state_kind::observed) {
-        result.observed.push_back(std::move(row.bytes));
-      } else if (row.position != x.number) {
-        continue; // from an incomplete snapshot
-      } else if (row.kind == run_state_kind::run) {
-        run.add(from_safetensors(row.bytes, "the run snapshot"), counts[i]);
-      } else {
-        auto id = static_cast<size_t>(row.node);
-        if (id >= result.nodes.size())
-          result.nodes.resize(id + 1);
-        result.nodes[id]
-          = remap_node_state(row.bytes, static_cast<node_id>(id), counts[i]);
-      }
+  std::map<int64_t, const shard_mapping*> count_by_node;
+  query rows{head, "SELECT id FROM snapshot WHERE (kind = 'observed' AND epoch "
+                   "> ? AND epoch <= ?) OR (kind IN ('run', 'process', 'node') "
+                   "AND epoch = ?) ORDER BY id"};
+  rows.bind(after).bind(x.number).bind(x.number);
+  while (rows.next()) {
+    auto row = read_snapshot(head, rows.integer(0).value_or(0));
+    if (row.kind == run_state_kind::observed) {
+      result.observed.push_back(std::move(row.bytes));
+    } else if (row.kind == run_state_kind::run) {
+      run.add(from_safetensors(row.bytes, "the run snapshot"), {});
+    } else if (row.kind == run_state_kind::process) {
+      const auto& count = counts.at(static_cast<size_t>(row.node));
+      auto file = from_safetensors(row.bytes, "the run snapshot");
+      for (auto id : take_hosted_nodes(file))
+        count_by_node[id] = &count;
+      run.add(std::move(file), count);
+    } else if (row.bytes == absent_node_state) {
+      result.nodes.push_back(std::move(row.bytes));
+    } else if (auto i = count_by_node.find(row.node);
+               i != count_by_node.end()) {
+      result.nodes.push_back(remap_node_state(
+        row.bytes, static_cast<node_id>(row.node), *i->second));
+    } else {
+      throw data_error(fmt::format("{}: corrupt: no process hosts node {}",
+                                   head.path().string(), row.node));
     }
   }
   result.run = std::move(run).result();

@@ -5,25 +5,30 @@
 
 #include <cstdint>
 #include <functional>
-#include <memory>
+#include <map>
 #include <vector>
 
 namespace caps {
 
-/// A run snapshot of a multi-process run, spread over the shards of its
-/// recording.
+/// A run snapshot of a multi-process run, as stored in the head's shard.
 struct sharded_snapshot {
+  /// The last event of a process before the snapshot, in its own shard.
+  struct cut {
+    int64_t event = 0;
+    int64_t time = 0;
+  };
+
   int64_t number = 0;
-  /// For each shard, its last event before the snapshot.
-  std::vector<int64_t> last;
+  /// The head's elapsed time in nanoseconds.
+  int64_t elapsed = 0;
+  /// By process index, without the processes that were down.
+  std::map<size_t, cut> cuts;
   /// The position in the merged recording; 0 until known.
   int64_t position = 0;
 };
 
-/// Returns the complete run snapshots, oldest first. The result is empty if any
-/// shard of the run is missing.
-std::vector<sharded_snapshot>
-find_sharded_snapshots(const std::vector<recording_shard*>& parts);
+/// Returns the complete run snapshots in the head's shard, oldest first.
+std::vector<sharded_snapshot> find_sharded_snapshots(recording_file& head);
 
 /// Maps the event numbers and times of a shard to those of the merged
 /// recording.
@@ -40,14 +45,13 @@ struct shard_mapping {
   std::function<place(node_id node, int64_t event)> find;
 };
 
-/// Assembles a run snapshot from its pieces in the shards.
-/// @param counts one mapping per shard
+/// Reads a run snapshot and translates it to the merged recording.
+/// @param counts one mapping for each process in `x.cuts`
 /// @param now elapsed time in nanoseconds at the snapshot's position
 /// @param after number of the previous run snapshot, or 0; the result includes
 ///   all observations since then
-run_snapshot assemble_snapshot(const sharded_snapshot& x,
-                               const std::vector<recording_shard*>& parts,
-                               const std::vector<shard_mapping>& counts,
+run_snapshot assemble_snapshot(const sharded_snapshot& x, recording_file& head,
+                               const std::map<size_t, shard_mapping>& counts,
                                int64_t now, int64_t after);
 
 } // namespace caps

@@ -31,6 +31,16 @@ int64_t last_before_stop(recording_file& file) {
   return first ? *first - 1 : file.last();
 }
 
+int64_t last_before_failure(recording_file& file) {
+  auto last = last_before_stop(file);
+  // A crash is noted as a failure too, but the run continues.
+  query failure{file, "SELECT min(note.sequence) FROM note JOIN event ON "
+                      "event.sequence = note.sequence AND destination = node "
+                      "WHERE note.kind = 'failure' AND event.kind != 'crash'"};
+  auto first = failure.next() ? failure.integer(0) : std::nullopt;
+  return first ? std::min(last, *first - 1) : last;
+}
+
 void check_fork(recording_file& file, const run_plan& plan, int64_t after) {
   auto path = file.path().string();
   if (after < 1 || after > file.last())

@@ -19,6 +19,10 @@ replay_spec fork_spec(recording_file& file, int64_t after,
 /// prefix that the request did not affect.
 int64_t last_before_stop(recording_file& file);
 
+/// Like `last_before_stop`, but also excludes the event at which a node failed.
+/// @pre the run failed
+int64_t last_before_failure(recording_file& file);
+
 /// Checks that a recording of `plan` can be forked after event `after`.
 /// @throws input_error if the event does not exist or is not a valid fork point
 void check_fork(recording_file& file, const run_plan& plan, int64_t after);

@@ -9,6 +9,7 @@
 #include "runtime/recording/replay/divergence.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/resimulation.hpp"
+#include "runtime/recording/store/run_snapshot_io.hpp"
 #include "runtime/recording/store/verify.hpp"
 
 #include <ATen/ops/from_blob.h>
@@ -105,11 +106,11 @@ replay_report check_by_simulation(recording_file& file, run_plan& plan,
 /// Snapshots `before` and restores the snapshot into a `rerun` with new nodes.
 std::unique_ptr<rerun> resumed(recording_file& file, const run_plan& plan,
                                size_t threads, std::unique_ptr<rerun> before) {
+  if (!before->is_settled())
+    throw input_error("--resume-at: a view change is in progress at this "
+                      "event; choose another one");
   auto state = before->save();
   before.reset();
-  if (state == nullptr && plan.membership != nullptr)
-    throw input_error("--resume-at: cannot snapshot the nodes of a run that "
-                      "uses membership.elastic");
   if (state == nullptr)
     throw input_error(fmt::format(
       "cannot snapshot protocol '{}': it does not implement visit_state",
@@ -118,15 +119,30 @@ std::unique_ptr<rerun> resumed(recording_file& file, const run_plan& plan,
                                  *state);
 }
 
+/// Returns the run snapshot at the last gap that a missing shard has left in
+/// the recording, if events follow it.
+std::optional<run_snapshot> snapshot_at_last_gap(recording_file& file) {
+  query rows{file, "SELECT max(sequence) FROM event WHERE kind = 'gap'"};
+  auto gap = rows.next() ? rows.integer(0) : std::nullopt;
+  if (!gap || *gap >= file.last())
+    return std::nullopt;
+  return run_snapshot_before(file, *gap + 1, *gap - 1);
+}
+
 replay_report check_in_recorded_order(recording_file& file,
                                       const run_plan& plan,
                                       const run_settings& settings,
                                       std::optional<int64_t> resume_at) {
   replay_report result;
   tensor_search search{file, plan};
-  event_reader rows{file};
-  auto again = std::make_unique<rerun>(plan, settings.threads,
-                                       load_rerun_inputs(file, plan));
+  auto inputs = load_rerun_inputs(file, plan);
+  auto from = snapshot_at_last_gap(file);
+  auto again
+    = from ? std::make_unique<rerun>(plan, settings.threads, std::move(inputs),
+                                     *from)
+           : std::make_unique<rerun>(plan, settings.threads, std::move(inputs));
+  result.skipped = again->position();
+  event_reader rows{file, result.skipped + 1};
   for (event_row x; rows.next(x);) {
     throw_if_interrupted(settings.interrupted);
     auto found = again->handle(x);
@@ -160,9 +176,13 @@ bool was_interrupted(recording_file& file) {
 } // namespace
 
 std::string replay_report::text() const {
+  auto result = skipped == 0 ? std::string{}
+                             : fmt::format("skipped the first {} events, where "
+                                           "a shard is missing; then ",
+                                           skipped);
   if (!first)
-    return fmt::format("{} events, all as recorded\n", events);
-  auto result = fmt::format(
+    return result + fmt::format("{} events, all as recorded\n", events);
+  result += fmt::format(
     "{} events as recorded, then {} at step {} differs (recorded, replayed):\n",
     events, event_text(first->recorded), first->recorded.node_step);
   for (const auto& x : first->differences)

@@ -24,6 +24,8 @@ struct tensor_difference {
 struct replay_report {
   /// Number of events that matched in all columns.
   int64_t events = 0;
+  /// Number of initial events that were skipped because a shard is missing.
+  int64_t skipped = 0;
   /// The first divergent event, if any.
   std::optional<divergence> first;
   /// `nullopt` if the node has no snapshot at or after the divergence.

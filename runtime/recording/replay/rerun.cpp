@@ -98,8 +98,9 @@ public:
         fmt::format("the run snapshot has {} nodes, expected {}",
                     from.nodes.size(), nodes_.size()));
     for (node_id id = 0; id < nodes(); ++id)
-      restore(id, from_safetensors(from.nodes.at(static_cast<size_t>(id)),
-                                   snapshot_name(id)));
+      if (const auto& bytes = from.nodes[static_cast<size_t>(id)];
+          bytes != absent_node_state)
+        restore(id, from_safetensors(bytes, snapshot_name(id)));
     for (const auto& x : deliveries_of(from, system_))
       driver_.held().restore(x);
     driver_.seek(from.position);
@@ -241,6 +242,13 @@ rerun::rerun(const run_plan& plan, size_t threads, rerun_inputs inputs,
 }
 
 rerun::~rerun() = default;
+
+bool rerun::is_settled() {
+  for (node_id id = 0; id < nodes(); ++id)
+    if (!at(id).is_settled())
+      return false;
+  return true;
+}
 
 std::shared_ptr<const rerun::snapshot> rerun::save() {
   return impl_->save();

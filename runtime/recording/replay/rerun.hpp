@@ -68,7 +68,11 @@ public:
 
   /// Waits for pending computations and takes a snapshot. Returns null if the
   /// protocol does not implement `protocol::visit_state`.
+  /// @pre `is_settled()`
   std::shared_ptr<const snapshot> save();
+
+  /// Whether no view change is in progress.
+  bool is_settled();
 
   /// Returns the size of the tensors in a snapshot, excluding messages.
   static size_t size_bytes(const snapshot& x);

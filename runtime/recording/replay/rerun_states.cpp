@@ -165,7 +165,8 @@ void rerun_states::advance(int64_t position) {
     if (x.state || x.kind == event_kind::gradient_ready)
       cache_state(x.destination, x.sequence);
     auto last = restart_points_.empty() ? 0 : restart_points_.rbegin()->first;
-    if (takes_snapshots_ && x.sequence >= last + snapshot_interval_)
+    if (takes_snapshots_ && x.sequence >= last + snapshot_interval_
+        && rerun_->is_settled())
       take_snapshot();
   };
   try {

@@ -69,7 +69,11 @@ recorder::recorder(recorder_options options, recording_metadata facts)
     facts.meta["part"] = options_.part;
     facts.meta["created"] = std::to_string(
       std::chrono::nanoseconds{created_.time_since_epoch()}.count());
+    if (options_.original != nullptr || options_.start_time)
+      facts.meta["resumed"] = "1";
   }
+  last_time_ = options_.start_time.value_or(0);
+  needs_time_rebase_ = options_.start_time.has_value();
   auto on_real_clock = facts.meta["clock"] == "real";
   try {
     if (options_.resumes)
@@ -132,6 +136,12 @@ void recorder::reopen_shard() {
                     options_.file.string()));
     created_ = clock::time_point{std::chrono::nanoseconds{before.created}};
     begun_ = before.file.last();
+    // Keep the time origin of the previous incarnation.
+    query lag{before.file, "SELECT min(wall - time) FROM event WHERE wall > 0"};
+    if (options_.start_time && lag.next() && lag.integer(0)) {
+      first_time_ = before.created + *lag.integer(0);
+      needs_time_rebase_ = false;
+    }
   }
   writer_ = std::make_unique<recording_writer>(options_.file);
   written_ = begun_;
@@ -233,6 +243,11 @@ void recorder::keep(run_snapshot x) {
       x.position = begun_;
   }
   push(std::move(x), bytes);
+}
+
+void recorder::count_run_snapshot(size_t bytes) {
+  std::lock_guard lock{mutex_};
+  cadence_.count_run_snapshot(bytes);
 }
 
 // -- writing ------------------------------------------------------------------

@@ -50,6 +50,9 @@ struct recorder_options {
   bool resumes = false;
   /// The nodes whose events are recorded; empty for all.
   std::vector<node_id> nodes{};
+  /// For a worker's shard of a resumed run: the elapsed time of its first
+  /// event, in nanoseconds.
+  std::optional<int64_t> start_time{};
 };
 
 /// Summary of a finished recording.
@@ -113,6 +116,7 @@ public:
   std::optional<snapshot_frequency> snapshots() const override;
   bool wants_run_snapshot() const override;
   void keep(run_snapshot x) override;
+  void count_run_snapshot(size_t bytes) override;
 
   // -- implementation of run_observer -----------------------------------------
 

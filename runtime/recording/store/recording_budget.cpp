@@ -47,7 +47,8 @@ void run_snapshot_policy::count_node_snapshot(snapshot_reason reason,
 void run_snapshot_policy::count_run_snapshot(size_t bytes) {
   new_node_snapshots_ = 0;
   state_bytes_ += bytes;
-  next_state_bytes_ = bytes;
+  if (bytes > 0)
+    next_state_bytes_ = bytes;
 }
 
 bool run_snapshot_policy::is_due() const noexcept {

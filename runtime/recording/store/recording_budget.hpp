@@ -79,6 +79,7 @@ public:
 
   void count_node_snapshot(snapshot_reason reason, size_t bytes);
 
+  /// @param bytes 0 for an abandoned snapshot
   void count_run_snapshot(size_t bytes);
 
   /// Whether a run snapshot should be taken now.

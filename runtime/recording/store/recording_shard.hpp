@@ -15,6 +15,10 @@ namespace caps {
 // In a multi-process run, each process records its own nodes into a shard. A
 // shard numbers its events independently and timestamps them on the host's
 // clock. The cause of a message is a sequence number in the sender's shard.
+//
+// If the run resumed from a snapshot, the head's shard starts with a copy of
+// the earlier recording, a negated cause refers to an event of that copy, and
+// all timestamps are elapsed time.
 
 /// Returns the JSON text that identifies a shard (`recorder_options::part`).
 /// @param run a unique id shared by all shards of the run
@@ -26,7 +30,7 @@ std::string shard_descriptor(const std::string& run, size_t process,
 
 /// Keys of `meta` that occur only in shards.
 inline constexpr auto shard_meta_keys
-  = {"part", "created", "snapshots_left_out"};
+  = {"part", "created", "resumed", "snapshots_left_out"};
 
 /// One process's shard of a recording, verified and open for reading.
 struct recording_shard {

@@ -7,18 +7,21 @@ namespace caps {
 
 void write_run_snapshot(recording_writer& to, const run_snapshot& x,
                         int64_t left_out) {
-  auto add = [&](node_id node, const char* kind, const std::string& bytes,
-                 int64_t step = 0) {
-    to.add(recording_writer::snapshot_row{x.position, node, step, x.number,
-                                          kind, std::string{run_state_encoding},
-                                          std::as_bytes(std::span{bytes})});
+  auto add = [&](int64_t position, size_t node, int64_t step, const char* kind,
+                 const std::string& bytes) {
+    to.add(recording_writer::snapshot_row{
+      position, static_cast<node_id>(node), step, x.number, kind,
+      std::string{run_state_encoding}, std::as_bytes(std::span{bytes})});
   };
-  add(no_node, run_state_kind::run, x.run, left_out);
+  constexpr auto none = static_cast<size_t>(no_node);
+  add(x.position, none, x.number > 0 ? x.elapsed : left_out,
+      run_state_kind::run, x.run);
+  for (const auto& y : x.processes)
+    add(y.position, y.process, y.time, run_state_kind::process, y.run);
   for (const auto& bytes : x.observed)
-    add(no_node, run_state_kind::observed, bytes);
+    add(x.position, none, 0, run_state_kind::observed, bytes);
   for (size_t i = 0; i < x.nodes.size(); ++i)
-    if (!x.nodes[i].empty())
-      add(static_cast<node_id>(i), run_state_kind::node, x.nodes[i]);
+    add(x.position, i, 0, run_state_kind::node, x.nodes[i]);
 }
 
 std::optional<run_snapshot> run_snapshot_before(recording_file& file,

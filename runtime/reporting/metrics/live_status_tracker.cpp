@@ -51,7 +51,6 @@ void live_status_tracker::update(const run_event& event) {
   std::lock_guard lock{mutex_};
   match(
     event, [&](const run_started&) { started_ = clock::now(); },
-    [&](const head_takeover& x) { started_ = clock::now() - x.since_start; },
     [&](const step_progress& x) {
       if (auto status = find(x.node))
         status->step = std::max(status->step, x.step);

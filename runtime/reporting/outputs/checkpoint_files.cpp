@@ -68,7 +68,6 @@ checkpoint_files::checkpoint_files(
 void checkpoint_files::notify(const run_event& event) {
   match(
     event, [&](const run_resumed&) { copy_earlier(); },
-    [&](const head_takeover&) { scan_existing(); },
     [&](const step_progress& x) {
       if (!earlier_.empty())
         steps_[x.node] = x.step;

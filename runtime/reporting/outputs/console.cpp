@@ -5,11 +5,11 @@
 
 #include <fmt/format.h>
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <array>
 #include <cmath>
+
+#include <unistd.h>
 
 namespace caps {
 
@@ -69,8 +69,6 @@ console::console(std::FILE* out, const options& run)
   : out_(out), run_(run), terminal_(isatty(fileno(out)) != 0) {}
 
 void console::print(std::string_view text) {
-  if (muted_)
-    return;
   std::fwrite(text.data(), 1, text.size(), out_);
   std::fflush(out_);
 }
@@ -82,7 +80,6 @@ void console::notify(const run_event& event) {
       watch_ = {};
       draw_bar();
     },
-    [&](const head_takeover& x) { watch_ = stopwatch{x.since_start}; },
     [&](const step_progress& x) { count_steps(x.node, x.step); },
     [&](const metrics_row& x) { add_row(x); },
     [&](const run_end& x) { finish(x); });

@@ -41,9 +41,6 @@ public:
   /// before this observer and outlive it.
   void attach(const availability& x) { availability_ = &x; }
 
-  /// Suppresses or restores all output.
-  void mute(bool muted) { muted_ = muted; }
-
   void notify(const run_event& event) override;
 
 private:
@@ -62,7 +59,6 @@ private:
   const availability* availability_ = nullptr;
   options run_;
   bool terminal_;
-  bool muted_ = false;
   bool bar_shown_ = false;
   stopwatch watch_;
   double bar_drawn_at_ = -1;

@@ -7,9 +7,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
@@ -20,6 +17,9 @@
 #include <optional>
 #include <span>
 #include <utility>
+
+#include <fcntl.h>
+#include <unistd.h>
 
 namespace caps {
 
@@ -185,13 +185,6 @@ output_directory::output_directory(fs::path folder, bool force,
     throw error(fmt::format("cannot replace the results in {}: {}",
                             folder_.string(), e.what()));
   }
-}
-
-output_directory::output_directory(fs::path folder, adopt_tag)
-  : folder_(std::move(folder)) {
-  for (const auto& x :
-       read_results_manifest(folder_).value_or(std::vector<fs::path>{}))
-    claimed_.insert(x.string());
 }
 
 output_directory::~output_directory() {

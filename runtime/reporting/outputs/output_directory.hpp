@@ -27,11 +27,6 @@ public:
   output_directory(std::filesystem::path folder, bool force,
                    std::string_view option = "--out");
 
-  /// Adopts another process's output directory, including all manifest entries.
-  static output_directory taken_over(std::filesystem::path folder) {
-    return {std::move(folder), adopt_tag{}};
-  }
-
   ~output_directory();
 
   output_directory(const output_directory&) = delete;
@@ -59,9 +54,6 @@ public:
   std::filesystem::path earlier() const;
 
 private:
-  struct adopt_tag {};
-  output_directory(std::filesystem::path folder, adopt_tag);
-
   void restore() noexcept;
   void write_manifest() const;
 

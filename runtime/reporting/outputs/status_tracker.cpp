@@ -103,9 +103,6 @@ run_end status_tracker::assess(run_end end) const {
 void status_tracker::notify(const run_event& event) {
   match(
     event,
-    [&](const head_takeover&) {
-      warn("the head of the run was lost, and a standby took over");
-    },
     [&](const metrics_row& x) {
       time_ = std::max(time_, x.time);
       check_row(x);

@@ -13,7 +13,7 @@ namespace caps {
 
 /// A group of observers that derives the status and warnings of a run from the
 /// reports it forwards, and adds them to the `run_end` its members receive.
-/// Resume, fork and failover replay those reports, so it needs no checkpoint.
+/// Resume and fork replay those reports, so it needs no checkpoint.
 class status_tracker final : public observers {
 public:
   /// @param initial_norm computes the L2 norm of the initial weights; called

@@ -8,12 +8,6 @@ namespace caps {
 /// behavior never depends on it.
 class stopwatch {
 public:
-  stopwatch() = default;
-
-  /// Starts with `ago` already elapsed.
-  explicit stopwatch(std::chrono::nanoseconds ago)
-    : begin_(std::chrono::steady_clock::now() - ago) {}
-
   double seconds() const {
     return std::chrono::duration<double>(std::chrono::steady_clock::now()
                                          - begin_)

@@ -8,15 +8,15 @@
 
 #include <nlohmann/json.hpp>
 
-#include <sys/resource.h>
-#include <time.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <cstdlib>
 #include <fstream>
 #include <iterator>
 #include <sstream>
+
+#include <sys/resource.h>
+#include <time.h>
+#include <unistd.h>
 
 namespace caps {
 
@@ -122,7 +122,6 @@ void summary::notify(const run_event& event) {
       since_start_ = {};
     },
     [&](const run_resumed&) { steps_before_ = steps(); },
-    [&](const head_takeover& x) { since_start_ = stopwatch{x.since_start}; },
     [&](const step_progress& x) { count_steps(x.node, x.step); },
     [&](const metrics_row& x) { add_row(x); },
     [&](const node_loss& x) { lost_.push_back(x.report); },

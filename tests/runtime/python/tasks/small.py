@@ -60,6 +60,23 @@ def failing(how):
     return task
 
 
+def poisoned(nodes, samples, gradient_only=False):
+    """The first `samples` of the 16 samples of each of `nodes` give a NaN."""
+    x = torch.randn(16, 4)
+
+    def train(node):
+        poison = (torch.arange(16) < samples) & (node in nodes)
+        return torch.utils.data.TensorDataset(x, poison)
+
+    def loss(model, batch):
+        result = model(batch[0]).square().mean()
+        if not batch[1].any():
+            return result
+        return result + (0 * result).sqrt() if gradient_only else result * torch.nan
+
+    return caps.Task(nn.Linear(4, 1), train, train(-1), loss=loss)
+
+
 def fail(how, model):
     if how == "exception":
         raise ValueError("bad batch")

@@ -8,7 +8,6 @@
 #include "actors/observation/metric_columns.hpp"
 #include "actors/observation/row_state.hpp"
 #include "models/io/state_archive.hpp"
-#include "runtime/cluster/failover/chronicle_text.hpp"
 #include "runtime/reporting/outputs/metric_aggregate.hpp"
 #include "runtime/reporting/outputs/metrics_csv.hpp"
 #include "runtime/reporting/report/run_curves.hpp"
@@ -96,7 +95,7 @@ TEST_CASE("protocols see the accuracy of a task", "[named_metrics]") {
   CHECK(correct_predictions({1, 5, 8}) == 5);
 }
 
-TEST_CASE("custom metrics survive snapshots and failover", "[named_metrics]") {
+TEST_CASE("custom metrics survive snapshots", "[named_metrics]") {
   auto row = language_model_row(0, 1);
   row.mean_model.set(odd_name, std::numeric_limits<double>::infinity());
   state_writer writer;
@@ -107,10 +106,6 @@ TEST_CASE("custom metrics survive snapshots and failover", "[named_metrics]") {
   visit_value(reader, "row", restored);
   reader.finish();
   CHECK(metric_columns(restored) == metric_columns(row));
-  auto text = to_json(chronicle::entry{row}).dump();
-  auto replicated = chronicle_entry_from(nlohmann::json::parse(text));
-  CHECK(metric_columns(std::get<metrics_row>(replicated))
-        == metric_columns(row));
 }
 
 TEST_CASE("node snapshots from before custom metrics can be restored",

@@ -1,0 +1,85 @@
+#include "actors/membership/membership_record.hpp"
+
+#include "actors/node/serialized_state.hpp"
+#include "models/tensor/state_values.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+void visit_timers(
+  state_visitor& visitor,
+  std::multimap<std::chrono::nanoseconds, membership_timer>& timers) {
+  using entry = std::pair<std::chrono::nanoseconds, membership_timer>;
+  std::vector<entry> list{timers.begin(), timers.end()};
+  visit_list(visitor, "timers", list, {},
+             [&](const std::string& name, entry& x) {
+               visitor.enter(name);
+               visit_value(visitor, "due", x.first);
+               visit_value(visitor, "what", x.second.what);
+               visit_value(visitor, "node", x.second.node);
+               visit_value(visitor, "number", x.second.number);
+               visit_value(visitor, "delay", x.second.delay);
+               visitor.leave();
+             });
+  timers = {list.begin(), list.end()};
+}
+
+bool has_valid_ids(const membership_record& x, size_t node_count) {
+  auto is_node = [&](node_id id) {
+    return id >= 0 && static_cast<size_t>(id) < node_count;
+  };
+  auto has_valid_node = [&](const auto& timer) {
+    using enum membership_timer::action;
+    auto what = timer.second.what;
+    return what == heal_partition || what == detect_partition
+           || what == await_bounds || is_node(timer.second.node);
+  };
+  return x.nodes.size() == node_count && x.edges.size() == node_count
+         && x.senders.size() == node_count
+         && std::ranges::all_of(x.timers, has_valid_node)
+         && std::ranges::all_of(x.unreachable, [&](const auto& entry) {
+              return is_node(entry.first);
+            });
+}
+
+} // namespace
+
+void membership_record::visit_state(state_visitor& visitor,
+                                    caf::actor_system& system,
+                                    size_t node_count) {
+  visit_list(visitor, "nodes", nodes, {},
+             [&](const std::string& name, member_status& x) {
+               visit_value(visitor, name, x);
+             });
+  visit_list(visitor, "edges", edges, {},
+             [&](const std::string& name, node_edges& x) {
+               visit_serialized(system, visitor, name + ".in", x.in);
+               visit_serialized(system, visitor, name + ".out", x.out);
+               visit_value(visitor, name + ".self_weight", x.self_weight);
+             });
+  visit_serialized(system, visitor, "senders", senders);
+  visit_serialized(system, visitor, "joined_in", joined_in);
+  visit_serialized(system, visitor, "stateless", stateless);
+  visit_map(visitor, "unreachable", unreachable, [&](unreachable_node& x) {
+    visitor.bytes("text", x.text);
+    visit_value(visitor, "returns", x.returns);
+  });
+  visit_serialized(system, visitor, "steps", steps);
+  visit_value(visitor, "partitions", partitions.next_id());
+  visit_value(visitor, "isolated_since", isolated_since);
+  visit_value(visitor, "number", number);
+  visit_value(visitor, "from_step", from_step);
+  visit_value(visitor, "attempt", attempt);
+  visit_value(visitor, "pauses", pauses);
+  visit_value(visitor, "injected_faults", injected_faults);
+  visit_timers(visitor, timers);
+  visit_value(visitor, "armed", armed);
+  if (!has_valid_ids(*this, node_count))
+    throw input_error("the membership state belongs to another set of nodes");
+}
+
+} // namespace caps

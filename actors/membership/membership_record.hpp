@@ -1,0 +1,111 @@
+#pragma once
+
+#include "actors/membership/partition_set.hpp"
+#include "actors/membership/view_graph.hpp"
+
+#include <caf/fwd.hpp>
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+class state_visitor;
+
+/// The membership status of a node.
+enum class member_status : uint8_t {
+  /// An active member.
+  member,
+  /// In the latest view, but waiting for its donor's state.
+  joining,
+  /// Offline; may rejoin.
+  offline,
+  /// Online again and waiting for admission.
+  rejoining,
+  /// A member until the next view takes effect.
+  leaving,
+  /// Has made its last step, or has left.
+  finished,
+  /// Permanently removed.
+  gone,
+};
+
+/// A scheduled action of the membership actor.
+struct membership_timer {
+  enum class action : uint8_t {
+    /// Readmits `node` after an injected restart.
+    restart,
+    /// Resumes `node`, or evicts it, if it is still in pause `number`.
+    end_pause,
+    detect_pause,
+    /// Heals or detects partition `number`.
+    heal_partition,
+    detect_partition,
+    /// Fails the run if server `node` has not rejoined since view `number`.
+    await_server,
+    /// Fails the run if server `node` has had no worker since view `number`.
+    await_workers,
+    /// Evicts the nodes that have not answered proposal attempt `number`.
+    await_bounds,
+  };
+
+  action what = action::restart;
+  node_id node = no_node;
+  int64_t number = 0;
+  /// Time from scheduling until the action is due.
+  std::chrono::nanoseconds delay{0};
+};
+
+/// The state of the membership actor between two view changes, as stored in run
+/// snapshots. Times count from the start of the run.
+struct membership_record {
+  /// A node whose process has exited or is lost.
+  struct unreachable_node {
+    /// Why the process ended.
+    std::string text;
+    /// Whether the node rejoins as soon as it is reachable.
+    bool returns = false;
+  };
+
+  /// Saves or restores the record.
+  /// @pre `partitions.empty()`
+  /// @throws input_error if the restored record is not for `node_count` nodes
+  void visit_state(state_visitor& visitor, caf::actor_system& system,
+                   size_t node_count);
+
+  /// By node id.
+  std::vector<member_status> nodes;
+  std::vector<node_edges> edges;
+  /// Each node's in-neighbors over all views, since a node may lag several
+  /// views behind.
+  std::vector<std::set<node_id>> senders;
+  /// The view in which each node last joined.
+  std::map<node_id, int64_t> joined_in;
+  /// Nodes that turned out to have no saved state.
+  std::set<node_id> stateless;
+  std::map<node_id, unreachable_node> unreachable;
+  /// The last reported step of each worker.
+  std::map<node_id, int64_t> steps;
+  partition_set partitions;
+  /// The view since which a server has had no reachable worker.
+  std::optional<int64_t> isolated_since;
+
+  /// Number and first step of the latest view.
+  int64_t number = 0;
+  int64_t from_step = 0;
+  /// Numbers of proposals, pauses and scheduled faults so far.
+  int64_t attempt = 0;
+  int64_t pauses = 0;
+  int64_t injected_faults = 0;
+
+  std::multimap<std::chrono::nanoseconds, membership_timer> timers;
+  /// When the earliest requested tick arrives.
+  std::optional<std::chrono::nanoseconds> armed;
+};
+
+} // namespace caps

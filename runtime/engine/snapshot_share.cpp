@@ -1,0 +1,142 @@
+#include "runtime/engine/snapshot_share.hpp"
+
+#include "models/io/state_archive.hpp"
+#include "models/tensor/state_values.hpp"
+
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+constexpr auto share_origin = "a process's share of a run snapshot";
+
+void visit_share(state_visitor& visitor, snapshot_share& x) {
+  visit_value(visitor, "position", x.state.position);
+  visit_value(visitor, "number", x.state.number);
+  visit_value(visitor, "elapsed", x.state.elapsed);
+  visitor.bytes("run", x.state.run);
+  visit_list(visitor, "nodes", x.state.nodes, {},
+             [&](const std::string& name, std::string& bytes) {
+               visitor.bytes(name, bytes);
+             });
+  visitor.integers("views", x.views);
+}
+
+std::string with_negated_causes(const std::string& bytes) {
+  if (bytes == absent_node_state)
+    return bytes;
+  auto file = from_safetensors(bytes, "the run snapshot");
+  for (auto& x : file.tensors)
+    if (x.name == "pending.cause"
+        || (x.name.starts_with("due.") && x.name.ends_with(".cause")))
+      x.value = x.value.neg();
+  return to_safetensors(file);
+}
+
+bool is_reachable_in(const snapshot_share& head, node_id id) {
+  return head.views.empty()
+         || head.views[static_cast<size_t>(id)] != unreachable_view;
+}
+
+} // namespace
+
+std::string serialize_share(snapshot_share x) {
+  state_writer writer;
+  visit_share(writer, x);
+  return to_safetensors(writer.contents());
+}
+
+snapshot_share deserialize_share(const std::string& bytes) {
+  snapshot_share result;
+  state_reader reader{from_safetensors(bytes, share_origin), share_origin};
+  visit_share(reader, result);
+  reader.finish();
+  return result;
+}
+
+snapshot_share share_to_resume(const run_snapshot& whole,
+                               const std::vector<node_id>& nodes) {
+  run_snapshot result;
+  result.position = whole.position;
+  result.run = with_negated_causes(whole.run);
+  result.nodes.resize(whole.nodes.size());
+  for (auto id : nodes)
+    result.nodes[static_cast<size_t>(id)]
+      = with_negated_causes(whole.nodes[static_cast<size_t>(id)]);
+  return {std::move(result)};
+}
+
+snapshot_assembler::snapshot_assembler(
+  std::vector<std::vector<node_id>> nodes_by_process,
+  std::function<void(run_snapshot)> on_complete)
+  : nodes_by_process_(std::move(nodes_by_process)),
+    on_complete_(std::move(on_complete)) {
+  for (const auto& nodes : nodes_by_process_)
+    node_count_ += nodes.size();
+}
+
+void snapshot_assembler::add(size_t process, snapshot_share x) {
+  std::lock_guard lock{mutex_};
+  auto number = x.state.number;
+  auto is_head = process == nodes_by_process_.size();
+  if (is_head)
+    for (auto& bytes : std::exchange(x.state.observed, {}))
+      observed_.emplace(number, std::move(bytes));
+  if (number <= completed_ || x.state.nodes.size() != node_count_
+      || (!is_head && x.views.size() != node_count_))
+    return;
+  auto& shares = pending_[number];
+  shares[process] = std::move(x);
+  if (is_complete(shares)) {
+    completed_ = number;
+    on_complete_(assemble(std::move(shares)));
+    pending_.erase(pending_.begin(), pending_.upper_bound(number));
+  } else if (pending_.size() > pending_max) {
+    pending_.erase(pending_.begin());
+  }
+}
+
+bool snapshot_assembler::is_complete(const share_map& shares) const {
+  auto head = shares.find(nodes_by_process_.size());
+  if (head == shares.end())
+    return false;
+  const auto& expected = head->second.views;
+  for (size_t process = 0; process < nodes_by_process_.size(); ++process)
+    for (auto id : nodes_by_process_[process]) {
+      auto i = static_cast<size_t>(id);
+      auto share = shares.find(process);
+      if (is_reachable_in(head->second, id)
+          && (share == shares.end()
+              || (!expected.empty() && share->second.views[i] != expected[i])))
+        return false;
+    }
+  return true;
+}
+
+run_snapshot snapshot_assembler::assemble(share_map shares) {
+  auto& head = shares.at(nodes_by_process_.size());
+  auto result = std::move(head.state);
+  result.nodes.assign(node_count_, std::string{absent_node_state});
+  for (size_t process = 0; process < nodes_by_process_.size(); ++process) {
+    auto is_up = false;
+    for (auto id : nodes_by_process_[process]) {
+      if (!is_reachable_in(head, id))
+        continue;
+      is_up = true;
+      auto i = static_cast<size_t>(id);
+      result.nodes[i] = std::move(shares.at(process).state.nodes[i]);
+    }
+    if (!is_up)
+      continue;
+    auto& x = shares.at(process).state;
+    result.processes.push_back(
+      {process, x.position, x.elapsed, std::move(x.run)});
+  }
+  while (!observed_.empty() && observed_.begin()->first <= result.number)
+    result.observed.push_back(
+      std::move(observed_.extract(observed_.begin()).mapped()));
+  return result;
+}
+
+} // namespace caps

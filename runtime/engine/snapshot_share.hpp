@@ -1,0 +1,75 @@
+#pragma once
+
+#include "actors/observation/run_snapshot.hpp"
+#include "messages/fwd.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <mutex>
+#include <string>
+#include <vector>
+
+// Splits and joins the run snapshots of a multi-process run. The head stores
+// every complete snapshot, so a run can resume even if the other hosts are
+// lost.
+
+namespace caps {
+
+/// `snapshot_share::views` entry of a node whose process is down.
+inline constexpr int64_t unreachable_view = -2;
+
+/// What one process contributes to a run snapshot.
+struct snapshot_share {
+  /// Holds only the nodes and in-flight messages of this process.
+  run_snapshot state;
+  /// By node id. From a worker: `saved_node::view` of its nodes. From the head:
+  /// the value that its membership state implies; empty if membership is fixed.
+  std::vector<int64_t> views{};
+};
+
+std::string serialize_share(snapshot_share x);
+
+/// @throws error if `bytes` is not a result of `serialize_share`
+snapshot_share deserialize_share(const std::string& bytes);
+
+/// Returns the share from which a worker process that hosts `nodes` resumes.
+/// References to events are negated, to tell them from the events of the new
+/// recording shard.
+snapshot_share share_to_resume(const run_snapshot& whole,
+                               const std::vector<node_id>& nodes);
+
+/// Joins the shares of all processes at the head. Discards snapshots that a
+/// view change has made inconsistent. Thread-safe.
+class snapshot_assembler {
+public:
+  /// @param nodes_by_process the nodes of each worker process
+  /// @param on_complete receives the snapshots in ascending order
+  snapshot_assembler(std::vector<std::vector<node_id>> nodes_by_process,
+                     std::function<void(run_snapshot)> on_complete);
+
+  /// Adds the share of a process; the head's index follows the last worker's.
+  void add(size_t process, snapshot_share x);
+
+private:
+  /// By process index.
+  using share_map = std::map<size_t, snapshot_share>;
+
+  /// Incomplete snapshots to keep, since processes finish at different times.
+  static constexpr size_t pending_max = 3;
+
+  bool is_complete(const share_map& shares) const;
+  run_snapshot assemble(share_map shares);
+
+  std::vector<std::vector<node_id>> nodes_by_process_;
+  size_t node_count_ = 0;
+  std::function<void(run_snapshot)> on_complete_;
+  std::mutex mutex_;
+  /// By snapshot number.
+  std::map<int64_t, share_map> pending_;
+  /// The head's observations that no complete snapshot holds yet.
+  std::multimap<int64_t, std::string> observed_;
+  int64_t completed_ = 0;
+};
+
+} // namespace caps

@@ -1,0 +1,134 @@
+#include "runtime/experiments/runner/execution.hpp"
+
+#include "models/kernels/device/device.hpp"
+#include "models/tensor/threads.hpp"
+#include "runtime/cluster/control/launch.hpp"
+#include "runtime/cluster/hosts/cluster_head.hpp"
+#include "runtime/experiments/runner/reported_run.hpp"
+#include "runtime/os/interrupt.hpp"
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/reporting/metrics/live_status_tracker.hpp"
+#include "runtime/reporting/metrics/metrics_server.hpp"
+
+#include <fmt/format.h>
+
+#include <cstdio>
+#include <fstream>
+#include <utility>
+
+#include <unistd.h>
+
+namespace caps {
+
+namespace {
+
+/// Entry point of a process created by the fork server, which inherits the
+/// plan.
+exit_code run_forked_worker(run_plan& plan, const launch_spec& order,
+                            size_t threads,
+                            const std::filesystem::path& scenario_file) {
+  // LibTorch recreates its thread pool after `fork`, which must not happen in
+  // two threads at once.
+  pin_math_to_one_thread();
+  run_settings settings;
+  settings.threads = threads;
+  settings.processes = order.where.processes();
+  settings.interrupted = &watch_interrupts(false);
+  auto parent_heartbeat = start_parent_heartbeat(order);
+  return run_launched_worker(plan, settings, order, scenario_file);
+}
+
+/// Creates a fork server, so that workers need not reload the dataset. Returns
+/// null if forking is not possible.
+std::shared_ptr<fork_server> make_fork_server(run_plan& plan) {
+  if (!autograd_is_fork_safe() || !plan.model->describe().is_fork_safe)
+    return nullptr;
+  try {
+    return std::make_shared<fork_server>(
+      std::bind_front(run_forked_worker, std::ref(plan)));
+  } catch (const error&) {
+    return nullptr;
+  }
+}
+
+} // namespace
+
+execution::execution(run_plan& plan, run_settings& settings, size_t processes,
+                     std::optional<hosts_file> hosts)
+  : plan_(plan), settings_(settings), hosts_(std::move(hosts)) {
+  settings.processes = hosts_ ? hosts_->all().size() : processes;
+  if (hosts_)
+    place_nodes(hosts_->all(), plan.environment->nodes, servers_of(plan));
+  else if (processes > 1)
+    settings.setup->without_thread(
+      [&] { forkserver_ = make_fork_server(plan); });
+}
+
+run_end execution::run(const std::filesystem::path& out, run_observer& observer,
+                       std::optional<uint16_t> metrics_port) {
+  live_status_tracker tracker{observer, plan_.content.name,
+                              plan_.environment->nodes,
+                              plan_.environment->unit};
+  std::optional<metrics_server> metrics;
+  if (metrics_port)
+    metrics.emplace(*metrics_port, [&] { return tracker.current_status(); });
+  auto scenario_file = out / "scenario.toml";
+  if (hosts_)
+    return run_on_hosts(plan_, settings_, *hosts_, scenario_file, tracker,
+                        [&] { return to_json(tracker.current_status()); });
+  if (settings_.processes > 1)
+    return run_processes(plan_, settings_, scenario_file,
+                         std::move(forkserver_), tracker);
+  if (plan_.content.clock == "virtual")
+    return run_virtual(plan_, settings_, tracker);
+  return run_real(plan_, settings_, tracker);
+}
+
+std::unique_ptr<heartbeat> start_parent_heartbeat(const launch_spec& order) {
+  return std::make_unique<heartbeat>(STDIN_FILENO, [i = order.process] {
+    std::fputs(
+      fmt::format(
+        "process {}: error: no heartbeat from the launching process for {} s\n",
+        i, heartbeat::limit.count())
+        .c_str(),
+      stderr);
+    ::_exit(static_cast<int>(exit_code::lost));
+  });
+}
+
+void write_exit_reason(const launch_spec& order,
+                       const std::filesystem::path& scenario_file,
+                       const std::string& text) {
+  if (order.network)
+    std::ofstream{scenario_file.parent_path() / exit_reason_file} << text;
+}
+
+exit_code run_launched_worker(run_plan& plan, const run_settings& settings,
+                              const launch_spec& order,
+                              const std::filesystem::path& scenario_file) {
+  auto recording = make_shard_recorder(plan, order);
+  auto end = run_worker_process(plan, settings, order);
+  plan.environment->states.reset(); // the saved states are no longer needed
+  if (recording)
+    recording->notify(end);
+  if (!end.text.empty()) {
+    std::fputs(
+      fmt::format("process {}: error: {}\n", order.process, end.text).c_str(),
+      stderr);
+    write_exit_reason(order, scenario_file, end.text);
+  }
+  return end.code;
+}
+
+exit_code join_head(const job& where, const scheduler_options& options) {
+  host_service_settings how;
+  how.once = true;
+  how.connect_timeout = std::chrono::minutes{2};
+  how.interrupted = &watch_interrupts(false);
+  ignore_sigpipe();
+  join_job(where, options, how);
+  return *how.interrupted ? exit_code::interrupted : exit_code::success;
+}
+
+} // namespace caps

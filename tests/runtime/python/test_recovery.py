@@ -1,0 +1,201 @@
+"""Run snapshots under elastic membership, resuming in processes, and non-finite updates."""
+
+import contextlib
+import json
+import os
+import signal
+import sqlite3
+import subprocess
+import time
+
+import pytest
+
+ROUNDS = ["protocol.local_steps=3"]
+PROTOCOLS = {
+    "dsgd": [],
+    "dsgd compressed": ["protocol.compressor=top_k", "link.latency=3ms", "link.jitter=2ms"],
+    "dsgd redistributed": ["membership.data=redistribute", "membership.state_from=file"],
+    "dsgd async": ["communication.mode=async", "communication.timeout=adaptive"],
+    "gossip_sgd": ["communication.mode=overlap"],
+    "pdmm_sgd": [],
+    "admm_sgd": [],
+    "pdmm_isvr": [],
+    "admm_isvr": ["protocol.piw=1"],
+    "c_admm": [],
+    "push_sum": [],
+    "choco_sgd": [],
+    "d_squared": ["topology.lazy=true"],
+    "exact_diffusion": [],
+    "gradient_tracking": [],
+    "sparta": [],
+    "ad_psgd": [],
+    "local_sgd": ROUNDS,
+    "diloco": ROUNDS,
+    "diloco served": [*ROUNDS, "protocol.servers=1", "protocol.min_workers=1"],
+    "slowmo": ROUNDS,
+    "streaming_diloco": ROUNDS,
+    "async_diloco": ROUNDS,
+    "easgd": ROUNDS,
+    "sync_sgd": [],
+    "async_sgd": [],
+}
+FAULTS = """fault=[
+  {kind="join", node=4, at="130ms"},
+  {kind="restart", node=1, at="50ms", duration="170ms"},
+  {kind="pause", node=2, at="240ms", duration="40ms"},
+  {kind="partition", link=[0, 1], at="340ms", duration="40ms"},
+  {kind="leave", node=3, at="430ms"}]"""
+
+
+def protocol(name):
+    return [f"protocol.name={name.split()[0]}", *PROTOCOLS[name]]
+
+
+def query(recording, sql):
+    with contextlib.closing(sqlite3.connect(f"file:{recording}?mode=ro", uri=True)) as database:
+        return [row[0] for row in database.execute(sql)]
+
+
+def summary(sandbox, out="out"):
+    return json.loads((sandbox.path / out / "summary.json").read_text())
+
+
+def results(sandbox, out):
+    """Returns the weight files, and the metrics without wall times."""
+    weights = {x.name: x.read_bytes() for x in (sandbox.path / out).glob("[0-9]*.safetensors")}
+    assert weights
+    return weights, [{**row, "wall_time": None} for row in sandbox.metrics(out)]
+
+
+def wait_for(condition, run):
+    deadline = time.monotonic() + 120
+    while not condition():
+        assert run.poll() is None, run.stdout.read()
+        assert time.monotonic() < deadline
+        time.sleep(0.02)
+
+
+def stored_snapshots(sandbox, processes):
+    """Counts the run snapshots that the head has committed since it started."""
+    shard = sandbox.path / "out" / f"part-{processes}.caps"
+    try:
+        return len(query(shard, "SELECT id FROM snapshot WHERE kind = 'run' AND epoch > 0"))
+    except sqlite3.Error:
+        return 0
+
+
+def wait_for_snapshots(sandbox, run, processes, count=2):
+    before = stored_snapshots(sandbox, processes)
+    wait_for(lambda: stored_snapshots(sandbox, processes) >= before + count, run)
+
+
+def workers_of(run):
+    found = subprocess.check_output(["pgrep", "-P", str(run.pid), "caps_runtime"])
+    return [int(x) for x in found.split()]
+
+
+@contextlib.contextmanager
+def running(sandbox, *arguments):
+    """Kills the program at the end of the block, and waits for its workers to exit."""
+    with sandbox.start(*arguments, "--quiet") as run:
+        try:
+            yield run
+        finally:
+            run.kill()
+            run.communicate()
+
+
+def in_processes(settings):
+    return ["--scenario=tiny.toml", "--out=out", "--processes=3", *(f"--set={x}" for x in settings)]
+
+
+@pytest.mark.parametrize("name", PROTOCOLS)
+def test_simulation_continues_exactly_from_snapshots_between_views(sandbox, name):
+    sandbox.train("tiny", *protocol(name), FAULTS, "membership.failure_timeout=30ms")
+    recording = sandbox.path / "out" / "run.caps"
+    positions = query(
+        recording,
+        "SELECT sequence FROM snapshot WHERE kind = 'run' AND sequence < "
+        "(SELECT max(sequence) FROM event)",
+    )
+    assert len(positions) >= 2
+    for position in positions:
+        sandbox.command("fork", recording, f"--at={position + 1}", "--out=fork", "--force")
+        log = (sandbox.path / "fork" / "log.txt").read_text()
+        assert f"from the run snapshot after event {position}" in log
+        assert results(sandbox, "fork") == results(sandbox, "out")
+        for key in ["views", "attendance", "warnings", "bytes_sent"]:
+            assert summary(sandbox, "fork")[key] == summary(sandbox)[key]
+
+
+@pytest.mark.parametrize("name", ["pdmm_sgd", "sync_sgd"])
+def test_killed_run_resumes_on_any_number_of_processes_with_the_same_bits(sandbox, name):
+    settings = [*protocol(name), "training.epochs=60", "compute.delay=20ms"]
+    sandbox.train("tiny", *settings, out="reference")
+    with running(sandbox, *in_processes(settings)) as run:
+        wait_for_snapshots(sandbox, run, 3)
+    with running(sandbox, "resume", "out", "--processes=2") as run:
+        wait_for_snapshots(sandbox, run, 2)
+        # Without elastic membership, the loss of a process fails the run.
+        os.kill(workers_of(run)[-1], signal.SIGKILL)
+        assert run.wait(60) == 5
+    assert "from the run snapshot" in sandbox.command("resume", "out", "--processes=4")
+    assert results(sandbox, "out")[0] == results(sandbox, "reference")[0]
+    losses = [
+        sorted((x["node"], x["step"], x["test_loss"]) for x in sandbox.metrics(out))
+        for out in ["out", "reference"]
+    ]
+    assert losses[0] == losses[1]
+    assert "skipped" not in sandbox.command("replay", "out/run.caps", "--verify")
+
+
+@pytest.mark.parametrize(("name", "processes"), [("push_sum", 2), ("async_sgd", 2), ("dsgd", 1)])
+def test_elastic_run_resumes_from_a_snapshot_after_view_changes(sandbox, name, processes):
+    settings = [*protocol(name), "training.epochs=80", "compute.delay=20ms"]
+    settings += ["membership.elastic=true", "membership.failure_timeout=30s"]
+    log = sandbox.path / "out" / "log.txt"
+    with running(sandbox, *in_processes(settings)) as run:
+        wait_for_snapshots(sandbox, run, 3, count=1)
+        os.kill(workers_of(run)[0], signal.SIGKILL)
+        wait_for(lambda: log.read_text().count("begins in view") == 2, run)
+        wait_for_snapshots(sandbox, run, 3, count=3)
+    assert "from the run snapshot" in sandbox.command("resume", "out", f"--processes={processes}")
+    assert summary(sandbox)["status"] == "degraded"
+    assert "killed by signal 9" in summary(sandbox)["views"][0]["cause"]
+    rows = [(x["node"], x["step"]) for x in sandbox.metrics()]
+    assert len(rows) == len(set(rows))
+    assert {(str(node), "400") for node in range(5)} <= set(rows)
+    sandbox.command("replay", "out/run.caps", "--verify")
+
+
+def test_simulation_cannot_resume_in_several_processes(sandbox):
+    sandbox.train("tiny")
+    (sandbox.path / "out" / "summary.json").unlink()
+    assert "virtual clock" in sandbox.command("resume", "out", "--processes=2", code=2)
+
+
+def train_poisoned(sandbox, options, *settings, code=0):
+    task = ["task.python=small.py:poisoned", f"task.options={{{options}}}"]
+    return sandbox.train("ring", *task, "membership.elastic=true", *settings, code=code)
+
+
+@pytest.mark.parametrize("name", ["dsgd", "sync_sgd", "async_sgd"])
+def test_node_that_keeps_computing_nan_is_evicted(sandbox, name):
+    train_poisoned(sandbox, "nodes=[1], samples=16", *protocol(name), "training.epochs=10")
+    assert summary(sandbox)["status"] == "degraded"
+    assert "node 1 is evicted after 4 non-finite updates" in summary(sandbox)["warnings"]
+    assert all(x.isfinite().all() for x in sandbox.weights().values())
+    sandbox.command("replay", "out/run.caps", "--verify", "--trust")
+
+
+def test_node_with_a_non_finite_gradient_is_restored_from_a_peer(sandbox):
+    train_poisoned(sandbox, "nodes=[1], samples=1, gradient_only=true", "training.epochs=2")
+    assert summary(sandbox)["status"] == "degraded"
+    assert "with the state of node" in (sandbox.path / "out" / "log.txt").read_text()
+    assert all(x.isfinite().all() for x in sandbox.weights().values())
+
+
+@pytest.mark.parametrize("name", ["dsgd", "sync_sgd"])
+def test_run_diverges_if_all_nodes_compute_nan(sandbox, name):
+    train_poisoned(sandbox, "nodes=[0, 1, 2], samples=16", *protocol(name), code=4)
+    assert summary(sandbox)["status"] == "diverged"
