@@ -58,14 +58,17 @@ void membership_state::expire(const membership_timer& x) {
       // A later outage has its own timer.
       if (!(joined_in.contains(id) && joined_in.at(id) > x.number)
           && nodes[static_cast<size_t>(id)] == member_status::offline)
-        fail(id, fmt::format("parameter server {} did not rejoin within {}", id,
-                             to_text(x.delay)));
+        fail(id,
+             fmt::format("parameter server {} did not rejoin within {}", id,
+                         to_text(std::chrono::round<std::chrono::milliseconds>(
+                           x.delay))));
       return;
     case membership_timer::action::await_workers:
       if (isolated_since == x.number)
         fail(id, fmt::format(
                    "parameter server {} has had no reachable worker for {}", id,
-                   to_text(x.delay)));
+                   to_text(
+                     std::chrono::round<std::chrono::milliseconds>(x.delay))));
       return;
     case membership_timer::action::await_bounds:
       if (proposing && attempt == x.number)

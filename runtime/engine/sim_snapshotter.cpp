@@ -1,5 +1,6 @@
 #include "runtime/engine/sim_snapshotter.hpp"
 
+#include "actors/clock/virtual_scheduler.hpp"
 #include "actors/coordination/coordinator.hpp"
 #include "actors/evaluation/evaluator.hpp"
 #include "actors/node/actor_object.hpp"
@@ -156,6 +157,8 @@ void sim_snapshotter::resume_from(const run_snapshot& state,
     restore(at(i), state);
     observer.notify(step_progress{static_cast<node_id>(i), at(i).step()});
   }
+  // Start the delay injectors of links that the nodes have added.
+  virtual_scheduler::of(system_)->run_ready();
   observer.notify(run_resumed{});
   std::vector<due_delivery> due;
   auto reader = reader_of_run(state);

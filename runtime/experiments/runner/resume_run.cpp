@@ -104,6 +104,13 @@ bool is_final(const run_end& x) {
   return x.code == exit_code::success || x.code == exit_code::diverged;
 }
 
+/// Whether a run directory shows that its head will not need any hosts.
+bool has_final_summary(const fs::path& given) {
+  auto summary
+    = read_run_summary(fs::is_directory(given) ? given : given.parent_path());
+  return summary && is_final(summary->end);
+}
+
 /// Throws `input_error` unless the run can continue where `options` say.
 void check_placement(const resume_options& options, const run_plan& plan) {
   if (options.processes == 1 && !options.on_hosts())
@@ -153,7 +160,9 @@ std::string describe_resume_point(recording_file& file,
 exit_code resume_run(const resume_options& options, const components& known) {
   auto where = job_of(options, !options.hosts.empty());
   if (where && !where->is_head())
-    return join_head(*where, options);
+    return options.settings.empty() && has_final_summary(options.recording)
+             ? exit_code::success
+             : join_head(*where, options);
   auto hosts = hosts_of(options, where);
   auto others = options.settings;
   auto length = take_length_settings(others);
