@@ -489,7 +489,7 @@ inline update_rejected sample(of<update_rejected>,
 
 inline auto fields(const update_rejected& x) {
   const auto& [stamp, permanent, text] = x;
-  return std::tuple{stamp, permanent, text};
+  return std::tuple{fields(stamp), permanent, text};
 }
 
 inline node_view sample(of<node_view>, const sample_actors& actors) {

@@ -144,6 +144,11 @@ bool data_plane::set(size_t process, const link_status& x) {
   return true;
 }
 
+bool data_plane::is_open(size_t process) const {
+  std::lock_guard lock{mutex_};
+  return statuses_.at(process).now == link_status::phase::open;
+}
+
 bool data_plane::is_opening(size_t process) const {
   std::lock_guard lock{mutex_};
   return statuses_.at(process).now == link_status::phase::opening;

@@ -93,6 +93,9 @@ public:
   /// socket. Call once, after `start`.
   void take_streams_from(int socket);
 
+  /// Whether the link is established.
+  bool is_open(size_t process) const;
+
   /// Whether the current link is still being established.
   bool is_opening(size_t process) const;
 

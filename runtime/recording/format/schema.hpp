@@ -82,7 +82,8 @@ struct recording_table {
 /// - A `run_snapshot` has the encoding "safetensors" and consists of the kinds
 ///   "run" and "observed" (node -1) and one "node" row per node. Epoch and step
 ///   are 0, except that the step of "run" counts the snapshots skipped for
-///   `recording.budget`, and that shards store the snapshot number as epoch.
+///   `recording.budget`. In a multi-process run, the head's shard holds them,
+///   with the snapshot number as epoch and one "process" row per worker.
 /// - The encoding suffix "/zstd" marks compression (delta_codec.hpp), and
 ///   "/zstd/<id>" a delta against that earlier snapshot.
 ///
