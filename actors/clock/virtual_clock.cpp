@@ -57,7 +57,7 @@ virtual_clock::delivery virtual_clock::pop_next() {
   return std::move(deliveries_[place]);
 }
 
-std::vector<const delivery*> virtual_clock::schedule() const {
+std::vector<const delivery*> virtual_clock::pending_deliveries() const {
   std::vector<const delivery*> result;
   for (const auto& x : heap_)
     result.push_back(&deliveries_[x.place]);

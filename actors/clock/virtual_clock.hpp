@@ -35,7 +35,7 @@ public:
 
   /// Returns all pending deliveries in order. Adding or removing a delivery
   /// invalidates the pointers.
-  std::vector<const delivery*> schedule() const;
+  std::vector<const delivery*> pending_deliveries() const;
 
   // -- implementation of caf::actor_clock -------------------------------------
 

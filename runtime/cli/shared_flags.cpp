@@ -61,13 +61,14 @@ void add_scheduler_options(CLI::App& app, scheduler_options& options) {
     ->type_name("PATH");
   app
     .add_option("--cluster", options.cluster_folder,
-                "With a scheduler: directory created by `cluster init`, "
+                "With a job scheduler: directory created by `cluster init`, "
                 "readable by all hosts [cluster]")
     ->type_name("PATH");
   app
-    .add_option("--port", options.head_port,
-                "With a scheduler: port of the head [7470; under Slurm, offset "
-                "by the job ID]")
+    .add_option(
+      "--port", options.head_port,
+      "With a job scheduler: port of the head [7470; under Slurm, offset "
+      "by the job ID]")
     ->check(CLI::Range(1, 65535));
 }
 

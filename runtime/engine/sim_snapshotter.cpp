@@ -88,7 +88,7 @@ void sim_snapshotter::begin(run_observer& observer) {
 
 std::optional<std::vector<due_delivery>> sim_snapshotter::deliveries() const {
   std::vector<due_delivery> result;
-  for (const auto* event : clock_.schedule()) {
+  for (const auto* event : clock_.pending_deliveries()) {
     auto x = delivery_of(*event);
     if (!x)
       return std::nullopt;

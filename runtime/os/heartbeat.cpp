@@ -23,8 +23,9 @@ constexpr heartbeat::duration heartbeat_gap_max = 1s;
 } // namespace
 
 heartbeat::heartbeat(int socket, std::function<void()> on_lost,
-                     failure_detector allowed)
-  : socket_(socket), on_lost_(std::move(on_lost)), allowed_(std::move(allowed)),
+                     failure_detector detector)
+  : socket_(socket), on_lost_(std::move(on_lost)),
+    detector_(std::move(detector)),
     thread_([this](const std::stop_token& stop) { work(stop); }) {}
 
 heartbeat::~heartbeat() {
@@ -53,8 +54,8 @@ void heartbeat::work(const std::stop_token& stop) {
   auto last = clock::now();
   // The longer startup timeout applies until the first heartbeat.
   if (beat())
-    allowed_.record_heartbeat(silent);
-  while (silent < allowed_.limit()) {
+    detector_.record_heartbeat(silent);
+  while (silent < detector_.limit()) {
     if (wake.wait_for(lock, stop, beat_interval, [] { return false; })
         || stop.stop_requested())
       return;
@@ -62,7 +63,7 @@ void heartbeat::work(const std::stop_token& stop) {
     silent += std::min(now - last, heartbeat_gap_max);
     last = now;
     if (beat())
-      allowed_.record_heartbeat(std::exchange(silent, duration{0}));
+      detector_.record_heartbeat(std::exchange(silent, duration{0}));
   }
   silent_for_ = silent;
   lost_ = true;

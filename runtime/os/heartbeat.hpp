@@ -22,10 +22,10 @@ public:
   /// Takes ownership of `socket`, a stream socket.
   /// @param on_lost called once, on the heartbeat thread, when the peer times
   ///   out
-  /// @param allowed determines the timeout; time during which this process is
+  /// @param detector determines the timeout; time during which this process is
   ///   suspended does not count
   explicit heartbeat(int socket, std::function<void()> on_lost = {},
-                     failure_detector allowed = failure_detector{limit});
+                     failure_detector detector = failure_detector{limit});
 
   /// Stops and closes the socket.
   ~heartbeat();
@@ -46,7 +46,7 @@ private:
 
   int socket_;
   std::function<void()> on_lost_;
-  failure_detector allowed_;
+  failure_detector detector_;
   std::atomic<duration> silent_for_{};
   std::atomic<bool> lost_{false};
   std::jthread thread_;

@@ -105,7 +105,8 @@ private:
     bool waits = false;
   };
 
-  void take(client& from, const gradient& x, at::Tensor values) override {
+  void on_gradient_from(client& from, const gradient& x,
+                        at::Tensor values) override {
     auto& own = pace_of(from);
     // Cap the count: a restarted server does not know the previous step.
     auto steps = std::min(x.stamp.step - own.step, options_.local_steps);
@@ -122,7 +123,7 @@ private:
     if (options_.grace.count() > 0 && !from.done)
       defer_reply(own);
     else
-      answer(from);
+      send_parameters(from);
     finish_if_workers_done();
   }
 
@@ -135,7 +136,7 @@ private:
   void send_deferred_replies() {
     for (size_t i = 0; i < paces_.size(); ++i)
       if (std::exchange(paces_[i].waits, false))
-        answer(clients()[i]);
+        send_parameters(clients()[i]);
   }
 
   /// Adapts a worker's round length to its speed.
@@ -164,7 +165,7 @@ private:
 
   void on_worker_lost(client&) override { finish_if_workers_done(); }
 
-  caps::optimizer& rule() override { return *outer_; }
+  caps::optimizer& server_optimizer() override { return *outer_; }
 
   pace& pace_of(const client& x) {
     return paces_[static_cast<size_t>(&x - clients().data())];

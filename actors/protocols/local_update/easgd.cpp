@@ -98,23 +98,24 @@ public:
       pull_(sgd_options{.learning_rate = options.alpha(node.nodes())}) {}
 
 private:
-  void take(client& from, const gradient& x, at::Tensor values) override {
+  void on_gradient_from(client& from, const gradient& x,
+                        at::Tensor values) override {
     auto& gap = context().parameters().gradient();
     gap.renew([&](const at::Tensor& next) {
       difference(context().parameters().weights().read(), values, next);
     });
-    auto scale = center_scale(client_weights(), from.from.id());
+    auto scale = center_scale(client_aggregation_weights(), from.from.id());
     // Cap the count: a restarted server does not know the previous step.
     if (!update(gap.read(), scale, std::min(from.steps, local_steps_)))
       return;
     from.done = x.stamp.step + 1 >= steps_per_worker();
-    answer(from);
+    send_parameters(from);
     finish_if_workers_done();
   }
 
   void on_worker_lost(client&) override { finish_if_workers_done(); }
 
-  caps::optimizer& rule() override { return pull_; }
+  caps::optimizer& server_optimizer() override { return pull_; }
 
   int64_t local_steps_;
   /// Stateless, so snapshots omit it.

@@ -19,7 +19,7 @@ protected:
   int64_t steps_per_update() override;
 
 private:
-  optimizer& rule() override { return *outer_; }
+  optimizer& server_optimizer() override { return *outer_; }
 
   int64_t steps_;
   std::unique_ptr<optimizer> outer_;

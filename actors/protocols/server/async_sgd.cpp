@@ -79,7 +79,8 @@ private:
     histogram ahead;
   };
 
-  void take(client& from, const gradient& x, at::Tensor values) override {
+  void on_gradient_from(client& from, const gradient& x,
+                        at::Tensor values) override {
     auto& own = record_for(from);
     auto staleness = context().step() - static_cast<int64_t>(x.stamp.version);
     ++own.staleness[staleness];
@@ -146,7 +147,7 @@ private:
     for (auto& x : clients())
       if (record_for(x).held
           && (x.done || static_cast<double>(x.newest_step + 1) <= limit))
-        answer(x);
+        send_parameters(x);
   }
 
   async_options options_;

@@ -23,7 +23,7 @@ gradient_worker::gradient_worker(node_context& context,
     shared_steps_(options.shared_steps),
     deadline_(context, context.communication().timeout) {
   for (const auto& x : context.servers())
-    sources_.push_back({x.server,
+    servers_.push_back({x.server,
                         x.part,
                         {},
                         {},
@@ -41,16 +41,18 @@ gradient_worker::compressor_for(const element_range& part) {
 
 caf::behavior gradient_worker::behavior() {
   return {
-    [this](start_training) { begin_wait(); },
-    [this](const gradient_ready& x) { take_gradient(x); },
+    [this](start_training) { send_requests(); },
+    [this](const gradient_ready& x) { handle_gradient(x); },
     [this](const parameters& x) {
-      take(x.stamp, [&](const source& from) {
+      handle_reply(x.stamp, [&](const server_state& from) {
         return context_.accept(x.stamp, x.weights, from.part.numel);
       });
     },
     [this](const pull& x) { send_recovery_state(x.stamp.source); },
     [this](const partial_parameters& x) {
-      take(x.stamp, [&](const source& from) { return updated(from, x); });
+      handle_reply(x.stamp, [&](const server_state& from) {
+        return apply_partial_update(from, x);
+      });
     },
     [this](deadline_tick) {
       if (deadline_.passed())
@@ -62,10 +64,10 @@ caf::behavior gradient_worker::behavior() {
 std::vector<waiting> gradient_worker::waits() const {
   std::vector<waiting> result;
   if (waiting_)
-    for (const auto& x : sources_)
+    for (const auto& x : servers_)
       if (!x.answered)
-        result.push_back(
-          {x.server, "parameters", x.ahead ? x.ahead->since : since_});
+        result.push_back({x.server, "parameters",
+                          x.async_push ? x.async_push->since : since_});
   return result;
 }
 
@@ -76,24 +78,24 @@ bool gradient_worker::neighbors_changed(const edge_changes& x) {
     return true;
   timeouts_ = 0;
   for (size_t i = 0; i < x.in.size(); ++i) {
-    auto server = std::ranges::find(sources_, context_.in_neighbors()[i].id,
-                                    &source::server);
-    if (!x.in[i] && server != sources_.end() && !server->answered)
+    auto server = std::ranges::find(servers_, context_.in_neighbors()[i].id,
+                                    &server_state::server);
+    if (!x.in[i] && server != servers_.end() && !server->answered)
       send_request(*server);
   }
   return true;
 }
 
-bool gradient_worker::reaches(node_id server) const {
+bool gradient_worker::is_reachable(node_id server) const {
   return has_neighbor(context_.in_neighbors(), server);
 }
 
 std::vector<metric_value> gradient_worker::metrics() {
   std::vector<metric_value> result{
-    {"waiting_seconds", "", 0, to_seconds(waited_)}};
-  if (sources_.front().compression) {
+    {"waiting_seconds", "", 0, to_seconds(wait_time_)}};
+  if (servers_.front().compression) {
     compression_stats all;
-    for (const auto& x : sources_)
+    for (const auto& x : servers_)
       all += x.compression->record();
     add_metrics(all, result);
   }
@@ -101,8 +103,8 @@ std::vector<metric_value> gradient_worker::metrics() {
 }
 
 void gradient_worker::send_recovery_state(node_id server) {
-  auto from = std::ranges::find(sources_, server, &source::server);
-  if (from == sources_.end())
+  auto from = std::ranges::find(servers_, server, &server_state::server);
+  if (from == servers_.end())
     return;
   parameters known;
   if (from->weights.defined())
@@ -112,8 +114,8 @@ void gradient_worker::send_recovery_state(node_id server) {
     return;
   // The server lost its EF21 accumulator, so reset the compressor too.
   from->compression = compressor_for(from->part);
-  if (pushed_ || from->ahead)
-    reduce(*from);
+  if (pushed_ || from->async_push)
+    compress(*from);
 }
 
 void gradient_worker::start_waiting() {
@@ -132,15 +134,15 @@ void gradient_worker::stop_waiting() {
 /// time of the oldest pending request.
 void gradient_worker::rearm_deadline() {
   auto first = context_.now();
-  for (const auto& x : sources_)
+  for (const auto& x : servers_)
     if (!x.answered)
-      first = std::min(first, x.ahead ? x.ahead->sent : since_);
+      first = std::min(first, x.async_push ? x.async_push->sent : since_);
   deadline_.arm(wait_timeout(), first);
 }
 
-void gradient_worker::begin_wait() {
+void gradient_worker::send_requests() {
   start_waiting();
-  for (auto& x : sources_) {
+  for (auto& x : servers_) {
     x.answered = false;
     send_request(x);
   }
@@ -149,10 +151,11 @@ void gradient_worker::begin_wait() {
 void gradient_worker::push_async(size_t index,
                                  const gradient_ready& batch_summary,
                                  at::Tensor values) {
-  auto& to = sources_[index];
-  to.ahead = {batch_summary, std::move(values), context_.now(), context_.now()};
+  auto& to = servers_[index];
+  to.async_push
+    = {batch_summary, std::move(values), context_.now(), context_.now()};
   if (to.compression)
-    reduce(to);
+    compress(to);
   // Keep the timeout of earlier pending pushes.
   if (!waiting_)
     start_waiting();
@@ -167,14 +170,14 @@ node_context::duration gradient_worker::wait_timeout() const {
   auto longest = context_.communication().timeout;
   node_context::duration result{0};
   auto has_async_push = std::ranges::any_of(
-    sources_, [](const source& x) { return x.ahead.has_value(); });
-  for (const auto& x : sources_) {
-    if (has_async_push && !x.ahead)
+    servers_, [](const server_state& x) { return x.async_push.has_value(); });
+  for (const auto& x : servers_) {
+    if (has_async_push && !x.async_push)
       continue; // no pending request
     auto estimate = x.reply_timeout.lacks_samples() ? longest / 128
                                                     : x.reply_timeout.limit({});
     // Leave time for several retries before the server drops this worker.
-    if (x.ahead && !x.reply_timeout.is_calibrated())
+    if (x.async_push && !x.reply_timeout.is_calibrated())
       estimate = std::min(estimate, longest / 16);
     result = std::max(result, estimate + estimate / 2);
   }
@@ -183,23 +186,23 @@ node_context::duration gradient_worker::wait_timeout() const {
 
 /// Returns the values of the pending non-blocking push, or else the server's
 /// shard of the current gradient.
-at::Tensor gradient_worker::values_for(const source& to) {
-  if (to.ahead)
-    return to.ahead->values;
+at::Tensor gradient_worker::values_for(const server_state& to) {
+  if (to.async_push)
+    return to.async_push->values;
   const auto& all = context_.parameters().gradient().read();
   return all.narrow(0, to.part.offset, to.part.numel);
 }
 
-void gradient_worker::send_request(const source& from) {
-  if (!reaches(from.server))
+void gradient_worker::send_request(const server_state& from) {
+  if (!is_reachable(from.server))
     return; // resent when the server is reachable
-  if (!pushed_ && !from.ahead) {
+  if (!pushed_ && !from.async_push) {
     context_.send(from.server, pull{});
     return;
   }
   if (from.compression) {
     compressed_gradient content;
-    content.values = from.reduced;
+    content.values = from.compressed;
     push(from, std::move(content));
     return;
   }
@@ -210,8 +213,9 @@ void gradient_worker::send_request(const source& from) {
 
 /// Adds batch metrics and buffers to a gradient message and sends it.
 template <class Gradient>
-void gradient_worker::push(const source& to, Gradient content) {
-  const auto& batch_summary = to.ahead ? to.ahead->batch_summary : *pushed_;
+void gradient_worker::push(const server_state& to, Gradient content) {
+  const auto& batch_summary
+    = to.async_push ? to.async_push->batch_summary : *pushed_;
   content.loss = batch_summary.loss;
   content.correct = batch_summary.correct;
   content.samples = batch_summary.samples;
@@ -222,32 +226,33 @@ void gradient_worker::push(const source& to, Gradient content) {
 }
 
 /// Compresses the values to push to a server.
-void gradient_worker::reduce(source& to) {
+void gradient_worker::compress(server_state& to) {
   auto values = values_for(to);
   auto weights = context_.parameters().weights().read().narrow(
     0, to.part.offset, to.part.numel);
-  const auto& batch_summary = to.ahead ? to.ahead->batch_summary : *pushed_;
+  const auto& batch_summary
+    = to.async_push ? to.async_push->batch_summary : *pushed_;
   to.compression->observe(
     batch_summary.loss, accuracy(batch_summary.correct, batch_summary.samples));
-  to.reduced = to_payload(to.compression->encode_gradient(
+  to.compressed = to_payload(to.compression->encode_gradient(
     {values, weights, server_learning_rate()}, context_.stream()));
 }
 
-void gradient_worker::take_gradient(const gradient_ready& x) {
+void gradient_worker::handle_gradient(const gradient_ready& x) {
   pushed_ = process_gradient(x);
   if (!pushed_)
     return;
-  for (auto& server : sources_)
+  for (auto& server : servers_)
     if (server.compression)
-      reduce(server);
-  begin_wait();
+      compress(server);
+  send_requests();
 }
 
-void gradient_worker::take(
+void gradient_worker::handle_reply(
   const message_stamp& stamp,
-  const std::function<at::Tensor(const source&)>& weights) {
-  auto from = std::ranges::find(sources_, stamp.source, &source::server);
-  if (from == sources_.end()) {
+  const std::function<at::Tensor(const server_state&)>& weights) {
+  auto from = std::ranges::find(servers_, stamp.source, &server_state::server);
+  if (from == servers_.end()) {
     context_.fail(
       error_code::unknown_sender,
       fmt::format(
@@ -276,14 +281,14 @@ void gradient_worker::take(
   from->weights = std::move(next);
   from->answered = true;
   // Time spent on a dropped transmission does not count as latency.
-  from->reply_timeout.add_sample(context_.now()
-                                 - (from->ahead ? from->ahead->sent : since_));
-  auto was_ahead = std::exchange(from->ahead, std::nullopt).has_value();
-  if (std::ranges::all_of(sources_, &source::answered))
+  from->reply_timeout.add_sample(
+    context_.now() - (from->async_push ? from->async_push->sent : since_));
+  auto was_async = std::exchange(from->async_push, std::nullopt).has_value();
+  if (std::ranges::all_of(servers_, &server_state::answered))
     stop_waiting();
-  else if (was_ahead)
+  else if (was_async)
     rearm_deadline();
-  on_reply(static_cast<size_t>(from - sources_.begin()));
+  on_reply(static_cast<size_t>(from - servers_.begin()));
 }
 
 void gradient_worker::on_reply(size_t) {
@@ -294,8 +299,8 @@ void gradient_worker::on_reply(size_t) {
 /// Applies a partial update to a copy of the server's shard. Returns an
 /// undefined tensor if the base version differs; the server then sends the full
 /// shard on retry.
-at::Tensor gradient_worker::updated(const source& from,
-                                    const partial_parameters& x) {
+at::Tensor gradient_worker::apply_partial_update(const server_state& from,
+                                                 const partial_parameters& x) {
   if (x.stamp.version == final_version)
     return from.weights;
   if (from.version != x.base)
@@ -307,7 +312,7 @@ at::Tensor gradient_worker::updated(const source& from,
 }
 
 void gradient_worker::proceed() {
-  waited_ += context_.now() - since_;
+  wait_time_ += context_.now() - since_;
   assemble();
   next_step(pushed_.has_value());
 }
@@ -323,15 +328,15 @@ void gradient_worker::next_step(bool updated) {
 
 bool gradient_worker::is_over() const {
   return std::ranges::any_of(
-    sources_, [](const source& x) { return x.version == final_version; });
+    servers_, [](const server_state& x) { return x.version == final_version; });
 }
 
 void gradient_worker::assemble() {
-  if (auto made = *sources_.front().version;
+  if (auto made = *servers_.front().version;
       shared_steps_ && made != final_version)
     context_.set_global_step(static_cast<int64_t>(made) / workers());
   std::vector<vector_shard> parts;
-  for (const auto& x : sources_)
+  for (const auto& x : servers_)
     parts.push_back({x.part, x.weights});
   caps::assemble(parts, context_.parameters().weights());
   on_weights_pulled();
@@ -340,24 +345,24 @@ void gradient_worker::assemble() {
 void gradient_worker::retry_request() {
   auto limit = context_.communication().missed_max + 2;
   auto all_reached = std::ranges::all_of(
-    sources_, [this](const source& x) { return reaches(x.server); });
+    servers_, [this](const server_state& x) { return is_reachable(x.server); });
   // Only full-length timeouts count toward the retry limit.
   auto counts = deadline_.arm_with_backoff(context_.communication().timeout)
                 && all_reached;
   if (!counts || ++timeouts_ < limit) {
-    for (auto& x : sources_)
-      if (!x.answered && reaches(x.server)) {
+    for (auto& x : servers_)
+      if (!x.answered && is_reachable(x.server)) {
         context_.count_missed(x.server);
-        if (x.ahead)
-          x.ahead->sent = context_.now();
+        if (x.async_push)
+          x.async_push->sent = context_.now();
         send_request(x);
       }
     return;
   }
   stop_waiting();
-  auto silent = std::ranges::find(sources_, false, &source::answered);
+  auto silent = std::ranges::find(servers_, false, &server_state::answered);
   // If only the final reply is missing, assume that the server has finished.
-  if ((pushed_ || silent->ahead)
+  if ((pushed_ || silent->async_push)
       && context_.step() + 1 == context_.steps_total()) {
     context_.degrade(
       fmt::format("worker {} gives up server {}: no reply to its last update",
@@ -397,7 +402,7 @@ void visit_value(state_visitor& visitor, std::string_view name,
 
 bool gradient_worker::visit_state(state_visitor& visitor) {
   visit_nested(visitor, "deadline", deadline_);
-  for (auto& x : sources_) {
+  for (auto& x : servers_) {
     visitor.enter(fmt::format("server {}", x.server));
     visit_value(visitor, "version", x.version);
     visit_value(visitor, "weights", x.weights);
@@ -405,16 +410,16 @@ bool gradient_worker::visit_state(state_visitor& visitor) {
     x.reply_timeout.visit_state(visitor);
     if (x.compression) {
       visit_nested(visitor, "reduction", *x.compression);
-      context_.visit_serialized(visitor, "reduced", x.reduced);
+      context_.visit_serialized(visitor, "reduced", x.compressed);
     }
-    visit_value(visitor, "ahead", x.ahead);
+    visit_value(visitor, "ahead", x.async_push);
     visitor.leave();
   }
   visit_value(visitor, "pushed", pushed_);
   visit_value(visitor, "waiting", waiting_);
   visit_value(visitor, "since", since_);
   visit_value(visitor, "silences", timeouts_);
-  visit_value(visitor, "waited", waited_);
+  visit_value(visitor, "waited", wait_time_);
   return true;
 }
 

@@ -86,13 +86,13 @@ protected:
                   at::Tensor values);
 
   /// Whether server `index` has replied to all requests.
-  bool answered(size_t index) const { return sources_[index].answered; }
+  bool answered(size_t index) const { return servers_[index].answered; }
 
   /// Latest parameter shard of server `index`, and its version.
   const at::Tensor& newest(size_t index) const {
-    return sources_[index].weights;
+    return servers_[index].weights;
   }
-  uint64_t version(size_t index) const { return *sources_[index].version; }
+  uint64_t version(size_t index) const { return *servers_[index].version; }
 
   /// Starts the next gradient computation unless training is complete.
   /// @param updated whether to count a completed step first
@@ -104,11 +104,11 @@ protected:
   }
 
   /// Adds to the `waiting_seconds` metric.
-  void add_wait_time(node_context::duration x) { waited_ += x; }
+  void add_wait_time(node_context::duration x) { wait_time_ += x; }
 
 private:
   /// A server and its latest parameter shard.
-  struct source {
+  struct server_state {
     node_id server = no_node;
     element_range part;
     std::optional<uint64_t> version;
@@ -118,47 +118,50 @@ private:
     /// Null without compression.
     std::unique_ptr<stream_compressor> compression{};
     /// Compressed gradient of the pending push.
-    compressed_payload reduced{};
-    std::optional<pending_push> ahead{};
+    compressed_payload compressed{};
+    std::optional<pending_push> async_push{};
   };
 
   std::unique_ptr<stream_compressor> compressor_for(const element_range& part);
-  /// Returns the last received shard to a server that restarted without state.
+  /// Sends the last received shard back to a server that restarted without
+  /// state.
   void send_recovery_state(node_id server);
-  void begin_wait();
+  void send_requests();
   void start_waiting();
   void stop_waiting();
   void rearm_deadline();
   /// Handles a server's reply. `weights` decodes the shard and returns an
   /// undefined tensor if it is unusable.
-  void take(const message_stamp& stamp,
-            const std::function<at::Tensor(const source&)>& weights);
-  at::Tensor updated(const source& from, const partial_parameters& x);
-  void take_gradient(const gradient_ready& x);
-  at::Tensor values_for(const source& to);
-  void send_request(const source& from);
-  void reduce(source& to);
+  void
+  handle_reply(const message_stamp& stamp,
+               const std::function<at::Tensor(const server_state&)>& weights);
+  at::Tensor apply_partial_update(const server_state& from,
+                                  const partial_parameters& x);
+  void handle_gradient(const gradient_ready& x);
+  at::Tensor values_for(const server_state& to);
+  void send_request(const server_state& from);
+  void compress(server_state& to);
   template <class Gradient>
-  void push(const source& to, Gradient content);
+  void push(const server_state& to, Gradient content);
   void proceed();
   void assemble();
   void retry_request();
   node_context::duration wait_timeout() const;
-  bool reaches(node_id server) const;
+  bool is_reachable(node_id server) const;
 
   node_context& context_;
   compressor_choice compression_;
   /// Whether all workers share one step budget.
   bool shared_steps_;
   deadline deadline_;
-  std::vector<source> sources_;
+  std::vector<server_state> servers_;
   /// Batch metrics of the pending push; unset during the initial pull.
   std::optional<gradient_ready> pushed_;
   bool waiting_ = false;
   /// Start time and timeout count of the current wait.
   node_context::duration since_{0};
   int64_t timeouts_ = 0;
-  node_context::duration waited_{0};
+  node_context::duration wait_time_{0};
 };
 
 void visit_value(state_visitor& visitor, std::string_view name,

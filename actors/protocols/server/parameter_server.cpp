@@ -105,7 +105,7 @@ std::vector<metric_value> parameter_server::metrics() {
 bool parameter_server::neighbors_changed(const edge_changes&) {
   for (auto& x : clients_)
     if (!has_neighbor(context_.in_neighbors(), x.from.id())) {
-      if (!x.lost && !x.done && !over_)
+      if (!x.lost && !x.done && !finished_)
         exclude_worker(x, "it is not a member or is unreachable");
       complete_recovery_from(x.from.id());
     }
@@ -113,7 +113,7 @@ bool parameter_server::neighbors_changed(const edge_changes&) {
 }
 
 bool parameter_server::visit_state(state_visitor& visitor) {
-  visit_value(visitor, "over", over_);
+  visit_value(visitor, "over", finished_);
   visit_value(visitor, "last_gradient", last_gradient_);
   for (auto& x : clients_) {
     visitor.enter(fmt::format("worker {}", x.from.id()));
@@ -141,16 +141,16 @@ void parameter_server::receive_or_defer(const Message& x) {
   if (recovery_pending_.empty())
     receive(x);
   else if (!std::is_same_v<Message, compressed_gradient> || !sums_gradients_)
-    held_.emplace_back([this, x] { receive(x); });
+    deferred_.emplace_back([this, x] { receive(x); });
 }
 
-void parameter_server::start(bool again) {
+void parameter_server::start(bool is_restart) {
   // Start the timeout for each worker's first message.
   for (auto& x : clients_)
     if (!x.lost)
       x.awaited_since = context_.now();
   context_.after(context_.communication().timeout, deadline_tick{});
-  if (!again)
+  if (!is_restart)
     return;
   for (const auto& x : context_.in_neighbors())
     recovery_pending_.insert(x.id);
@@ -176,7 +176,7 @@ void parameter_server::complete_recovery_from(node_id worker) {
     return;
   context_.note(fmt::format("server {} recovered version {} from its workers",
                             context_.id(), context_.step()));
-  for (const auto& f : std::exchange(held_, {}))
+  for (const auto& f : std::exchange(deferred_, {}))
     f();
 }
 
@@ -214,7 +214,7 @@ void parameter_server::receive(const pull& x) {
   from->newest_version.reset();
   from->done = false;
   from->sum.reset(); // the worker's compressor has restarted too
-  answer(*from, true);
+  send_parameters(*from, true);
 }
 
 at::Tensor parameter_server::decompressed(const compressed_gradient& x) {
@@ -253,7 +253,7 @@ void parameter_server::receive(const gradient& x,
       || x.stamp.version == from->newest_version) {
     // A retransmission: the reply was either dropped or is not due yet.
     if (from->awaited_since || from->done)
-      answer(*from, true);
+      send_parameters(*from, true);
     return;
   }
   auto content = values();
@@ -269,16 +269,17 @@ void parameter_server::receive(const gradient& x,
   from->newest_version = x.stamp.version;
   from->awaited_since.reset();
   context_.count_gradient(x);
-  take(*from, x, std::move(content));
+  on_gradient_from(*from, x, std::move(content));
 }
 
-void parameter_server::answer(client& to, bool all) {
+void parameter_server::send_parameters(client& to, bool uncompressed) {
   to.awaited_since.reset();
-  if (!to.done && !over_)
+  if (!to.done && !finished_)
     to.awaited_since = context_.now();
-  auto version = over_ ? final_version : static_cast<uint64_t>(context_.step());
+  auto version
+    = finished_ ? final_version : static_cast<uint64_t>(context_.step());
   const auto& weights = context_.parameters().weights().read();
-  if (to.compression && to.sent && !all) {
+  if (to.compression && to.sent && !uncompressed) {
     auto content
       = to.compression->encode_parameters(weights, context_.stream());
     context_.send(to.from.id(),
@@ -301,7 +302,7 @@ at::Tensor parameter_server::weights_seen_by(const client& x) {
 
 at::Tensor parameter_server::weighted(const client& from,
                                       const at::Tensor& gradient) const {
-  auto weights = client_weights();
+  auto weights = client_aggregation_weights();
   auto weight_of = [&](const client& x) {
     return static_cast<double>(weights[static_cast<size_t>(x.from.id())]);
   };
@@ -319,14 +320,14 @@ at::Tensor parameter_server::weighted(const client& from,
 bool parameter_server::update(const at::Tensor& gradient, double rate_factor,
                               int64_t steps) {
   auto& own = context_.parameters();
-  caps::update(rule(), own.weights(), gradient, rate_factor);
+  caps::update(server_optimizer(), own.weights(), gradient, rate_factor);
   last_gradient_ = gradient;
   // Statistics of normalization layers belong to no gradient: the server's are
   // the weighted mean of the live workers' newest.
   std::vector<at::Tensor> newest;
   for (const auto& x : clients_)
     newest.push_back(x.lost ? at::Tensor{} : x.buffers);
-  average_defined(newest, client_weights(), own.buffers());
+  average_defined(newest, client_aggregation_weights(), own.buffers());
   for (int64_t i = 0; i < steps; ++i)
     if (!context_.finish_step()) {
       broadcast_finished();
@@ -350,10 +351,10 @@ void parameter_server::finish_if_workers_done() {
 
 /// Notifies all unfinished workers, including busy and lost ones.
 void parameter_server::broadcast_finished() {
-  over_ = true;
+  finished_ = true;
   for (auto& x : clients_)
     if (!x.done)
-      answer(x);
+      send_parameters(x);
 }
 
 void parameter_server::check_worker_timeouts() {
@@ -381,7 +382,7 @@ void parameter_server::check_worker_timeouts() {
 
 void parameter_server::handle_worker_loss(client& x, const std::string& why,
                                           error_code code) {
-  if (x.lost || x.done || over_)
+  if (x.lost || x.done || finished_)
     return;
   auto left = std::ranges::count(clients_, false, &client::lost) - 1;
   if (left < min_workers_) {

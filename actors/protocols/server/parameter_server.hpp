@@ -73,9 +73,10 @@ protected:
 
   /// Sends the latest parameters to a worker and, unless it is done, starts
   /// waiting for its next gradient.
-  /// @param all bypass compression, because an earlier reply may have been
+  /// @param uncompressed bypass compression, because an earlier reply may have
+  /// been
   ///   dropped
-  void answer(client& to, bool all = false);
+  void send_parameters(client& to, bool uncompressed = false);
 
   /// Steps per worker in an asynchronous run; an upper bound if the step budget
   /// is shared.
@@ -90,12 +91,12 @@ protected:
   at::Tensor weights_seen_by(const client& x);
 
   /// Unnormalized aggregation weights, in the order of `clients`.
-  std::vector<int64_t> client_weights() const {
+  std::vector<int64_t> client_aggregation_weights() const {
     return aggregation_weights(context_, weighting_);
   }
 
-  /// Scales a gradient that is applied on its own by its sender's weight over
-  /// the mean weight of the live workers. Scaling the learning rate instead
+  /// Scales an individually applied gradient by (sender's weight / mean weight
+  /// of the live workers). Scaling the learning rate instead
   /// would also scale the other workers' contributions to the momentum.
   /// @pre `from` is not lost
   at::Tensor weighted(const client& from, const at::Tensor& gradient) const;
@@ -115,7 +116,8 @@ protected:
   // -- subclass hooks ---------------------------------------------------------
 
   /// Handles a new gradient from a worker.
-  virtual void take(client& from, const gradient& x, at::Tensor values) = 0;
+  virtual void on_gradient_from(client& from, const gradient& x,
+                                at::Tensor values) = 0;
 
   /// Called after parameters were sent to a worker.
   virtual void answered(client&) {}
@@ -124,10 +126,10 @@ protected:
   virtual void on_worker_lost(client&) {}
 
   /// The optimizer that `update` uses; defaults to the scenario's.
-  virtual caps::optimizer& rule() { return context_.optimizer(); }
+  virtual caps::optimizer& server_optimizer() { return context_.optimizer(); }
 
 private:
-  void start(bool again);
+  void start(bool is_restart);
   void handle_recovery_reply(const parameters& x);
   void complete_recovery_from(node_id worker);
   client* find(node_id worker);
@@ -149,14 +151,14 @@ private:
   bool shared_steps_;
   int64_t min_workers_;
   std::string weighting_;
-  bool over_ = false;
+  bool finished_ = false;
   std::vector<client> clients_;
   /// Kept for the `gradient_norm` metric.
   at::Tensor last_gradient_;
   /// Workers whose recovery reply is outstanding, and the messages deferred
   /// until recovery completes.
   std::set<node_id> recovery_pending_;
-  std::vector<std::function<void()>> held_;
+  std::vector<std::function<void()>> deferred_;
 };
 
 } // namespace caps

@@ -28,10 +28,11 @@ bool sync_server::visit_state(state_visitor& visitor) {
   return true;
 }
 
-void sync_server::take(client& from, const gradient& x, at::Tensor values) {
+void sync_server::on_gradient_from(client& from, const gradient& x,
+                                   at::Tensor values) {
   if (x.stamp.version != static_cast<uint64_t>(context().step())) {
     ++dropped_; // stale: its update was already applied
-    answer(from);
+    send_parameters(from);
     return;
   }
   round_[index_of(from)] = std::move(values);
@@ -58,12 +59,12 @@ void sync_server::proceed() {
   if (arrived < needed())
     return;
   auto& mean = context().parameters().gradient();
-  average_defined(round_, client_weights(), mean);
+  average_defined(round_, client_aggregation_weights(), mean);
   if (!update(mean.read(), 1, steps_per_update()))
     return;
   for (size_t i = 0; i < round_.size(); ++i)
     if (std::exchange(round_[i], {}).defined())
-      answer(clients()[i]);
+      send_parameters(clients()[i]);
 }
 
 } // namespace caps

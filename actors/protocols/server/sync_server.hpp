@@ -20,7 +20,8 @@ protected:
   virtual int64_t steps_per_update() { return 1; }
 
 private:
-  void take(client& from, const gradient& x, at::Tensor values) override;
+  void on_gradient_from(client& from, const gradient& x,
+                        at::Tensor values) override;
   void on_worker_lost(client&) override { proceed(); }
   size_t index_of(const client& x);
   int64_t needed();

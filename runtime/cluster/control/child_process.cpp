@@ -52,7 +52,7 @@ constexpr auto exit_poll_interval = std::chrono::milliseconds{20};
 
 child_process::child_process(const std::vector<std::string>& arguments,
                              const std::vector<int>& files,
-                             failure_detector allowed, int output) {
+                             failure_detector detector, int output) {
   std::vector<char*> raw;
   raw.reserve(arguments.size() + 1);
   for (const auto& x : arguments)
@@ -74,14 +74,14 @@ child_process::child_process(const std::vector<std::string>& arguments,
   }
   pause_ = suspend_forwarder{pid_};
   heartbeat_ = std::make_unique<heartbeat>(ends[0], std::function<void()>{},
-                                           std::move(allowed));
+                                           std::move(detector));
 }
 
 child_process::child_process(pid_t pid, int heartbeat_fd,
-                             failure_detector allowed)
+                             failure_detector detector)
   : pid_(pid), pause_(pid),
     heartbeat_(std::make_unique<heartbeat>(
-      heartbeat_fd, std::function<void()>{}, std::move(allowed))) {}
+      heartbeat_fd, std::function<void()>{}, std::move(detector))) {}
 
 child_process::~child_process() {
   if (pid_ > 0)
@@ -138,7 +138,7 @@ void child_process::finish(std::chrono::milliseconds grace) {
 
 child_process spawn_worker_process(const std::filesystem::path& scenario_file,
                                    size_t threads, const launch_spec& order,
-                                   failure_detector allowed) {
+                                   failure_detector detector) {
   auto file = write_launch_spec(order);
   auto files = files_of(order);
   files.push_back(file);
@@ -148,7 +148,7 @@ child_process spawn_worker_process(const std::filesystem::path& scenario_file,
        std::to_string(order.where.processes()), "--threads",
        std::to_string(threads), "--join", std::to_string(file)},
       files,
-      std::move(allowed)};
+      std::move(detector)};
     ::close(file);
     return result;
   } catch (...) {

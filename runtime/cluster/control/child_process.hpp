@@ -21,17 +21,17 @@ class child_process {
 public:
   /// Starts this executable with the given arguments.
   /// @param files descriptors that the child inherits under the same numbers
-  /// @param allowed determines the heartbeat timeout
+  /// @param detector determines the heartbeat timeout
   /// @param output descriptor for standard output and error; -1 inherits both
   /// @throws error if the process cannot be started
   explicit child_process(const std::vector<std::string>& arguments,
                          const std::vector<int>& files = {},
-                         failure_detector allowed
+                         failure_detector detector
                          = failure_detector{heartbeat::limit},
                          int output = -1);
 
   /// Takes ownership of an existing child and this end of its heartbeat socket.
-  child_process(pid_t pid, int heartbeat_fd, failure_detector allowed);
+  child_process(pid_t pid, int heartbeat_fd, failure_detector detector);
 
   ~child_process();
 
@@ -69,10 +69,10 @@ private:
 /// Starts a worker process, which inherits its launch specification and the
 /// sockets named in it.
 /// @param scenario_file the scenario for the worker to load
-/// @param allowed determines the heartbeat timeout
+/// @param detector determines the heartbeat timeout
 child_process spawn_worker_process(const std::filesystem::path& scenario_file,
                                    size_t threads, const launch_spec& order,
-                                   failure_detector allowed
+                                   failure_detector detector
                                    = failure_detector{heartbeat::limit});
 
 } // namespace caps

@@ -132,7 +132,7 @@ fork_server::~fork_server() {
 
 child_process fork_server::start(const std::filesystem::path& scenario_file,
                                  size_t threads, const launch_spec& order,
-                                 failure_detector allowed) {
+                                 failure_detector detector) {
   int ends[2];
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
     throw_fork_server_error("connect to a process");
@@ -151,8 +151,8 @@ child_process fork_server::start(const std::filesystem::path& scenario_file,
       || ::recv(channel_.get(), &copy, sizeof copy, 0) != sizeof copy
       || copy < 0)
     throw error("cannot fork a worker process");
-  allowed.expect_fast_start();
-  return child_process{copy, here.release(), std::move(allowed)};
+  detector.expect_fast_start();
+  return child_process{copy, here.release(), std::move(detector)};
 }
 
 } // namespace caps

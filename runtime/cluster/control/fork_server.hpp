@@ -40,7 +40,7 @@ public:
   /// @throws error if the helper has exited or cannot fork
   child_process start(const std::filesystem::path& scenario_file,
                       size_t threads, const launch_spec& order,
-                      failure_detector allowed);
+                      failure_detector detector);
 
 private:
   pid_t pid_ = -1;

@@ -27,7 +27,7 @@ local_group_settings_of(const run_plan& plan, const run_settings& settings,
   all.scenario_file = scenario_file;
   // The machine's compute threads are divided among the processes.
   all.threads = std::max<size_t>(1, settings.threads / count);
-  all.allowed = make_failure_detector(plan.membership);
+  all.detector = make_failure_detector(plan.membership);
   all.restartable = can_restart_processes(plan);
   all.parts = settings.parts;
   all.resume_time = resume_time_of(settings);

@@ -125,12 +125,12 @@ private:
     if (settings_.forkserver)
       try {
         return settings_.forkserver->start(settings_.scenario_file, threads,
-                                           order, settings_.allowed);
+                                           order, settings_.detector);
       } catch (const error&) {
         settings_.forkserver.reset();
       }
     return spawn_worker_process(settings_.scenario_file, threads, order,
-                                settings_.allowed);
+                                settings_.detector);
   }
 
   std::unique_ptr<group_member> start_one(size_t process,
@@ -173,7 +173,7 @@ process_group start_local_group(local_group_settings settings) {
 
 size_t local_group_descriptor_count(size_t processes) {
   // Heartbeats, shared memory, reconnection sockets and the socket mesh.
-  return 6 * processes + socket_mesh::files(processes + 1);
+  return 6 * processes + socket_mesh::descriptor_count(processes + 1);
 }
 
 } // namespace caps

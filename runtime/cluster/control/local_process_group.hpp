@@ -22,7 +22,7 @@ struct local_group_settings {
   /// Compute threads per process.
   size_t threads = 1;
   /// Determines each process's heartbeat timeout.
-  failure_detector allowed{};
+  failure_detector detector{};
   /// Whether lost processes are restarted.
   bool restartable = false;
   recording_shard_paths parts{};

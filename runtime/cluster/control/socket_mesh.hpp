@@ -26,7 +26,9 @@ public:
   void close(size_t process);
 
   /// Number of descriptors in a mesh of this size.
-  static size_t files(size_t processes) { return processes * (processes - 1); }
+  static size_t descriptor_count(size_t processes) {
+    return processes * (processes - 1);
+  }
 
 private:
   std::vector<std::vector<int>> ends_;

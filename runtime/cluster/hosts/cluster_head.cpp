@@ -252,7 +252,7 @@ private:
       = hosts_.head->threads > 0 ? hosts_.head->threads : settings_.threads;
     result.members[0] = std::make_unique<local_member>(
       "the worker process on the head",
-      spawn_worker_process(scenario_file_, threads, order, allowed_));
+      spawn_worker_process(scenario_file_, threads, order, detector_));
     own_stream_ = std::make_unique<plain_stream>(pair.take(1, 0));
   }
 
@@ -266,7 +266,7 @@ private:
     order["processes"] = all_.size();
     order["process of node"] = where_.processes_of_nodes();
     order["peers"] = json_of(live_peers());
-    order["silence"] = json_of(allowed_);
+    order["silence"] = json_of(detector_);
     order["recording"] = settings_.parts.run;
     if (resume_time_)
       order["resume time"] = *resume_time_;
@@ -280,7 +280,7 @@ private:
                             std::shared_ptr<control_session> session) {
     auto order = launch_request_for(process);
     order["life"] = incarnations_[process];
-    session->set_failure_detector(allowed_);
+    session->set_failure_detector(detector_);
     session->send({{"run", order}});
     result.members[process] = std::make_unique<remote_member>(
       all_[process].name, std::move(session),
@@ -371,7 +371,7 @@ private:
   std::vector<std::string> warnings_;
   size_t warning_count_ = 0;
   tls_listener tls_listener_;
-  failure_detector allowed_ = make_failure_detector(plan_.membership);
+  failure_detector detector_ = make_failure_detector(plan_.membership);
   placement where_{{}, 0};
   /// By process index, with the head last.
   std::vector<network_spec::peer> peers_;

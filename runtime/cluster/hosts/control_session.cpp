@@ -68,11 +68,11 @@ std::optional<nlohmann::json> control_session::take() {
       poll_revocations();
   }
   while (auto message = channel_.take()) {
-    allowed_.record_heartbeat(std::exchange(silent_, clock::duration{0}));
+    detector_.record_heartbeat(std::exchange(silent_, clock::duration{0}));
     if (!message->contains("beat"))
       return message;
   }
-  if (silent_ < allowed_.limit())
+  if (silent_ < detector_.limit())
     return std::nullopt;
   if (!connected())
     throw error("closed the connection");

@@ -20,7 +20,7 @@ public:
 
   /// Replaces the detector that determines the heartbeat timeout.
   void set_failure_detector(failure_detector limit) {
-    allowed_ = std::move(limit);
+    detector_ = std::move(limit);
   }
 
   /// For the head: sends every version of `list` to the host, and makes `take`
@@ -62,7 +62,7 @@ private:
   std::optional<revocation_watch> revocations_;
   clock::time_point last_poll_ = clock::now();
   clock::time_point last_beat_{};
-  failure_detector allowed_{heartbeat::limit};
+  failure_detector detector_{heartbeat::limit};
   /// Time since the last message, excluding time that this process was
   /// suspended.
   clock::duration silent_{0};

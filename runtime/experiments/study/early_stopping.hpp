@@ -8,8 +8,8 @@
 
 namespace caps {
 
-/// A run's metric by evaluated position. The rules below prefer larger values,
-/// so they are given `metric_objective::score`.
+/// A run's metric by position (an epoch or global step). The rules below prefer
+/// larger values, so they are given `metric_objective::score`.
 using learning_curve = std::map<int64_t, double>;
 
 /// The early stopping policy of a hyperparameter search.

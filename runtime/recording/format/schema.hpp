@@ -55,7 +55,8 @@ struct recording_table {
 ///   the process was killed during the event
 /// - kind: a message type such as "parameters", or "start", "stop", "crash"
 ///   (permanent), "down" (temporary), "proposal" and "view" (the two phases of
-///   a membership change), "gradient_ready", "timer"
+///   a membership change), "gradient_ready", "timer", "gap" (stands for the
+///   events of a missing shard)
 /// - source (-1: not a node), destination
 /// - message: the sender's sequence number, starting at v * 10^9 in view v; a
 ///   per-node counter for computations and timers; the view number for

@@ -41,6 +41,7 @@ struct stored_snapshot {
   int64_t sequence = 0;
   int64_t node = 0;
   int64_t step = 0;
+  /// The `epoch` column: an epoch or global step.
   int64_t position = 0;
   std::string kind;
   /// Format of `bytes`; see `snapshot_encoding::content`.

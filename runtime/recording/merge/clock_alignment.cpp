@@ -158,7 +158,7 @@ void clock_alignment::add(size_t from, size_t to, int64_t sent,
   fastest = std::min(fastest.value_or(received - sent), received - sent);
 }
 
-std::optional<clock_offset> clock_alignment::fit(const seconds& all) {
+std::optional<clock_offset> clock_alignment::fit(const delays_by_second& all) {
   std::vector<offset_sample> seen;
   min_delays over_all;
   auto take = [](std::optional<int64_t>& to, std::optional<int64_t> x) {

@@ -52,12 +52,12 @@ private:
     std::optional<int64_t> inbound;
   };
   /// Keyed by the second on the lower-numbered clock.
-  using seconds = std::map<int64_t, min_delays>;
+  using delays_by_second = std::map<int64_t, min_delays>;
 
-  static std::optional<clock_offset> fit(const seconds& all);
+  static std::optional<clock_offset> fit(const delays_by_second& all);
 
   /// Keyed by pair of clocks, lower index first.
-  std::map<std::pair<size_t, size_t>, seconds> pairs_;
+  std::map<std::pair<size_t, size_t>, delays_by_second> pairs_;
 };
 
 /// Returns the clock offset of each shard from the first shard. The offset is

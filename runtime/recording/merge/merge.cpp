@@ -235,7 +235,7 @@ private:
   void add_events() {
     auto is_resumed = shards_.front().part->file.meta("resumed").has_value();
     for (auto& x : shards_)
-      x.begin();
+      x.start();
     origin_ = is_resumed ? 0 : origin();
     async_writer whole{writer_};
     for (;;) {

@@ -24,7 +24,7 @@ struct shard_stream {
 
   /// Loads the first event into `next`. The stream needs exclusive use of the
   /// file until it is exhausted.
-  void begin() {
+  void start() {
     rows.emplace(part->file);
     advance();
   }

@@ -19,7 +19,7 @@ struct node_status {
   int64_t step = 0;
   /// The node has finished training.
   bool finished = false;
-  /// The latest position that all nodes completed, and its metrics.
+  /// The latest epoch or step that all nodes completed, and its metrics.
   int64_t position = 0;
   metric_set train;
   metric_set test;

@@ -163,7 +163,7 @@ TEST_CASE("the clock advances to the next scheduled message",
   caf::delayed_anon_send(one, 10ms, 1);
   caf::delayed_anon_send(one, 20ms, 4);
   caf::delayed_anon_send(one, 10ms, 2);
-  auto scheduled = clock.schedule();
+  auto scheduled = clock.pending_deliveries();
   REQUIRE(scheduled.size() == 4);
   CHECK(scheduled[0]->element->content().get_as<int>(0) == 1);
   CHECK(scheduled[3]->element->content().get_as<int>(0) == 4);
