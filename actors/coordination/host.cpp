@@ -43,10 +43,13 @@ host_actor::behavior_type host(host_pointer self, host_config config) {
       const auto& own = self->state.config;
       if (!std::exchange(self->state.introduced, true))
         send_peer_tables(own);
-      if (auto snapshot = std::exchange(self->state.snapshot, {});
-          !snapshot.empty())
-        own.restore(snapshot);
-      caf::anon_send(own.hub, process_connected{own.process});
+      auto report_connected = [hub = own.hub, process = own.process] {
+        caf::anon_send(hub, process_connected{process});
+      };
+      if (self->state.snapshot.empty())
+        report_connected();
+      else
+        own.restore(std::exchange(self->state.snapshot, {}), report_connected);
     },
     [self](const snapshot_chunk& x) { append_chunk(self->state.snapshot, x); },
     [self](const run_over& x) {

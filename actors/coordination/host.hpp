@@ -30,8 +30,11 @@ struct host_config {
   /// is set only if no other process can report the reason.
   std::function<void(const run_over&)> on_over;
   /// Restores the local nodes from a serialized run snapshot, after they have
-  /// been sent their peer tables. Must not block.
-  std::function<void(const std::string& snapshot)> restore{};
+  /// been sent their peer tables. Must not block, and calls `on_success` from
+  /// any thread.
+  std::function<void(const std::string& snapshot,
+                     std::function<void()> on_success)>
+    restore{};
 };
 
 struct host_state {

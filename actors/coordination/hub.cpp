@@ -57,7 +57,9 @@ void admit_process(hub_pointer self, const process_joined& x) {
 void receive_chunk(hub_state& st, const snapshot_chunk& x) {
   if (!st.config.on_snapshot)
     return;
-  append_chunk(st.snapshots[x.process], x);
+  if (auto& bytes = st.snapshots[x.process];
+      bytes.size() < st.config.snapshot_bytes_max)
+    append_chunk(bytes, x);
   if (x.last)
     st.config.on_snapshot(x.process, st.snapshots.extract(x.process).mapped());
 }

@@ -42,6 +42,8 @@ struct hub_config {
   std::function<std::string(uint32_t process)> snapshot_for{};
   /// Receives a process's serialized share of a run snapshot; may be empty.
   std::function<void(uint32_t process, const std::string&)> on_snapshot{};
+  /// Larger shares are truncated.
+  size_t snapshot_bytes_max = 0;
 };
 
 struct hub_state {

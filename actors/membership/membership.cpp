@@ -264,6 +264,14 @@ void membership_state::handle_rejected_update(const update_rejected& x) {
   auto& status = nodes[static_cast<size_t>(id)];
   if (stopped)
     return;
+  auto cause = fmt::format("node {} rejected a non-finite update", id);
+  if (status == member_status::gone) { // it was making its last steps
+    if (ending.erase(id) > 0) {
+      caf::anon_send(handle_of(id), abandon_training{});
+      change_after_failure(cause);
+    }
+    return;
+  }
   // Servers can restore a worker even if it is their only one.
   auto others
     = count_training_nodes() - (status == member_status::member ? 1 : 0);
@@ -272,8 +280,7 @@ void membership_state::handle_rejected_update(const update_rejected& x) {
     fail(no_node, x.text, error_code::diverged);
     return;
   }
-  lose(id, x.permanent ? member_status::gone : member_status::offline,
-       fmt::format("node {} rejected a non-finite update", id));
+  lose(id, x.permanent ? member_status::gone : member_status::offline, cause);
   if (!x.permanent)
     readmit(id);
 }
@@ -282,8 +289,10 @@ void membership_state::lose(const nodes_lost& x) {
   std::vector<node_id> lost;
   for (auto id : x.nodes) {
     auto& it = nodes[static_cast<size_t>(id)];
-    if (it == member_status::gone || it == member_status::finished)
+    if (it == member_status::gone || it == member_status::finished) {
+      ended_and_down.insert(id);
       continue;
+    }
     // A node that was already offline keeps its scheduled rejoin time.
     auto& lost_node = unreachable[id];
     lost_node = {x.text, lost_node.returns || it != member_status::offline};
@@ -308,6 +317,7 @@ void membership_state::lose(const nodes_lost& x) {
 void membership_state::readmit(const process_rejoined& x) {
   std::vector<node_id> back;
   for (auto id : x.nodes) {
+    ended_and_down.erase(id);
     auto was = unreachable.extract(id);
     if (stopped || was.empty())
       continue;
@@ -384,6 +394,7 @@ void membership_state::await_server(node_id id) {
 
 void membership_state::declare_dead(node_id id, const std::string& text) {
   unreachable.erase(id);
+  ended_and_down.insert(id);
   nodes[static_cast<size_t>(id)] = member_status::gone;
   caf::anon_send(coordinator,
                  node_failed{{id, 0, 0, 0},

@@ -191,6 +191,8 @@ struct membership_state : membership_record {
   std::map<node_id, int64_t> paused;
   /// Evicted nodes that may be alive and unaware of their eviction.
   std::set<node_id> suspected;
+  /// Finished or removed nodes whose process has exited or is lost.
+  std::set<node_id> ended_and_down;
   /// Processes that have asked to leave, with their nodes.
   std::map<uint32_t, std::vector<node_id>> draining;
 

@@ -237,11 +237,13 @@ void distributed_snapshot::save_membership(membership_state& x,
     membership_log_->visit_state(log, system_);
     membership_log_->clear();
     observed_.push_back(to_safetensors(log.contents()));
-    for (node_id id = 0; auto status : x.nodes)
-      state_->expected_views.push_back(
-        x.unreachable.contains(id++)      ? unreachable_view
-        : status == member_status::member ? x.number
-                                          : inactive_view);
+    for (node_id id = 0; auto status : x.nodes) {
+      auto view = status == member_status::member ? x.number : inactive_view;
+      auto is_down
+        = x.unreachable.contains(id) || x.ended_and_down.contains(id);
+      state_->expected_views.push_back(is_down ? unreachable_view : view);
+      ++id;
+    }
   }
   finish();
 }
@@ -272,12 +274,16 @@ void distributed_snapshot::save_head_actor(const char* name, Head& x,
     auto observed = to_safetensors(log.contents());
     std::lock_guard lock{mutex_};
     auto number = x.gate.number();
-    // A process without nodes first learns of a snapshot here.
-    if (local_node_count_ == 0 && number > states_)
+    // A process without nodes first learns of a snapshot here. The evaluator
+    // may lag by several snapshots, so the coordinator skips those.
+    constexpr auto is_evaluator = std::is_same_v<Head, evaluator_state>;
+    if (local_node_count_ == 0 && number > states_
+        && (is_evaluator || !state_ || state_->has_evaluator))
       open(number, 0);
     if (!state_ || state_->number != number)
       return;
     state_->heads.push_back(own.contents());
+    state_->has_evaluator |= is_evaluator;
     observed_.push_back(std::move(observed));
     if (local_node_count_ == 0)
       state_->time = std::max(state_->time, elapsed);

@@ -116,6 +116,7 @@ private:
     std::vector<int64_t> expected_views;
     /// State of the coordinator, the evaluator and the membership actor.
     std::vector<tensor_file> heads;
+    bool has_evaluator = false;
   };
 
   bool is_local_node(node_id id) const {

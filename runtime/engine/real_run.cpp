@@ -12,10 +12,9 @@
 #include <caf/send.hpp>
 
 #include <chrono>
-#include <condition_variable>
 #include <exception>
+#include <future>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -64,23 +63,12 @@ void resume_cluster(resumed_run& from, const cluster& actors) {
   std::vector<node_handle> nodes;
   for (const auto& x : actors.nodes)
     nodes.push_back({static_cast<node_id>(nodes.size()), x});
-  struct progress_state {
-    std::mutex mutex;
-    std::condition_variable changed;
-    std::vector<std::exception_ptr> results;
-  };
-  auto state = std::make_shared<progress_state>();
-  from.restore_nodes(nodes, [state](std::exception_ptr result) {
-    std::lock_guard lock{state->mutex};
-    state->results.push_back(std::move(result));
-    state->changed.notify_one();
-  });
-  std::unique_lock lock{state->mutex};
-  state->changed.wait(lock,
-                      [&] { return state->results.size() == nodes.size(); });
-  for (const auto& failure : state->results)
-    if (failure)
-      std::rethrow_exception(failure);
+  auto outcome = std::make_shared<std::promise<std::exception_ptr>>();
+  auto restored = outcome->get_future();
+  from.restore_nodes(
+    nodes, [outcome](std::exception_ptr x) { outcome->set_value(x); });
+  if (auto failure = restored.get())
+    std::rethrow_exception(failure);
   caf::anon_send(actors.coordinator, start_training{});
 }
 

@@ -7,6 +7,7 @@
 #include <caf/send.hpp>
 
 #include <algorithm>
+#include <mutex>
 #include <utility>
 
 namespace caps {
@@ -23,6 +24,28 @@ int64_t step_in(const std::string& state) {
   visit_value(reader, "step", result);
   return result;
 }
+
+/// Collects the outcome of several concurrent steps. Thread-safe.
+class restore_outcome {
+public:
+  restore_outcome(size_t steps, std::function<void(std::exception_ptr)> on_end)
+    : remaining_(steps), on_end_(std::move(on_end)) {}
+
+  /// @param failure null on success
+  void add(const std::exception_ptr& failure) {
+    std::lock_guard lock{mutex_};
+    if (!failure_)
+      failure_ = failure;
+    if (--remaining_ == 0)
+      on_end_(failure_);
+  }
+
+private:
+  std::mutex mutex_;
+  size_t remaining_;
+  std::exception_ptr failure_;
+  std::function<void(std::exception_ptr)> on_end_;
+};
 
 } // namespace
 
@@ -79,7 +102,9 @@ void resumed_run::report_history(run_observer& observer) const {
 void resumed_run::restore_nodes(
   const std::vector<node_handle>& nodes,
   const std::function<void(std::exception_ptr)>& on_restored) {
-  auto restore_node = [this, on_restored](node& x) {
+  auto outcome
+    = std::make_shared<restore_outcome>(nodes.size() + 1, on_restored);
+  auto restore_node = [this, outcome](node& x) {
     std::exception_ptr failure;
     try {
       restore(x, state_);
@@ -91,7 +116,7 @@ void resumed_run::restore_nodes(
       failure = std::current_exception();
     }
     x.pause();
-    on_restored(failure);
+    outcome->add(failure);
   };
   for (const auto& x : nodes)
     caf::anon_send(x.handle, node_visit{restore_node});
@@ -100,6 +125,7 @@ void resumed_run::restore_nodes(
     if (to != nodes.end() && to->id == x.to)
       deliver(std::move(x), to->handle);
   }
+  outcome->add(nullptr); // new messages must not overtake the restored ones
 }
 
 void resumed_run::deliver(due_delivery x, const caf::actor& to) const {

@@ -29,7 +29,7 @@ public:
   /// Asks the local nodes to restore their state, and delivers their in-flight
   /// messages. Call once.
   /// @param nodes connected but not started, by ascending id
-  /// @param on_restored called by each node, with null or the reason for
+  /// @param on_restored called once, from any thread, with null or the first
   /// failure
   void
   restore_nodes(const std::vector<node_handle>& nodes,

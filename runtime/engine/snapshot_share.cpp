@@ -3,6 +3,7 @@
 #include "models/io/state_archive.hpp"
 #include "models/tensor/state_values.hpp"
 
+#include <iterator>
 #include <utility>
 
 namespace caps {
@@ -80,9 +81,15 @@ void snapshot_assembler::add(size_t process, snapshot_share x) {
   std::lock_guard lock{mutex_};
   auto number = x.state.number;
   auto is_head = process == nodes_by_process_.size();
-  if (is_head)
+  if (is_head) {
     for (auto& bytes : std::exchange(x.state.observed, {}))
       observed_.emplace(number, std::move(bytes));
+    // Only the head's last two snapshots may still complete.
+    auto previous = std::exchange(head_number_, number);
+    std::erase_if(pending_, [&](const auto& entry) {
+      return entry.first < number && entry.first != previous;
+    });
+  }
   if (number <= completed_ || x.state.nodes.size() != node_count_
       || (!is_head && x.views.size() != node_count_))
     return;
@@ -91,9 +98,12 @@ void snapshot_assembler::add(size_t process, snapshot_share x) {
   if (is_complete(shares)) {
     completed_ = number;
     on_complete_(assemble(std::move(shares)));
-    pending_.erase(pending_.begin(), pending_.upper_bound(number));
+    // The head has skipped the snapshots that began in the meantime.
+    std::erase_if(pending_, [&](const auto& entry) {
+      return entry.first == number || entry.first != head_number_;
+    });
   } else if (pending_.size() > pending_max) {
-    pending_.erase(pending_.begin());
+    pending_.erase(std::prev(pending_.end()));
   }
 }
 

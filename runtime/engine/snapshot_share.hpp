@@ -55,7 +55,7 @@ private:
   /// By process index.
   using share_map = std::map<size_t, snapshot_share>;
 
-  /// Incomplete snapshots to keep, since processes finish at different times.
+  /// Limits the snapshots that wait for the head, whose evaluator may lag.
   static constexpr size_t pending_max = 3;
 
   bool is_complete(const share_map& shares) const;
@@ -69,7 +69,9 @@ private:
   std::map<int64_t, share_map> pending_;
   /// The head's observations that no complete snapshot holds yet.
   std::multimap<int64_t, std::string> observed_;
+  /// Numbers of the last complete snapshot and of the head's last share.
   int64_t completed_ = 0;
+  int64_t head_number_ = 0;
 };
 
 } // namespace caps

@@ -140,11 +140,13 @@ public:
   /// Reports a failure to `over`.
   void restore(const std::string& bytes, const run_plan& plan,
                caf::actor_system& system, const std::vector<node_handle>& nodes,
-               const std::shared_ptr<run_outcome_latch>& over) {
-    auto report = [over](const std::exception_ptr& failure) {
+               const std::shared_ptr<run_outcome_latch>& over,
+               const std::function<void()>& on_success) {
+    auto report = [over, on_success](const std::exception_ptr& failure) {
       try {
         if (failure)
           std::rethrow_exception(failure);
+        on_success();
       } catch (const std::exception& e) {
         over->set({static_cast<int32_t>(exit_code::failure),
                    fmt::format("cannot resume: {}", message_of(e))});
@@ -219,9 +221,11 @@ run_end run_worker_process(run_plan& plan, const run_settings& settings,
     own.resolve_peer = [plane, where = order.where](node_id from, node_id to) {
       return plane->make_proxy(from, to, where.process_of(to));
     };
-    own.restore = [&, over, nodes = own.nodes](const std::string& bytes) {
-      snapshots.restore(bytes, plan, system, nodes, over);
-    };
+    own.restore
+      = [&, over, nodes = own.nodes](const std::string& bytes,
+                                     const std::function<void()>& on_success) {
+          snapshots.restore(bytes, plan, system, nodes, over, on_success);
+        };
     snapshots.connect(own.hub);
     process_joined hello{process, getpid(), identity_of(plan)};
     auto to_hub_here = own.hub;

@@ -135,13 +135,10 @@ public:
     match(
       event,
       [&](const run_started&) {
-        if (!resumes_ && !caught_up_)
-          folder_.keep();
+        if (!resumes_)
+          mark_training();
       },
-      [&](const run_resumed&) {
-        if (!caught_up_)
-          folder_.keep();
-      },
+      [&](const run_resumed&) { mark_training(); },
       [&](const step_progress&) {
         if (!committed_ && has_caught_up()) {
           committed_ = true;
@@ -160,13 +157,23 @@ public:
           "interrupted before the resumed run caught up; {} is unchanged",
           folder_.path().string()),
         x.code);
+    if (!is_training_)
+      throw error(
+        fmt::format("{}; {} is unchanged", x.text, folder_.path().string()),
+        x.code);
     folder_.keep();
     folder_.drop_carried();
   }
 
 private:
+  void mark_training() {
+    is_training_ = true;
+    if (!caught_up_)
+      folder_.keep();
+  }
+
   bool has_caught_up() const {
-    return caught_up_ && recording_ != nullptr
+    return is_training_ && caught_up_ && recording_ != nullptr
            && caught_up_(recording_->written());
   }
 
@@ -175,6 +182,8 @@ private:
   std::function<bool(int64_t)> caught_up_;
   std::vector<std::string> retained_files_;
   const recorder* recording_ = nullptr;
+  /// Whether the nodes run, and any restored history has been reported.
+  bool is_training_ = false;
   bool committed_ = false;
 };
 

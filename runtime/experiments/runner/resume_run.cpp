@@ -206,17 +206,19 @@ exit_code resume_run(const resume_options& options, const components& known) {
   auto plan = plan_without_events_of(
     file, known, consent_of(options, options.recording), &setup);
   check_placement(options, plan);
-  execution training{plan, settings, options.processes, std::move(hosts)};
-  settings.parts = plan_recording_shards(plan, settings.processes, reports.out);
   setup.begin("finding the resume point");
   auto has_failed
     = end && !is_final(*end) && end->code != exit_code::interrupted;
-  auto last = has_failed ? last_before_failure(file) : last_before_stop(file);
+  auto last = has_failed ? last_before_failure(file, end->text)
+                         : last_before_stop(file);
   auto on_real_clock = plan.content.clock == "real";
   if (!length.empty())
     last = std::min(last, extend_run(file, plan, length, known));
   if (differs)
     plan.warnings.push_back(*differs);
+  // Forked workers inherit the plan, so it must be final by now.
+  execution training{plan, settings, options.processes, std::move(hosts)};
+  settings.parts = plan_recording_shards(plan, settings.processes, reports.out);
   std::optional<run_snapshot> from;
   if (!options.from_start)
     from = run_snapshot_before(file, on_real_clock ? last + 1 : last);

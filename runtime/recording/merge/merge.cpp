@@ -324,7 +324,14 @@ private:
       std::map<size_t, shard_mapping> counts;
       for (const auto& [process, cut] : x.cuts)
         counts[process] = mapping_of(process, cut, now);
-      auto state = assemble_snapshot(x, head_->part->file, counts, now, before);
+      run_snapshot state;
+      try {
+        state = assemble_snapshot(x, head_->part->file, counts, now, before);
+      } catch (const std::exception& e) {
+        report_.remarks.push_back(
+          fmt::format("skipped run snapshot {}: {}", x.number, e.what()));
+        continue;
+      }
       before = x.number;
       write_run_snapshot(writer_, state, report_.snapshots_left_out);
       writer_.commit();

@@ -31,12 +31,13 @@ int64_t last_before_stop(recording_file& file) {
   return first ? *first - 1 : file.last();
 }
 
-int64_t last_before_failure(recording_file& file) {
+int64_t last_before_failure(recording_file& file,
+                            const std::string& error_text) {
   auto last = last_before_stop(file);
-  // A crash is noted as a failure too, but the run continues.
   query failure{file, "SELECT min(note.sequence) FROM note JOIN event ON "
                       "event.sequence = note.sequence AND destination = node "
-                      "WHERE note.kind = 'failure' AND event.kind != 'crash'"};
+                      "WHERE note.kind = 'failure' AND text = ?"};
+  failure.bind(error_text);
   auto first = failure.next() ? failure.integer(0) : std::nullopt;
   return first ? std::min(last, *first - 1) : last;
 }
@@ -51,6 +52,12 @@ void check_fork(recording_file& file, const run_plan& plan, int64_t after) {
   if (plan.membership != nullptr)
     throw input_error(fmt::format(
       "{}: cannot fork a real-clock run that uses membership.elastic", path));
+  query gaps{file, "SELECT max(sequence) FROM event WHERE kind = 'gap'"};
+  if (auto gap = gaps.next() ? gaps.integer(0) : std::nullopt; gap >= after)
+    throw input_error(
+      fmt::format("--at {}: {} lacks the events of a shard up to event {}; "
+                  "choose a later event",
+                  after, path, *gap));
   if (auto last = last_before_stop(file); after > last)
     throw input_error(fmt::format(
       "--at {}: the run in {} was stopped at event {}; choose an earlier event",

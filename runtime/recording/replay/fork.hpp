@@ -20,8 +20,9 @@ replay_spec fork_spec(recording_file& file, int64_t after,
 int64_t last_before_stop(recording_file& file);
 
 /// Like `last_before_stop`, but also excludes the event at which a node failed.
-/// @pre the run failed
-int64_t last_before_failure(recording_file& file);
+/// @param error_text the error with which the run ended
+int64_t last_before_failure(recording_file& file,
+                            const std::string& error_text);
 
 /// Checks that a recording of `plan` can be forked after event `after`.
 /// @throws input_error if the event does not exist or is not a valid fork point

@@ -438,8 +438,10 @@ void recorder::put(const std::string& name, std::optional<double> value,
 }
 
 bool recorder::is_copied(const metric_row& x) const {
-  return copied_ ? copied_->contains({x.name, x.node, x.position, x.step})
-                 : in_copied_prefix_;
+  // Asynchronous views have no step that would tell them apart.
+  return copied_ && x.name != "members"
+           ? copied_->contains({x.name, x.node, x.position, x.step})
+           : in_copied_prefix_;
 }
 
 void recorder::put_metric(metric_row x) {

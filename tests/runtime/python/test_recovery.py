@@ -169,6 +169,38 @@ def test_elastic_run_resumes_from_a_snapshot_after_view_changes(sandbox, name, p
     sandbox.command("replay", "out/run.caps", "--verify")
 
 
+def test_extension_in_processes_keeps_the_checkpoints(sandbox):
+    scenario = sandbox.path / "tiny.toml"
+    scenario.write_text(scenario.read_text().replace("epochs = 12", "steps = 60"))
+    sandbox.train("tiny", "training.steps=80", out="reference")
+    sandbox.train("tiny", "compute.delay=20ms", flags=["--processes=2"], threads=2)
+    output = sandbox.command("resume", "out", "--processes=3", "--set=training.steps=80")
+    assert "from the run snapshot" in output
+    assert results(sandbox, "out")[0] == results(sandbox, "reference")[0]
+    assert len(list((sandbox.path / "out" / "checkpoints").glob("step-*"))) == 8
+
+
+def test_resume_that_cannot_start_keeps_the_results(sandbox):
+    sandbox.train("tiny", "compute.delay=20ms", flags=["--processes=2"], threads=2)
+    (sandbox.path / "out" / "summary.json").unlink()
+    before = results(sandbox, "out")
+    sandbox.command("cluster", "init", "cluster", "--name=head")
+    hosts = "listen = '127.0.0.1:0'\njoin_timeout = '100ms'\nhost = [{name = 'b'}]"
+    (sandbox.path / "hosts.toml").write_text(hosts)
+    assert "waiting for host b" in sandbox.command("resume", "out", "--hosts=hosts.toml", code=5)
+    assert results(sandbox, "out") == before
+
+
+def test_snapshots_continue_while_the_evaluator_lags(sandbox):
+    settings = ["compute.delay=5ms", "training.epochs=20", "data.test=50000"]
+    sandbox.train("tiny", *settings, flags=["--processes=2"], threads=2)
+    steps = query(
+        sandbox.path / "out" / "run.caps",
+        "SELECT node_step FROM snapshot JOIN event USING (sequence) WHERE snapshot.kind = 'run'",
+    )
+    assert min(steps) < 50
+
+
 def test_simulation_cannot_resume_in_several_processes(sandbox):
     sandbox.train("tiny")
     (sandbox.path / "out" / "summary.json").unlink()
@@ -195,6 +227,12 @@ def test_node_with_a_non_finite_gradient_is_restored_from_a_peer(sandbox):
     assert summary(sandbox)["status"] == "degraded"
     assert "with the state of node" in (sandbox.path / "out" / "log.txt").read_text()
     assert all(x.isfinite().all() for x in sandbox.weights().values())
+
+
+def test_leaving_node_may_compute_nan(sandbox):
+    leave = 'fault=[{kind="leave", node=1, at="2ms"}]'
+    train_poisoned(sandbox, "nodes=[1], samples=16", leave)
+    assert summary(sandbox)["status"] == "degraded"
 
 
 @pytest.mark.parametrize("name", ["dsgd", "sync_sgd"])
