@@ -23,6 +23,12 @@ caps_sources(cluster GROUP connections
   transport/tls_context.cpp
   transport/tls_stream.cpp)
 
+caps_sources(cluster GROUP election
+  election/etcd_client.cpp
+  election/etcd_lease.cpp
+  election/etcd_url.cpp
+  election/leader_election.cpp)
+
 caps_sources(cluster GROUP transport
   transport/data_plane.cpp
   transport/device_payloads.cpp

@@ -4,6 +4,7 @@ caps_test_program(tests_cluster LINK caps::runtime)
 target_sources(tests_cluster PRIVATE
   ../runtime/support/program.cpp
   ../support/process.cpp
+  support/etcd_cluster.cpp
   support/hosts.cpp
   support/network.cpp
   support/tcp_proxy.cpp)
@@ -12,6 +13,7 @@ set_source_files_properties(../runtime/support/program.cpp PROPERTIES
     CAPS_RUNTIME_PROGRAM="$<TARGET_FILE:caps_runtime_program>")
 add_dependencies(tests_cluster caps_runtime_program)
 
+caps_test(PROGRAM tests_cluster FILE election_test.cpp)
 caps_test(PROGRAM tests_cluster FILE identity_test.cpp)
 caps_test(PROGRAM tests_cluster FILE listener_test.cpp TIMEOUT 240)
 caps_test(PROGRAM tests_cluster FILE session_test.cpp TIMEOUT 120)

@@ -1,0 +1,99 @@
+#include "runtime/cluster/election/etcd_url.hpp"
+
+#include "models/base/errors.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+#include <charconv>
+#include <sstream>
+#include <string_view>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+constexpr std::string_view etcd_scheme = "etcd://";
+constexpr uint16_t etcd_client_port = 2379;
+
+/// etcd raises a shorter time to live to this minimum.
+constexpr int ttl_seconds_min = 2;
+
+[[noreturn]] void reject_url(const std::string& reason) {
+  throw input_error("--rendezvous: " + reason);
+}
+
+/// Returns the text before and after the first `separator`.
+std::pair<std::string, std::string> cut_at(const std::string& text,
+                                           char separator) {
+  auto i = text.find(separator);
+  return {text.substr(0, i), i == text.npos ? "" : text.substr(i + 1)};
+}
+
+std::vector<std::string> split_at(const std::string& text, char separator) {
+  std::vector<std::string> result;
+  std::istringstream in{text};
+  for (std::string x; std::getline(in, x, separator);)
+    result.push_back(x);
+  return result;
+}
+
+bool is_run_name(const std::string& text) {
+  return !text.empty() && std::ranges::all_of(text, [](unsigned char x) {
+    return std::isalnum(x) != 0 || x == '.' || x == '-' || x == '_';
+  });
+}
+
+std::chrono::seconds parse_ttl(const std::string& text) {
+  int seconds = 0;
+  auto end = text.data() + text.size();
+  if (std::from_chars(text.data(), end, seconds).ptr != end
+      || seconds < ttl_seconds_min)
+    reject_url(fmt::format("ttl={}: expected an integer of at least {} seconds",
+                           text, ttl_seconds_min));
+  return std::chrono::seconds{seconds};
+}
+
+void set_parameter(etcd_url& url, const std::string& parameter) {
+  auto [name, value] = cut_at(parameter, '=');
+  if (value.empty())
+    reject_url(fmt::format("'{}': expected NAME=VALUE", parameter));
+  if (name == "cacert")
+    url.cacert = value;
+  else if (name == "cert")
+    url.cert = value;
+  else if (name == "key")
+    url.key = value;
+  else if (name == "ttl")
+    url.ttl = parse_ttl(value);
+  else
+    reject_url(fmt::format(
+      "unknown parameter '{}'; expected cacert, cert, key or ttl", name));
+}
+
+} // namespace
+
+etcd_url parse_etcd_url(const std::string& text) {
+  auto [location, query] = cut_at(
+    text.starts_with(etcd_scheme) ? text.substr(etcd_scheme.size()) : "", '?');
+  auto [members, run] = cut_at(location, '/');
+  if (members.empty() || !is_run_name(run))
+    reject_url(fmt::format("'{}': expected etcd://HOST:PORT,.../RUN, where RUN "
+                           "consists of letters, digits, '.', '-' or '_'",
+                           text));
+  etcd_url result;
+  result.run = run;
+  for (const auto& x : split_at(members, ','))
+    result.members.push_back(
+      parse_endpoint(x, "--rendezvous", etcd_client_port));
+  for (const auto& x : split_at(query, '&'))
+    set_parameter(result, x);
+  if (result.cert.empty() != result.key.empty()
+      || (!result.cert.empty() && result.cacert.empty()))
+    reject_url("a client certificate requires cacert, cert and key");
+  return result;
+}
+
+} // namespace caps
