@@ -32,8 +32,11 @@ void shutdown_watchdog::watch() {
   std::unique_lock lock{mutex_};
   changed_.wait(lock,
                 [this] { return disarmed_ || pending_exit_.has_value(); });
-  if (changed_.wait_for(lock, limit_, [this] { return disarmed_; }))
-    return;
+  // Wait in slices, so that a pause of the process does not use up the limit.
+  constexpr int slices = 10;
+  for (int i = 0; i < slices; ++i)
+    if (changed_.wait_for(lock, limit_ / slices, [this] { return disarmed_; }))
+      return;
   auto text = fmt::format("the run has ended, but its actors did not shut down "
                           "within {} s; forcing exit\n",
                           std::chrono::duration<double>{limit_}.count());
