@@ -80,6 +80,10 @@ void declare_cluster(CLI::App& app, cluster_arguments& options) {
 
 void declare_join(CLI::App& app, join_options& options) {
   app.add_option("head", options.head, "Address of the head: HOST[:PORT]");
+  app
+    .add_option("--rendezvous", options.rendezvous,
+                "Follow the head elected in etcd: etcd://HOST:PORT,.../RUN")
+    ->type_name("URL");
   auto token
     = app
         .add_option("--token-file", options.token_file,

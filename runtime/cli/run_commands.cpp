@@ -1,5 +1,6 @@
 #include "runtime/cli/command_line.hpp"
 #include "runtime/cli/shared_flags.hpp"
+#include "runtime/experiments/runner/elected_run.hpp"
 #include "runtime/experiments/runner/fork_run.hpp"
 #include "runtime/experiments/runner/resume_run.hpp"
 #include "runtime/experiments/runner/run_scenario.hpp"
@@ -57,7 +58,13 @@ void add_override_options(CLI::App& app, run_options& options) {
   app.callback([&options] { reject_conflicting_shorthands(options); });
 }
 
-void declare_run(CLI::App& app, run_options& options) {
+exit_code run_command(const candidate_options& options,
+                      const components& known) {
+  return options.rendezvous.empty() ? run_scenario(options, known)
+                                    : run_as_candidate(options, known);
+}
+
+void declare_run(CLI::App& app, candidate_options& options) {
   app.add_option("--scenario", options.scenario, "Scenario file to run (TOML)")
     ->type_name("PATH");
   app
@@ -66,6 +73,11 @@ void declare_run(CLI::App& app, run_options& options) {
     ->type_name("PATH");
   add_force_option(app, options.force);
   add_override_options(app, options);
+  app
+    .add_option("--rendezvous", options.rendezvous,
+                "With --hosts: be one of several head candidates, elected in "
+                "etcd://HOST:PORT,.../RUN")
+    ->type_name("URL");
   app.add_option(
     "--metrics", options.metrics_port,
     "Serve Prometheus metrics at /metrics on this local port during the run");
@@ -136,7 +148,7 @@ void declare_fork(CLI::App& app, fork_options& options) {
 } // namespace
 
 void add_run_commands(command_line& cli) {
-  cli.set_default(declare_run, run_scenario);
+  cli.set_default(declare_run, run_command);
   cli.begin_group("Training");
   cli.add(
     "check",

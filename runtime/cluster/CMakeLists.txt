@@ -27,7 +27,9 @@ caps_sources(cluster GROUP election
   election/etcd_client.cpp
   election/etcd_lease.cpp
   election/etcd_url.cpp
-  election/leader_election.cpp)
+  election/leader_election.cpp
+  election/leader_watch.cpp
+  election/run_commit.cpp)
 
 caps_sources(cluster GROUP transport
   transport/data_plane.cpp

@@ -15,7 +15,7 @@ set(modules_runtime
   engine
   recording/format recording/debugger recording/store recording/merge
   recording/replay
-  cluster/pki cluster/transport cluster/control cluster/hosts
+  cluster/pki cluster/transport cluster/election cluster/control cluster/hosts
   reporting/outputs reporting/http reporting/metrics reporting/tensorboard
   reporting/report reporting/landscape reporting/viewer
   experiments/calibration experiments/runner experiments/analysis

@@ -14,6 +14,7 @@ set_source_files_properties(../runtime/support/program.cpp PROPERTIES
 add_dependencies(tests_cluster caps_runtime_program)
 
 caps_test(PROGRAM tests_cluster FILE election_test.cpp)
+caps_test(PROGRAM tests_cluster FILE failover_test.cpp TIMEOUT 600)
 caps_test(PROGRAM tests_cluster FILE identity_test.cpp)
 caps_test(PROGRAM tests_cluster FILE listener_test.cpp TIMEOUT 240)
 caps_test(PROGRAM tests_cluster FILE session_test.cpp TIMEOUT 120)

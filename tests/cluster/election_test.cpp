@@ -14,26 +14,12 @@ constexpr int short_ttl = 2;
 /// Still expires within `default_timeout`, in case a revocation is lost.
 constexpr int long_ttl = 40;
 
-/// Calls `f` until etcd serves it, and returns its result.
-template <class F>
-auto retry(F f) {
-  auto deadline = std::chrono::steady_clock::now() + default_timeout;
-  for (;; std::this_thread::sleep_for(std::chrono::milliseconds{50})) {
-    try {
-      return f();
-    } catch (const etcd_error&) {
-      if (std::chrono::steady_clock::now() > deadline)
-        throw;
-    }
-  }
-}
-
 /// A participant in an election that retries its requests.
 struct candidate {
   explicit candidate(const std::string& url) : election(parse_etcd_url(url)) {}
 
   bool campaign() {
-    return retry([&] { return election.campaign(); });
+    return retry_etcd([&] { return election.campaign(); });
   }
 
   bool wins() {
@@ -44,15 +30,15 @@ struct candidate {
   }
 
   bool commit(const std::string& value) {
-    return retry([&] { return election.commit(value); });
+    return retry_etcd([&] { return election.commit(value); });
   }
 
   std::string committed() {
-    return retry([&] { return election.committed(); });
+    return retry_etcd([&] { return election.committed(); });
   }
 
   std::optional<elected_leader> leader() {
-    return retry([&] { return election.leader(); });
+    return retry_etcd([&] { return election.leader(); });
   }
 
   leader_election election;
@@ -101,7 +87,7 @@ TEST_CASE("candidates lead in turn, and only the leader commits",
   CHECK(!second.campaign());
   CHECK(!third.campaign());
   CHECK(candidate{etcd.url("other", long_ttl)}.campaign());
-  retry([&] { first->election.proclaim("address"); });
+  retry_etcd([&] { first->election.proclaim("address"); });
   auto leader = observer.leader().value();
   CHECK(leader.term == first->election.term());
   CHECK(leader.value == "address");

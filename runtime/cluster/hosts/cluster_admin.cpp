@@ -1,6 +1,7 @@
 #include "runtime/cluster/hosts/cluster_admin.hpp"
 
 #include "models/base/errors.hpp"
+#include "runtime/cluster/election/leader_watch.hpp"
 #include "runtime/cluster/hosts/enrollment.hpp"
 #include "runtime/cluster/hosts/host_service.hpp"
 #include "runtime/cluster/hosts/hosts_file.hpp"
@@ -56,6 +57,31 @@ void serve_job(const job& where, const join_options& options,
   // Stay alive: Kubernetes restarts a pod that exits.
   while (options.kubernetes && !*settings.interrupted)
     std::this_thread::sleep_for(std::chrono::milliseconds{100});
+}
+
+/// Serves the runs of a head with a fixed address, or of the elected heads.
+void serve_head(const join_options& options, host_service_settings settings) {
+  if (options.head.empty() == options.rendezvous.empty())
+    throw input_error("join: expected HEAD:PORT, --slurm, --mpi, --kubernetes "
+                      "or --rendezvous; specify exactly one");
+  settings.identity = identity_or_default(options.identity);
+  settings.threads = options.thread_count();
+  std::optional<leader_watch> election;
+  if (options.rendezvous.empty())
+    settings.head = parse_endpoint(options.head, "head", head_port);
+  else
+    settings.election = &election.emplace(parse_etcd_url(options.rendezvous));
+  if (!options.token_file.empty()) {
+    auto token = read_host_token(options.token_file);
+    if (election) {
+      auto view = election->await_head(settings.interrupted, settings.once);
+      if (!view.head)
+        return;
+      settings.head = *view.head;
+    }
+    enroll_this_host(settings, token, options.keep_identity);
+  }
+  serve_runs(settings);
 }
 
 /// Sends one authenticated request to the head and returns the reply.
@@ -139,23 +165,15 @@ exit_code join_cluster(const join_options& options) {
   settings.recordings = options.recordings;
   settings.interrupted = &watch_interrupts(false);
   ignore_sigpipe();
-  if (auto where = job_of(options, !options.head.empty())) {
+  auto has_head = !options.head.empty() || !options.rendezvous.empty();
+  if (auto where = job_of(options, has_head)) {
     if (!options.token_file.empty() || !options.identity.empty())
       throw input_error("--token-file and --identity cannot be used in a "
                         "scheduler job, where hosts "
                         "create their identity from --cluster");
     serve_job(*where, options, settings);
   } else {
-    if (options.head.empty())
-      throw input_error("join: expected HEAD:PORT, --slurm, --mpi or "
-                        "--kubernetes");
-    settings.head = parse_endpoint(options.head, "head", head_port);
-    settings.identity = identity_or_default(options.identity);
-    settings.threads = options.thread_count();
-    if (!options.token_file.empty())
-      enroll_this_host(settings, read_host_token(options.token_file),
-                       options.keep_identity);
-    serve_runs(settings);
+    serve_head(options, settings);
   }
   return *settings.interrupted ? exit_code::interrupted : exit_code::success;
 }

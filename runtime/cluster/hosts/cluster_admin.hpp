@@ -33,8 +33,10 @@ void renew_cluster_identity(const std::string& head,
                             const std::filesystem::path& identity);
 
 struct join_options : scheduler_options {
-  /// Address of the head; empty under a scheduler.
+  /// Address of the head; empty under a scheduler or with `rendezvous`.
   std::string head;
+  /// The `etcd_url` of a run with an elected head; may be empty.
+  std::string rendezvous;
   std::filesystem::path identity;
   /// File with an enrollment token, or "-" for standard input; may be empty.
   std::filesystem::path token_file;

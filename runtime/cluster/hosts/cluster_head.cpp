@@ -42,6 +42,12 @@ constexpr auto process_start_timeout = 90s;
 /// Time for the ssh commands to exit after the run.
 constexpr auto ssh_exit_timeout = 5s;
 
+/// Replaces a wildcard address with the name of this host.
+std::string reachable_name(const std::string& address) {
+  auto is_wildcard = address == "0.0.0.0" || address == "::";
+  return is_wildcard ? canonical_host_name(local_host_name()) : address;
+}
+
 /// Starts and connects the processes of a cluster run.
 class cluster_launcher {
 public:
@@ -51,8 +57,9 @@ public:
     : plan_(plan), settings_(settings), hosts_(hosts),
       scenario_file_(std::move(scenario_file)), status_(std::move(status)),
       all_(hosts.all()), own_(load_head_identity(hosts.identity)),
-      rendezvous_(hosts.identity, hosts.hosts), admission_(expected()),
-      listener_(listen_on(hosts.listen)), head_port_(port_of(listener_)),
+      rendezvous_(hosts.identity, hosts.hosts, hosts.term.number),
+      admission_(expected()), listener_(listen_on(hosts.listen)),
+      head_port_(port_of(listener_)),
       tls_listener_({listener_, std::make_shared<tls_context>(own_),
                      [this](const connection_request& x) { return decide(x); },
                      [this](const std::string& line) { warn(line); }}) {}
@@ -198,6 +205,8 @@ private:
                            endpoint{hosts_.listen.host, head_port_}.text())
                  .c_str(),
                stderr);
+    if (hosts_.term.announce)
+      hosts_.term.announce({reachable_name(hosts_.listen.host), head_port_});
     auto deadline = clock::now() + hosts_.join_timeout;
     for (auto missing = rendezvous_.missing(); !missing.empty();
          missing = rendezvous_.missing()) {

@@ -7,6 +7,7 @@
 #include "runtime/cluster/control/child_process.hpp"
 #include "runtime/cluster/control/failure_detector_config.hpp"
 #include "runtime/cluster/control/file_state_store.hpp"
+#include "runtime/cluster/election/leader_watch.hpp"
 #include "runtime/cluster/hosts/control_session.hpp"
 #include "runtime/cluster/hosts/shard_transfer.hpp"
 #include "runtime/cluster/transport/dial.hpp"
@@ -34,6 +35,8 @@ using clock = std::chrono::steady_clock;
 namespace fs = std::filesystem;
 
 constexpr auto head_dial_timeout = 10s;
+/// For an elected head that was lost: waiting for it delays joining the next.
+constexpr auto head_redial_timeout = 2s;
 constexpr auto dial_interval = 1s;
 constexpr auto session_poll_interval = 100ms;
 
@@ -154,7 +157,7 @@ public:
     auto give_up = connect_timeout == connect_timeout.zero()
                      ? clock::time_point::max()
                      : clock::now() + connect_timeout;
-    while (!interrupted(settings_)) {
+    while (!interrupted(settings_) && find_head()) {
       if (last_error.empty())
         log_host_message(
           last_error = fmt::format("host {}: waiting for a head at {}",
@@ -163,10 +166,12 @@ public:
         auto session = visit();
         last_error.clear();
         give_up = clock::time_point::max();
-        if (serve_session(session) && (settings_.once || leaving_))
+        joined_term_ = term_;
+        auto once = settings_.once && settings_.election == nullptr;
+        if (serve_session(session) && (once || leaving_))
           return;
         // The run that this service was started for is unlikely to start now.
-        if (settings_.once)
+        if (once)
           give_up = clock::now() + (connect_timeout = head_reconnect_timeout);
       } catch (const retryable_error&) {
         // Retry silently.
@@ -189,16 +194,41 @@ public:
   }
 
 private:
+  /// Waits for the address of the elected head, if there is an election.
+  /// Returns false if the service should exit instead.
+  bool find_head() {
+    if (settings_.election == nullptr)
+      return true;
+    auto view
+      = settings_.election->await_head(settings_.interrupted, settings_.once);
+    term_ = view.term;
+    settings_.head = view.head.value_or(endpoint{});
+    return view.head.has_value();
+  }
+
+  /// Throws `error` if a later head has been elected.
+  void check_term() const {
+    if (settings_.election != nullptr
+        && settings_.election->view().term > term_)
+      throw error(fmt::format("of term {} was deposed", term_));
+  }
+
   control_session visit() {
     // The certificate may have been renewed.
     tls_context tls{load_identity(settings_.identity)};
-    auto place = dial(settings_.head, tls, {"", cluster_role::head},
-                      {{"host", own_.subject.name},
-                       {"version", version_text()},
-                       {"threads", settings_.threads},
-                       {"gpus", count_gpus()},
-                       {"port", port_of(listener_)}},
-                      clock::now() + head_dial_timeout);
+    nlohmann::json request{{"host", own_.subject.name},
+                           {"version", version_text()},
+                           {"threads", settings_.threads},
+                           {"gpus", count_gpus()},
+                           {"port", port_of(listener_)}};
+    auto timeout = head_dial_timeout;
+    if (term_ != 0) {
+      request["term"] = term_;
+      if (term_ == joined_term_)
+        timeout = head_redial_timeout;
+    }
+    auto place = dial(settings_.head, tls, {"", cluster_role::head}, request,
+                      clock::now() + timeout);
     log_host_message(fmt::format("host {}: joined {} at {}", own_.subject.name,
                                  place.subject.name, settings_.head.text()));
     return control_session{std::move(place.stream)};
@@ -215,6 +245,7 @@ private:
       while (!interrupted(settings_) && (part || recording || !leaving_)) {
         wait_for_socket(session.handle(), !session.flush(),
                         clock::now() + session_poll_interval);
+        check_term();
         while (auto message = session.take()) {
           if (recording)
             serve_shard_request(recording, *message, session);
@@ -313,6 +344,10 @@ private:
   host_service_settings settings_;
   identity own_;
   int listener_;
+  /// The terms of the head to join and of the last head that was joined; 0
+  /// without an election.
+  int64_t term_ = 0;
+  int64_t joined_term_ = 0;
   /// Whether this host has been released from an ongoing run.
   bool leaving_ = false;
   /// Whether the last session ended during a run, which may be waiting.

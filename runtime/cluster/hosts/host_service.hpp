@@ -10,9 +10,13 @@
 
 namespace caps {
 
+class leader_watch;
+
 /// Configuration of the service on a worker host (`caps_runtime join`).
 struct host_service_settings {
   endpoint head;
+  /// If not null, the service follows the elected head instead of `head`.
+  const leader_watch* election = nullptr;
   std::filesystem::path identity;
   /// Address on which this host's processes accept peers; port 0 selects a free
   /// port.
@@ -21,7 +25,7 @@ struct host_service_settings {
   std::filesystem::path recordings = ".";
   /// Compute threads per run.
   size_t threads = 1;
-  /// Exit after the first run.
+  /// Exit after the first run or, with `election`, once the run has finished.
   bool once = false;
   /// Timeout for the first connection to the head; 0 waits forever.
   std::chrono::nanoseconds connect_timeout{0};

@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <filesystem>
+#include <functional>
 #include <optional>
 #include <set>
 #include <string>
@@ -31,6 +32,14 @@ struct host_entry {
   std::string place;
 };
 
+/// The term of a head that was elected.
+struct head_term {
+  /// 0 without an election.
+  int64_t number = 0;
+  /// Publishes the address that the head listens on; may be empty.
+  std::function<void(const endpoint&)> announce;
+};
+
 /// The configuration of a cluster run, as read from a hosts file.
 struct hosts_file {
   /// The head's listen address.
@@ -52,6 +61,9 @@ struct hosts_file {
   std::string program = "caps_runtime";
   /// Identity directory on the hosts; empty for the default.
   std::string remote_identity;
+
+  /// Set by the election, not by the file.
+  head_term term{};
 
   /// One warning per deprecated key in the file.
   std::vector<std::string> deprecations{};

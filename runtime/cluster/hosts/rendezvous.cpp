@@ -33,8 +33,8 @@ identity load_head_identity(const std::filesystem::path& folder) {
 }
 
 rendezvous::rendezvous(std::filesystem::path identity,
-                       const std::vector<host_entry>& hosts)
-  : identity_(std::move(identity)) {
+                       const std::vector<host_entry>& hosts, int64_t term)
+  : identity_(std::move(identity)), term_(term) {
   for (const auto& x : hosts)
     expected_.insert(x.name);
 }
@@ -55,6 +55,8 @@ connection_decision rendezvous::decide(const connection_request& x) {
     return refused(
       fmt::format("version mismatch: host {} runs {}, the head runs {}",
                   x.subject->name, version, version_text()));
+  if (x.request.value("term", term_) != term_)
+    return refused_temporarily(fmt::format("this head is in term {}", term_));
   return admit_host(x.subject->name, x);
 }
 

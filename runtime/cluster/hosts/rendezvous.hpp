@@ -35,8 +35,9 @@ class rendezvous {
 public:
   /// @param identity the head's identity directory, used to enroll new hosts
   /// @param hosts the expected hosts
+  /// @param term the head's term, or 0; hosts that expect another must wait
   rendezvous(std::filesystem::path identity,
-             const std::vector<host_entry>& hosts);
+             const std::vector<host_entry>& hosts, int64_t term = 0);
 
   /// Accepts or rejects a request to enroll, renew a certificate or join a run.
   connection_decision decide(const connection_request& x);
@@ -62,6 +63,7 @@ private:
                                  const connection_request& x);
 
   std::filesystem::path identity_;
+  int64_t term_;
   std::set<std::string> expected_;
   std::mutex mutex_;
   std::map<std::string, waiting_host> connected_;

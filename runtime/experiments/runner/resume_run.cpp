@@ -234,6 +234,7 @@ exit_code resume_run(const resume_options& options, const components& known) {
   reports.force = true;
   reports.origin = fmt::format("from the incomplete recording {}; {};",
                                file.path().string(), resume_point);
+  reports.log_level = options.log_level;
   reports.quiet = options.quiet;
   reports.json = options.json;
   reports.extra_observer = options.extra_observer;
@@ -255,7 +256,7 @@ exit_code resume_run(const resume_options& options, const components& known) {
     print("{}: {}\n", file.path().string(), resume_point);
   return run_and_report(plan, settings, reports, [&](run_observer& observer) {
     if (on_real_clock)
-      return training.run(reports.out, observer);
+      return training.run(reports.out, observer, options.metrics_port);
     return replay.emplace(file, plan, settings, spec).run(observer);
   });
 }

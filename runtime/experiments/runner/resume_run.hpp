@@ -19,6 +19,9 @@ struct resume_options : placement_options {
   std::vector<std::string> settings;
   /// Re-execute from the first event instead of restoring a run snapshot.
   bool from_start = false;
+  std::string log_level = "info";
+  /// Local port of the Prometheus endpoint, on the real clock.
+  std::optional<uint16_t> metrics_port;
   /// Receives the run's events and may cancel it; may be null.
   external_observer* extra_observer = nullptr;
 };

@@ -67,6 +67,7 @@ std::optional<hosts_file> hosts_of(const placement_options& options,
   deprecation_printer{options.quiet}.print(result.deprecations);
   if (options.head_only)
     result.head.reset();
+  result.term = options.term;
   return result;
 }
 

@@ -22,6 +22,8 @@ struct placement_options : scheduler_options {
   std::filesystem::path hosts;
   /// Place no nodes on the head's host.
   bool head_only = false;
+  /// Set if this head was elected; see `run_as_candidate`.
+  head_term term{};
 
   /// Whether this is a cluster run.
   bool on_hosts() const {

@@ -88,6 +88,19 @@ std::string etcd_cluster::url(const std::string& run, int ttl,
                      fmt::join(listed, ","), run, ttl, folder_.path());
 }
 
+void etcd_cluster::expire_lease(const std::string& run, int64_t term) const {
+  etcd_client client{parse_etcd_url(url(run, 2))};
+  auto name = fmt::format("/caps/{}/leader", run);
+  retry_etcd([&] {
+    auto range
+      = client.call("kv/range", {{"key", etcd_encode(name + '/')},
+                                 {"range_end", etcd_encode(name + '0')}});
+    for (const auto& x : range["kvs"])
+      if (etcd_integer(x, "create_revision") == term)
+        client.call("lease/revoke", {{"ID", x.at("lease")}});
+  });
+}
+
 void etcd_cluster::create_certificates(const std::string& address) const {
   auto script = fmt::format(R"(
     issue() {{

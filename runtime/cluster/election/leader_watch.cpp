@@ -1,0 +1,65 @@
+#include "runtime/cluster/election/leader_watch.hpp"
+
+#include "runtime/cluster/election/run_commit.hpp"
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <cstdio>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+constexpr std::chrono::milliseconds leader_poll_interval{500};
+
+} // namespace
+
+leader_watch::leader_watch(const etcd_url& url)
+  : election_(url),
+    thread_([this](const std::stop_token& stop) { follow(stop); }) {}
+
+election_view leader_watch::view() const {
+  std::lock_guard lock{mutex_};
+  return view_;
+}
+
+election_view leader_watch::await_head(const std::atomic<bool>* interrupted,
+                                       bool until_finished) const {
+  for (;; std::this_thread::sleep_for(leader_poll_interval / 10)) {
+    auto result = view();
+    if (result.head || (until_finished && result.finished)
+        || (interrupted != nullptr && *interrupted))
+      return result;
+  }
+}
+
+void leader_watch::follow(const std::stop_token& stop) {
+  for (auto warned = false; !stop.stop_requested();) {
+    try {
+      refresh();
+      warned = false;
+    } catch (const std::exception& e) {
+      if (!std::exchange(warned, true))
+        std::fputs(fmt::format("warning: {}\n", e.what()).c_str(), stderr);
+    }
+    std::this_thread::sleep_for(leader_poll_interval);
+  }
+}
+
+void leader_watch::refresh() {
+  election_view next{view().term, std::nullopt};
+  auto leader = election_.leader().value_or(elected_leader{});
+  if (leader.term >= next.term) {
+    next.term = leader.term;
+    if (!leader.value.empty())
+      next.head = parse_endpoint(leader.value, "the leader's address in etcd");
+  }
+  if (!next.head)
+    next.finished = parse_run_commit(election_.committed()).outcome.has_value();
+  std::lock_guard lock{mutex_};
+  view_ = std::move(next);
+}
+
+} // namespace caps

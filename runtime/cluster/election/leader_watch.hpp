@@ -1,0 +1,49 @@
+#pragma once
+
+#include "runtime/cluster/election/leader_election.hpp"
+
+#include <atomic>
+#include <cstdint>
+#include <mutex>
+#include <optional>
+#include <thread>
+
+namespace caps {
+
+/// What an agent knows about the election of its head.
+struct election_view {
+  /// The highest term seen so far.
+  int64_t term = 0;
+  /// The address of that term's leader, while it leads and listens.
+  std::optional<endpoint> head;
+  /// Whether a leader has committed the outcome of the run.
+  bool finished = false;
+};
+
+/// Follows an election from a thread, so that readers never wait for etcd.
+/// While etcd is unavailable, it keeps its last view and warns on standard
+/// error.
+class leader_watch {
+public:
+  /// @throws input_error if a certificate or key cannot be loaded
+  explicit leader_watch(const etcd_url& url);
+
+  election_view view() const;
+
+  /// Blocks until the view has a head, `interrupted` is set or, with
+  /// `until_finished`, the run has finished.
+  /// @param interrupted may be null
+  election_view await_head(const std::atomic<bool>* interrupted,
+                           bool until_finished) const;
+
+private:
+  void follow(const std::stop_token& stop);
+  void refresh();
+
+  leader_election election_;
+  mutable std::mutex mutex_;
+  election_view view_;
+  std::jthread thread_;
+};
+
+} // namespace caps

@@ -1,0 +1,31 @@
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+
+namespace caps {
+
+// The output directory of a run with head failover, on shared storage:
+//
+//     term-N/  the results written by the leader of term N
+//     final    a symbolic link to the term that finished the run
+
+std::filesystem::path term_directory(const std::filesystem::path& out,
+                                     int64_t term);
+
+/// Copies a deposed leader's directory to the new directory `to`, without
+/// taking locks. Starts over if a file changes meanwhile, so that the copy is a
+/// state that a crash could have left.
+/// @throws error if the copy fails or the files keep changing
+void copy_term_directory(const std::filesystem::path& from,
+                         const std::filesystem::path& to);
+
+/// Flushes the file system of `folder`. Syncing each file instead would release
+/// this process's locks on the recording.
+/// @throws error on failure
+void sync_term_directory(const std::filesystem::path& folder);
+
+/// Creates the link `final` unless it exists.
+void link_final_term(const std::filesystem::path& out, int64_t term);
+
+} // namespace caps
