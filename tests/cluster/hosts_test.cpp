@@ -528,7 +528,7 @@ TEST_CASE("a run whose head was killed resumes on other hosts", "[hosts]") {
   hosts.add("c");
   settings.emplace_back("--head-only");
   auto run = hosts.start(settings);
-  REQUIRE(wait_for_log(hosts / "out", "node 0 finished epoch 20"));
+  REQUIRE(wait_for_log(hosts / "out", "node 0 finished step 100,"));
   run->send_signal(SIGKILL);
   run->wait();
   // The head's directory has none of the hosts' recording shards.
