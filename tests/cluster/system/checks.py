@@ -1,0 +1,95 @@
+"""Invariants of a run under faults. Each check yields its violations as text."""
+
+import contextlib
+import sqlite3
+from collections import defaultdict
+
+from cluster import caps_runtime, read_summary
+
+ACCURACY_TOLERANCE = 0.03
+
+
+def query(results, sql):
+    uri = f"{(results / 'run.caps').as_uri()}?mode=ro"
+    with contextlib.closing(sqlite3.connect(uri, uri=True)) as recording:
+        recording.row_factory = sqlite3.Row
+        return recording.execute(sql).fetchall()
+
+
+def check_termination(outcome):
+    """All faults heal, so the run must finish, if necessary by being resumed."""
+    if outcome.hung:
+        yield f"hang: no evaluation for {outcome.longest_stall:.0f} s"
+    elif outcome.exit_codes[-1] != 0:
+        yield f"unfinished: the head's exit codes are {outcome.exit_codes}"
+
+
+def check_delivered_once(results):
+    """No incarnation of a node handles a message or computes a step twice."""
+    seen = defaultdict(set)
+    for x in query(results, "SELECT * FROM event ORDER BY sequence"):
+        node = x["destination"]
+        if x["kind"] == "start":
+            seen[node].clear()
+            continue
+        if x["kind"] == "gradient_ready":
+            what = f"its step {x['step']}"
+        elif x["bytes"] > 0 and x["source"] >= 0:
+            what = f"message {x['message']} of node {x['source']}"
+        else:
+            continue
+        if what in seen[node]:
+            yield f"duplicate: node {node} repeats {what} in event {x['sequence']}"
+        seen[node].add(what)
+
+
+def check_applied_once(results):
+    """No server applies a gradient twice, even if it restarts and the worker resends."""
+    histories = defaultdict(dict)
+    sql = "SELECT * FROM event WHERE kind = 'gradient' AND state NOT NULL ORDER BY sequence"
+    for x in query(results, sql):
+        server, version = x["destination"], x["node_step"]
+        # A restarted server loses the updates after the version that it recovers.
+        history = {k: v for k, v in histories[server].items() if v < version}
+        what = f"step {x['step']} of worker {x['source']} at version {x['version']}"
+        if what in history:
+            yield f"duplicate: server {server} applies {what} again in event {x['sequence']}"
+        histories[server] = {**history, what: version}
+
+
+def check_replay(results):
+    replay = caps_runtime(results, "replay", "--verify", "run.caps", check=False)
+    if replay.returncode != 0:
+        yield f"replay: {replay.stdout.strip()}"
+
+
+def check_accuracy(results, undisturbed):
+    """A run whose accuracy has suffered must not have the status `ok`."""
+    summary = read_summary(results)
+    found, expected = summary["mean_test_acc"], read_summary(undisturbed)["mean_test_acc"]
+    if summary["status"] == "ok" and found < expected - ACCURACY_TOLERANCE:
+        yield f"accuracy: {found:.1%} instead of {expected:.1%}, but the status is ok"
+
+
+def check_same_weights(results, undisturbed):
+    """Holds for a synchronous protocol if no message was lost."""
+    for file in sorted(undisturbed.glob("*.safetensors")):
+        found = results / file.name
+        if not found.exists() or found.read_bytes() != file.read_bytes():
+            yield f"weights: {file.name} differs from the undisturbed run"
+
+
+def violations(outcome, undisturbed):
+    """Returns the violations of the invariants that hold under every schedule."""
+    if found := list(check_termination(outcome)):
+        return found
+    results = outcome.results
+    found = list(check_accuracy(results, undisturbed))
+    if not (results / "run.caps").exists():
+        return [*found, "replay: the run has no run.caps"]
+    return [
+        *found,
+        *check_delivered_once(results),
+        *check_applied_once(results),
+        *check_replay(results),
+    ]

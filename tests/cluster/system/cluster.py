@@ -1,0 +1,187 @@
+"""Runs a scenario on five hosts while a schedule injects faults."""
+
+import json
+import os
+import subprocess
+import time
+from dataclasses import dataclass, field
+from os.path import getmtime
+from pathlib import Path
+
+from network import Network, process_tree
+
+HEAD = "h0"
+HOSTS = [HEAD, "h1", "h2", "h3", "h4"]
+ADDRESS = f"{HEAD}:7470"
+
+# Selects from a service's process tree. The service is the head or the `join` agent.
+ROLES = {"service": slice(1), "worker": slice(1, None), "host": slice(None)}
+TARGETS = [(host, role) for host in HOSTS for role in ROLES]
+
+SCENARIO = Path(__file__).resolve().with_name("scenario.toml")
+
+
+def program():
+    return os.path.abspath(os.environ["CAPS_RUNTIME"])
+
+
+def caps_runtime(directory, *arguments, check=True):
+    """Runs the program outside the namespaces."""
+    return subprocess.run(
+        [program(), *arguments],
+        cwd=directory,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        text=True,
+        timeout=120,
+        check=check,
+    )
+
+
+def scenario_arguments(settings):
+    return [f"--scenario={SCENARIO}", "--threads=1", *(f"--set={x}" for x in settings)]
+
+
+def read_summary(results):
+    path = results / "summary.json"
+    return json.loads(path.read_text()) if path.exists() else {}
+
+
+def simulate(directory, settings):
+    """Runs the scenario undisturbed on the virtual clock and returns its results."""
+    caps_runtime(directory, *scenario_arguments(settings), "--out=undisturbed")
+    return directory / "undisturbed"
+
+
+class Service:
+    """A host's long-running program, restarted as a service manager would."""
+
+    def __init__(self, network, host, command, restart_command):
+        self._start = lambda command: network.start(host, *command, log=f"{host}.log")
+        self._restart_command = restart_command
+        self._restart_at = 0
+        self.process = self._start(command)
+
+    def delay_restart(self, seconds):
+        self._restart_at = max(self._restart_at, time.monotonic() + seconds)
+
+    def restart_if_exited(self):
+        if self.process.poll() is not None and time.monotonic() >= self._restart_at:
+            self.process = self._start(self._restart_command)
+            self.delay_restart(3)
+
+
+@dataclass
+class Outcome:
+    results: Path
+    exit_codes: list = field(default_factory=list)  # of each head; negative if killed
+    hung: bool = False
+    merged_manually: bool = False
+    seconds: float = 0  # from the start of training to the last evaluation
+    longest_stall: float = 0  # between two evaluations
+
+
+class Cluster:
+    """The head and four agents. A head that fails or is killed is resumed."""
+
+    def __init__(self, network, settings):
+        self.network = network
+        self.outcome = Outcome(network.directory / "out")
+        self.services = {}
+        self._counted_head = None
+        directory = network.directory
+        caps_runtime(directory, "cluster", "init", "cluster", "--name", HEAD)
+        hosts_file = f'listen = "{ADDRESS}"\n'
+        for host in HOSTS[1:]:
+            hosts_file += f'[[host]]\nname = "{host}"\n'
+            self._add_agent(host)
+        (directory / "hosts.toml").write_text(hosts_file)
+        self.services[HEAD] = Service(
+            network,
+            HEAD,
+            [program(), *scenario_arguments(settings), "--hosts=hosts.toml", "--out=out"],
+            [program(), "resume", "out", "--hosts=hosts.toml", "--threads=1"],
+        )
+
+    def _add_agent(self, host):
+        home = self.network.directory / host
+        home.mkdir()
+        token = self.network.run(HEAD, program(), "cluster", "add", host, "--identity=cluster")
+        (home / "token").touch(0o600)
+        (home / "token").write_text(token)
+        join = [program(), "join", ADDRESS, "--threads=1"]
+        join += [f"--identity={host}/identity", f"--recordings={host}"]
+        first = [*join, f"--token-file={host}/token"]
+        self.services[host] = Service(self.network, host, first, join)
+
+    def processes(self, host, role):
+        return process_tree(self.services[host].process)[ROLES[role]]
+
+    def wait_for_training(self):
+        log = self.outcome.results / "log.txt"
+        deadline = time.monotonic() + 120
+        while not (log.exists() and "all nodes start" in log.read_text()):
+            if self.services[HEAD].process.poll() is not None or time.monotonic() > deadline:
+                raise RuntimeError(f"training did not start; see {self.network.directory}")
+            time.sleep(0.05)
+
+    def supervise(self):
+        """Restarts the services that have exited. Returns whether the run is over."""
+        head = self.services[HEAD].process
+        codes = self.outcome.exit_codes
+        if head.poll() is not None and head is not self._counted_head:
+            self._counted_head = head
+            codes.append(head.returncode)
+            # Exit code 5 is a lost node or a timeout, which a retry can overcome.
+            if head.returncode not in (5, -9) or codes.count(5) > 3:
+                return True
+        for service in self.services.values():
+            service.restart_if_exited()
+        return False
+
+    def progress(self):
+        """Returns a value that changes with every evaluation."""
+        try:
+            return (self.outcome.results / "metrics.csv").read_text().splitlines()[1:][-1]
+        except (FileNotFoundError, IndexError):
+            return None
+
+
+def merge_leftover_shards(directory):
+    """Does what the head asks for if a host was unreachable at the end of the run."""
+    collected = sorted(directory.glob("out/part-*.caps"))
+    if not collected:
+        return False
+    latest = {x.name.split("-", 1)[1]: x for x in sorted(directory.glob("h?/*.caps"), key=getmtime)}
+    shards = {**latest, **{x.name: x for x in collected}}
+    caps_runtime(directory, "merge", *shards.values(), "--out=merged.caps")
+    (directory / "merged.caps").replace(directory / "out/run.caps")
+    return True
+
+
+def run(directory, settings, schedule, stall_limit=90):
+    """Returns the `Outcome`. A run hangs if it has no evaluation for `stall_limit` seconds."""
+    actions = [(x.at, x.inject) for x in schedule] + [(x.at + x.duration, x.heal) for x in schedule]
+    actions.sort(key=lambda x: x[0])
+    with Network(HOSTS, directory) as network, open(directory / "faults.log", "w", 1) as log:
+        cluster = Cluster(network, settings)
+        outcome = cluster.outcome
+        cluster.wait_for_training()
+        start = time.monotonic()
+        seen = {None}
+        while not outcome.hung and not cluster.supervise():
+            now = time.monotonic() - start
+            while actions and actions[0][0] <= now:
+                action = actions.pop(0)[1]
+                print(time.strftime("%T"), action.__name__, action.__self__, file=log)
+                action(cluster)
+            stall = now - outcome.seconds
+            outcome.longest_stall = max(outcome.longest_stall, stall)
+            outcome.hung = stall > stall_limit
+            if (progress := cluster.progress()) not in seen:
+                seen.add(progress)
+                outcome.seconds = now
+            time.sleep(0.1)
+    if outcome.exit_codes[-1:] == [0]:
+        outcome.merged_manually = merge_leftover_shards(directory)
+    return outcome

@@ -1,0 +1,125 @@
+"""Trains on five hosts under network and process faults."""
+
+import struct
+
+import numpy
+import pytest
+from numpy.linalg import norm
+
+import checks
+import cluster
+from cluster import HOSTS
+from faults import Kill, Partition, Pause, Reset
+from run_schedules import STEPS, protocol_settings, run_seed
+
+pytestmark = pytest.mark.usefixtures("namespaces")
+
+# A failure timeout that a busy machine does not reach.
+SHORT_RUN = ["training.epochs=5", "membership.failure_timeout=4s"]
+RESETS = [Reset(1 + i / 2, 0, host, HOSTS) for i, host in enumerate(HOSTS)]
+
+
+def known_failure(reason):
+    return pytest.mark.xfail(reason=reason, raises=AssertionError, strict=True)
+
+
+def others(*hosts):
+    return [x for x in HOSTS if x not in hosts]
+
+
+@pytest.mark.parametrize("seed", range(5))
+def test_random_schedule(tmp_path, seed):
+    report = run_seed(tmp_path, seed)
+    print(report)
+    assert not report.violations
+
+
+def test_killed_head_is_resumed(tmp_path):
+    outcome = cluster.run(tmp_path, SHORT_RUN, [Kill(3.5, 0, cluster.HEAD, "host")])
+    assert outcome.exit_codes == [-9, 0]
+    assert not checks.violations(outcome, cluster.simulate(tmp_path, SHORT_RUN))
+
+
+def test_resets_change_no_bit(tmp_path):
+    outcome = cluster.run(tmp_path, SHORT_RUN, RESETS)
+    undisturbed = cluster.simulate(tmp_path, SHORT_RUN)
+    assert "reconnected" in (tmp_path / "h1.log").read_text()
+    assert cluster.read_summary(outcome.results)["status"] == "ok"
+    assert not checks.violations(outcome, undisturbed)
+    assert not list(checks.check_same_weights(outcome.results, undisturbed))
+
+
+@known_failure("a restarted process dials each peer only once")
+def test_host_reaches_a_peer_that_was_cut_off_while_it_restarted(tmp_path):
+    settings = ["membership.failure_timeout=4s", "communication.timeout=2s"]
+    schedule = [Partition(1, 10, ["h2"], ["h1"]), Kill(1.5, 0, "h2", "worker")]
+    results = cluster.run(tmp_path, settings, schedule).results
+    sql = "SELECT max(step) FROM event WHERE source = 1 AND destination = 2"
+    assert checks.query(results, sql)[0][0] >= STEPS - 1
+
+
+class RefuseConnections(Partition):
+    def match(self):
+        return "tcp flags syn"
+
+
+def test_resets_change_bits_without_reconnection(tmp_path):
+    schedule = [RefuseConnections(0.5, 8, ["h2"], others("h2")), *RESETS]
+    outcome = cluster.run(tmp_path, SHORT_RUN, schedule)
+    assert list(checks.check_same_weights(outcome.results, cluster.simulate(tmp_path, SHORT_RUN)))
+
+
+def test_hang_is_detected(tmp_path):
+    outcome = cluster.run(tmp_path, SHORT_RUN, [Pause(1, 1000, cluster.HEAD, "host")], 3)
+    assert next(checks.check_termination(outcome)).startswith("hang")
+
+
+def mean_weights(results):
+    """Returns the mean of the nodes' final float32 parameters."""
+    nodes = []
+    for file in results.glob("*.safetensors"):
+        content = file.read_bytes()
+        (header_size,) = struct.unpack_from("<Q", content)
+        nodes.append(numpy.frombuffer(content, "<f4", offset=8 + header_size))
+    assert len(nodes) == len(HOSTS)
+    return numpy.mean(nodes, axis=0)
+
+
+@pytest.mark.parametrize(
+    ("partition", "max_missed"),
+    [
+        pytest.param(Partition(0, 2, ["h2"], others("h2")), 3, id="brief"),
+        pytest.param(Partition(0, 5, ["h2"], ["h3"]), 1000, id="late_messages"),
+        pytest.param(
+            Partition(0, 5, ["h2"], ["h3"]),
+            3,
+            id="dropped_neighbor",
+            marks=known_failure("substitutes for late messages restore only the weight"),
+        ),
+        pytest.param(
+            Partition(0, 6, ["h2"], others("h2")),
+            3,
+            id="eviction",
+            marks=known_failure("a view resets the weights, and the evicted mass is lost"),
+        ),
+    ],
+)
+def test_push_sum_conserves_mass(tmp_path, partition, max_missed):
+    """Without learning, the nodes must converge to the mean of their initial weights."""
+    settings = [
+        *protocol_settings("push_sum"),
+        # A directed ring mixes slowly, so the partition precedes consensus.
+        "topology.kind=edges",
+        "topology.edges=[0, 1, 1, 2, 2, 3, 3, 4, 4, 0]",
+        "optimizer.lr=0",
+        "model.shared_init=false",
+        "communication.timeout=1s",
+        f"communication.max_missed={max_missed}",
+        "membership.failure_timeout=4s",
+        "training.epochs=12",
+    ]
+    outcome = cluster.run(tmp_path, settings, [partition])
+    expected = mean_weights(cluster.simulate(tmp_path, settings))
+    shift = norm(mean_weights(outcome.results) - expected) / norm(expected)
+    print(f"the mean shifted by {shift:.2%}", cluster.read_summary(outcome.results)["status"])
+    assert shift < 1e-4
