@@ -29,3 +29,5 @@ caps_test(PROGRAM tests_cluster FILE network_test.cpp TIMEOUT 300)
 caps_test(PROGRAM tests_cluster FILE recorded_hosts_test.cpp TIMEOUT 300)
 set_tests_properties(cluster.hosts cluster.network cluster.recorded_hosts PROPERTIES
   RESOURCE_LOCK network)
+
+add_subdirectory(system)

@@ -1,0 +1,27 @@
+# Long tests on hosts in network namespaces; see README.md.
+
+# caps_system_test(name python): runs test_<name>.py as cluster.<name>.
+function(caps_system_test name python)
+  add_test(NAME cluster.${name}
+    COMMAND ${python} -m pytest -rsxP ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py)
+  set_tests_properties(cluster.${name} PROPERTIES
+    LABELS "cluster;long" SKIP_REGULAR_EXPRESSION "SKIPPED .* namespaces")
+  caps_test_timeout(cluster.${name} 1800)
+  caps_set_test_environment(cluster.${name})
+  set_property(TEST cluster.${name} APPEND PROPERTY ENVIRONMENT_MODIFICATION
+    CAPS_RUNTIME=set:$<TARGET_FILE:caps_runtime_program>)
+endfunction()
+
+foreach(name checks faults schedulers)
+  caps_system_test(${name} ${CAPS_TEST_PYTHON})
+endforeach()
+
+set(venv ${caps_test_venv}-kubernetes)
+add_test(NAME cluster.kubernetes_venv
+  COMMAND bash ${PROJECT_SOURCE_DIR}/tests/runtime/python/make_venv.sh ${CAPS_TEST_PYTHON}
+    ${venv} ${CMAKE_CURRENT_SOURCE_DIR}/requirements.txt --system-site-packages)
+set_tests_properties(cluster.kubernetes_venv PROPERTIES
+  LABELS "cluster;long" FIXTURES_SETUP kubernetes_venv)
+caps_test_timeout(cluster.kubernetes_venv 600)
+caps_system_test(kubernetes ${venv}/bin/python)
+set_tests_properties(cluster.kubernetes PROPERTIES FIXTURES_REQUIRED kubernetes_venv)
