@@ -2,6 +2,7 @@
 
 import json
 import os
+import signal
 import subprocess
 import time
 from dataclasses import dataclass, field
@@ -17,6 +18,10 @@ ADDRESS = f"{HEAD}:7470"
 # Selects from a service's process tree. The service is the head or the `join` agent.
 ROLES = {"service": slice(1), "worker": slice(1, None), "host": slice(None)}
 TARGETS = [(host, role) for host in HOSTS for role in ROLES]
+
+# Exit codes after which the head is resumed.
+LOST = 5
+KILLED = 128 + signal.SIGKILL
 
 SCENARIO = Path(__file__).resolve().with_name("scenario.toml")
 
@@ -74,7 +79,7 @@ class Service:
 @dataclass
 class Outcome:
     results: Path
-    exit_codes: list = field(default_factory=list)  # of each head; negative if killed
+    exit_codes: list = field(default_factory=list)  # of each head
     hung: bool = False
     merged_manually: bool = False
     seconds: float = 0  # from the start of training to the last evaluation
@@ -132,8 +137,7 @@ class Cluster:
         if head.poll() is not None and head is not self._counted_head:
             self._counted_head = head
             codes.append(head.returncode)
-            # Exit code 5 is a lost node or a timeout, which a retry can overcome.
-            if head.returncode not in (5, -9) or codes.count(5) > 3:
+            if head.returncode not in (LOST, KILLED) or codes.count(LOST) > 3:
                 return True
         for service in self.services.values():
             service.restart_if_exited()

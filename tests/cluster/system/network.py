@@ -6,7 +6,6 @@ every process and namespace of the network.
 """
 
 import contextlib
-import signal
 import subprocess
 from pathlib import Path
 
@@ -45,7 +44,7 @@ def process_tree(process):
     """Returns the program that `Network.start` started, then its descendants."""
     if process.poll() is not None:
         return []
-    return psutil.Process(process.pid).children(recursive=True)
+    return psutil.Process(process.pid).children(recursive=True)[1:]
 
 
 def send_signal(processes, number):
@@ -74,17 +73,17 @@ class Network(contextlib.AbstractContextManager):
     def __exit__(self, *_):
         self._init.stdin.close()
         for process in self._started:
-            # nsenter stops together with a paused child, and must run to reap it.
-            process.send_signal(signal.SIGCONT)
             process.wait()
         self._init.wait()
         self._init.stdout.close()
 
     def start(self, host, *command, log):
         """Starts a command and appends its output to the file `log`."""
+        # nsenter suspends itself if its child is paused, so a shell runs between them.
+        shell = ["sh", "-c", '"$@"; exit', "sh"]
         with open(self.directory / log, "a") as output:
             process = subprocess.Popen(
-                [*self._enter(host), *command],
+                [*self._enter(host), *shell, *command],
                 stdin=subprocess.DEVNULL,
                 stdout=output,
                 stderr=output,

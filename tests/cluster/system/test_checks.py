@@ -67,4 +67,4 @@ def test_low_accuracy(results, undisturbed, status, count):
 
 
 def test_unfinished_run(results):
-    assert list(checks.check_termination(cluster.Outcome(results, exit_codes=[-9, 2])))
+    assert list(checks.check_termination(cluster.Outcome(results, exit_codes=[cluster.KILLED, 2])))

@@ -36,7 +36,7 @@ def test_random_schedule(tmp_path, seed):
 
 def test_killed_head_is_resumed(tmp_path):
     outcome = cluster.run(tmp_path, SHORT_RUN, [Kill(3.5, 0, cluster.HEAD, "host")])
-    assert outcome.exit_codes == [-9, 0]
+    assert outcome.exit_codes == [cluster.KILLED, 0]
     assert not checks.violations(outcome, cluster.simulate(tmp_path, SHORT_RUN))
 
 
