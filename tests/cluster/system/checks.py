@@ -6,7 +6,8 @@ from collections import defaultdict
 
 from cluster import caps_runtime, read_summary
 
-ACCURACY_TOLERANCE = 0.03
+# The timing alone moves the accuracy of async_sgd by up to three points.
+ACCURACY_TOLERANCE = 0.05
 
 
 def query(results, sql):

@@ -1,5 +1,6 @@
 """Runs a scenario on five hosts while a schedule injects faults."""
 
+import csv
 import json
 import os
 import signal
@@ -50,6 +51,13 @@ def scenario_arguments(settings):
 def read_summary(results):
     path = results / "summary.json"
     return json.loads(path.read_text()) if path.exists() else {}
+
+
+def read_metrics(results):
+    try:
+        return list(csv.DictReader((results / "metrics.csv").read_text().splitlines()))
+    except FileNotFoundError:  # `resume` is replacing the file
+        return []
 
 
 def simulate(directory, settings):
@@ -144,11 +152,8 @@ class Cluster:
         return False
 
     def progress(self):
-        """Returns a value that changes with every evaluation."""
-        try:
-            return (self.outcome.results / "metrics.csv").read_text().splitlines()[1:][-1]
-        except (FileNotFoundError, IndexError):
-            return None
+        """Returns the evaluations so far, as (node, epoch) pairs."""
+        return {(x["node"], x["epoch"]) for x in read_metrics(self.outcome.results)}
 
 
 def merge_leftover_shards(directory):
@@ -172,7 +177,7 @@ def run(directory, settings, schedule, stall_limit=90):
         outcome = cluster.outcome
         cluster.wait_for_training()
         start = time.monotonic()
-        seen = {None}
+        seen = set()
         while not outcome.hung and not cluster.supervise():
             now = time.monotonic() - start
             while actions and actions[0][0] <= now:
@@ -182,8 +187,8 @@ def run(directory, settings, schedule, stall_limit=90):
             stall = now - outcome.seconds
             outcome.longest_stall = max(outcome.longest_stall, stall)
             outcome.hung = stall > stall_limit
-            if (progress := cluster.progress()) not in seen:
-                seen.add(progress)
+            if new := cluster.progress() - seen:
+                seen |= new
                 outcome.seconds = now
             time.sleep(0.1)
     if outcome.exit_codes[-1:] == [0]:

@@ -26,8 +26,8 @@ PROTOCOLS = {
     "async_sgd": WITH_SERVER,
 }
 # As in scenario.toml.
-STEPS = 200
-STEP_SECONDS = 0.1
+SAMPLES = 20 * 3200
+SECONDS = 20
 
 
 def protocol_settings(protocol):
@@ -57,16 +57,17 @@ class Report:
 
 
 def goodput(outcome):
-    """Returns the fraction of node time spent on the steps that the recording kept."""
-    sql = "SELECT count(*), count(DISTINCT destination) FROM event WHERE kind = 'gradient_ready'"
-    steps, nodes = checks.query(outcome.results, sql)[0]
-    return steps * STEP_SECONDS / (nodes * outcome.seconds)
+    """Returns the training throughput relative to nodes that never wait or lose a step."""
+    # A server's rows include the samples of its workers, which are not evaluated.
+    rows = [x for x in cluster.read_metrics(outcome.results) if x["test_loss"]]
+    samples = sum(int(x["train_samples"] or 0) for x in rows)
+    return samples / outcome.seconds / (SAMPLES / SECONDS)
 
 
 def run_seed(directory, seed, kinds=faults.KINDS, targets=cluster.TARGETS):
     protocol = list(PROTOCOLS)[seed % len(PROTOCOLS)]
     settings = protocol_settings(protocol)
-    schedule = faults.random_schedule(seed, cluster.HOSTS, targets, STEPS * STEP_SECONDS, kinds)
+    schedule = faults.random_schedule(seed, cluster.HOSTS, targets, SECONDS, kinds)
     undisturbed = cluster.simulate(directory, settings)
     outcome = cluster.run(directory, settings, schedule)
     report = Report(seed, protocol, outcome, checks.violations(outcome, undisturbed))
@@ -74,8 +75,7 @@ def run_seed(directory, seed, kinds=faults.KINDS, targets=cluster.TARGETS):
         summary, expected = map(cluster.read_summary, (outcome.results, undisturbed))
         report.status = summary["status"]
         report.accuracy_change = summary["mean_test_acc"] - expected["mean_test_acc"]
-        if (outcome.results / "run.caps").exists():
-            report.goodput = goodput(outcome)
+        report.goodput = goodput(outcome)
     return report
 
 

@@ -130,7 +130,7 @@ def test_slurm_requeue_resumes(slurm):
     slurm.run("scontrol", "update", f"JobId={job}", "StartTime=now")
     slurm.wait_for_success(job)
     assert slurm.show(job)["Restarts"] == "1"
-    assert (slurm.directory / "job.log").read_text().count("epoch 1/8") == 1
+    assert "resuming from the run snapshot" in log.read_text()
     assert_matches_simulation(slurm.directory, results)
 
 
