@@ -742,6 +742,7 @@ void node::handle_view(const node_view& x) {
       if (x.begins) // earlier views are obsolete
         views_.clear();
       views_.add(x);
+      entered_ = true;
       if (x.begins)
         stalls_.awaits_state(now());
       if (x.begins && x.donor == no_node)
@@ -817,6 +818,13 @@ void node::receive_in_view(const observed_message& x) {
   if (x.origin.stamp.source == id()) { // a timer
     if (phase_ == phase::training)
       handle(x);
+    return;
+  }
+  // Between processes, a neighbor's message may overtake the admitting view.
+  auto sent_in = x.origin.stamp.sequence / view_tracker::sequences_per_view;
+  if (phase_ == phase::offline
+      && !views_.knows(static_cast<int64_t>(sent_in))) {
+    deferred_.push_back(x);
     return;
   }
   if (x.content.match_elements<state_transfer>()) {

@@ -285,12 +285,12 @@ TEST_CASE("a lost host rejoins", "[hosts]") {
                           "evaluation.mean_model=false"});
   REQUIRE(wait_for_start(hosts));
   auto logged = [&](const std::string& text) {
-    return wait_until(
-      [&] {
-        return read_text(hosts / "out" / "log.txt").find(text)
-               != std::string::npos;
-      },
-      60s);
+    auto log = [&] { return read_text(hosts / "out" / "log.txt"); };
+    if (wait_until([&] { return log().find(text) != std::string::npos; }, 60s))
+      return true;
+    UNSCOPED_INFO(hosts.output_of("b")
+                  << hosts.output_of("c") << log().substr(0, 4000));
+    return false;
   };
   SECTION("only the worker process is killed") {
     kill(children_of(hosts.pid_of("b")).front(), SIGKILL);

@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import select
 import signal
 import sqlite3
 import subprocess
@@ -90,8 +91,8 @@ def wait_for_snapshots(sandbox, run, processes, count=2):
 
 
 def workers_of(run):
-    found = subprocess.check_output(["pgrep", "-P", str(run.pid), "caps_runtime"])
-    return [int(x) for x in found.split()]
+    found = subprocess.run(["pgrep", "-P", str(run.pid), "caps_runtime"], capture_output=True)
+    return [int(x) for x in found.stdout.split()]
 
 
 @contextlib.contextmanager
@@ -101,8 +102,12 @@ def running(sandbox, *arguments):
         try:
             yield run
         finally:
+            workers = [os.pidfd_open(x) for x in workers_of(run)]
             run.kill()
             run.communicate()
+            for worker in workers:
+                select.select([worker], [], [], 60)
+                os.close(worker)
 
 
 def in_processes(settings):

@@ -8,10 +8,9 @@
 #include "tests/runtime/support/program.hpp"
 #include "tests/runtime/support/recorded_run.hpp"
 
-#include <nlohmann/json.hpp>
-
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <nlohmann/json.hpp>
 
 #include <csignal>
 #include <set>
@@ -195,7 +194,6 @@ TEST_CASE("resuming from any event reproduces the uninterrupted run",
   cli_sandbox sandbox{some_epochs};
   make_reference_run(sandbox, settings);
   auto events = events_in(sandbox / "whole/run.caps");
-  auto is_elastic = settings[1] == "membership.elastic=true";
   for (auto tenths : {0, 3, 7, 10}) {
     auto last = events * tenths / 10;
     INFO(last << " of " << events);
@@ -205,9 +203,9 @@ TEST_CASE("resuming from any event reproduces the uninterrupted run",
     INFO(got.err);
     REQUIRE(got.code == 0);
     auto resumes = contains("resuming from the run snapshot after event");
-    if (tenths >= 7 && !is_elastic)
+    if (tenths >= 7)
       CHECK_THAT(got.out, resumes);
-    else if (tenths == 0 || is_elastic)
+    else if (tenths == 0)
       CHECK_THAT(got.out, contains("restarting from the beginning"));
     check_same(sandbox / "whole", sandbox / "out");
   }
