@@ -25,6 +25,18 @@ def check_termination(outcome):
         yield f"unfinished: the head's exit codes are {outcome.exit_codes}"
 
 
+def check_elections(outcome):
+    """Each term has one leader, and the results are not those of a deposed leader."""
+    terms = [term for term, _ in outcome.elections]
+    if len(set(terms)) < len(terms):
+        yield f"elections: a term has two leaders: {sorted(outcome.elections)}"
+    final = outcome.results.resolve()
+    # The leader of a later term has a directory only if it found the run unfinished.
+    started = [x for x in terms if (final.parent / f"term-{x}").exists()]
+    if started and final.name != f"term-{max(started)}":
+        yield f"elections: {final.name} finished the run after term {max(started)} had started"
+
+
 def check_delivered_once(results):
     """No incarnation of a node handles a message or computes a step twice."""
     seen = defaultdict(set)
@@ -85,7 +97,7 @@ def violations(outcome, undisturbed):
     if found := list(check_termination(outcome)):
         return found
     results = outcome.results
-    found = list(check_accuracy(results, undisturbed))
+    found = [*check_elections(outcome), *check_accuracy(results, undisturbed)]
     if not (results / "run.caps").exists():
         return [*found, "replay: the run has no run.caps"]
     return [

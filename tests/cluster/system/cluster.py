@@ -3,6 +3,7 @@
 import csv
 import json
 import os
+import re
 import signal
 import subprocess
 import time
@@ -14,11 +15,10 @@ from network import Network, process_tree
 
 HEAD = "h0"
 HOSTS = [HEAD, "h1", "h2", "h3", "h4"]
-ADDRESS = f"{HEAD}:7470"
+HOSTS_FILE = "--hosts=hosts.toml"
 
 # Selects from a service's process tree. The service is the head or the `join` agent.
 ROLES = {"service": slice(1), "worker": slice(1, None), "host": slice(None)}
-TARGETS = [(host, role) for host in HOSTS for role in ROLES]
 
 # Exit codes after which the head is resumed.
 LOST = 5
@@ -78,8 +78,8 @@ class Service:
     def delay_restart(self, seconds):
         self._restart_at = max(self._restart_at, time.monotonic() + seconds)
 
-    def restart_if_exited(self):
-        if self.process.poll() is not None and time.monotonic() >= self._restart_at:
+    def restart_if_due(self):
+        if time.monotonic() >= self._restart_at:
             self.process = self._start(self._restart_command)
             self.delay_restart(3)
 
@@ -87,6 +87,7 @@ class Service:
 @dataclass
 class Outcome:
     results: Path
+    elections: list = field(default_factory=list)
     exit_codes: list = field(default_factory=list)  # of each head
     hung: bool = False
     merged_manually: bool = False
@@ -97,24 +98,28 @@ class Outcome:
 class Cluster:
     """The head and four agents. A head that fails or is killed is resumed."""
 
+    hosts = HOSTS
+    heads = (HEAD,)
+    targets = tuple((host, role) for host in HOSTS for role in ROLES)
+    head_argument = f"{HEAD}:7470"
+    results = "out"
+
     def __init__(self, network, settings):
         self.network = network
-        self.outcome = Outcome(network.directory / "out")
+        self.outcome = Outcome(network.directory / self.results)
         self.services = {}
-        self._counted_head = None
-        directory = network.directory
-        caps_runtime(directory, "cluster", "init", "cluster", "--name", HEAD)
-        hosts_file = f'listen = "{ADDRESS}"\n'
+        self._exited_heads = set()
+        caps_runtime(network.directory, "cluster", "init", "cluster", "--name", HEAD)
+        hosts_file = 'listen = "0.0.0.0:7470"\n'
         for host in HOSTS[1:]:
             hosts_file += f'[[host]]\nname = "{host}"\n'
             self._add_agent(host)
-        (directory / "hosts.toml").write_text(hosts_file)
-        self.services[HEAD] = Service(
-            network,
-            HEAD,
-            [program(), *scenario_arguments(settings), "--hosts=hosts.toml", "--out=out"],
-            [program(), "resume", "out", "--hosts=hosts.toml", "--threads=1"],
-        )
+        (network.directory / "hosts.toml").write_text(hosts_file)
+        self._add_heads([program(), *scenario_arguments(settings), HOSTS_FILE, "--out=out"])
+
+    def _add_heads(self, command):
+        resume = [program(), "resume", "out", HOSTS_FILE, "--threads=1"]
+        self.services[HEAD] = Service(self.network, HEAD, command, resume)
 
     def _add_agent(self, host):
         home = self.network.directory / host
@@ -122,7 +127,7 @@ class Cluster:
         token = self.network.run(HEAD, program(), "cluster", "add", host, "--identity=cluster")
         (home / "token").touch(0o600)
         (home / "token").write_text(token)
-        join = [program(), "join", ADDRESS, "--threads=1"]
+        join = [program(), "join", self.head_argument, "--threads=1"]
         join += [f"--identity={host}/identity", f"--recordings={host}"]
         first = [*join, f"--token-file={host}/token"]
         self.services[host] = Service(self.network, host, first, join)
@@ -130,50 +135,94 @@ class Cluster:
     def processes(self, host, role):
         return process_tree(self.services[host].process)[ROLES[role]]
 
+    def outputs(self):
+        """Returns the directories that the heads write to."""
+        return [self.outcome.results]
+
     def wait_for_training(self):
-        log = self.outcome.results / "log.txt"
+        def has_started(log):
+            return log.exists() and "all nodes start" in log.read_text()
+
         deadline = time.monotonic() + 120
-        while not (log.exists() and "all nodes start" in log.read_text()):
+        while not any(has_started(x / "log.txt") for x in self.outputs()):
             if self.services[HEAD].process.poll() is not None or time.monotonic() > deadline:
                 raise RuntimeError(f"training did not start; see {self.network.directory}")
             time.sleep(0.05)
 
     def supervise(self):
         """Restarts the services that have exited. Returns whether the run is over."""
-        head = self.services[HEAD].process
         codes = self.outcome.exit_codes
-        if head.poll() is not None and head is not self._counted_head:
-            self._counted_head = head
-            codes.append(head.returncode)
-            if head.returncode not in (LOST, KILLED) or codes.count(LOST) > 3:
-                return True
-        for service in self.services.values():
-            service.restart_if_exited()
+        for host, service in self.services.items():
+            process = service.process
+            if process.poll() is None:
+                continue
+            if host in self.heads and process not in self._exited_heads:
+                self._exited_heads.add(process)
+                codes.append(process.returncode)
+                if process.returncode not in (LOST, KILLED) or codes.count(LOST) > 5:
+                    return True
+            service.restart_if_due()
         return False
 
     def progress(self):
         """Returns the evaluations so far, as (node, epoch) pairs."""
-        return {(x["node"], x["epoch"]) for x in read_metrics(self.outcome.results)}
+        return {(x["node"], x["epoch"]) for out in self.outputs() for x in read_metrics(out)}
 
 
-def merge_leftover_shards(directory):
+class ElectedCluster(Cluster):
+    """Two head candidates that elect a leader in three etcd members, and four agents."""
+
+    members = ("e1", "e2", "e3")
+    heads = (HEAD, "h5")
+    hosts = (*HOSTS, "h5", *members)
+    targets = (*Cluster.targets, *(("h5", x) for x in ROLES), *((x, "host") for x in members))
+    head_argument = f"--rendezvous=etcd://{','.join(members)}/run"
+    results = "out/final"
+
+    def _add_heads(self, command):
+        addresses = self.network.addresses
+        peers = ",".join(f"{x}=http://{addresses[x]}:2380" for x in self.members)
+        for host in self.members:
+            url = f"http://{addresses[host]}"
+            etcd = ["etcd", f"--name={host}", f"--initial-cluster={peers}", "--unsafe-no-fsync"]
+            etcd += [f"--{x}-peer-urls={url}:2380" for x in ("listen", "initial-advertise")]
+            etcd += [f"--{x}-client-urls={url}:2379" for x in ("listen", "advertise")]
+            self.services[host] = Service(self.network, host, etcd, etcd)
+        candidate = [*command, self.head_argument]
+        for host in self.heads:
+            self.services[host] = Service(self.network, host, candidate, candidate)
+
+    def outputs(self):
+        return self.network.directory.glob("out/term-*")
+
+
+def elections(directory):
+    """Returns the (term, host) pairs that the head candidates have logged."""
+    return [
+        (int(term), log.stem)
+        for log in directory.glob("h?.log")
+        for term in re.findall(r"^term (\d+): elected", log.read_text(), re.MULTILINE)
+    ]
+
+
+def merge_leftover_shards(directory, results):
     """Does what the head asks for if a host was unreachable at the end of the run."""
-    collected = sorted(directory.glob("out/part-*.caps"))
+    collected = sorted(results.glob("part-*.caps"))
     if not collected:
         return False
     latest = {x.name.split("-", 1)[1]: x for x in sorted(directory.glob("h?/*.caps"), key=getmtime)}
     shards = {**latest, **{x.name: x for x in collected}}
     caps_runtime(directory, "merge", *shards.values(), "--out=merged.caps")
-    (directory / "merged.caps").replace(directory / "out/run.caps")
+    (directory / "merged.caps").replace(results / "run.caps")
     return True
 
 
-def run(directory, settings, schedule, stall_limit=90):
+def run(directory, settings, schedule, stall_limit=90, layout=Cluster):
     """Returns the `Outcome`. A run hangs if it has no evaluation for `stall_limit` seconds."""
     actions = [(x.at, x.inject) for x in schedule] + [(x.at + x.duration, x.heal) for x in schedule]
     actions.sort(key=lambda x: x[0])
-    with Network(HOSTS, directory) as network, open(directory / "faults.log", "w", 1) as log:
-        cluster = Cluster(network, settings)
+    with Network(layout.hosts, directory) as network, open(directory / "faults.log", "w", 1) as log:
+        cluster = layout(network, settings)
         outcome = cluster.outcome
         cluster.wait_for_training()
         start = time.monotonic()
@@ -191,6 +240,7 @@ def run(directory, settings, schedule, stall_limit=90):
                 seen |= new
                 outcome.seconds = now
             time.sleep(0.1)
+    outcome.elections = elections(directory)
     if outcome.exit_codes[-1:] == [0]:
-        outcome.merged_manually = merge_leftover_shards(directory)
+        outcome.merged_manually = merge_leftover_shards(directory, outcome.results)
     return outcome

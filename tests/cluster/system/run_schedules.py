@@ -64,12 +64,12 @@ def goodput(outcome):
     return samples / outcome.seconds / (SAMPLES / SECONDS)
 
 
-def run_seed(directory, seed, kinds=faults.KINDS, targets=cluster.TARGETS):
+def run_seed(directory, seed, layout=cluster.Cluster, kinds=faults.KINDS):
     protocol = list(PROTOCOLS)[seed % len(PROTOCOLS)]
     settings = protocol_settings(protocol)
-    schedule = faults.random_schedule(seed, cluster.HOSTS, targets, SECONDS, kinds)
+    schedule = faults.random_schedule(seed, layout.hosts, layout.targets, SECONDS, kinds)
     undisturbed = cluster.simulate(directory, settings)
-    outcome = cluster.run(directory, settings, schedule)
+    outcome = cluster.run(directory, settings, schedule, layout=layout)
     report = Report(seed, protocol, outcome, checks.violations(outcome, undisturbed))
     if outcome.exit_codes[-1:] == [0]:
         summary, expected = map(cluster.read_summary, (outcome.results, undisturbed))
@@ -85,14 +85,14 @@ def main():
     parser.add_argument("seeds", type=int, nargs="+")
     parser.add_argument("--jobs", type=int, default=1, help="concurrent schedules")
     parser.add_argument("--kinds", nargs="+", choices=faults.KINDS, default=faults.KINDS)
-    parser.add_argument("--spare-head", action="store_true", help="do not kill or pause the head")
+    parser.add_argument("--etcd", action="store_true", help="elect the head in etcd")
     options = parser.parse_args()
-    targets = [x for x in cluster.TARGETS if not options.spare_head or x[0] != cluster.HEAD]
+    layout = cluster.ElectedCluster if options.etcd else cluster.Cluster
 
     def run(seed):
         directory = options.out.resolve() / str(seed)
         directory.mkdir(parents=True)
-        report = run_seed(directory, seed, options.kinds, targets)
+        report = run_seed(directory, seed, layout, options.kinds)
         print(report, flush=True)
         return report
 

@@ -66,5 +66,16 @@ def test_low_accuracy(results, undisturbed, status, count):
     assert len(list(checks.check_accuracy(results, undisturbed))) == count
 
 
+@pytest.mark.parametrize(
+    ("elections", "count"),
+    [([(2, "h0"), (3, "h5")], 0), ([(3, "h0"), (3, "h5")], 1), ([(3, "h0"), (4, "h5")], 1)],
+)
+def test_elections(tmp_path, elections, count):
+    for term, _ in elections:
+        (tmp_path / f"term-{term}").mkdir(exist_ok=True)
+    outcome = cluster.Outcome(tmp_path / "term-3", elections)
+    assert len(list(checks.check_elections(outcome))) == count
+
+
 def test_unfinished_run(results):
     assert list(checks.check_termination(cluster.Outcome(results, exit_codes=[cluster.KILLED, 2])))

@@ -43,6 +43,40 @@ def test_killed_head_is_resumed(tmp_path):
     assert not list(checks.check_same_weights(outcome.results, undisturbed))
 
 
+class OnLeader:
+    """Aims a fault at the head candidate that was elected last."""
+
+    def inject(self, hosts):
+        self.host = max(cluster.elections(hosts.network.directory))[1]
+        super().inject(hosts)
+
+
+class KillLeader(OnLeader, Kill):
+    pass
+
+
+class PauseLeader(OnLeader, Pause):
+    pass
+
+
+@pytest.mark.parametrize(
+    "schedule",
+    [
+        pytest.param([KillLeader(3, 60, None, "host")], id="killed"),
+        pytest.param([PauseLeader(3, 12, None, "host")], id="paused"),
+        pytest.param([Kill(1, 12, x, "host") for x in ("e1", "e2")], id="no_quorum"),
+    ],
+)
+def test_leader_is_replaced(tmp_path, schedule):
+    settings = ["training.epochs=12", "membership.failure_timeout=4s"]
+    outcome = cluster.run(tmp_path, settings, schedule, layout=cluster.ElectedCluster)
+    undisturbed = cluster.simulate(tmp_path, settings)
+    print(f"no progress for {outcome.longest_stall:.1f} s")
+    assert len(outcome.elections) > 1
+    assert not checks.violations(outcome, undisturbed)
+    assert not list(checks.check_same_weights(outcome.results, undisturbed))
+
+
 def test_resets_change_no_bit(tmp_path):
     outcome = cluster.run(tmp_path, SHORT_RUN, RESETS)
     undisturbed = cluster.simulate(tmp_path, SHORT_RUN)
