@@ -200,7 +200,7 @@ exit_code lead(const leadership& leader, int64_t previous_term,
         ? run_scenario(own, known)
         : resume_term(term_directory(options.out, previous_term), own, known);
   // Another candidate may get past any other failure.
-  if (code == exit_code::success || code == exit_code::diverged) {
+  if (is_final(code)) {
     committer->finish(code);
     link_final_term(options.out, leader.term());
   }

@@ -99,16 +99,11 @@ fs::path results_of(const fs::path& given, bool quiet) {
   return folder;
 }
 
-/// Whether resuming could not change the outcome.
-bool is_final(const run_end& x) {
-  return x.code == exit_code::success || x.code == exit_code::diverged;
-}
-
 /// Whether a run directory shows that its head will not need any hosts.
 bool has_final_summary(const fs::path& given) {
   auto summary
     = read_run_summary(fs::is_directory(given) ? given : given.parent_path());
-  return summary && is_final(summary->end);
+  return summary && is_final(summary->end.code);
 }
 
 /// Throws `input_error` unless the run can continue where `options` say.
@@ -186,7 +181,7 @@ exit_code resume_run(const resume_options& options, const components& known) {
   auto intact = find_intact_prefix(file);
   // The run is complete only if its last output was written too.
   auto end = intact.ended ? read_run_end(file) : std::nullopt;
-  if (end && is_final(*end) && length.empty()
+  if (end && is_final(end->code) && length.empty()
       && fs::exists(reports.out / "summary.json")) {
     setup.end();
     return report_already_finished(file, *end, options.json);
@@ -208,7 +203,7 @@ exit_code resume_run(const resume_options& options, const components& known) {
   check_placement(options, plan);
   setup.begin("finding the resume point");
   auto has_failed
-    = end && !is_final(*end) && end->code != exit_code::interrupted;
+    = end && !is_final(end->code) && end->code != exit_code::interrupted;
   auto last = has_failed ? last_before_failure(file, end->text)
                          : last_before_stop(file);
   auto on_real_clock = plan.content.clock == "real";

@@ -26,6 +26,11 @@ struct resume_options : placement_options {
   external_observer* extra_observer = nullptr;
 };
 
+/// Whether resuming a run that ended with `code` could not change its outcome.
+constexpr bool is_final(exit_code code) {
+  return code == exit_code::success || code == exit_code::diverged;
+}
+
 /// Continues an interrupted, killed or failed run in its own directory. A
 /// real-clock run can continue on any number of processes or hosts. A finished
 /// or diverged run is left unchanged, unless `settings` extend it.

@@ -42,6 +42,11 @@ int64_t last_before_failure(recording_file& file,
   return first ? std::min(last, *first - 1) : last;
 }
 
+std::optional<int64_t> last_gap(recording_file& file) {
+  query rows{file, "SELECT max(sequence) FROM event WHERE kind = 'gap'"};
+  return rows.next() ? rows.integer(0) : std::nullopt;
+}
+
 void check_fork(recording_file& file, const run_plan& plan, int64_t after) {
   auto path = file.path().string();
   if (after < 1 || after > file.last())
@@ -52,8 +57,7 @@ void check_fork(recording_file& file, const run_plan& plan, int64_t after) {
   if (plan.membership != nullptr)
     throw input_error(fmt::format(
       "{}: cannot fork a real-clock run that uses membership.elastic", path));
-  query gaps{file, "SELECT max(sequence) FROM event WHERE kind = 'gap'"};
-  if (auto gap = gaps.next() ? gaps.integer(0) : std::nullopt; gap >= after)
+  if (auto gap = last_gap(file); gap >= after)
     throw input_error(
       fmt::format("--at {}: {} lacks the events of a shard up to event {}; "
                   "choose a later event",

@@ -3,6 +3,7 @@
 #include "runtime/engine/scenario_change.hpp"
 #include "runtime/recording/replay/resimulation.hpp"
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,9 @@ int64_t last_before_stop(recording_file& file);
 /// @param error_text the error with which the run ended
 int64_t last_before_failure(recording_file& file,
                             const std::string& error_text);
+
+/// Returns the last event that stands for the events of a missing shard.
+std::optional<int64_t> last_gap(recording_file& file);
 
 /// Checks that a recording of `plan` can be forked after event `after`.
 /// @throws input_error if the event does not exist or is not a valid fork point

@@ -7,6 +7,7 @@
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/stored_snapshot.hpp"
 #include "runtime/recording/replay/divergence.hpp"
+#include "runtime/recording/replay/fork.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/resimulation.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
@@ -122,8 +123,7 @@ std::unique_ptr<rerun> resumed(recording_file& file, const run_plan& plan,
 /// Returns the run snapshot at the last gap that a missing shard has left in
 /// the recording, if events follow it.
 std::optional<run_snapshot> snapshot_at_last_gap(recording_file& file) {
-  query rows{file, "SELECT max(sequence) FROM event WHERE kind = 'gap'"};
-  auto gap = rows.next() ? rows.integer(0) : std::nullopt;
+  auto gap = last_gap(file);
   if (!gap || *gap >= file.last())
     return std::nullopt;
   return run_snapshot_before(file, *gap + 1, *gap - 1);
