@@ -30,7 +30,7 @@ public:
   /// messages. Call once.
   /// @param nodes connected but not started, by ascending id
   /// @param on_restored called once, from any thread, with null or the first
-  /// failure
+  ///   failure
   void
   restore_nodes(const std::vector<node_handle>& nodes,
                 const std::function<void(std::exception_ptr)>& on_restored);

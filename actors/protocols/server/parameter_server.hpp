@@ -74,8 +74,7 @@ protected:
   /// Sends the latest parameters to a worker and, unless it is done, starts
   /// waiting for its next gradient.
   /// @param uncompressed bypass compression, because an earlier reply may have
-  /// been
-  ///   dropped
+  ///   been dropped
   void send_parameters(client& to, bool uncompressed = false);
 
   /// Steps per worker in an asynchronous run; an upper bound if the step budget
@@ -96,8 +95,8 @@ protected:
   }
 
   /// Scales an individually applied gradient by (sender's weight / mean weight
-  /// of the live workers). Scaling the learning rate instead
-  /// would also scale the other workers' contributions to the momentum.
+  /// of the live workers). Scaling the learning rate instead would also scale
+  /// the other workers' contributions to the momentum.
   /// @pre `from` is not lost
   at::Tensor weighted(const client& from, const at::Tensor& gradient) const;
 
