@@ -1,6 +1,6 @@
 # Runs across processes and hosts.
 caps_library(cluster OPTIMIZE -Og
-  LINK caps::recording OpenSSL::SSL)
+  LINK caps::recording CAF::io OpenSSL::SSL)
 
 caps_sources(cluster GROUP connections
   pki/certificate.cpp
@@ -44,33 +44,33 @@ caps_sources(cluster GROUP transport
   transport/wire_frame.cpp
   transport/wire_link.cpp)
 
+caps_sources(cluster GROUP agents
+  control/agent.cpp
+  control/child_process.cpp
+  control/control_plane.cpp
+  control/fork_server.cpp
+  control/host_monitor.cpp
+  control/launch_spec.cpp
+  control/shard_transfer.cpp
+  control/worker_launcher.cpp)
+
 caps_sources(cluster GROUP control
   control/authorization.cpp
-  control/child_process.cpp
-  control/failure_detector_config.cpp
   control/file_state_store.cpp
-  control/fork_server.cpp
   control/head.cpp
-  control/launch_spec.cpp
   control/launcher.cpp
   control/link_config.cpp
-  control/local_process_group.cpp
   control/peer_connections.cpp
   control/placement.cpp
   control/process_admission.cpp
-  control/process_supervisor.cpp
-  control/socket_mesh.cpp
   control/worker_process.cpp
+  control/process_group.cpp
   hosts/cluster_admin.cpp
   hosts/cluster_head.cpp
-  hosts/control_session.cpp
   hosts/enrollment.cpp
   hosts/host_service.cpp
   hosts/hosts_file.cpp
-  hosts/leave_requests.cpp
-  hosts/remote_member.cpp
   hosts/rendezvous.cpp
   hosts/scheduler_job.cpp
   hosts/scheduler_options.cpp
-  hosts/shard_transfer.cpp
   hosts/ssh_launch.cpp)

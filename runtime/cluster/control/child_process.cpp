@@ -90,7 +90,8 @@ child_process::~child_process() {
 
 child_process::child_process(child_process&& other) noexcept
   : pid_(std::exchange(other.pid_, -1)), pause_(std::move(other.pause_)),
-    heartbeat_(std::move(other.heartbeat_)), ended_(std::move(other.ended_)) {}
+    heartbeat_(std::move(other.heartbeat_)), ended_(std::move(other.ended_)),
+    failed_(other.failed_) {}
 
 std::optional<std::string> child_process::ended() {
   if (ended_)
@@ -103,6 +104,8 @@ std::optional<std::string> child_process::ended() {
     ended_ = fmt::format("was killed by signal {}", WTERMSIG(status));
   else
     ended_ = fmt::format("exited with code {}", WEXITSTATUS(status));
+  failed_ = WIFEXITED(status) && WEXITSTATUS(status) != 0
+            && WEXITSTATUS(status) != static_cast<int>(exit_code::lost);
   return ended_;
 }
 

@@ -48,6 +48,9 @@ public:
   /// the process.
   std::optional<std::string> loss();
 
+  /// Whether the process has exited with an error other than a lost peer.
+  bool failed() const noexcept { return failed_; }
+
   /// Time without a heartbeat, if the process timed out.
   std::chrono::nanoseconds silent_for() const {
     return heartbeat_->silent_for();
@@ -64,6 +67,7 @@ private:
   suspend_forwarder pause_;
   std::unique_ptr<heartbeat> heartbeat_;
   std::optional<std::string> ended_;
+  bool failed_ = false;
 };
 
 /// Starts a worker process, which inherits its launch specification and the

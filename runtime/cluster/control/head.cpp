@@ -1,10 +1,8 @@
 #include "runtime/cluster/control/head.hpp"
 
 #include "actors/coordination/hub.hpp"
-#include "models/tensor/state_values.hpp"
 #include "runtime/cluster/control/authorization.hpp"
 #include "runtime/cluster/control/link_config.hpp"
-#include "runtime/cluster/control/process_supervisor.hpp"
 #include "runtime/cluster/transport/data_plane.hpp"
 #include "runtime/engine/cluster.hpp"
 #include "runtime/engine/completion_observer.hpp"
@@ -34,8 +32,11 @@ using namespace std::chrono_literals;
 /// Time for worker processes to exit on their own after the run.
 constexpr auto worker_exit_grace = 5s;
 
-/// Interval between process liveness checks.
+/// Interval between checks for the end of the run and for interrupts.
 constexpr auto process_poll_interval = 20ms;
+
+/// One for the evaluator, and one for the actors that it must not block.
+constexpr size_t head_actor_threads = 2;
 
 /// Terminates local actors on every exit path, because the actor system's
 /// destructor waits for them.
@@ -54,27 +55,26 @@ struct hub_handle {
   std::mutex mutex;
   caf::actor hub;
 
-  void lose(size_t process, const std::string& text,
-            std::chrono::nanoseconds silent = {}) {
+  void lose(process_lost x) {
     std::lock_guard lock{mutex};
     if (hub)
-      caf::anon_send(hub, process_lost{static_cast<uint32_t>(process), text,
-                                       silent.count()});
+      caf::anon_send(hub, std::move(x));
   }
 };
 
 data_plane::settings
-head_data_plane_settings(const run_plan& plan, process_group& all,
+head_data_plane_settings(const run_plan& plan, const process_group& all,
+                         std::vector<std::unique_ptr<byte_stream>> streams,
                          const std::shared_ptr<hub_handle>& hub) {
   data_plane::settings result;
-  result.streams = std::move(all.streams);
-  result.limits = limits_of(plan, all.where, all.where.processes());
-  result.authorize = [where = all.where](size_t process, node_id, node_id to,
-                                         const caf::message& content) {
+  result.streams = std::move(streams);
+  result.limits = limits_of(plan, all.where(), all.where().processes());
+  result.authorize = [where = all.where()](size_t process, node_id, node_id to,
+                                           const caf::message& content) {
     return authorization_error_at_head(where, process, to, content);
   };
   result.broken = [hub](size_t process, const std::string& text) {
-    hub->lose(process, text);
+    hub->lose({static_cast<uint32_t>(process), text});
   };
   // The head's messages are never superseded by newer ones.
   result.note = [](const std::string&) {};
@@ -99,20 +99,6 @@ private:
   std::vector<uint32_t> all_;
 };
 
-/// Releases hosts that asked to leave, once no node waits for their nodes.
-void handle_leave_requests(process_group& all, released_processes& released,
-                           const caf::actor& hub) {
-  if (!all.next_leave)
-    return;
-  while (auto process = all.next_leave())
-    caf::anon_send(hub,
-                   drain_request{static_cast<uint32_t>(*process), {}, false});
-  for (auto process : released.take()) {
-    all.dismiss(all, process);
-    caf::anon_send(hub, drain_request{process, {}, true});
-  }
-}
-
 /// The head's own actors.
 struct head_actors {
   caf::actor evaluator;
@@ -136,7 +122,7 @@ head_actors spawn_actors(caf::actor_system& system, const run_plan& plan,
   coordinator_config coordination;
   for (node_id id = 0; id < plan.environment->nodes; ++id)
     coordination.nodes.push_back(
-      {id, plane.make_proxy(to_coordinator, id, all.where.process_of(id))});
+      {id, plane.make_proxy(to_coordinator, id, all.where().process_of(id))});
   coordination.evaluator = result.evaluator;
   for (const auto& x : plan.environment->servers)
     coordination.servers.push_back(x.server);
@@ -156,10 +142,10 @@ head_actors spawn_actors(caf::actor_system& system, const run_plan& plan,
   result.coordinator
     = caf::actor_cast<caf::actor>(system.spawn(coordinator, coordination));
   coordinator_address.set_value(result.coordinator.address());
-  for (size_t i = 0; i < all.members.size(); ++i)
-    own.processes.push_back({all.members[i]->name(),
+  for (size_t i = 0; i < all.size(); ++i)
+    own.processes.push_back({all.name_of(i),
                              plane.make_proxy(to_hub, to_host, i),
-                             all.where.nodes_of(i)});
+                             all.where().nodes_of(i)});
   own.identity = identity_of(plan);
   own.snapshot_bytes_max = static_cast<size_t>(plan.content.recording_budget);
   own.coordinator = result.coordinator;
@@ -203,36 +189,37 @@ hub_config snapshot_exchange(const placement& where,
   return result;
 }
 
-void forward_warnings(process_group& all, run_observer& observer) {
-  if (all.take_warnings)
-    for (const auto& text : all.take_warnings())
-      observer.notify(node_event{{}, 0, text, event_severity::warning});
+/// Applies the changes of the process group to the links and the hub.
+void apply_events(process_group::events all, bool is_elastic, data_plane& plane,
+                  hub_handle& hub, run_observer& observer) {
+  for (const auto& text : all.warnings)
+    observer.notify(node_event{{}, 0, text, event_severity::warning});
+  for (auto& x : all.arrivals)
+    plane.replace(x.process, std::move(x.stream));
+  for (const auto& [x, incarnation] : all.losses) {
+    plane.end(x.process);
+    // Without restarts, no incarnation of the process can return.
+    plane.announce({x.process, is_elastic ? incarnation : UINT32_MAX});
+    hub.lose(x);
+  }
+  for (auto process : all.leaving)
+    caf::anon_send(hub.hub, drain_request{process, {}, false});
 }
 
 /// Monitors the processes until the run ends.
 run_end supervise_run(completion_observer& watch, const run_settings& settings,
                       process_group& all, hub_handle& hub, data_plane& plane,
                       released_processes& released) {
-  std::vector<uint32_t> incarnations(all.members.size());
-  process_supervisor processes{
-    all,
-    {[&](size_t i, const std::string& why, std::chrono::nanoseconds silent) {
-       plane.end(i);
-       // Without restarts, no incarnation of the process can return.
-       plane.announce({static_cast<uint32_t>(i),
-                       all.restart_member ? incarnations[i]++ : UINT32_MAX});
-       hub.lose(i, why, silent);
-     },
-     [&](size_t i, auto stream) { plane.replace(i, std::move(stream)); },
-     [](const std::string& text) {
-       std::fputs(fmt::format("note: {}\n", text).c_str(), stderr);
-     }}};
   bool stopping = false;
-  while (!watch.wait_for(process_poll_interval)) {
-    forward_warnings(all, watch);
-    processes.poll(watch.started() && !stopping);
+  while (!watch.wait_for(0ms)) {
+    apply_events(all.poll(process_poll_interval, watch.started() && !stopping),
+                 all.is_elastic(), plane, hub, watch);
+    // No node waits for the nodes of these leaving hosts any more.
+    for (auto process : released.take()) {
+      all.dismiss(process);
+      caf::anon_send(hub.hub, drain_request{process, {}, true});
+    }
     if (watch.started()) {
-      handle_leave_requests(all, released, hub.hub);
       watch.report_stall();
       if (settings.setup != nullptr)
         settings.setup->end();
@@ -248,33 +235,30 @@ run_end supervise_run(completion_observer& watch, const run_settings& settings,
 /// Stops all processes. Those still starting up get no grace period.
 void stop_processes(process_group& all, const data_plane& plane,
                     std::chrono::milliseconds grace) {
-  using clock = std::chrono::steady_clock;
-  auto deadline = clock::now() + grace;
-  for (size_t i = 0; i < all.members.size(); ++i) {
-    auto left = plane.is_opening(i) ? 0s : deadline - clock::now();
-    all.members[i]->finish(
-      std::chrono::duration_cast<std::chrono::milliseconds>(
-        std::max(left, clock::duration::zero())));
-  }
+  std::vector<uint32_t> starting;
+  for (uint32_t i = 0; i < all.size(); ++i)
+    if (plane.is_opening(i))
+      starting.push_back(i);
+  all.finish(grace, starting);
 }
 
 } // namespace
 
+void ensure_head_threads(const run_settings& settings) {
+  // The evaluator also computes. Heartbeats, network, clocks and the control
+  // plane need further threads.
+  ensure_threads(settings.threads + 1,
+                 head_actor_threads + settings.processes + 10);
+}
+
 run_end run_head(run_plan& plan, const run_settings& settings,
-                 run_observer& observer,
-                 const std::function<process_group()>& gather) {
-  // One thread for the evaluator, and one for the actors that it must not
-  // block.
-  constexpr size_t actor_threads = 2;
-  // The evaluator also computes. Heartbeats, network and clocks need further
-  // threads.
-  ensure_threads(settings.threads + 1, actor_threads + settings.processes + 4);
+                 run_observer& observer, process_group& all, placement where) {
   shutdown_watchdog leaving;
-  auto all = gather();
-  if (settings.setup != nullptr) {
+  if (settings.setup != nullptr)
     settings.setup->begin("setting up the processes");
+  auto streams = all.start(std::move(where));
+  if (settings.setup != nullptr)
     settings.setup->delegate_interrupts();
-  }
   plan.model->reserve(settings.threads);
   real_compute compute{settings.threads};
   stall_notice notice{plan.environment->nodes};
@@ -284,12 +268,12 @@ run_end run_head(run_plan& plan, const run_settings& settings,
   std::optional<distributed_snapshot> states;
   std::optional<resumed_run> from;
   caf::actor_system_config config;
-  configure_process(config, actor_threads, plan);
+  configure_process(config, head_actor_threads, plan);
   caf::actor_system system{config};
   if (auto recording = plan.environment->events) {
-    assembler = make_assembler(all.where, *recording);
+    assembler = make_assembler(all.where(), *recording);
     auto submit = std::bind_front(&snapshot_assembler::add, assembler.get(),
-                                  all.where.processes());
+                                  all.where().processes());
     states.emplace(*recording, plan, system, local_actors{{}, &watch, submit});
   }
   if (settings.from != nullptr)
@@ -297,12 +281,13 @@ run_end run_head(run_plan& plan, const run_settings& settings,
   return leaving.bound([&] {
     auto hub = std::make_shared<hub_handle>();
     released_processes released;
-    data_plane plane{system, head_data_plane_settings(plan, all, hub)};
+    data_plane plane{
+      system, head_data_plane_settings(plan, all, std::move(streams), hub)};
     auto own = spawn_actors(
       system, plan, all, plane,
       {&compute, &watch, true, states ? &*states : nullptr,
        from ? &*from : nullptr},
-      snapshot_exchange(all.where, assembler.get(), settings.from), released);
+      snapshot_exchange(all.where(), assembler.get(), settings.from), released);
     actor_exit_guard here{{own.hub, own.evaluator, own.coordinator}};
     if (own.membership)
       here.handles.push_back(own.membership);
@@ -315,24 +300,12 @@ run_end run_head(run_plan& plan, const run_settings& settings,
                                             {to_evaluator, own.evaluator}};
     if (own.membership)
       receivers[to_membership] = own.membership;
-    forward_warnings(all, watch);
     plane.start(std::move(receivers));
     auto end = supervise_run(watch, settings, all, *hub, plane, released);
     caf::anon_send(own.hub, run_over{static_cast<int32_t>(end.code), end.text});
     stop_processes(all, plane, watch.started() ? worker_exit_grace : 0s);
-    if (all.collect)
-      all.collect(all);
     return end;
   });
-}
-
-std::optional<int64_t> resume_time_of(const run_settings& settings) {
-  if (settings.from == nullptr)
-    return std::nullopt;
-  std::chrono::nanoseconds now{0};
-  auto reader = reader_of_run(*settings.from);
-  visit_value(reader, "now", now);
-  return (now - virtual_start).count();
 }
 
 } // namespace caps

@@ -2,6 +2,9 @@
 
 #include "models/base/errors.hpp"
 
+#include <caf/binary_deserializer.hpp>
+#include <caf/binary_serializer.hpp>
+
 #include <fmt/format.h>
 
 #include <cerrno>
@@ -14,20 +17,6 @@
 namespace caps {
 
 namespace {
-
-nlohmann::json json_of(const network_spec& x) {
-  nlohmann::json result;
-  result["run"] = x.run;
-  result["identity"] = x.identity;
-  result["listener"] = x.listener;
-  result["peers"] = json_of(x.peers);
-  return result;
-}
-
-network_spec network_from(const nlohmann::json& x) {
-  return {x.at("run"), x.at("identity"), x.at("listener"),
-          peers_from(x.at("peers"))};
-}
 
 [[noreturn]] void fail_with(const char* what) {
   throw error(fmt::format("cannot {} the launch specification: {}", what,
@@ -59,37 +48,10 @@ void remap_descriptors(launch_spec& x, const std::function<int(int)>& number) {
   for_each_file(x, [&](int& file) { file = file < 0 ? file : number(file); });
 }
 
-nlohmann::json json_of(const std::vector<network_spec::peer>& peers) {
-  auto result = nlohmann::json::array();
-  for (const auto& x : peers)
-    result.push_back(
-      {{"name", x.name}, {"address", x.address}, {"port", x.port}});
-  return result;
-}
-
-std::vector<network_spec::peer> peers_from(const nlohmann::json& x) {
-  std::vector<network_spec::peer> result;
-  for (const auto& peer : x)
-    result.push_back({peer.at("name"), peer.at("address"), peer.at("port")});
-  return result;
-}
-
 int write_launch_spec(const launch_spec& x) {
-  nlohmann::json content;
-  content["process"] = x.process;
-  content["processes"] = x.where.processes();
-  content["process of node"] = x.where.processes_of_nodes();
-  content["sockets"] = x.sockets;
-  content["life"] = x.incarnation;
-  content["streams"] = x.streams;
-  content["part"] = x.part;
-  content["run"] = x.run;
-  content["states"] = x.states;
-  if (x.resume_time)
-    content["resume time"] = *x.resume_time;
-  if (x.network)
-    content["network"] = json_of(*x.network);
-  auto text = content.dump();
+  std::vector<char> text;
+  if (caf::binary_serializer{nullptr, text}(x))
+    throw error("cannot serialize the launch specification");
   auto file = ::memfd_create("caps order", MFD_CLOEXEC);
   if (file < 0)
     fail_with("write");
@@ -112,26 +74,11 @@ launch_spec read_launch_spec(int file) {
   if (count < 0)
     fail_with("read");
   ::close(file);
-  auto content = nlohmann::json::parse(text, nullptr, false);
-  try {
-    launch_spec result{
-      content.at("process"),
-      placement{content.at("process of node"), content.at("processes")},
-      content.at("sockets")};
-    result.incarnation = content.at("life");
-    result.streams = content.at("streams");
-    result.part = content.at("part");
-    result.run = content.at("run");
-    result.states = content.at("states");
-    if (content.contains("resume time"))
-      result.resume_time = content["resume time"].get<int64_t>();
-    if (content.contains("network"))
-      result.network = network_from(content["network"]);
-    return result;
-  } catch (const std::exception&) {
+  launch_spec result;
+  if (caf::binary_deserializer{nullptr, text.data(), text.size()}(result))
     throw error(
       "malformed launch specification; --join is for internal use only");
-  }
+  return result;
 }
 
 } // namespace caps

@@ -1,10 +1,12 @@
 #pragma once
 
 #include "runtime/cluster/control/placement.hpp"
-#include "runtime/os/failure_detector.hpp"
 
-#include <nlohmann/json.hpp>
+#include <caf/error.hpp>
+#include <caf/meta/load_callback.hpp>
+#include <caf/sec.hpp>
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -60,20 +62,48 @@ struct launch_spec {
   std::optional<int64_t> resume_time = std::nullopt;
 };
 
-/// The file, next to the scenario, in which a remote worker leaves its fatal
-/// error for the host service to forward to the head.
-inline constexpr const char* exit_reason_file = "last_words.txt";
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, network_spec::peer& x) {
+  return f(x.name, x.address, x.port);
+}
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, network_spec& x) {
+  return f(x.run, x.identity, x.listener, x.peers);
+}
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, launch_spec& x) {
+  auto nodes = x.where.processes_of_nodes();
+  uint64_t processes = x.where.processes();
+  auto has_network = x.network.has_value();
+  auto network = x.network.value_or(network_spec{});
+  auto resume_time = x.resume_time.value_or(-1);
+  auto load = [&]() -> caf::error {
+    if (processes > nodes.size() || x.process >= processes
+        || std::ranges::max(nodes) >= processes
+        || (has_network && network.peers.size() != processes + 1))
+      return caf::sec::invalid_argument;
+    x.where = placement{std::move(nodes), processes};
+    x.network = has_network ? std::optional{std::move(network)} : std::nullopt;
+    x.resume_time
+      = resume_time >= 0 ? std::optional{resume_time} : std::nullopt;
+    return caf::none;
+  };
+  return f(x.process, nodes, processes, x.sockets, has_network, network,
+           x.incarnation, x.streams, x.part, x.run, x.states, resume_time,
+           caf::meta::load_callback(load));
+}
+
+/// The file, next to the scenario, in which a worker of a multi-host run leaves
+/// its fatal error for the agent to forward to the head.
+inline constexpr const char* exit_reason_file = "exit_reason.txt";
 
 /// Returns the file descriptors that the specification refers to.
 std::vector<int> files_of(const launch_spec& x);
 
 /// Maps each descriptor other than -1 through `number`.
 void remap_descriptors(launch_spec& x, const std::function<int(int)>& number);
-
-nlohmann::json json_of(const std::vector<network_spec::peer>& peers);
-
-/// @throws nlohmann::json::exception if `x` is not a list of peers
-std::vector<network_spec::peer> peers_from(const nlohmann::json& x);
 
 /// Writes the specification to a memfd and returns its descriptor at offset 0,
 /// which the caller must close.

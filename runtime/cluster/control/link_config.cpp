@@ -95,10 +95,6 @@ std::string text_of_plugin(const std::filesystem::path& file) {
 
 } // namespace
 
-bool can_restart_processes(const run_plan& plan) {
-  return plan.membership != nullptr;
-}
-
 std::vector<wire_limits> limits_of(const run_plan& plan, const placement& where,
                                    size_t process) {
   std::vector<c10::Device> devices;

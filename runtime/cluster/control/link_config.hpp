@@ -12,9 +12,6 @@ namespace caps {
 // Link settings that both ends derive from the run plan. The head has the
 // process index after the last worker's.
 
-/// Whether a lost process can be restarted and rejoin the run.
-bool can_restart_processes(const run_plan& plan);
-
 /// Returns the limits of each link of `process`, by peer index.
 std::vector<wire_limits> limits_of(const run_plan& plan, const placement& where,
                                    size_t process);

@@ -1,7 +1,12 @@
 #pragma once
 
-#include "runtime/cluster/control/placement.hpp"
-#include "runtime/cluster/transport/byte_stream.hpp"
+#include "messages/run_control.hpp"
+#include "runtime/cluster/control/agent.hpp"
+#include "runtime/cluster/control/host_monitor.hpp"
+#include "runtime/engine/run.hpp"
+
+#include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/io_context.hpp>
 
 #include <chrono>
 #include <functional>
@@ -12,56 +17,161 @@
 
 namespace caps {
 
-/// The head's handle to a local or remote worker process.
-class group_member {
-public:
-  virtual ~group_member() = default;
-
-  /// Display name, such as "process 1" or "host b".
-  virtual std::string name() const = 0;
-
-  /// Returns the reason if the process has exited or timed out. This
-  /// incarnation is then excluded from the run, even if it resumes.
-  virtual std::optional<std::string> loss() = 0;
-
-  /// Time without a heartbeat, if the process timed out.
-  virtual std::chrono::nanoseconds silent_for() const { return {}; }
-
-  /// Advances the cleanup of a lost process, without blocking.
-  virtual void poll_cleanup() {}
-
-  /// Waits up to `grace` for the process to exit, then kills it.
-  virtual void finish(std::chrono::milliseconds grace) = 0;
+/// What the head knows about a connected host.
+struct host_spec {
+  network_spec::peer peer;
+  /// Compute threads of each of its processes.
+  size_t threads = 1;
+  size_t gpus = 0;
 };
 
-/// The worker processes of a run, by index, and the launcher's callbacks for
-/// managing them.
-struct process_group {
-  placement where{{}, 0};
-  std::vector<std::unique_ptr<group_member>> members;
-  /// The stream to each process.
-  std::vector<std::unique_ptr<byte_stream>> streams;
-  /// Restarts a lost process and replaces it in `members`. Returns false if
-  /// that is not possible yet, and throws `error` on failure. Empty unless the
-  /// run is elastic.
-  std::function<bool(process_group& all, size_t process)> restart_member{};
-  /// The stream to a restarted process. `next_arrival` returns each one once.
+/// The worker processes of a run, as the head sees them. It launches them
+/// through the agents of their hosts and, in an elastic run, restarts them with
+/// exponential backoff. A run on one host has only the head's own agent.
+///
+/// Functions marked as thread-safe take effect in the next call that waits.
+class process_group {
+public:
+  struct settings {
+    /// Display names by process index, such as "process 1" or "host b".
+    std::vector<std::string> names;
+    /// The resolved scenario.
+    std::filesystem::path scenario_file;
+    /// Unset if all processes are local. `peers` lists only the head, and the
+    /// listener is that of the process on the head's host.
+    std::optional<network_spec> network{};
+    /// May be null.
+    std::shared_ptr<fork_server> forkserver{};
+  };
+
   struct arrival {
     size_t process = 0;
     std::unique_ptr<byte_stream> stream;
   };
-  std::function<std::optional<arrival>()> next_arrival{};
-  /// Returns the next process whose host asked to leave. Empty if hosts cannot
-  /// leave.
-  std::function<std::optional<size_t>()> next_leave{};
-  /// Releases a leaving host once its process has exited.
-  std::function<void(process_group& all, size_t process)> dismiss{};
-  /// Downloads the recording shards after the processes have exited. Empty if
-  /// the shards are local.
-  std::function<void(process_group& all)> collect{};
-  /// Returns the launcher's warnings since the last call, such as refused
-  /// connections. May be empty.
-  std::function<std::vector<std::string>()> take_warnings{};
+
+  struct loss {
+    process_lost message;
+    uint32_t incarnation = 0;
+  };
+
+  /// What happened since the last `poll`. Arrivals precede losses.
+  struct events {
+    /// The streams to restarted processes.
+    std::vector<arrival> arrivals;
+    /// Once per incarnation, which is then excluded even if it resumes.
+    std::vector<loss> losses;
+    /// Processes whose host asked to leave.
+    std::vector<uint32_t> leaving;
+    std::vector<std::string> warnings;
+  };
+
+  /// @throws input_error if `membership.failure_timeout` is too short
+  process_group(const run_plan& plan, const run_settings& run, settings all);
+
+  /// Kills the local processes and disconnects the hosts.
+  ~process_group();
+
+  // -- hosts ------------------------------------------------------------------
+
+  /// Places the first `processes` processes on the head's own host.
+  void add_local_host(size_t processes, const host_spec& host);
+
+  /// Places a process on another host until `on_closed` is called, from any
+  /// thread. Thread-safe.
+  void add_remote_host(size_t process, host_spec host, agent_session session,
+                       std::function<void()> on_closed);
+
+  /// Returns the connected host of a process, or null.
+  const host_spec* host_of(size_t process) const;
+
+  /// Passes on the stream that a process has opened to the head. Thread-safe.
+  void attach(size_t process, std::unique_ptr<byte_stream> stream);
+
+  /// Thread-safe.
+  void request_leave(size_t process);
+
+  /// Prints a warning and adds it to the next `events`. Thread-safe.
+  void warn(std::string text);
+
+  /// Waits for changes, up to `timeout`.
+  void wait(std::chrono::milliseconds timeout);
+
+  // -- the run ----------------------------------------------------------------
+
+  /// Launches the processes whose host is connected and waits for them. The
+  /// first `poll` reports the others as lost.
+  /// @returns the stream to each process; null for lost ones
+  /// @throws error if a process is lost and cannot be restarted, or is too slow
+  std::vector<std::unique_ptr<byte_stream>> start(placement where);
+
+  /// Waits for events, up to `timeout`.
+  /// @param may_restart whether lost processes may be restarted now
+  events poll(std::chrono::milliseconds timeout, bool may_restart);
+
+  /// Releases the host of a process from the run, once the process has exited
+  /// and its recording shard is downloaded. The host may join again.
+  void dismiss(size_t process);
+
+  /// Waits up to `grace` for the processes to exit, kills the rest, and
+  /// downloads the recording shards. A missing shard is a warning.
+  /// @param starting processes that get no grace period
+  void finish(std::chrono::milliseconds grace,
+              const std::vector<uint32_t>& starting);
+
+  /// Returns the specifications of the processes whose host never joined.
+  std::vector<launch_spec> unlaunched() const;
+
+  size_t size() const noexcept { return members_.size(); }
+  const std::string& name_of(size_t i) const { return settings_.names.at(i); }
+  bool is_elastic() const noexcept { return is_elastic_; }
+
+  /// @pre `start` has been called
+  const placement& where() const noexcept { return request_.spec.where; }
+
+private:
+  using clock = std::chrono::steady_clock;
+
+  /// A process and its host.
+  struct member {
+    /// Null while no host is connected.
+    host_monitor_actor monitor;
+    host_spec host;
+    bool is_local = false;
+    /// Whether the host has been told to stop.
+    bool is_stopping = false;
+    /// Why the last host was disconnected.
+    std::string close_reason{};
+    bool is_running = false;
+    bool was_launched = false;
+    uint32_t incarnation = 0;
+    clock::time_point launch_time{};
+    clock::time_point restart_time{};
+    clock::duration backoff{0};
+  };
+
+  class local_delegate;
+
+  host_monitor_config monitor_config(size_t first, size_t count);
+  void launch(size_t process);
+  void lose(process_lost x);
+  void stop(size_t process, stop_request request, bool leave);
+  void warn_of_missing_shard(size_t process) const;
+
+  settings settings_;
+  recording_shard_paths shards_;
+  bool is_elastic_;
+  /// The fields that all processes share.
+  launch_request request_;
+  std::vector<member> members_;
+  events events_;
+  size_t warning_count_ = 0;
+  /// Runs the callbacks of other threads on the thread that waits.
+  boost::asio::io_context io_{1};
+  boost::asio::executor_work_guard<boost::asio::io_context::executor_type>
+    work_guard_{io_.get_executor()};
+  std::unique_ptr<local_delegate> delegate_;
+  /// Destroyed first; it waits for the actors, which use the other members.
+  control_plane plane_;
 };
 
 } // namespace caps

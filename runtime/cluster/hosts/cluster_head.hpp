@@ -1,5 +1,6 @@
 #pragma once
 
+#include "runtime/cluster/control/launch_spec.hpp"
 #include "runtime/cluster/hosts/hosts_file.hpp"
 #include "runtime/engine/run.hpp"
 
@@ -7,22 +8,26 @@
 
 #include <filesystem>
 #include <functional>
-#include <set>
 
 namespace caps {
 
-/// Returns the IDs of the plan's parameter servers.
-std::set<node_id> servers_of(const run_plan& plan);
+/// Checks that a plan can run on the hosts.
+/// @throws input_error if the nodes cannot be placed, or if hosts may be late
+///   although membership is not elastic
+void check_placement(const run_plan& plan, const hosts_file& hosts);
 
 /// Runs a plan on a cluster, with this process as the head. Waits for the hosts
 /// to connect and places the nodes on them.
 /// @param scenario_file the resolved scenario, which is sent to the hosts
 /// @param status returns the reply to status requests from cluster hosts
+/// @param on_unused called after the run for each process whose host never
+///   joined
 /// @throws error if a host does not join in time
 run_end run_on_hosts(run_plan& plan, const run_settings& settings,
                      const hosts_file& hosts,
                      const std::filesystem::path& scenario_file,
                      run_observer& observer,
-                     const std::function<nlohmann::json()>& status);
+                     const std::function<nlohmann::json()>& status,
+                     const std::function<void(launch_spec)>& on_unused);
 
 } // namespace caps

@@ -1,19 +1,20 @@
 #include "runtime/cluster/hosts/host_service.hpp"
 
 #include "models/base/errors.hpp"
-#include "models/base/file_text.hpp"
 #include "models/base/options.hpp"
 #include "models/kernels/device/device.hpp"
-#include "runtime/cluster/control/child_process.hpp"
-#include "runtime/cluster/control/failure_detector_config.hpp"
+#include "runtime/cluster/control/agent.hpp"
+#include "runtime/cluster/control/control_plane.hpp"
 #include "runtime/cluster/control/file_state_store.hpp"
+#include "runtime/cluster/control/shard_transfer.hpp"
 #include "runtime/cluster/election/leader_watch.hpp"
-#include "runtime/cluster/hosts/control_session.hpp"
-#include "runtime/cluster/hosts/shard_transfer.hpp"
 #include "runtime/cluster/transport/dial.hpp"
 #include "runtime/os/scratch_directory.hpp"
 #include "runtime/os/version.hpp"
 #include "runtime/recording/store/write_ahead_log.hpp"
+
+#include <caf/scoped_actor.hpp>
+#include <caf/send.hpp>
 
 #include <fmt/format.h>
 
@@ -21,10 +22,9 @@
 #include <cctype>
 #include <cstdio>
 #include <fstream>
+#include <mutex>
 #include <thread>
 #include <utility>
-
-#include <unistd.h>
 
 namespace caps {
 
@@ -47,94 +47,142 @@ void log_host_message(const std::string& text) {
   std::fputs((text + "\n").c_str(), stderr);
 }
 
-/// The process that this host launches for one run.
-class hosted_process {
-public:
-  hosted_process(const nlohmann::json& order,
-                 const host_service_settings& settings, int listener) {
-    auto file = folder_.path() / "scenario.toml";
-    std::ofstream out{file};
-    out << order.at("scenario").get<std::string>() << std::flush;
-    if (!out)
-      throw error(
-        fmt::format("{}: cannot write file; is the disk full?", file.string()));
-    auto peers = peers_from(order.at("peers"));
-    // An empty address stands for the head's host.
-    for (auto& x : peers)
-      if (x.address.empty())
-        x.address = settings.head.host;
-    placement where{order.at("process of node"), order.at("processes")};
-    auto count = where.processes();
-    launch_spec own{
-      order.at("process"), std::move(where), std::vector<int>(count + 1, -1),
-      network_spec{order.at("id"), fs::absolute(settings.identity).string(),
-                   listener, std::move(peers)}};
-    own.incarnation = order.at("life");
-    if (order.contains("resume time"))
-      own.resume_time = order["resume time"].get<int64_t>();
-    check_name(own.network->run);
-    own.states
-      = state_file_prefix(fs::absolute(settings.recordings), own.network->run);
-    auto run = order.value("recording", std::string{});
-    own.run = run;
-    if (!run.empty()) {
-      recording_ = shard_path(settings, run, own.process);
-      own.part = recording_.string();
-    }
-    process_.emplace(
-      spawn_worker_process(file, order.at("threads"), own,
-                           failure_detector_from_json(order.at("silence"))));
-  }
+/// Run IDs become part of file names.
+const std::string& checked_run_id(const std::string& run) {
+  if (!std::ranges::all_of(run, [](char c) {
+        return std::isalnum(static_cast<unsigned char>(c)) != 0;
+      }))
+    throw error("invalid run ID: expected only letters and digits");
+  return run;
+}
 
-  /// Returns the exit reason, or `nullopt` while the process runs.
-  std::optional<std::string> ended() {
-    auto result = process_->loss();
-    auto words = folder_.path() / exit_reason_file;
-    if (result && fs::exists(words))
-      *result += ": " + text_of_file(words);
-    return result;
-  }
-
-  void kill() { process_->finish(std::chrono::milliseconds{0}); }
-
-  /// Path of the process's recording shard; empty if it does not record.
-  const fs::path& recording() const noexcept { return recording_; }
-
-private:
-  static void check_name(const std::string& run) {
-    if (!std::ranges::all_of(run, [](char c) {
-          return std::isalnum(static_cast<unsigned char>(c)) != 0;
-        }))
-      throw error("invalid run ID: expected only letters and digits");
-  }
-
-  static fs::path shard_path(const host_service_settings& settings,
-                             const std::string& run, uint32_t process) {
-    check_name(run);
-    return fs::absolute(settings.recordings)
-           / fmt::format("{}-part-{}.caps", run, process);
-  }
-
-  fs::path recording_;
-  scratch_directory folder_;
-  std::optional<child_process> process_;
+/// What happened in one session with a head.
+struct session_outcome {
+  bool had_run = false;
+  /// Whether the session ended during a run, which may be waiting.
+  bool lost_run = false;
+  /// Whether this host has been released from an ongoing run.
+  bool left = false;
 };
 
-/// Terminates the process and returns an offer for its recording shard, if any.
-std::optional<shard_offer>
-stop_and_offer_shard(std::optional<hosted_process>& part) {
-  auto file = part->recording();
-  part.reset();
-  if (file.empty() || !fs::exists(file))
-    return std::nullopt;
-  try {
-    recover_recording(file);
-  } catch (const error& e) {
-    log_host_message(fmt::format(
-      "warning: {}", e.what())); // the rest of the shard is still usable
+/// This host's files and log in one session with a head.
+class host_session final : public agent_delegate {
+public:
+  host_session(const host_service_settings& settings, const identity& own,
+               int listener)
+    : settings_(settings), own_(own), listener_(listener) {}
+
+  fs::path prepare(launch_request& x) override {
+    outcome_.had_run = outcome_.lost_run = true;
+    auto& spec = x.spec;
+    auto& network = spec.network.value();
+    network.identity = fs::absolute(settings_.identity);
+    network.listener = listener_;
+    // An empty address stands for the head's host.
+    for (auto& peer : network.peers)
+      if (peer.address.empty())
+        peer.address = settings_.head.host;
+    spec.states = state_file_prefix(fs::absolute(settings_.recordings),
+                                    checked_run_id(network.run));
+    spec.part = shard_ = shard_path(spec.run, spec.process);
+    auto file = folder_.emplace().path() / "scenario.toml";
+    if (!(std::ofstream{file} << x.scenario << std::flush))
+      throw error(
+        fmt::format("{}: cannot write file; is the disk full?", file.string()));
+    log(fmt::format("running '{}' as process {}", x.name, spec.process));
+    return file;
   }
-  return shard_offer{file};
-}
+
+  void on_process_exited(const process_exited& x) override {
+    log("worker process " + x.reason);
+  }
+
+  /// Saves the head's list where this host's processes check their peers.
+  void on_revocations(const std::string& text) override {
+    warn_on_error("cannot save the revocation list: ", [&] {
+      if (own_.subject.role != cluster_role::head)
+        own_.revocations.store(text);
+    });
+  }
+
+  fs::path find_shard(const stop_request& x) override {
+    outcome_.lost_run = false;
+    warn_on_error("", [&] { shard_ = shard_path(x.recording, x.process); });
+    return close_shard() ? shard_ : "";
+  }
+
+  void on_release(const release_request& x) override {
+    outcome_.left = x.leave;
+    auto shard = std::exchange(shard_, {});
+    if (!x.leave && !shard.empty())
+      remove_shard(shard);
+    else if (exists(shard))
+      log(fmt::format("recording shard sent to the head; {} is needed only to "
+                      "rejoin this run",
+                      shard.string()));
+  }
+
+  /// Thread-safe; the first reason is kept.
+  void on_head_lost(const std::string& reason) override {
+    std::call_once(head_lost_, [&] { head_loss_ = reason; });
+  }
+
+  /// Logs the end of the session.
+  /// @pre the agent has exited
+  session_outcome finish() {
+    if (outcome_.lost_run && !head_loss_.empty())
+      log(fmt::format("the head {}; the run stops on this host", head_loss_));
+    if (outcome_.left)
+      log("left the run; use `caps_runtime join` to rejoin");
+    if (close_shard())
+      log(fmt::format(
+        "recording shard kept in {}; merge it with `caps_runtime merge`",
+        shard_.string()));
+    return outcome_;
+  }
+
+private:
+  void log(const std::string& text) const {
+    log_host_message(fmt::format("host {}: {}", own_.subject.name, text));
+  }
+
+  static void warn_on_error(const char* prefix,
+                            const std::function<void()>& f) {
+    try {
+      f();
+    } catch (const error& e) {
+      log_host_message(fmt::format("warning: {}{}", prefix, e.what()));
+    }
+  }
+
+  /// Returns an empty path if the run is not recorded.
+  fs::path shard_path(const std::string& run, uint32_t process) const {
+    if (run.empty())
+      return {};
+    return fs::absolute(settings_.recordings)
+           / fmt::format("{}-part-{}.caps", checked_run_id(run), process);
+  }
+
+  /// Adds the last events of a killed process to its shard. Returns whether the
+  /// shard exists.
+  bool close_shard() const {
+    if (std::error_code unknown; !exists(shard_, unknown))
+      return false;
+    // After an error, the rest of the shard is still usable.
+    warn_on_error("", [&] { recover_recording(shard_); });
+    return true;
+  }
+
+  const host_service_settings& settings_;
+  const identity& own_;
+  int listener_;
+  std::optional<scratch_directory> folder_;
+  /// The recording shard, until the head has stored it.
+  fs::path shard_;
+  session_outcome outcome_;
+  std::once_flag head_lost_;
+  std::string head_loss_;
+};
 
 bool interrupted(const host_service_settings& x) {
   return x.interrupted != nullptr && *x.interrupted;
@@ -145,11 +193,6 @@ public:
   explicit host_service(const host_service_settings& settings)
     : settings_(settings), own_(load_identity(settings.identity)),
       listener_(listen_on(settings.listen)) {}
-
-  ~host_service() { ::close(listener_); }
-
-  host_service(const host_service&) = delete;
-  host_service& operator=(const host_service&) = delete;
 
   void serve() {
     std::string last_error;
@@ -162,13 +205,15 @@ public:
         log_host_message(
           last_error = fmt::format("host {}: waiting for a head at {}",
                                    own_.subject.name, settings_.head.text()));
+      session_outcome outcome;
       try {
-        auto session = visit();
+        auto head = dial_head();
         last_error.clear();
         give_up = clock::time_point::max();
         joined_term_ = term_;
         auto once = settings_.once && settings_.election == nullptr;
-        if (serve_session(session) && (once || leaving_))
+        outcome = serve_session(head);
+        if (outcome.left || (outcome.had_run && once))
           return;
         // The run that this service was started for is unlikely to start now.
         if (once)
@@ -188,7 +233,7 @@ public:
                       own_.subject.name, settings_.head.text(),
                       to_text(connect_timeout)),
           exit_code::lost);
-      if (!std::exchange(lost_run_, false))
+      if (!outcome.lost_run)
         std::this_thread::sleep_for(dial_interval);
     }
   }
@@ -206,21 +251,19 @@ private:
     return view.head.has_value();
   }
 
-  /// Throws `error` if a later head has been elected.
-  void check_term() const {
-    if (settings_.election != nullptr
-        && settings_.election->view().term > term_)
-      throw error(fmt::format("of term {} was deposed", term_));
+  bool is_head_deposed() const {
+    return settings_.election != nullptr
+           && settings_.election->view().term > term_;
   }
 
-  control_session visit() {
+  dialed_connection dial_head() {
     // The certificate may have been renewed.
     tls_context tls{load_identity(settings_.identity)};
     nlohmann::json request{{"host", own_.subject.name},
                            {"version", version_text()},
                            {"threads", settings_.threads},
                            {"gpus", count_gpus()},
-                           {"port", port_of(listener_)}};
+                           {"port", port_of(listener_.get())}};
     auto timeout = head_dial_timeout;
     if (term_ != 0) {
       request["term"] = term_;
@@ -231,127 +274,46 @@ private:
                       clock::now() + timeout);
     log_host_message(fmt::format("host {}: joined {} at {}", own_.subject.name,
                                  place.subject.name, settings_.head.text()));
-    return control_session{std::move(place.stream)};
+    return place;
   }
 
-  /// Handles the head's requests until it disconnects. Returns whether a run
-  /// was started.
-  bool serve_session(control_session& session) {
-    std::optional<hosted_process> part;
-    std::optional<shard_offer> recording;
-    auto kill_deadline = clock::time_point::max();
-    bool had_run = false;
-    try {
-      while (!interrupted(settings_) && (part || recording || !leaving_)) {
-        wait_for_socket(session.handle(), !session.flush(),
-                        clock::now() + session_poll_interval);
-        check_term();
-        while (auto message = session.take()) {
-          if (recording)
-            serve_shard_request(recording, *message, session);
-          if (message->contains("revocations"))
-            store_revocations(message->at("revocations"));
-          if (message->contains("run") && !part) {
-            recording.reset(); // the restarted process appends to the shard
-            kill_deadline = clock::time_point::max();
-            begin(message->at("run"), part, session);
-            had_run = true;
-          }
-          leaving_ = leaving_ || message->contains("leave");
-          if (message->contains("over"))
-            kill_deadline
-              = clock::now()
-                + std::chrono::milliseconds{message->at("over").get<int64_t>()};
-        }
-        if (part && clock::now() > kill_deadline)
-          part->kill();
-        if (part && session.connected())
-          if (auto how = part->ended()) {
-            log_host_message(fmt::format("host {}: worker process {}",
-                                         own_.subject.name, *how));
-            nlohmann::json end{{"ended", *how}};
-            recording = stop_and_offer_shard(part);
-            if (recording)
-              end["part"] = recording->description();
-            session.send(end);
-          }
-      }
-    } catch (const error& e) {
-      if (part)
-        log_host_message(
-          fmt::format("host {}: the head {}; the run stops on this host",
-                      own_.subject.name, e.what()));
-    } catch (const nlohmann::json::exception&) {
-      log_host_message("warning: malformed control message from the head");
-    }
-    lost_run_ = part.has_value();
-    if (part)
-      recording = stop_and_offer_shard(part);
-    if (leaving_)
-      log_host_message(
-        fmt::format("host {}: left the run; use `caps_runtime join` to rejoin",
-                    own_.subject.name));
-    if (recording)
-      log_host_message(fmt::format("host {}: recording shard kept in {}; merge "
-                                   "it with `caps_runtime merge`",
-                                   own_.subject.name,
-                                   recording->file().string()));
-    return had_run;
+  /// Runs an agent until the head disconnects.
+  session_outcome serve_session(const dialed_connection& head) {
+    host_session session{settings_, own_, listener_.get()};
+    run_agent(head, session);
+    return session.finish();
   }
 
-  /// Saves the head's list where this host's processes check their peers.
-  void store_revocations(const std::string& text) const {
-    try {
-      if (own_.subject.role != cluster_role::head)
-        own_.revocations.store(text);
-    } catch (const error& e) {
-      log_host_message(
-        fmt::format("warning: cannot save the revocation list: {}", e.what()));
-    }
-  }
-
-  /// Handles the head's request for a shard chunk, or its acknowledgment.
-  void serve_shard_request(std::optional<shard_offer>& recording,
-                           const nlohmann::json& message,
-                           control_session& session) const {
-    if (auto piece = recording->answer(message))
-      session.send(*piece);
-    if (!message.contains("part taken"))
-      return;
-    if (leaving_)
-      log_host_message(fmt::format("host {}: recording shard sent to the head; "
-                                   "{} is needed only to rejoin this run",
-                                   own_.subject.name,
-                                   recording->file().string()));
-    else
-      remove_shard(recording->file());
-    recording.reset();
-  }
-
-  void begin(const nlohmann::json& order, std::optional<hosted_process>& part,
-             control_session& session) {
-    try {
-      part.emplace(order, settings_, listener_);
-      log_host_message(fmt::format("host {}: running '{}' as process {}",
-                                   own_.subject.name,
-                                   order.value("name", std::string{}),
-                                   order.at("process").get<uint32_t>()));
-    } catch (const std::exception& e) {
-      session.send({{"ended", std::string{"cannot start: "} + e.what()}});
+  void run_agent(const dialed_connection& head, host_session& session) {
+    // Each actor system has a new node ID, which tells the head's middleman
+    // this session from earlier ones.
+    control_plane plane{true};
+    auto agent = spawn_agent(plane.system(), {&session, heartbeat::limit});
+    auto stop = [agent, &session](const std::string& reason) {
+      session.on_head_lost(reason);
+      caf::anon_send_exit(agent, caf::exit_reason::user_shutdown);
+    };
+    caf::scoped_actor self{plane.system()};
+    self->monitor(agent);
+    plane.publish_agent({*head.stream, head.subject.name,
+                         caf::actor_cast<caf::strong_actor_ptr>(agent), stop});
+    for (auto running = true; running;) {
+      if (interrupted(settings_))
+        stop({});
+      else if (is_head_deposed())
+        stop(fmt::format("of term {} was deposed", term_));
+      self->receive([&](const caf::down_msg&) { running = false; },
+                    caf::after(session_poll_interval) >> [] {});
     }
   }
 
   host_service_settings settings_;
   identity own_;
-  int listener_;
+  unique_fd listener_;
   /// The terms of the head to join and of the last head that was joined; 0
   /// without an election.
   int64_t term_ = 0;
   int64_t joined_term_ = 0;
-  /// Whether this host has been released from an ongoing run.
-  bool leaving_ = false;
-  /// Whether the last session ended during a run, which may be waiting.
-  bool lost_run_ = false;
 };
 
 } // namespace

@@ -138,6 +138,26 @@ void read_hosts(const toml::node& x, hosts_file& result) {
   }
 }
 
+void read_host_counts(known_keys& keys, hosts_file& result) {
+  constexpr int64_t hosts_max = 100'000;
+  auto listed = static_cast<int64_t>(result.hosts.size());
+  auto most = listed;
+  if (auto x = keys.take("max_hosts")) {
+    most = number_of(*x, "max_hosts", std::max<int64_t>(1, listed), hosts_max);
+    result.unlisted = static_cast<size_t>(most - listed);
+    if (listed == 0)
+      result.min_hosts = result.unlisted;
+    else if (most > listed)
+      result.late_hosts_key = location_of(x->source()) + ": max_hosts";
+  }
+  if (auto x = keys.take("min_hosts"); x != nullptr && most > 0) {
+    auto least = number_of(*x, "min_hosts", 1, most);
+    result.min_hosts = static_cast<size_t>(least);
+    result.late_hosts_key
+      = least < most ? location_of(x->source()) + ": min_hosts" : "";
+  }
+}
+
 /// Returns the host index of each node that is assigned by ID.
 std::vector<std::optional<uint32_t>>
 pinned_nodes(const std::vector<host_entry>& hosts, node_id nodes) {
@@ -206,6 +226,30 @@ std::optional<size_t> find_round_robin(size_t begin, size_t count,
   return std::nullopt;
 }
 
+/// Swaps each server on a late host with a training node on a connected one,
+/// unless either is assigned by ID.
+void move_servers_off_late_hosts(const std::vector<host_entry>& hosts,
+                                 const std::set<node_id>& servers,
+                                 std::vector<uint32_t>& host_of_node) {
+  auto host_of = [&](node_id id) -> const host_entry& {
+    return hosts[host_of_node[static_cast<size_t>(id)]];
+  };
+  auto nodes = static_cast<node_id>(host_of_node.size());
+  for (auto server : servers)
+    for (node_id id = 0; id < nodes && host_of(server).is_late; ++id)
+      if (!servers.contains(id) && !host_of(id).is_late
+          && host_of(id).nodes.empty() && host_of(server).nodes.empty())
+        std::swap(host_of_node[static_cast<size_t>(id)],
+                  host_of_node[static_cast<size_t>(server)]);
+}
+
+std::string description_of(const host_entry& x) {
+  if (x.is_unlisted)
+    return "every host; lower it or add nodes";
+  return x.name.empty() ? "the head; set nodes = 0 to place none there"
+                        : "host " + x.name;
+}
+
 } // namespace
 
 hosts_file read_hosts_file(const std::filesystem::path& file) {
@@ -251,9 +295,11 @@ hosts_file read_hosts_file(const std::filesystem::path& file) {
     read_ssh(*x, result);
   if (auto x = keys.take("host"))
     read_hosts(*x, result);
+  read_host_counts(keys, result);
   keys.finish();
-  if (result.hosts.empty())
-    throw input_error(file.string() + ": expected at least one [[host]]");
+  if (result.hosts.size() + result.unlisted == 0)
+    throw input_error(file.string()
+                      + ": expected at least one [[host]], or max_hosts");
   return result;
 }
 
@@ -261,6 +307,10 @@ std::vector<host_entry> hosts_file::all() const {
   auto result = hosts;
   if (head)
     result.insert(result.begin(), *head);
+  host_entry vacant;
+  vacant.place = "max_hosts";
+  vacant.is_unlisted = true;
+  result.insert(result.end(), unlisted, vacant);
   return result;
 }
 
@@ -293,13 +343,12 @@ placement place_nodes(const std::vector<host_entry>& hosts, node_id nodes,
     }
     result.push_back(*x);
   }
+  move_servers_off_late_hosts(hosts, servers, result);
   placement where{std::move(result), hosts.size()};
   for (size_t i = 0; i < hosts.size(); ++i)
     if (where.nodes_of(i).empty())
-      throw input_error(fmt::format(
-        "{}: no node is left for {}", hosts[i].place,
-        hosts[i].name.empty() ? "the head; set nodes = 0 to place none there"
-                              : "host " + hosts[i].name));
+      throw input_error(fmt::format("{}: no node is left for {}",
+                                    hosts[i].place, description_of(hosts[i])));
   return where;
 }
 

@@ -16,7 +16,8 @@ namespace caps {
 
 /// A host of a cluster run and its placement constraints.
 struct host_entry {
-  /// The name in the host's certificate; empty for the head.
+  /// The name in the host's certificate; empty for the head and for an
+  /// unlisted host.
   std::string name;
   /// The ssh destination; defaults to `name`.
   std::string address;
@@ -30,6 +31,10 @@ struct host_entry {
   std::optional<size_t> gpus;
   /// Source location for errors, such as "hosts.toml:4:1".
   std::string place;
+  /// Whether any enrolled host that is not listed may take this entry.
+  bool is_unlisted = false;
+  /// Whether the run starts without this host.
+  bool is_late = false;
 };
 
 /// The term of a head that was elected.
@@ -51,6 +56,14 @@ struct hosts_file {
   /// Placement on the head's own host; unset if it runs no nodes.
   std::optional<host_entry> head = host_entry{};
   std::vector<host_entry> hosts;
+  /// Number of hosts beyond the listed ones that `max_hosts` leaves room for.
+  size_t unlisted = 0;
+  /// Number of connected hosts, besides the head, with which the run starts;
+  /// unset to wait for all listed ones.
+  std::optional<size_t> min_hosts;
+  /// Source location of `min_hosts` or `max_hosts` if the run can start without
+  /// a host; otherwise empty.
+  std::string late_hosts_key;
 
   /// How `join` is started on the hosts.
   enum class launch_kind : uint8_t { none, ssh };
@@ -68,7 +81,8 @@ struct hosts_file {
   /// One warning per deprecated key in the file.
   std::vector<std::string> deprecations{};
 
-  /// Returns all hosts that run nodes, by process index, with the head first.
+  /// Returns all hosts that run nodes, by process index: the head, the listed
+  /// hosts and the unlisted ones.
   std::vector<host_entry> all() const;
 };
 
@@ -82,7 +96,7 @@ hosts_file read_hosts_file(const std::filesystem::path& file);
 /// Assigns nodes to hosts: explicit IDs first, then requested counts, then the
 /// rest evenly. If only some hosts have GPUs, they get as much of the rest as
 /// leaves each other host one node, and they get training nodes in preference
-/// to servers.
+/// to servers. A late host gets a server only if that cannot be avoided.
 /// @param servers IDs of the parameter servers
 /// @throws input_error if the constraints cannot be met
 placement place_nodes(const std::vector<host_entry>& hosts, node_id nodes,

@@ -5,22 +5,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <cstdio>
 #include <utility>
 
 namespace caps {
-
-namespace {
-
-bool gone(waiting_host& x) {
-  try {
-    x.session->take();
-    return false;
-  } catch (const error&) {
-    return true;
-  }
-}
-
-} // namespace
 
 identity load_head_identity(const std::filesystem::path& folder) {
   auto result = load_identity(folder);
@@ -32,55 +21,149 @@ identity load_head_identity(const std::filesystem::path& folder) {
   return result;
 }
 
-rendezvous::rendezvous(std::filesystem::path identity,
-                       const std::vector<host_entry>& hosts, int64_t term)
-  : identity_(std::move(identity)), term_(term) {
-  for (const auto& x : hosts)
-    expected_.insert(x.name);
+rendezvous::slot* rendezvous::slot_table::find(const std::string& host) {
+  auto i = std::ranges::find(slots, host, &slot::host);
+  return host.empty() || i == slots.end() ? nullptr : &*i;
+}
+
+rendezvous::slot*
+rendezvous::slot_table::find_or_vacant(const std::string& host) {
+  if (auto own = find(host))
+    return own;
+  // A host that was lost keeps its slot for as long as an unused one exists.
+  slot* result = nullptr;
+  for (auto& x : slots)
+    if (x.is_unlisted && !x.is_connected
+        && (result == nullptr || (x.host.empty() && !result->host.empty())))
+      result = &x;
+  return result;
+}
+
+rendezvous::rendezvous(const hosts_file& hosts, std::string run,
+                       process_group& group,
+                       std::function<nlohmann::json()> status)
+  : hosts_(hosts), run_(std::move(run)), group_(group),
+    status_(std::move(status)) {
+  for (const auto& x : hosts.all())
+    table_->slots.push_back({x.name, x.is_unlisted});
+}
+
+void rendezvous::mark_started() {
+  std::lock_guard lock{table_->mutex};
+  table_->started = true;
 }
 
 connection_decision rendezvous::decide(const connection_request& x) {
   if (x.request.contains("enrol"))
     return enroll_host(x);
-  if (x.request.contains("renew") && x.subject)
-    return renew_host(x);
-  if (!x.request.contains("host"))
-    return refused("unknown request");
   if (!x.subject)
     return refused(
       "no client certificate presented; create a token with `caps_runtime "
       "cluster add` on the head, then enroll with `join --token-file`");
+  if (x.request.contains("run"))
+    return admit_process(x);
+  if (x.request.contains("host"))
+    return admit_agent(x);
+  if (x.request.contains("renew"))
+    return renew_host(x);
+  if (x.request.contains("leave"))
+    return release_host(x.subject->name);
+  if (x.request.contains("status"))
+    return report_status();
+  return refused("unknown request");
+}
+
+connection_decision rendezvous::admit_agent(const connection_request& x) {
+  const auto& name = x.subject->name;
   auto version = x.request.value("version", std::string{});
   if (version != version_text())
     return refused(
-      fmt::format("version mismatch: host {} runs {}, the head runs {}",
-                  x.subject->name, version, version_text()));
-  if (x.request.value("term", term_) != term_)
-    return refused_temporarily(fmt::format("this head is in term {}", term_));
-  return admit_host(x.subject->name, x);
+      fmt::format("version mismatch: host {} runs {}, the head runs {}", name,
+                  version, version_text()));
+  if (auto term = hosts_.term.number; x.request.value("term", term) != term)
+    return refused_temporarily(fmt::format("this head is in term {}", term));
+  host_spec host{{name, x.address, x.request.value("port", uint16_t{0})},
+                 x.request.value("threads", size_t{1}),
+                 x.request.value("gpus", size_t{0})};
+  std::lock_guard lock{table_->mutex};
+  auto place = table_->find_or_vacant(name);
+  if (place == nullptr)
+    return refused(fmt::format(
+      "host '{}' is not listed in the hosts file, and max_hosts = {} leaves no "
+      "room for it",
+      name, hosts_.all().size() - (hosts_.head ? 1 : 0)));
+  if (table_->started && (place->is_connected || !group_.is_elastic()))
+    return refused_temporarily("a run is in progress without this host");
+  if (place->is_connected)
+    return refused(fmt::format("a host named '{}' is already connected", name));
+  return {{{"welcome", true}},
+          std::bind_front(&rendezvous::connect_agent, this, x, host)};
 }
 
-connection_decision rendezvous::admit_host(const std::string& name,
-                                           const connection_request& x) {
-  auto port = x.request.value("port", uint16_t{0});
-  auto threads = x.request.value("threads", size_t{1});
-  auto gpus = x.request.value("gpus", size_t{0});
-  std::lock_guard guard{mutex_};
-  if (!expected_.contains(name))
+void rendezvous::connect_agent(const connection_request& x, host_spec host,
+                               std::unique_ptr<byte_stream> stream) {
+  const auto& name = x.subject->name;
+  std::lock_guard lock{table_->mutex};
+  auto place = table_->find_or_vacant(name);
+  if (place == nullptr || place->is_connected)
+    return;
+  auto process = static_cast<size_t>(place - table_->slots.data());
+  if (std::exchange(place->host, name) != name)
+    std::fputs(
+      fmt::format("note: host {} joins as process {}\n", name, process).c_str(),
+      stderr);
+  if (auto threads = hosts_.all()[process].threads; threads > 0)
+    host.threads = threads;
+  group_.add_remote_host(
+    process, std::move(host),
+    {name, std::move(stream), x.certificate, revocation_list{hosts_.identity}},
+    [table = table_, place] {
+      std::lock_guard guard{table->mutex};
+      place->is_connected = false;
+    });
+  place->is_connected = true;
+}
+
+connection_decision rendezvous::admit_process(const connection_request& x) {
+  auto process = x.request.value("process", SIZE_MAX);
+  auto incarnation = x.request.value("life", uint32_t{0});
+  std::lock_guard lock{table_->mutex};
+  if (x.request["run"] != run_ || process >= table_->slots.size())
+    return refused("unknown run");
+  auto& place = table_->slots[process];
+  if (place.host != x.subject->name)
+    return refused(fmt::format("process {} is not expected from host {}",
+                               process, x.subject->name));
+  if (place.incarnation >= incarnation)
+    return refused(fmt::format("process {} is already connected", process));
+  place.incarnation = incarnation;
+  return {{{"welcome", true}},
+          std::bind_front(&process_group::attach, &group_, process)};
+}
+
+connection_decision rendezvous::release_host(const std::string& host) {
+  std::lock_guard lock{table_->mutex};
+  auto place = table_->find(host);
+  if (place == nullptr)
+    return refused(fmt::format("host {} is not part of this run", host));
+  if (!group_.is_elastic())
     return refused(
-      fmt::format("host '{}' is not listed in the hosts file", name));
-  if (auto i = connected_.find(name); i != connected_.end())
-    return i->second.session == nullptr
-             ? refused_temporarily("a run is in progress without this host")
-             : refused(
-                 fmt::format("a host named '{}' is already connected", name));
-  return {
-    {{"welcome", true}}, [=, this](std::unique_ptr<byte_stream> stream) {
-      auto session = std::make_unique<control_session>(std::move(stream));
-      session->watch_revocations(revocation_list{identity_}, x.certificate);
-      std::lock_guard lock{mutex_};
-      connected_[name] = {std::move(session), x.address, port, threads, gpus};
-    }};
+      "hosts cannot leave this run, because membership.elastic is disabled");
+  group_.request_leave(static_cast<size_t>(place - table_->slots.data()));
+  return {{{"welcome", true}}, {}};
+}
+
+connection_decision rendezvous::report_status() const {
+  auto result = status_();
+  auto& hosts = result["hosts"] = nlohmann::json::array();
+  std::lock_guard lock{table_->mutex};
+  auto connected = table_->started ? "running" : "waiting";
+  for (const auto& x : table_->slots)
+    if (!x.host.empty())
+      hosts.push_back(
+        {{"name", x.host},
+         {"state", x.is_connected ? connected : "not connected"}});
+  return {result, {}};
 }
 
 connection_decision rendezvous::renew_host(const connection_request& x) const {
@@ -88,8 +171,9 @@ connection_decision rendezvous::renew_host(const connection_request& x) const {
   if (x.subject->role == cluster_role::head)
     return refused("on the head, run `cluster renew` without an address");
   try {
-    return {
-      {{"certificate", renew_certificate(identity_, x.certificate.get())}}, {}};
+    return {{{"certificate",
+              renew_certificate(hosts_.identity, x.certificate.get())}},
+            {}};
   } catch (const error& e) {
     return refused(e.what());
   }
@@ -101,57 +185,13 @@ connection_decision rendezvous::enroll_host(const connection_request& x) const {
     auto key = x.request.value("key", std::string{});
     if (!secret.is_string())
       return refused("invalid token: expected a string");
-    return {{{"certificate",
-              redeem_host_token(identity_, secret.get<std::string>(), key)}},
-            {}};
+    return {
+      {{"certificate",
+        redeem_host_token(hosts_.identity, secret.get<std::string>(), key)}},
+      {}};
   } catch (const error& e) {
     return refused(e.what());
   }
-}
-
-std::vector<std::string> rendezvous::missing() {
-  std::lock_guard lock{mutex_};
-  std::vector<std::string> result;
-  for (const auto& name : expected_) {
-    auto i = connected_.find(name);
-    if (i != connected_.end() && !gone(i->second))
-      continue;
-    if (i != connected_.end())
-      connected_.erase(i);
-    result.push_back(name);
-  }
-  return result;
-}
-
-std::map<std::string, std::string> rendezvous::states() {
-  std::lock_guard lock{mutex_};
-  std::map<std::string, std::string> result;
-  for (const auto& name : expected_) {
-    auto i = connected_.find(name);
-    result[name] = i == connected_.end()          ? "not connected"
-                   : i->second.session == nullptr ? "running"
-                                                  : "waiting";
-  }
-  return result;
-}
-
-waiting_host rendezvous::take(const std::string& name) {
-  std::lock_guard lock{mutex_};
-  // Keep the entry to reject other hosts with this name.
-  return std::move(connected_.at(name));
-}
-
-std::optional<waiting_host>
-rendezvous::take_reconnected(const std::string& name) {
-  std::lock_guard lock{mutex_};
-  auto i = connected_.find(name);
-  if (i == connected_.end())
-    return std::nullopt;
-  if (i->second.session == nullptr || gone(i->second)) {
-    connected_.erase(i);
-    return std::nullopt;
-  }
-  return std::move(i->second);
 }
 
 } // namespace caps

@@ -52,6 +52,17 @@ std::shared_ptr<fork_server> make_fork_server(run_plan& plan) {
   }
 }
 
+/// Tells the merge that a process recorded nothing, so no shard is missing.
+void write_empty_shard(run_plan& plan, const recording_shard_paths& shards,
+                       launch_spec spec) {
+  if (!shards)
+    return;
+  spec.part = shards.file(spec.process);
+  auto own = plan.environment->events;
+  make_shard_recorder(plan, spec)->notify(run_end{});
+  plan.environment->events = own;
+}
+
 } // namespace
 
 execution::execution(run_plan& plan, run_settings& settings, size_t processes,
@@ -59,7 +70,7 @@ execution::execution(run_plan& plan, run_settings& settings, size_t processes,
   : plan_(plan), settings_(settings), hosts_(std::move(hosts)) {
   settings.processes = hosts_ ? hosts_->all().size() : processes;
   if (hosts_)
-    place_nodes(hosts_->all(), plan.environment->nodes, servers_of(plan));
+    check_placement(plan, *hosts_);
   else if (processes > 1)
     settings.setup->without_thread(
       [&] { forkserver_ = make_fork_server(plan); });
@@ -75,8 +86,10 @@ run_end execution::run(const std::filesystem::path& out, run_observer& observer,
     metrics.emplace(*metrics_port, [&] { return tracker.current_status(); });
   auto scenario_file = out / "scenario.toml";
   if (hosts_)
-    return run_on_hosts(plan_, settings_, *hosts_, scenario_file, tracker,
-                        [&] { return to_json(tracker.current_status()); });
+    return run_on_hosts(
+      plan_, settings_, *hosts_, scenario_file, tracker,
+      [&] { return to_json(tracker.current_status()); },
+      std::bind_front(write_empty_shard, std::ref(plan_), settings_.parts));
   if (settings_.processes > 1)
     return run_processes(plan_, settings_, scenario_file,
                          std::move(forkserver_), tracker);

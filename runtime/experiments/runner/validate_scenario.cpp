@@ -203,7 +203,7 @@ exit_code validate_scenario(const run_options& options,
   check_primary_metric(plan);
   setup.end();
   if (hosts)
-    place_nodes(hosts->all(), plan.environment->nodes, servers_of(plan));
+    check_placement(plan, *hosts);
   if (options.json) {
     print_json(plan_json(plan, options));
     return exit_code::success;

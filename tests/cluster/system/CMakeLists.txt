@@ -1,4 +1,4 @@
-# Long tests on hosts in network namespaces; see README.md.
+# Tests on hosts in network namespaces; see README.md.
 
 # caps_system_test(name python): runs test_<name>.py as cluster.<name>.
 function(caps_system_test name python)
@@ -12,9 +12,11 @@ function(caps_system_test name python)
     CAPS_RUNTIME=set:$<TARGET_FILE:caps_runtime_program>)
 endfunction()
 
-foreach(name checks faults schedulers)
+foreach(name checks faults fencing schedulers schedules)
   caps_system_test(${name} ${CAPS_TEST_PYTHON})
 endforeach()
+# The only one in `./bootstrap test`.
+set_tests_properties(cluster.schedules PROPERTIES LABELS cluster RUN_SERIAL ON)
 
 set(venv ${caps_test_venv}-kubernetes)
 add_test(NAME cluster.kubernetes_venv

@@ -1,14 +1,15 @@
 """Runs a scenario on five hosts while a schedule injects faults."""
 
+import contextlib
 import csv
 import json
 import os
 import re
 import signal
+import sqlite3
 import subprocess
 import time
 from dataclasses import dataclass, field
-from os.path import getmtime
 from pathlib import Path
 
 from network import Network, process_tree
@@ -210,8 +211,10 @@ def merge_leftover_shards(directory, results):
     collected = sorted(results.glob("part-*.caps"))
     if not collected:
         return False
-    latest = {x.name.split("-", 1)[1]: x for x in sorted(directory.glob("h?/*.caps"), key=getmtime)}
-    shards = {**latest, **{x.name: x for x in collected}}
+    with contextlib.closing(sqlite3.connect(collected[-1])) as shard:
+        (descriptor,) = shard.execute("SELECT value FROM meta WHERE key = 'part'").fetchone()
+    kept = directory.glob(f"h?/{json.loads(descriptor)['run']}-*.caps")
+    shards = {x.name.split("-", 1)[1]: x for x in kept} | {x.name: x for x in collected}
     caps_runtime(directory, "merge", *shards.values(), "--out=merged.caps")
     (directory / "merged.caps").replace(results / "run.caps")
     return True

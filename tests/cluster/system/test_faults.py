@@ -10,7 +10,7 @@ import checks
 import cluster
 from cluster import HOSTS
 from faults import Kill, Partition, Pause, Reset
-from run_schedules import protocol_settings, run_seed
+from run_schedules import protocol_settings
 
 pytestmark = pytest.mark.usefixtures("namespaces")
 
@@ -25,13 +25,6 @@ def known_failure(reason):
 
 def others(*hosts):
     return [x for x in HOSTS if x not in hosts]
-
-
-@pytest.mark.parametrize("seed", range(5))
-def test_random_schedule(tmp_path, seed):
-    report = run_seed(tmp_path, seed)
-    print(report)
-    assert not report.violations
 
 
 def test_killed_head_is_resumed(tmp_path):

@@ -1,0 +1,129 @@
+#include "runtime/cluster/control/agent.hpp"
+
+#include "models/base/options.hpp"
+#include "runtime/cluster/control/shard_transfer.hpp"
+
+#include <caf/actor_system.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+#include <caf/typed_response_promise.hpp>
+
+#include <optional>
+
+namespace caps {
+
+namespace {
+
+constexpr std::chrono::milliseconds agent_poll_interval{20};
+
+struct agent_state {
+  static inline const char* name = "agent";
+
+  struct pending_stop {
+    stop_request request;
+    caf::actor_clock::time_point deadline;
+    caf::typed_response_promise<shard_offer> reply;
+  };
+
+  explicit agent_state(agent_actor::pointer owner) : self(owner) {}
+
+  /// Counts the current request as a heartbeat.
+  void hear_from_head() {
+    silent = {};
+    if (head)
+      return;
+    head = caf::actor_cast<host_monitor_actor>(self->current_sender());
+    self->monitor(head);
+  }
+
+  void lose_head(const std::string& reason) {
+    config.delegate->on_head_lost(reason);
+    self->quit();
+  }
+
+  agent_reply launch(launch_request x) {
+    try {
+      auto scenario_file = config.delegate->prepare(x);
+      launcher.launch(std::move(x), scenario_file);
+      return {};
+    } catch (const std::exception& e) {
+      return {e.what()};
+    }
+  }
+
+  caf::typed_response_promise<shard_offer> begin_stop(const stop_request& x) {
+    for (auto process : x.starting)
+      launcher.kill(process);
+    stop = {x, self->clock().now() + x.grace,
+            self->make_response_promise<shard_offer>()};
+    return stop->reply;
+  }
+
+  void poll() {
+    self->delayed_send(self, agent_poll_interval, caf::tick_atom::value);
+    if (stop && self->clock().now() > stop->deadline)
+      launcher.kill_all();
+    for (auto& x : launcher.take_exited()) {
+      config.delegate->on_process_exited(x);
+      self->send(head, std::move(x));
+    }
+    if (stop && launcher.empty()) {
+      shard = config.delegate->find_shard(stop->request);
+      std::exchange(stop, {})->reply.deliver(
+        shard.empty() ? shard_offer{} : offer_shard(shard));
+    }
+    // Counting ticks excludes the time during which this process is suspended.
+    silent += agent_poll_interval;
+    if (config.head_timeout.count() > 0 && silent > config.head_timeout)
+      lose_head("sent no heartbeat for " + to_text(config.head_timeout));
+  }
+
+  agent_actor::pointer self;
+  agent_config config;
+  worker_launcher launcher;
+  host_monitor_actor head;
+  caf::timespan silent{0};
+  std::optional<pending_stop> stop;
+  /// The offered shard.
+  std::filesystem::path shard;
+};
+
+agent_actor::behavior_type
+agent(agent_actor::stateful_pointer<agent_state> self, agent_config config) {
+  self->state.launcher = worker_launcher{std::move(config.launcher)};
+  self->state.config = std::move(config);
+  self->set_down_handler([self](const caf::down_msg&) {
+    self->state.lose_head("closed the connection");
+  });
+  self->send(self, caf::tick_atom::value);
+  return {
+    [self](const heartbeat_request& x) {
+      self->state.hear_from_head();
+      if (!x.revocations.empty())
+        self->state.config.delegate->on_revocations(x.revocations);
+      return agent_reply{};
+    },
+    [self](launch_request& x) {
+      self->state.hear_from_head();
+      return self->state.launch(std::move(x));
+    },
+    [self](const stop_request& x) { return self->state.begin_stop(x); },
+    [self](const chunk_request& x) {
+      self->state.hear_from_head();
+      return read_shard_chunk(self->state.shard, x);
+    },
+    [self](const release_request& x) {
+      self->state.config.delegate->on_release(x);
+      return agent_reply{};
+    },
+    [self](caf::tick_atom) { self->state.poll(); },
+  };
+}
+
+} // namespace
+
+agent_actor spawn_agent(caf::actor_system& system, agent_config config) {
+  return system.spawn<caf::detached>(agent, std::move(config));
+}
+
+} // namespace caps

@@ -1,0 +1,46 @@
+#pragma once
+
+#include "runtime/cluster/control/control_messages.hpp"
+#include "runtime/cluster/control/worker_launcher.hpp"
+
+#include <caf/fwd.hpp>
+
+#include <filesystem>
+#include <string>
+
+namespace caps {
+
+/// The part of an agent that depends on its host. Called on the agent's thread.
+/// The defaults suit the head's own host.
+class agent_delegate {
+public:
+  virtual ~agent_delegate() = default;
+
+  /// Fills in this host's paths and listener, and returns the scenario file.
+  /// @throws error if the process cannot be started
+  virtual std::filesystem::path prepare(launch_request& x) = 0;
+
+  /// Returns the closed recording shard that `x` names; empty if there is none.
+  virtual std::filesystem::path find_shard(const stop_request&) { return {}; }
+
+  virtual void on_process_exited(const process_exited&) {}
+  virtual void on_revocations(const std::string&) {}
+  virtual void on_release(const release_request&) {}
+
+  /// Called if the agent exits for a reason such as "closed the connection".
+  virtual void on_head_lost(const std::string&) {}
+};
+
+struct agent_config {
+  /// Must outlive the agent.
+  agent_delegate* delegate = nullptr;
+  /// Time without a request after which the head is lost; zero for none.
+  caf::timespan head_timeout{0};
+  worker_launcher::settings launcher{};
+};
+
+/// Spawns an agent in a thread of its own. It kills its processes when it
+/// exits.
+agent_actor spawn_agent(caf::actor_system& system, agent_config config);
+
+} // namespace caps

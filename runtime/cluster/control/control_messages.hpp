@@ -1,0 +1,156 @@
+#pragma once
+
+#include "runtime/cluster/control/launch_spec.hpp"
+
+#include <caf/atom.hpp>
+#include <caf/replies_to.hpp>
+#include <caf/typed_actor.hpp>
+
+#include <array>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+// The control plane: messages between the head and the agent of each host.
+
+namespace caps {
+
+// -- from the head ------------------------------------------------------------
+
+struct heartbeat_request {
+  /// The text of the `revocation_list` if it has changed; otherwise empty.
+  std::string revocations;
+};
+
+/// Starts a worker process.
+struct launch_request {
+  /// The agent fills in its own descriptors and paths.
+  launch_spec spec;
+  /// Name and resolved text of the scenario.
+  std::string name;
+  std::string scenario;
+  /// Compute threads.
+  uint64_t threads = 1;
+  /// The process's heartbeat timeout; zero selects an adaptive one.
+  caf::timespan failure_timeout{0};
+};
+
+/// Waits for the agent's processes to exit, and kills those that do not.
+struct stop_request {
+  caf::timespan grace{0};
+  /// Processes that get no grace period, because they are still starting.
+  std::vector<uint32_t> starting{};
+  /// Identify the recording shard to offer; `recording` is empty for none.
+  std::string recording{};
+  uint32_t process = 0;
+};
+
+/// Reads a chunk of the offered shard.
+struct chunk_request {
+  /// Index into `shard_offer::bytes`.
+  uint32_t file = 0;
+  uint64_t offset = 0;
+};
+
+/// The last request, once the head has stored the offered shard.
+struct release_request {
+  /// Whether the host leaves an ongoing run.
+  bool leave = false;
+};
+
+// -- from an agent ------------------------------------------------------------
+
+struct agent_reply {
+  /// Empty if the request succeeded.
+  std::string error;
+};
+
+struct process_exited {
+  uint32_t process = 0;
+  uint32_t incarnation = 0;
+  int64_t pid = 0;
+  /// Such as "was killed by signal 9".
+  std::string reason;
+  /// Whether the process failed on its own, so that a restart is unlikely to
+  /// help, as opposed to being killed or losing a connection.
+  bool failed = false;
+  /// Time since the process was last known to be alive.
+  caf::timespan silent{0};
+};
+
+struct shard_offer {
+  /// Path on the host; empty if the host has no shard.
+  std::string path;
+  /// Sizes of the SQLite file and of its write-ahead log.
+  std::array<uint64_t, 2> bytes{};
+};
+
+struct shard_chunk {
+  std::string bytes;
+};
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, heartbeat_request& x) {
+  return f(x.revocations);
+}
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, launch_request& x) {
+  return f(x.spec, x.name, x.scenario, x.threads, x.failure_timeout);
+}
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, stop_request& x) {
+  return f(x.grace, x.starting, x.recording, x.process);
+}
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, chunk_request& x) {
+  return f(x.file, x.offset);
+}
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, release_request& x) {
+  return f(x.leave);
+}
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, agent_reply& x) {
+  return f(x.error);
+}
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, process_exited& x) {
+  return f(x.process, x.incarnation, x.pid, x.reason, x.failed, x.silent);
+}
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, shard_offer& x) {
+  return f(x.path, x.bytes);
+}
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, shard_chunk& x) {
+  return f(x.bytes);
+}
+
+// -- interfaces ---------------------------------------------------------------
+
+/// Launches and watches the worker processes of one host. It monitors the
+/// sender of the first request, and reports `process_exited` to it.
+using agent_actor
+  = caf::typed_actor<caf::replies_to<heartbeat_request>::with<agent_reply>,
+                     caf::replies_to<launch_request>::with<agent_reply>,
+                     caf::replies_to<stop_request>::with<shard_offer>,
+                     caf::replies_to<chunk_request>::with<shard_chunk>,
+                     caf::replies_to<release_request>::with<agent_reply>,
+                     caf::reacts_to<caf::tick_atom>>;
+
+/// Represents one agent at the head, and is the only actor that this agent can
+/// reach. After `stop_request` and `release_request`, it downloads the
+/// recording shard and exits.
+using host_monitor_actor = caf::typed_actor<
+  caf::reacts_to<launch_request>, caf::reacts_to<stop_request, release_request>,
+  caf::reacts_to<process_exited>, caf::reacts_to<caf::tick_atom>>;
+
+} // namespace caps

@@ -1,0 +1,217 @@
+#include "runtime/cluster/control/host_monitor.hpp"
+
+#include "runtime/cluster/control/shard_transfer.hpp"
+#include "runtime/cluster/control/worker_launcher.hpp"
+
+#include <caf/send.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+#include <fmt/format.h>
+
+#include <map>
+#include <optional>
+
+namespace caps {
+
+namespace {
+
+constexpr std::chrono::milliseconds agent_heartbeat_interval{250};
+
+/// Only for an agent that is stuck but still answers heartbeats.
+constexpr std::chrono::minutes agent_request_timeout{5};
+
+/// Outstanding chunk requests; pipelining hides the round-trip time.
+constexpr int chunk_window = 16;
+
+struct host_monitor_state {
+  static inline const char* name = "host_monitor";
+
+  explicit host_monitor_state(host_monitor_actor::pointer owner)
+    : self(owner) {}
+
+  ~host_monitor_state() {
+    download.reset();
+    if (!config.session.stream)
+      caf::anon_send_exit(config.agent, caf::exit_reason::user_shutdown);
+    config.on_closed(close_reason, silent);
+  }
+
+  void close(std::string reason) {
+    if (std::exchange(closed, true))
+      return;
+    close_reason = std::move(reason);
+    if (!close_reason.empty() && !offered_path.empty())
+      close_reason += "; it remains on the host in " + offered_path;
+    self->quit();
+  }
+
+  /// Sends a request and passes the reply, which counts as a heartbeat, to `f`.
+  /// A failed request, or an `error` from `f`, closes the monitor.
+  template <class Reply, class Request, class F>
+  void ask(Request x, F f) {
+    self->request(config.agent, agent_request_timeout, std::move(x))
+      .then(
+        [this, f](const Reply& reply) {
+          detector.record_heartbeat(std::exchange(silent, {}));
+          try {
+            f(reply);
+          } catch (const error& e) {
+            close(e.what());
+          }
+        },
+        [this](const caf::error& e) {
+          close(e == caf::sec::request_timeout ? "did not answer a request"
+                                               : "closed the connection");
+        });
+  }
+
+  // -- connection -------------------------------------------------------------
+
+  void connect(control_plane& plane) {
+    auto report = [weak = self->address()](const std::string& text) {
+      caf::anon_send(
+        caf::actor_cast<caf::actor>(weak),
+        caf::exit_msg{{}, caf::make_error(caf::sec::runtime_error, text)});
+    };
+    config.agent = plane.connect_to_agent(
+      {*config.session.stream, config.session.host,
+       caf::actor_cast<caf::strong_actor_ptr>(self), report});
+    detector = make_failure_detector(config.session.failure_timeout);
+    send_heartbeat();
+  }
+
+  void send_heartbeat() {
+    const auto& session = config.session;
+    if (silent >= detector.limit())
+      throw error(
+        !session.stream->connected()
+          ? "closed the connection"
+          : fmt::format("sent no heartbeat for {:.2g} s",
+                        std::chrono::duration<double>{silent}.count()));
+    // Counting ticks excludes the time during which this process is suspended.
+    silent += agent_heartbeat_interval;
+    self->delayed_send(self, agent_heartbeat_interval, caf::tick_atom::value);
+    heartbeat_request request;
+    if (auto text = session.revocations.text(); text != revocations_sent) {
+      session.revocations.check(session.certificate.get());
+      request.revocations = revocations_sent = std::move(text);
+    }
+    ask<agent_reply>(std::move(request), [](const agent_reply&) {});
+  }
+
+  void tick() {
+    try {
+      send_heartbeat();
+    } catch (const revoked_error&) {
+      close("has a revoked certificate");
+    } catch (const error& e) {
+      close(e.what());
+    }
+  }
+
+  // -- processes --------------------------------------------------------------
+
+  void launch(launch_request x) {
+    process_exited failure{x.spec.process, x.spec.incarnation, 0, {}, true};
+    running[failure.process] = failure.incarnation;
+    ask<agent_reply>(std::move(x), [this, failure](const agent_reply& reply) {
+      if (reply.error.empty())
+        return;
+      auto exit = failure;
+      exit.reason = "cannot start: " + reply.error;
+      report_exit(exit);
+    });
+  }
+
+  /// A host speaks only for its own processes.
+  void report_exit(const process_exited& x) {
+    auto i = running.find(x.process);
+    if (i == running.end() || i->second != x.incarnation)
+      return;
+    running.erase(i);
+    config.on_process_exited(x);
+  }
+
+  // -- end of the run ---------------------------------------------------------
+
+  void stop(stop_request x) {
+    // The agent sends no heartbeats while it recovers a shard.
+    detector = failure_detector{heartbeat::limit};
+    ask<shard_offer>(std::move(x), [this](const shard_offer& offer) {
+      if (config.shard.empty() || offer.path.empty())
+        return release();
+      offered_path = offer.path;
+      download.emplace(offer, config.shard);
+      for (int i = 0; i < chunk_window; ++i)
+        request_chunk();
+    });
+  }
+
+  void request_chunk() {
+    if (auto x = download->next_request())
+      ask<shard_chunk>(*x, [this, x](const shard_chunk& chunk) {
+        download->store(*x, chunk) ? release() : request_chunk();
+      });
+  }
+
+  void release() {
+    ask<agent_reply>(last_request, [this](const agent_reply&) { close({}); });
+  }
+
+  host_monitor_actor::pointer self;
+  host_monitor_config config;
+  failure_detector detector;
+  caf::timespan silent{0};
+  std::string revocations_sent;
+  /// The incarnation of each process that the agent runs.
+  std::map<uint32_t, uint32_t> running;
+  release_request last_request;
+  std::string offered_path;
+  std::optional<shard_download> download;
+  bool closed = false;
+  std::string close_reason = "closed the connection";
+};
+
+host_monitor_actor::behavior_type
+host_monitor(host_monitor_actor::stateful_pointer<host_monitor_state> self,
+             control_plane* plane, host_monitor_config config) {
+  auto& st = self->state;
+  // The spawn arguments may outlive the state, and must not keep the session.
+  st.config = std::exchange(config, {});
+  self->set_down_handler(
+    [&st](const caf::down_msg&) { st.close("closed the connection"); });
+  self->set_exit_handler([&st](const caf::exit_msg& x) {
+    const auto& text = x.reason.context();
+    st.close(text.match_elements<std::string>() ? text.get_as<std::string>(0)
+                                                : "was not released in time");
+  });
+  try {
+    if (!st.config.agent)
+      st.connect(*plane);
+    self->monitor(st.config.agent);
+    if (st.config.on_connected)
+      st.config.on_connected(self);
+  } catch (const error& e) {
+    st.close(e.what());
+  }
+  return {
+    [&st](launch_request& x) { st.launch(std::move(x)); },
+    [&st](stop_request& x, release_request last) {
+      st.last_request = last;
+      st.stop(std::move(x));
+    },
+    [&st](const process_exited& x) { st.report_exit(x); },
+    [&st](caf::tick_atom) { st.tick(); },
+  };
+}
+
+} // namespace
+
+host_monitor_actor spawn_host_monitor(control_plane& plane,
+                                      host_monitor_config config) {
+  return plane.system().spawn<caf::detached>(host_monitor, &plane,
+                                             std::move(config));
+}
+
+} // namespace caps

@@ -1,0 +1,50 @@
+#pragma once
+
+#include "runtime/cluster/control/control_plane.hpp"
+#include "runtime/cluster/pki/revocation_list.hpp"
+
+#include <filesystem>
+#include <functional>
+#include <memory>
+#include <string>
+
+namespace caps {
+
+/// The authenticated session with the agent of another host.
+struct agent_session {
+  /// The host name in `certificate`.
+  std::string host;
+  std::shared_ptr<byte_stream> stream;
+  std::shared_ptr<X509> certificate;
+  /// Every version is sent to the host, which is lost once it is on the list.
+  revocation_list revocations;
+  /// See `launch_request::failure_timeout`.
+  caf::timespan failure_timeout{0};
+};
+
+struct host_monitor_config {
+  /// The agent on the head's own host, which needs no heartbeats; null to
+  /// connect to the one at the other end of `session`.
+  agent_actor agent;
+  agent_session session{};
+  /// Destination of the host's recording shard; empty to collect none.
+  std::filesystem::path shard{};
+
+  // The callbacks run on the monitor's thread.
+
+  /// Called once the agent is reachable.
+  std::function<void(host_monitor_actor self)> on_connected{};
+  /// Called at most once for each launched process.
+  std::function<void(const process_exited&)> on_process_exited{};
+  /// Called last, with the time since the last heartbeat. The reason is empty
+  /// if the agent was released.
+  std::function<void(const std::string& reason, caf::timespan silent)>
+    on_closed{};
+};
+
+/// Spawns a host monitor in a thread of its own. It closes its session when it
+/// exits.
+host_monitor_actor spawn_host_monitor(control_plane& plane,
+                                      host_monitor_config config);
+
+} // namespace caps

@@ -1,0 +1,346 @@
+#include "runtime/cluster/control/process_group.hpp"
+
+#include "models/base/file_text.hpp"
+#include "models/base/options.hpp"
+#include "models/tensor/state_values.hpp"
+#include "runtime/cluster/control/file_state_store.hpp"
+#include "runtime/cluster/control/shard_transfer.hpp"
+#include "runtime/engine/resumed_run.hpp"
+
+#include <boost/asio/post.hpp>
+
+#include <caf/send.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+/// Time for a process to load the scenario and dataset and to connect.
+constexpr auto process_start_timeout = 90s;
+
+/// Time for the process of a leaving host to exit.
+constexpr auto leave_grace = 5s;
+
+/// The backoff keeps growing while a process fails sooner than this.
+constexpr auto backoff_reset_uptime = 10s;
+constexpr std::chrono::steady_clock::duration restart_backoff_min = 100ms;
+constexpr std::chrono::steady_clock::duration restart_backoff_max = 10s;
+
+/// Returns `launch_request::failure_timeout`.
+caf::timespan failure_timeout_of(const membership_rules* rules) {
+  // Heartbeats are sent every 100 ms, or every 250 ms between hosts.
+  constexpr auto least = 500ms;
+  if (rules == nullptr)
+    return heartbeat::limit;
+  if (rules->adaptive)
+    return {};
+  if (rules->deadline < least)
+    throw input_error(
+      fmt::format("membership.failure_timeout: must be at least {} in "
+                  "a multi-process run, found {}",
+                  to_text(least), to_text(rules->deadline)));
+  return rules->deadline;
+}
+
+std::optional<int64_t> resume_time_of(const run_snapshot* from) {
+  if (from == nullptr)
+    return std::nullopt;
+  std::chrono::nanoseconds now{0};
+  auto reader = reader_of_run(*from);
+  visit_value(reader, "now", now);
+  return (now - virtual_start).count();
+}
+
+/// Backup path for the incomplete shard of a host that left and rejoined.
+std::filesystem::path earlier_shard(const std::filesystem::path& shard) {
+  return shard.string() + ".earlier";
+}
+
+} // namespace
+
+/// Local processes use the head's output directory.
+class process_group::local_delegate final : public agent_delegate {
+public:
+  local_delegate(const process_group& group, node_id nodes)
+    : scenario_file_(group.settings_.scenario_file), shards_(group.shards_),
+      states_(state_file_prefix(scenario_file_.parent_path())), nodes_(nodes) {}
+
+  /// Deletes the node state files left by killed processes.
+  ~local_delegate() override {
+    file_state_store left{states_};
+    for (node_id id = 0; id < nodes_; ++id)
+      static_cast<void>(left.find(id));
+  }
+
+  std::filesystem::path prepare(launch_request& x) override {
+    x.spec.states = states_;
+    if (shards_)
+      x.spec.part = shards_.file(x.spec.process);
+    return scenario_file_;
+  }
+
+private:
+  std::filesystem::path scenario_file_;
+  recording_shard_paths shards_;
+  std::string states_;
+  node_id nodes_;
+};
+
+process_group::process_group(const run_plan& plan, const run_settings& run,
+                             settings all)
+  : settings_(std::move(all)), shards_(run.parts),
+    is_elastic_(plan.membership != nullptr), members_(settings_.names.size()),
+    delegate_(std::make_unique<local_delegate>(*this, plan.environment->nodes)),
+    plane_(settings_.network.has_value()) {
+  request_.name = plan.content.name;
+  request_.scenario = text_of_file(settings_.scenario_file);
+  request_.failure_timeout = failure_timeout_of(plan.membership.get());
+  request_.spec.run = shards_.run;
+  request_.spec.resume_time = resume_time_of(run.from);
+}
+
+process_group::~process_group() {
+  // Hosts that are still in their handshake appear in `members_` only later.
+  do {
+    for (const auto& x : members_)
+      if (x.monitor)
+        caf::anon_send_exit(x.monitor, caf::exit_reason::user_shutdown);
+    wait(1ms);
+  } while (plane_.system().registry().running() > 0);
+}
+
+// -- hosts --------------------------------------------------------------------
+
+host_monitor_config process_group::monitor_config(size_t first, size_t count) {
+  host_monitor_config result;
+  result.on_process_exited = [this](const process_exited& x) {
+    boost::asio::post(io_, [this, x] {
+      auto has_pid = members_[x.process].is_local && x.pid != 0;
+      lose({x.process,
+            has_pid ? fmt::format("(pid {}) {}", x.pid, x.reason) : x.reason,
+            x.silent.count()});
+    });
+  };
+  result.on_closed = [=, this](const std::string& reason, auto silent) {
+    boost::asio::post(io_, [=, this] {
+      for (auto i = first; i < first + count; ++i) {
+        members_[i].monitor = nullptr;
+        members_[i].close_reason = reason;
+        if (members_[i].is_running)
+          lose({static_cast<uint32_t>(i), reason, silent.count()});
+      }
+    });
+  };
+  return result;
+}
+
+void process_group::add_local_host(size_t processes, const host_spec& host) {
+  auto config = monitor_config(0, processes);
+  config.agent = spawn_agent(plane_.system(),
+                             {delegate_.get(),
+                              {},
+                              {std::move(settings_.forkserver),
+                               std::bind_front(&process_group::attach, this)}});
+  auto monitor = spawn_host_monitor(plane_, std::move(config));
+  std::fill_n(members_.begin(), processes, member{monitor, host, true});
+}
+
+void process_group::add_remote_host(size_t process, host_spec host,
+                                    agent_session session,
+                                    std::function<void()> on_closed) {
+  auto config = monitor_config(process, 1);
+  config.session = std::move(session);
+  config.session.failure_timeout = request_.failure_timeout;
+  if (shards_)
+    config.shard = shards_.file(process);
+  config.on_connected = [=, this](const host_monitor_actor& monitor) {
+    boost::asio::post(io_, [=, this] {
+      auto& x = members_[process];
+      x.monitor = monitor;
+      x.host = host;
+      x.is_stopping = false;
+      x.restart_time = {};
+    });
+  };
+  config.on_closed = [report = config.on_closed, on_closed](const auto&... xs) {
+    report(xs...);
+    on_closed();
+  };
+  spawn_host_monitor(plane_, std::move(config));
+}
+
+const host_spec* process_group::host_of(size_t process) const {
+  return members_.at(process).monitor ? &members_[process].host : nullptr;
+}
+
+void process_group::attach(size_t process,
+                           std::unique_ptr<byte_stream> stream) {
+  boost::asio::post(io_, [this, process, x = std::move(stream)]() mutable {
+    if (members_[process].is_running)
+      events_.arrivals.push_back({process, std::move(x)});
+  });
+}
+
+void process_group::request_leave(size_t process) {
+  boost::asio::post(io_, [this, process] {
+    events_.leaving.push_back(static_cast<uint32_t>(process));
+  });
+}
+
+void process_group::warn(std::string text) {
+  std::fputs(fmt::format("warning: {}\n", text).c_str(), stderr);
+  boost::asio::post(io_, [this, line = std::move(text)] {
+    // A port scanner must not crowd out the warnings of the run itself.
+    if (constexpr size_t reported_max = 10; ++warning_count_ <= reported_max)
+      events_.warnings.push_back(line);
+  });
+}
+
+void process_group::wait(std::chrono::milliseconds timeout) {
+  io_.run_one_for(timeout);
+  io_.poll();
+}
+
+// -- the run ------------------------------------------------------------------
+
+void process_group::launch(size_t process) {
+  auto& x = members_[process];
+  x.is_running = x.was_launched = true;
+  x.launch_time = clock::now();
+  auto request = request_;
+  request.threads = x.host.threads;
+  request.spec.process = static_cast<uint32_t>(process);
+  request.spec.incarnation = x.incarnation;
+  if (auto& network = request.spec.network = settings_.network) {
+    std::vector<network_spec::peer> peers;
+    for (const auto& other : members_) {
+      peers.push_back(other.host.peer);
+      if (!other.is_running)
+        peers.back().port = 0;
+    }
+    network->peers.insert(network->peers.begin(), peers.begin(), peers.end());
+  }
+  if (shards_ && !x.is_local)
+    move_shard(shards_.file(process), earlier_shard(shards_.file(process)));
+  caf::anon_send(x.monitor, std::move(request));
+}
+
+void process_group::lose(process_lost what) {
+  auto& x = members_[what.process];
+  x.is_running = false;
+  if (clock::now() - x.launch_time >= backoff_reset_uptime)
+    x.backoff = {};
+  x.restart_time = clock::now() + x.backoff;
+  x.backoff
+    = std::clamp(2 * x.backoff, restart_backoff_min, restart_backoff_max);
+  events_.losses.push_back({std::move(what), x.incarnation++});
+}
+
+std::vector<std::unique_ptr<byte_stream>>
+process_group::start(placement where) {
+  request_.spec.where = std::move(where);
+  // Each process must find all others in its peer table.
+  for (auto& x : members_)
+    x.is_running = x.monitor != nullptr;
+  for (uint32_t i = 0; i < size(); ++i)
+    members_[i].is_running ? launch(i) : lose({i, "has not joined yet"});
+  std::vector<std::unique_ptr<byte_stream>> result(size());
+  auto deadline = clock::now() + process_start_timeout;
+  for (size_t i = 0; i < size(); ++i)
+    while (members_[i].is_running && result[i] == nullptr) {
+      if (clock::now() > deadline)
+        throw error(fmt::format("{} did not start its process within {}",
+                                name_of(i), to_text(process_start_timeout)),
+                    exit_code::lost);
+      wait(100ms);
+      for (auto& x : std::exchange(events_.arrivals, {}))
+        result[x.process] = std::move(x.stream);
+      if (!is_elastic_ && !events_.losses.empty()) {
+        const auto& x = events_.losses.front().message;
+        throw error(fmt::format("{} {}", name_of(x.process), x.text),
+                    exit_code::lost);
+      }
+    }
+  return result;
+}
+
+process_group::events process_group::poll(std::chrono::milliseconds timeout,
+                                          bool may_restart) {
+  // A loss must be reported before the next incarnation starts.
+  if (may_restart && is_elastic_ && events_.losses.empty())
+    for (size_t i = 0; i < size(); ++i) {
+      const auto& x = members_[i];
+      if (x.is_running || !x.monitor || x.is_stopping
+          || clock::now() < x.restart_time)
+        continue;
+      auto verb = x.was_launched ? "restarting" : "starting";
+      std::fputs(fmt::format("note: {} {}\n", verb, name_of(i)).c_str(),
+                 stderr);
+      launch(i);
+    }
+  wait(timeout);
+  return std::exchange(events_, {});
+}
+
+void process_group::stop(size_t process, stop_request request, bool leave) {
+  auto& x = members_[process];
+  // All local processes share the monitor of the first.
+  if (!x.monitor || std::exchange(x.is_stopping, true)
+      || (x.is_local && process > 0))
+    return;
+  request.recording = x.was_launched ? shards_.run : "";
+  request.process = static_cast<uint32_t>(process);
+  caf::anon_send(x.monitor, std::move(request), release_request{leave});
+}
+
+void process_group::dismiss(size_t process) {
+  stop(process, {leave_grace}, true);
+}
+
+void process_group::finish(std::chrono::milliseconds grace,
+                           const std::vector<uint32_t>& starting) {
+  auto is_connected = [](const member& x) { return x.monitor != nullptr; };
+  auto awaited = members_;
+  for (size_t i = 0; i < size(); ++i)
+    stop(i, {grace, starting}, false);
+  for (size_t i = 0; i < size(); ++i)
+    while (is_connected(members_[i])
+           && members_[i].monitor == awaited[i].monitor)
+      wait(100ms);
+  for (size_t i = 0; shards_ && i < size(); ++i)
+    if (exists(shards_.file(i)))
+      remove_shard(earlier_shard(shards_.file(i)));
+    else if (members_[i].was_launched && !members_[i].is_local)
+      warn_of_missing_shard(i);
+}
+
+std::vector<launch_spec> process_group::unlaunched() const {
+  std::vector<launch_spec> result;
+  for (uint32_t i = 0; i < size(); ++i)
+    if (!members_[i].was_launched)
+      result.emplace_back(request_.spec).process = i;
+  return result;
+}
+
+void process_group::warn_of_missing_shard(size_t process) const {
+  auto reason = members_[process].close_reason;
+  if (reason.empty())
+    reason = "the host offered no shard";
+  if (auto earlier = earlier_shard(shards_.file(process)); exists(earlier))
+    reason += "; the shard from before the host left is in " + earlier.string();
+  std::fputs(
+    fmt::format("warning: {}: cannot collect its recording shard: {}\n",
+                name_of(process), reason)
+      .c_str(),
+    stderr);
+}
+
+} // namespace caps

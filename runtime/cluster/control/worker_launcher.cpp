@@ -1,0 +1,122 @@
+#include "runtime/cluster/control/worker_launcher.hpp"
+
+#include "models/base/errors.hpp"
+#include "models/base/file_text.hpp"
+#include "runtime/cluster/transport/fd_passing.hpp"
+
+#include <fmt/format.h>
+
+#include <cerrno>
+#include <cstring>
+#include <utility>
+
+#include <sys/socket.h>
+
+namespace caps {
+
+namespace {
+
+struct socket_pair {
+  unique_fd here;
+  unique_fd there;
+};
+
+socket_pair make_socket_pair(int type) {
+  int ends[2];
+  if (::socketpair(AF_UNIX, type | SOCK_CLOEXEC, 0, ends) != 0)
+    throw error(
+      fmt::format("cannot connect processes: {}", std::strerror(errno)));
+  return {unique_fd{ends[0]}, unique_fd{ends[1]}};
+}
+
+} // namespace
+
+failure_detector make_failure_detector(caf::timespan timeout) {
+  return timeout.count() > 0 ? failure_detector{timeout} : failure_detector{};
+}
+
+unique_fd worker_launcher::connect(const launch_spec& x, uint32_t peer) {
+  if (x.incarnation == 0 && peer < x.process)
+    return std::move(reserved_[{x.process, peer}]);
+  auto pair = make_socket_pair(SOCK_STREAM);
+  if (x.incarnation == 0) {
+    reserved_[{peer, x.process}] = std::move(pair.there);
+    return std::move(pair.here);
+  }
+  auto i = workers_.find(peer);
+  auto sent = i != workers_.end()
+              && send_fd(i->second.streams.get(), pair.there.get(), x.process);
+  return sent ? std::move(pair.here) : unique_fd{};
+}
+
+child_process
+worker_launcher::start(const launch_request& x,
+                       const std::filesystem::path& scenario_file) {
+  auto detector = make_failure_detector(x.failure_timeout);
+  if (settings_.forkserver)
+    try {
+      return settings_.forkserver->start(scenario_file, x.threads, x.spec,
+                                         detector);
+    } catch (const error&) {
+      settings_.forkserver.reset();
+    }
+  return spawn_worker_process(scenario_file, x.threads, x.spec, detector);
+}
+
+void worker_launcher::launch(launch_request x,
+                             const std::filesystem::path& scenario_file) {
+  auto& spec = x.spec;
+  workers_.erase(spec.process);
+  std::vector<unique_fd> sockets(spec.where.processes());
+  socket_pair streams;
+  if (!spec.network) {
+    for (uint32_t peer = 0; peer < sockets.size(); ++peer)
+      if (peer != spec.process)
+        sockets[peer] = connect(spec, peer);
+    // Each passed descriptor is a separate message.
+    streams = make_socket_pair(SOCK_SEQPACKET);
+  }
+  auto head = settings_.attach ? make_socket_pair(SOCK_STREAM) : socket_pair{};
+  sockets.push_back(std::move(head.there));
+  spec.streams = streams.there.get();
+  spec.sockets.clear();
+  for (const auto& socket : sockets)
+    spec.sockets.push_back(socket.get());
+  workers_.emplace(spec.process,
+                   worker{start(x, scenario_file), spec.incarnation,
+                          std::move(streams.here),
+                          scenario_file.parent_path() / exit_reason_file});
+  if (head.here)
+    settings_.attach(spec.process,
+                     std::make_unique<plain_stream>(head.here.release()));
+}
+
+void worker_launcher::kill(uint32_t process) {
+  if (auto i = workers_.find(process); i != workers_.end())
+    i->second.child.finish({});
+}
+
+void worker_launcher::kill_all() {
+  for (auto& [process, x] : workers_)
+    x.child.finish({});
+}
+
+std::vector<process_exited> worker_launcher::take_exited() {
+  std::vector<process_exited> result;
+  for (auto& [process, x] : workers_) {
+    auto reason = x.child.loss();
+    if (!reason)
+      continue;
+    if (auto text = text_of_file(x.exit_reason); !text.empty())
+      *reason += ": " + text;
+    std::error_code ignored;
+    remove(x.exit_reason, ignored);
+    result.push_back({process, x.incarnation, x.child.pid(), *reason,
+                      x.child.failed(), x.child.silent_for()});
+  }
+  for (const auto& x : result)
+    workers_.erase(x.process);
+  return result;
+}
+
+} // namespace caps
