@@ -64,6 +64,7 @@ caps_sources(models GROUP data
   data/partition_schemes.cpp
   data/partition_shards.cpp
   data/preprocessing.cpp
+  data/private_data.cpp
   data/resharding.cpp
   data/row_dataset.cpp
   data/sample_source.cpp

@@ -32,6 +32,20 @@ at::Tensor forward_change(const node_environment& environment,
   return after.sub(before);
 }
 
+/// The head cannot hash private data, so each node's state has the digest.
+/// @throws data_error if the restored digest is not that of the data
+void visit_data_digest(state_visitor& visitor, const dataset& data,
+                       node_id id) {
+  auto digest = data.load_node(id).digest;
+  auto saved = digest;
+  visit_value(visitor, "data_digest", saved);
+  if (saved != digest)
+    throw data_error(fmt::format(
+      "the training data of node {} has changed since the run started; restore "
+      "it, or start a new run from saved weights with model.init_from",
+      id));
+}
+
 } // namespace
 
 void gradient_job::run() {
@@ -213,6 +227,8 @@ void gradient_runner::visit_state(state_visitor& visitor,
   visit_value(visitor, "gradients", begun_);
   visit_random(visitor, "compute stream", time_stream_);
   visit_random(visitor, "dropout stream", dropout_stream_);
+  if (sampler_ && environment_->train->is_private())
+    visit_data_digest(visitor, *environment_->train, id_);
   if (environment_->shared)
     visitor.integers("members", members_);
   if (sampler_ && environment_->shared)

@@ -78,6 +78,16 @@ public:
     return make_file_datasets(std::move(data), options_, source);
   }
 
+  dataset_pair make_split(const data_source& source,
+                          const std::string& split) const override {
+    auto arrays = read_(source.path);
+    raw_data data;
+    data.integer_labels = true;
+    data.train = read_split(arrays, source.path, split);
+    add_warnings(data, arrays, source.path);
+    return make_file_split(std::move(data), options_, source);
+  }
+
 private:
   static constexpr int64_t channels_max = 4;
 

@@ -110,6 +110,16 @@ std::vector<std::string> fit_classes(raw_data& data, const split_rows& rows,
   return names;
 }
 
+std::vector<std::string> fit_split_classes(const raw_data& data,
+                                           int64_t class_count,
+                                           const data_source& source) {
+  label_set labels{data.train.labels.begin(), data.train.labels.end()};
+  if (source.saved != nullptr
+      && covers_labels(source.saved->class_names, labels, class_count))
+    return source.saved->class_names;
+  return order_classes(data, labels, class_count, source.path);
+}
+
 sample_targets encode_targets(const labeled_samples& samples,
                               const std::vector<std::string>& class_names) {
   std::map<std::string_view, int64_t> index;

@@ -18,6 +18,11 @@ std::vector<std::string> fit_classes(raw_data& data, const split_rows& rows,
                                      int64_t class_count,
                                      const data_source& source);
 
+/// Like `fit_classes` for data that is a single split, and without warnings.
+std::vector<std::string> fit_split_classes(const raw_data& data,
+                                           int64_t class_count,
+                                           const data_source& source);
+
 /// Replaces labels by their index in `class_names`, which is empty for
 /// regression.
 sample_targets encode_targets(const labeled_samples& samples,

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include <filesystem>
+#include <numeric>
 
 namespace caps {
 
@@ -44,6 +45,25 @@ public:
     if (test)
       data.test->samples = test->encode(data.columns);
     return make_file_datasets(std::move(data), options_, source);
+  }
+
+  dataset_pair make_split(const data_source& source,
+                          const std::string& split) const override {
+    table_.check();
+    std::filesystem::path file{source.path};
+    if (std::error_code ignored; std::filesystem::is_directory(file, ignored))
+      file /= split + ".csv";
+    raw_data data;
+    table_split table{file.string(), table_, nullptr, data.warnings};
+    data.integer_labels = !table_.regression && table.has_numeric_labels();
+    data.train = table.read_labels(data.integer_labels);
+    std::vector<int64_t> rows(data.train.size());
+    std::iota(rows.begin(), rows.end(), 0);
+    data.columns = source.saved != nullptr && table.fits(source.saved->columns)
+                     ? source.saved->columns
+                     : table.fit(rows);
+    data.train.samples = table.encode(data.columns);
+    return make_file_split(std::move(data), options_, source);
   }
 
 private:

@@ -53,4 +53,10 @@ void dataset::check_sample(int64_t i) const {
       "sample index {} is out of range for a dataset of size {}", i, size()));
 }
 
+dataset_pair dataset_factory::make_split(const data_source&,
+                                         const std::string&) const {
+  throw input_error("data.node_path: this dataset cannot be read per node; use "
+                    "csv, npz, safetensors, image_folder or text");
+}
+
 } // namespace caps

@@ -43,6 +43,16 @@ struct augmentation {
   bool enabled() const noexcept { return crop_padding > 0 || flip; }
 };
 
+/// Describes the private training samples of one node.
+struct node_data_summary {
+  /// A hash of every sample and target.
+  uint64_t digest = 0;
+  /// Number of samples in each class; empty if the classes are unknown.
+  std::vector<int64_t> class_counts{};
+  /// One line for each part of the data that was skipped or is suspect.
+  std::vector<std::string> warnings{};
+};
+
 /// An immutable set of labeled samples, shared by all nodes of a process. A
 /// node's shard is a list of indices from which batches are gathered.
 class dataset {
@@ -89,6 +99,17 @@ public:
   /// no single one.
   virtual std::string origin() const { return {}; }
 
+  /// Whether each node's samples may exist only on that node's host. They are
+  /// then loaded on first use, `labels` is empty, and `digest` covers only what
+  /// all hosts share.
+  virtual bool is_private() const { return false; }
+
+  /// Loads a training node's private samples unless they are already loaded.
+  /// Thread-safe.
+  /// @pre `is_private()`
+  /// @throws error if they are missing, corrupt or do not fit the run
+  virtual node_data_summary load_node(int64_t /*node*/) const { return {}; }
+
 protected:
   /// Throws `error` if index `i` is out of range.
   void check_sample(int64_t i) const;
@@ -130,6 +151,14 @@ class dataset_factory : public factory<dataset_pair, const data_source&> {
 public:
   /// Whether the dataset uses `data_source::path`.
   virtual bool reads_files() const { return true; }
+
+  /// Reads all samples at `source.path` as a single split, which is returned as
+  /// `train`. The preprocessing is fitted on them, except for the parts of
+  /// `source.saved` that apply.
+  /// @param split "train" or "test", for formats that name their splits
+  /// @throws input_error if the dataset cannot be read in parts (the default)
+  virtual dataset_pair make_split(const data_source& source,
+                                  const std::string& split) const;
 };
 
 /// The built-in datasets.

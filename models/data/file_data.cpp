@@ -166,6 +166,42 @@ void compare_distributions(raw_data& data, const preprocessing& transform,
     warn("the targets");
 }
 
+/// Detects features in another unit than the one that `transform` was fitted
+/// on. A small spread is not suspect, since non-IID data often has one.
+void warn_of_other_scale(raw_data& data, const preprocessing& transform,
+                         const std::vector<channel_summary>& split,
+                         const std::string& origin) {
+  auto names = feature_names(transform);
+  std::vector<std::string> shifted;
+  for (size_t c = 0; c < split.size(); ++c) {
+    auto [mean, deviation] = transform.statistics[c];
+    const auto& own = split[c].statistics;
+    if (std::abs(own.mean - mean) > 3 * deviation
+        || (!split[c].is_constant() && own.deviation > 20 * deviation))
+      shifted.push_back(names[c]);
+  }
+  if (!shifted.empty())
+    data.warnings.push_back(
+      fmt::format("{}: the features or channels {} differ in mean or scale "
+                  "from the run's schema; check their units",
+                  origin, name_list(shifted)));
+}
+
+/// Fits everything but the class names.
+/// @param fitted the summary of the samples to take the statistics from
+std::shared_ptr<preprocessing>
+fit_features(raw_data& data, const std::vector<channel_summary>& fitted,
+             const file_data_options& options, const data_source& source) {
+  auto result = std::make_shared<preprocessing>();
+  result->divisor = data.train.samples->numbers().type == at::kByte ? 255 : 1;
+  result->columns = std::move(data.columns);
+  for (const auto& x : fitted)
+    result->statistics.push_back(x.statistics);
+  result->reuse_statistics(source.saved.get());
+  override_statistics(result->statistics, options);
+  return result;
+}
+
 } // namespace
 
 void file_data_options::describe(option_visitor& visitor) {
@@ -233,20 +269,16 @@ dataset_pair make_file_datasets(raw_data data, const file_data_options& options,
   const auto& test = data.test ? *data.test : data.train;
   auto rows = split_samples(data, options, source);
 
-  auto transform = std::make_shared<preprocessing>();
-  transform->divisor = train.samples->numbers().type == at::kByte ? 255 : 1;
-  transform->columns = std::move(data.columns);
+  std::vector<std::string> class_names;
   if (!train.labels.empty())
-    transform->class_names = fit_classes(data, rows, options.classes, source);
+    class_names = fit_classes(data, rows, options.classes, source);
   auto train_summary = summarize_channels(*train.samples, rows.train);
   auto fitted = rows_to_fit(rows, options, source);
   auto fitted_summary = fitted == rows.train
                           ? train_summary
                           : summarize_channels(*train.samples, fitted);
-  for (const auto& x : fitted_summary)
-    transform->statistics.push_back(x.statistics);
-  transform->reuse_statistics(source.saved.get());
-  override_statistics(transform->statistics, options);
+  auto transform = fit_features(data, fitted_summary, options, source);
+  transform->class_names = std::move(class_names);
   transform->json(source.path); // Fail now if it cannot be saved.
 
   auto test_summary = summarize_channels(*test.samples, rows.test);
@@ -267,6 +299,29 @@ dataset_pair make_file_datasets(raw_data data, const file_data_options& options,
   };
   return {make(train, std::move(rows.train)), make(test, std::move(rows.test)),
           transform, std::move(data.warnings)};
+}
+
+dataset_pair make_file_split(raw_data data, const file_data_options& options,
+                             const data_source& source) {
+  if (options.test_fraction != file_data_options{}.test_fraction)
+    throw input_error("data.test_fraction: with data.node_path, all of "
+                      "data.path is the test set; remove this key");
+  const auto& split = data.train;
+  check_sizes(split);
+  auto rows = all_rows(split);
+  auto summary = summarize_channels(*split.samples, rows);
+  auto transform = fit_features(data, summary, options, source);
+  if (!split.labels.empty())
+    transform->class_names = fit_split_classes(data, options.classes, source);
+  transform->json(source.path); // Fail now if it cannot be saved.
+  check_standardized_range(summary, *transform, source.path);
+  if (options.mean.empty() && options.deviation.empty())
+    warn_of_other_scale(data, *transform, summary, source.path);
+  return {std::make_shared<file_dataset>(
+            split.samples, std::move(rows),
+            encode_targets(split, transform->class_names),
+            transform->statistics),
+          nullptr, transform, std::move(data.warnings)};
 }
 
 } // namespace caps

@@ -68,4 +68,8 @@ std::vector<int64_t> rows_to_fit(const split_rows& rows,
 dataset_pair make_file_datasets(raw_data data, const file_data_options& options,
                                 const data_source& source);
 
+/// Implements `dataset_factory::make_split` for the samples in `data.train`.
+dataset_pair make_file_split(raw_data data, const file_data_options& options,
+                             const data_source& source);
+
 } // namespace caps

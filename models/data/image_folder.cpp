@@ -27,15 +27,26 @@ public:
     : root_(std::move(root)), size_(size) {}
 
   raw_data read() && {
-    auto train = find_split({"train", "training"});
-    auto test = find_split({"test", "testing", "val", "valid", "validation"});
-    // Unless it holds class folders, "train" is itself a class.
-    if (!train.empty() && std::ranges::any_of(folder_entries(train), is_folder))
+    auto train = find_train();
+    auto test = find_test();
+    if (is_split(train))
       read_splits(train, test);
     else if (!train.empty() && !test.empty())
       throw no_classes(train);
     else
       data_.train = read_split(root_);
+    return finish();
+  }
+
+  /// Reads only "train" or "test", or the root if it has no such folder.
+  raw_data read_only(const std::string& split) && {
+    auto folder = split == "train" ? find_train() : find_test();
+    data_.train = read_split(is_split(folder) ? folder : root_);
+    return finish();
+  }
+
+private:
+  raw_data finish() {
     warn(unused_, "outside the training and test folders were skipped");
     warn(
       skipped_,
@@ -45,7 +56,17 @@ public:
     return std::move(data_);
   }
 
-private:
+  fs::path find_train() const { return find_split({"train", "training"}); }
+
+  fs::path find_test() const {
+    return find_split({"test", "testing", "val", "valid", "validation"});
+  }
+
+  /// Unless it holds class folders, a folder such as "train" is itself a class.
+  static bool is_split(const fs::path& x) {
+    return !x.empty() && std::ranges::any_of(folder_entries(x), is_folder);
+  }
+
   static bool is_hidden(const fs::path& x) {
     return x.filename().string().starts_with('.') || x.filename() == "__MACOSX";
   }
@@ -156,12 +177,19 @@ public:
     if (source.path.empty())
       throw input_error("data.path: is not set, expected a folder with images "
                         "in train/CLASS/ and test/CLASS/, or in CLASS/");
-    image_size size{gray_ ? 1 : 3, height_, width_};
-    return make_file_datasets(image_folder_reader{source.path, size}.read(),
-                              options_, source);
+    return make_file_datasets(reader(source).read(), options_, source);
+  }
+
+  dataset_pair make_split(const data_source& source,
+                          const std::string& split) const override {
+    return make_file_split(reader(source).read_only(split), options_, source);
   }
 
 private:
+  image_folder_reader reader(const data_source& source) const {
+    return {source.path, image_size{gray_ ? 1 : 3, height_, width_}};
+  }
+
   int64_t height_ = 32;
   int64_t width_ = 32;
   bool gray_ = false;

@@ -173,6 +173,22 @@ public:
       std::move(warnings)};
   }
 
+  dataset_pair make_split(const data_source& source,
+                          const std::string& split) const override {
+    if (test_fraction_ != text_test_fraction)
+      throw input_error("data.test_fraction: with data.node_path, all of "
+                        "data.path is the test set; remove this key");
+    if (std::error_code ignored;
+        std::filesystem::is_directory(source.path, ignored))
+      throw data_error(fmt::format(
+        "{}: is a folder; with data.node_path, name the text or token file",
+        source.path));
+    auto [splits, vocabulary] = read({source.path}, source);
+    return {
+      windows(splits[0], split, vocabulary.size), nullptr,
+      std::make_shared<preprocessing>(preprocessing{.vocabulary = vocabulary})};
+  }
+
 private:
   corpus read(const std::vector<std::string>& files,
               const data_source& source) const {

@@ -252,7 +252,8 @@ void find_task_conflicts(const run_plan& plan, source_map& places) {
   if (plan.content.task.python.empty())
     return;
   idle("data", "the task provides the data",
-       {"data.samples_per_node", "data.validation", "data.folds", "data.fold"});
+       {"data.samples_per_node", "data.validation", "data.folds", "data.fold",
+        "data.node_sizes"});
   idle("model", "the task provides the model",
        {"model.init_from", "model.init_from_digest", "model.dtype",
         "model.device"});
@@ -309,6 +310,8 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
        "all shards already have the same weight");
   idle("data.fit_on_validation", plan.validation.empty(),
        "there is no validation split");
+  idle("partition", x.task.python.empty() && !x.node_path.empty(),
+       "data.node_path provides the data of each node");
   idle("data.path", !x.data.factory()->reads_files(),
        "the dataset is synthetic");
   if (plan.data.test)

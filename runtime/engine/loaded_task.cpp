@@ -2,10 +2,12 @@
 
 #include "models/base/errors.hpp"
 #include "models/base/file_text.hpp"
+#include "models/data/private_data.hpp"
 #include "models/io/weights.hpp"
 #include "models/nets/torchscript.hpp"
 #include "models/training/native_task.hpp"
 #include "runtime/engine/data_metadata.hpp"
+#include "runtime/engine/node_data.hpp"
 #include "runtime/engine/python/python_task.hpp"
 
 #include <ATen/ops/zeros.h>
@@ -54,9 +56,14 @@ dataset_pair load_scenario_data(const scenario& x, const source_map& places) {
     auto saved = std::filesystem::is_regular_file(x.init_from, unknown)
                    ? saved_preprocessing(x.init_from)
                    : nullptr;
-    return x.data.factory()->make(
-      {x.data_path, static_cast<uint64_t>(x.seed), std::move(saved),
-       [&](int64_t size) { return validation_split(x, size).train; }});
+    data_source source{
+      x.data_path, static_cast<uint64_t>(x.seed), std::move(saved),
+      [&](int64_t size) { return validation_split(x, size).train; }};
+    if (x.node_path.empty())
+      return x.data.factory()->make(source);
+    return load_private_data(
+      x.data.factory(), {x.node_path, x.nodes, x.node_sizes, x.data_schema},
+      source);
   });
 }
 
@@ -103,6 +110,7 @@ bool uses_python(const scenario& x) {
 }
 
 loaded_task load_task(const scenario& x, const source_map& places) {
+  check_private_data_keys(x, places);
   if (!uses_python(x))
     return load_native_task(x, places);
   if (!x.init_from.empty())

@@ -2,6 +2,7 @@
 
 #include "actors/evaluation/evaluator.hpp"
 #include "actors/node/initial_weights.hpp"
+#include "models/data/private_data.hpp"
 #include "runtime/engine/cluster.hpp"
 
 #include <fmt/format.h>
@@ -39,7 +40,8 @@ metric_names probe_metrics(const run_plan& plan) {
 }
 
 bool has_training_accuracy(const run_plan& plan) {
-  const auto& data = *plan.data.train;
+  auto probe = probe_data(plan.data);
+  const auto& data = *probe;
   if (data.shape().classes > 0)
     return true;
   auto initial = plan.environment->first->of(*plan.environment, 0);

@@ -2,6 +2,7 @@
 
 #include "actors/node/initial_weights.hpp"
 #include "models/consensus/fastest_mixing.hpp"
+#include "models/data/private_data.hpp"
 #include "models/kernels/device/device.hpp"
 #include "models/training/finite.hpp"
 #include "runtime/engine/communication_setup.hpp"
@@ -344,13 +345,15 @@ std::shared_ptr<node_environment> make_environment(const run_plan& plan,
 
 /// Tries a training step on one sample. Batch normalization over a
 /// single value throws, or in a traced model makes the running variance NaN.
-bool trains_on_single_sample(node_environment environment, int64_t sample) {
+bool trains_on_single_sample(node_environment environment,
+                             const dataset& data) {
+  int64_t sample = 0;
   environment.options = environment.options.device(at::kCPU);
   const auto& model = *environment.model;
   auto start = initial_weights{}.of(environment, 0);
   gradient_tensors tensors{start.weights, start.weights.clone(), start.buffers};
   try {
-    model.gradient(tensors, {*environment.train, {&sample, 1}});
+    model.gradient(tensors, {data, {&sample, 1}});
   } catch (const std::exception&) {
     return false;
   }
@@ -368,7 +371,7 @@ void check_batch_size(const run_plan& plan, const source_map& places) {
     return sampler{shard, sampling, random_stream{0}}.batch_size() == 1;
   });
   if (single == all.end()
-      || trains_on_single_sample(*plan.environment, single->front()))
+      || trains_on_single_sample(*plan.environment, *probe_data(plan.data)))
     return;
   throw input_error(fmt::format(
     "{}: node {} would train on batches of one sample, but batch normalization "
@@ -383,9 +386,9 @@ void check_batch_size(const run_plan& plan, const source_map& places) {
 void warn_of_unassigned_classes(run_plan& plan,
                                 std::span<const int64_t> samples) {
   const auto& data = *plan.data.train;
-  auto unassigned = class_histogram(data, samples);
-  if (unassigned.empty())
+  if (data.labels().empty())
     return;
+  auto unassigned = class_histogram(data, samples);
   for (const auto& shard : plan.shard_of_node)
     for (auto i : shard)
       unassigned[static_cast<size_t>(data.labels()[static_cast<size_t>(i)])]
@@ -405,7 +408,8 @@ void warn_of_unassigned_classes(run_plan& plan,
 void warn_of_large_targets(run_plan& plan) {
   constexpr int64_t probes_max = 64;
   constexpr double magnitude_max = 30;
-  const auto& data = *plan.data.train;
+  auto source = probe_data(plan.data);
+  const auto& data = *source;
   if (uses_python(plan.content) || plan.content.model.name() != "mlp"
       || data.shape().classes > 0)
     return;

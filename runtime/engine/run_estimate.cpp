@@ -1,5 +1,6 @@
 #include "runtime/engine/run_estimate.hpp"
 
+#include "models/data/private_data.hpp"
 #include "models/training/evaluation.hpp"
 #include "models/training/gradient.hpp"
 #include "runtime/engine/intervals.hpp"
@@ -70,9 +71,12 @@ step_times measure_step(const run_plan& plan) {
   auto start = initial_weights{}.of(e, 0);
   gradient_tensors tensors{start.weights, start.weights.clone(), start.buffers};
   auto indices = first_samples(plan.shard_of_node, plan.content.batch_size);
+  auto probe = probe_data(plan.data);
+  for (auto& i : indices)
+    i %= probe->size();
   result.gradient = seconds_of(
-    [&] { plan.model->gradient(tensors, {*e.train, indices, e.change}); });
-  const auto& tested = plan.data.test ? *plan.data.test : *plan.data.train;
+    [&] { plan.model->gradient(tensors, {*probe, indices, e.change}); });
+  const auto& tested = plan.data.test ? *plan.data.test : *probe;
   std::vector<int64_t> chunk(static_cast<size_t>(
     std::min(plan.content.evaluation_batch_size, tested.size())));
   std::iota(chunk.begin(), chunk.end(), 0);

@@ -105,6 +105,17 @@ void scenario::visit(scenario_visitor& visitor) {
       v.file("path", data_path,
              "dataset file or directory, relative to this file; empty: search "
              "CAPS_DATA_DIR and the system dataset directory");
+      v.file("node_path", node_path,
+             "private training data of each node, with {node} in place of its "
+             "id; path is then the test set; empty: path is partitioned");
+      v.integers("node_sizes", node_sizes, {.min = 1, .max = 1'000'000'000},
+                 "number of private training samples of each node, so that a "
+                 "process loads only its own nodes' data; empty: load all");
+      v.text("schema", data_schema,
+             "sample shape, classes, columns and normalization for node_path, "
+             "in JSON as check prints it; empty: fitted on the test set");
+      if (node_path.empty())
+        v.contradicts("schema", "node_path is not set");
       v.integer("samples_per_node", samples_per_node, at_least(0),
                 "training samples per node; 0: the whole shard");
       v.integer("validation", validation, at_least(0),

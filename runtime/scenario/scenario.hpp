@@ -102,6 +102,9 @@ struct scenario {
 
   component<dataset_factory> data;
   std::string data_path;
+  std::string node_path;
+  std::vector<int64_t> node_sizes;
+  std::string data_schema;
   int64_t samples_per_node = 0;
   int64_t validation = 0;
   int64_t folds = 0;

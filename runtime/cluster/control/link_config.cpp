@@ -79,9 +79,12 @@ wire_limits limits_for(size_t payload_bytes, size_t edges,
   return result;
 }
 
-/// Covers every sample of both splits, and their preprocessing.
+/// Covers every sample of both splits, and their preprocessing. Hosts with
+/// private data share only its sizes and preprocessing.
 uint64_t digest_of(const dataset_pair& data) {
-  std::array splits{data.train->digest(), data.test ? data.test->digest() : 0};
+  auto shares_test = data.test && !data.train->is_private();
+  std::array splits{data.train->digest(),
+                    shares_test ? data.test->digest() : 0};
   return hash_ranges(splits,
                      data.transform ? data.transform->json("data") : "");
 }

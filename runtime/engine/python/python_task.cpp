@@ -1,5 +1,6 @@
 #include "runtime/engine/python/python_task.hpp"
 
+#include "models/data/private_data.hpp"
 #include "runtime/engine/python/remote_dataset.hpp"
 #include "runtime/engine/python/worker_pool.hpp"
 
@@ -8,6 +9,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <functional>
 #include <numeric>
 #include <sstream>
 #include <utility>
@@ -131,6 +133,19 @@ public:
     });
   }
 
+  /// Implements `dataset::load_node`. Other workers load the node on first use.
+  node_data_summary load_node(int64_t node) const {
+    node_data_summary result;
+    pool_.run("load_node", [&](python_worker& worker) {
+      worker_message request;
+      request.fields["node"] = node;
+      auto reply = worker.call("load_node", request);
+      reply.fields.at("digest").get_to(result.digest);
+      reply.fields.at("warnings").get_to(result.warnings);
+    });
+    return result;
+  }
+
 private:
   /// Calls a method that only reads the shared vectors.
   worker_message query(const std::string& method, const at::Tensor& weights,
@@ -211,17 +226,25 @@ loaded_task start_python_task(const scenario& x) {
   auto config = common_worker_config(x);
   config.settings["entry_point"] = x.task.python;
   config.settings["options"] = inline_table_to_json(x.task.arguments);
+  config.settings["node_sizes"] = x.node_sizes;
   auto first = std::make_unique<python_worker>(config);
-  const auto& description = first->description();
-  dataset_pair data;
+  auto description = first->description();
+  auto result = adopt_worker(std::move(first), std::move(config), {});
+  std::function<node_data_summary(int64_t)> load_node;
+  if (!x.node_sizes.empty())
+    load_node = std::bind_front(
+      &python_task::load_node,
+      std::static_pointer_cast<const python_task>(result.model));
+  auto& data = result.data;
   data.train = std::make_shared<remote_dataset>(
     description, "train",
-    fmt::format("or the code or initial model of {}", x.task.python));
+    fmt::format("or the code or initial model of {}", x.task.python),
+    std::move(load_node));
   if (description.fields.contains("test"))
     data.test
       = std::make_shared<remote_dataset>(description, "test", x.task.python);
   description.fields.at("node_sizes").get_to(data.node_sizes);
-  return adopt_worker(std::move(first), std::move(config), std::move(data));
+  return result;
 }
 
 loaded_task start_torchscript_task(const scenario& x,
@@ -236,11 +259,12 @@ loaded_task start_torchscript_task(const scenario& x,
        {"vocabulary", shape.vocabulary},
        {"loss", x.loss.kind},
        {"label_smoothing", x.loss.label_smoothing}};
+  auto probe = probe_data(data);
   std::vector<int64_t> trial(static_cast<size_t>(
-    std::min(data.train->size(), std::max<int64_t>(x.batch_size, 2))));
+    std::min(probe->size(), std::max<int64_t>(x.batch_size, 2))));
   std::iota(trial.begin(), trial.end(), 0);
   config.trial_batch = tensors_of_batch(
-    data.train->gather(trial, x.dtype == "float64" ? at::kDouble : at::kFloat));
+    probe->gather(trial, x.dtype == "float64" ? at::kDouble : at::kFloat));
   auto first = std::make_unique<python_worker>(config);
   return adopt_worker(std::move(first), std::move(config), std::move(data));
 }

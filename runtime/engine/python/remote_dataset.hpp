@@ -4,6 +4,9 @@
 #include "models/data/dataset.hpp"
 #include "runtime/engine/python/worker_channel.hpp"
 
+#include <functional>
+#include <map>
+#include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
@@ -16,9 +19,13 @@ class remote_dataset final : public dataset {
 public:
   /// @param description a worker's reply to "describe"
   /// @param split "train" or "test"
+  /// @param load_node makes a worker load a node's samples; empty unless they
+  /// are private
   remote_dataset(const worker_message& description, std::string split,
-                 std::string origin)
-    : split_(std::move(split)), origin_(std::move(origin)) {
+                 std::string origin,
+                 std::function<node_data_summary(int64_t)> load_node = {})
+    : split_(std::move(split)), origin_(std::move(origin)),
+      load_node_(std::move(load_node)) {
     const auto& own = description.fields.at(split_);
     own.at("size").get_to(size_);
     own.at("digest").get_to(digest_);
@@ -34,6 +41,14 @@ public:
   std::span<const int64_t> labels() const override { return labels_; }
   uint64_t digest() const override { return digest_; }
   std::string origin() const override { return origin_; }
+  bool is_private() const override { return load_node_ != nullptr; }
+
+  node_data_summary load_node(int64_t node) const override {
+    std::lock_guard lock{mutex_};
+    if (!loaded_.contains(node))
+      loaded_.emplace(node, load_node_(node));
+    return loaded_.at(node);
+  }
 
   batch gather(std::span<const int64_t>, at::ScalarType, const augmentation&,
                random_stream*) const override {
@@ -43,6 +58,9 @@ public:
 private:
   std::string split_;
   std::string origin_;
+  std::function<node_data_summary(int64_t)> load_node_;
+  mutable std::mutex mutex_;
+  mutable std::map<int64_t, node_data_summary> loaded_;
   int64_t size_ = 0;
   uint64_t digest_ = 0;
   data_shape shape_;

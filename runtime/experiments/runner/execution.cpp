@@ -4,6 +4,7 @@
 #include "models/tensor/threads.hpp"
 #include "runtime/cluster/control/launch.hpp"
 #include "runtime/cluster/hosts/cluster_head.hpp"
+#include "runtime/engine/node_data.hpp"
 #include "runtime/experiments/runner/reported_run.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/setup_phase.hpp"
@@ -58,11 +59,15 @@ execution::execution(run_plan& plan, run_settings& settings, size_t processes,
                      std::optional<hosts_file> hosts)
   : plan_(plan), settings_(settings), hosts_(std::move(hosts)) {
   settings.processes = hosts_ ? hosts_->all().size() : processes;
-  if (hosts_)
+  if (hosts_) {
     place_nodes(hosts_->all(), plan.environment->nodes, servers_of(plan));
-  else if (processes > 1)
+    pin_data_schema(plan);
+  } else if (processes > 1) {
     settings.setup->without_thread(
       [&] { forkserver_ = make_fork_server(plan); });
+  } else {
+    load_all_node_data(plan);
+  }
 }
 
 run_end execution::run(const std::filesystem::path& out, run_observer& observer,
@@ -107,6 +112,11 @@ void write_exit_reason(const launch_spec& order,
 exit_code run_launched_worker(run_plan& plan, const run_settings& settings,
                               const launch_spec& order,
                               const std::filesystem::path& scenario_file) {
+  for (const auto& x :
+       load_node_data(plan, order.where.nodes_of(order.process)))
+    std::fputs(
+      fmt::format("process {}: warning: {}\n", order.process, x).c_str(),
+      stderr);
   auto recording = make_shard_recorder(plan, order);
   auto end = run_worker_process(plan, settings, order);
   plan.environment->states.reset(); // the saved states are no longer needed

@@ -2,6 +2,7 @@
 
 #include "runtime/cluster/control/launch.hpp"
 #include "runtime/engine/metric_probe.hpp"
+#include "runtime/engine/node_data.hpp"
 #include "runtime/engine/run.hpp"
 #include "runtime/experiments/runner/execution.hpp"
 #include "runtime/experiments/runner/external_observer.hpp"
@@ -45,20 +46,22 @@ exit_code run_with_launch_spec(const run_options& options,
   auto loaded = load_run(options, known);
   if (!joins && options.processes > 1)
     ensure_files_for_launch(options.processes);
+  if (joins)
+    omit_test_set(loaded.content);
   auto plan = make_plan(std::move(loaded), &setup);
   check_primary_metric(plan);
   if (joins) {
     setup.end();
     return run_launched_worker(plan, settings, order, options.scenario);
   }
-  if (!options.quiet)
-    for (const auto& x : plan.warnings)
-      std::fputs(fmt::format("warning: {}\n", x).c_str(), stderr);
   if (options.view
       && parse_recording_level(plan.content.recording) == recording_level::off)
     throw input_error(
       "--view requires a recording, but recording.level is \"off\"");
   execution training{plan, settings, options.processes, std::move(hosts)};
+  if (!options.quiet)
+    for (const auto& x : plan.warnings)
+      std::fputs(fmt::format("warning: {}\n", x).c_str(), stderr);
   setup.begin("opening the output directory");
   auto out = options.out.empty() ? default_output_directory(plan.content.name)
                                  : options.out;

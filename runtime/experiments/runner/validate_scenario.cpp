@@ -1,9 +1,11 @@
 #include "runtime/experiments/runner/validate_scenario.hpp"
 
 #include "models/data/partition.hpp"
+#include "models/data/private_data.hpp"
 #include "models/tensor/memory.hpp"
 #include "runtime/cluster/hosts/cluster_head.hpp"
 #include "runtime/engine/metric_probe.hpp"
+#include "runtime/engine/node_data.hpp"
 #include "runtime/engine/run_estimate.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
@@ -118,7 +120,40 @@ sample_counts samples_of(const run_plan& plan) {
           plan.data.test ? plan.data.test->size() : 0};
 }
 
-void print_shards(const run_plan& plan) {
+/// The samples of each class, by node; empty if the classes are unknown.
+using class_counts = std::vector<std::vector<int64_t>>;
+
+/// Also validates the private data on this host. Missing data is only a
+/// warning, because its node may run on another host.
+class_counts count_classes(run_plan& plan) {
+  class_counts result;
+  const auto& data = *plan.data.train;
+  for (const auto& shard : plan.shard_of_node) {
+    auto node = std::ssize(result);
+    auto& counts = result.emplace_back();
+    if (!data.is_private()) {
+      counts = class_histogram(data, shard);
+      continue;
+    }
+    try {
+      auto own = data.load_node(node);
+      counts = std::move(own.class_counts);
+      plan.warnings.insert(plan.warnings.end(), own.warnings.begin(),
+                           own.warnings.end());
+    } catch (const missing_node_data& e) {
+      plan.warnings.emplace_back(e.what());
+    } catch (const error& e) {
+      // A task can report missing data with any exception.
+      if (plan.content.task.python.empty())
+        throw;
+      plan.warnings.push_back(
+        fmt::format("node {} cannot run on this host: {}", node, e.what()));
+    }
+  }
+  return result;
+}
+
+void print_shards(const run_plan& plan, const class_counts& classes) {
   auto samples = samples_of(plan);
   print("# samples: {} training, {} validation, {} test\n", samples.train,
         samples.validation, samples.test);
@@ -129,7 +164,7 @@ void print_shards(const run_plan& plan) {
       break;
     }
     const auto& shard = plan.shard_of_node[i];
-    auto histogram = class_histogram(*plan.data.train, shard);
+    const auto& histogram = classes[i];
     print("# node {}: {} samples{}\n", i, shard.size(),
           histogram.empty()
             ? ""
@@ -156,14 +191,15 @@ json_object scenario_json(scenario& x) {
   return json_object::parse(text.str());
 }
 
-json_object plan_json(run_plan& plan, const run_options& options) {
+json_object plan_json(run_plan& plan, const class_counts& classes,
+                      const run_options& options) {
   const auto& layout = plan.model->layout();
   auto sent = traffic_of(plan);
   auto samples = samples_of(plan);
   auto shards = json_object::array();
-  for (const auto& shard : plan.shard_of_node)
-    shards.push_back({{"samples", shard.size()},
-                      {"by_class", class_histogram(*plan.data.train, shard)}});
+  for (size_t i = 0; i < classes.size(); ++i)
+    shards.push_back(
+      {{"samples", plan.shard_of_node[i].size()}, {"by_class", classes[i]}});
   auto servers = plan.environment->servers.size();
   auto costs = estimate(plan, options);
   return {{"file", options.scenario.string()},
@@ -201,11 +237,13 @@ exit_code validate_scenario(const run_options& options,
   auto hosts = hosts_of(options, job_of(options, !options.hosts.empty()));
   auto plan = make_plan(load_run(options, known), &setup);
   check_primary_metric(plan);
+  auto classes = count_classes(plan);
+  pin_data_schema(plan);
   setup.end();
   if (hosts)
     place_nodes(hosts->all(), plan.environment->nodes, servers_of(plan));
   if (options.json) {
-    print_json(plan_json(plan, options));
+    print_json(plan_json(plan, classes, options));
     return exit_code::success;
   }
   // The estimate computes a gradient, which can still reject the scenario.
@@ -219,7 +257,7 @@ exit_code validate_scenario(const run_options& options,
     print_servers(plan);
   print_cost(plan);
   print_estimate(plan, options, costs);
-  print_shards(plan);
+  print_shards(plan, classes);
   print("\n{}", to_toml(plan.content));
   flush_standard_output();
   return exit_code::success;

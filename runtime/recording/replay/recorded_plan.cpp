@@ -2,6 +2,7 @@
 
 #include "models/base/errors.hpp"
 #include "runtime/engine/data_metadata.hpp"
+#include "runtime/engine/node_data.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/store/recording_metadata.hpp"
 #include "runtime/scenario/aliases.hpp"
@@ -99,7 +100,9 @@ run_plan plan_of(recording_file& file, const components& known,
       fmt::format("{}: cannot replay a recording without events (level "
                   "\"{}\"); record at level \"events\"",
                   file.path().string(), file.meta("level").value_or("?")));
-  return plan_without_events_of(file, known, may_load, setup);
+  auto plan = plan_without_events_of(file, known, may_load, setup);
+  load_all_node_data(plan);
+  return plan;
 }
 
 run_plan plan_without_events_of(recording_file& file, const components& known,

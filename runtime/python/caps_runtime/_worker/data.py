@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import bisect
 import contextlib
 import copy
 import dataclasses
+import itertools
 from collections import UserDict
 from collections.abc import Callable, Iterable, Iterator, MutableMapping, Sequence
 from typing import Any
@@ -14,7 +16,8 @@ import torch
 from torch.utils.data import ConcatDataset, IterableDataset, Subset, TensorDataset
 
 from .errors import TaskError
-from .reproducibility import content_size, digest, is_number_list
+from .generators import Generators
+from .reproducibility import content_size, digest, is_number_list, seed_generators
 
 #: Every worker hashes the data when it starts, so only a small dataset is read in full.
 _MAX_READ_SAMPLES = 2048
@@ -27,7 +30,7 @@ class Split:
     """``Task.train`` or ``Task.test``, with per-node datasets concatenated."""
 
     def __init__(self, name: str, source: Any, nodes: int) -> None:
-        per_node = callable(source) and not hasattr(source, "__len__")
+        per_node = _is_per_node(source)
         self._name = name
         self.parts = [source(i) for i in range(nodes)] if per_node else [source]
         for part in self.parts:
@@ -91,6 +94,78 @@ class Split:
         for index in indices:
             with contextlib.suppress(Exception):  # reported by the step that needs the sample
                 yield self.fetch([index])
+
+
+class PrivateSplit:
+    """``Task.train`` with ``data.node_sizes``: a node's dataset is built on its first use."""
+
+    #: None are searched for generators at startup; see `prepare`.
+    parts = ()
+
+    def __init__(self, task: Any, sizes: Sequence[int], seed: int, device: torch.device) -> None:
+        if not _is_per_node(task.train):
+            raise TaskError(
+                "data.node_sizes: Task.train must be a function from a node id to its dataset"
+            )
+        if task.test is None:
+            raise TaskError(
+                "data.node_sizes: Task.test is required, because the trial steps before training "
+                "cannot use private samples"
+            )
+        if task.labels is not None:
+            raise TaskError("data.node_sizes: Task.labels is not used; remove it")
+        self._source, self._seed, self._device = task.train, seed, device
+        self.node_sizes = list(sizes)
+        self._starts = [0, *itertools.accumulate(sizes)]
+        self.size = self._starts[-1]
+        self._loaded: dict[int, tuple[Split, Generators]] = {}
+
+    def prepare(self, indices: Sequence[int], seed: int) -> None:
+        """Builds the datasets of a batch and seeds the generators that they own."""
+        for node in sorted({self._node_of(x) for x in indices}):
+            self._load(node)[1].seed(digest(seed, node))
+
+    def fetch(self, indices: Sequence[int]) -> Any:
+        batches = [
+            self._load(node)[0].fetch([x - self._starts[node] for x in group])
+            for node, group in itertools.groupby(indices, self._node_of)
+        ]
+        return batches[0] if len(batches) == 1 else [x for batch in batches for x in batch]
+
+    def digest(self, _: Callable[[int], None]) -> tuple[None, list[str]]:
+        """No samples are shared between hosts; see `node_digest`."""
+        return None, []
+
+    def node_digest(self, node: int, seed: Callable[[int], None]) -> tuple[int, list[str]]:
+        """Like `Split.digest`, for one node."""
+        split, generators = self._load(node)
+
+        def seed_all(value: int) -> None:
+            generators.seed(value)
+            seed(value)
+
+        content, warnings = split.digest(seed_all)
+        return digest(content), warnings
+
+    def _node_of(self, index: int) -> int:
+        return bisect.bisect_right(self._starts, index) - 1
+
+    def _load(self, node: int) -> tuple[Split, Generators]:
+        if node not in self._loaded:
+            # The dataset must not depend on what this worker has computed so far.
+            seed_generators(digest(self._seed, node), self._device)
+            split = Split(f"train({node})", self._source(node), nodes=1)
+            if split.size != self.node_sizes[node]:
+                raise TaskError(
+                    f"Task.train({node}) has {split.size} samples, but data.node_sizes lists "
+                    f"{self.node_sizes[node]}"
+                )
+            self._loaded[node] = split, Generators(split.parts, self._device)
+        return self._loaded[node]
+
+
+def _is_per_node(source: Any) -> bool:
+    return callable(source) and not hasattr(source, "__len__")
 
 
 def _sources(dataset: Any) -> Iterator[Any]:

@@ -10,6 +10,7 @@ import json
 import os
 import re
 import sys
+from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from types import ModuleType
@@ -34,6 +35,8 @@ class Settings:
     entry_point: str = ""
     #: Keyword arguments of the entry point, in JSON.
     options: str = "{}"
+    #: The number of samples of each node if they are private, else empty.
+    node_sizes: Sequence[int] = ()
     #: Arguments of `ScriptObjective`, if there is no entry point.
     torchscript: dict[str, Any] | None = None
 

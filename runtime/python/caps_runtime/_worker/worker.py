@@ -12,7 +12,7 @@ import torch
 from torch.utils.data import default_collate
 
 from . import checkpoint
-from .data import Split, class_indices, copy_samples, to_device
+from .data import PrivateSplit, Split, class_indices, copy_samples, to_device
 from .errors import TaskError, format_error
 from .generators import Generators
 from .inventory import take_inventory
@@ -37,7 +37,7 @@ class Worker:
 
     def __init__(self, memory_fd: int) -> None:
         self._memory_fd = memory_fd
-        self._splits: dict[str, Split] = {}
+        self._splits: dict[str, Split | PrivateSplit] = {}
         self._source_code: list[bytes] = []
         self._warnings: list[str] = []
         #: Parameters outside the model that the latest trial pass used.
@@ -62,7 +62,11 @@ class Worker:
         else:
             task, self._source_code = load_task(settings)
             self._objective = Objective(task, settings.autocast)
-            self._splits["train"] = Split("train", task.train, settings.nodes)
+            self._splits["train"] = (
+                PrivateSplit(task, settings.node_sizes, settings.seed, self._objective.device)
+                if settings.node_sizes
+                else Split("train", task.train, settings.nodes)
+            )
             if task.test is not None:
                 self._splits["test"] = Split("test", task.test, settings.nodes)
         self._task, self._model = self._objective.task, self._objective.model
@@ -103,6 +107,11 @@ class Worker:
             warnings=list(dict.fromkeys(self._warnings)),
         )
         return fields, tensors
+
+    def load_node(self, _: Tensors, node: int) -> Reply:
+        """Builds a node's private dataset and returns its digest."""
+        content, warnings = self._splits["train"].node_digest(node, self._generators.seed)
+        return {"digest": content, "warnings": warnings}, {}
 
     def gradient(
         self, tensors: Tensors, seed: int, split: str = "", samples: Sequence[int] = ()
@@ -169,6 +178,8 @@ class Worker:
         self, tensors: Tensors, seed: int, split: str, samples: Sequence[int]
     ) -> tuple[Any, int]:
         """Seeds the generators, and returns a batch and its weight in means."""
+        if isinstance(source := self._splits.get(split), PrivateSplit):
+            source.prepare(samples, seed)
         self._generators.seed(seed)
         batch = self._read(tensors, split, samples)
         if not self._splits:
@@ -190,9 +201,10 @@ class Worker:
         """Finds the task's generators, and returns a function that copies trial batch 0 or 1."""
 
         def read(index: int) -> Any:
-            train, size = self._splits.get("train"), self._settings.batch_size
-            samples = (train.last_batch if index else train.first_batch)(size) if train else ()
-            return self._read(attached, "train", samples)
+            name = "test" if self._settings.node_sizes else "train"
+            split, size = self._splits.get(name), self._settings.batch_size
+            samples = (split.last_batch if index else split.first_batch)(size) if split else ()
+            return self._read(attached, name, samples)
 
         def copy_of(index: int) -> Any:
             batch = cached(index)

@@ -1,0 +1,302 @@
+#include "models/data/private_data.hpp"
+
+#include "models/base/errors.hpp"
+#include "models/base/name_list.hpp"
+#include "models/data/digest.hpp"
+#include "models/data/partition.hpp"
+#include "models/tensor/parameter_layout.hpp"
+
+#include <ATen/ops/cat.h>
+#include <ATen/ops/empty.h>
+#include <ATen/ops/zeros.h>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <filesystem>
+#include <iterator>
+#include <mutex>
+#include <numeric>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+constexpr std::string_view node_placeholder = "{node}";
+
+std::string path_of_node(std::string pattern, int64_t node) {
+  for (size_t i; (i = pattern.find(node_placeholder)) != pattern.npos;)
+    pattern.replace(i, node_placeholder.size(), std::to_string(node));
+  return pattern;
+}
+
+std::string describe_features(const preprocessing& x) {
+  std::vector<std::string> names;
+  for (const auto& column : x.columns)
+    names.push_back(column.name
+                    + (column.categories.empty() ? "" : " (categorical)"));
+  return names.empty() ? "no columns" : "the columns " + name_list(names, 20);
+}
+
+std::string describe_targets(const preprocessing& x) {
+  return x.class_names.empty() ? "regression targets"
+                               : "the classes " + name_list(x.class_names, 20);
+}
+
+/// Explains the first difference; empty if there is none.
+std::string schema_mismatch(const data_schema& expected,
+                            const data_schema& found) {
+  const auto& a = expected.transform;
+  const auto& b = found.transform;
+  if (a.columns != b.columns)
+    return fmt::format("has {}, expected {}", describe_features(b),
+                       describe_features(a));
+  if (expected.sample != found.sample)
+    return fmt::format("has samples of shape {}, expected {}",
+                       shape_text(found.sample), shape_text(expected.sample));
+  if (a.class_names != b.class_names)
+    return fmt::format("has {}, expected {}; every class must occur in the "
+                       "test set, data.classes or data.schema",
+                       describe_targets(b), describe_targets(a));
+  if (a.vocabulary != b.vocabulary)
+    return fmt::format("has a vocabulary of {} {}, expected {} {}",
+                       b.vocabulary.size, b.vocabulary.kind, a.vocabulary.size,
+                       a.vocabulary.kind);
+  if (a.divisor != b.divisor)
+    return "has a different dtype than the run's other data; only uint8 is "
+           "divided by 255, so use one dtype";
+  if (a.statistics != b.statistics)
+    return "is standardized differently than data.schema specifies; remove "
+           "data.mean and data.std, or data.schema";
+  return {};
+}
+
+/// Reads one split and verifies that it was encoded as `schema` specifies.
+dataset_pair read_with_schema(const dataset_factory& reader,
+                              const std::string& path, const std::string& split,
+                              const data_schema& schema) {
+  auto saved = std::make_shared<preprocessing>(schema.transform);
+  auto result = reader.make_split({.path = path, .saved = saved}, split);
+  if (auto reason = schema_mismatch(schema, data_schema::of(result));
+      !reason.empty())
+    throw data_error(fmt::format("{}: {}", path, reason));
+  return result;
+}
+
+/// The concatenation of all nodes' training sets.
+class private_dataset final : public dataset {
+public:
+  private_dataset(std::shared_ptr<const dataset_factory> reader,
+                  const private_data_options& options, data_schema schema)
+    : reader_(std::move(reader)), pattern_(options.node_path),
+      schema_(std::move(schema)), sizes_(options.node_sizes),
+      parts_(static_cast<size_t>(options.nodes)) {
+    if (sizes_.empty())
+      sizes_ = count_samples();
+    std::partial_sum(sizes_.begin(), sizes_.end(), std::back_inserter(ends_));
+  }
+
+  using dataset::gather;
+
+  const std::vector<int64_t>& node_sizes() const { return sizes_; }
+
+  int64_t size() const override { return ends_.back(); }
+  data_shape shape() const override { return schema_.shape(); }
+  std::span<const int64_t> labels() const override { return {}; }
+  std::string origin() const override { return pattern_; }
+  bool is_private() const override { return true; }
+
+  /// Caching on a device would read the samples of all nodes.
+  bool is_decoded() const override { return false; }
+
+  uint64_t digest() const override {
+    return hash_ranges(sizes_, schema_.sample);
+  }
+
+  node_data_summary load_node(int64_t node) const override {
+    return part_of(static_cast<size_t>(node)).summary;
+  }
+
+  batch gather(std::span<const int64_t> indices, at::ScalarType dtype,
+               const augmentation& change,
+               random_stream* stream) const override {
+    std::vector<at::Tensor> inputs;
+    std::vector<at::Tensor> targets;
+    for (auto i = indices.begin(); i != indices.end();) {
+      auto node = node_of(*i);
+      std::vector<int64_t> rows;
+      for (; i != indices.end() && node_of(*i) == node; ++i)
+        rows.push_back(*i - (ends_[node] - sizes_[node]));
+      auto x = part_of(node).samples->gather(rows, dtype, change, stream);
+      if (rows.size() == indices.size())
+        return x;
+      inputs.push_back(x.input);
+      targets.push_back(x.target);
+    }
+    return {at::cat(inputs), at::cat(targets)};
+  }
+
+private:
+  struct part {
+    std::mutex mutex;
+    /// Null until loaded; then both members are constant.
+    std::shared_ptr<const dataset> samples;
+    node_data_summary summary;
+  };
+
+  size_t node_of(int64_t sample) const {
+    check_sample(sample);
+    return static_cast<size_t>(std::ranges::upper_bound(ends_, sample)
+                               - ends_.begin());
+  }
+
+  std::vector<int64_t> count_samples() const {
+    std::vector<int64_t> result;
+    for (size_t node = 0; node < parts_.size(); ++node)
+      result.push_back(part_of(node).samples->size());
+    return result;
+  }
+
+  const part& part_of(size_t node) const {
+    auto& x = parts_.at(node);
+    std::lock_guard lock{x.mutex};
+    if (x.samples != nullptr)
+      return x;
+    auto data = read(node);
+    std::vector<int64_t> rows(static_cast<size_t>(data.train->size()));
+    std::iota(rows.begin(), rows.end(), 0);
+    x.summary = {data.train->digest(), class_histogram(*data.train, rows),
+                 std::move(data.warnings)};
+    x.samples = std::move(data.train);
+    return x;
+  }
+
+  dataset_pair read(size_t node) const {
+    auto path = path_of_node(pattern_, static_cast<int64_t>(node));
+    if (std::error_code unknown; !std::filesystem::exists(path, unknown))
+      throw missing_node_data(fmt::format(
+        "{}: the training data of node {} is not on this host; {}", path, node,
+        sizes_.empty() ? "if it is on another, set data.node_sizes"
+                       : "a node can run only where its data is"));
+    auto result = read_with_schema(*reader_, path, "train", schema_);
+    if (!sizes_.empty() && result.train->size() != sizes_[node])
+      throw data_error(
+        fmt::format("{}: has {} samples, but data.node_sizes lists {} for "
+                    "node {}",
+                    path, result.train->size(), sizes_[node], node));
+    return result;
+  }
+
+  std::shared_ptr<const dataset_factory> reader_;
+  std::string pattern_;
+  data_schema schema_;
+  std::vector<int64_t> sizes_;
+  /// The index after each node's last sample.
+  std::vector<int64_t> ends_;
+  mutable std::vector<part> parts_;
+};
+
+/// Standard normal features or uniform token ids, with targets of 0.
+class random_dataset final : public dataset {
+public:
+  random_dataset(data_shape shape, int64_t size)
+    : shape_(std::move(shape)), size_(size) {}
+
+  using dataset::gather;
+
+  int64_t size() const override { return size_; }
+  data_shape shape() const override { return shape_; }
+  std::span<const int64_t> labels() const override { return {}; }
+  bool is_decoded() const override { return false; }
+
+  batch gather(std::span<const int64_t> indices, at::ScalarType dtype,
+               const augmentation&, random_stream*) const override {
+    auto extents = shape_.sample;
+    extents.insert(extents.begin(), std::ssize(indices));
+    auto input = at::empty(extents, at::kDouble);
+    auto vocabulary = static_cast<uint64_t>(shape_.vocabulary);
+    random_stream stream{0};
+    std::generate_n(input.data_ptr<double>(), input.numel(), [&] {
+      return vocabulary > 0 ? static_cast<double>(stream.below(vocabulary))
+                            : stream.normal();
+    });
+    if (vocabulary > 0)
+      return {input.to(at::kLong), at::zeros(extents, at::kLong)};
+    return {input.to(dtype), at::zeros({std::ssize(indices)},
+                                       shape_.classes > 0 ? at::kLong : dtype)};
+  }
+
+private:
+  data_shape shape_;
+  int64_t size_;
+};
+
+} // namespace
+
+data_schema data_schema::of(const dataset_pair& data) {
+  return {data.train->shape().sample, *data.transform};
+}
+
+data_shape data_schema::shape() const {
+  auto vocabulary = transform.vocabulary.size;
+  return {sample, std::ssize(transform.class_names), vocabulary,
+          vocabulary > 0};
+}
+
+std::string data_schema::json() const {
+  auto result = nlohmann::json::parse(transform.json("data.schema"));
+  result["shape"] = sample;
+  return result.dump();
+}
+
+data_schema data_schema::parse(const std::string& text) {
+  data_schema result;
+  try {
+    result.transform = preprocessing::parse(text, "data.schema");
+    nlohmann::json::parse(text).at("shape").get_to(result.sample);
+  } catch (const data_error& e) {
+    throw input_error(e.what());
+  } catch (const nlohmann::json::exception&) {
+    result.sample.clear();
+  }
+  if (result.sample.empty() || std::ranges::min(result.sample) < 1)
+    throw input_error(
+      "data.schema: expected \"shape\", a list of positive integers");
+  return result;
+}
+
+dataset_pair load_private_data(std::shared_ptr<const dataset_factory> reader,
+                               const private_data_options& options,
+                               const data_source& source) {
+  if (options.node_path.find(node_placeholder) == std::string::npos)
+    throw input_error(
+      fmt::format("data.node_path: {} must contain {} in place of the node id",
+                  options.node_path, node_placeholder));
+  if (source.path.empty() && options.schema.empty())
+    throw input_error("data.node_path: set data.path to a test set, or set "
+                      "data.schema, so that all nodes encode their data alike");
+  dataset_pair test;
+  if (options.schema.empty())
+    test = reader->make_split(source, "test");
+  auto schema = options.schema.empty() ? data_schema::of(test)
+                                       : data_schema::parse(options.schema);
+  if (test.train == nullptr && !source.path.empty())
+    test = read_with_schema(*reader, source.path, "test", schema);
+  auto train
+    = std::make_shared<private_dataset>(std::move(reader), options, schema);
+  return {train, test.train, std::make_shared<preprocessing>(schema.transform),
+          std::move(test.warnings), train->node_sizes()};
+}
+
+std::shared_ptr<const dataset> probe_data(const dataset_pair& data) {
+  if (!data.train->is_private())
+    return data.train;
+  if (data.test != nullptr)
+    return data.test;
+  return std::make_shared<random_dataset>(data.train->shape(),
+                                          data.train->size());
+}
+
+} // namespace caps

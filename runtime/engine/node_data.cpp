@@ -1,0 +1,75 @@
+#include "runtime/engine/node_data.hpp"
+
+#include "models/base/errors.hpp"
+#include "models/data/private_data.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <numeric>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+bool reads_node_files(const scenario& x) {
+  return x.task.python.empty() && !x.node_path.empty();
+}
+
+} // namespace
+
+void check_private_data_keys(const scenario& x, const source_map& places) {
+  auto reject = [&](const std::string& key, bool is_wrong,
+                    std::string_view why) {
+    if (is_wrong)
+      throw input_error(fmt::format("{}: {}: {}", places.where(key), key, why));
+  };
+  if (!reads_node_files(x) && x.node_sizes.empty())
+    return;
+  reject("data.node_sizes", x.task.python.empty() && x.node_path.empty(),
+         "requires data.node_path or a Python task");
+  reject("data.node_sizes",
+         !x.node_sizes.empty() && std::ssize(x.node_sizes) != x.nodes,
+         fmt::format("has {} entries, expected one for each of the {} nodes",
+                     x.node_sizes.size(), x.nodes));
+  constexpr auto on_head = "the head would need the nodes' private samples; "
+                           "remove this key";
+  reject("data.validation", x.validation > 0, on_head);
+  reject("data.folds", x.folds > 0, on_head);
+  reject("membership.data", x.departed_data == "redistribute",
+         "private samples cannot move to other nodes; use \"keep\"");
+}
+
+std::vector<std::string> load_node_data(const run_plan& plan,
+                                        std::span<const node_id> nodes) {
+  std::vector<std::string> result;
+  if (plan.data.train->is_private())
+    for (auto id : nodes)
+      if (id < plan.content.nodes)
+        for (auto& text : plan.data.train->load_node(id).warnings)
+          result.push_back(std::move(text));
+  return result;
+}
+
+void load_all_node_data(run_plan& plan) {
+  std::vector<node_id> nodes(plan.nodes.size());
+  std::iota(nodes.begin(), nodes.end(), node_id{0});
+  for (auto& text : load_node_data(plan, nodes))
+    if (std::ranges::count(plan.warnings, text) == 0)
+      plan.warnings.push_back(std::move(text));
+}
+
+void pin_data_schema(run_plan& plan) {
+  if (!reads_node_files(plan.content))
+    return;
+  plan.content.data_schema = data_schema::of(plan.data).json();
+  plan.content.node_sizes = plan.data.node_sizes;
+}
+
+void omit_test_set(scenario& x) {
+  if (reads_node_files(x) && !x.data_schema.empty())
+    x.data_path.clear();
+}
+
+} // namespace caps

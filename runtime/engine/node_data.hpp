@@ -1,0 +1,37 @@
+#pragma once
+
+#include "runtime/engine/plan.hpp"
+
+#include <span>
+#include <string>
+#include <vector>
+
+// A plan with private data (see `dataset::is_private`) is built without the
+// nodes' samples. Each process then loads those of its own nodes. The functions
+// below do nothing for other data.
+
+namespace caps {
+
+/// Rejects keys that are inconsistent with private data or that would move
+/// samples between hosts.
+/// @throws input_error with the source location of the key
+void check_private_data_keys(const scenario& x, const source_map& places);
+
+/// Loads the data of `nodes` now, so that errors surface before training, and
+/// returns its warnings. Skips parameter servers.
+/// @throws error if data is missing, corrupt or does not fit the run
+std::vector<std::string> load_node_data(const run_plan& plan,
+                                        std::span<const node_id> nodes);
+
+/// Loads the data of all nodes, and adds new warnings to `plan.warnings`.
+void load_all_node_data(run_plan& plan);
+
+/// Sets `data.schema` and `data.node_sizes` in `plan.content`, so that other
+/// hosts can build the plan without the files that these were derived from.
+void pin_data_schema(run_plan& plan);
+
+/// Removes the test set from a worker process's scenario if the plan does not
+/// depend on it. Only the head evaluates.
+void omit_test_set(scenario& x);
+
+} // namespace caps
