@@ -12,6 +12,7 @@ caps_sources(cluster GROUP connections
   transport/client_handshake.cpp
   transport/connection_quota.cpp
   transport/dial.cpp
+  transport/handshake_message.cpp
   transport/letterbox.cpp
   transport/listener.cpp
   transport/reconnector.cpp
@@ -39,7 +40,6 @@ caps_sources(cluster GROUP transport
   transport/link_meter.cpp
   transport/message_trace.cpp
   transport/receive_pool.cpp
-  transport/remote_proxy.cpp
   transport/shared_slots.cpp
   transport/wire_frame.cpp
   transport/wire_link.cpp)

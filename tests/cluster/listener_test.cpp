@@ -7,7 +7,6 @@
 #include "runtime/cluster/transport/client_handshake.hpp"
 #include "runtime/cluster/transport/connection_quota.hpp"
 #include "runtime/cluster/transport/dial.hpp"
-#include "runtime/cluster/transport/letterbox.hpp"
 #include "runtime/cluster/transport/listener.hpp"
 #include "runtime/cluster/transport/tls_stream.hpp"
 #include "runtime/os/unique_fd.hpp"

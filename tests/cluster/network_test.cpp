@@ -147,9 +147,11 @@ TEST_CASE("TCP resets do not change the result of a run", "[network]") {
   auto got = run->wait(120s);
   INFO(got.err);
   REQUIRE(got.code == 0);
-  CHECK_THAT(hosts.cluster.output_of("d"),
-             contains("host head: reconnected")
-               && contains("host c: reconnected"));
+  CHECK_THAT(hosts.cluster.output_of("d"), contains("host head: reconnected"));
+  // The worker that started later has dialed the other.
+  CHECK_THAT(hosts.cluster.output_of("c") + hosts.cluster.output_of("d"),
+             contains("host c: reconnected")
+               || contains("host d: reconnected"));
   cli_sandbox sandbox{four_nodes};
   REQUIRE(sandbox.train(slowly).code == 0);
   for (std::string node : {"0", "1", "2", "3"})

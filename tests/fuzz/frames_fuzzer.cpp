@@ -1,9 +1,9 @@
-// Fuzzes the frame and control message parsers with arbitrary bytes in chunks
+// Fuzzes the frame and handshake message parsers with arbitrary bytes in chunks
 // of varying size.
 
 #include "messages/actors.hpp"
 #include "models/base/errors.hpp"
-#include "runtime/cluster/transport/letterbox.hpp"
+#include "runtime/cluster/transport/handshake_message.hpp"
 #include "runtime/cluster/transport/wire_link.hpp"
 #include "tests/fuzz/fuzzer.hpp"
 #include "tests/messages/support.hpp"
@@ -81,24 +81,27 @@ void read_frames(std::unique_ptr<input_stream> stream) {
   link->stop();
 }
 
-void read_control_messages(std::unique_ptr<input_stream> stream) {
-  caps::letterbox box{std::move(stream), payload_bytes};
+void read_handshake_messages(std::unique_ptr<input_stream> stream) {
+  std::string received;
   try {
-    while (auto letter = box.take())
-      caps::test::require(letter->is_object(),
-                          "a control message is a JSON object");
+    while (auto x = caps::receive_handshake_message(*stream, received,
+                                                    payload_bytes)) {
+      caps::test::require(x->is_object(),
+                          "a handshake message is a JSON object");
+      received.clear();
+    }
   } catch (const caps::error&) {}
 }
 
 } // namespace
 
 void caps::test::fuzz(std::string_view input) {
-  auto letters = choose(input, 2) == 1;
+  auto is_handshake = choose(input, 2) == 1;
   constexpr size_t pieces[] = {1, 3, 20, 4096};
   auto piece = pieces[choose(input, std::size(pieces))];
   auto stream = std::make_unique<input_stream>(input, piece);
-  if (letters)
-    read_control_messages(std::move(stream));
+  if (is_handshake)
+    read_handshake_messages(std::move(stream));
   else
     read_frames(std::move(stream));
 }

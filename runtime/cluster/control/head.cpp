@@ -65,19 +65,25 @@ struct hub_handle {
 
 data_plane::settings
 head_data_plane_settings(const run_plan& plan, process_group& all,
-                         const std::shared_ptr<hub_handle>& hub) {
+                         const std::shared_ptr<hub_handle>& hub,
+                         run_observer& observer) {
   data_plane::settings result;
   result.streams = std::move(all.streams);
   result.limits = limits_of(plan, all.where, all.where.processes());
-  result.authorize = [where = all.where](size_t process, node_id, node_id to,
-                                         const caf::message& content) {
-    return authorization_error_at_head(where, process, to, content);
+  result.process_of_node = all.where.processes_of_nodes();
+  result.authorize = [where = all.where](size_t process, node_id from,
+                                         node_id to, const caf::message& x) {
+    return where.has(to) // relayed
+             ? authorization_error_at_worker(where, process, from, to, x)
+             : authorization_error_at_head(where, process, to, x);
   };
   result.broken = [hub](size_t process, const std::string& text) {
     hub->lose(process, text);
   };
-  // The head's messages are never superseded by newer ones.
-  result.note = [](const std::string&) {};
+  result.note = [&observer](const std::string& text) {
+    std::fputs(fmt::format("note: {}\n", text).c_str(), stderr);
+    observer.notify(node_event{{}, 0, text, event_severity::info});
+  };
   return result;
 }
 
@@ -297,7 +303,7 @@ run_end run_head(run_plan& plan, const run_settings& settings,
   return leaving.bound([&] {
     auto hub = std::make_shared<hub_handle>();
     released_processes released;
-    data_plane plane{system, head_data_plane_settings(plan, all, hub)};
+    data_plane plane{system, head_data_plane_settings(plan, all, hub, watch)};
     auto own = spawn_actors(
       system, plan, all, plane,
       {&compute, &watch, true, states ? &*states : nullptr,

@@ -28,7 +28,7 @@ struct network_spec {
   std::string run;
   /// This host's identity directory.
   std::string identity;
-  /// Listening socket for processes with higher indices.
+  /// Listening socket for the processes of other hosts.
   int listener = -1;
   /// By process index, with the head last.
   std::vector<peer> peers;

@@ -5,7 +5,7 @@
 #include "models/base/file_text.hpp"
 #include "models/data/digest.hpp"
 #include "models/data/preprocessing.hpp"
-#include "runtime/cluster/transport/data_plane.hpp"
+#include "runtime/cluster/transport/route_messages.hpp"
 #include "runtime/engine/cluster.hpp"
 #include "runtime/os/version.hpp"
 
@@ -132,7 +132,9 @@ run_identity identity_of(const run_plan& plan) {
 void configure_process(caf::actor_system_config& config, size_t threads,
                        const run_plan& plan) {
   configure_actors(config, threads, plan);
+  config.add_message_type<peer_started>("caps::peer_started");
   config.add_message_type<peer_evicted>("caps::peer_evicted");
+  config.add_message_type<route_step>("caps::route_step");
   payload_bytes_max(largest_payload(plan));
 }
 

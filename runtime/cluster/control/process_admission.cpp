@@ -16,6 +16,11 @@ nlohmann::json process_request(const std::string& run, uint32_t process,
 process_admission::process_admission(settings all)
   : settings_(std::move(all)), peers_(settings_.hosts.size()) {}
 
+void process_admission::assign(size_t process, std::string host) {
+  std::lock_guard lock{mutex_};
+  settings_.hosts.at(process) = std::move(host);
+}
+
 connection_decision process_admission::decide(const connection_request& x) {
   auto field
     = [&](const char* name) { return x.request.value(name, nlohmann::json{}); };
@@ -39,35 +44,18 @@ connection_decision process_admission::decide(const connection_request& x) {
   if (known && *known >= incarnation)
     return refused(fmt::format("process {} is already connected", process));
   known = incarnation;
-  return {{{"welcome", true}, {"life", settings_.incarnation}},
+  return {{{"welcome", true}},
           [this, process](std::unique_ptr<byte_stream> stream) {
-            put(process, std::move(stream));
+            std::lock_guard guard{mutex_};
+            peers_[process].has_connected = true;
+            std::swap(peers_[process].stream, stream);
+            connected_.notify_all();
           }};
-}
-
-void process_admission::put(size_t process,
-                            std::unique_ptr<byte_stream> stream) {
-  std::function<void(size_t, std::unique_ptr<byte_stream>)> next;
-  {
-    std::lock_guard lock{mutex_};
-    peers_[process].has_connected = true;
-    next = on_connection_;
-    if (!next)
-      peers_[process].stream = std::move(stream);
-  }
-  if (next)
-    next(process, std::move(stream));
-  connected_.notify_all();
 }
 
 std::unique_ptr<byte_stream> process_admission::take(size_t process) {
   std::lock_guard lock{mutex_};
   return std::move(peers_.at(process).stream);
-}
-
-uint32_t process_admission::incarnation_of(size_t process) {
-  std::lock_guard lock{mutex_};
-  return process < peers_.size() ? peers_[process].incarnation.value_or(0) : 0;
 }
 
 std::vector<size_t> process_admission::missing() {
@@ -82,38 +70,6 @@ std::vector<size_t> process_admission::missing() {
 void process_admission::wait(std::chrono::milliseconds timeout) {
   std::unique_lock lock{mutex_};
   connected_.wait_for(lock, timeout);
-}
-
-std::unique_ptr<byte_stream>
-process_admission::register_outgoing(size_t process, uint32_t incarnation,
-                                     size_t own,
-                                     std::unique_ptr<byte_stream> stream) {
-  std::lock_guard lock{mutex_};
-  auto& x = peers_.at(process);
-  auto both = x.stream != nullptr && x.incarnation == incarnation;
-  // Both ends keep the connection initiated by the lower process index.
-  if (both && process < own)
-    return std::move(x.stream);
-  if (!x.incarnation || *x.incarnation <= incarnation) {
-    x.incarnation = incarnation;
-    x.stream = nullptr;
-    return stream;
-  }
-  return std::move(x.stream); // the peer has restarted in the meantime
-}
-
-void process_admission::set_connection_handler(
-  std::function<void(size_t process, std::unique_ptr<byte_stream>)> f) {
-  std::vector<std::pair<size_t, std::unique_ptr<byte_stream>>> here;
-  {
-    std::lock_guard lock{mutex_};
-    on_connection_ = f;
-    for (size_t i = 0; i < peers_.size(); ++i)
-      if (auto& stream = peers_[i].stream)
-        here.emplace_back(i, std::move(stream));
-  }
-  for (auto& [process, stream] : here)
-    f(process, std::move(stream));
 }
 
 } // namespace caps

@@ -23,6 +23,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include <unistd.h>
@@ -49,10 +50,10 @@ public:
 private:
   std::atomic<bool> known_{false};
   std::promise<run_over> end_;
-  std::future<run_over> future_ = end_.get_future();
+  std::shared_future<run_over> future_ = end_.get_future();
 };
 
-/// Time for peers to accept the connections of a restarted process.
+/// Time for local peers to accept the connections of a restarted process.
 constexpr auto rejoin_connect_timeout = std::chrono::seconds{10};
 
 /// Maximum number of edges per link report.
@@ -85,16 +86,59 @@ run_over report_links(run_outcome_latch& over, data_plane& plane,
   }
 }
 
+/// Returns the processes that an edge of the plan joins to `own`.
+std::set<size_t> neighbors_of(const run_plan& plan, const placement& where,
+                              size_t own) {
+  std::set<size_t> result;
+  auto add_edge = [&](node_id from, node_id to) {
+    if (where.process_of(from) == own)
+      result.insert(where.process_of(to));
+    if (where.process_of(to) == own)
+      result.insert(where.process_of(from));
+  };
+  for (const auto& x : plan.nodes) {
+    for (auto to : plan.topology.out[static_cast<size_t>(x.id)])
+      add_edge(x.id, static_cast<node_id>(to));
+    // These differ from the topology while nodes that join late are absent.
+    for (auto to : x.out_neighbors)
+      add_edge(x.id, to);
+  }
+  return result;
+}
+
+/// Waits until the other workers can reach this one, or the run is over.
+/// @param peers null if all processes are local
+void wait_for_routes(run_outcome_latch& over, const data_plane& plane,
+                     std::shared_ptr<const peer_connections> peers,
+                     const launch_spec& order) {
+  constexpr std::chrono::milliseconds interval{2};
+  auto deadline = std::chrono::steady_clock::now() + rejoin_connect_timeout;
+  for (size_t i = 0; order.incarnation > 0 && i < order.sockets.size(); ++i)
+    while (plane.is_opening(i) && std::chrono::steady_clock::now() < deadline)
+      if (over.wait_for(interval))
+        return;
+  // Each peer answers, or the head evicts it.
+  while (peers != nullptr && !peers->is_ready())
+    if (over.wait_for(interval))
+      return;
+}
+
 data_plane::settings
 worker_data_plane_settings(const run_plan& plan, const launch_spec& order,
-                           peer_connections& links,
+                           const std::shared_ptr<peer_connections>& peers,
                            const std::shared_ptr<run_outcome_latch>& over) {
   auto head = order.where.processes();
   data_plane::settings result;
-  result.streams = links.take_streams();
+  for (auto socket : order.sockets)
+    result.streams.push_back(
+      socket < 0 ? nullptr : std::make_unique<plain_stream>(socket));
+  if (peers) {
+    if (result.streams[head] == nullptr)
+      result.streams[head] = peers->dial_head();
+    result.route = std::bind_front(&peer_connections::handle, peers);
+  }
   result.head = head;
-  for (size_t i = 0; i < head; ++i)
-    result.incarnations.push_back(links.incarnation_of(i));
+  result.process_of_node = order.where.processes_of_nodes();
   result.limits = limits_of(plan, order.where, order.process);
   result.authorize
     = [where = order.where](size_t process, node_id from, node_id to,
@@ -197,9 +241,12 @@ run_end run_worker_process(run_plan& plan, const run_settings& settings,
   }
   return leaving.bound([&] {
     auto over = std::make_shared<run_outcome_latch>();
-    std::optional<peer_connections> links{order};
+    std::shared_ptr<peer_connections> peers;
+    if (order.network)
+      peers = std::make_shared<peer_connections>(
+        order, neighbors_of(plan, order.where, process));
     auto plane = std::make_shared<data_plane>(
-      system, worker_data_plane_settings(plan, order, *links, over));
+      system, worker_data_plane_settings(plan, order, peers, over));
     host_config own;
     own.process = process;
     std::map<node_id, caf::actor> receivers;
@@ -234,21 +281,14 @@ run_end run_worker_process(run_plan& plan, const run_settings& settings,
     plane->start(receivers);
     if (order.streams >= 0)
       plane->take_streams_from(order.streams);
-    if (plan.membership != nullptr)
-      links->set_connection_handler(
-        [plane, &peers = *links](size_t i,
-                                 std::unique_ptr<byte_stream> stream) {
-          plane->replace(i, std::move(stream), peers.incarnation_of(i));
-        });
-    // Peers must have the new connections before they learn that the nodes are
-    // back.
-    if (order.incarnation > 0)
-      plane->wait_until_open(rejoin_connect_timeout);
+    if (peers)
+      peers->start(*plane);
+    // Peers must have their routes before they learn of this process's nodes.
+    wait_for_routes(*over, *plane, std::move(peers), order);
     caf::anon_send(to_hub_here, hello);
     // Always returns: the link to the head and the heartbeat detect a lost
     // head.
     auto end = report_links(*over, *plane, order, to_hub_here);
-    links.reset();
     for (const auto& [id, handle] : receivers)
       caf::anon_send_exit(handle, caf::exit_reason::user_shutdown);
     return run_end{static_cast<exit_code>(end.code), end.text};

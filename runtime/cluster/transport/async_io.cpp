@@ -1,7 +1,6 @@
 #include "runtime/cluster/transport/async_io.hpp"
 
 #include <fcntl.h>
-#include <sys/socket.h>
 
 namespace caps {
 
@@ -27,13 +26,6 @@ void scoped_timer::after(std::chrono::nanoseconds delay,
       (*callback)();
     }
   });
-}
-
-boost::asio::ip::tcp::endpoint local_endpoint_of(int socket) {
-  boost::asio::ip::tcp::endpoint result;
-  auto size = static_cast<socklen_t>(result.capacity());
-  ::getsockname(socket, result.data(), &size);
-  return result;
 }
 
 int release_connection(boost::asio::ip::tcp::socket& socket) {

@@ -56,8 +56,8 @@ private:
   std::shared_ptr<std::function<void()>> callback_;
 };
 
-/// Returns the address that a TCP socket is bound to.
-boost::asio::ip::tcp::endpoint local_endpoint_of(int socket);
+/// For wrapping an open socket of either IP version, which Asio does not check.
+inline const auto any_protocol = boost::asio::ip::tcp::v6();
 
 /// Detaches a connected socket from Asio. Returns a non-blocking descriptor
 /// with TCP_NODELAY and close-on-exec, which the caller must close.

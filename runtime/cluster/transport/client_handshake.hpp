@@ -1,6 +1,5 @@
 #pragma once
 
-#include "runtime/cluster/transport/letterbox.hpp"
 #include "runtime/cluster/transport/socket.hpp"
 #include "runtime/cluster/transport/tls_stream.hpp"
 
@@ -21,7 +20,7 @@ public:
   ///   reject the peer
   client_handshake(int socket, const tls_context& tls,
                    std::function<void(SSL*)> authenticate,
-                   nlohmann::json request);
+                   const nlohmann::json& request);
 
   /// Returns the reply once it has arrived. Until then, call again when the
   /// socket is writable (if `wants_to_write()`) or readable (otherwise).
@@ -34,21 +33,17 @@ public:
   bool wants_to_write() const noexcept { return stream_->unsent(); }
 
   /// Takes the connection. @pre `advance` has returned the reply
-  std::unique_ptr<byte_stream> release() { return messages_.release(); }
+  std::unique_ptr<byte_stream> release() { return std::move(stream_); }
 
 private:
-  client_handshake(std::unique_ptr<tls_stream> stream,
-                   std::function<void(SSL*)> authenticate,
-                   nlohmann::json request);
-
   bool advance_tls();
 
-  /// Owned by `messages_`.
-  tls_stream* stream_;
-  letterbox messages_;
+  std::unique_ptr<tls_stream> stream_;
+  /// Empty once the peer is authenticated.
   std::function<void(SSL*)> authenticate_;
-  nlohmann::json request_;
-  bool request_sent_ = false;
+  /// The unsent part of the request, and the received part of the reply.
+  std::string request_;
+  std::string reply_;
 };
 
 } // namespace caps

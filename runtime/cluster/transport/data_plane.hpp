@@ -1,41 +1,30 @@
 #pragma once
 
-#include "runtime/cluster/transport/connection_slot.hpp"
+#include "runtime/cluster/transport/route_messages.hpp"
+#include "runtime/cluster/transport/wire_link.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
 
 #include <caf/actor.hpp>
 #include <caf/actor_system.hpp>
-#include <caf/meta/type_name.hpp>
 
-#include <chrono>
-#include <condition_variable>
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <thread>
 #include <vector>
 
 namespace caps {
 
-/// Tells a worker that the head has declared a process lost. Sessions between
-/// workers do not expire, so that the head's failure detector alone decides.
-struct peer_evicted {
-  uint32_t process = 0;
-  /// Later incarnations are not affected.
-  uint32_t incarnation = 0;
-};
-
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, peer_evicted& x) {
-  return f(caf::meta::type_name("peer_evicted"), x.process, x.incarnation);
-}
-
 /// Routes messages between local actors and those in the run's other processes.
 /// One I/O thread serves all links and never runs protocol or model code.
+///
+/// The head relays between workers that have no link to each other. It stops
+/// reading from a sender while the receiver's queue is full. This cannot
+/// deadlock, because workers always read, and the head's own sends never block.
 class data_plane {
 public:
   struct settings {
@@ -44,21 +33,25 @@ public:
     std::vector<std::unique_ptr<byte_stream>> streams;
     /// Link limits by process index.
     std::vector<wire_limits> limits;
-    /// Called on the I/O thread for each incoming message. Returns the reason
-    /// to reject it, or an empty string.
+    /// Called on the I/O thread for each incoming or relayed message, with the
+    /// process that first sent it. Returns the reason to reject it, or an empty
+    /// string.
     std::function<std::string(size_t process, node_id from, node_id to,
                               const caf::message& content)>
       authorize;
     /// Called from any thread when a peer violates the wire protocol.
     std::function<void(size_t process, const std::string& text)> broken;
-    /// Called on the I/O thread when a peer closes its link; may be empty.
+    /// Called on the I/O thread when a peer closes a link; may be empty.
     std::function<void(size_t process)> closed;
-    /// Called once per edge when a receiver falls behind.
+    /// Called once per edge when a receiver falls behind, and once per pair of
+    /// processes that the head relays for.
     std::function<void(const std::string& text)> note;
-    /// Index of the head, which may send `peer_evicted`; unset at the head.
+    /// Index of the head; unset at the head.
     std::optional<size_t> head{};
-    /// The peers' incarnation numbers by process index; 0 if omitted.
-    std::vector<uint32_t> incarnations{};
+    /// The process index of each node; needed only for relaying.
+    std::vector<uint32_t> process_of_node{};
+    /// Called on a worker's I/O thread with the head's route messages.
+    std::function<void(const caf::message& content)> route{};
   };
 
   data_plane(caf::actor_system& system, settings all);
@@ -70,73 +63,92 @@ public:
   data_plane& operator=(const data_plane&) = delete;
 
   /// Creates a proxy through which local actor `from` sends to actor `to` in
-  /// `process`.
+  /// `process`. It drops messages while there is no route. It sends on the
+  /// sender's thread, so that an actor's messages to several actors of one
+  /// process arrive in order, as they do locally.
   caf::actor make_proxy(node_id from, node_id to, size_t process);
 
   /// Registers the local receivers by address and starts receiving. Call once.
   void start(std::map<node_id, caf::actor> receivers);
 
-  /// Closes the link to a process that was declared lost, even if it is still
+  /// Closes the route to a process that was declared lost, even if it is still
   /// running. Thread-safe.
   void end(size_t process);
 
-  /// Tells all workers to close their links to a lost process. Has no effect in
-  /// a run on one host. Thread-safe.
+  /// Stops relaying for a lost process, and tells the workers on other hosts to
+  /// close their routes to it. Thread-safe.
   void announce(const peer_evicted& x);
 
-  /// Replaces the link to a restarted process. Thread-safe after `start`.
-  void replace(size_t process, std::unique_ptr<byte_stream> stream,
-               uint32_t incarnation = 0);
+  /// Replaces the route to a process with a new link. Thread-safe after
+  /// `start`, and immediate on the I/O thread.
+  void replace(size_t process, std::unique_ptr<byte_stream> stream);
+
+  /// Routes the messages to and from `process` through the head.
+  void relay(size_t process);
+
+  /// Sends a route message to a process, without blocking. Thread-safe.
+  void send_route(size_t process, const caf::message& content);
 
   /// Receives connections to restarted processes from `socket`, as descriptors
   /// tagged with the process index (see `send_fd`). Takes ownership of the
   /// socket. Call once, after `start`.
   void take_streams_from(int socket);
 
-  /// Whether the link is established.
-  bool is_open(size_t process) const;
-
   /// Whether the current link is still being established.
   bool is_opening(size_t process) const;
-
-  /// Waits until every link is open or closed, up to the given timeout.
-  void wait_until_open(std::chrono::milliseconds patience);
 
   /// Returns the cumulative traffic of all links. Thread-safe.
   link_report traffic() const;
 
+  /// Runs handlers on the I/O thread.
+  auto executor() { return io_.get_executor(); }
+
 private:
-  /// The state of the link to a process. `link` is a generation number, because
-  /// a link may close after it has been replaced.
-  struct link_status {
-    enum class phase : uint8_t { none, opening, open, closed };
-    phase now = phase::none;
-    uint64_t link = 0;
+  class route_table;
+  class remote_proxy;
+
+  /// What the I/O thread knows about a process.
+  struct peer_state {
+    /// Counts its links. A link can still deliver after it has been replaced.
+    uint64_t generation = 0;
+    /// The authenticated other end of the current link; empty if it is local.
+    std::string host;
+    std::string address;
+    /// At the head: set while the process is running and has routes.
+    std::optional<peer_started> started;
+    uint64_t incarnation_min = 0;
   };
 
   std::shared_ptr<wire_link> make_link(size_t process,
                                        std::unique_ptr<byte_stream> stream);
-  wire_events events_of(size_t process, uint64_t link);
-  /// Updates the status; returns false if the link has been replaced.
-  bool set(size_t process, const link_status& x);
   void wait_for_streams();
-  void evict(const peer_evicted& x);
+  bool is_relayed(size_t process) const;
+  std::optional<size_t> process_of(node_id node) const;
+
+  // These handle a message from a link, and return the reason to reject it.
+  std::string receive(size_t process, uint64_t generation, node_id from,
+                      node_id to, caf::message content);
+  std::string route_at_head(size_t process, const caf::message& content);
+  std::string forward(size_t source, size_t target, node_id from, node_id to,
+                      const caf::message& content);
+
+  void introduce(peer_started x);
+  void broadcast(const caf::message& content);
 
   caf::actor_system& system_;
   settings settings_;
-  bool spans_hosts_ = false;
   std::map<node_id, caf::actor> receivers_;
   boost::asio::io_context io_{1};
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type>
     work_guard_{io_.get_executor()};
   std::optional<boost::asio::posix::stream_descriptor> streams_;
-  std::vector<std::shared_ptr<connection_slot>> connection_slots_;
-  mutable std::mutex mutex_;
-  mutable std::condition_variable changed_;
-  /// By process index; guarded by `mutex_`.
-  std::vector<link_status> statuses_;
-  /// Accessed only on the I/O thread while it runs.
-  std::vector<std::weak_ptr<wire_link>> replaced_links_;
+  /// Shared with the proxies, which may outlive this object.
+  std::shared_ptr<route_table> routes_;
+  std::shared_ptr<link_meter> meter_ = std::make_shared<link_meter>();
+  /// These three are accessed only on the I/O thread while it runs.
+  std::vector<peer_state> peers_;
+  std::vector<std::weak_ptr<wire_link>> links_;
+  std::set<std::pair<size_t, size_t>> relayed_pairs_;
   std::thread thread_;
 };
 

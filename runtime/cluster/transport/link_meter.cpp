@@ -21,11 +21,14 @@ void link_meter::take(node_id from, node_id to) {
   ++x.waiting;
 }
 
-void link_meter::begin(node_id from, node_id to, size_t bytes) {
+void link_meter::begin(node_id from, node_id to, size_t bytes,
+                       uint64_t retransmissions) {
   if (!is_edge(from, to))
     return;
   std::lock_guard lock{mutex_};
-  sent_[{from, to}].bytes += bytes;
+  auto& x = sent_[{from, to}];
+  x.bytes += bytes;
+  x.retransmissions = retransmissions;
 }
 
 void link_meter::leave(node_id from, node_id to) {

@@ -9,16 +9,16 @@
 
 namespace caps {
 
-/// Collects traffic and latency statistics for each node-to-node edge of a
-/// link. Control messages are not counted. Thread-safe.
+/// Collects traffic and latency statistics for each node-to-node edge between
+/// processes. Control messages are not counted. Thread-safe.
 class link_meter {
 public:
   /// Records that a message was queued.
   void take(node_id from, node_id to);
 
   /// Records the start of a transmission; `bytes` excludes deduplicated
-  /// payloads.
-  void begin(node_id from, node_id to, size_t bytes);
+  /// payloads, and `retransmissions` is the link's total so far.
+  void begin(node_id from, node_id to, size_t bytes, uint64_t retransmissions);
 
   /// Records that a message left the queue, either sent or discarded.
   void leave(node_id from, node_id to);

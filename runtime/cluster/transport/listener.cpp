@@ -13,6 +13,7 @@
 #include <thread>
 #include <utility>
 
+#include <fcntl.h>
 #include <sys/resource.h>
 
 namespace caps {
@@ -51,8 +52,9 @@ class tls_listener::impl {
 public:
   explicit impl(settings all)
     : tls_(std::move(all.tls)), log_(std::move(all.log)),
-      sessions_(std::move(all.decide)), port_(port_of(all.socket)),
-      acceptor_(io_, local_endpoint_of(all.socket).protocol(), all.socket) {
+      sessions_(std::move(all.decide)),
+      acceptor_(io_, any_protocol, all.socket),
+      port_(acceptor_.local_endpoint().port()) {
     accept();
     thread_ = std::thread{[this] { io_.run(); }};
   }
@@ -70,7 +72,9 @@ private:
       if (problem) // out of resources until other connections have closed
         return pause_.after(100ms, [this] { accept(); });
       try {
-        add_pending(unique_fd{release_connection(socket_)}, client_.address());
+        // Asio accepts without close-on-exec.
+        ::fcntl(socket_.native_handle(), F_SETFD, FD_CLOEXEC);
+        add_pending(std::move(socket_), client_.address());
       } catch (const std::exception& e) {
         log_.write(e.what());
       }
@@ -78,7 +82,7 @@ private:
     });
   }
 
-  void add_pending(unique_fd socket, const asio::ip::address& address) {
+  void add_pending(tcp::socket socket, const asio::ip::address& address) {
     auto id = next_id_++;
     server_handshake::events handlers;
     handlers.started = [this, id, address] {
@@ -109,9 +113,9 @@ private:
   std::shared_ptr<const tls_context> tls_;
   rate_limited_log log_;
   session_table sessions_;
-  uint16_t port_;
   asio::io_context io_{1};
   tcp::acceptor acceptor_;
+  uint16_t port_;
   /// The connection that is being accepted.
   tcp::socket socket_{io_};
   tcp::endpoint client_;

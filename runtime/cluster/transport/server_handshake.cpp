@@ -1,16 +1,17 @@
 #include "runtime/cluster/transport/server_handshake.hpp"
 
+#include "runtime/cluster/transport/handshake_message.hpp"
+
 #include <fmt/format.h>
 
 #include <array>
 #include <utility>
 
-#include <sys/ioctl.h>
-#include <sys/socket.h>
-
 namespace caps {
 
 namespace {
+
+using boost::asio::ip::tcp;
 
 constexpr std::chrono::seconds handshake_timeout{5};
 constexpr size_t request_bytes_max = size_t{64} << 10;
@@ -18,39 +19,30 @@ constexpr size_t request_bytes_max = size_t{64} << 10;
 /// Returns how many bytes must be readable for the first TLS record, or for its
 /// header, to be complete (RFC 8446, section 5.1). Returns 0 if the client has
 /// disconnected or does not start with a handshake record.
-int first_record_bytes(int socket) {
+int first_record_bytes(tcp::socket& socket) {
   std::array<uint8_t, SSL3_RT_HEADER_LENGTH> header{};
-  ::recv(socket, header.data(), header.size(), MSG_PEEK);
+  boost::system::error_code ignored;
+  socket.receive(boost::asio::buffer(header), tcp::socket::message_peek,
+                 ignored);
   auto length = header[3] << 8 | header[4];
   if (header[0] != SSL3_RT_HANDSHAKE || length > SSL3_RT_MAX_PLAIN_LENGTH)
     return 0;
   return SSL3_RT_HEADER_LENGTH + length;
 }
 
-int readable_bytes(int socket) {
-  int result = 0;
-  ::ioctl(socket, FIONREAD, &result);
-  return result;
-}
-
-/// Makes the socket readable only with `bytes` bytes, or on a disconnect.
-void set_low_watermark(int socket, int bytes) {
-  ::setsockopt(socket, SOL_SOCKET, SO_RCVLOWAT, &bytes, sizeof bytes);
-}
-
 } // namespace
 
 server_handshake::server_handshake(boost::asio::io_context& io,
-                                   unique_fd socket, std::string address,
+                                   tcp::socket socket, std::string address,
                                    const tls_context& tls,
                                    session_table& sessions, events handlers)
-  : tls_(tls), sessions_(sessions), events_(std::move(handlers)),
-    socket_(std::move(socket)), watch_(std::in_place, io, socket_.get()),
-    timeout_(io) {
+  : io_(io), tls_(tls), sessions_(sessions), events_(std::move(handlers)),
+    socket_(std::make_shared<tcp::socket>(std::move(socket))), timeout_(io) {
   request_.address = std::move(address);
   timeout_.after(handshake_timeout,
                  [this] { finish("no valid request within 5 s"); });
-  when_ready(false, &server_handshake::await_client_hello);
+  socket_->non_blocking(true);
+  await_bytes(1);
 }
 
 std::string server_handshake::client() const {
@@ -61,30 +53,42 @@ std::string server_handshake::client() const {
 
 void server_handshake::when_ready(bool to_write, step next) {
   auto event = to_write ? socket_watch::writable : socket_watch::readable;
-  watch_->when(event, [this, next] {
-    try {
-      (this->*next)();
-    } catch (const std::exception& e) {
-      finish(e.what());
-    }
-  });
+  watch_->when(event, [this, next] { run(next); });
+}
+
+void server_handshake::run(step next) {
+  try {
+    (this->*next)();
+  } catch (const std::exception& e) {
+    finish(e.what());
+  }
+}
+
+void server_handshake::await_bytes(int bytes) {
+  low_watermark_ = bytes;
+  socket_->set_option(tcp::socket::receive_low_watermark{bytes});
+  socket_->async_wait(tcp::socket::wait_read,
+                      [this, alive = std::weak_ptr{socket_}](const auto&) {
+                        if (!alive.expired())
+                          run(&server_handshake::await_client_hello);
+                      });
 }
 
 void server_handshake::await_client_hello() {
-  auto needed = first_record_bytes(socket_.get());
+  auto needed = first_record_bytes(*socket_);
   // A wake-up below the watermark means a disconnect, which TLS will report.
-  if (needed <= low_watermark_ || needed <= readable_bytes(socket_.get()))
+  if (needed <= low_watermark_
+      || std::cmp_less_equal(needed, socket_->available()))
     return begin_tls();
-  low_watermark_ = needed;
-  set_low_watermark(socket_.get(), needed);
-  when_ready(false, &server_handshake::await_client_hello);
+  await_bytes(needed);
 }
 
 void server_handshake::begin_tls() {
-  set_low_watermark(socket_.get(), 1);
+  socket_->set_option(tcp::socket::receive_low_watermark{1});
   events_.started();
-  stream_
-    = std::make_unique<tls_stream>(socket_.release(), tls_, tls_role::server);
+  stream_ = std::make_unique<tls_stream>(release_connection(*socket_), tls_,
+                                         tls_role::server);
+  watch_.emplace(io_, stream_->handle());
   continue_tls();
 }
 
@@ -97,12 +101,12 @@ void server_handshake::continue_tls() {
   request_.subject = peer_of(stream_->native_handle());
   if (request_.subject)
     request_.certificate = peer_certificate(stream_->native_handle());
-  messages_.emplace(std::move(stream_), request_bytes_max);
   read_request();
 }
 
 void server_handshake::read_request() {
-  auto request = messages_->take();
+  auto request
+    = receive_handshake_message(*stream_, buffer_, request_bytes_max);
   if (!request)
     return when_ready(false, &server_handshake::read_request);
   request_.request = std::move(*request);
@@ -113,15 +117,15 @@ void server_handshake::read_request() {
   } catch (const revoked_error& e) {
     response_.reply = {{"refused", e.what()}, {"revoked", true}};
   }
-  messages_->post(response_.reply);
+  buffer_ = encode_handshake_message(response_.reply);
   send_reply();
 }
 
 void server_handshake::send_reply() {
-  if (!messages_->flush())
+  if (!send_handshake_message(*stream_, buffer_))
     return when_ready(true, &server_handshake::send_reply);
   watch_.reset();
-  response_.session.attach(messages_->release());
+  response_.session.attach(std::move(stream_));
   finish(response_.reply.value("refused", ""));
 }
 

@@ -1,10 +1,8 @@
 #pragma once
 
 #include "runtime/cluster/transport/async_io.hpp"
-#include "runtime/cluster/transport/letterbox.hpp"
 #include "runtime/cluster/transport/session_table.hpp"
 #include "runtime/cluster/transport/tls_stream.hpp"
-#include "runtime/os/unique_fd.hpp"
 
 #include <functional>
 #include <memory>
@@ -26,9 +24,10 @@ public:
   };
 
   /// @param address the client's IP address
-  server_handshake(boost::asio::io_context& io, unique_fd socket,
-                   std::string address, const tls_context& tls,
-                   session_table& sessions, events handlers);
+  server_handshake(boost::asio::io_context& io,
+                   boost::asio::ip::tcp::socket socket, std::string address,
+                   const tls_context& tls, session_table& sessions,
+                   events handlers);
 
   /// Describes the client for log messages.
   std::string client() const;
@@ -38,6 +37,9 @@ private:
 
   /// Runs `next` when the socket is readable or writable.
   void when_ready(bool to_write, step next);
+  void run(step next);
+  /// Waits until `bytes` bytes are readable or the client disconnects.
+  void await_bytes(int bytes);
   void await_client_hello();
   void begin_tls();
   void continue_tls();
@@ -45,16 +47,18 @@ private:
   void send_reply();
   void finish(const std::string& refusal);
 
+  boost::asio::io_context& io_;
   const tls_context& tls_;
   session_table& sessions_;
   events events_;
   connection_request request_;
   session_table::response response_;
-  /// These three own the socket in turn. TLS state is allocated only once a
+  /// These two own the socket in turn. TLS state is allocated only once a
   /// whole record has arrived, so that idle connections are cheap.
-  unique_fd socket_;
+  std::shared_ptr<boost::asio::ip::tcp::socket> socket_;
   std::unique_ptr<tls_stream> stream_;
-  std::optional<letterbox> messages_;
+  /// The received part of the request, then the unsent part of the reply.
+  std::string buffer_;
   std::optional<socket_watch> watch_;
   scoped_timer timeout_;
   int low_watermark_ = 1;

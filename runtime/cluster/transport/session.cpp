@@ -246,7 +246,8 @@ void session_handle::attach(std::unique_ptr<byte_stream> connection) const {
     relay->attach(std::move(connection));
 }
 
-session_stream::session_stream(session_settings settings) {
+session_stream::session_stream(session_settings settings)
+  : peer_(settings.peer), peer_address_(settings.address) {
   try {
     std::array<int, 2> ends{};
     if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0)

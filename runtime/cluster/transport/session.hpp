@@ -40,6 +40,8 @@ struct session_settings {
   session_expiry expiry = session_expiry::timeout;
   /// Unset at the accepting end.
   std::optional<resume_target> target{};
+  /// The peer's IP address when the session began; set at the accepting end.
+  std::string address{};
 };
 
 class session_relay;
@@ -78,6 +80,10 @@ public:
 
   session_handle session() const { return session_handle{relay_}; }
 
+  /// See `session_settings`.
+  const std::string& peer() const noexcept { return peer_; }
+  const std::string& peer_address() const noexcept { return peer_address_; }
+
   int handle() const noexcept override { return socket_->handle(); }
   bool connected() const noexcept override;
   uint64_t retransmissions() const noexcept override;
@@ -90,6 +96,8 @@ public:
   }
 
 private:
+  std::string peer_;
+  std::string peer_address_;
   std::optional<plain_stream> socket_;
   std::shared_ptr<session_relay> relay_;
   std::thread thread_;

@@ -19,7 +19,7 @@ session_table::response session_table::respond(const connection_request& x) {
   if (!decision.take)
     return {std::move(decision.reply)};
   auto stream = std::make_unique<session_stream>(
-    session_settings{x.subject->name, expiry});
+    session_settings{x.subject->name, expiry, {}, x.address});
   decision.reply["session"] = true;
   response result{std::move(decision.reply), stream->session()};
   decision.take(std::move(stream));

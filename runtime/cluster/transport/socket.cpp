@@ -7,13 +7,10 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <cerrno>
 #include <charconv>
 
 #include <fcntl.h>
 #include <netinet/tcp.h>
-#include <poll.h>
 #include <sys/socket.h>
 
 namespace caps {
@@ -111,7 +108,12 @@ std::string canonical_host_name(const std::string& host) {
 }
 
 uint16_t port_of(int socket) {
-  return local_endpoint_of(socket).port();
+  asio::io_context io;
+  tcp::socket borrowed{io, any_protocol, socket};
+  boost::system::error_code ignored;
+  auto result = borrowed.local_endpoint(ignored).port();
+  borrowed.release();
+  return result;
 }
 
 int connect_to(const endpoint& where, clock::time_point deadline,
@@ -144,17 +146,14 @@ int connect_to(const endpoint& where, clock::time_point deadline,
 }
 
 bool wait_for_socket(int socket, bool to_write, clock::time_point deadline) {
-  for (;;) {
-    auto rest
-      = std::chrono::ceil<std::chrono::milliseconds>(deadline - clock::now());
-    pollfd x{socket, static_cast<short>(to_write ? POLLOUT : POLLIN), 0};
-    auto count = ::poll(
-      &x, 1, static_cast<int>(std::clamp<int64_t>(rest.count(), 0, 3'600'000)));
-    if (count > 0)
-      return true;
-    if (count == 0 || errno != EINTR)
-      return false;
-  }
+  asio::io_context io;
+  auto ready = false;
+  socket_watch watch{io, socket};
+  watch.when(to_write ? socket_watch::writable : socket_watch::readable,
+             [&] { ready = true; });
+  io.run_until(deadline);
+  io.poll(); // checks once even if the deadline has passed
+  return ready;
 }
 
 tcp_status tcp_status_of(int socket) {

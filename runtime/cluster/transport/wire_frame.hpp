@@ -82,7 +82,8 @@ public:
   /// @param slots null between hosts
   /// @throws error if the message cannot be serialized
   wire_frame(caf::actor_system& system, node_id from, node_id to,
-             const caf::message& content, std::shared_ptr<slot_writer> slots);
+             const caf::message& content, std::shared_ptr<slot_writer> slots,
+             int64_t sent_at = wire_time());
   wire_frame(const wire_probe& probe, int64_t now);
   ~wire_frame();
 
@@ -119,7 +120,8 @@ private:
   };
 
   void add_entry(const payload_segment& x);
-  void finish_header(size_t message_bytes, node_id from, node_id to);
+  void finish_header(size_t message_bytes, node_id from, node_id to,
+                     int64_t sent_at);
 
   std::shared_ptr<slot_writer> writer_;
   caf::binary_serializer::container_type text_;

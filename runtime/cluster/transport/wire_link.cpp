@@ -41,6 +41,10 @@ constexpr size_t body_overhead_max = size_t{1} << 20;
 /// Bytes that a link may read before yielding to other links on its thread.
 constexpr size_t read_quantum_bytes = size_t{8} << 20;
 
+/// Interval at which a link checks whether it may forward again; far shorter
+/// than the time to send a full queue.
+constexpr auto throttle_interval = std::chrono::milliseconds{2};
+
 /// Interval between clock probes.
 constexpr auto clock_probe_interval = std::chrono::seconds{1};
 
@@ -98,6 +102,7 @@ void wire_link::stop() {
   std::lock_guard lock{mutex_};
   give_up();
   probe_timer_.reset();
+  throttle_timer_.reset();
   if (socket_) {
     socket_->release(); // the stream closes it
     socket_.reset();
@@ -128,16 +133,25 @@ void wire_link::end() {
 
 // -- sending ------------------------------------------------------------------
 
-void wire_link::send(node_id from, node_id to, const caf::message& content) {
-  wire_frame frame{system_, from, to, content, writer_};
+void wire_link::send(node_id from, node_id to, const caf::message& content,
+                     bool may_block, int64_t sent_at) {
+  wire_frame frame{system_, from, to, content, writer_, sent_at};
   std::unique_lock lock{mutex_};
   if (limits_.drop_superseded && from > no_node && to > no_node)
     make_room(from, to, frame.bytes());
-  else if (!has_room(frame.bytes())
+  else if (may_block && !has_room(frame.bytes())
            && !io_.get_executor().running_in_this_thread())
     emptied_.wait(lock, [&] { return has_room(frame.bytes()); });
   if (!closed_)
     push(from, to, std::move(frame));
+}
+
+void wire_link::forward(const std::shared_ptr<wire_link>& next, node_id from,
+                        node_id to, const caf::message& content) {
+  next->send(from, to, content, false, send_time().value_or(wire_time()));
+  // Superseding already bounds the messages of an edge.
+  if (!next->limits_.drop_superseded || to == no_node)
+    downstream_ = next;
 }
 
 void wire_link::send_probe(const wire_probe& x, int64_t now) {
@@ -202,7 +216,7 @@ void wire_link::begin(queued_frame& x) {
   if (limits_.has_node(x.from))
     x.frame.deduplicate(dedup_, x.from);
   queued_bytes_ -= whole - x.frame.bytes();
-  meter_->begin(x.from, x.to, x.frame.all_bytes());
+  meter_->begin(x.from, x.to, x.frame.all_bytes(), stream_->retransmissions());
 }
 
 void wire_link::write() {
@@ -250,13 +264,6 @@ void wire_link::wait_to_write() {
                       });
 }
 
-void wire_link::add_to(link_report& result) {
-  auto before = result.sent.size();
-  meter_->add_to(result);
-  for (auto i = before; i < result.sent.size(); ++i)
-    result.sent[i].retransmissions = stream_->retransmissions();
-}
-
 // -- receiving ----------------------------------------------------------------
 
 void wire_link::read_handshake() {
@@ -283,8 +290,7 @@ void wire_link::read_handshake() {
 
 void wire_link::open() {
   read_frame_header();
-  if (events_.opened)
-    events_.opened();
+  opening_ = false;
 }
 
 void wire_link::expect_bytes(void* data, size_t bytes, step next) {
@@ -342,7 +348,24 @@ void wire_link::read() {
 
 bool wire_link::read_frame_header() {
   expect_bytes(&head_, sizeof head_, &wire_link::on_header);
-  return true;
+  if (!is_throttled()) {
+    downstream_.reset();
+    return true;
+  }
+  throttle_timer_.emplace(io_, throttle_interval);
+  throttle_timer_->async_wait([self = shared_from_this()](const auto& problem) {
+    if (!problem && self->read_frame_header())
+      self->read();
+  });
+  return false;
+}
+
+bool wire_link::is_throttled() const {
+  auto next = downstream_.lock();
+  if (next == nullptr)
+    return false;
+  std::lock_guard lock{next->mutex_};
+  return !next->has_room(0);
 }
 
 bool wire_link::on_header() {
@@ -428,16 +451,15 @@ bool wire_link::on_payloads() {
       return fail("a malformed message: empty or followed by trailing bytes");
   }
   payloads_.clear();
-  record_latency();
+  if (auto sent_at = send_time())
+    meter_->receive(head_.from, head_.to, wire_time() - *sent_at);
   auto problem = events_.arrived(head_.from, head_.to, std::move(content));
   return problem.empty() ? read_frame_header() : fail(problem);
 }
 
-void wire_link::record_latency() {
+std::optional<int64_t> wire_link::send_time() const {
   auto offset = stream_->local() ? std::optional<int64_t>{0} : clock_.offset();
-  if (offset)
-    meter_->receive(head_.from, head_.to,
-                    wire_time() + *offset - head_.sent_at);
+  return offset ? std::optional{head_.sent_at - *offset} : std::nullopt;
 }
 
 bool wire_link::on_probe() {
@@ -475,6 +497,7 @@ void wire_link::close() {
     give_up();
   }
   ::shutdown(stream_->handle(), SHUT_RDWR);
+  opening_ = false;
   payloads_.clear();
   kept_.clear();
   if (probe_timer_)

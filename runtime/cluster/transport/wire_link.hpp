@@ -56,8 +56,6 @@ struct wire_events {
   /// Called on the sending thread the first time a message on an edge is
   /// superseded.
   std::function<void(node_id from, node_id to)> replaced;
-  /// Called when the link is established; may be empty.
-  std::function<void()> opened{};
 };
 
 /// A message connection between two processes: a byte stream plus, within one
@@ -81,12 +79,20 @@ public:
 
   /// Sends or queues a message. If the queue is full and `drop_superseded` is
   /// set, a node-to-node message replaces older ones on the same edge.
-  /// Otherwise the call blocks until there is space or the link closes, except
-  /// on the I/O thread. Thread-safe.
-  void send(node_id from, node_id to, const caf::message& content);
+  /// Otherwise, with `may_block`, the call waits until there is space or the
+  /// link closes, except on the I/O thread. Thread-safe.
+  /// @param sent_at start of the message's latency, as a `wire_time`
+  void send(node_id from, node_id to, const caf::message& content,
+            bool may_block = true, int64_t sent_at = wire_time());
 
-  /// Appends the cumulative traffic statistics to `result`. Thread-safe.
-  void add_to(link_report& result);
+  /// Sends the message that has just arrived over `next`, which must share the
+  /// I/O thread. This link then reads nothing while that link's queue is full.
+  /// Call only from `wire_events::arrived`.
+  void forward(const std::shared_ptr<wire_link>& next, node_id from, node_id to,
+               const caf::message& content);
+
+  /// Whether the link is still being established. Thread-safe.
+  bool is_opening() const noexcept { return opening_; }
 
   /// Closes the link as if the peer had disconnected. Thread-safe.
   void end();
@@ -133,6 +139,8 @@ private:
   void read();
   void wait_to_read();
   bool read_frame_header();
+  /// Whether `downstream_` has no room for further messages.
+  bool is_throttled() const;
   bool on_header();
   bool on_body();
   bool expect_inline_payload(const wire_entry& x);
@@ -143,11 +151,13 @@ private:
 
   /// Sends a clock probe and schedules the next one.
   void probe_peer_clock();
-  void record_latency();
+  /// When the current frame was sent, on this host's clock, if that is known.
+  std::optional<int64_t> send_time() const;
 
   boost::asio::io_context& io_;
   std::optional<boost::asio::posix::stream_descriptor> socket_;
   std::optional<boost::asio::steady_timer> probe_timer_;
+  std::optional<boost::asio::steady_timer> throttle_timer_;
   std::unique_ptr<byte_stream> stream_;
   caf::actor_system& system_;
   wire_limits limits_;
@@ -167,6 +177,9 @@ private:
   dedup_cache dedup_;
   std::shared_ptr<link_meter> meter_;
 
+  std::atomic<bool> opening_{true};
+  /// The link that the latest message was forwarded to.
+  std::weak_ptr<wire_link> downstream_;
   std::vector<iovec> wanted_;
   size_t next_buffer_ = 0;
   step next_ = nullptr;

@@ -12,7 +12,7 @@ function(caps_system_test name python)
     CAPS_RUNTIME=set:$<TARGET_FILE:caps_runtime_program>)
 endfunction()
 
-foreach(name checks faults schedulers)
+foreach(name checks faults routes schedulers)
   caps_system_test(${name} ${CAPS_TEST_PYTHON})
 endforeach()
 

@@ -35,7 +35,7 @@ public:
   link_end(caf::actor_system& system, std::unique_ptr<byte_stream> stream,
            const wire_limits& limits, bool reads = true)
     : link_(std::make_shared<wire_link>(io_, std::move(stream), system, limits,
-                                        events())) {
+                                        events(), meter_)) {
     link_->start();
     if (reads)
       thread_ = std::thread{[this] { io_.run(); }};
@@ -58,7 +58,7 @@ public:
   /// Returns the link's traffic statistics.
   link_report traffic() const {
     link_report result;
-    link_->add_to(result);
+    meter_->add_to(result);
     return result;
   }
 
@@ -103,6 +103,7 @@ private:
   boost::asio::io_context io_{1};
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type>
     work_{io_.get_executor()};
+  std::shared_ptr<link_meter> meter_ = std::make_shared<link_meter>();
   std::shared_ptr<wire_link> link_;
   std::thread thread_;
 };

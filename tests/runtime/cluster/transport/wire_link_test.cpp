@@ -13,6 +13,10 @@
 #include <caf/blocking_actor.hpp>
 #include <caf/scoped_actor.hpp>
 
+#include <atomic>
+#include <optional>
+#include <thread>
+
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -317,18 +321,20 @@ TEST_CASE_METHOD(system_fixture,
   };
   auto sockets = socket_pair();
   std::string problems; // includes process exits
-  data_plane first{system, settings_of(1, over(sockets[0]), problems)};
+  std::atomic<int> closed{0};
+  auto settings = settings_of(1, over(sockets[0]), problems);
+  settings.closed = [&](size_t) { ++closed; };
+  data_plane first{system, std::move(settings)};
   auto second = std::make_unique<data_plane>(
     system, settings_of(0, over(sockets[1]), problems));
   first.start({});
   second->start({{1, caf::actor{receiver}}});
   auto way = first.make_proxy(0, 1, 1);
-  first.wait_until_open(10s);
-  CHECK(first.is_open(1));
+  REQUIRE(wait_until([&] { return !first.is_opening(1); }));
   caf::anon_send(way, parameters_of(1, large));
   expect(1);
   second.reset();
-  REQUIRE(wait_until([&] { return !first.is_open(1); }));
+  REQUIRE(wait_until([&] { return closed == 1; }));
   SECTION("replaced directly") {
     sockets = socket_pair();
     first.replace(1, over(sockets[0]));
@@ -343,18 +349,133 @@ TEST_CASE_METHOD(system_fixture,
     ::close(sockets[0]);
     ::close(ends[1]);
   }
+  REQUIRE(wait_until([&] { return first.is_opening(1); }));
   second = std::make_unique<data_plane>(
     system, settings_of(0, over(sockets[1]), problems));
   second->start({{1, caf::actor{receiver}}});
-  REQUIRE(wait_until([&] { return first.is_open(1); }));
-  second->wait_until_open(10s);
+  REQUIRE(wait_until([&] { return !first.is_opening(1); }));
   caf::anon_send(way, parameters_of(3, large));
   expect(3);
   auto sent = first.traffic().sent;
   REQUIRE(sent.size() == 1);
   CHECK(sent[0].messages == 2);
   first.end(1);
-  CHECK(wait_until([&] { return !first.is_open(1); }));
+  CHECK(wait_until([&] { return closed == 2; }));
+}
+
+namespace {
+
+/// Two workers that are connected only to the head. Worker i hosts node i.
+struct relay_fixture : system_fixture {
+  static constexpr size_t head_index = 2;
+
+  relay_fixture() {
+    auto at_head = plane_settings();
+    for (uint32_t i = 0; i < 2; ++i) {
+      auto sockets = socket_pair();
+      at_head.streams[i] = over(sockets[0]);
+      auto own = plane_settings();
+      own.streams[head_index] = over(sockets[1]);
+      own.head = head_index;
+      own.route = [this](const caf::message&) { ++route_messages; };
+      workers[i].emplace(system, std::move(own));
+      workers[i]->send_route(head_index,
+                             caf::make_message(peer_started{i, 0, "b", "", 1}));
+    }
+    head.emplace(system, std::move(at_head));
+    head->start({});
+    workers[0]->relay(1);
+    workers[0]->start({});
+    REQUIRE(wait_until([&] { return route_messages == 2; }));
+  }
+
+  data_plane::settings plane_settings() {
+    data_plane::settings x;
+    x.streams.resize(3);
+    x.limits.assign(3, limits_with(0));
+    x.process_of_node = {0, 1};
+    x.authorize
+      = [](size_t process, node_id from, node_id, const caf::message&) {
+          auto is_own = process == head_index ? from < no_node
+                                              : std::cmp_equal(from, process);
+          return std::string{is_own ? "" : "a forged source"};
+        };
+    x.broken
+      = [this](size_t process, const std::string&) { ++broken[process]; };
+    x.note = [this](const std::string&) { ++notes; };
+    return x;
+  }
+
+  /// Returns the step of the next message for node 1.
+  int64_t next_step() {
+    int64_t result = -1;
+    receiver->receive([&](const parameters& x) { result = x.stamp.step; },
+                      caf::after(10s) >> [] {});
+    return result;
+  }
+
+  caf::scoped_actor receiver{system};
+  std::atomic<int> route_messages{0};
+  std::atomic<int> notes{0};
+  std::array<std::atomic<int>, 3> broken{};
+  std::array<std::optional<data_plane>, 2> workers;
+  std::optional<data_plane> head;
+};
+
+} // namespace
+
+TEST_CASE_METHOD(relay_fixture, "the head relays in order, with backpressure",
+                 "[wire_link]") {
+  constexpr int64_t count = 100;
+  std::atomic<int64_t> sent{0};
+  std::jthread sender{[&, proxy = workers[0]->make_proxy(0, 1, 1)] {
+    for (; sent < count; ++sent)
+      caf::anon_send(proxy, parameters_of(sent, large));
+  }};
+  // Worker 1 does not read yet, and each of the two queues holds 8 messages.
+  CHECK(wait_until([&] { return sent >= 14; }));
+  std::this_thread::sleep_for(300ms);
+  CHECK(sent < 25);
+  SECTION("until the receiver reads") {
+    workers[1]->relay(0);
+    workers[1]->start({{1, caf::actor{receiver}}});
+    for (int64_t i = 0; i < count; ++i)
+      REQUIRE(next_step() == i);
+  }
+  SECTION("until the receiver is evicted, which the full queue cannot delay") {
+    caf::anon_send(head->make_proxy(-2, 1, 1), parameters_of(0, large));
+    head->end(1);
+    head->announce({1, 0});
+    CHECK(wait_until([&] { return route_messages == 3; }));
+  }
+  sender.join();
+  CHECK(notes == 1);
+}
+
+TEST_CASE_METHOD(relay_fixture, "the head relays only for a worker's own nodes",
+                 "[wire_link]") {
+  SECTION("a message") {
+    caf::anon_send(workers[0]->make_proxy(1, 1, 1), parameters_of(0, 1));
+  }
+  SECTION("an announcement") {
+    workers[0]->send_route(head_index,
+                           caf::make_message(peer_started{1, 1, "b", "", 1}));
+  }
+  CHECK(wait_until([&] { return broken[0] == 1; }));
+  CHECK(notes == 0);
+}
+
+TEST_CASE_METHOD(relay_fixture,
+                 "a worker drops relayed messages until their route is fixed",
+                 "[wire_link]") {
+  workers[1]->start({{1, caf::actor{receiver}}});
+  auto proxy = workers[0]->make_proxy(0, 1, 1);
+  caf::anon_send(proxy, parameters_of(1, 1));
+  workers[0]->send_route(head_index, caf::make_message(route_step{1}));
+  REQUIRE(wait_until([&] { return route_messages == 5; }));
+  workers[1]->relay(0);
+  caf::anon_send(proxy, parameters_of(2, 1));
+  CHECK(next_step() == 2);
 }
 
 } // namespace wire_link_test

@@ -1,0 +1,61 @@
+#pragma once
+
+#include <caf/meta/type_name.hpp>
+
+#include <cstdint>
+#include <string>
+
+// The messages with which workers on different hosts agree on their routes (see
+// `peer_connections`). They all pass through the head.
+
+namespace caps {
+
+/// A worker listens for its peers. It sends this to the head, which replies
+/// with the entries of all running workers, the sender's last, and passes the
+/// new entry to the others.
+struct peer_started {
+  uint32_t process = 0;
+  uint32_t incarnation = 0;
+  /// The head sets these two from the worker's certificate and connection. An
+  /// empty address means the head's host.
+  std::string host;
+  std::string address;
+  uint16_t port = 0;
+};
+
+/// Tells a worker that the head has declared a process lost. Sessions between
+/// workers do not expire, so that the head's failure detector alone decides.
+struct peer_evicted {
+  uint32_t process = 0;
+  /// The head accepts only later incarnations from now on.
+  uint32_t incarnation = 0;
+};
+
+/// Asks a peer to dial the sender, or tells it which route both use.
+struct route_step {
+  enum class action : uint8_t { dial, dial_back, use_direct, use_relay };
+
+  /// The receiving process. The head replaces it with the sending process.
+  uint32_t peer = 0;
+  /// The receiver's incarnation; any other ignores the message.
+  uint32_t incarnation = 0;
+  action next = action::use_relay;
+};
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, peer_started& x) {
+  return f(caf::meta::type_name("peer_started"), x.process, x.incarnation,
+           x.host, x.address, x.port);
+}
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, peer_evicted& x) {
+  return f(caf::meta::type_name("peer_evicted"), x.process, x.incarnation);
+}
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, route_step& x) {
+  return f(caf::meta::type_name("route_step"), x.peer, x.incarnation, x.next);
+}
+
+} // namespace caps
