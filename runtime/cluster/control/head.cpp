@@ -63,21 +63,26 @@ struct hub_handle {
 };
 
 data_plane::settings
-head_data_plane_settings(const run_plan& plan, const process_group& all,
-                         std::vector<std::unique_ptr<byte_stream>> streams,
-                         const std::shared_ptr<hub_handle>& hub) {
+head_data_plane_settings(const run_plan& plan, const process_group& all, std::vector<std::unique_ptr<byte_stream>> streams,
+                         const std::shared_ptr<hub_handle>& hub,
+                         run_observer& observer) {
   data_plane::settings result;
   result.streams = std::move(streams);
   result.limits = limits_of(plan, all.where(), all.where().processes());
-  result.authorize = [where = all.where()](size_t process, node_id, node_id to,
-                                           const caf::message& content) {
-    return authorization_error_at_head(where, process, to, content);
+  result.process_of_node = all.where().processes_of_nodes();
+  result.authorize = [where = all.where()](size_t process, node_id from,
+                                         node_id to, const caf::message& x) {
+    return where.has(to) // relayed
+             ? authorization_error_at_worker(where, process, from, to, x)
+             : authorization_error_at_head(where, process, to, x);
   };
   result.broken = [hub](size_t process, const std::string& text) {
     hub->lose({static_cast<uint32_t>(process), text});
   };
-  // The head's messages are never superseded by newer ones.
-  result.note = [](const std::string&) {};
+  result.note = [&observer](const std::string& text) {
+    std::fputs(fmt::format("note: {}\n", text).c_str(), stderr);
+    observer.notify(node_event{{}, 0, text, event_severity::info});
+  };
   return result;
 }
 
@@ -282,7 +287,7 @@ run_end run_head(run_plan& plan, const run_settings& settings,
     auto hub = std::make_shared<hub_handle>();
     released_processes released;
     data_plane plane{
-      system, head_data_plane_settings(plan, all, std::move(streams), hub)};
+      system, head_data_plane_settings(plan, all, std::move(streams), hub, watch)};
     auto own = spawn_actors(
       system, plan, all, plane,
       {&compute, &watch, true, states ? &*states : nullptr,

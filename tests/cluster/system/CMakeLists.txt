@@ -12,7 +12,7 @@ function(caps_system_test name python)
     CAPS_RUNTIME=set:$<TARGET_FILE:caps_runtime_program>)
 endfunction()
 
-foreach(name checks faults fencing schedulers schedules)
+foreach(name checks faults fencing routes schedulers schedules)
   caps_system_test(${name} ${CAPS_TEST_PYTHON})
 endforeach()
 # The only one in `./bootstrap test`.
