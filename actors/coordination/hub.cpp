@@ -7,15 +7,25 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <charconv>
+#include <string_view>
+
 namespace caps {
 
 namespace {
 
 using hub_pointer = hub_actor::stateful_pointer<hub_state>;
 
-/// Ends a run that has not started.
+/// Ends the run because a process cannot be set up.
 void fail(hub_pointer self, const std::string& text) {
-  self->state.config.observer->notify(run_end{exit_code::lost, text});
+  const auto& st = self->state;
+  if (st.started)
+    caf::anon_send(st.config.coordinator,
+                   node_failed{{no_node, 0, 0, 0},
+                               static_cast<uint8_t>(error_code::node_lost),
+                               text});
+  else
+    st.config.observer->notify(run_end{exit_code::lost, text});
 }
 
 std::string name_of(const hub_state& st, uint32_t process) {
@@ -23,6 +33,55 @@ std::string name_of(const hub_state& st, uint32_t process) {
   auto i = st.joined.find(process);
   return i == st.joined.end() ? name
                               : fmt::format("{} (pid {})", name, i->second);
+}
+
+/// Whether the process has not taken part in training yet.
+bool is_in_setup(const hub_state& st, uint32_t process) {
+  return !st.started || !st.wired.contains(process);
+}
+
+/// Whether the process's nodes enter the run through a view change.
+bool is_rejoining(const hub_state& st, uint32_t process) {
+  return st.started || st.late.contains(process);
+}
+
+/// Whether the text of a `process_lost` reports an error of the process itself,
+/// such as a missing file. A process that has only lost a connection exits with
+/// `exit_code::lost`.
+bool reports_own_error(std::string_view text) {
+  constexpr std::string_view prefix = "exited with code ";
+  auto at = text.find(prefix);
+  if (at == text.npos)
+    return false;
+  int number = 0;
+  std::from_chars(text.data() + at + prefix.size(), text.data() + text.size(),
+                  number);
+  auto code = static_cast<exit_code>(number);
+  return code != exit_code::success && code != exit_code::lost
+         && code != exit_code::interrupted;
+}
+
+/// Returns the processes that are neither late nor in `done`.
+template <class Set>
+std::vector<uint32_t> awaited(const hub_state& st, const Set& done) {
+  std::vector<uint32_t> result;
+  for (uint32_t i = 0; i < st.config.processes.size(); ++i)
+    if (!st.late.contains(i) && !done.contains(i))
+      result.push_back(i);
+  return result;
+}
+
+/// Takes the next steps of the start sequence that no process holds up.
+void advance(hub_state& st) {
+  if (!st.wiring && awaited(st, st.joined).empty()) {
+    st.wiring = true;
+    for (auto i : awaited(st, st.wired))
+      caf::anon_send(st.config.processes[i].host, all_joined{});
+  }
+  if (awaited(st, st.wired).empty()) {
+    st.started = true;
+    caf::anon_send(st.config.coordinator, start_training{});
+  }
 }
 
 void admit_process(hub_pointer self, const process_joined& x) {
@@ -35,23 +94,22 @@ void admit_process(hub_pointer self, const process_joined& x) {
   auto problem = difference(st.config.identity, x.identity);
   if (!problem.empty()) {
     auto text = fmt::format("{} {}", name_of(st, x.process), problem);
-    if (st.started)
+    st.joined.erase(x.process);
+    if (is_in_setup(st, x.process))
+      fail(self, text);
+    else
       caf::anon_send(all[x.process].host,
                      run_over{static_cast<int32_t>(exit_code::lost), text});
-    else
-      fail(self, text);
     return;
   }
-  if (st.started) {
+  if (is_rejoining(st, x.process)) {
     caf::anon_send(all[x.process].host, all_joined{});
     return;
   }
   if (st.config.snapshot_for)
     send_snapshot(all[x.process].host, x.process,
                   st.config.snapshot_for(x.process));
-  if (st.joined.size() == all.size())
-    for (const auto& process : all)
-      caf::anon_send(process.host, all_joined{});
+  advance(st);
 }
 
 void receive_chunk(hub_state& st, const snapshot_chunk& x) {
@@ -66,19 +124,14 @@ void receive_chunk(hub_state& st, const snapshot_chunk& x) {
 
 void mark_connected(hub_pointer self, uint32_t process) {
   auto& st = self->state;
-  if (st.joined.count(process) == 0)
+  if (!st.joined.contains(process))
     return;
-  if (st.started) {
-    if (st.config.membership)
-      self->send(st.config.membership,
-                 process_rejoined{st.config.processes[process].nodes});
-    return;
-  }
   st.wired.insert(process);
-  if (st.wired.size() < st.config.processes.size())
-    return;
-  st.started = true;
-  caf::anon_send(st.config.coordinator, start_training{});
+  if (!is_rejoining(st, process))
+    advance(st);
+  else if (st.config.membership)
+    self->send(st.config.membership,
+               process_rejoined{st.config.processes[process].nodes});
 }
 
 void lose(hub_pointer self, const process_lost& x) {
@@ -86,13 +139,19 @@ void lose(hub_pointer self, const process_lost& x) {
   if (x.process >= st.config.processes.size())
     return;
   auto text = fmt::format("{} {}", st.config.processes[x.process].name, x.text);
-  if (!st.started) {
+  if (is_in_setup(st, x.process)
+      && (!st.config.membership || reports_own_error(x.text))) {
     fail(self, text);
     return;
   }
   const auto& ids = st.config.processes[x.process].nodes;
   if (st.config.membership) {
+    st.joined.erase(x.process);
     self->send(st.config.membership, nodes_lost{ids, text, x.silent});
+    if (!st.started) {
+      st.late.insert(x.process);
+      advance(st);
+    }
     return;
   }
   text += fmt::format("; node{} {} lost", ids.size() > 1 ? "s" : "",
@@ -106,10 +165,8 @@ void lose(hub_pointer self, const process_lost& x) {
 
 std::string missing(const hub_state& st) {
   std::vector<std::string> names;
-  const auto& all = st.config.processes;
-  for (uint32_t i = 0; i < all.size(); ++i)
-    if (st.wired.count(i) == 0)
-      names.push_back(name_of(st, i));
+  for (auto i : awaited(st, st.wired))
+    names.push_back(name_of(st, i));
   return fmt::format("{}", fmt::join(names, ", "));
 }
 

@@ -52,8 +52,12 @@ struct hub_state {
   hub_config config;
   /// PIDs of the joined processes, by process number.
   std::map<uint32_t, int64_t> joined;
-  /// Processes whose nodes have their peer tables.
+  /// Processes whose nodes have had their peer tables, in any incarnation.
   std::set<uint32_t> wired;
+  /// Processes that were lost before the start. The run starts without them.
+  std::set<uint32_t> late;
+  /// Whether the processes that start the run have been sent `all_joined`.
+  bool wiring = false;
   /// Whether the coordinator has taken over.
   bool started = false;
   /// The chunks of each process's current snapshot share so far.
@@ -68,7 +72,10 @@ struct hub_state {
 ///      └──timeout, process_lost────────┴──────────── run ends ───────────┘
 ///
 /// The coordinator takes over once all nodes can reach each other. With elastic
-/// membership, processes may then leave and rejoin.
+/// membership, a process may be lost at any time, even before it has joined:
+/// the run starts or continues without it, and its next incarnation rejoins.
+/// Only a setup error ends such a run: the identity of a process differs, or it
+/// exits with an error of its own, before it has first taken part in training.
 hub_actor::behavior_type hub(hub_actor::stateful_pointer<hub_state> self,
                              hub_config config);
 

@@ -134,11 +134,17 @@ void membership_state::attach(caf::actor head, duration start_time) {
 void membership_state::start(caf::actor head, duration elapsed) {
   attach(std::move(head), self->clock().now().time_since_epoch() - elapsed);
   announce_members();
-  // When a run resumes, all of its processes are up.
-  process_rejoined all;
+  // When a run resumes, all of its processes are up unless reported lost.
+  process_rejoined up;
   for (const auto& [id, x] : unreachable)
-    all.nodes.push_back(id);
-  readmit(all);
+    up.nodes.push_back(id);
+  for (const auto& x : early_changes)
+    if (auto lost = std::get_if<nodes_lost>(&x))
+      for (auto id : lost->nodes)
+        std::erase(up.nodes, id);
+  readmit(up);
+  for (const auto& x : std::exchange(early_changes, {}))
+    handle_process_change(x);
   arm();
 }
 
@@ -283,6 +289,15 @@ void membership_state::handle_rejected_update(const update_rejected& x) {
   lose(id, x.permanent ? member_status::gone : member_status::offline, cause);
   if (!x.permanent)
     readmit(id);
+}
+
+void membership_state::handle_process_change(const process_change& x) {
+  if (!coordinator)
+    early_changes.push_back(x);
+  else if (auto lost = std::get_if<nodes_lost>(&x))
+    lose(*lost);
+  else
+    readmit(std::get<process_rejoined>(x));
 }
 
 void membership_state::lose(const nodes_lost& x) {
@@ -894,8 +909,8 @@ membership(membership_actor::stateful_pointer<membership_state> self,
     [self](const rejoin_request& x) {
       self->state.handle_rejoin_request(x.stamp.source);
     },
-    [self](const nodes_lost& x) { self->state.lose(x); },
-    [self](const process_rejoined& x) { self->state.readmit(x); },
+    [self](const nodes_lost& x) { self->state.handle_process_change(x); },
+    [self](const process_rejoined& x) { self->state.handle_process_change(x); },
     [self](const drain_request& x) { self->state.drain(x); },
     [self](const progress& x) {
       auto& step = self->state.steps[x.stamp.source];

@@ -38,6 +38,9 @@ public:
       shard_by_process_[x.part->process] = &x;
       for (auto node : x.part->nodes)
         shard_by_node_[node] = &x;
+      // The event times of a resumed run are not on the host's clock.
+      if (x.part->file.meta("late") && !x.part->file.meta("resumed"))
+        late_shards_.insert(&x);
     }
     if (shards_.back().part->is_head()) {
       head_ = &shards_.back();
@@ -102,7 +105,11 @@ private:
     const auto& x = *own.next;
     if (&own == head_)
       return head_;
-    return shard_of(x.source == no_node ? x.destination : x.source, *x.cause);
+    auto home
+      = shard_of(x.source == no_node ? x.destination : x.source, *x.cause);
+    // A late shard may replace one that was lost along with its host.
+    auto is_lost = late_shards_.contains(home) && x.time < home->created();
+    return is_lost ? nullptr : home;
   }
 
   /// Whether the cause of the next event of `own` is already merged or is in no
@@ -445,6 +452,8 @@ private:
   recording_writer writer_;
   /// The shard that holds each node's events.
   std::map<node_id, shard_stream*> shard_by_node_;
+  /// Shards created by a later incarnation of their process.
+  std::set<const shard_stream*> late_shards_;
   std::map<size_t, shard_stream*> shard_by_process_;
   /// Null if the head's shard is missing.
   shard_stream* head_ = nullptr;

@@ -49,6 +49,20 @@ int64_t count_snapshot_nodes(const recording_metadata& facts,
   });
 }
 
+/// Whether an earlier incarnation of the process has created its shard. It may
+/// never have started, or been killed before it committed the tables.
+bool shard_exists(const std::filesystem::path& file) {
+  constexpr size_t empty_database_bytes_max = 8192;
+  if (!std::filesystem::exists(file))
+    return false;
+  try {
+    recording_file{file};
+    return true;
+  } catch (const data_error&) {
+    return std::filesystem::file_size(file) > empty_database_bytes_max;
+  }
+}
+
 int64_t nanoseconds(double seconds) {
   return std::llround(seconds * 1e9);
 }
@@ -76,11 +90,14 @@ recorder::recorder(recorder_options options, recording_metadata facts)
   needs_time_rebase_ = options_.start_time.has_value();
   auto on_real_clock = facts.meta["clock"] == "real";
   try {
-    if (options_.resumes)
+    if (options_.resumes && shard_exists(options_.file)) {
       reopen_shard();
-    else
+    } else {
+      if (options_.resumes)
+        facts.meta["late"] = "1";
       writer_
         = std::make_unique<recording_writer>(options_.file, std::move(facts));
+    }
     if (options_.original != nullptr)
       copy_prefix(on_real_clock);
   } catch (const error& e) {
@@ -122,10 +139,6 @@ void recorder::copy_prefix(bool on_real_clock) {
 }
 
 void recorder::reopen_shard() {
-  if (!std::filesystem::exists(options_.file))
-    throw error(
-      fmt::format("{}: cannot append to the shard: the file no longer exists",
-                  options_.file.string()));
   recover_recording(options_.file);
   {
     recording_shard before{options_.file};

@@ -5,6 +5,7 @@ import random
 import signal
 import subprocess
 import time
+from pathlib import Path
 
 import numpy as np
 import torch
@@ -38,6 +39,16 @@ def observed():
     task = make_task()
     task.model.append(torch.ao.quantization.MinMaxObserver())
     return task
+
+
+def only_at_head():
+    """Fails to load in worker processes."""
+    head = Path("head")
+    if not head.exists():
+        head.write_text(str(os.getppid()))
+    if head.read_text() != str(os.getppid()):
+        raise FileNotFoundError("flowers.csv")
+    return make_task()
 
 
 def failing(how):
