@@ -52,6 +52,9 @@ struct process_lost {
   std::string text;
   /// Nanoseconds since the process was last known to be alive.
   int64_t silent = 0;
+  /// Whether the process reported an error of its own, such as a missing file,
+  /// as opposed to being killed or losing a connection.
+  bool failed = false;
 };
 
 /// The run is over.
@@ -151,7 +154,8 @@ typename Inspector::result_type inspect(Inspector& f, process_connected& x) {
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, process_lost& x) {
-  return f(caf::meta::type_name("process_lost"), x.process, x.text, x.silent);
+  return f(caf::meta::type_name("process_lost"), x.process, x.text, x.silent,
+           x.failed);
 }
 
 template <class Inspector>

@@ -7,9 +7,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <charconv>
-#include <string_view>
-
 namespace caps {
 
 namespace {
@@ -43,22 +40,6 @@ bool is_in_setup(const hub_state& st, uint32_t process) {
 /// Whether the process's nodes enter the run through a view change.
 bool is_rejoining(const hub_state& st, uint32_t process) {
   return st.started || st.late.contains(process);
-}
-
-/// Whether the text of a `process_lost` reports an error of the process itself,
-/// such as a missing file. A process that has only lost a connection exits with
-/// `exit_code::lost`.
-bool reports_own_error(std::string_view text) {
-  constexpr std::string_view prefix = "exited with code ";
-  auto at = text.find(prefix);
-  if (at == text.npos)
-    return false;
-  int number = 0;
-  std::from_chars(text.data() + at + prefix.size(), text.data() + text.size(),
-                  number);
-  auto code = static_cast<exit_code>(number);
-  return code != exit_code::success && code != exit_code::lost
-         && code != exit_code::interrupted;
 }
 
 /// Returns the processes that are neither late nor in `done`.
@@ -139,8 +120,7 @@ void lose(hub_pointer self, const process_lost& x) {
   if (x.process >= st.config.processes.size())
     return;
   auto text = fmt::format("{} {}", st.config.processes[x.process].name, x.text);
-  if (is_in_setup(st, x.process)
-      && (!st.config.membership || reports_own_error(x.text))) {
+  if (is_in_setup(st, x.process) && (!st.config.membership || x.failed)) {
     fail(self, text);
     return;
   }

@@ -16,6 +16,10 @@ namespace {
 
 constexpr std::chrono::milliseconds agent_poll_interval{20};
 
+/// Time for a worker process to notice the loss of the head too, and to save
+/// the state that its nodes retain.
+constexpr std::chrono::seconds cut_off_exit_grace{2};
+
 struct agent_state {
   static inline const char* name = "agent";
 
@@ -38,6 +42,8 @@ struct agent_state {
 
   void lose_head(const std::string& reason) {
     config.delegate->on_head_lost(reason);
+    if (config.head_timeout.count() > 0)
+      launcher.kill_all(cut_off_exit_grace);
     self->quit();
   }
 

@@ -104,8 +104,9 @@ std::optional<std::string> child_process::ended() {
     ended_ = fmt::format("was killed by signal {}", WTERMSIG(status));
   else
     ended_ = fmt::format("exited with code {}", WEXITSTATUS(status));
-  failed_ = WIFEXITED(status) && WEXITSTATUS(status) != 0
-            && WEXITSTATUS(status) != static_cast<int>(exit_code::lost);
+  auto code = static_cast<exit_code>(WEXITSTATUS(status));
+  failed_ = WIFEXITED(status) && code != exit_code::success
+            && code != exit_code::lost && code != exit_code::interrupted;
   return ended_;
 }
 

@@ -71,8 +71,7 @@ struct process_exited {
   int64_t pid = 0;
   /// Such as "was killed by signal 9".
   std::string reason;
-  /// Whether the process failed on its own, so that a restart is unlikely to
-  /// help, as opposed to being killed or losing a connection.
+  /// See `process_lost::failed`.
   bool failed = false;
   /// Time since the process was last known to be alive.
   caf::timespan silent{0};

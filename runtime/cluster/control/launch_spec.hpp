@@ -17,23 +17,17 @@ namespace caps {
 
 /// How a process connects to the processes on other hosts.
 struct network_spec {
-  struct peer {
-    /// The host name in the peer's certificate.
-    std::string name;
-    /// Listen address; the port is 0 if the peer is down. It dials this
-    /// process when it restarts.
-    std::string address;
-    uint16_t port = 0;
-  };
-
   /// Run ID, used to reject connections from other runs.
   std::string run;
   /// This host's identity directory.
   std::string identity;
   /// Listening socket for the processes of other hosts.
   int listener = -1;
-  /// By process index, with the head last.
-  std::vector<peer> peers;
+  /// The host name in the head's certificate.
+  std::string head_name;
+  /// The head's listener. The address is empty on the head's own host.
+  std::string head_address;
+  uint16_t head_port = 0;
 };
 
 /// The configuration that a launcher passes to a worker process, in an
@@ -63,13 +57,9 @@ struct launch_spec {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, network_spec::peer& x) {
-  return f(x.name, x.address, x.port);
-}
-
-template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, network_spec& x) {
-  return f(x.run, x.identity, x.listener, x.peers);
+  return f(x.run, x.identity, x.listener, x.head_name, x.head_address,
+           x.head_port);
 }
 
 template <class Inspector>
@@ -81,8 +71,7 @@ typename Inspector::result_type inspect(Inspector& f, launch_spec& x) {
   auto resume_time = x.resume_time.value_or(-1);
   auto load = [&]() -> caf::error {
     if (processes > nodes.size() || x.process >= processes
-        || std::ranges::max(nodes) >= processes
-        || (has_network && network.peers.size() != processes + 1))
+        || std::ranges::max(nodes) >= processes)
       return caf::sec::invalid_argument;
     x.where = placement{std::move(nodes), processes};
     x.network = has_network ? std::optional{std::move(network)} : std::nullopt;

@@ -30,8 +30,7 @@ run_end run_processes(run_plan& plan, const run_settings& settings,
     settings,
     {std::move(names), scenario_file, std::nullopt, std::move(forkserver)}};
   // The machine's compute threads are divided among the processes.
-  all.add_local_host(count,
-                     {{}, std::max<size_t>(1, settings.threads / count)});
+  all.add_local_host(count, {std::max<size_t>(1, settings.threads / count)});
   return run_head(plan, settings, observer, all,
                   placement::round_robin(plan.environment->nodes, count));
 }

@@ -28,15 +28,6 @@ std::string listener_id(const launch_spec& order, uint32_t incarnation) {
   return fmt::format("{}/{}", order.network->run, incarnation);
 }
 
-process_admission::settings admission_settings_of(const launch_spec& order) {
-  process_admission::settings result;
-  result.run = listener_id(order, order.incarnation);
-  result.hosts.resize(order.where.processes());
-  for (size_t i = 0; i < result.hosts.size(); ++i)
-    result.awaited.insert(i);
-  return result;
-}
-
 void log_peer_message(uint32_t process, std::string_view severity,
                       const std::string& text) {
   std::fputs(
@@ -50,16 +41,16 @@ peer_connections::peer_connections(const launch_spec& order,
                                    std::set<size_t> neighbors)
   : order_(order), neighbors_(std::move(neighbors)),
     tls_(std::make_shared<tls_context>(load_identity(order.network->identity))),
-    admission_(admission_settings_of(order)),
+    admission_(listener_id(order, order.incarnation), order.where.processes()),
     listener_({order.network->listener, tls_,
                std::bind_front(&process_admission::decide, &admission_),
                std::bind_front(log_peer_message, order.process, "warning")}) {}
 
 std::unique_ptr<byte_stream> peer_connections::dial_head() const {
-  const auto& head = order_.network->peers.back();
-  return dial({head.address, head.port}, *tls_, {head.name, cluster_role::head},
-              process_request(order_.network->run, order_.process,
-                              order_.incarnation),
+  const auto& x = *order_.network;
+  return dial({x.head_address, x.head_port}, *tls_,
+              {x.head_name, cluster_role::head},
+              process_request(x.run, order_.process, order_.incarnation),
               clock::now() + head_connect_timeout)
     .stream;
 }
@@ -69,7 +60,7 @@ void peer_connections::start(data_plane& plane) {
     plane_ = &plane;
     // The head keeps this name only if the process runs on its own host.
     peer_started own{order_.process, order_.incarnation,
-                     order_.network->peers.back().name, "", listener_.port()};
+                     order_.network->head_name, "", listener_.port()};
     plane.send_route(order_.where.processes(), caf::make_message(own));
   });
 }
@@ -91,7 +82,7 @@ void peer_connections::add(const peer_started& x) {
   forget(x.process);
   auto& peer = pending_[x.process].peer = x;
   if (peer.address.empty())
-    peer.address = order_.network->peers.back().address;
+    peer.address = order_.network->head_address;
   auto is_neighbor = neighbors_.contains(x.process);
   if (is_neighbor)
     admission_.assign(x.process, x.host);

@@ -3,12 +3,10 @@
 #include "runtime/cluster/transport/byte_stream.hpp"
 #include "runtime/cluster/transport/listener.hpp"
 
-#include <chrono>
-#include <condition_variable>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -23,15 +21,13 @@ nlohmann::json process_request(const std::string& run, uint32_t process,
 /// only from the host that the process was placed on. Thread-safe.
 class process_admission {
 public:
-  struct settings {
-    std::string run;
-    /// Host name by process index; empty for processes that may not connect.
-    std::vector<std::string> hosts;
-    /// Processes expected to connect at startup.
-    std::set<size_t> awaited;
-  };
+  using receiver
+    = std::function<void(size_t process, std::unique_ptr<byte_stream>)>;
 
-  explicit process_admission(settings all);
+  /// @param run the ID that requests must name
+  /// @param on_admitted receives the streams; if empty, they wait for `take`
+  process_admission(std::string run, size_t processes,
+                    receiver on_admitted = {});
 
   /// Places a process on a host, the only one that may connect for it from now
   /// on; none if `host` is empty.
@@ -43,22 +39,16 @@ public:
   /// Takes the stream of an admitted process; null if there is none.
   std::unique_ptr<byte_stream> take(size_t process);
 
-  /// Returns the expected processes that have not connected yet.
-  std::vector<size_t> missing();
-
-  /// Waits for a new connection, up to the given timeout.
-  void wait(std::chrono::milliseconds timeout);
-
 private:
   struct peer_state {
+    std::string host;
     std::optional<uint32_t> incarnation;
-    bool has_connected = false;
     std::unique_ptr<byte_stream> stream;
   };
 
-  settings settings_;
+  std::string run_;
+  receiver on_admitted_;
   std::mutex mutex_;
-  std::condition_variable connected_;
   std::vector<peer_state> peers_;
 };
 

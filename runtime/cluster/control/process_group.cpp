@@ -103,6 +103,7 @@ process_group::process_group(const run_plan& plan, const run_settings& run,
   request_.name = plan.content.name;
   request_.scenario = text_of_file(settings_.scenario_file);
   request_.failure_timeout = failure_timeout_of(plan.membership.get());
+  request_.spec.network = settings_.network;
   request_.spec.run = shards_.run;
   request_.spec.resume_time = resume_time_of(run.from);
 }
@@ -126,7 +127,7 @@ host_monitor_config process_group::monitor_config(size_t first, size_t count) {
       auto has_pid = members_[x.process].is_local && x.pid != 0;
       lose({x.process,
             has_pid ? fmt::format("(pid {}) {}", x.pid, x.reason) : x.reason,
-            x.silent.count()});
+            x.silent.count(), x.failed});
     });
   };
   result.on_closed = [=, this](const std::string& reason, auto silent) {
@@ -219,15 +220,6 @@ void process_group::launch(size_t process) {
   request.threads = x.host.threads;
   request.spec.process = static_cast<uint32_t>(process);
   request.spec.incarnation = x.incarnation;
-  if (auto& network = request.spec.network = settings_.network) {
-    std::vector<network_spec::peer> peers;
-    for (const auto& other : members_) {
-      peers.push_back(other.host.peer);
-      if (!other.is_running)
-        peers.back().port = 0;
-    }
-    network->peers.insert(network->peers.begin(), peers.begin(), peers.end());
-  }
   if (shards_ && !x.is_local)
     move_shard(shards_.file(process), earlier_shard(shards_.file(process)));
   caf::anon_send(x.monitor, std::move(request));
@@ -247,11 +239,8 @@ void process_group::lose(process_lost what) {
 std::vector<std::unique_ptr<byte_stream>>
 process_group::start(placement where) {
   request_.spec.where = std::move(where);
-  // Each process must find all others in its peer table.
-  for (auto& x : members_)
-    x.is_running = x.monitor != nullptr;
   for (uint32_t i = 0; i < size(); ++i)
-    members_[i].is_running ? launch(i) : lose({i, "has not joined yet"});
+    members_[i].monitor ? launch(i) : lose({i, "has not joined yet"});
   std::vector<std::unique_ptr<byte_stream>> result(size());
   auto deadline = clock::now() + process_start_timeout;
   for (size_t i = 0; i < size(); ++i)
@@ -307,13 +296,12 @@ void process_group::dismiss(size_t process) {
 
 void process_group::finish(std::chrono::milliseconds grace,
                            const std::vector<uint32_t>& starting) {
-  auto is_connected = [](const member& x) { return x.monitor != nullptr; };
+  // A host that reconnects meanwhile gets another monitor.
   auto awaited = members_;
   for (size_t i = 0; i < size(); ++i)
     stop(i, {grace, starting}, false);
   for (size_t i = 0; i < size(); ++i)
-    while (is_connected(members_[i])
-           && members_[i].monitor == awaited[i].monitor)
+    while (awaited[i].monitor && members_[i].monitor == awaited[i].monitor)
       wait(100ms);
   for (size_t i = 0; shards_ && i < size(); ++i)
     if (exists(shards_.file(i)))

@@ -19,7 +19,6 @@ namespace caps {
 
 /// What the head knows about a connected host.
 struct host_spec {
-  network_spec::peer peer;
   /// Compute threads of each of its processes.
   size_t threads = 1;
   size_t gpus = 0;
@@ -37,8 +36,7 @@ public:
     std::vector<std::string> names;
     /// The resolved scenario.
     std::filesystem::path scenario_file;
-    /// Unset if all processes are local. `peers` lists only the head, and the
-    /// listener is that of the process on the head's host.
+    /// As for the process on the head's host; unset if all processes are local.
     std::optional<network_spec> network{};
     /// May be null.
     std::shared_ptr<fork_server> forkserver{};

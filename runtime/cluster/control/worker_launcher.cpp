@@ -96,9 +96,9 @@ void worker_launcher::kill(uint32_t process) {
     i->second.child.finish({});
 }
 
-void worker_launcher::kill_all() {
+void worker_launcher::kill_all(std::chrono::milliseconds grace) {
   for (auto& [process, x] : workers_)
-    x.child.finish({});
+    x.child.finish(grace);
 }
 
 std::vector<process_exited> worker_launcher::take_exited() {

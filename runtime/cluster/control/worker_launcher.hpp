@@ -41,7 +41,9 @@ public:
 
   /// Kills a process if it is running.
   void kill(uint32_t process);
-  void kill_all();
+
+  /// Waits up to `grace` for each process to exit, then kills it.
+  void kill_all(std::chrono::milliseconds grace = {});
 
   /// Returns each process that has exited or timed out, once.
   std::vector<process_exited> take_exited();

@@ -104,18 +104,15 @@ public:
       worker_socket_(hosts.head ? listen_on({hosts.listen.host, 0}) : -1),
       group_(plan, settings,
              {process_names(all_), scenario_file,
-              network_spec{run_,
-                           hosts.identity.string(),
-                           worker_socket_.get(),
-                           {own_peer(head_port_)}}}),
+              network_spec{run_, hosts.identity.string(), worker_socket_.get(),
+                           own_.subject.name, "", head_port_}}),
       rendezvous_(hosts, run_, group_, std::move(status)),
       listener_({head_socket_.release(), std::make_shared<tls_context>(own_),
                  std::bind_front(&rendezvous::decide, &rendezvous_),
                  std::bind_front(&process_group::warn, &group_)}) {
     if (auto& own = hosts.head)
       group_.add_local_host(1,
-                            {own_peer(port_of(worker_socket_.get())),
-                             own->threads > 0 ? own->threads : settings.threads,
+                            {own->threads > 0 ? own->threads : settings.threads,
                              static_cast<size_t>(count_gpus())});
   }
 
@@ -150,11 +147,6 @@ public:
   }
 
 private:
-  /// An empty address stands for the head's host, which every host can reach.
-  network_spec::peer own_peer(uint16_t port) const {
-    return {own_.subject.name, "", port};
-  }
-
   size_t late_count() const {
     size_t result = 0;
     for (size_t i = 0; i < all_.size(); ++i)

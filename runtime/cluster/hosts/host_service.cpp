@@ -78,10 +78,7 @@ public:
     auto& network = spec.network.value();
     network.identity = fs::absolute(settings_.identity);
     network.listener = listener_;
-    // An empty address stands for the head's host.
-    for (auto& peer : network.peers)
-      if (peer.address.empty())
-        peer.address = settings_.head.host;
+    network.head_address = settings_.head.host;
     spec.states = state_file_prefix(fs::absolute(settings_.recordings),
                                     checked_run_id(network.run));
     spec.part = shard_ = shard_path(spec.run, spec.process);
@@ -262,8 +259,7 @@ private:
     nlohmann::json request{{"host", own_.subject.name},
                            {"version", version_text()},
                            {"threads", settings_.threads},
-                           {"gpus", count_gpus()},
-                           {"port", port_of(listener_.get())}};
+                           {"gpus", count_gpus()}};
     auto timeout = head_dial_timeout;
     if (term_ != 0) {
       request["term"] = term_;

@@ -42,7 +42,9 @@ rendezvous::slot_table::find_or_vacant(const std::string& host) {
 rendezvous::rendezvous(const hosts_file& hosts, std::string run,
                        process_group& group,
                        std::function<nlohmann::json()> status)
-  : hosts_(hosts), run_(std::move(run)), group_(group),
+  : hosts_(hosts), group_(group),
+    processes_(std::move(run), group.size(),
+               std::bind_front(&process_group::attach, &group)),
     status_(std::move(status)) {
   for (const auto& x : hosts.all())
     table_->slots.push_back({x.name, x.is_unlisted});
@@ -61,7 +63,7 @@ connection_decision rendezvous::decide(const connection_request& x) {
       "no client certificate presented; create a token with `caps_runtime "
       "cluster add` on the head, then enroll with `join --token-file`");
   if (x.request.contains("run"))
-    return admit_process(x);
+    return processes_.decide(x);
   if (x.request.contains("host"))
     return admit_agent(x);
   if (x.request.contains("renew"))
@@ -82,8 +84,7 @@ connection_decision rendezvous::admit_agent(const connection_request& x) {
                   version, version_text()));
   if (auto term = hosts_.term.number; x.request.value("term", term) != term)
     return refused_temporarily(fmt::format("this head is in term {}", term));
-  host_spec host{{name, x.address, x.request.value("port", uint16_t{0})},
-                 x.request.value("threads", size_t{1}),
+  host_spec host{x.request.value("threads", size_t{1}),
                  x.request.value("gpus", size_t{0})};
   std::lock_guard lock{table_->mutex};
   auto place = table_->find_or_vacant(name);
@@ -112,33 +113,17 @@ void rendezvous::connect_agent(const connection_request& x, host_spec host,
     std::fputs(
       fmt::format("note: host {} joins as process {}\n", name, process).c_str(),
       stderr);
+  processes_.assign(process, name);
   if (auto threads = hosts_.all()[process].threads; threads > 0)
     host.threads = threads;
   group_.add_remote_host(
-    process, std::move(host),
+    process, host,
     {name, std::move(stream), x.certificate, revocation_list{hosts_.identity}},
     [table = table_, place] {
       std::lock_guard guard{table->mutex};
       place->is_connected = false;
     });
   place->is_connected = true;
-}
-
-connection_decision rendezvous::admit_process(const connection_request& x) {
-  auto process = x.request.value("process", SIZE_MAX);
-  auto incarnation = x.request.value("life", uint32_t{0});
-  std::lock_guard lock{table_->mutex};
-  if (x.request["run"] != run_ || process >= table_->slots.size())
-    return refused("unknown run");
-  auto& place = table_->slots[process];
-  if (place.host != x.subject->name)
-    return refused(fmt::format("process {} is not expected from host {}",
-                               process, x.subject->name));
-  if (place.incarnation >= incarnation)
-    return refused(fmt::format("process {} is already connected", process));
-  place.incarnation = incarnation;
-  return {{{"welcome", true}},
-          std::bind_front(&process_group::attach, &group_, process)};
 }
 
 connection_decision rendezvous::release_host(const std::string& host) {

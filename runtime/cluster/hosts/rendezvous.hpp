@@ -1,5 +1,6 @@
 #pragma once
 
+#include "runtime/cluster/control/process_admission.hpp"
 #include "runtime/cluster/control/process_group.hpp"
 #include "runtime/cluster/hosts/hosts_file.hpp"
 #include "runtime/cluster/pki/identity.hpp"
@@ -9,7 +10,6 @@
 #include <functional>
 #include <memory>
 #include <mutex>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -41,8 +41,6 @@ private:
     std::string host;
     bool is_unlisted = false;
     bool is_connected = false;
-    /// The latest incarnation that has connected.
-    std::optional<uint32_t> incarnation{};
   };
 
   /// Shared with the host monitors, which may outlive this object.
@@ -62,13 +60,12 @@ private:
   connection_decision admit_agent(const connection_request& x);
   void connect_agent(const connection_request& x, host_spec host,
                      std::unique_ptr<byte_stream> stream);
-  connection_decision admit_process(const connection_request& x);
   connection_decision release_host(const std::string& host);
   connection_decision report_status() const;
 
   const hosts_file& hosts_;
-  std::string run_;
   process_group& group_;
+  process_admission processes_;
   std::function<nlohmann::json()> status_;
   std::shared_ptr<slot_table> table_ = std::make_shared<slot_table>();
 };
