@@ -21,6 +21,7 @@ caps_sources(actors GROUP protocols
   protocols/gossip/gossip.cpp
   protocols/gossip/gradient_tracking.cpp
   protocols/gossip/push_sum.cpp
+  protocols/gossip/push_sum_account.cpp
   protocols/gossip/sparta.cpp
   protocols/local_update/async_diloco.cpp
   protocols/local_update/diloco.cpp

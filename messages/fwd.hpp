@@ -79,6 +79,8 @@ struct received_on_edge;
 struct link_report;
 struct snapshot_chunk;
 struct update_rejected;
+struct running_sum;
+struct skip_steps;
 
 template <class Message>
 struct with_buffers;

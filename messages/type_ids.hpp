@@ -84,5 +84,7 @@ CAF_BEGIN_TYPE_ID_BLOCK(caps_messages, first_custom_type_id)
   CAF_ADD_TYPE_ID(caps_messages, (caps::drain_request))
   CAF_ADD_TYPE_ID(caps_messages, (caps::snapshot_chunk))
   CAF_ADD_TYPE_ID(caps_messages, (caps::update_rejected))
+  CAF_ADD_TYPE_ID(caps_messages, (caps::running_sum))
+  CAF_ADD_TYPE_ID(caps_messages, (caps::skip_steps))
 
 CAF_END_TYPE_ID_BLOCK(caps_messages)

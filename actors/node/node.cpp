@@ -243,7 +243,9 @@ void node::start(const start_training& x) {
     return;
   phase_ = phase::training;
   event_origin order{.kind = event_kind::start};
-  order.stamp.sequence = node_config_.absent ? offline_start_sequence : 0;
+  if (node_config_.absent)
+    order.stamp.sequence
+      = has_inherited_ ? inherited_start_sequence : offline_start_sequence;
   order.stamp.step = x.step;
   handle(order, {}, [&] {
     started_ = events_.time() - duration{x.elapsed};
@@ -449,6 +451,10 @@ message_stamp node::next_stamp() {
 }
 
 void node::route(node_id to, outgoing x) {
+  // A former neighbor may be known only to the previous incarnation.
+  if (outbox_.find(to) == nullptr && x.content.match_elements<running_sum>())
+    outbox_.extend({to}, resolve_peer_, node_config_.links,
+                   node_config_.new_link);
   auto link = outbox_.find(to);
   if (link == nullptr) {
     fail(
@@ -609,6 +615,7 @@ void node::diverge(const std::string& how) {
 
 void node::reject_update(const std::string& how) {
   auto permanent = ++rejected_updates_ > restorations_max;
+  lost_state_ = true; // it may have caused the non-finite gradient
   go_offline(fmt::format("node {} rejects its update: its {}", id(), how));
   caf::anon_send(membership_, update_rejected{next_stamp(), permanent,
                                               divergence_text(how)});
@@ -840,6 +847,8 @@ void node::receive_in_view(const observed_message& x) {
       deferred_.push_back(x);
       return;
     case view_tracker::verdict::drop:
+      if (phase_ == phase::training && x.content.match_elements<running_sum>())
+        handle(x);
       return;
   }
 }
@@ -874,6 +883,8 @@ void node::crash(const inject_crash& x) {
     crash_permanently();
   else if (phase_ == phase::training)
     handle({.kind = event_kind::down}, {}, [&] { go_offline(crash_text()); });
+  else if (phase_ == phase::offline) // a replay must also discard the state
+    handle({.kind = event_kind::down}, {}, [] {});
   // A crash drops messages, but computation completions must still be handled.
   for (auto& y : held)
     if (y.match_elements<computed>())
@@ -895,6 +906,35 @@ void node::process_held(caf::message& content) {
 }
 
 // -- joining ------------------------------------------------------------------
+
+std::string node::withdraw() {
+  auto was = std::exchange(phase_, phase::finished);
+  return was == phase::idle || was == phase::finished ? std::string{}
+                                                      : save_retained_state();
+}
+
+void node::inherit(const std::string& retained) {
+  load_retained_state(retained);
+  has_inherited_ = !retained.empty();
+}
+
+std::string node::save_retained_state() {
+  if (lost_state_)
+    return {};
+  state_writer writer;
+  protocol_.visit_retained_state(writer);
+  auto contents = writer.contents();
+  return contents.tensors.empty() ? std::string{} : to_safetensors(contents);
+}
+
+void node::load_retained_state(const std::string& retained) {
+  if (retained.empty())
+    return;
+  auto name = fmt::format("the retained state of node {}", id());
+  state_reader reader{from_safetensors(retained, name), name, device()};
+  protocol_.visit_retained_state(reader);
+  reader.finish();
+}
 
 void node::join_with(const observed_message& x) {
   const auto& shared = x.content.get_as<state_transfer>(0);
@@ -933,11 +973,13 @@ void node::join_view(const std::string& origin,
   while (auto next = views_.take_next(view.from_step))
     install_view(*next);
   phase_ = phase::training;
+  auto retained = save_retained_state();
   // Other roles are sent their state; a server resets and then requests it.
   if (std::exchange(lost_state_, false)
       && role() == node_role::parameter_server)
     training_ = training_state{environment_, node_config_};
   protocol_.make(environment_->protocol, *this);
+  load_retained_state(retained);
   if (take && !take(view))
     return;
   stalls_.joined(now());

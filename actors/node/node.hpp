@@ -75,6 +75,15 @@ public:
   /// Makes a node that has not started wait for admission when it starts.
   void mark_absent() noexcept { node_config_.absent = true; }
 
+  /// Ends the node without an event, because its process is cut off from the
+  /// run. Returns its serialized `protocol::visit_retained_state`, or an empty
+  /// string if there is none.
+  std::string withdraw();
+
+  /// Passes the result of `withdraw` to the node's next incarnation, which must
+  /// not have started.
+  void inherit(const std::string& retained);
+
   /// Saves or restores the outgoing links. Restoring requires that the node has
   /// its `peer_table`.
   void visit_links(state_visitor& visitor) { outbox_.visit_links(visitor); }
@@ -111,6 +120,10 @@ public:
   double self_weight() const noexcept override {
     return node_config_.self_weight;
   }
+  std::optional<int64_t> view() const noexcept override {
+    return environment_->is_elastic ? std::optional{views_.number()}
+                                    : std::nullopt;
+  }
   const exchange_plan& communication() const noexcept override {
     return environment_->communication;
   }
@@ -138,6 +151,7 @@ public:
   void set_global_step(int64_t step) override {
     training_.set_global_step(step);
   }
+  void skip_to(int64_t step) override { training_.set_step(step); }
   void recover(int64_t step, const at::Tensor& weights) override;
   void compute() override;
   bool finish_step() override;
@@ -227,6 +241,9 @@ private:
 
   // -- joining ----------------------------------------------------------------
 
+  /// Serializes the state that outlasts an eviction; empty if there is none.
+  std::string save_retained_state();
+  void load_retained_state(const std::string& retained);
   void join_with(const observed_message& x);
   /// Joins with the node's own saved state, or requests a donor if there is
   /// none.
@@ -310,6 +327,8 @@ private:
   stall_tracker stalls_;
   /// Whether the node lost its training state in a crash.
   bool lost_state_ = false;
+  /// Whether the node has the retained state of its previous incarnation.
+  bool has_inherited_ = false;
   /// Number of non-finite gradients so far.
   int64_t rejected_updates_ = 0;
   /// Whether a view was entered since `deferred_` was last processed.

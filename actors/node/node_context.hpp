@@ -97,6 +97,9 @@ public:
   /// Weight of the node's own parameters in an average over its edges.
   virtual double self_weight() const noexcept = 0;
 
+  /// Number of the current membership view; unset if membership is fixed.
+  virtual std::optional<int64_t> view() const noexcept = 0;
+
   /// The exchange schedule and timeout policy.
   virtual const exchange_plan& communication() const noexcept = 0;
 
@@ -130,6 +133,10 @@ public:
   /// Sets the run's progress, in updates per node, which may differ from this
   /// node's own count. The learning rate schedule follows it from now on.
   virtual void set_global_step(int64_t step) = 0;
+
+  /// Continues at a later `step`, without the updates in between.
+  /// @pre no gradient is being computed, and `step` < `steps_total()`
+  virtual void skip_to(int64_t step) = 0;
 
   /// Resumes at `step` after a loss of state.
   /// @param weights flat parameters recovered from other nodes
@@ -208,8 +215,7 @@ public:
 
   /// Like the overload above, for a vector of shape [numel].
   virtual at::Tensor accept(const message_stamp& from, const tensor_payload& x,
-                            int64_t numel)
-    = 0;
+                            int64_t numel) = 0;
 
   /// The current parameters as a payload, without copying.
   virtual tensor_payload weights_payload() = 0;

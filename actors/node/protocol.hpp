@@ -80,6 +80,11 @@ public:
   /// the donor, then to restore at the joining node before it starts.
   virtual void share_state(state_visitor&) {}
 
+  /// Visits the state that a node keeps if it is evicted without having
+  /// crashed. Called to save at the old instance, which is then discarded, and
+  /// to restore at the new one before it starts.
+  virtual void visit_retained_state(state_visitor&) {}
+
   /// Saves or restores all state needed to resume the protocol exactly.
   /// Restoring targets an unstarted instance with the same options and node.
   /// Omit values derived from these, and the node's parameters, optimizer and

@@ -43,6 +43,9 @@ public:
     return protocol_->neighbors_changed(x);
   }
   void share_state(state_visitor& visitor) { protocol_->share_state(visitor); }
+  void visit_retained_state(state_visitor& visitor) {
+    protocol_->visit_retained_state(visitor);
+  }
 
   std::vector<waiting> waits() const { return protocol_->waits(); }
 

@@ -9,4 +9,8 @@ namespace caps {
 /// have 0.
 inline constexpr uint64_t offline_start_sequence = 1;
 
+/// Replaces `offline_start_sequence` if the node has the retained state of its
+/// previous incarnation (`node::inherit`).
+inline constexpr uint64_t inherited_start_sequence = 2;
+
 } // namespace caps

@@ -57,6 +57,7 @@ caps_sources(cluster GROUP control
   control/local_process_group.cpp
   control/peer_connections.cpp
   control/placement.cpp
+  control/retained_states.cpp
   control/process_admission.cpp
   control/process_supervisor.cpp
   control/socket_mesh.cpp

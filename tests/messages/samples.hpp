@@ -482,6 +482,25 @@ inline auto fields(const snapshot_chunk& x) {
   return std::tuple{process, bytes, last};
 }
 
+inline running_sum sample(of<running_sum>, const sample_actors& actors) {
+  return {sample(of<message_stamp>{}, actors),
+          sample(of<tensor_payload>{}, actors), 12.5, 3};
+}
+
+inline auto fields(const running_sum& x) {
+  const auto& [stamp, numerator, weight, since_view] = x;
+  return std::tuple{fields(stamp), numerator, weight, since_view};
+}
+
+inline skip_steps sample(of<skip_steps>, const sample_actors& actors) {
+  return {sample(of<message_stamp>{}, actors), 23};
+}
+
+inline auto fields(const skip_steps& x) {
+  const auto& [stamp, step] = x;
+  return std::tuple{fields(stamp), step};
+}
+
 inline update_rejected sample(of<update_rejected>,
                               const sample_actors& actors) {
   return {sample(of<message_stamp>{}, actors), true, "node 3 diverged"};

@@ -172,12 +172,19 @@ class CAdmm(Peer):
 
 
 class PushSum(Peer):
-    """Assran et al. 2019. A missing message contributes zero."""
+    """Assran et al. 2019. A missing message contributes zero, until a view
+    removes its sender: then the node's own parameters replace it."""
 
     sends_after = False
 
-    def restart(self):
+    def begin(self):
         self.x, self.y = self.w, 1.0
+
+    def change(self, neighbors, renewed):
+        if len(neighbors) < len(self.heard):
+            self.y += (WITHOUT - CRASH) / 3
+            self.x = [self.y * w for w in self.w]
+        super().change(neighbors, renewed)
 
     def prepare(self, g):
         p = 1 / (len(self.heard) + 1)
@@ -321,12 +328,13 @@ def run_sync(problem, hyper, steps):
 
 
 def run_async(problem, hyper, steps):
-    """Like run_sync. A gradient takes 10 ms; worker 2 asks again at 103 ms."""
+    """Like run_sync. A gradient takes 10 ms; worker 2 asks again at 103 ms,
+    and skips to the others' step 10."""
     theta = list(problem["x0"][0])
     inner = inner_optimizer(hyper)
     due = [(10 * (k + 1), i) for i in (0, 1) for k in range(steps)]
-    due += [(10 * (k + 1) + (43 if k >= CRASH else 0), 2)
-            for k in range(steps)]
+    due += [(10 * (k + 1), 2) for k in range(CRASH)]
+    due += [(10 * (k + 1) + 3, 2) for k in range(10, steps)]
     known = [theta] * 3
     center = [theta]
     for time, i in sorted(due):

@@ -2,15 +2,20 @@
 
 #include "actors/node/payload_tensor.hpp"
 #include "actors/protocols/base/peer_protocol.hpp"
+#include "actors/protocols/gossip/push_sum_account.hpp"
+#include "messages/membership.hpp"
 #include "models/consensus/averaging.hpp"
 #include "models/consensus/push_sum.hpp"
-#include "models/io/state_archive.hpp"
 #include "models/tensor/state_values.hpp"
+
+#include <caf/message_handler.hpp>
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cmath>
+#include <map>
+#include <utility>
 
 namespace caps {
 
@@ -23,6 +28,10 @@ constexpr double smallest_weight = 1e-6;
 /// A step on x moves the parameters 1/y times as far; warn below this y.
 constexpr double unstable_weight = 0.01;
 
+/// A removed edge gets substitutes for at most this many missed messages. More
+/// would overestimate the lost weight, which decays with each of them.
+constexpr double missed_messages_max = 2;
+
 struct push_sum_options {
   std::string step_on = "sum";
 };
@@ -34,117 +43,229 @@ public:
       steps_on_ratio_(options.step_on == "ratio"),
       sum_(node.parameters().weights().read().numel(),
            node.parameters().weights().read().options()),
-      part_(sum_), neighbor_masses_(node.in_neighbors().size()),
-      substitutes_(neighbor_masses_.size()) {}
+      part_(sum_) {}
 
   caf::behavior behavior() override {
-    return handlers_for<weighted_parameters>(
-      [this](const weighted_parameters& x) { take(x); });
+    return caf::message_handler{[this](const running_sum& x) { take(x); }}
+      .or_else(handlers_for<weighted_parameters>(
+        [this](const weighted_parameters& x) { take(x); }));
   }
 
   bool visit_state(state_visitor& visitor) override {
     peer_protocol::visit_state(visitor);
-    auto visit_mass = [&](const std::string& name, push_sum_mass& x) {
-      visit_value(visitor, name + " x", x.x);
-      visit_value(visitor, name + " y", x.y);
-    };
-    visit_value(visitor, "sum", sum_);
-    visit_value(visitor, "weight", weight_);
-    visit_mass("kept", kept_);
-    visit_list(visitor, "received", received_, {}, visit_mass);
-    visit_added(visitor, "substitutes", [&] {
-      visit_value(visitor, "weights", neighbor_masses_);
-      for (size_t i = 0; i < substitutes_.size(); ++i) {
-        visit_value(visitor, fmt::format("{} step", i),
-                    substitutes_[i].last_step);
-        visit_value(visitor, fmt::format("{} debt", i), substitutes_[i].debt);
-      }
-    });
+    visit_value(visitor, "kept x", kept_.x);
+    visit_value(visitor, "kept y", kept_.y);
+    visit_mass(visitor);
     return true;
+  }
+
+  void visit_retained_state(state_visitor& visitor) override {
+    if (kept_.x.defined()) { // the other shares of this step have been sent
+      sum_.writable().copy_(kept_.x);
+      weight_ = std::exchange(kept_, {}).y;
+    }
+    visit_mass(visitor);
   }
 
 private:
-  /// The mass sent to a dropped neighbor is lost, and on a directed graph its
-  /// senders cannot know. So its receivers substitute their own parameters for
-  /// its messages, with its last weight, which keeps the sum of weights from
-  /// decaying.
-  struct substitute {
-    /// Step of the neighbor's newest message.
+  /// A current or former in-neighbor.
+  struct sender {
+    push_sum_account account;
+    /// `running_sum::since_view` of the sums that the account continues; -1 if
+    /// unknown.
+    int64_t since_view = 0;
+    /// Sequence numbers of its newest message and its newest running sum.
+    uint64_t newest = 0;
+    uint64_t newest_sum = 0;
+    /// Step and weight of its last message.
     int64_t last_step = -1;
-    /// Weight substituted for messages that may still arrive.
-    double debt = 0;
+    double last_weight = 0;
+    /// Weight of the messages missed since then without a substitute.
+    double missed_weight = 0;
+    /// Whether a message has arrived for the current update.
+    bool is_fresh = false;
   };
 
-  void begin() override { reset_mass(); }
+  void visit_mass(state_visitor& visitor) {
+    visit_value(visitor, "sum", sum_);
+    visit_value(visitor, "weight", weight_);
+    visit_value(visitor, "since_view", since_view_);
+    visit_map(visitor, "sent", sent_,
+              [&](mass_sum& x) { visit_value(visitor, "sum", x); });
+    visit_map(visitor, "senders", senders_, [&](sender& x) {
+      x.account.visit_state(visitor);
+      visit_value(visitor, "since_view", x.since_view);
+      visit_value(visitor, "newest", x.newest);
+      visit_value(visitor, "newest_sum", x.newest_sum);
+      visit_value(visitor, "last_step", x.last_step);
+      visit_value(visitor, "last_weight", x.last_weight);
+      visit_value(visitor, "missed_weight", x.missed_weight);
+    });
+  }
 
-  /// A membership change alters the total mass, so each node restarts from its
-  /// current parameters with y = 1.
+  /// A node without retained mass adds its parameters with y = 1.
+  void begin() override {
+    auto view = context().view().value_or(0);
+    auto& weights = context().parameters().weights();
+    if (weight_ > 0) {
+      weights.writable().copy_(sum_.read().div(weight_));
+    } else {
+      sum_.writable().copy_(weights.read());
+      weight_ = 1;
+      since_view_ = view;
+    }
+    if (view > 0)
+      send_running_sums();
+  }
+
   bool edges_changed(const edge_changes& x) override {
-    edge_changes::remap_or(neighbor_masses_, x.in, 0.);
-    edge_changes::remap_or(substitutes_, x.in, substitute{});
-    for (auto& kept : substitutes_)
-      kept.debt = 0;
-    reset_mass();
+    for (auto& [id, from] : senders_)
+      if (auto i = index_of(id); i == x.in.size() || !x.in[i])
+        substitute(from, std::exchange(from.missed_weight, 0));
+    send_running_sums();
     return true;
   }
 
-  void reset_mass() {
-    sum_.writable().copy_(context().parameters().weights().read());
-    weight_ = 1;
+  /// Includes former neighbors, since their edge may never return.
+  void send_running_sums() {
+    for (auto id : context().out_neighbors())
+      sent_.try_emplace(id);
+    for (const auto& [id, sum] : sent_) {
+      auto numerator = sum.x.defined() ? to_payload(sum.x) : tensor_payload{};
+      context().send(id, running_sum{{}, numerator, sum.y, since_view_});
+    }
   }
 
   bool needs_every_message() const override { return true; }
 
+  sender& sender_of(node_id id) {
+    auto [i, is_new] = senders_.try_emplace(id);
+    // An earlier incarnation of this node may have received mass from it.
+    if (is_new && since_view_ > 0)
+      i->second.since_view = -1;
+    return i->second;
+  }
+
+  void reject(const message_stamp& stamp, const std::string& what) {
+    context().fail(error_code::mismatched_payload,
+                   fmt::format("node {} received {} from node {}",
+                               context().id(), what, stamp.source));
+  }
+
   void take(const weighted_parameters& x) {
-    auto part = context().accept(x.stamp, x.weights);
-    if (!part.defined())
+    push_sum_mass part{context().accept(x.stamp, x.weights), x.weight};
+    if (!part.x.defined())
       return;
     if (!(x.weight > 0) || !std::isfinite(x.weight)) {
-      context().fail(
-        error_code::mismatched_payload,
-        fmt::format("node {} received invalid push-sum weight {} from node {}",
-                    context().id(), x.weight, x.stamp.source));
+      reject(x.stamp, fmt::format("invalid push-sum weight {}", x.weight));
       return;
     }
-    received_.push_back({std::move(part), x.weight});
-    auto i = index_of(x.stamp.source);
-    auto& from = substitutes_[i];
-    // The substitutes for lost messages stay.
-    for (auto k = from.last_step + 1;
-         from.debt > 0 && k < std::min(x.stamp.step, context().steps_total());
-         ++k)
-      if (sends_in(k, i))
-        from.debt = std::max(0., from.debt - substitute_weight(i));
-    from.last_step = std::max(from.last_step, x.stamp.step);
-    neighbor_masses_[i] = x.weight;
-  }
-
-  bool sends_in(int64_t step, size_t index) {
-    return context().communication().schedule->due(
-      step, context().in_neighbors()[index].id, context().id());
-  }
-
-  double substitute_weight(size_t index) const {
-    return neighbor_masses_[index] > 0
-             ? neighbor_masses_[index]
-             : push_sum_fraction(neighbor_masses_.size());
-  }
-
-  /// Adds weight for dropped neighbors, and gradually removes it again for
-  /// those whose messages were only delayed.
-  void substitute_dropped() {
-    auto weight = kept_.y;
-    for (size_t i = 0; i < substitutes_.size(); ++i) {
-      auto change = 0.;
-      if (is_active(i))
-        change = -std::min(substitutes_[i].debt, weight / 2);
-      else if (sends_in(context().step(), i))
-        change = substitute_weight(i);
-      substitutes_[i].debt += change;
-      weight += change;
+    auto& from = sender_of(x.stamp.source);
+    if (x.stamp.sequence > from.newest_sum) { // else that sum included it
+      count_gap(from, x.stamp);
+      if (context().view())
+        from.account.count_received(part);
+      // Of a burst of late messages, the update takes only the newest.
+      if (std::exchange(from.is_fresh, true) && from.account.has_substitutes())
+        from.account.add_late(std::exchange(received_.back(), std::move(part)));
+      else
+        received_.push_back(std::move(part));
     }
-    if (weight != kept_.y)
-      kept_ = {kept_.x.mul(weight / kept_.y), weight};
+    from.account.mark_sender_alive();
+    from.newest = std::max(from.newest, x.stamp.sequence);
+    from.last_step = std::max(from.last_step, x.stamp.step);
+    from.last_weight = x.weight;
+    from.missed_weight = 0;
+  }
+
+  void take(const running_sum& x) {
+    auto& from = sender_of(x.stamp.source);
+    if (x.stamp.sequence <= from.newest)
+      return; // overtaken; the next view brings another one
+    const auto& like = sum_.read();
+    auto sum = x.numerator.empty() ? at::Tensor{} : to_tensor(x.numerator);
+    if ((sum.defined() && sum.sizes() != like.sizes()) || x.weight < 0
+        || !std::isfinite(x.weight)) {
+      reject(x.stamp, "an invalid running sum");
+      return;
+    }
+    mass_sum sent;
+    if (sum.defined())
+      sent.add(sum.to(like.device()), x.weight);
+    if (std::exchange(from.since_view, x.since_view) == x.since_view)
+      from.account.reconcile(std::move(sent));
+    else
+      from.account.restart(std::move(sent));
+    from.newest = from.newest_sum = x.stamp.sequence;
+    from.last_step = x.stamp.step - 1;
+  }
+
+  /// Tells the account about messages that were due before this one.
+  void count_gap(sender& from, const message_stamp& stamp) {
+    auto end = std::min(stamp.step, context().steps_total());
+    auto lost = 0.;
+    for (auto k = from.last_step + 1; k < end; ++k)
+      lost += sends_in(k, stamp.source) ? 1 : 0;
+    if (lost > 0)
+      from.account.count_gap(lost * expected_weight(from));
+  }
+
+  bool sends_in(int64_t step, node_id from) {
+    return context().communication().schedule->due(step, from, context().id());
+  }
+
+  double expected_weight(const sender& from) const {
+    return from.last_weight > 0
+             ? from.last_weight
+             : push_sum_fraction(context().in_neighbors().size());
+  }
+
+  /// The node's mass, without the shares that it has sent in this step.
+  push_sum_mass own_mass() const {
+    return kept_.x.defined() ? kept_ : push_sum_mass{sum_.read(), weight_};
+  }
+
+  void add_to_own_mass(mass_sum x) {
+    if (!x.x.defined())
+      return;
+    auto own = own_mass();
+    x.add(own.x, own.y);
+    if (kept_.x.defined()) {
+      kept_ = {x.x.to(own.x.scalar_type()), x.y};
+    } else {
+      sum_.writable().copy_(x.x);
+      weight_ = x.y;
+    }
+  }
+
+  /// Adds the node's own parameters with this weight in place of messages.
+  void substitute(sender& from, double weight) {
+    if (weight == 0)
+      return;
+    auto own = own_mass();
+    mass_sum added;
+    added.add(own.x, own.y, weight / own.y);
+    from.account.substitute(added, weight_);
+    add_to_own_mass(std::move(added));
+  }
+
+  /// The mass sent to a dropped neighbor does not return, and on a directed
+  /// graph its senders cannot know. So its receivers substitute for its
+  /// messages, which keeps the sum of weights from decaying.
+  void substitute_missing() {
+    for (size_t i = 0; i < context().in_neighbors().size(); ++i) {
+      auto id = context().in_neighbors()[i].id;
+      auto& from = sender_of(id);
+      if (std::exchange(from.is_fresh, false)
+          || !sends_in(context().step(), id))
+        continue;
+      auto weight = expected_weight(from);
+      if (is_active(i))
+        from.missed_weight
+          = std::min(from.missed_weight + weight, missed_messages_max * weight);
+      else
+        substitute(from, weight);
+    }
   }
 
   /// Takes the local step and splits the mass.
@@ -173,10 +294,14 @@ private:
 
   void send_to(size_t index) override {
     send(index, weighted_parameters{{}, to_payload(kept_.x), kept_.y});
+    if (context().view())
+      sent_[context().out_neighbors()[index]].add(kept_.x, kept_.y);
   }
 
   void update() override {
-    substitute_dropped();
+    substitute_missing();
+    for (auto& [id, from] : senders_)
+      add_to_own_mass(from.account.take_installment(kept_.y / 2, weight_));
     auto& weights = context().parameters().weights();
     auto sum = sum_.target();
     auto quotient = weights.target();
@@ -198,21 +323,27 @@ private:
   void average_buffers(const at::Tensor& own,
                        const received_buffers& neighbor_buffers,
                        const at::Tensor& next) override {
+    std::vector<double> weights;
+    for (const auto& x : context().in_neighbors())
+      weights.push_back(sender_of(x.id).last_weight);
     average_masses(own, kept_.y, neighbor_buffers.last, neighbor_buffers.fresh,
-                   neighbor_masses_, next);
+                   weights, next);
   }
 
   bool steps_on_ratio_;
-  /// Push-sum numerator x and weight y; the parameters are x/y.
+  /// Push-sum numerator x and weight y; the parameters are x/y. y is 0 until
+  /// the node has mass.
   flat_buffer sum_;
-  double weight_ = 1;
+  double weight_ = 0;
   /// The share of x for each receiver and for this node.
   flat_buffer part_;
   push_sum_mass kept_;
   std::vector<push_sum_mass> received_;
-  /// The weight in the last message of each in-neighbor.
-  std::vector<double> neighbor_masses_;
-  std::vector<substitute> substitutes_;
+  std::map<node_id, sender> senders_;
+  /// The running sum for each current or former out-neighbor, since the view
+  /// `since_view_`. Empty if membership is fixed.
+  std::map<node_id, mass_sum> sent_;
+  int64_t since_view_ = 0;
 };
 
 class push_sum_factory final : public protocol_factory {

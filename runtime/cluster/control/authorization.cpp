@@ -61,7 +61,8 @@ std::optional<node_id> sender_of(const caf::message& x) {
     exchange_closed, gradient, pull, round_length, sent_in_view, traced_message,
     state_transfer, node_finished, with_buffers<parameters>, with_buffers<dual>,
     with_buffers<weighted_parameters>, with_buffers<tracked_parameters>,
-    with_buffers<compressed_difference>, with_buffers<partial_parameters>>(x);
+    with_buffers<compressed_difference>, with_buffers<partial_parameters>,
+    running_sum, skip_steps>(x);
 }
 
 /// Returns the message inside an envelope; null if `x` is not an envelope.

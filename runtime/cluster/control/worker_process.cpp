@@ -6,6 +6,7 @@
 #include "runtime/cluster/control/launch.hpp"
 #include "runtime/cluster/control/link_config.hpp"
 #include "runtime/cluster/control/peer_connections.hpp"
+#include "runtime/cluster/control/retained_states.hpp"
 #include "runtime/cluster/transport/data_plane.hpp"
 #include "runtime/engine/distributed_snapshot.hpp"
 #include "runtime/engine/real_compute.hpp"
@@ -212,6 +213,9 @@ run_end run_worker_process(run_plan& plan, const run_settings& settings,
       own.out_neighbors.push_back(config_of_node.out_neighbors);
       receivers[id] = handle;
     }
+    auto nodes = own.nodes;
+    if (order.incarnation > 0)
+      load_retained_states(nodes, order.states);
     own.hub = plane->make_proxy(to_host, to_hub, head);
     own.coordinator = plane->make_proxy(to_host, to_coordinator, head);
     own.evaluator = plane->make_proxy(to_host, to_evaluator, head);
@@ -248,6 +252,10 @@ run_end run_worker_process(run_plan& plan, const run_settings& settings,
     // Always returns: the link to the head and the heartbeat detect a lost
     // head.
     auto end = report_links(*over, *plane, order, to_hub_here);
+    // The head gives no reason when it ends the run. A local process that loses
+    // the head is never restarted.
+    if (!end.text.empty() && plan.membership != nullptr && order.network)
+      save_retained_states(nodes, order.states);
     links.reset();
     for (const auto& [id, handle] : receivers)
       caf::anon_send_exit(handle, caf::exit_reason::user_shutdown);

@@ -39,6 +39,9 @@ constexpr auto head_dial_timeout = 10s;
 constexpr auto head_redial_timeout = 2s;
 constexpr auto dial_interval = 1s;
 constexpr auto session_poll_interval = 100ms;
+/// Time for a worker process to notice the loss of the head too, and to save
+/// the state that its nodes retain.
+constexpr auto cut_off_exit_grace = 2s;
 
 /// With `--once`: how long to wait for a head after a session that had no run.
 constexpr std::chrono::nanoseconds head_reconnect_timeout = 1min;
@@ -95,7 +98,7 @@ public:
     return result;
   }
 
-  void kill() { process_->finish(std::chrono::milliseconds{0}); }
+  void kill(std::chrono::milliseconds grace = {}) { process_->finish(grace); }
 
   /// Path of the process's recording shard; empty if it does not record.
   const fs::path& recording() const noexcept { return recording_; }
@@ -285,8 +288,10 @@ private:
       log_host_message("warning: malformed control message from the head");
     }
     lost_run_ = part.has_value();
-    if (part)
+    if (part) {
+      part->kill(cut_off_exit_grace);
       recording = stop_and_offer_shard(part);
+    }
     if (leaving_)
       log_host_message(
         fmt::format("host {}: left the run; use `caps_runtime join` to rejoin",

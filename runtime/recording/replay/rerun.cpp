@@ -126,8 +126,10 @@ public:
   std::optional<divergence> handle(const event_row& next) {
     if (next.kind == event_kind::start) {
       auto restarted = !started_.insert(next.destination).second;
-      if (restarted || next.message == int64_t{offline_start_sequence})
-        respawn_node(next.destination);
+      auto inherits = next.message == int64_t{inherited_start_sequence};
+      if (restarted || inherits
+          || next.message == int64_t{offline_start_sequence})
+        respawn_node(next.destination, inherits);
     }
     return driver_.execute(next, nodes_);
   }
@@ -199,9 +201,12 @@ private:
 
   /// Replays a process restart by replacing the node with a new incarnation
   /// that must rejoin. The previous incarnation may have no recorded events.
-  void respawn_node(node_id id) {
+  /// @param inherits whether the process was only cut off, and passed on the
+  ///   node's retained state
+  void respawn_node(node_id id, bool inherits) {
     if (configs_.empty())
       return;
+    auto retained = inherits ? at(id).withdraw() : std::string{};
     driver_.held().forget(id, compute_.pool());
     auto& own = configs_.at(static_cast<size_t>(id));
     own.absent = true;
@@ -211,6 +216,7 @@ private:
     handle = spawn_node(own);
     introduce(own);
     scheduler_.run_ready();
+    at(id).inherit(retained);
   }
 
   virtual_compute compute_;

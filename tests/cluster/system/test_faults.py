@@ -19,10 +19,6 @@ SHORT_RUN = ["training.epochs=5", "membership.failure_timeout=4s"]
 RESETS = [Reset(1 + i / 2, 0, host, HOSTS) for i, host in enumerate(HOSTS)]
 
 
-def known_failure(reason):
-    return pytest.mark.xfail(reason=reason, raises=AssertionError, strict=True)
-
-
 def others(*hosts):
     return [x for x in HOSTS if x not in hosts]
 
@@ -126,18 +122,8 @@ def mean_weights(results):
     [
         pytest.param(Partition(0, 2, ["h2"], others("h2")), 3, id="brief"),
         pytest.param(Partition(0, 5, ["h2"], ["h3"]), 1000, id="late_messages"),
-        pytest.param(
-            Partition(0, 5, ["h2"], ["h3"]),
-            3,
-            id="dropped_neighbor",
-            marks=known_failure("substitutes for late messages restore only the weight"),
-        ),
-        pytest.param(
-            Partition(0, 6, ["h2"], others("h2")),
-            3,
-            id="eviction",
-            marks=known_failure("a view resets the weights, and the evicted mass is lost"),
-        ),
+        pytest.param(Partition(0, 5, ["h2"], ["h3"]), 3, id="dropped_neighbor"),
+        pytest.param(Partition(0, 6, ["h2"], others("h2")), 3, id="eviction"),
     ],
 )
 def test_push_sum_conserves_mass(tmp_path, partition, max_missed):
@@ -159,3 +145,4 @@ def test_push_sum_conserves_mass(tmp_path, partition, max_missed):
     shift = norm(mean_weights(outcome.results) - expected) / norm(expected)
     print(f"the mean shifted by {shift:.2%}", cluster.read_summary(outcome.results)["status"])
     assert shift < 1e-4
+    assert not list(checks.check_replay(outcome.results))

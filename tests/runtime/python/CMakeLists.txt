@@ -36,8 +36,8 @@ caps_python_test(pip_install REQUIRES python.venv COMMAND
   ${bin}/python -m pip install --no-index --no-build-isolation .)
 
 set(names
-  client gpt install late_start metrics recovery steps task_failures task_recordings
-  task_semantics torchscript worker)
+  client gpt install late_start metrics recovery rejoin steps task_failures
+  task_recordings task_semantics torchscript worker)
 foreach(name IN LISTS names)
   caps_pytest(${name} ${bin}/python ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py
     REQUIRES python.pip_install)
