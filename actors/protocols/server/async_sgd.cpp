@@ -137,7 +137,7 @@ private:
     auto result = steps_per_worker();
     for (const auto& x : clients())
       if (!x.lost && !x.done)
-        result = std::min(result, x.newest_step + 1);
+        result = std::min(result, x.next_step());
     return result;
   }
 

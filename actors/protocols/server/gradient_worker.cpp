@@ -3,6 +3,8 @@
 #include "actors/node/payload_tensor.hpp"
 #include "actors/protocols/base/compressed_payload.hpp"
 #include "actors/protocols/base/compression_metrics.hpp"
+#include "messages/membership.hpp"
+#include "models/io/state_archive.hpp"
 #include "models/kernels/vector_shards.hpp"
 #include "models/tensor/state_values.hpp"
 #include "models/training/gradient.hpp"
@@ -49,6 +51,10 @@ caf::behavior gradient_worker::behavior() {
       });
     },
     [this](const pull& x) { send_recovery_state(x.stamp.source); },
+    [this](const skip_steps& x) {
+      skip_to_
+        = std::max(skip_to_, std::min(x.step, context_.steps_total() - 1));
+    },
     [this](const partial_parameters& x) {
       handle_reply(x.stamp, [&](const server_state& from) {
         return apply_partial_update(from, x);
@@ -320,10 +326,13 @@ void gradient_worker::proceed() {
 void gradient_worker::next_step(bool updated) {
   if (updated && !context_.finish_step())
     return;
-  if (is_over())
+  if (is_over()) {
     context_.finish();
-  else
-    context_.compute();
+    return;
+  }
+  if (skip_to_ > context_.step())
+    context_.skip_to(skip_to_);
+  context_.compute();
 }
 
 bool gradient_worker::is_over() const {
@@ -420,6 +429,8 @@ bool gradient_worker::visit_state(state_visitor& visitor) {
   visit_value(visitor, "since", since_);
   visit_value(visitor, "silences", timeouts_);
   visit_value(visitor, "waited", wait_time_);
+  visit_added(visitor, "absence",
+              [&] { visit_value(visitor, "skip_to", skip_to_); });
   return true;
 }
 

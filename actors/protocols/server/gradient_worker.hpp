@@ -157,6 +157,8 @@ private:
   std::vector<server_state> servers_;
   /// Batch metrics of the pending push; unset during the initial pull.
   std::optional<gradient_ready> pushed_;
+  /// The next gradient belongs to this step at least.
+  int64_t skip_to_ = 0;
   bool waiting_ = false;
   /// Start time and timeout count of the current wait.
   node_context::duration since_{0};

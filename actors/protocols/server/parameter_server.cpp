@@ -3,7 +3,9 @@
 #include "actors/node/payload_tensor.hpp"
 #include "actors/protocols/base/compressed_payload.hpp"
 #include "actors/protocols/base/compression_metrics.hpp"
+#include "messages/membership.hpp"
 #include "models/consensus/averaging.hpp"
+#include "models/io/state_archive.hpp"
 #include "models/kernels/norms.hpp"
 #include "models/optim/update.hpp"
 #include "models/tensor/state_values.hpp"
@@ -39,12 +41,15 @@ parameter_server::parameter_server(node_context& context,
                                    const parameter_server_options& options)
   : context_(context),
     sums_gradients_(options.compression.factory().sums_gradients()),
-    shared_steps_(options.shared_steps), min_workers_(options.min_workers),
-    weighting_(options.weighting) {
+    shared_steps_(options.shared_steps),
+    // All servers see the same pushes, so the first decides.
+    skips_missed_steps_(options.asynchronous && !options.shared_steps
+                        && context.servers().front().server == context.id()),
+    min_workers_(options.min_workers), weighting_(options.weighting) {
   for (auto id : all_workers(context)) {
     auto& added = clients_.emplace_back(id);
     // A late joiner counts as lost until its first message.
-    added.lost = !has_neighbor(context.in_neighbors(), id);
+    added.lost = added.away = !has_neighbor(context.in_neighbors(), id);
     if (options.compress_pulls)
       added.compression = options.compression.factory().make(
         context.parameters().layout(), context.stream());
@@ -88,9 +93,14 @@ std::vector<metric_value> parameter_server::metrics() {
     result.push_back(
       {"gradient_norm", "", 0, caps::norm(gradient, {0, gradient.numel()})});
   }
-  for (const auto& x : clients_)
+  for (const auto& x : clients_) {
+    auto worker = std::to_string(x.from.id());
     if (x.lost)
-      result.push_back({"lost", std::to_string(x.from.id()), 0, 1});
+      result.push_back({"lost", worker, 0, 1});
+    if (x.skipped > 0)
+      result.push_back(
+        {"skipped_steps", worker, 0, static_cast<double>(x.skipped)});
+  }
   if (clients_.front().compression) {
     compression_stats all;
     for (const auto& x : clients_)
@@ -105,6 +115,7 @@ std::vector<metric_value> parameter_server::metrics() {
 bool parameter_server::neighbors_changed(const edge_changes&) {
   for (auto& x : clients_)
     if (!has_neighbor(context_.in_neighbors(), x.from.id())) {
+      x.away = true;
       if (!x.lost && !x.done && !finished_)
         exclude_worker(x, "it is not a member or is unreachable");
       complete_recovery_from(x.from.id());
@@ -128,6 +139,11 @@ bool parameter_server::visit_state(state_visitor& visitor) {
     if (x.compression)
       visit_nested(visitor, "reduction", *x.compression);
     visit_value(visitor, "sent", x.sent);
+    visit_added(visitor, "absence", [&] {
+      visit_value(visitor, "away", x.away);
+      visit_value(visitor, "skip_to", x.skip_to);
+      visit_value(visitor, "skipped", x.skipped);
+    });
     visitor.leave();
   }
   return true;
@@ -206,10 +222,25 @@ parameter_server::accept_sender(const message_stamp& stamp) {
   return result;
 }
 
+void parameter_server::skip_missed_steps(client& x, int64_t next) {
+  if (!std::exchange(x.away, false) || !skips_missed_steps_)
+    return;
+  std::optional<int64_t> slowest;
+  for (const auto& y : clients_)
+    if (&y != &x && !y.lost && !y.done)
+      slowest = std::min(y.next_step(), slowest.value_or(y.next_step()));
+  auto missed = slowest.value_or(0) - std::max(next, x.skip_to);
+  if (missed <= 0)
+    return;
+  x.skip_to = *slowest;
+  x.skipped += missed;
+}
+
 void parameter_server::receive(const pull& x) {
   auto from = accept_sender(x.stamp);
   if (from == nullptr)
     return;
+  skip_missed_steps(*from, x.stamp.step);
   from->newest_step = x.stamp.step - 1;
   from->newest_version.reset();
   from->done = false;
@@ -248,6 +279,7 @@ void parameter_server::receive(const gradient& x,
   auto from = accept_sender(x.stamp);
   if (from == nullptr)
     return;
+  skip_missed_steps(*from, x.stamp.step + 1);
   // A retry by a non-blocking worker has a later step but the same version.
   if (x.stamp.step <= from->newest_step
       || x.stamp.version == from->newest_version) {
@@ -276,6 +308,9 @@ void parameter_server::send_parameters(client& to, bool uncompressed) {
   to.awaited_since.reset();
   if (!to.done && !finished_)
     to.awaited_since = context_.now();
+  // Repeated until the worker has skipped, because it may be dropped.
+  if (!finished_ && to.skip_to > to.newest_step + 1)
+    context_.send(to.from.id(), skip_steps{{}, to.skip_to});
   auto version
     = finished_ ? final_version : static_cast<uint64_t>(context_.step());
   const auto& weights = context_.parameters().weights().read();

@@ -4,6 +4,7 @@
 #include "actors/protocols/server/parameter_server_options.hpp"
 #include "messages/compressed.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -19,6 +20,10 @@ namespace caps {
 /// longer than `communication.timeout` is marked lost, and training continues
 /// while at least `min_workers` remain. A lost worker rejoins with its next
 /// message.
+///
+/// In asynchronous protocols, a worker that was outside the view skips to the
+/// step of the slowest other worker. Otherwise it would train alone at the end,
+/// which biases the model toward its shard.
 ///
 /// A server that restarts without state requests the parameters it last sent to
 /// each worker and resumes from the newest version. Its optimizer state is
@@ -42,9 +47,17 @@ protected:
   struct client {
     explicit client(node_id worker) : from(worker) {}
 
+    /// The step at which the worker continues after its next reply.
+    int64_t next_step() const { return std::max(newest_step + 1, skip_to); }
+
     partner from;
     /// The worker timed out or left.
     bool lost = false;
+    /// The worker has been outside the view since its last message.
+    bool away = false;
+    /// The step to which it last had to skip, and all steps skipped so far.
+    int64_t skip_to = 0;
+    int64_t skipped = 0;
     /// The worker's final gradient was processed.
     bool done = false;
     /// Set while the server waits for a gradient from this worker.
@@ -133,6 +146,8 @@ private:
   void complete_recovery_from(node_id worker);
   client* find(node_id worker);
   client* accept_sender(const message_stamp& stamp);
+  /// Lets a worker that was away skip from step `next` to the others' step.
+  void skip_missed_steps(client& x, int64_t next);
   template <class Message>
   void receive_or_defer(const Message& x);
   void receive(const pull& x);
@@ -148,6 +163,8 @@ private:
   node_context& context_;
   bool sums_gradients_;
   bool shared_steps_;
+  /// Whether this server tells returning workers where to continue.
+  bool skips_missed_steps_;
   int64_t min_workers_;
   std::string weighting_;
   bool finished_ = false;

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <atomic>
 #include <set>
+#include <span>
 #include <vector>
 
 namespace caps {
@@ -91,11 +92,17 @@ public:
   }
 
 private:
-  /// One server step accounts for all local updates of its round.
+  /// One server step accounts for all local updates of its round. A worker may
+  /// skip to the step of another one after a view change.
   int64_t updates_at_once(node_id node) const {
-    auto is_server = plan_.nodes[static_cast<size_t>(node)].role
-                     == node_role::parameter_server;
-    return is_server ? server_updates_ : 1;
+    auto role = plan_.nodes[static_cast<size_t>(node)].role;
+    if (role == node_role::parameter_server)
+      return server_updates_;
+    if (role == node_role::peer || result_.views == 0)
+      return 1;
+    auto workers = plan_.nodes.size() - plan_.environment->servers.size();
+    auto furthest = std::ranges::max(std::span{steps_}.first(workers));
+    return furthest + 1 - steps_[static_cast<size_t>(node)];
   }
 
   void report_violation(const std::string& text) {

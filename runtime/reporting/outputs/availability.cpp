@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <cstdlib>
 
 namespace caps {
 
@@ -27,9 +28,11 @@ void availability::add_row(const metrics_row& x) {
 }
 
 void availability::add_metrics(const node_metrics& x) {
-  if (x.stamp.source >= nodes_)
-    return;
   for (const auto& y : x.values) {
+    if (y.name == "skipped_steps")
+      skipped_by_workers_[std::atoi(y.of.c_str())] = y.value;
+    if (x.stamp.source >= nodes_)
+      continue;
     if (y.name == "stall_seconds")
       longest_stall_ = std::max(longest_stall_, y.value);
     if (y.name == "state_transfer_seconds")
@@ -99,8 +102,14 @@ availability::costs availability::conclude() const {
     if (pace)
       could += (end.time - joined) / *pace;
   }
-  if (!has_servers_)
-    result.missed_updates = std::llround(missed);
+  if (has_servers_) {
+    missed = 0;
+    for (const auto& [worker, steps] : skipped_by_workers_) {
+      made -= steps;
+      missed += absent_.contains(worker) ? 0 : steps;
+    }
+  }
+  result.missed_updates = std::llround(missed);
   if (could > 0)
     result.goodput = std::clamp(made / could, 0., 1.);
   return result;

@@ -16,8 +16,8 @@ class availability final : public run_observer {
 public:
   struct costs {
     int64_t views = 0;
-    /// Updates skipped while nodes were offline. Always 0 with parameter
-    /// servers, because workers resume at their own step count.
+    /// Updates skipped while nodes were offline. With parameter servers, the
+    /// steps that the server told returning workers to skip.
     int64_t missed_updates = 0;
     /// Completed updates as a fraction of those possible in the same time at
     /// the median step time. Unset if the run is too short for an estimate.
@@ -64,6 +64,8 @@ private:
   std::map<node_id, line> last_;
   std::vector<row_span> intervals_;
   std::vector<view_row> views_;
+  /// The server's `skipped_steps` metric, by worker.
+  std::map<node_id, double> skipped_by_workers_;
   double longest_stall_ = 0;
   std::optional<double> longest_transfer_;
 };

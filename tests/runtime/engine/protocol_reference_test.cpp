@@ -75,8 +75,9 @@ TEST_CASE("runs with a node restart follow their golden trajectories",
       REQUIRE(relative_error(ours[k][i], expected) <= 1e-9);
       ++checked;
     }
-  // Node 2 is absent for six updates; a server reports once per epoch.
-  CHECK(checked == (served ? 24 : 3 * 24 - 6));
+  // Node 2 is absent for six updates; a server reports once per epoch. An
+  // asynchronous worker skips four steps, which shortens its server's run.
+  CHECK(checked == (name == "async_sgd" ? 23 : served ? 24 : 3 * 24 - 6));
 }
 
 TEST_CASE("servers follow their golden trajectories", "[protocol_reference]") {
