@@ -365,8 +365,16 @@ TEST_CASE_METHOD(system_fixture,
 
 namespace {
 
+struct route_config : message_config {
+  route_config() {
+    add_message_type<peer_started>("caps::peer_started");
+    add_message_type<peer_evicted>("caps::peer_evicted");
+    add_message_type<route_step>("caps::route_step");
+  }
+};
+
 /// Two workers that are connected only to the head. Worker i hosts node i.
-struct relay_fixture : system_fixture {
+struct relay_fixture {
   static constexpr size_t head_index = 2;
 
   relay_fixture() {
@@ -414,6 +422,8 @@ struct relay_fixture : system_fixture {
     return result;
   }
 
+  route_config config;
+  caf::actor_system system{config};
   caf::scoped_actor receiver{system};
   std::atomic<int> route_messages{0};
   std::atomic<int> notes{0};
