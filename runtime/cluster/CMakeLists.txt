@@ -13,7 +13,6 @@ caps_sources(cluster GROUP connections
   transport/connection_quota.cpp
   transport/dial.cpp
   transport/handshake_message.cpp
-  transport/letterbox.cpp
   transport/listener.cpp
   transport/reconnector.cpp
   transport/server_handshake.cpp
