@@ -138,7 +138,7 @@ def test_push_sum_conserves_mass(tmp_path, partition, max_missed):
         "communication.timeout=1s",
         f"communication.max_missed={max_missed}",
         "membership.failure_timeout=4s",
-        "training.epochs=12",
+        "training.epochs=20",
     ]
     outcome = cluster.run(tmp_path, settings, [partition])
     expected = mean_weights(cluster.simulate(tmp_path, settings))
