@@ -15,6 +15,7 @@ caps_sources(recording GROUP store
   format/schema.cpp
   format/stored_snapshot.cpp
   store/insert_statement.cpp
+  store/latest_snapshot.cpp
   store/prefix_copy.cpp
   store/recorder.cpp
   store/recording_budget.cpp

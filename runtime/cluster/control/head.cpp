@@ -161,7 +161,7 @@ head_actors spawn_actors(caf::actor_system& system, const run_plan& plan,
                              plane.make_proxy(to_hub, to_host, i),
                              all.where.nodes_of(i)});
   own.identity = identity_of(plan);
-  own.snapshot_bytes_max = static_cast<size_t>(plan.content.recording_budget);
+  own.snapshot_bytes_max = snapshot_share_bytes_max(plan);
   own.coordinator = result.coordinator;
   own.membership = coordination.membership;
   own.observer = services.observer;

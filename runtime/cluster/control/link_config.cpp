@@ -107,9 +107,9 @@ std::vector<wire_limits> limits_of(const run_plan& plan, const placement& where,
         && std::ranges::find(devices, *node.device) == devices.end())
       devices.push_back(*node.device);
   const auto& e = *plan.environment;
-  auto drop_superseded
-    = e.servers.empty() && e.communication.mode == communication_mode::overlap
-      && e.protocol->tolerates_drops() && plan.membership == nullptr;
+  auto drop_superseded = e.servers.empty()
+                         && e.communication.mode == communication_mode::overlap
+                         && e.protocol->tolerates_drops();
   std::vector<wire_limits> result;
   for (auto edges : edges_of(plan, where, process)) {
     result.push_back(limits_for(largest_payload(plan), edges, drop_superseded));
@@ -117,6 +117,16 @@ std::vector<wire_limits> limits_of(const run_plan& plan, const placement& where,
     result.back().nodes = e.nodes;
   }
   return result;
+}
+
+size_t snapshot_share_bytes_max(const run_plan& plan) {
+  // Optimizer and protocol state and queued messages, per node and per edge.
+  constexpr size_t vectors_max = 16;
+  size_t holders = 0;
+  for (const auto& x : plan.nodes)
+    holders += 1 + x.out_neighbors.size();
+  return std::max(static_cast<size_t>(plan.content.recording_budget),
+                  vectors_max * holders * largest_payload(plan));
 }
 
 run_identity identity_of(const run_plan& plan) {

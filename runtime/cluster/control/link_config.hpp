@@ -19,6 +19,10 @@ bool can_restart_processes(const run_plan& plan);
 std::vector<wire_limits> limits_of(const run_plan& plan, const placement& where,
                                    size_t process);
 
+/// Returns the size in bytes beyond which the head discards a process's share
+/// of a run snapshot.
+size_t snapshot_share_bytes_max(const run_plan& plan);
+
 /// Returns the version and the model, data and plugin digests that must match
 /// in all processes.
 run_identity identity_of(const run_plan& plan);

@@ -13,6 +13,7 @@
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/os/version.hpp"
+#include "runtime/recording/store/latest_snapshot.hpp"
 #include "runtime/recording/store/recorder.hpp"
 #include "runtime/recording/store/recording_metadata.hpp"
 #include "runtime/recording/store/recording_shard.hpp"
@@ -95,6 +96,8 @@ std::string header(const run_plan& plan, const run_settings& settings,
   auto where = settings.processes > 1
                  ? count(settings.processes, "process", "processes")
                  : count(settings.threads, "thread", "threads");
+  if (settings.processes > 1)
+    where += plan.membership ? ", elastic membership" : ", fixed membership";
   return fmt::format("{}: {}, {}, {} ({} parameters) on {}, {} clock, {}\n"
                      "results in {}\n",
                      x.name, roles, x.protocol.name(), x.model_name(),
@@ -245,6 +248,8 @@ recorder* record(run_plan& plan, const run_settings& settings,
     keep.part = shard_descriptor(settings.parts.run, settings.processes,
                                  settings.processes, {});
   }
+  if (keep.original != nullptr)
+    carry_over_latest_snapshot(*keep.original, *settings.from, keep.file);
   auto facts = recording_metadata_of(plan);
   if (!options.changes.empty())
     facts.meta["changes"] = to_json(options.changes);

@@ -2,6 +2,7 @@
 
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/recording/merge/merge.hpp"
+#include "runtime/recording/store/latest_snapshot.hpp"
 
 #include <fmt/format.h>
 
@@ -15,7 +16,7 @@ std::vector<std::string> shard_file_names(const recording_shard_paths& parts,
   std::vector<std::string> result;
   for (size_t i = 0; i <= processes; ++i) {
     auto name = parts.file(i).filename().string();
-    for (auto ending : {"", "-journal", "-shm", "-wal"})
+    for (auto ending : {"", "-journal", "-shm", "-wal", latest_snapshot_suffix})
       result.push_back(name + ending);
     for (auto ending : write_ahead_log_suffixes)
       result.push_back(name + ending);

@@ -85,6 +85,8 @@ struct recording_table {
 ///   are 0, except that the step of "run" counts the snapshots skipped for
 ///   `recording.budget`. In a multi-process run, the head's shard holds them,
 ///   with the snapshot number as epoch and one "process" row per worker.
+/// - Beyond the budget, one "reference" row (JSON, otherwise like "run") stands
+///   for all kinds but "observed"; see store/latest_snapshot.hpp.
 /// - The encoding suffix "/zstd" marks compression (delta_codec.hpp), and
 ///   "/zstd/<id>" a delta against that earlier snapshot.
 ///

@@ -7,6 +7,7 @@
 #include "runtime/recording/merge/async_io.hpp"
 #include "runtime/recording/merge/shard_stream.hpp"
 #include "runtime/recording/merge/sharded_snapshot.hpp"
+#include "runtime/recording/store/latest_snapshot.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
 
 #include <fmt/format.h>
@@ -41,7 +42,10 @@ public:
     }
     if (shards_.back().part->is_head()) {
       head_ = &shards_.back();
-      states_ = find_sharded_snapshots(head_->part->file);
+      auto latest = read_latest_snapshot(head_->part->file);
+      if (latest && latest->number == 0) // from before the run resumed
+        latest_snapshot_ = std::exchange(latest, std::nullopt);
+      states_ = find_sharded_snapshots(head_->part->file, std::move(latest));
     }
   }
 
@@ -61,6 +65,11 @@ public:
       end["ended"] = *ended;
     writer_.finish(end);
     return std::move(report_);
+  }
+
+  /// After `run`: the content of the merged recording's snapshot file.
+  const std::optional<run_snapshot>& latest_snapshot() const noexcept {
+    return latest_snapshot_;
   }
 
 private:
@@ -333,7 +342,12 @@ private:
         continue;
       }
       before = x.number;
-      write_run_snapshot(writer_, state, report_.snapshots_left_out);
+      if (x.latest) {
+        add_snapshot_reference(writer_, state, report_.snapshots_left_out);
+        latest_snapshot_ = std::move(state);
+      } else {
+        write_run_snapshot(writer_, state, report_.snapshots_left_out);
+      }
       writer_.commit();
     }
   }
@@ -449,6 +463,7 @@ private:
   /// Null if the head's shard is missing.
   shard_stream* head_ = nullptr;
   std::vector<sharded_snapshot> states_;
+  std::optional<run_snapshot> latest_snapshot_;
   int64_t last_state_position_ = 0;
   int64_t lost_causes_ = 0;
   /// Wall time of the last event from before the run resumed.
@@ -480,7 +495,10 @@ merge_report merge_recordings(const std::vector<std::filesystem::path>& parts,
   std::error_code unknown;
   merge_report result;
   try {
-    result = merger{parts, temporary_path}.run();
+    merger merge{parts, temporary_path};
+    result = merge.run();
+    if (const auto& latest = merge.latest_snapshot())
+      save_latest_snapshot(to, *latest);
     for (auto ending : {"-wal", "-shm"})
       std::filesystem::remove(to.string() + ending, unknown);
     std::filesystem::rename(temporary_path, to);

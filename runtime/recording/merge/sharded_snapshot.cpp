@@ -161,9 +161,35 @@ private:
   tensor_file merged_;
 };
 
+/// Reads a run snapshot as the head stored it, with all observations since
+/// snapshot number `after`.
+run_snapshot read_shares(const sharded_snapshot& x, recording_file& head,
+                         int64_t after) {
+  auto result = x.latest.value_or(run_snapshot{});
+  query rows{head, "SELECT id FROM snapshot WHERE (kind = 'observed' AND epoch "
+                   "> ? AND epoch <= ?) OR (kind IN ('run', 'process', 'node') "
+                   "AND epoch = ?) ORDER BY id"};
+  rows.bind(after).bind(x.number).bind(x.number);
+  while (rows.next()) {
+    auto row = read_snapshot(head, rows.integer(0).value_or(0));
+    if (row.kind == run_state_kind::observed)
+      result.observed.push_back(std::move(row.bytes));
+    else if (row.kind == run_state_kind::run)
+      result.run = std::move(row.bytes);
+    else if (row.kind == run_state_kind::process)
+      result.processes.push_back({static_cast<size_t>(row.node), row.sequence,
+                                  row.step, std::move(row.bytes)});
+    else
+      result.nodes.push_back(std::move(row.bytes));
+  }
+  return result;
+}
+
 } // namespace
 
-std::vector<sharded_snapshot> find_sharded_snapshots(recording_file& head) {
+std::vector<sharded_snapshot>
+find_sharded_snapshots(recording_file& head,
+                       std::optional<run_snapshot> latest) {
   std::vector<sharded_snapshot> result;
   sharded_snapshot next;
   query rows{head, "SELECT kind, epoch, node, sequence, step FROM snapshot "
@@ -179,44 +205,44 @@ std::vector<sharded_snapshot> find_sharded_snapshots(recording_file& head) {
     else if (column(2) + 1 == std::ssize(head.nodes())) // the final row
       result.push_back(next);
   }
+  if (latest) {
+    next = {latest->number, latest->elapsed, {}};
+    for (const auto& x : latest->processes)
+      next.cuts[x.process] = {x.position, x.time};
+    next.latest = std::move(latest);
+    result.push_back(std::move(next));
+  }
   return result;
 }
 
 run_snapshot assemble_snapshot(const sharded_snapshot& x, recording_file& head,
                                const std::map<size_t, shard_mapping>& counts,
                                int64_t now, int64_t after) {
+  auto shares = read_shares(x, head, after);
   run_snapshot result;
   result.position = x.position;
+  result.observed = std::move(shares.observed);
   run_state_merger run{now};
+  run.add(from_safetensors(shares.run, "the run snapshot"), {});
   std::map<int64_t, const shard_mapping*> count_by_node;
-  query rows{head, "SELECT id FROM snapshot WHERE (kind = 'observed' AND epoch "
-                   "> ? AND epoch <= ?) OR (kind IN ('run', 'process', 'node') "
-                   "AND epoch = ?) ORDER BY id"};
-  rows.bind(after).bind(x.number).bind(x.number);
-  while (rows.next()) {
-    auto row = read_snapshot(head, rows.integer(0).value_or(0));
-    if (row.kind == run_state_kind::observed) {
-      result.observed.push_back(std::move(row.bytes));
-    } else if (row.kind == run_state_kind::run) {
-      run.add(from_safetensors(row.bytes, "the run snapshot"), {});
-    } else if (row.kind == run_state_kind::process) {
-      const auto& count = counts.at(static_cast<size_t>(row.node));
-      auto file = from_safetensors(row.bytes, "the run snapshot");
-      for (auto id : take_hosted_nodes(file))
-        count_by_node[id] = &count;
-      run.add(std::move(file), count);
-    } else if (row.bytes == absent_node_state) {
-      result.nodes.push_back(std::move(row.bytes));
-    } else if (auto i = count_by_node.find(row.node);
-               i != count_by_node.end()) {
-      result.nodes.push_back(remap_node_state(
-        row.bytes, static_cast<node_id>(row.node), *i->second));
-    } else {
-      throw data_error(fmt::format("{}: corrupt: no process hosts node {}",
-                                   head.path().string(), row.node));
-    }
+  for (const auto& process : shares.processes) {
+    const auto& count = counts.at(process.process);
+    auto file = from_safetensors(process.run, "the run snapshot");
+    for (auto id : take_hosted_nodes(file))
+      count_by_node[id] = &count;
+    run.add(std::move(file), count);
   }
   result.run = std::move(run).result();
+  result.nodes = std::move(shares.nodes);
+  for (node_id id = 0; auto& state : result.nodes) {
+    if (auto i = count_by_node.find(id); state != absent_node_state) {
+      if (i == count_by_node.end())
+        throw data_error(fmt::format("{}: corrupt: no process hosts node {}",
+                                     head.path().string(), id));
+      state = remap_node_state(state, id, *i->second);
+    }
+    ++id;
+  }
   return result;
 }
 

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <vector>
 
 namespace caps {
@@ -25,10 +26,15 @@ struct sharded_snapshot {
   std::map<size_t, cut> cuts;
   /// The position in the merged recording; 0 until known.
   int64_t position = 0;
+  /// The states, if they are in the shard's snapshot file instead of its rows.
+  std::optional<run_snapshot> latest{};
 };
 
-/// Returns the complete run snapshots in the head's shard, oldest first.
-std::vector<sharded_snapshot> find_sharded_snapshots(recording_file& head);
+/// Returns the complete run snapshots that the head has taken, oldest first.
+/// @param latest the content of the shard's snapshot file, if it is among them
+std::vector<sharded_snapshot>
+find_sharded_snapshots(recording_file& head,
+                       std::optional<run_snapshot> latest);
 
 /// Maps the event numbers and times of a shard to those of the merged
 /// recording.

@@ -2,6 +2,7 @@
 
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/stored_snapshot.hpp"
+#include "runtime/recording/store/latest_snapshot.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
 #include "runtime/recording/store/verify.hpp"
 
@@ -73,14 +74,16 @@ copied_prefix copy_recording_prefix(recording_file& original, int64_t last,
     copy.add(recording_writer::snapshot_row{x.sequence, node, x.step,
                                             x.position, x.kind, x.content,
                                             bytes_of(x.bytes)});
-    if (x.content == run_state_encoding) {
-      result.state_bytes += x.bytes.size();
+    auto is_reference = x.kind == run_state_kind::reference;
+    if (is_reference || x.content == run_state_encoding) {
+      auto size = is_reference ? referenced_bytes(x.bytes) : x.bytes.size();
+      result.state_bytes += size;
       if (newest_state != x.sequence)
         result.last_state_bytes = 0;
-      if (x.kind == run_state_kind::run)
+      if (is_reference || x.kind == run_state_kind::run)
         result.snapshots_left_out = x.step;
       newest_state = x.sequence;
-      result.last_state_bytes += x.bytes.size();
+      result.last_state_bytes += size;
     } else {
       result.last_steps[node] = x.step;
     }

@@ -6,6 +6,7 @@
 #include "runtime/engine/run.hpp"
 #include "runtime/os/monotonic_clock_id.hpp"
 #include "runtime/recording/format/query.hpp"
+#include "runtime/recording/store/latest_snapshot.hpp"
 #include "runtime/recording/store/prefix_copy.hpp"
 #include "runtime/recording/store/recording_shard.hpp"
 #include "runtime/recording/store/rows.hpp"
@@ -19,6 +20,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <cstdio>
 #include <utility>
 
 namespace caps {
@@ -53,6 +55,29 @@ int64_t nanoseconds(double seconds) {
   return std::llround(seconds * 1e9);
 }
 
+/// Throws `error` if writing `bytes` next to `file` would use up the reserve.
+void require_free_bytes(const std::filesystem::path& file, size_t bytes) {
+  std::error_code unknown;
+  auto space = std::filesystem::space(
+    file.parent_path().empty() ? "." : file.parent_path(), unknown);
+  if (!unknown && space.available < recorder::disk_reserve_bytes + bytes)
+    throw error(
+      fmt::format("cannot write {}: the disk is nearly full ({} KiB are left)",
+                  file.string(), space.available / 1024));
+}
+
+/// Replaces the snapshot file of a recording, which continues if that fails.
+void try_to_save(const std::filesystem::path& file, const run_snapshot& x) {
+  try {
+    require_free_bytes(file, x.size_bytes());
+    save_latest_snapshot(file, x);
+  } catch (const error& e) {
+    std::fputs(
+      fmt::format("warning: skipped a run snapshot: {}\n", e.what()).c_str(),
+      stderr);
+  }
+}
+
 } // namespace
 
 recorder::recorder(recorder_options options, recording_metadata facts)
@@ -62,7 +87,6 @@ recorder::recorder(recorder_options options, recording_metadata facts)
               ? 0
               : options_.snapshot_steps),
     cadence_(count_snapshot_nodes(facts, options_.nodes),
-             static_cast<size_t>(options_.budget),
              options_.snapshots.is_required) {
   facts.meta["level"] = to_text(options_.level);
   if (!options_.part.empty()) {
@@ -103,6 +127,7 @@ void recorder::copy_prefix(bool on_real_clock) {
   first_time_ = virtual_start.count();
   last_time_ = copied.last.time;
   cadence_.resume_from(copied);
+  budget_.admit_run_snapshots(copied.state_bytes);
   for (auto [node, step] : copied.last_steps)
     budget_.mark_snapshot_stored(node, step);
   budget_.set_skipped_snapshots(copied.snapshots_left_out);
@@ -319,16 +344,8 @@ void recorder::finish(const run_end& end) {
 }
 
 void recorder::require_space(size_t bytes) const {
-  std::error_code unknown;
-  auto space = std::filesystem::space(
-    options_.file.parent_path().empty() ? "." : options_.file.parent_path(),
-    unknown);
   // A transaction is written twice: to SQLite's WAL, then to the database.
-  auto needed = disk_reserve_bytes + 2 * std::min(bytes, transaction_bytes_max);
-  if (!unknown && space.available < needed)
-    throw error(fmt::format("cannot write {}: the disk is nearly full ({} KiB "
-                            "are left)",
-                            options_.file.string(), space.available / 1024));
+  require_free_bytes(options_.file, 2 * std::min(bytes, transaction_bytes_max));
 }
 
 void recorder::commit() {
@@ -340,13 +357,22 @@ void recorder::commit() {
 }
 
 void recorder::write(row_list<item> batch) {
-  batch.consume_all([this](item& x) {
+  // Of the run snapshots beyond the budget, only the last is worth saving.
+  std::optional<run_snapshot> latest;
+  batch.consume_all([&](item& x) {
     if (writer_->uncommitted_bytes() > transaction_bytes_max) {
       commit();
       require_space(transaction_bytes_max);
     }
     write(x);
+    if (auto state = std::get_if<run_snapshot>(&x);
+        state != nullptr && !budget_.admit_run_snapshots(0))
+      latest = std::move(*state);
   });
+  if (!latest)
+    return;
+  commit();
+  try_to_save(options_.file, *latest);
 }
 
 void recorder::write(item& x) {
@@ -357,8 +383,14 @@ void recorder::write(item& x) {
   else if (auto note = std::get_if<note_row>(&x))
     writer_->add(*note);
   else
-    write_run_snapshot(*writer_, std::get<run_snapshot>(x),
-                       budget_.skipped_snapshots());
+    write(std::get<run_snapshot>(x));
+}
+
+void recorder::write(const run_snapshot& x) {
+  if (budget_.admit_run_snapshots(x.size_bytes()))
+    write_run_snapshot(*writer_, x, budget_.skipped_snapshots());
+  else
+    add_snapshot_reference(*writer_, x, budget_.skipped_snapshots());
 }
 
 void recorder::write_in_order(full_event& x) {

@@ -165,6 +165,7 @@ private:
   void write(item& x);
   void write_in_order(full_event& x);
   void write(const full_event& x);
+  void write(const run_snapshot& x);
   void write(const event_row& row, const model_snapshot& x);
   void give_up(const std::string& why);
   void close(const run_end* end);

@@ -54,7 +54,6 @@ void run_snapshot_policy::count_run_snapshot(size_t bytes) {
 bool run_snapshot_policy::is_due() const noexcept {
   auto bytes = state_bytes_ + next_state_bytes_;
   return snapshot_nodes_ > 0 && new_node_snapshots_ >= snapshot_nodes_
-         && bytes <= bytes_max_
          && (is_required_
              || bytes <= base_allowance_bytes
                            + message_bytes_ / message_bytes_per_state_byte);

@@ -9,7 +9,7 @@
 
 namespace caps {
 
-/// Thins out node snapshots to keep a recording within a size budget. Events
+/// Limits the snapshots in a recording to keep it within a size budget. Events
 /// and other rows are never dropped.
 ///
 /// Whenever a quarter of the remaining budget has been used, the number of
@@ -32,6 +32,13 @@ public:
   bool admit_snapshot(node_id node, int64_t step, int64_t round,
                       snapshot_reason reason, size_t bytes);
 
+  /// Counts run snapshots of total size `bytes`. Returns whether all so far fit
+  /// into a quarter of the budget.
+  bool admit_run_snapshots(size_t bytes) {
+    run_snapshot_bytes_ += bytes;
+    return run_snapshot_bytes_ <= bytes_ / 4;
+  }
+
   /// Registers that a snapshot of `node` was stored at `step`.
   void mark_snapshot_stored(node_id node, int64_t step) { last_[node] = step; }
 
@@ -51,6 +58,7 @@ private:
   /// Step of each node's last stored snapshot.
   std::map<node_id, int64_t> last_;
   int64_t skipped_snapshots_ = 0;
+  size_t run_snapshot_bytes_ = 0;
 };
 
 /// Decides when the recorder takes a run snapshot: after each round of node
@@ -64,13 +72,9 @@ public:
   static constexpr size_t message_bytes_per_state_byte = 20;
 
   /// @param snapshot_nodes number of nodes whose parameters are snapshotted
-  /// @param budget the file size budget in bytes; run snapshots use at most a
-  ///   quarter
   /// @param is_required lifts the bound on the write time
-  run_snapshot_policy(int64_t snapshot_nodes, size_t budget,
-                      bool is_required = false)
-    : snapshot_nodes_(snapshot_nodes), bytes_max_(budget / 4),
-      is_required_(is_required) {}
+  run_snapshot_policy(int64_t snapshot_nodes, bool is_required)
+    : snapshot_nodes_(snapshot_nodes), is_required_(is_required) {}
 
   /// Restores the counters from a copied recording prefix.
   void resume_from(const copied_prefix& x);
@@ -87,7 +91,6 @@ public:
 
 private:
   int64_t snapshot_nodes_;
-  size_t bytes_max_;
   bool is_required_;
   /// Number of node snapshots since the last run snapshot.
   int64_t new_node_snapshots_ = 0;

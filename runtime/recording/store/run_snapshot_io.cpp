@@ -2,8 +2,47 @@
 
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/stored_snapshot.hpp"
+#include "runtime/recording/store/latest_snapshot.hpp"
 
 namespace caps {
+
+namespace {
+
+/// Reads the snapshot whose id is the first column of `row`.
+std::string bytes_of_row(recording_file& file, query& row) {
+  return read_snapshot(file, row.integer(0).value_or(0)).bytes;
+}
+
+std::optional<int64_t> last_stored_position(recording_file& file, int64_t event,
+                                            int64_t after) {
+  // A recording may end within a run snapshot, so look for its final row, which
+  // belongs to the last node.
+  query newest{file, "SELECT sequence FROM snapshot WHERE kind = ? AND node = "
+                     "? AND sequence < ? AND sequence > ? AND id <= ? ORDER BY "
+                     "sequence DESC LIMIT 1"};
+  newest.bind(run_state_kind::node)
+    .bind(static_cast<int64_t>(file.nodes().size()) - 1)
+    .bind(event)
+    .bind(after)
+    .bind(file.readable().snapshots);
+  return newest.next() ? newest.integer(0) : std::nullopt;
+}
+
+run_snapshot read_stored_states(recording_file& file, int64_t position) {
+  run_snapshot result;
+  result.position = position;
+  query parts{file, "SELECT id, kind FROM snapshot WHERE sequence = ? AND "
+                    "kind IN ('run', 'node') ORDER BY id"};
+  parts.bind(position);
+  while (parts.next())
+    if (parts.text(1) == run_state_kind::run)
+      result.run = bytes_of_row(file, parts);
+    else
+      result.nodes.push_back(bytes_of_row(file, parts));
+  return result;
+}
+
+} // namespace
 
 void write_run_snapshot(recording_writer& to, const run_snapshot& x,
                         int64_t left_out) {
@@ -28,36 +67,17 @@ std::optional<run_snapshot> run_snapshot_before(recording_file& file,
                                                 int64_t event, int64_t after) {
   if (file.meta("state_format") != run_state_format)
     return std::nullopt;
-  // A recording may end within a run snapshot, so look for its final row, which
-  // belongs to the last node.
-  query newest{file, "SELECT sequence FROM snapshot WHERE kind = ? AND node = "
-                     "? AND sequence < ? AND sequence > ? AND id <= ? ORDER BY "
-                     "sequence DESC LIMIT 1"};
-  newest.bind(run_state_kind::node)
-    .bind(static_cast<int64_t>(file.nodes().size()) - 1)
-    .bind(event)
-    .bind(after)
-    .bind(file.readable().snapshots);
-  if (!newest.next())
+  auto stored = last_stored_position(file, event, after);
+  auto result = read_latest_snapshot(file, event, stored.value_or(after));
+  if (!result && stored)
+    result = read_stored_states(file, *stored);
+  if (!result)
     return std::nullopt;
-  run_snapshot result;
-  result.position = newest.integer(0).value_or(0);
-  auto bytes = [&](query& row) {
-    return read_snapshot(file, row.integer(0).value_or(0)).bytes;
-  };
-  query parts{file, "SELECT id, kind FROM snapshot WHERE sequence = ? AND "
-                    "kind IN ('run', 'node') ORDER BY id"};
-  parts.bind(result.position);
-  while (parts.next())
-    if (parts.text(1) == run_state_kind::run)
-      result.run = bytes(parts);
-    else
-      result.nodes.push_back(bytes(parts));
   query observed{file, "SELECT id FROM snapshot WHERE kind = ? AND "
                        "sequence <= ? ORDER BY id"};
-  observed.bind(run_state_kind::observed).bind(result.position);
+  observed.bind(run_state_kind::observed).bind(result->position);
   while (observed.next())
-    result.observed.push_back(bytes(observed));
+    result->observed.push_back(bytes_of_row(file, observed));
   return result;
 }
 

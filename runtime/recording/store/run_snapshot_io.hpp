@@ -24,6 +24,9 @@ inline constexpr const char* node = "node";
 /// A `run_snapshot::process_state`, in the head's shard only. The columns
 /// `node`, `sequence` and `step` hold its process, position and time.
 inline constexpr const char* process = "process";
+/// Stands for all rows but `observed` if the snapshot exceeded the budget; see
+/// latest_snapshot.hpp.
+inline constexpr const char* reference = "reference";
 
 } // namespace run_state_kind
 
@@ -34,8 +37,8 @@ inline constexpr std::string_view run_state_encoding = "safetensors";
 void write_run_snapshot(recording_writer& to, const run_snapshot& x,
                         int64_t left_out);
 
-/// Reads the last run snapshot strictly between events `after` and `event`.
-/// Returns `nullopt` if there is none.
+/// Reads the last run snapshot strictly between events `after` and `event`,
+/// from the recording or its snapshot file. Returns `nullopt` if there is none.
 std::optional<run_snapshot>
 run_snapshot_before(recording_file& file, int64_t event, int64_t after = 0);
 

@@ -1,0 +1,50 @@
+#pragma once
+
+#include "actors/observation/run_snapshot.hpp"
+#include "runtime/recording/format/recording_file.hpp"
+#include "runtime/recording/store/recording_writer.hpp"
+
+#include <cstdint>
+#include <filesystem>
+#include <optional>
+#include <string>
+
+// A recording is append-only, so run snapshots that exceed its budget go to a
+// file next to it, where each one replaces the previous. The file holds a
+// digest followed by the serialized states. The recording keeps each snapshot's
+// observations and a reference row with the digest and the size of each state.
+
+namespace caps {
+
+/// Appended to the name of a recording: "run.caps-snapshot".
+inline constexpr auto latest_snapshot_suffix = "-snapshot";
+
+/// Adds the observations of `x` and its reference row to a recording. Commit
+/// them before `save_latest_snapshot`, so that the file is never ahead.
+/// @param left_out number of node snapshots skipped so far
+void add_snapshot_reference(recording_writer& to, const run_snapshot& x,
+                            int64_t left_out);
+
+/// Atomically replaces the snapshot file of `recording`.
+/// @throws error if writing fails; the previous file remains
+void save_latest_snapshot(const std::filesystem::path& recording,
+                          const run_snapshot& x);
+
+/// Gives `recording`, which continues `original` from `x`, its own copy of the
+/// snapshot file. Does nothing if `x` is stored in `original` itself.
+/// @throws error if writing fails
+void carry_over_latest_snapshot(recording_file& original, const run_snapshot& x,
+                                const std::filesystem::path& recording);
+
+/// Reads the snapshot file of a recording, without `run_snapshot::observed`.
+/// Returns `nullopt` unless the recording refers to it strictly between events
+/// `after` and `event`. Ignores a corrupt file with a warning.
+std::optional<run_snapshot> read_latest_snapshot(recording_file& file,
+                                                 int64_t event = INT64_MAX,
+                                                 int64_t after = -1);
+
+/// Returns the size in bytes of the states that a reference row describes.
+/// @throws data_error if the row is malformed
+size_t referenced_bytes(const std::string& row);
+
+} // namespace caps
