@@ -2,6 +2,7 @@
 
 #include "actors/links/delay_injector.hpp"
 #include "actors/node/actor_object.hpp"
+#include "models/io/state_archive.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <caf/event_based_actor.hpp>
@@ -127,21 +128,21 @@ void outbox::visit_state(state_visitor& visitor) {
 }
 
 void outbox::visit_links(state_visitor& visitor) {
-  for (auto& x : links_) {
-    visitor.enter(fmt::format("to {}", x.to));
-    // A link that has become ideal keeps its injector.
-    auto injected = static_cast<bool>(x.injector);
-    visit_value(visitor, "injected", injected);
-    if (injected && !x.injector)
-      x.injector = make_injector(x.to, {});
-    if (injected) {
-      auto& traffic = traffic_of(x.injector);
-      if (!traffic) // the injector has not started yet
-        traffic = traffic_to(x.to, {});
-      visit_nested(visitor, "traffic", *traffic);
-    }
-    visitor.leave();
-  }
+  // Snapshots of real-clock runs lack the links.
+  for (auto& x : links_)
+    visit_added(visitor, fmt::format("to {}", x.to), [&] {
+      // A link that has become ideal keeps its injector.
+      auto injected = static_cast<bool>(x.injector);
+      visit_value(visitor, "injected", injected);
+      if (injected && !x.injector)
+        x.injector = make_injector(x.to, {});
+      if (injected) {
+        auto& traffic = traffic_of(x.injector);
+        if (!traffic) // the injector has not started yet
+          traffic = traffic_to(x.to, {});
+        visit_nested(visitor, "traffic", *traffic);
+      }
+    });
 }
 
 link_traffic outbox::traffic_to(node_id to, const link_model& model) const {

@@ -8,8 +8,6 @@
 
 #include <caf/actor_clock.hpp>
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <type_traits>
 #include <utility>
@@ -364,21 +362,9 @@ run_snapshot distributed_snapshot::assemble_snapshot(partial_snapshot x) {
   visit_due(run, system_, due);
   // Link state is not saved, so links resample their delays.
   std::vector<int64_t> hosted_nodes;
-  run.enter("links");
-  for (const auto& own : plan_.nodes) {
-    if (!is_local_node(own.id))
-      continue;
-    hosted_nodes.push_back(own.id);
-    run.enter(fmt::format("of {}", own.id));
-    for (auto to : own.out_neighbors) {
-      run.enter(fmt::format("to {}", to));
-      bool injected = false;
-      visit_value(run, "injected", injected);
-      run.leave();
-    }
-    run.leave();
-  }
-  run.leave();
+  for (const auto& own : plan_.nodes)
+    if (is_local_node(own.id))
+      hosted_nodes.push_back(own.id);
   if (submit_ && !hosted_nodes.empty())
     run.integers("hosted_nodes", hosted_nodes);
   auto contents = run.contents();

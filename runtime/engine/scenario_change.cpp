@@ -81,6 +81,18 @@ void check_devices(const scenario& original, const scenario& changed) {
       throw input_error("node.device: cannot change during a run");
 }
 
+/// Throws `input_error` for faults that must be known from the start of a run.
+void check_changed_faults(const scenario& original, const scenario& changed) {
+  if (changed.is_elastic() && !original.is_elastic())
+    throw input_error("fault: a run with fixed membership can only gain "
+                      "crashes of single nodes; record it with "
+                      "membership.elastic = true");
+  for (const auto& x : changed.faults)
+    if (x.kind == "join" || !x.rate.empty())
+      throw input_error("fault: a join or a rate cannot be set during a run; "
+                        "list faults with fixed times");
+}
+
 } // namespace
 
 std::string to_json(const std::vector<scenario_change>& changes) {
@@ -108,6 +120,9 @@ change_schedule::change_schedule(const std::string& scenario_text,
                                  const components& known) {
   auto original = parse_recorded_scenario(scenario_text, "scenario", {}, known);
   std::vector<std::string> settings;
+  if (original.content.is_elastic()) // also without the faults that imply it
+    settings.emplace_back("membership.elastic=true");
+  std::shared_ptr<const membership_rules> rules;
   for (const auto& x : changes) {
     check(x.settings);
     settings.insert(settings.end(), x.settings.begin(), x.settings.end());
@@ -117,15 +132,15 @@ change_schedule::change_schedule(const std::string& scenario_text,
       throw input_error("optimizer.name: cannot change during a run; only the "
                         "optimizer's options can");
     check_devices(original.content, plan.content);
-    if (plan.membership != nullptr
-        && std::ranges::any_of(settings, [](const std::string& y) {
-             return changes_table(y, "fault");
-           }))
-      throw input_error(
-        "fault: cannot change during a run with elastic membership");
+    if (std::ranges::any_of(x.settings, [](const std::string& y) {
+          return changes_table(y, "fault");
+        })) {
+      check_changed_faults(original.content, plan.content);
+      rules = plan.membership;
+    }
     auto protocol = changed_protocol(original.content, plan, settings);
     changes_[x.after] = {plan.environment->optimizer, plan.environment->rates,
-                         std::move(protocol), changed_nodes(plan)};
+                         std::move(protocol), changed_nodes(plan), rules};
     warnings_ = std::move(plan.warnings);
   }
   std::erase_if(warnings_,
@@ -138,6 +153,14 @@ void change_schedule::up_to(int64_t sequence,
   auto next = changes_.upper_bound(sequence);
   if (next != changes_.begin())
     after(std::prev(next)->first, environment);
+}
+
+std::shared_ptr<const membership_rules>
+change_schedule::rules_in(const node_environment& environment) const {
+  for (const auto& [sequence, x] : changes_)
+    if (x.nodes == environment.changed)
+      return x.rules;
+  return nullptr;
 }
 
 void change_schedule::after(int64_t sequence,

@@ -12,6 +12,8 @@
 
 namespace caps {
 
+struct membership_rules;
+
 /// Scenario overrides that take effect after a given event.
 struct scenario_change {
   /// One-based sequence number of the event.
@@ -45,6 +47,11 @@ public:
   /// Applies all changes up to event `sequence`, for a resumed run.
   void up_to(int64_t sequence, node_environment& environment) const;
 
+  /// Returns the membership rules of the last change applied to `environment`
+  /// that replaced the faults of an elastic run; null if there is none.
+  std::shared_ptr<const membership_rules>
+  rules_in(const node_environment& environment) const;
+
   /// Warnings about settings that have no effect once all changes are applied.
   const std::vector<std::string>& warnings() const noexcept {
     return warnings_;
@@ -57,6 +64,8 @@ private:
     /// Null if the protocol is unchanged.
     std::shared_ptr<const protocol_factory> protocol;
     std::shared_ptr<const std::vector<node_config>> nodes;
+    /// Null if no change so far has replaced the faults of an elastic run.
+    std::shared_ptr<const membership_rules> rules;
   };
 
   std::map<int64_t, ready_change> changes_;

@@ -9,8 +9,11 @@
 #include "models/tensor/state_values.hpp"
 #include "runtime/engine/event_sequencer.hpp"
 
+#include <caf/send.hpp>
+
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <type_traits>
 #include <utility>
 
@@ -84,6 +87,29 @@ std::optional<run_snapshot> sim_snapshotter::keep(observation_log& observed) {
 void sim_snapshotter::begin(run_observer& observer) {
   coordinator_of(actors_).started = clock_.now().time_since_epoch();
   observer.notify(run_started{});
+  if (actors_.membership)
+    membership_of(actors_).start(actors_.coordinator, {});
+  virtual_scheduler::of(system_)->run_ready();
+}
+
+void sim_snapshotter::readmit_absent_nodes() {
+  if (!actors_.membership)
+    return;
+  process_rejoined all;
+  for (const auto& [id, x] : membership_of(actors_).unreachable)
+    all.nodes.push_back(id);
+  caf::anon_send(actors_.membership, std::move(all));
+}
+
+void sim_snapshotter::change_faults(
+  const std::shared_ptr<const membership_rules>& rules) {
+  if (rules == nullptr || rules == membership_of(actors_).config.rules)
+    return;
+  auto& state = membership_of(actors_);
+  state.config.rules = rules;
+  state.faults.emplace(rules->faults, state.config.seed);
+  state.injected_faults = 0;
+  state.arm();
 }
 
 std::optional<std::vector<due_delivery>> sim_snapshotter::deliveries() const {
@@ -164,9 +190,17 @@ void sim_snapshotter::resume_from(const run_snapshot& state,
   auto reader = reader_of_run(state);
   visit(reader, due);
   reader.finish();
-  if (actors_.membership)
-    membership_of(actors_).attach(actors_.coordinator,
-                                  coordinator_of(actors_).started);
+  if (actors_.membership) {
+    auto& members = membership_of(actors_);
+    members.attach(actors_.coordinator, coordinator_of(actors_).started);
+    // A snapshot of a real-clock run lacks the pending tick.
+    if (std::ranges::count(due, due_delivery::kind::membership_tick,
+                           &due_delivery::what)
+        == 0) {
+      members.armed.reset();
+      members.arm();
+    }
+  }
   for (auto& x : due)
     if (sequencer == nullptr || !sequencer->take_over(x))
       deliver(std::move(x));

@@ -46,6 +46,13 @@ public:
   /// Marks the start of a run whose nodes are started by the caller.
   void begin(run_observer& observer);
 
+  /// Lets the nodes rejoin whose process was down at the restored snapshot.
+  void readmit_absent_nodes();
+
+  /// Replaces the faults that have not been injected yet, unless `rules` is
+  /// null or already in effect. Call it when no actor is ready.
+  void change_faults(const std::shared_ptr<const membership_rules>& rules);
+
 private:
   node& at(size_t i) const;
   std::optional<std::vector<due_delivery>> deliveries() const;

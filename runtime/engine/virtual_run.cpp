@@ -44,6 +44,11 @@ std::string describe_deadlock(const cluster& actors,
                           : join(lines, "; "));
 }
 
+/// Returns the membership rules if a change has replaced the faults so far.
+std::shared_ptr<const membership_rules> changed_rules(const run_plan& plan) {
+  return plan.changes ? plan.changes->rules_in(*plan.environment) : nullptr;
+}
+
 /// Applies all configuration changes up to the resume point to the plan.
 void adopt_changes(run_plan& plan, int64_t position) {
   auto& environment = *plan.environment;
@@ -51,6 +56,8 @@ void adopt_changes(run_plan& plan, int64_t position) {
     plan.changes->up_to(position, environment);
   if (!environment.changed)
     return;
+  if (auto rules = changed_rules(plan))
+    plan.membership = std::move(rules);
   for (auto& own : plan.nodes) {
     const auto& now = environment.changed->at(static_cast<size_t>(own.id));
     own.compute = now.compute;
@@ -148,6 +155,7 @@ virtual_end run_virtual(run_plan& plan, const run_settings& settings,
     while (!should_stop_run(settings)
            && sequencer->dispatch_next(actors.get(), time))
       scheduler.run_ready();
+    states.readmit_absent_nodes();
   }
   for (int iteration = 0; !watch.end(); ++iteration) {
     if (iteration % events_per_stop_check == 0 && !stopping
@@ -160,6 +168,7 @@ virtual_end run_virtual(run_plan& plan, const run_settings& settings,
       ++events;
       continue;
     }
+    states.change_faults(changed_rules(plan));
     if (takes_snapshots && sink->wants_run_snapshot())
       takes_snapshots = take_run_snapshot(states, log, *sink);
     if (!time.deliver_next())

@@ -5,6 +5,7 @@
 #include "runtime/os/scratch_directory.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
+#include "runtime/recording/replay/fork.hpp"
 #include "runtime/recording/replay/kernel_selection.hpp"
 #include "runtime/recording/replay/race.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
@@ -115,13 +116,14 @@ exit_code analyze_races(const race_options& options, const components& known) {
   if (options.at > file.last())
     throw input_error(fmt::format("--at {}: {} has events 1 to {}", options.at,
                                   file.path().string(), file.last()));
-  if (plan.membership != nullptr)
-    throw input_error(
-      fmt::format("{}: cannot analyze races in a run with membership.elastic, "
-                  "because its nodes do not expose their state",
-                  file.path().string()));
   race_window window{static_cast<node_id>(options.node),
                      options.at > 0 ? options.at : file.last(), options.window};
+  if (plan.membership != nullptr)
+    if (auto change = first_membership_change(file, 0, window.until))
+      throw input_error(
+        fmt::format("{}: cannot analyze races after the membership change at "
+                    "event {}; choose an earlier event with --at",
+                    file.path().string(), *change));
   setup.begin("re-executing the run");
   std::vector<analyzed_race> all;
   for (auto& x : find_races(file, plan, window, settings))

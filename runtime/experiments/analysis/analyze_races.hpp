@@ -24,7 +24,8 @@ struct race_options : common_options {
 
 /// Prints the pairs of events that a node could have received in the opposite
 /// order, and the effect of reordering them.
-/// @throws input_error for an unknown node or event, or elastic membership
+/// @throws input_error for an unknown node or event, or an event after a
+///   membership change
 exit_code analyze_races(const race_options& options, const components& known);
 
 } // namespace caps

@@ -9,7 +9,6 @@
 #include "runtime/recording/replay/kernel_selection.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/run_extension.hpp"
-#include "runtime/recording/store/run_snapshot_io.hpp"
 #include "runtime/recording/store/verify.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 
@@ -17,7 +16,7 @@
 
 #include <cstdio>
 #include <filesystem>
-#include <optional>
+#include <string>
 
 namespace caps {
 
@@ -56,10 +55,10 @@ exit_code fork_run(const fork_options& options, const components& known) {
   auto plan
     = plan_of(file, known, consent_of(options, options.recording), &setup);
   setup.begin("preparing the fork");
-  check_fork(file, plan, options.at);
+  auto [at, from] = find_fork_point(file, plan, options.at, options.from_start);
   auto changes = options.settings;
   if (auto length = take_length_settings(changes); !length.empty())
-    if (auto last = extend_run(file, plan, length, known); options.at > last)
+    if (auto last = extend_run(file, plan, length, known); at > last)
       throw input_error(fmt::format(
         "--at {}: training.steps cannot change in the run's final rounds, "
         "which begin at event {}; choose an earlier event, or use 'resume'",
@@ -70,7 +69,7 @@ exit_code fork_run(const fork_options& options, const components& known) {
                   : options.out;
   reports.force = options.force;
   reports.origin = fmt::format("from {}, forked after event {}",
-                               options.recording.string(), options.at);
+                               options.recording.string(), at);
   if (plan.content.clock == "real") {
     auto times = fork_trace_directory(reports.out, options.force);
     plan = make_calibrated_plan(std::move(plan), file, times, known,
@@ -81,21 +80,25 @@ exit_code fork_run(const fork_options& options, const components& known) {
   }
   if (differs)
     plan.warnings.push_back(*differs);
-  reports.changes = prepare_fork(file, plan, options.at, changes, known);
+  auto warn = [&](const std::string& text) {
+    plan.warnings.push_back(text);
+    if (!options.quiet)
+      std::fputs(fmt::format("warning: {}\n", text).c_str(), stderr);
+  };
+  if (at < options.at)
+    warn(fmt::format("--at {}: forking after event {} instead, because the "
+                     "membership changes next; to keep that change, choose an "
+                     "event after the following run snapshot",
+                     options.at, at));
+  reports.changes = prepare_fork(file, plan, at, changes, known);
   if (plan.changes)
-    for (const auto& x : plan.changes->warnings()) {
-      plan.warnings.push_back(x);
-      if (!options.quiet)
-        std::fputs(fmt::format("warning: {}\n", x).c_str(), stderr);
-    }
-  std::optional<run_snapshot> from;
-  if (!options.from_start)
-    from = run_snapshot_before(file, options.at);
+    for (const auto& x : plan.changes->warnings())
+      warn(x);
   if (from) {
     reports.original = &file;
     settings.from = &*from;
   }
-  auto spec = fork_spec(file, options.at, settings.from);
+  auto spec = fork_spec(file, plan, at, settings.from);
   reports.prefix_length = spec.order_until;
   reports.quiet = options.quiet;
   reports.json = options.json;

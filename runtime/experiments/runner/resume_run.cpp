@@ -13,6 +13,7 @@
 #include "runtime/recording/replay/kernel_selection.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/run_extension.hpp"
+#include "runtime/recording/store/latest_snapshot.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
 #include "runtime/recording/store/verify.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"
@@ -93,7 +94,8 @@ fs::path results_of(const fs::path& given, bool quiet) {
                   folder.string(), "files.txt",
                   (has_shards ? shards.front() : file).filename().string()));
   if (has_shards) {
-    add_to_manifest(folder, recording_name);
+    for (std::string suffix : {"", latest_snapshot_suffix})
+      add_to_manifest(folder, recording_name + suffix);
     merge_shards_in(folder, file, quiet);
   }
   return folder;
@@ -215,13 +217,15 @@ exit_code resume_run(const resume_options& options, const components& known) {
   execution training{plan, settings, options.processes, std::move(hosts)};
   settings.parts = plan_recording_shards(plan, settings.processes, reports.out);
   std::optional<run_snapshot> from;
+  // A finished simulation repeats at least its last event, which ends the run.
+  auto repeats_last = !on_real_clock && end && is_final(end->code);
   if (!options.from_start)
-    from = run_snapshot_before(file, on_real_clock ? last + 1 : last);
+    from = run_snapshot_before(file, repeats_last ? last : last + 1);
   if (from) {
     reports.original = &file;
     settings.from = &*from;
   }
-  auto spec = fork_spec(file, last, settings.from);
+  auto spec = fork_spec(file, plan, last, settings.from);
   if (!on_real_clock)
     reports.prefix_length = spec.order_until;
   auto resume_point = describe_resume_point(file, settings.from, last);

@@ -4,6 +4,7 @@
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/replay_prefix.hpp"
+#include "runtime/recording/store/run_snapshot_io.hpp"
 #include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
@@ -12,12 +13,15 @@
 
 namespace caps {
 
-replay_spec fork_spec(recording_file& file, int64_t after,
+replay_spec fork_spec(recording_file& file, const run_plan& plan, int64_t after,
                       const run_snapshot* from) {
   auto prefix = replay_prefix_length(file);
+  auto on_real_clock = file.meta("clock") == "real";
+  // The membership actor follows only the events that the clock orders.
+  if (!on_real_clock && plan.membership != nullptr && after > prefix)
+    return {.compare_until = after, .order_until = prefix};
   auto needs_recorded_order
-    = file.meta("clock") == "real"
-      || prefix > (from != nullptr ? from->position : 0);
+    = on_real_clock || prefix > (from != nullptr ? from->position : 0);
   return {.compare_until = after,
           .order_until = needs_recorded_order ? after : prefix,
           .keep_undelivered = true};
@@ -47,16 +51,13 @@ std::optional<int64_t> last_gap(recording_file& file) {
   return rows.next() ? rows.integer(0) : std::nullopt;
 }
 
-void check_fork(recording_file& file, const run_plan& plan, int64_t after) {
+void check_fork(recording_file& file, int64_t after) {
   auto path = file.path().string();
   if (after < 1 || after > file.last())
     throw input_error(
       fmt::format("--at {}: {} has events 1 to {}", after, path, file.last()));
   if (file.meta("clock") != "real")
     return;
-  if (plan.membership != nullptr)
-    throw input_error(fmt::format(
-      "{}: cannot fork a real-clock run that uses membership.elastic", path));
   if (auto gap = last_gap(file); gap >= after)
     throw input_error(
       fmt::format("--at {}: {} lacks the events of a shard up to event {}; "
@@ -66,6 +67,41 @@ void check_fork(recording_file& file, const run_plan& plan, int64_t after) {
     throw input_error(fmt::format(
       "--at {}: the run in {} was stopped at event {}; choose an earlier event",
       after, path, last + 1));
+}
+
+std::optional<int64_t> first_membership_change(recording_file& file,
+                                               int64_t after, int64_t until) {
+  // A gradient without a loss was rejected, and a start after a run snapshot
+  // belongs to a restarted process.
+  query first{file,
+              "SELECT sequence FROM event WHERE sequence > ? AND sequence <= ? "
+              "AND (kind IN ('proposal', 'view', 'down', 'crash') OR (kind = "
+              "'gradient_ready' AND loss IS NULL) OR (kind = 'start' AND ? > "
+              "0)) ORDER BY sequence LIMIT 1"};
+  first.bind(after).bind(until).bind(after);
+  return first.next() ? first.integer(0) : std::nullopt;
+}
+
+fork_point find_fork_point(recording_file& file, const run_plan& plan,
+                           int64_t at, bool from_start) {
+  check_fork(file, at);
+  for (auto after = at;;) {
+    auto from = from_start ? std::nullopt : run_snapshot_before(file, after);
+    auto begin = from ? from->position : 0;
+    if (auto gap = last_gap(file); gap > begin)
+      throw input_error(fmt::format(
+        "--at {}: {} lacks the events of a shard up to event {}; choose an "
+        "event after a later run snapshot, without --from-start",
+        at, file.path().string(), *gap));
+    auto end
+      = fork_spec(file, plan, after, from ? &*from : nullptr).order_until;
+    auto change = plan.membership != nullptr
+                    ? first_membership_change(file, begin, end)
+                    : std::nullopt;
+    if (!change)
+      return {after, std::move(from)};
+    after = *change - 1;
+  }
 }
 
 std::vector<scenario_change>

@@ -13,7 +13,7 @@ namespace caps {
 /// then continues on its own. The recording orders the shared events if the
 /// virtual clock cannot reproduce them.
 /// @param from the run snapshot to resume from; null for the start
-replay_spec fork_spec(recording_file& file, int64_t after,
+replay_spec fork_spec(recording_file& file, const run_plan& plan, int64_t after,
                       const run_snapshot* from);
 
 /// Returns the last event before the first stop request, i.e. the end of the
@@ -28,9 +28,30 @@ int64_t last_before_failure(recording_file& file,
 /// Returns the last event that stands for the events of a missing shard.
 std::optional<int64_t> last_gap(recording_file& file);
 
-/// Checks that a recording of `plan` can be forked after event `after`.
+/// Checks that a recording can be forked after event `after`.
 /// @throws input_error if the event does not exist or is not a valid fork point
-void check_fork(recording_file& file, const run_plan& plan, int64_t after);
+void check_fork(recording_file& file, int64_t after);
+
+/// Returns the first event after `after`, up to `until`, that belongs to a
+/// change of membership. Recordings hold only the events of nodes, so the
+/// membership actor cannot follow a replay past this event.
+std::optional<int64_t> first_membership_change(recording_file& file,
+                                               int64_t after, int64_t until);
+
+/// Where a fork leaves its recording.
+struct fork_point {
+  /// The last shared event.
+  int64_t after = 0;
+  /// The run snapshot to re-execute from; `nullopt` for the start.
+  std::optional<run_snapshot> from;
+};
+
+/// Returns the last fork point up to event `at`. It is earlier than `at` only
+/// if the membership of a real-clock run changed since the last run snapshot.
+/// @param from_start whether to ignore run snapshots
+/// @throws input_error as `check_fork`, or if events before `at` are missing
+fork_point find_fork_point(recording_file& file, const run_plan& plan,
+                           int64_t at, bool from_start);
 
 /// Schedules `settings` to take effect after event `after`. Returns all changes
 /// of the new run, including those inherited from the recording.

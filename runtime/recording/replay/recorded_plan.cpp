@@ -165,9 +165,7 @@ membership_payloads read_membership_payloads(recording_file& file) {
 
 } // namespace
 
-bool is_lossy(const run_plan& plan) {
-  if (plan.membership != nullptr)
-    return true; // messages to absent nodes are dropped
+bool has_lossy_links(const run_plan& plan) {
   for (const auto& node : plan.nodes)
     for (const auto& [to, link] : node.links)
       if (link.drop > 0 || link.duplicate > 0)
@@ -177,7 +175,8 @@ bool is_lossy(const run_plan& plan) {
 
 rerun_inputs load_rerun_inputs(recording_file& file, const run_plan& plan) {
   rerun_inputs result;
-  if (is_lossy(plan) || plan.changes)
+  // Under elastic membership, messages to absent nodes are dropped.
+  if (has_lossy_links(plan) || plan.membership != nullptr || plan.changes)
     result.counts = counts_of(file);
   if (plan.membership != nullptr)
     result.messages = read_membership_payloads(file);

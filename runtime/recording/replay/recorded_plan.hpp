@@ -51,8 +51,8 @@ run_plan plan_without_events_of(recording_file& file, const components& known,
                                 const plugin_consent& may_load = {},
                                 setup_phase* setup = nullptr);
 
-/// Whether the plan can drop or duplicate messages.
-bool is_lossy(const run_plan& plan);
+/// Whether a link can drop or duplicate messages.
+bool has_lossy_links(const run_plan& plan);
 
 /// Loads the data that a `rerun` needs in addition to the events.
 rerun_inputs load_rerun_inputs(recording_file& file, const run_plan& plan);

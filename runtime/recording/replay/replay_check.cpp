@@ -121,12 +121,14 @@ std::unique_ptr<rerun> resumed(recording_file& file, const run_plan& plan,
 }
 
 /// Returns the run snapshot at the last gap that a missing shard has left in
-/// the recording, if events follow it.
+/// the recording, if events follow it, or else the one that has replaced it.
 std::optional<run_snapshot> snapshot_at_last_gap(recording_file& file) {
   auto gap = last_gap(file);
   if (!gap || *gap >= file.last())
     return std::nullopt;
-  return run_snapshot_before(file, *gap + 1, *gap - 1);
+  auto result = run_snapshot_before(file, *gap + 1, *gap - 1);
+  return result ? std::move(result)
+                : run_snapshot_before(file, file.last() + 1, *gap);
 }
 
 replay_report check_in_recorded_order(recording_file& file,
@@ -173,6 +175,15 @@ bool was_interrupted(recording_file& file) {
   return rows.next() && rows.integer(0).value_or(0) > 0;
 }
 
+/// Whether the simulator can reproduce the run from its first event.
+bool is_simulation(recording_file& file, const run_plan& plan) {
+  // Only the nodes can follow the real-clock prefix of a fork.
+  auto has_real_membership
+    = plan.membership != nullptr && replay_prefix_length(file) > 0;
+  return plan.content.clock == "virtual" && !has_real_membership
+         && !was_interrupted(file) && !last_gap(file);
+}
+
 } // namespace
 
 std::string replay_report::text() const {
@@ -203,7 +214,7 @@ std::string replay_report::text() const {
 
 replay_report check_replay(recording_file& file, run_plan& plan,
                            const run_settings& settings) {
-  if (plan.content.clock == "virtual" && !was_interrupted(file))
+  if (is_simulation(file, plan))
     return check_by_simulation(file, plan, settings);
   return check_in_recorded_order(file, plan, settings, std::nullopt);
 }

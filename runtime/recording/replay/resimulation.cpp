@@ -70,7 +70,7 @@ run_end resimulation::execute(run_observer& observer, event_sink* recorder) {
 
 rerun_inputs resimulation::prefix_inputs() const {
   auto inputs = load_rerun_inputs(file_, plan_);
-  if (spec_.keep_undelivered && !is_lossy(plan_))
+  if (spec_.keep_undelivered && !has_lossy_links(plan_))
     inputs.counts.reset();
   return inputs;
 }

@@ -122,7 +122,7 @@ recorded_run fork(const recorded_run& original,
   auto known = built_in_components();
   recording_file source{original.file};
   auto plan = plan_of(source, known);
-  check_fork(source, plan, after);
+  check_fork(source, after);
   plan.content.clock = "virtual";
   auto changes = prepare_fork(source, plan, after, settings, known);
   std::map<std::string, std::string> more;
@@ -136,7 +136,8 @@ recorded_run fork(const recorded_run& original,
     run_settings own;
     own.threads = 2;
     own.from = state ? &*state : nullptr;
-    resimulation replay{source, plan, own, fork_spec(source, after, own.from)};
+    resimulation replay{source, plan, own,
+                        fork_spec(source, plan, after, own.from)};
     return replay.run(all);
   };
   auto result = record_as(file, plan, more, &source, from, run);

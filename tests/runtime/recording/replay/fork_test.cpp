@@ -290,10 +290,8 @@ TEST_CASE("a fork rejects keys that cannot change mid-run", "[fork]") {
   CHECK_THAT(problem(0, "link.drop=1"), contains("has events 1 to"));
   CHECK_THAT(problem(run.outcome.events + 1, "link.drop=1"),
              contains("has events 1 to"));
-  auto real = record(folder / "real.caps",
-                     {"clock.kind=real", "membership.elastic=true"}, 1);
-  CHECK_THROWS_WITH(fork(real, folder / "no.caps", 10, {}),
-                    contains("that uses membership.elastic"));
+  CHECK_THAT(problem(10, "fault=[{kind='leave', node=1, at='0s'}]"),
+             contains("a run with fixed membership"));
 }
 
 TEST_CASE("diff reports the first divergent event and the learning curves",
