@@ -1,6 +1,8 @@
 #include "runtime/cluster/transport/wire_link.hpp"
 
 #include "messages/error_code.hpp"
+#include "messages/membership.hpp"
+#include "messages/traced_message.hpp"
 #include "models/base/errors.hpp"
 #include "runtime/cluster/transport/fd_passing.hpp"
 
@@ -25,6 +27,15 @@ namespace {
 namespace asio = boost::asio;
 
 using descriptor = asio::posix::stream_descriptor;
+
+/// Whether a joining node waits for this message, or the one that it wraps.
+bool holds_state_transfer(const caf::message& x) {
+  if (x.match_elements<traced_message>())
+    return holds_state_transfer(x.get_as<traced_message>(0).content);
+  if (x.match_elements<sent_in_view>())
+    return holds_state_transfer(x.get_as<sent_in_view>(0).content);
+  return x.match_elements<state_transfer>();
+}
 
 /// Maximum number of buffers per write, and the size beyond which no more
 /// messages are batched.
@@ -138,6 +149,8 @@ void wire_link::send(node_id from, node_id to, const caf::message& content) {
     emptied_.wait(lock, [&] { return has_room(frame.bytes()); });
   if (!closed_)
     push(from, to, std::move(frame));
+  if (limits_.drop_superseded && !queue_.empty())
+    queue_.back().is_essential = holds_state_transfer(content);
 }
 
 void wire_link::send_probe(const wire_probe& x, int64_t now) {
@@ -168,7 +181,7 @@ bool wire_link::has_room(size_t bytes) const {
 void wire_link::make_room(node_id from, node_id to, size_t bytes) {
   while (!has_room(bytes)) {
     auto i = std::ranges::find_if(queue_, [&](const queued_frame& x) {
-      return x.from == from && x.to == to && !x.begun;
+      return x.from == from && x.to == to && !x.begun && !x.is_essential;
     });
     if (i == queue_.end())
       return;

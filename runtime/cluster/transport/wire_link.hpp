@@ -103,6 +103,8 @@ private:
     /// Whether transmission has started, after which the frame cannot be
     /// superseded.
     bool begun = false;
+    /// Whether later messages cannot make up for this one.
+    bool is_essential = false;
   };
 
   // -- sending (guarded by mutex_) --------------------------------------------

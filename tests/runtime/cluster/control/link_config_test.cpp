@@ -17,6 +17,7 @@ TEST_CASE("queued messages are superseded only if nodes never wait",
     return limits_of(plan, where, 0).at(1).drop_superseded;
   };
   CHECK(may("communication.mode=overlap"));
+  CHECK(may("communication.mode='overlap'\nmembership.elastic=true"));
   for (auto settings : {"protocol.name=dsgd", "protocol.name=async_sgd",
                         "protocol.name=ad_psgd", "protocol.name=pdmm_sgd"})
     CHECK_FALSE(may(settings));

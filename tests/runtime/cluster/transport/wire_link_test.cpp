@@ -160,6 +160,27 @@ TEST_CASE_METHOD(system_fixture, "memory stays bounded if the receiver stalls",
   CHECK(a.replaced == std::vector{std::pair<node_id, node_id>{0, 1}});
 }
 
+TEST_CASE_METHOD(system_fixture, "a state transfer is never superseded",
+                 "[wire_link]") {
+  auto sockets = socket_pair();
+  auto limits = limits_with(2);
+  limits.drop_superseded = true;
+  link_end a{system, over(sockets[0]), limits};
+  link_end b{system, over(sockets[1]), limits, false};
+  auto flood = [&] {
+    for (int64_t i = 0; i < 30; ++i)
+      a.send(caf::make_message(parameters_of(i, large)));
+  };
+  flood();
+  state_transfer state;
+  state.weights = parameters_of(0, large).weights;
+  std::weak_ptr<const payload_storage> queued = state.weights.storage();
+  a.send(
+    caf::make_message(sent_in_view{{}, caf::make_message(std::move(state))}));
+  flood();
+  CHECK_FALSE(queued.expired());
+}
+
 TEST_CASE_METHOD(system_fixture, "a lossless link blocks the sender",
                  "[wire_link]") {
   constexpr int64_t steps = 60;
