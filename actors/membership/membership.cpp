@@ -275,7 +275,8 @@ void membership_state::handle_rejected_update(const update_rejected& x) {
   // Servers can restore a worker even if it is their only one.
   auto others
     = count_training_nodes() - (status == member_status::member ? 1 : 0);
-  auto needs_others = config.servers.empty() || (x.permanent && !any_offline());
+  auto needs_others = config.servers.empty() || config.rules->min_nodes > 1
+                      || (x.permanent && !any_offline());
   if (needs_others && others < config.rules->min_nodes) {
     fail(no_node, x.text, error_code::diverged);
     return;

@@ -1,5 +1,7 @@
 #include "runtime/engine/membership_plan.hpp"
 
+#include "runtime/os/heartbeat.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -141,6 +143,29 @@ void reject_static_weights(const scenario& x, const source_map& places) {
     });
 }
 
+void reject_elastic_keys(const source_map& places) {
+  for (const auto& key : places.changed_in("membership"))
+    throw input_error(fmt::format("{}: {}: it requires elastic membership "
+                                  "(membership.elastic); remove this key",
+                                  places.where(key), key));
+}
+
+/// Returns why the scenario cannot be assumed to support elastic membership;
+/// empty if it can.
+std::string obstacle_to_elasticity(const scenario& x) {
+  if (x.mixing == "fastest")
+    return "topology.mixing is \"fastest\"";
+  if (std::ranges::any_of(x.link_overrides,
+                          [](const auto& edge) { return edge.weight >= 0; }))
+    return "edge.weight is set";
+  // A protocol tells whether it supports views only when it enters one.
+  if (built_in_protocols().find(x.protocol.name()) == nullptr)
+    return fmt::format("protocol '{}' is not built in (set it to true if the "
+                       "protocol implements neighbors_changed)",
+                       x.protocol.name());
+  return {};
+}
+
 /// Removes the edges of nodes that join later.
 void exclude_late_joiners(const membership_rules& rules,
                           std::vector<node_config>& nodes) {
@@ -195,10 +220,27 @@ make_resharding_data(const run_plan& plan) {
 
 } // namespace
 
+void default_to_elastic_membership(loaded_scenario& loaded) {
+  auto& [x, places] = loaded;
+  if (x.is_elastic() || places.knows("membership.elastic"))
+    return;
+  if (auto why = obstacle_to_elasticity(x); !why.empty()) {
+    places.warn(fmt::format("membership.elastic: defaults to false, so a lost "
+                            "process cannot rejoin, because {}",
+                            why));
+    return;
+  }
+  x.elastic = true;
+  // The adaptive timeout would evict processes that fixed membership waits for.
+  if (!places.knows("membership.failure_timeout"))
+    x.failure_timeout = to_text(std::chrono::nanoseconds{heartbeat::limit});
+}
+
 void plan_membership(run_plan& plan, const source_map& places) {
   const auto& x = plan.content;
   auto faults = fault_reader{plan, places}.read();
   if (!x.is_elastic()) {
+    reject_elastic_keys(places);
     set_crashes(faults, plan.nodes);
     return;
   }

@@ -4,6 +4,11 @@
 
 namespace caps {
 
+/// Makes the membership of a multi-process run elastic, unless the scenario
+/// decides it. Keeps it fixed, with a warning, if the protocol or a setting may
+/// not support that.
+void default_to_elastic_membership(loaded_scenario& loaded);
+
 /// Adds faults and membership to the plan. With static membership, sets the
 /// crash times. Otherwise, builds the membership rules and the edges of the
 /// initial view.

@@ -259,11 +259,13 @@ void scenario::visit(scenario_visitor& visitor) {
         "elastic", elastic,
         "enable elastic membership: nodes agree on membership views, stop "
         "waiting for departed nodes, recompute mixing weights, and can rejoin; "
-        "enabled automatically if a fault requires it");
+        "enabled automatically if a fault requires it, and by default with "
+        "--processes or on hosts");
       v.text("failure_timeout", failure_timeout,
              "failure detection timeout for unresponsive nodes; crashes are "
              "detected immediately; \"adaptive\": 1 s on the virtual clock, "
-             "and 1.5 s to 10 s between processes, based on heartbeats");
+             "and 1.5 s to 10 s between processes, based on heartbeats; the "
+             "default is 10 s if membership is elastic only by default");
       v.boolean("heal", heals,
                 "add edges if the live nodes become disconnected; requires "
                 "communication.kind = \"every_step\"");
@@ -280,11 +282,6 @@ void scenario::visit(scenario_visitor& visitor) {
       v.integer("min_nodes", min_nodes, at_least(1),
                 "minimum number of live training nodes; with fewer, the run "
                 "fails with exit code 5");
-      if (!is_elastic())
-        for (auto key :
-             {"data", "failure_timeout", "heal", "min_nodes", "state_from"})
-          v.contradicts(key,
-                        "it requires elastic membership (membership.elastic)");
     });
   visitor.table(
     "evaluation", "Evaluation frequency and data.", [this](option_visitor& v) {
@@ -351,7 +348,8 @@ void scenario::visit(scenario_visitor& visitor) {
           v.contradicts(key, "it conflicts with snapshot_every_steps");
       v.integer("budget", recording_budget, at_least(0),
                 "target maximum file size in bytes; snapshots are thinned and "
-                "then stopped to meet it, but events are always recorded");
+                "then stopped to meet it, but events are always recorded, and "
+                "the latest run snapshot is kept in run.caps-snapshot");
     });
   visitor.table(
     "checkpoint", "Model checkpoints written during the run.",

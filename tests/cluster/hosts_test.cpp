@@ -264,7 +264,8 @@ TEST_CASE("a lost host fails the run and is named in the error", "[hosts]") {
   host_cluster hosts;
   hosts.add("b");
   hosts.add("c");
-  auto run = hosts.start({"--set", "training.epochs=50000"});
+  auto run = hosts.start(
+    {"--set", "training.epochs=50000", "--set", "membership.elastic=false"});
   REQUIRE(wait_for_start(hosts));
   kill(hosts.pid_of("b"), signal);
   auto got = run->wait(40s);
@@ -526,7 +527,10 @@ TEST_CASE("a run whose head was killed resumes on other hosts", "[hosts]") {
   host_cluster hosts;
   hosts.add("b");
   hosts.add("c");
-  settings.emplace_back("--head-only");
+  // Without a budget, only the latest run snapshot is kept.
+  std::string budget = GENERATE("1000000000", "0");
+  settings.insert(settings.end(),
+                  {"--head-only", "--set", "recording.budget=" + budget});
   auto run = hosts.start(settings);
   REQUIRE(wait_for_log(hosts / "out", "node 0 finished step 100,"));
   run->send_signal(SIGKILL);

@@ -38,8 +38,9 @@ process_result command(const host_cluster& hosts,
 
 /// Starts a run that continues until it is stopped.
 std::unique_ptr<process> endless(host_cluster& hosts) {
-  auto run = hosts.start(
-    {"--set", "training.epochs=1000000", "--set", "evaluation.every=1000"});
+  auto run = hosts.start({"--set", "training.epochs=1000000", "--set",
+                          "evaluation.every=1000", "--set",
+                          "membership.elastic=false"});
   REQUIRE(wait_for_log(hosts / "out", "all nodes start"));
   return run;
 }

@@ -59,7 +59,7 @@ foreach(node 0 1 2 3)
 endforeach()
 run(out ${caps_runtime} --scenario ring4.toml --out processes --processes 2
   --set training.epochs=1)
-expect("${out}" "2 processes")
+expect("${out}" "2 processes, fixed membership")
 
 run(out ${caps_runtime} test-protocol build/momentum_gossip.so
   --protocol momentum_gossip --out kit)

@@ -2,6 +2,7 @@
 
 #include "models/base/errors.hpp"
 #include "runtime/engine/key_checks.hpp"
+#include "runtime/engine/membership_plan.hpp"
 #include "runtime/recording/replay/kernel_selection.hpp"
 #include "runtime/scenario/deprecation_printer.hpp"
 
@@ -40,6 +41,7 @@ loaded_scenario load_run(const run_options& options, const components& known) {
     result.places.warn(fmt::format(
       "--threads: is raised to {}, one per process", options.processes));
   x.clock = "real";
+  default_to_elastic_membership(result);
   return result;
 }
 

@@ -47,6 +47,8 @@ FAULTS = """fault=[
   {kind="partition", link=[0, 1], at="340ms", duration="40ms"},
   {kind="leave", node=3, at="430ms"}]"""
 
+FIRST_SNAPSHOT = "SELECT min(sequence) FROM snapshot WHERE kind = 'run'"
+
 
 def protocol(name):
     return [f"protocol.name={name.split()[0]}", *PROTOCOLS[name]]
@@ -79,8 +81,9 @@ def wait_for(condition, run):
 def stored_snapshots(sandbox, processes):
     """Counts the run snapshots that the head has committed since it started."""
     shard = sandbox.path / "out" / f"part-{processes}.caps"
+    sql = "SELECT id FROM snapshot WHERE kind IN ('run', 'reference') AND epoch > 0"
     try:
-        return len(query(shard, "SELECT id FROM snapshot WHERE kind = 'run' AND epoch > 0"))
+        return len(query(shard, sql))
     except sqlite3.Error:
         return 0
 
@@ -133,9 +136,10 @@ def test_simulation_continues_exactly_from_snapshots_between_views(sandbox, name
             assert summary(sandbox, "fork")[key] == summary(sandbox)[key]
 
 
-@pytest.mark.parametrize("name", ["pdmm_sgd", "sync_sgd"])
-def test_killed_run_resumes_on_any_number_of_processes_with_the_same_bits(sandbox, name):
+@pytest.mark.parametrize(("name", "budget"), [("pdmm_sgd", 0), ("sync_sgd", 2**30)])
+def test_killed_run_resumes_on_any_number_of_processes_with_the_same_bits(sandbox, name, budget):
     settings = [*protocol(name), "training.epochs=60", "compute.delay=20ms"]
+    settings += ["membership.elastic=false", f"recording.budget={budget}"]
     sandbox.train("tiny", *settings, out="reference")
     with running(sandbox, *in_processes(settings)) as run:
         wait_for_snapshots(sandbox, run, 3)
@@ -172,6 +176,197 @@ def test_elastic_run_resumes_from_a_snapshot_after_view_changes(sandbox, name, p
     # A worker may repeat a few steps, which count toward its server's total.
     assert {node for node, step in rows if int(step) >= 380} >= set("01234")
     sandbox.command("replay", "out/run.caps", "--verify")
+
+
+def assert_verifies(sandbox, out):
+    assert "all as recorded" in sandbox.command("replay", f"{out}/run.caps", "--verify")
+
+
+def fork(sandbox, at, *settings, source="out", out="fork", code=0):
+    arguments = f"{source}/run.caps", f"--at={at}", f"--out={out}", "--force"
+    return sandbox.command("fork", *arguments, *(f"--set={x}" for x in settings), code=code)
+
+
+def equal_events(sandbox, one, other):
+    output = sandbox.command("diff", f"{one}/run.caps", f"{other}/run.caps", "--json")
+    return json.loads(output)["equal_events"]
+
+
+@pytest.mark.parametrize("name", ["dsgd", "gossip_sgd", "sync_sgd"])
+def test_killed_process_rejoins_by_default_and_the_run_can_be_forked(sandbox, name):
+    settings = [*protocol(name), "training.epochs=40", "compute.delay=20ms"]
+    with running(sandbox, *in_processes(settings)) as run:
+        wait_for_snapshots(sandbox, run, 3, count=1)
+        os.kill(workers_of(run)[1], signal.SIGKILL)
+        assert run.wait(120) == 0
+    views = summary(sandbox)["views"]
+    assert "killed by signal 9" in views[0]["cause"]
+    assert "rejoining" in views[-1]["cause"]
+    assert summary(sandbox)["status"] == "degraded"
+    assert summary(sandbox)["lost_nodes"] == []
+
+    recording = sandbox.path / "out" / "run.caps"
+    changes = query(recording, "SELECT sequence FROM event WHERE kind IN ('proposal', 'view')")
+    snapshots = query(recording, "SELECT sequence FROM snapshot WHERE kind = 'run'")
+    assert "instead" in fork(sandbox, changes[0])
+    assert summary(sandbox, "fork")["status"] == "ok"
+    at = min(x for x in snapshots if x > changes[-1]) + 5
+    assert "instead" not in fork(sandbox, at, 'fault=[{node=2, at="0s"}]')
+    assert equal_events(sandbox, "out", "fork") >= at
+    assert summary(sandbox, "fork")["views"][:-1] == views
+    assert summary(sandbox, "fork")["views"][-1]["cause"] == "node 2 crashed"
+    assert_verifies(sandbox, "fork")
+    fork(sandbox, at + 200, source="fork", out="again")
+    assert results(sandbox, "again")[0] == results(sandbox, "fork")[0]
+
+
+def test_fork_readmits_the_nodes_of_a_process_that_was_down(sandbox):
+    settings = ["training.epochs=80", "compute.delay=20ms", "recording.snapshot_every_steps=3"]
+    log = sandbox.path / "out" / "log.txt"
+    with running(sandbox, *in_processes(settings)) as run:
+        wait_for_snapshots(sandbox, run, 3, count=1)
+        *others, _ = workers_of(run)
+
+        def kill_until_snapshot():
+            for pid in set(workers_of(run)) - set(others):
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGKILL)
+            return "node 2 lost" in log.read_text() and stored_snapshots(sandbox, 3) > enough
+
+        enough = stored_snapshots(sandbox, 3) + 6
+        wait_for(kill_until_snapshot, run)
+    sandbox.command("merge", *sorted(sandbox.path.glob("out/part-*.caps")), "--out=out/run.caps")
+    absent = "SELECT sequence FROM snapshot WHERE kind = 'node' AND length(bytes) = 10"
+    fork(sandbox, query(sandbox.path / "out" / "run.caps", absent)[0] + 1)
+    assert summary(sandbox, "fork")["views"][-1]["cause"] == "node 2 rejoining"
+    assert {x["step"] for x in summary(sandbox, "fork")["nodes"]} == {400}
+    assert_verifies(sandbox, "fork")
+
+
+def test_fork_of_an_elastic_run_injects_the_remaining_faults(sandbox):
+    leave = 'fault=[{kind="leave", node=3, at="1s"}]'
+    sandbox.train("tiny", "clock.kind=real", "compute.delay=20ms", "training.epochs=20", leave)
+    (snapshot,) = query(sandbox.path / "out" / "run.caps", FIRST_SNAPSHOT)
+    for at in [20, snapshot + 5]:
+        fork(sandbox, at)
+        assert [x["cause"] for x in summary(sandbox, "fork")["views"]] == ["node 3 leaves"]
+        assert_verifies(sandbox, "fork")
+
+
+def test_fork_replaces_the_faults_of_an_elastic_simulation(sandbox):
+    restart = 'fault=[{kind="restart", node=1, at="300ms", duration="50ms"}]'
+    sandbox.train("tiny", restart, out="reference")
+    sandbox.train("tiny", 'fault=[{kind="leave", node=3, at="200ms"}]')
+    fork(sandbox, 100, restart)
+    assert results(sandbox, "fork") == results(sandbox, "reference")
+    assert_verifies(sandbox, "fork")
+    for at in query(
+        sandbox.path / "fork/run.caps", "SELECT sequence FROM snapshot WHERE kind = 'run'"
+    )[:-1]:
+        fork(sandbox, at + 1, source="fork", out="again")
+        assert results(sandbox, "again") == results(sandbox, "reference")
+    assert "a rate" in fork(sandbox, 100, 'fault=[{rate="1 per 1s"}]', code=2)
+
+
+@pytest.mark.parametrize("name", ["dsgd", "push_sum", "diloco", "sync_sgd"])
+def test_elastic_default_changes_no_bit(sandbox, name):
+    sandbox.train("tiny", *protocol(name), out="reference")
+    output = sandbox.train("tiny", *protocol(name), flags=["--processes=2"], threads=2)
+    assert "2 processes, elastic membership" in output
+    assert summary(sandbox)["status"] == "ok"
+    assert results(sandbox, "out")[0] == results(sandbox, "reference")[0]
+    sandbox.command("race", "out/run.caps", "--node=1", "--events=6", "--simulate=1")
+
+
+@pytest.mark.parametrize(
+    ("setting", "elastic", "timeout", "warning"),
+    [
+        ("seed=1", True, "10s", None),
+        ("membership.failure_timeout=adaptive", True, "adaptive", None),
+        ("membership.min_nodes=2", True, "10s", None),
+        ("membership.elastic=true", True, "adaptive", None),
+        ("membership.elastic=false", False, "adaptive", None),
+        ("topology.mixing=fastest", False, "adaptive", "topology.mixing"),
+        ("edge=[{from=0, to=1, weight=0.2}]", False, "adaptive", "edge.weight"),
+    ],
+)
+def test_membership_across_processes_is_resolved(sandbox, setting, elastic, timeout, warning):
+    output = sandbox.command("check", "tiny.toml", "--processes=2", f"--set={setting}", "--json")
+    plan = json.loads(output)
+    membership = plan["scenario"]["membership"]
+    assert (membership["elastic"], membership["failure_timeout"]) == (elastic, timeout)
+    assert [warning in x for x in plan["warnings"]] == ([True] if warning else [])
+
+
+def test_process_that_pauses_briefly_is_not_evicted_by_default(sandbox):
+    settings = ["training.epochs=20", "compute.delay=20ms"]
+    sandbox.train("tiny", *settings, out="reference")
+    with running(sandbox, *in_processes(settings)) as run:
+        wait_for_snapshots(sandbox, run, 3, count=4)
+        worker = workers_of(run)[1]
+        os.kill(worker, signal.SIGSTOP)
+        time.sleep(3)
+        os.kill(worker, signal.SIGCONT)
+        assert run.wait(120) == 0
+    assert summary(sandbox)["status"] == "ok"
+    assert results(sandbox, "out")[0] == results(sandbox, "reference")[0]
+
+
+@pytest.mark.parametrize(
+    "settings",
+    [
+        protocol("dsgd"),
+        protocol("gossip_sgd"),
+        protocol("async_sgd"),
+        protocol("sync_sgd"),
+        [*protocol("sync_sgd"), "protocol.min_workers=4"],
+    ],
+    ids=" ".join,
+)
+def test_run_in_processes_diverges(sandbox, settings):
+    sandbox.command(*in_processes([*settings, "optimizer.lr=1e30"]), code=4)
+    assert summary(sandbox)["status"] == "diverged"
+
+
+@pytest.mark.parametrize(
+    ("clock", "ending"),
+    [("virtual", signal.SIGKILL), ("virtual", signal.SIGINT), ("real", signal.SIGKILL)],
+)
+def test_run_beyond_its_budget_resumes_from_the_latest_snapshot(sandbox, clock, ending):
+    settings = ["training.epochs=600", "evaluation.every=20", "compute.delay=1ms"]
+    settings += ["checkpoint.every_steps=0", "recording.snapshot_every_steps=50"]
+    settings += ["recording.budget=400000"]
+    sandbox.train("tiny", *settings, out="reference")
+    recording = sandbox.path / "out" / "run.caps"
+    arguments = ["--scenario=tiny.toml", "--out=out", *(f"--set={x}" for x in settings)]
+
+    with running(sandbox, *arguments, f"--clock={clock}") as run:
+        wait_for((sandbox.path / "out" / "run.caps-snapshot").exists, run)
+        run.send_signal(ending)
+        assert run.wait(60) != 0
+    beyond = query(recording, "SELECT sequence FROM snapshot WHERE kind = 'reference'")
+    output = sandbox.command("resume", "out")
+    # A killed process may not have replaced the file after its last references.
+    latest = beyond if ending == signal.SIGKILL else beyond[-1:]
+    assert any(f"from the run snapshot after event {x} " in output for x in latest)
+    assert results(sandbox, "out")[0] == results(sandbox, "reference")[0]
+    assert len(sandbox.metrics()) == len(sandbox.metrics("reference"))
+    assert_verifies(sandbox, "out")
+
+
+def test_corrupt_latest_snapshot_is_ignored(sandbox):
+    sandbox.train("tiny", "recording.budget=400000")
+    recording = sandbox.path / "out" / "run.caps"
+    (last,) = query(recording, "SELECT max(sequence) FROM event")
+    (latest,) = query(recording, "SELECT max(sequence) FROM snapshot WHERE kind = 'reference'")
+    file = sandbox.path / "out" / "run.caps-snapshot"
+    intact = file.read_bytes()
+    for content in [intact, intact[:-1], intact[:-1] + bytes([intact[-1] ^ 1])]:
+        file.write_bytes(content)
+        assert ("corrupt" in fork(sandbox, last)) == (content != intact)
+        log = (sandbox.path / "fork" / "log.txt").read_text()
+        assert (f"snapshot after event {latest}" in log) == (content == intact)
+        assert results(sandbox, "fork") == results(sandbox, "out")
 
 
 def test_extension_in_processes_keeps_the_checkpoints(sandbox):

@@ -45,7 +45,8 @@ TEST_CASE("a diverged run reports the step and keeps its outputs",
           "[failure]") {
   auto more = GENERATE(std::vector<std::string>{},
                        std::vector<std::string>{"--clock", "real"},
-                       std::vector<std::string>{"--processes", "3"});
+                       std::vector<std::string>{"--processes", "3", "--set",
+                                                "membership.elastic=false"});
   cli_sandbox sandbox;
   // One thread per process.
   auto threads = !more.empty() && more[0] == "--processes" ? "3" : "1";

@@ -99,7 +99,8 @@ TEST_CASE("an interrupted run saves its results", "[interrupt]") {
 
 TEST_CASE("a run names the process that died", "[interrupt]") {
   cli_sandbox sandbox{endless};
-  auto run = start_endless(sandbox, {"--processes", "3"});
+  auto run = start_endless(
+    sandbox, {"--processes", "3", "--set", "membership.elastic=false"});
   auto children = children_of(run->pid());
   REQUIRE(children.size() == 3);
   auto victim = static_cast<size_t>(GENERATE(0, 1, 2));
@@ -126,7 +127,8 @@ TEST_CASE("processes that die before the run starts are named too",
           "[interrupt]") {
   cli_sandbox sandbox{endless};
   auto more = endless_settings;
-  more.insert(more.end(), {"--processes", "3"});
+  more.insert(more.end(),
+              {"--processes", "3", "--set", "membership.elastic=false"});
   auto run = sandbox.start(more);
   std::vector<pid_t> children;
   REQUIRE(wait_until([&] {
@@ -147,7 +149,8 @@ TEST_CASE("processes that die before the run starts are named too",
 
 TEST_CASE("a suspended process fails the run", "[interrupt]") {
   cli_sandbox sandbox{endless};
-  auto run = start_endless(sandbox, {"--processes", "3"});
+  auto run = start_endless(
+    sandbox, {"--processes", "3", "--set", "membership.elastic=false"});
   auto children = children_of(run->pid());
   REQUIRE(children.size() == 3);
   kill(children[1], SIGSTOP);

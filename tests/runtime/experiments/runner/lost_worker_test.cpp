@@ -19,13 +19,14 @@ using caps::test::wait_for_log;
 
 namespace {
 
-/// Starts three workers and a server in separate processes, signals the first
-/// worker, and waits for the run to end.
+/// Starts three workers and a server in separate processes with fixed
+/// membership, signals the first worker, and waits for the run to end.
 process_result lose_a_worker(const cli_sandbox& sandbox,
                              const std::vector<std::string>& settings,
                              int signal = SIGKILL) {
-  std::vector<std::string> more{"--processes", "4", "--set",
-                                "training.epochs=600"};
+  std::vector<std::string> more{"--processes", "4",
+                                "--set",       "training.epochs=600",
+                                "--set",       "membership.elastic=false"};
   for (const auto& x : settings)
     more.insert(more.end(), {"--set", x});
   auto run = sandbox.start(more);

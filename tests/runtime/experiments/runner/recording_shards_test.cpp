@@ -25,10 +25,11 @@ using namespace std::chrono_literals;
 namespace {
 
 /// Starts an endless three-process run and waits until all nodes have started.
-std::unique_ptr<process> endless(const cli_sandbox& sandbox) {
-  auto run
-    = sandbox.start({"--processes", "3", "--set", "training.epochs=1000000",
-                     "--set", "evaluation.every=1000"});
+std::unique_ptr<process> endless(const cli_sandbox& sandbox,
+                                 const std::string& elastic = "true") {
+  auto run = sandbox.start(
+    {"--processes", "3", "--set", "training.epochs=1000000", "--set",
+     "evaluation.every=1000", "--set", "membership.elastic=" + elastic});
   REQUIRE(wait_for_log(sandbox / "out", "all nodes start"));
   return run;
 }
@@ -236,7 +237,7 @@ TEST_CASE("merge names a corrupt shard", "[recording_shards]") {
 TEST_CASE("a run that loses a process has a valid recording",
           "[recording_shards]") {
   cli_sandbox sandbox;
-  auto run = endless(sandbox);
+  auto run = endless(sandbox, "false");
   kill(children_of(run->pid()).at(1), SIGKILL);
   auto got = run->wait();
   CHECK(got.code == 5);
