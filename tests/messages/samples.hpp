@@ -447,12 +447,12 @@ inline auto fields(const link_report& x) {
 }
 
 inline process_lost sample(of<process_lost>, const sample_actors&) {
-  return {1, "was killed by signal 9", 12'000'000};
+  return {1, "was killed by signal 9", 12'000'000, true};
 }
 
 inline auto fields(const process_lost& x) {
-  const auto& [process, text, silent] = x;
-  return std::tuple{process, text, silent};
+  const auto& [process, text, silent, failed] = x;
+  return std::tuple{process, text, silent, failed};
 }
 
 inline run_over sample(of<run_over>, const sample_actors&) {
