@@ -6,6 +6,7 @@
 #include "runtime/cluster/control/file_state_store.hpp"
 #include "runtime/cluster/control/shard_transfer.hpp"
 #include "runtime/engine/resumed_run.hpp"
+#include "runtime/recording/store/recording_shard.hpp"
 
 #include <boost/asio/post.hpp>
 
@@ -59,9 +60,15 @@ std::optional<int64_t> resume_time_of(const run_snapshot* from) {
   return (now - virtual_start).count();
 }
 
-/// Backup path for the incomplete shard of a host that left and rejoined.
-std::filesystem::path earlier_shard(const std::filesystem::path& shard) {
-  return shard.string() + ".earlier";
+/// Whether `shard` is `earlier` with more events, and not a new one.
+bool continues_shard(const std::filesystem::path& shard,
+                     const std::filesystem::path& earlier) {
+  try {
+    return recording_file{shard}.meta("created")
+           == recording_file{earlier}.meta("created");
+  } catch (const error&) {
+    return false;
+  }
 }
 
 } // namespace
@@ -124,10 +131,12 @@ host_monitor_config process_group::monitor_config(size_t first, size_t count) {
   host_monitor_config result;
   result.on_process_exited = [this](const process_exited& x) {
     boost::asio::post(io_, [this, x] {
-      auto has_pid = members_[x.process].is_local && x.pid != 0;
-      lose({x.process,
-            has_pid ? fmt::format("(pid {}) {}", x.pid, x.reason) : x.reason,
-            x.silent.count(), x.failed});
+      auto text = x.reason;
+      if (members_[x.process].is_local && x.pid != 0)
+        text = fmt::format("(pid {}) {}", x.pid, text);
+      else if (!x.failed)
+        text = "(worker process) " + text;
+      lose({x.process, text, x.silent.count(), x.failed});
     });
   };
   result.on_closed = [=, this](const std::string& reason, auto silent) {
@@ -200,7 +209,9 @@ void process_group::warn(std::string text) {
   std::fputs(fmt::format("warning: {}\n", text).c_str(), stderr);
   boost::asio::post(io_, [this, line = std::move(text)] {
     // A port scanner must not crowd out the warnings of the run itself.
-    if (constexpr size_t reported_max = 10; ++warning_count_ <= reported_max)
+    if (constexpr size_t reported_max = 10;
+        reported_warnings_.size() < reported_max
+        && reported_warnings_.insert(line).second)
       events_.warnings.push_back(line);
   });
 }
@@ -220,8 +231,10 @@ void process_group::launch(size_t process) {
   request.threads = x.host.threads;
   request.spec.process = static_cast<uint32_t>(process);
   request.spec.incarnation = x.incarnation;
-  if (shards_ && !x.is_local)
-    move_shard(shards_.file(process), earlier_shard(shards_.file(process)));
+  if (auto shard = shards_.file(process);
+      shards_ && !x.is_local && exists(shard))
+    move_shard(shard, x.earlier_shards.emplace_back(fmt::format(
+                        "{}.earlier-{}", shard.string(), x.incarnation)));
   caf::anon_send(x.monitor, std::move(request));
 }
 
@@ -304,10 +317,8 @@ void process_group::finish(std::chrono::milliseconds grace,
     while (awaited[i].monitor && members_[i].monitor == awaited[i].monitor)
       wait(100ms);
   for (size_t i = 0; shards_ && i < size(); ++i)
-    if (exists(shards_.file(i)))
-      remove_shard(earlier_shard(shards_.file(i)));
-    else if (members_[i].was_launched && !members_[i].is_local)
-      warn_of_missing_shard(i);
+    if (members_[i].was_launched && !members_[i].is_local)
+      check_shards(i);
 }
 
 std::vector<launch_spec> process_group::unlaunched() const {
@@ -318,17 +329,24 @@ std::vector<launch_spec> process_group::unlaunched() const {
   return result;
 }
 
-void process_group::warn_of_missing_shard(size_t process) const {
-  auto reason = members_[process].close_reason;
-  if (reason.empty())
-    reason = "the host offered no shard";
-  if (auto earlier = earlier_shard(shards_.file(process)); exists(earlier))
-    reason += "; the shard from before the host left is in " + earlier.string();
-  std::fputs(
-    fmt::format("warning: {}: cannot collect its recording shard: {}\n",
-                name_of(process), reason)
-      .c_str(),
-    stderr);
+void process_group::check_shards(size_t process) const {
+  const auto& x = members_[process];
+  auto print = [&](const std::string& text) {
+    std::fputs(fmt::format("warning: {}: {}\n", name_of(process), text).c_str(),
+               stderr);
+  };
+  auto shard = shards_.file(process);
+  if (!exists(shard))
+    print(
+      "cannot collect its recording shard: "
+      + (x.close_reason.empty() ? "the host offered none" : x.close_reason));
+  for (const auto& earlier : x.earlier_shards)
+    if (continues_shard(shard, earlier))
+      remove_shard(earlier);
+    else
+      print(
+        "the recording lacks the events from before a host left; they are in "
+        + earlier.string());
 }
 
 } // namespace caps

@@ -12,6 +12,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -145,6 +146,8 @@ private:
     clock::time_point launch_time{};
     clock::time_point restart_time{};
     clock::duration backoff{0};
+    /// The shards that were collected when a host left.
+    std::vector<std::filesystem::path> earlier_shards{};
   };
 
   class local_delegate;
@@ -153,7 +156,7 @@ private:
   void launch(size_t process);
   void lose(process_lost x);
   void stop(size_t process, stop_request request, bool leave);
-  void warn_of_missing_shard(size_t process) const;
+  void check_shards(size_t process) const;
 
   settings settings_;
   recording_shard_paths shards_;
@@ -162,7 +165,7 @@ private:
   launch_request request_;
   std::vector<member> members_;
   events events_;
-  size_t warning_count_ = 0;
+  std::set<std::string> reported_warnings_;
   /// Runs the callbacks of other threads on the thread that waits.
   boost::asio::io_context io_{1};
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type>

@@ -39,9 +39,6 @@ public:
       shard_by_process_[x.part->process] = &x;
       for (auto node : x.part->nodes)
         shard_by_node_[node] = &x;
-      // The event times of a resumed run are not on the host's clock.
-      if (x.part->file.meta("late") && !x.part->file.meta("resumed"))
-        late_shards_.insert(&x);
     }
     if (shards_.back().part->is_head()) {
       head_ = &shards_.back();
@@ -100,13 +97,34 @@ private:
 
   // -- events -----------------------------------------------------------------
 
-  /// Returns the shard that holds an event of `node`, or null if that shard is
-  /// missing. A negated event is from before the run resumed.
-  shard_stream* shard_of(node_id node, int64_t event) {
-    if (event < 0)
-      return head_;
-    auto home = shard_by_node_.find(node);
-    return home != shard_by_node_.end() ? home->second : nullptr;
+  /// Returns the shard under `key`, unless it starts after the elapsed `time`.
+  /// It then replaces a shard that was lost along with its host.
+  template <class Key>
+  shard_stream* find_shard(const std::map<Key, shard_stream*>& all, Key key,
+                           int64_t time) const {
+    auto i = all.find(key);
+    if (i == all.end())
+      return nullptr;
+    auto late = late_starts_.find(i->second);
+    return late != late_starts_.end() && time < late->second ? nullptr
+                                                             : i->second;
+  }
+
+  /// Returns the shard that holds an event of `node` before the elapsed `time`,
+  /// or null if that shard is missing. A negated event is from before the run
+  /// resumed.
+  shard_stream* shard_of(node_id node, int64_t event, int64_t time) {
+    return event < 0 ? head_ : find_shard(shard_by_node_, node, time);
+  }
+
+  /// Returns the last event of `own` before a run snapshot; null if its process
+  /// was down, or was recording to another shard.
+  const sharded_snapshot::cut* cut_of(const shard_stream& own,
+                                      const sharded_snapshot& x) const {
+    auto cut = x.cuts.find(own.part->process);
+    auto has_cut = cut != x.cuts.end()
+                   && find_shard(shard_by_process_, cut->first, x.elapsed);
+    return has_cut ? &cut->second : nullptr;
   }
 
   /// Returns the shard that holds the cause of the next event of `own`.
@@ -114,11 +132,8 @@ private:
     const auto& x = *own.next;
     if (&own == head_)
       return head_;
-    auto home
-      = shard_of(x.source == no_node ? x.destination : x.source, *x.cause);
-    // A late shard may replace one that was lost along with its host.
-    auto is_lost = late_shards_.contains(home) && x.time < home->created();
-    return is_lost ? nullptr : home;
+    return shard_of(x.source == no_node ? x.destination : x.source, *x.cause,
+                    x.time - origin_);
   }
 
   /// Whether the cause of the next event of `own` is already merged or is in no
@@ -144,8 +159,8 @@ private:
     auto state = next_state();
     if (!own.next || state == nullptr)
       return own.next.has_value();
-    auto cut = state->cuts.find(own.part->process);
-    return cut != state->cuts.end() && own.next->sequence <= cut->second.event;
+    auto cut = cut_of(own, *state);
+    return cut != nullptr && own.next->sequence <= cut->event;
   }
 
   bool has_events_before_state() {
@@ -163,8 +178,7 @@ private:
       return nullptr;
     shard_stream* result = nullptr;
     for (auto& x : shards_) {
-      auto was_down
-        = next_state() && !next_state()->cuts.contains(x.part->process);
+      auto was_down = next_state() && cut_of(x, *next_state()) == nullptr;
       if (x.next && (was_down || precedes_state(x)) && is_ready(x)
           && (result == nullptr || x.next->time < result->next->time))
         result = &x;
@@ -175,10 +189,10 @@ private:
   /// Whether the shards hold all events before a run snapshot.
   bool has_events_of(const sharded_snapshot& x) const {
     return shards_.size() == shards_.front().part->processes + 1
-           && std::ranges::all_of(x.cuts, [this](const auto& cut) {
-                auto home = shard_by_process_.find(cut.first);
-                return home != shard_by_process_.end()
-                       && home->second->part->file.last() >= cut.second.event;
+           && std::ranges::all_of(x.cuts, [&](const auto& cut) {
+                auto home = find_shard(shard_by_process_, cut.first, x.elapsed);
+                return home != nullptr
+                       && home->part->file.last() >= cut.second.event;
               });
   }
 
@@ -186,7 +200,7 @@ private:
   void pass_state(async_writer& whole) {
     auto& state = *next_state();
     if (!has_events_before_state()) {
-      if (!has_events_of(state)) {
+      if (std::exchange(has_lost_shard_, false) || !has_events_of(state)) {
         event_row gap;
         gap.time
           = std::max(state.elapsed, latest_.empty() ? 0 : latest_.back());
@@ -236,6 +250,7 @@ private:
       x.wall += earlier_wall_ + from.created() - shards_.front().created();
     if (x.cause) {
       auto home = shard_of_cause(from);
+      has_lost_shard_ |= home == nullptr;
       x.cause
         = home != nullptr ? home->number_of(std::abs(*x.cause)) : std::nullopt;
       x.sent.reset();
@@ -253,6 +268,9 @@ private:
     for (auto& x : shards_)
       x.start();
     origin_ = is_resumed ? 0 : origin();
+    for (const auto& x : shards_)
+      if (x.part->file.meta("late"))
+        late_starts_[&x] = x.next ? x.next->time - origin_ : INT64_MAX;
     async_writer whole{writer_};
     for (;;) {
       if (auto from = next_shard())
@@ -312,20 +330,21 @@ private:
   }
 
   /// Returns the mapping for a process's share of a run snapshot at time `now`.
-  shard_mapping mapping_of(size_t process, const sharded_snapshot::cut& cut,
+  shard_mapping mapping_of(const sharded_snapshot& x, size_t process,
                            int64_t now) {
-    auto find = [this](node_id node, int64_t event) {
-      auto home = shard_of(node, event);
+    const auto& cut = x.cuts.at(process);
+    auto find = [this, &x](node_id node, int64_t event) {
+      auto home = shard_of(node, event, x.elapsed);
       auto number
         = home != nullptr ? home->number_of(std::abs(event)) : std::nullopt;
       return number ? shard_mapping::place{*number, time_of(*number)}
                     : shard_mapping::place{};
     };
-    auto home = shard_by_process_.find(process);
-    if (home == shard_by_process_.end()) // only the cut relates the two clocks
+    auto home = find_shard(shard_by_process_, process, x.elapsed);
+    if (home == nullptr) // only the cut relates the two clocks
       return {[shift = now - cut.time](int64_t time) { return time + shift; },
               find};
-    return {[this, &clock = home->second->clock](int64_t time) {
+    return {[this, &clock = home->clock](int64_t time) {
               return clock.corrected(time) - origin_;
             },
             find};
@@ -339,7 +358,7 @@ private:
       auto now = latest_.begin()[x.position - 1];
       std::map<size_t, shard_mapping> counts;
       for (const auto& [process, cut] : x.cuts)
-        counts[process] = mapping_of(process, cut, now);
+        counts[process] = mapping_of(x, process, now);
       run_snapshot state;
       try {
         state = assemble_snapshot(x, head_->part->file, counts, now, before);
@@ -466,8 +485,9 @@ private:
   recording_writer writer_;
   /// The shard that holds each node's events.
   std::map<node_id, shard_stream*> shard_by_node_;
-  /// Shards created by a later incarnation of their process.
-  std::set<const shard_stream*> late_shards_;
+  /// The elapsed time at the first event of each shard that a later incarnation
+  /// of its process has created.
+  std::map<const shard_stream*, int64_t> late_starts_;
   std::map<size_t, shard_stream*> shard_by_process_;
   /// Null if the head's shard is missing.
   shard_stream* head_ = nullptr;
@@ -475,6 +495,8 @@ private:
   std::optional<run_snapshot> latest_snapshot_;
   int64_t last_state_position_ = 0;
   int64_t lost_causes_ = 0;
+  /// Whether an event since the last run snapshot has its cause in no shard.
+  bool has_lost_shard_ = false;
   /// Wall time of the last event from before the run resumed.
   int64_t earlier_wall_ = 0;
   /// Number of run snapshots that the merge has passed.
