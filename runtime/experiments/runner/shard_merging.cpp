@@ -3,6 +3,7 @@
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/recording/merge/merge.hpp"
 #include "runtime/recording/store/latest_snapshot.hpp"
+#include "runtime/recording/store/recording_shard.hpp"
 
 #include <fmt/format.h>
 
@@ -31,7 +32,7 @@ recording_outcome merge_run_shards(const recording_shard_paths& parts,
                                    bool quiet) {
   std::vector<std::filesystem::path> files;
   for (size_t i = 0; i <= processes; ++i)
-    if (std::filesystem::exists(parts.file(i)))
+    if (shard_exists(parts.file(i)))
       files.push_back(parts.file(i));
   recording_outcome result;
   result.level = level;

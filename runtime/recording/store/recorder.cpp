@@ -51,20 +51,6 @@ int64_t count_snapshot_nodes(const recording_metadata& facts,
   });
 }
 
-/// Whether an earlier incarnation of the process has created its shard. It may
-/// never have started, or been killed before it committed the tables.
-bool shard_exists(const std::filesystem::path& file) {
-  constexpr size_t empty_database_bytes_max = 8192;
-  if (!std::filesystem::exists(file))
-    return false;
-  try {
-    recording_file{file};
-    return true;
-  } catch (const data_error&) {
-    return std::filesystem::file_size(file) > empty_database_bytes_max;
-  }
-}
-
 int64_t nanoseconds(double seconds) {
   return std::llround(seconds * 1e9);
 }

@@ -84,4 +84,16 @@ open_shards(const std::vector<std::filesystem::path>& files) {
   return result;
 }
 
+bool shard_exists(const std::filesystem::path& file) {
+  constexpr size_t empty_database_bytes_max = 8192;
+  if (!std::filesystem::exists(file))
+    return false;
+  try {
+    recording_file{file};
+    return true;
+  } catch (const data_error&) {
+    return std::filesystem::file_size(file) > empty_database_bytes_max;
+  }
+}
+
 } // namespace caps

@@ -30,7 +30,7 @@ std::string shard_descriptor(const std::string& run, size_t process,
 
 /// Keys of `meta` that occur only in shards.
 inline constexpr auto shard_meta_keys
-  = {"part", "created", "resumed", "snapshots_left_out"};
+  = {"part", "created", "resumed", "late", "snapshots_left_out"};
 
 /// One process's shard of a recording, verified and open for reading.
 struct recording_shard {
@@ -56,6 +56,10 @@ struct recording_shard {
   /// Origin of the events' `wall` times, in nanoseconds on the host's clock.
   int64_t created = 0;
 };
+
+/// Whether a process has created its shard. It may never have started, or been
+/// killed before it committed the tables.
+bool shard_exists(const std::filesystem::path& file);
 
 /// Recovers and opens the shards of one run, and returns them in process order.
 /// @throws input_error if `files` is empty, a file is not a shard, or shards
