@@ -27,13 +27,23 @@ namespace {
 /// The process name shown by `ps`.
 constexpr auto server_name = "caps_forks";
 
-constexpr int fork_timeout_ms = 10'000;
-
 /// Far more than a request needs, apart from its paths.
 constexpr size_t fork_request_bytes_max = size_t{64} << 10;
 
 [[noreturn]] void throw_fork_server_error(const char* what) {
   throw error(fmt::format("cannot {}: {}", what, std::strerror(errno)));
+}
+
+/// Counts short waits, so that the time during which this process is suspended
+/// does not count toward the timeout.
+bool receive_pid(int channel, pid_t& pid) {
+  constexpr int poll_ms = 100;
+  constexpr int polls_max = 100;
+  pollfd answer{channel, POLLIN, 0};
+  for (int i = 0; i < polls_max; ++i)
+    if (::poll(&answer, 1, poll_ms) > 0)
+      return ::recv(channel, &pid, sizeof pid, 0) == sizeof pid && pid > 0;
+  throw fork_timeout_error("the fork server did not answer within 10 s");
 }
 
 /// Waits for the intermediate process `between` to exit, which reparents this
@@ -144,12 +154,9 @@ child_process fork_server::start(const std::filesystem::path& scenario_file,
     {"files", files}}.dump();
   files.insert(files.begin(), {text.get(), there.get()});
   pid_t copy = -1;
-  pollfd answer{channel_.get(), POLLIN, 0};
   if (files.size() > files_max || fork_request.size() > fork_request_bytes_max
       || !send_fds(channel_.get(), fork_request, files)
-      || ::poll(&answer, 1, fork_timeout_ms) <= 0
-      || ::recv(channel_.get(), &copy, sizeof copy, 0) != sizeof copy
-      || copy < 0)
+      || !receive_pid(channel_.get(), copy))
     throw error("cannot fork a worker process");
   detector.expect_fast_start();
   return child_process{copy, here.release(), std::move(detector)};

@@ -12,6 +12,12 @@
 
 namespace caps {
 
+/// The fork server has not answered, so the process may or may not exist.
+class fork_timeout_error : public error {
+public:
+  using error::error;
+};
+
 /// Starts worker processes in milliseconds by forking this process as it was at
 /// construction, so they share its libraries and dataset copy-on-write. A
 /// helper process does the forking, because a multithreaded process cannot fork
@@ -37,6 +43,7 @@ public:
   fork_server& operator=(const fork_server&) = delete;
 
   /// Like `spawn_worker_process`, but without `exec`.
+  /// @throws fork_timeout_error after ten seconds
   /// @throws error if the helper has exited or cannot fork
   child_process start(const std::filesystem::path& scenario_file,
                       size_t threads, const launch_spec& order,

@@ -57,6 +57,9 @@ worker_launcher::start(const launch_request& x,
     try {
       return settings_.forkserver->start(scenario_file, x.threads, x.spec,
                                          detector);
+    } catch (const fork_timeout_error&) {
+      settings_.forkserver.reset();
+      throw; // a second process must not share the sockets
     } catch (const error&) {
       settings_.forkserver.reset();
     }
